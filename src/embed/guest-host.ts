@@ -2,10 +2,12 @@ import type { LoopUse } from "../env/env.ts";
 import type { OomScoreFile } from "../env/oom-score.ts";
 import { block, heapUsed, loopUse, soon } from "../env/system.ts";
 import { systemUsage, type Usage } from "../env/usage.ts";
+import type { Hosting } from "../server/hosting.ts";
 import type { Ending } from "./call-host.ts";
+import { guestHosting } from "./guest-hosting.ts";
 
 export class GuestHost {
-  readonly isBlocking: true = true;
+  readonly hosting: Hosting = guestHosting();
   /** The last warning that a server would have logged. */
   lastWarning = "";
   /** Listeners, blocked calls and subscriptions, which end with the handle. */

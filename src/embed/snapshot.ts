@@ -7,7 +7,7 @@ import { RdbFileReader, writeFileEnd } from "../rdb/file.ts";
 import { INDEXES_FACT } from "../rdb/indexes-fact.ts";
 import { absoluteExpiry, payloadOf } from "../rdb/payload.ts";
 import { skipValue } from "../rdb/value-extent.ts";
-import { barrier } from "../server/dispatch/barrier.ts";
+import { blockingBarrier } from "../server/dispatch/barrier.ts";
 import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
 
@@ -30,7 +30,7 @@ export function takeSnapshot(thread: CallHost): Buffer {
     saveAll(store, writer, drain);
     writeFileEnd(writer);
   };
-  const { locked } = barrier({ store, locks: dispatcher.locks, isBlocking: true, soon: () => {} });
+  const { locked } = blockingBarrier(store, dispatcher.locks);
   thread.attend();
   if (context.gate.isLoading) throw new StoreError("LOADING The store is loading its data");
   thread.work(() => locked(write, () => {}));

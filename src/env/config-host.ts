@@ -20,7 +20,7 @@ import { getSystemErrorMap } from "node:util";
 import { cpuQuota, memoryLimit } from "./cgroup.ts";
 import { randomHex } from "./entropy.ts";
 import { isSyncDenied } from "./sync-denial.ts";
-import { syncFolder } from "./sync-folder.ts";
+import { syncFolderNow } from "./sync-folder.ts";
 
 export type SystemConfigHost = {
   readonly cwd: string;
@@ -101,9 +101,8 @@ function replaceFile(path: string, text: string): void {
   } finally {
     closeSync(file);
   }
-  syncFolder(dirname(target), true, (error) => {
-    if (error !== null) throw error;
-  });
+  const failure = syncFolderNow(dirname(target));
+  if (failure !== null) throw failure;
 }
 
 export function systemConfigHost(): SystemConfigHost {

@@ -31,7 +31,7 @@ import { dirname } from "node:path";
 import { performance } from "node:perf_hooks";
 import { errorText, toPath } from "./config-host.ts";
 import { type Lendable, systemDescriptors } from "./descriptors.ts";
-import { syncFolder } from "./sync-folder.ts";
+import { syncFolder, syncFolderNow } from "./sync-folder.ts";
 
 export type Done = (error: string | null) => void;
 
@@ -107,7 +107,7 @@ const IN_BACKGROUND: Calls = {
   write: (file, bytes, done) => write(file, bytes, done),
   read: (file, into, done) => read(file, into, 0, into.length, null, done),
   sync: (file, done) => fdatasync(file, done),
-  syncFolder: (path, done) => syncFolder(path, false, done),
+  syncFolder,
   close: (file) => close(file, () => {}),
 };
 
@@ -115,7 +115,7 @@ const AT_ONCE: Calls = {
   write: (file, bytes, done) => attempt(() => writeSync(file, bytes), done),
   read: (file, into, done) => attempt(() => readSync(file, into), done),
   sync: (file, done) => attempt(() => fdatasyncSync(file), done),
-  syncFolder: (path, done) => syncFolder(path, true, done),
+  syncFolder: (path, done) => done(syncFolderNow(path)),
   close: (file) => closeSync(file),
 };
 

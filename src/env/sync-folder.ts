@@ -7,27 +7,31 @@ function failureOf(error: unknown): unknown {
   return code === "EPERM" || code === "EINVAL" ? null : error;
 }
 
-/** `done` gets the system's error or null; with `isBlocking`, before this returns. */
-export function syncFolder(
-  path: string,
-  isBlocking: boolean,
-  done: (error: unknown) => void,
-): void {
-  let folder = -1;
-  let failure: unknown = null;
+/** `done` gets the system's error or null. */
+export function syncFolder(path: string, done: (error: unknown) => void): void {
+  let folder: number;
   try {
     folder = openSync(path, "r");
-    if (isBlocking) fsyncSync(folder);
   } catch (error) {
-    failure = folder < 0 ? error : failureOf(error);
-  }
-  if (folder >= 0 && !isBlocking) {
-    fsync(folder, (error) => {
-      close(folder, () => {});
-      done(failureOf(error));
-    });
+    done(error);
     return;
   }
-  if (folder >= 0) closeSync(folder);
-  done(failure);
+  fsync(folder, (error) => {
+    close(folder, () => {});
+    done(failureOf(error));
+  });
+}
+
+/** Like `syncFolder`, but waits for the disk and returns the error. */
+export function syncFolderNow(path: string): unknown {
+  let folder = -1;
+  try {
+    folder = openSync(path, "r");
+    fsyncSync(folder);
+    return null;
+  } catch (error) {
+    return folder < 0 ? error : failureOf(error);
+  } finally {
+    if (folder >= 0) closeSync(folder);
+  }
 }

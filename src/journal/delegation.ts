@@ -15,6 +15,7 @@
 import { assert } from "../base/assert.ts";
 import type { Waiting } from "../memory/lock.ts";
 import type { ThreadContext } from "../server/context.ts";
+import type { CommitTerms } from "../server/hosting.ts";
 import type { AppendFile } from "./append-file.ts";
 import { JournalLock } from "./journal-lock.ts";
 import type { Merge } from "./merge.ts";
@@ -60,13 +61,9 @@ const SLEEP_MS = 10;
 /** After this many commits of other threads, the owner waits for the lock. */
 const OVERDUE_COMMITS = 64;
 
-export type DelegationHost = {
+export type DelegationHost = CommitTerms & {
   readonly context: ThreadContext;
   readonly waiting: Waiting;
-  /** An embedded store, whose threads wait for the disk. */
-  readonly isBlocking: boolean;
-  /** False if this thread can be terminated, which closes its descriptors without a recall. */
-  readonly mayLend: boolean;
   /** Replication needs the log. */
   hasBacklog(): boolean;
   /** Threads of this mask (modulo 32) must look at the ring again. */
@@ -118,14 +115,14 @@ export class Delegation {
     const { log, merge, reader } = this.parts;
     const { fields } = shared;
     assert(this.state === "owned" && reader.isAllCommitted, "a delegation with open commits");
-    const mayLag = host.isBlocking && file === null && host.context.groups === null;
+    const mayLag = host.mayPassReplicas && file === null && host.context.groups === null;
     if (!host.mayLend && !mayLag) return;
     fields[FILE] = file === null ? -1 : file.lend(this.recall);
     if ((file !== null && fields[FILE] < 0) || !this.lendSockets(file, mayLag)) return;
     shared.restart(log.end);
     fields[BACKLOG] = host.hasBacklog() ? log.backlogBytes : -1;
     fields[SKIPS_ASIDES] = Number(file !== null && !log.isFiledWhole);
-    fields[MAY_SYNC] = Number(host.isBlocking || file?.syncsFast === true);
+    fields[MAY_SYNC] = Number(host.maySyncSlowly || file?.syncsFast === true);
     fields[LOSSES] = losses;
     fields[PATIENCE_MS] = mayLag ? STORE_PATIENCE_MS : FOREVER;
     fields[DATABASE] = merge.pieces.database;

@@ -1,4 +1,4 @@
-import { type Barrier, barrier, type Locked } from "../server/dispatch/barrier.ts";
+import type { Barrier, Locked } from "../server/dispatch/barrier.ts";
 import type { PersistenceParts } from "../server/persistence.ts";
 import { ParallelReplay } from "./parallel-replay.ts";
 
@@ -15,7 +15,7 @@ export function journalDeps(parts: PersistenceParts): JournalDeps {
   const { config, store } = parts.context;
   return {
     ...parts,
-    ...barrier({ ...parts, store }),
+    ...parts.hosting.barrier(store, parts.locks),
     replay: new ParallelReplay(parts),
     pathOf: (name) => config.host.resolvePath(config.dir, name),
     unixSeconds: () => Math.floor(store.clock.unixMs / 1000),

@@ -17,13 +17,12 @@ export class KeyDelay {
 
   /** True if `keys` were done too fast: `again` is then called after a pause. */
   pauses(keys: number, again: () => void): boolean {
-    const { after, context, isBlocking } = this.parts;
+    const { context, hosting } = this.parts;
     const msPerKey = context.config.number(this.directive) / 1000;
-    if (msPerKey <= 0 || isBlocking) this.paid = keys;
+    if (msPerKey <= 0) this.paid = keys;
     const ms = Math.min(Math.floor((keys - this.paid) * msPerKey), PAUSE_MAX_MS);
     if (ms <= 0) return false;
     this.paid += ms / msPerKey;
-    after(ms, again);
-    return true;
+    return hosting.retryAfter(ms, again);
   }
 }

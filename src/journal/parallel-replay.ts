@@ -52,7 +52,7 @@ const ROOM_PER_BYTE = 64;
 const ROOM_PER_SHARD: number = 2 * SPAN_BYTES;
 
 export type ReplayParts = RunnerParts &
-  Pick<PersistenceParts, "isBlocking" | "locks" | "ring" | "settings" | "waiting">;
+  Pick<PersistenceParts, "hosting" | "locks" | "ring" | "settings" | "waiting">;
 
 /** Gets a failed request and its offset in the run, while the shards are still locked. */
 export type BatchFailed = (request: Args, error: string, offset: number) => void;
@@ -159,10 +159,9 @@ export class ParallelReplay {
 
   /** Only the answer under the batch's locks is final. */
   private get mayShare(): boolean {
-    const { context, dispatcher, isBlocking } = this.parts;
+    const { context, dispatcher, hosting } = this.parts;
     const { control, effects, listener } = context.store;
-    // The threads of an embedded store are its program's, which may end them at any time.
-    if (context.threads === 1 || isBlocking || context.controlLog.isBehind()) return false;
+    if (hosting.helpers(context) === 0 || context.controlLog.isBehind()) return false;
     const isOrderSeen =
       effects !== null ||
       dispatcher.isObserved ||

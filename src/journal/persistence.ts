@@ -6,7 +6,6 @@
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/disk.ts";
-import { nodeThread } from "../env/thread-life.ts";
 import { ringEach } from "../memory/doorbell.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
@@ -141,13 +140,12 @@ export class FilePersistence implements Persistence {
 
   private makeJournal(offset: number | null): Journal {
     const { after, afterInFlightWrites, context, ring, settings, soon } = this.parts;
-    const { descriptors, isBlocking, waiting } = this.parts;
+    const { descriptors, hosting, waiting } = this.parts;
     const isShared = context.threads > 1 && descriptors !== undefined;
     const buffer = makeRing(RING_UNITS, isShared ? SHARED_LOG_BYTES : 0);
     const journal = new Journal(buffer, offset ?? this.loadedOffset, {
-      isBlocking,
+      ...hosting.commitTerms,
       waiting,
-      mayLend: !isBlocking || nodeThread === 0,
       hasBacklog: () => this.journals.of("replication") !== null,
       filed: () => this.showFiled(),
       logged: () => context.replicationStatus.set("log_changed", this.journals.changedEnd),
@@ -278,7 +276,7 @@ export class FilePersistence implements Persistence {
   }
 
   reload(saves: boolean, empties: boolean, done: Done): void {
-    const { context, isBlocking, locked, lockedDisk, soon } = this.parts;
+    const { context, hosting, locked, lockedDisk } = this.parts;
     let problem: string | null = null;
     const failed: Done = (error) => (problem ??= error);
     const run = (): void => {
@@ -296,8 +294,7 @@ export class FilePersistence implements Persistence {
       this.snapshot.load(opened.file, atOnce, failed);
       this.producer.skipChanges();
     };
-    if (isBlocking) locked(run, () => done(problem));
-    else soon(() => locked(run, () => done(problem)));
+    hosting.defer(() => locked(run, () => done(problem)));
   }
 
   rewriteLog(): void {
@@ -305,8 +302,8 @@ export class FilePersistence implements Persistence {
   }
 
   save(done: Done): void {
-    const { context, isBlocking, unixSeconds } = this.parts;
-    if (isBlocking || !context.replication.hasBacklog) this.snapshot.save(done);
+    const { context, hosting, unixSeconds } = this.parts;
+    if (!hosting.savesInBackground || !context.replication.hasBacklog) this.snapshot.save(done);
     else if (this.locate !== null) this.snapshot.save(done, this.locate);
     else {
       // Only the journal's thread knows the position of a snapshot.

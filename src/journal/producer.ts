@@ -3,7 +3,6 @@
  * commit point, and makes writes wait while the ring has no room.
  */
 import { ringEach } from "../memory/doorbell.ts";
-import { JOURNAL_FULL } from "../server/dispatch/gate.ts";
 import { AcrossScopes } from "./across-scopes.ts";
 import { Committer } from "./committer.ts";
 import type { JournalDeps } from "./journal-deps.ts";
@@ -122,12 +121,10 @@ export class Producer {
   }
 
   private setFlushing(isOn: boolean): void {
-    const { context, isBlocking, settings } = this.parts;
+    const { context, hosting, settings } = this.parts;
     this.isFlushing = isOn;
     this.parts.setUnflushed?.(isOn);
-    if (isBlocking) return;
-    context.gate.hold(JOURNAL_FULL, isOn);
-    settings.careChanged();
+    hosting.parkWriters(context, settings, isOn);
   }
 
   dropUnflushed(): void {

@@ -40,8 +40,7 @@ export class RdbTaker implements FileTaker {
     this.locked = locked;
     this.parts = parts;
     this.delay = new KeyDelay(parts, "key-load-delay");
-    // The threads of an embedded store are the application's, and may end at any moment.
-    this.mayShare = parts.context.threads > 1 && !parts.isBlocking && locked !== atOnce;
+    this.mayShare = parts.hosting.helpers(parts.context) > 0 && locked !== atOnce;
   }
 
   get isDone(): boolean {

@@ -44,7 +44,7 @@ export class Shutdown {
   }
 
   prepare(options: EndOptions, done: Done): void {
-    const { after, context, isBlocking } = this.parts;
+    const { after, context, hosting } = this.parts;
     const { config, store } = context;
     const isWanted =
       options.saves === "save" || (options.saves === "as-configured" && config.text("save") !== "");
@@ -70,7 +70,7 @@ export class Shutdown {
       else after(POLL_MS, watchScript);
     };
     this.save(options, isWanted, end);
-    if (!isBlocking) watchScript();
+    if (hosting.savesInBackground) watchScript();
   }
 
   /** Half a dataset must not replace the files. */
@@ -95,7 +95,7 @@ export class Shutdown {
   }
 
   private save({ forces, isNow }: EndOptions, isWanted: boolean, done: Done): void {
-    const { after, context, isBlocking, settings } = this.parts;
+    const { context, hosting, settings } = this.parts;
     const { config, files } = context;
     const failures = files.get("rewrite_failures");
     const refuse = (error: string, warning: string): void => {
@@ -111,10 +111,8 @@ export class Shutdown {
         return;
       }
       const lacksBase = config.flag("appendonly") && !this.appendOnly.isComplete && this.hasData;
-      if (error === null && !forces && !isBlocking && lacksBase) {
-        after(POLL_MS, () => end(files.get("rewrite_failures") > failures ? NO_BASE : null));
-        return;
-      }
+      const again = (): void => end(files.get("rewrite_failures") > failures ? NO_BASE : null);
+      if (error === null && !forces && lacksBase && hosting.retryAfter(POLL_MS, again)) return;
       if (error !== null && !forces) {
         refuse(error, "Error trying to save the DB, can't exit.");
         return;
@@ -134,9 +132,9 @@ export class Shutdown {
     };
     const begin = (): void => {
       // A key that MIGRATE has delivered must not come back here.
-      if (!isNow && !isBlocking && context.isFrozen && isAnyMigrating(context.store))
-        after(POLL_MS, begin);
-      else if (isBlocking || !context.replication.hasBacklog) save(null);
+      const awaitsKeys = !isNow && context.isFrozen && isAnyMigrating(context.store);
+      if (awaitsKeys && hosting.retryAfter(POLL_MS, begin)) return;
+      if (!hosting.savesInBackground || !context.replication.hasBacklog) save(null);
       else if (isNow) context.services.replication.settle(0, save);
       else this.settle(isWanted || config.flag("appendonly"), save);
     };

@@ -101,8 +101,8 @@ export class SnapshotFile {
   }
 
   save(done: Done, locate: Locate | null = null): void {
-    const { context, isBlocking, locked, soon } = this.parts;
-    if (isBlocking) {
+    const { context, hosting, locked, soon } = this.parts;
+    if (!hosting.savesInBackground) {
       locked(
         () => this.saveLocked(done),
         () => {},

@@ -436,7 +436,7 @@ export class Follower implements UpstreamHost {
       return;
     }
     // Nothing counts the calls of an embedded store's own program as requests.
-    if (upstream.link.readNow !== undefined && !this.parts.isBlocking)
+    if (upstream.link.readNow !== undefined && !this.parts.hosting.hasDirectCalls)
       this.batches = new BatchedReads(upstream, this.parts.after);
     this.applier!.begin(database);
     this.acknowledgeSoon();

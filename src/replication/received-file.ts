@@ -11,7 +11,7 @@ import { FILE_END_BYTES, fileEndWithFact } from "../rdb/file.ts";
 const MARK_BYTES = 40;
 
 /** Whether a disk-based full sync leaves this server with a snapshot file. */
-export function keepsSyncFiles({ context, disk, isBlocking, pathOf }: JournalDeps): boolean {
+export function keepsSyncFiles({ context, disk, hosting, pathOf }: JournalDeps): boolean {
   const { cluster, config, groups } = context;
   const name = config.text("dbfilename");
   if (name === "") return false;
@@ -19,7 +19,7 @@ export function keepsSyncFiles({ context, disk, isBlocking, pathOf }: JournalDep
   if (config.flag("rdb-del-sync-files")) return false;
   // The embedded store creates no file unless asked. Members of a cluster or quorum that restart
   // without data wait for the others, whereas with an old snapshot they would elect each other.
-  return (!isBlocking && (cluster ?? groups) === null) || disk.sizeOf(pathOf(name)) !== 0;
+  return (hosting.mayLeaveFiles && (cluster ?? groups) === null) || disk.sizeOf(pathOf(name)) !== 0;
 }
 
 export class ReceivedFile {

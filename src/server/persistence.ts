@@ -10,6 +10,7 @@ import type { Waiting } from "../memory/lock.ts";
 import type { ThreadContext } from "./context.ts";
 import type { Dispatcher } from "./dispatch/dispatcher.ts";
 import type { DispatchLocks } from "./dispatch/shard-locks.ts";
+import type { Hosting } from "./hosting.ts";
 import type { SharedLoad } from "./threads/control-entry.ts";
 
 export type Persistence = PersistenceHost & {
@@ -59,8 +60,7 @@ export type PersistenceParts = Devices & {
   readonly dispatcher: Dispatcher;
   readonly settings: SharedReasons;
   readonly waiting: Waiting;
-  /** Calls finish without returning to the event loop. */
-  readonly isBlocking: boolean;
+  readonly hosting: Hosting;
   /** Runs something on this thread once the current turn is over. */
   soon(run: () => void): void;
   /** Like `soon`, but after a delay. */

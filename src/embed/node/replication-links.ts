@@ -7,7 +7,7 @@ import type { PolledOutput } from "../../env/sockets/polled-output.ts";
 import type { OwnedWorld } from "../../node/owned-world.ts";
 import { DRAIN } from "../../replication/drain.ts";
 import { ALL_APPLIED } from "../../replication/replication-manager.ts";
-import { barrier } from "../../server/dispatch/barrier.ts";
+import { blockingBarrier } from "../../server/dispatch/barrier.ts";
 import { CLOSING } from "../../server/dispatch/gate.ts";
 import type { CallHost } from "../call-host.ts";
 
@@ -59,10 +59,7 @@ export class ReplicationLinks {
     const isFollowed = replication.primary === null && replication.replicas.length > 0;
     if (groups === null && !isFollowed) return;
     settings.setReason(CLOSING, true, IS_CLOSING);
-    const soon = (run: () => void): void => this.life.world.soon(run);
-    barrier({ store, locks: dispatcher.locks, isBlocking: true, soon }).afterInFlightWrites(
-      () => {},
-    );
+    blockingBarrier(store, dispatcher.locks).afterInFlightWrites(() => {});
   }
 
   /** The journal has ended. If the handles that stay must not write, LOG_FAILS says so by now. */

@@ -5,14 +5,6 @@
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
-export type BarrierParts = {
-  readonly store: StoreContext;
-  readonly locks: DispatchLocks;
-  /** Wait for the locks instead of returning to the event loop. */
-  readonly isBlocking: boolean;
-  soon(run: () => void): void;
-};
-
 /** Calls `run` while no command or script runs on any thread, and `after` once they can again. */
 export type Locked = (run: () => void, after: () => void) => void;
 
@@ -25,20 +17,49 @@ export type Barrier = {
   afterInFlightWrites(next: () => void): void;
 };
 
-export function barrier({ isBlocking, locks, soon, store }: BarrierParts): Barrier {
+/** Retries from the event loop while another thread holds a lock. */
+export function yieldingBarrier(
+  store: StoreContext,
+  locks: DispatchLocks,
+  soon: (run: () => void) => void,
+): Barrier {
   const locked: Locked = (run, after) => {
-    locks.wantNone();
-    locks.wantAllScripts();
-    locks.wantAll();
-    while (locks.acquire() >= 0) {
-      if (isBlocking) continue;
-      soon(() => locked(run, after));
-      return;
-    }
-    store.heap.pool.sync();
-    run();
-    locks.release();
-    after();
+    wantEverything(locks);
+    if (locks.acquire() >= 0) soon(() => locked(run, after));
+    else runAndRelease(store, locks, run, after);
   };
+  return barrierOf(locked);
+}
+
+/** Waits for the locks, so every callback has run when the call returns. */
+export function blockingBarrier(store: StoreContext, locks: DispatchLocks): Barrier {
+  return barrierOf((run, after) => {
+    wantEverything(locks);
+    while (locks.acquire() >= 0) {
+      // Each attempt waits for a while.
+    }
+    runAndRelease(store, locks, run, after);
+  });
+}
+
+function wantEverything(locks: DispatchLocks): void {
+  locks.wantNone();
+  locks.wantAllScripts();
+  locks.wantAll();
+}
+
+function runAndRelease(
+  store: StoreContext,
+  locks: DispatchLocks,
+  run: () => void,
+  after: () => void,
+): void {
+  store.heap.pool.sync();
+  run();
+  locks.release();
+  after();
+}
+
+function barrierOf(locked: Locked): Barrier {
   return { locked, afterInFlightWrites: (next) => locked(() => {}, next) };
 }

@@ -82,7 +82,7 @@ const EXCEEDED_MS = statIndex("eviction_exceeded_ms");
 
 export type MemoryHost = {
   /** A caller that gets LATER retries at once, without returning to the event loop. */
-  readonly isBlocking: boolean;
+  readonly retriesAtOnce: boolean;
   /** Bytes of unfinished requests of all threads that are not in the heap. */
   receivedBytes(): number;
   /** Runs something on this thread once the current turn is over. */
@@ -387,7 +387,7 @@ export class MemoryGate {
     }
     this.isHeldAgain = true;
     this.leastWanted = Math.min(this.leastWanted, need);
-    this.isSpent = !this.host.isBlocking;
+    this.isSpent = !this.host.retriesAtOnce;
     this.store.stats.add(WAITS, 1);
     this.goOnSoon();
   }

@@ -67,8 +67,8 @@ const SHOWN_BYTES = 128;
 export type RunningParts = {
   readonly context: ThreadContext;
   readonly tables: SideTables;
-  /** Calls finish without returning to the event loop, so no client can kill a script. */
-  readonly isBlocking: boolean;
+  /** No client could kill a late script, so it ends by itself unless it has written. */
+  readonly endsLateReads: boolean;
   /** Wakes the other threads to answer their waiting clients. */
   ringAll(): void;
   /** Answers the clients of this thread, most of them with this error. */
@@ -154,7 +154,7 @@ export class RunningScript implements RunningHost {
   }
 
   mustEnd(): boolean {
-    const { context, isBlocking, ringAll } = this.parts;
+    const { context, endsLateReads, ringAll } = this.parts;
     const state = Atomics.load(this.control, this.word);
     const nowMs = context.store.clock.monotonicMs();
     if (nowMs - Math.max(this.beganMs, this.committedMs) >= COMMIT_EVERY_MS) {
@@ -175,7 +175,7 @@ export class RunningScript implements RunningHost {
     Atomics.or(this.control, this.word, IS_LATE);
     Atomics.add(this.control, H_LATE_SCRIPTS, 1);
     ringAll();
-    return isBlocking && (state & HAS_WRITTEN) === 0;
+    return endsLateReads && (state & HAS_WRITTEN) === 0;
   }
 
   private isKilled(): boolean {

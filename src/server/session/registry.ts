@@ -22,7 +22,7 @@ import type { ParserLimits } from "../../protocol/parser.ts";
 import { type ClientEvents, EVENT_SERVED } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import { Ahead } from "../dispatch/ahead.ts";
-import { barrier } from "../dispatch/barrier.ts";
+import { yieldingBarrier } from "../dispatch/barrier.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { logRefusal, refusalFor } from "../dispatch/permissions.ts";
 import { BlockedSessions } from "./blocked.ts";
@@ -131,7 +131,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     const { locks } = dispatcher;
     this.held = new HeldReplies(context, {
       soon,
-      ...barrier({ store: context.store, locks, isBlocking: false, soon }),
+      ...yieldingBarrier(context.store, locks, soon),
     });
     this.monitors = parts.monitors;
     this.mailboxes = parts.mailboxes;

@@ -20,14 +20,14 @@ import { ClientEvents } from "../../pubsub/client-events.ts";
 import { EventQueues } from "../../pubsub/event-queues.ts";
 import { Indexes } from "../../search/indexes.ts";
 import { ThreadContext } from "../context.ts";
-import { barrier } from "../dispatch/barrier.ts";
+import { yieldingBarrier } from "../dispatch/barrier.ts";
 import { CallTimes } from "../dispatch/call-times.ts";
 import { Dispatcher, type DispatcherParts } from "../dispatch/dispatcher.ts";
 import { LOADING, NO_REPLICAS_ERROR } from "../dispatch/gate.ts";
 import { MemoryGate, type MemoryHost } from "../dispatch/memory-gate.ts";
 import { RunningScript } from "../dispatch/running-script.ts";
 import { DispatchLocks } from "../dispatch/shard-locks.ts";
-import { NO_PEERS, Peers } from "../peers.ts";
+import { type Hosting, serverHosting } from "../hosting.ts";
 import type { Persistence, PersistenceParts } from "../persistence.ts";
 import type { Replication } from "../replication.ts";
 import type { ClientSession } from "../session/client-session.ts";
@@ -73,6 +73,7 @@ export class ServerThread {
   /** Messages on their way to other nodes of a cluster. */
   private readonly published: Spread[] = [];
   private readonly host: ThreadHost;
+  private readonly hosting: Hosting;
   private readonly mailboxes: Mailboxes;
   private readonly house: Housekeeping;
   private readonly rates: Rates;
@@ -82,6 +83,7 @@ export class ServerThread {
   constructor(parts: ThreadParts) {
     const { host, waiting, counters } = parts;
     this.host = host;
+    this.hosting = host.hosting ?? serverHosting(host);
     const context = new ThreadContext({
       ...parts,
       controlLog: new ControlLog(parts.store.control, host, (entry) => this.settings.apply(entry)),
@@ -126,6 +128,7 @@ export class ServerThread {
       house: this.house,
       channels,
       host,
+      hosting: this.hosting,
     });
     const persistenceParts = this.persistenceParts(waiting);
     this.persistence = parts.makePersistence(persistenceParts);
@@ -176,7 +179,7 @@ export class ServerThread {
     return new RunningScript({
       context: this.context,
       tables,
-      isBlocking: this.host.isBlocking === true,
+      endsLateReads: this.hosting.hasDirectCalls,
       ringAll: () => this.ringOthers(),
       serveOwn: (busy) => this.serveWhileBusy(busy),
       commit: () => this.commitWithinScript(),
@@ -223,7 +226,7 @@ export class ServerThread {
       dispatcher,
       settings,
       waiting,
-      isBlocking: host.isBlocking === true,
+      hosting: this.hosting,
       soon: (run) => host.soon(run),
       after: (ms, run) => void host.after(ms, run),
       ring: (thread) => this.ring(thread),
@@ -237,7 +240,7 @@ export class ServerThread {
   private openJobs(channels: Channels, locks: DispatchLocks): void {
     const soon = (run: () => void): void => this.host.soon(run);
     const jobs = new ShardJobs(this.context, {
-      ...barrier({ store: this.context.store, locks, isBlocking: false, soon }),
+      ...yieldingBarrier(this.context.store, locks, soon),
       locks,
       soon,
       after: (ms, run) => this.host.after(ms, run),
@@ -294,14 +297,7 @@ export class ServerThread {
         publish: (channel, message, isSharded) => this.spread({ channel, message, isSharded }),
       },
       quorum: { ask: (order, done) => main.ask(QUORUM, order, done) },
-      peers:
-        host.isBlocking === true
-          ? NO_PEERS
-          : new Peers(
-              secured(host.devices.network, this.context.config, "tls-cluster", this.context.log),
-              (ms, run) => host.after(ms, run),
-              (run) => host.soon(run),
-            ),
+      peers: this.hosting.openPeers(this.context),
       clients: this.registry,
       settings: this.settings,
       process: {
@@ -351,7 +347,7 @@ export class ServerThread {
   private memoryHost(times: CallTimes): MemoryHost {
     const { host } = this;
     return {
-      isBlocking: host.isBlocking === true,
+      retriesAtOnce: this.hosting.hasDirectCalls,
       receivedBytes: () => this.registry.clientMemory.requests(),
       soon: (run) => host.soon(run),
       enter: () => this.enterTick(),

@@ -30,6 +30,7 @@ import {
   STALE,
   SYNC_REPLICAS,
 } from "../dispatch/gate.ts";
+import type { Hosting } from "../hosting.ts";
 import type { SessionRegistry } from "../session/registry.ts";
 import type { ControlEntry, SharedLoad } from "./control-entry.ts";
 import type { Housekeeping } from "./housekeeping.ts";
@@ -42,8 +43,8 @@ export type SettingsParts = {
   readonly house: Housekeeping;
   readonly channels: Channels;
   readonly users: Users;
+  readonly hosting: Pick<Hosting, "hasDirectCalls">;
   readonly host: {
-    readonly isBlocking?: true;
     canLog?(): boolean;
     readonly oomScore: OomScoreFile;
     soon(run: () => void): void;
@@ -76,7 +77,7 @@ export class ThreadSettings implements SettingsHost {
   }
 
   get isEmbedded(): boolean {
-    return this.parts.host.isBlocking === true;
+    return this.parts.hosting.hasDirectCalls;
   }
 
   canLog(): boolean {
@@ -304,7 +305,7 @@ export class ThreadSettings implements SettingsHost {
   careChanged(): void {
     this.findReasons();
     this.persistence?.careChanged();
-    const { context, dispatcher, host, registry } = this.parts;
+    const { context, dispatcher, hosting, registry } = this.parts;
     const { clientMemory, pause } = registry;
     const isReplica = context.replication.primary !== null;
     const isRefusing =
@@ -320,7 +321,7 @@ export class ThreadSettings implements SettingsHost {
     dispatcher.memory.exemptsApplied = isReplica || isLoading || context.groups !== null;
     // An embedded store's calls continue during a pause, so the memory limit still applies.
     dispatcher.memory.isPaused =
-      (pause.isOn && host.isBlocking !== true) ||
+      (pause.isOn && !hosting.hasDirectCalls) ||
       pause.isFailingOver ||
       isLoading ||
       (isReplica && context.config.flag("replica-ignore-maxmemory"));

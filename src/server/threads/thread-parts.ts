@@ -4,6 +4,7 @@ import type { OomScoreFile } from "../../env/oom-score.ts";
 import type { Devices } from "../../env/world.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
 import type { ContextParts } from "../context.ts";
+import type { Hosting } from "../hosting.ts";
 import type { MakePersistence, MakeStoreReader, PersistenceParts } from "../persistence.ts";
 import type { MakeReplication } from "../replication.ts";
 import type { MakeScripts } from "../scripts.ts";
@@ -21,8 +22,8 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     soon(run: () => void): void;
     /** Like `soon`, but after a delay. Returns a function that cancels it. */
     after(ms: number, run: () => void): () => void;
-    /** Calls finish without returning to the event loop, so they wait by retrying. */
-    readonly isBlocking?: true;
+    /** By default, that of a server. */
+    readonly hosting?: Hosting;
     /** See `SettingsHost`. */
     canLog?(): boolean;
     /** Nothing holds the heap's first chunk for good, so replacing it returns its memory. */

@@ -1,0 +1,23 @@
+/**
+ * An embedded store runs on its program's threads, which may end at any time. Its calls finish
+ * without returning to the event loop.
+ */
+import { nodeThread } from "../env/thread-life.ts";
+import { blockingBarrier } from "../server/dispatch/barrier.ts";
+import type { Hosting } from "../server/hosting.ts";
+import { NO_PEERS } from "../server/peers.ts";
+
+export function guestHosting(): Hosting {
+  return {
+    barrier: blockingBarrier,
+    defer: (run) => run(),
+    retryAfter: () => false,
+    helpers: () => 0,
+    parkWriters: () => {},
+    openPeers: () => NO_PEERS,
+    commitTerms: { mayLend: nodeThread === 0, mayPassReplicas: true, maySyncSlowly: true },
+    savesInBackground: false,
+    hasDirectCalls: true,
+    mayLeaveFiles: false,
+  };
+}

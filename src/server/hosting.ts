@@ -1,0 +1,75 @@
+/**
+ * What a thread does differently in a server and in an embedded store. A server owns its threads,
+ * and waits by returning to the event loop. For the store, see `embed/guest-hosting.ts`.
+ */
+import type { PeersHost } from "../commands/generic/host.ts";
+import { secured } from "../config/tls.ts";
+import type { Devices } from "../env/world.ts";
+import type { StoreContext } from "../keyspace/context.ts";
+import type { ThreadContext } from "./context.ts";
+import { type Barrier, yieldingBarrier } from "./dispatch/barrier.ts";
+import { JOURNAL_FULL } from "./dispatch/gate.ts";
+import type { DispatchLocks } from "./dispatch/shard-locks.ts";
+import { Peers } from "./peers.ts";
+
+/** The terms on which the journal's thread lets other threads commit. */
+export type CommitTerms = {
+  /** False if this thread can be terminated, which closes its descriptors without a recall. */
+  readonly mayLend: boolean;
+  /** Without a file or a quorum, commits may pass a replica that only this thread can write to. */
+  readonly mayPassReplicas: boolean;
+  /** Other threads sync the file themselves, even on a slow disk. */
+  readonly maySyncSlowly: boolean;
+};
+
+export type Hosting = {
+  barrier(store: StoreContext, locks: DispatchLocks): Barrier;
+  /** Runs the rest of a call after the current turn, or at once if calls cannot yield. */
+  defer(run: () => void): void;
+  /** Schedules `again`. False if calls cannot yield: the caller goes on without waiting. */
+  retryAfter(ms: number, again: () => void): boolean;
+  /** How many other threads may be given a part of a load or a replay. */
+  helpers(context: ThreadContext): number;
+  /** Starts or stops parking this thread's writers until the journal has room. */
+  parkWriters(context: ThreadContext, settings: { careChanged(): void }, isOn: boolean): void;
+  /** Connections to other servers, for MIGRATE. */
+  openPeers(context: ThreadContext): PeersHost;
+  readonly commitTerms: CommitTerms;
+  /** Otherwise a save finishes under the locks, within its call, and waits for no replica. */
+  readonly savesInBackground: boolean;
+  /** The program calls the store itself. Such calls are never parked, paused or killed. */
+  readonly hasDirectCalls: boolean;
+  /** A full sync may leave a snapshot file that no save point asks for. */
+  readonly mayLeaveFiles: boolean;
+};
+
+type EventLoop = {
+  readonly devices: Devices;
+  soon(run: () => void): void;
+  after(ms: number, run: () => void): () => void;
+};
+
+export function serverHosting(loop: EventLoop): Hosting {
+  const soon = (run: () => void): void => loop.soon(run);
+  return {
+    barrier: (store, locks) => yieldingBarrier(store, locks, soon),
+    defer: soon,
+    retryAfter(ms, again) {
+      loop.after(ms, again);
+      return true;
+    },
+    helpers: ({ threads }) => threads - 1,
+    parkWriters({ gate }, settings, isOn) {
+      gate.hold(JOURNAL_FULL, isOn);
+      settings.careChanged();
+    },
+    openPeers({ config, log }) {
+      const network = secured(loop.devices.network, config, "tls-cluster", log);
+      return new Peers(network, (ms, run) => loop.after(ms, run), soon);
+    },
+    commitTerms: { mayLend: true, mayPassReplicas: false, maySyncSlowly: false },
+    savesInBackground: true,
+    hasDirectCalls: false,
+    mayLeaveFiles: true,
+  };
+}
