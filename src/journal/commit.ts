@@ -12,7 +12,8 @@
  *   lease          the lease is seen to hold after that     closed if the lease is lost
  *
  * `server/session/held-replies.ts` closes the clients. Any thread can pass `sockets`, `aof` and
- * `lease` (`committer.ts`); while another limit applies, only the journal's owner commits.
+ * `lease` (`committer.ts`); while another limit applies, only the journal's owner commits. In an
+ * embedded store that thread may not run at all: see `replica-lag.ts`.
  */
 import { assert } from "../base/assert.ts";
 import type { CommitLimit } from "../observe/replication-status.ts";

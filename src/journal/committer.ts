@@ -31,11 +31,9 @@ import {
   LOSSES,
   MAY_SYNC,
   OPENED_AT_MS,
-  PATIENCE_MS,
   SENT,
   SharedLog,
   SOCKETS,
-  STALLED_AT_MS,
   SYNC_TOOK_MS,
   SYNCED,
   SYNCED_AT_MS,
@@ -161,7 +159,7 @@ export class Committer {
     const isSent = this.writeSockets();
     if ((needsSync || this.isSyncOverdue(this.lockedAtMs)) && !this.syncFile()) return false;
     // The lease is checked last, since the process may stall at any earlier point.
-    if (!(isSent || this.isOutOfPatience()) || !this.holdsLease()) return false;
+    if (!isSent || !this.holdsLease()) return false;
     fields[COMMITS]!++;
     this.waiting |= reader.commit(reader.next);
     return !reader.isBefore(until);
@@ -270,24 +268,14 @@ export class Committer {
       const sent = fields[row + SENT]!;
       if (sent === fields[END]) continue;
       // CLIENT KILL takes effect with its reply, even if the owner wakes later.
-      if (
-        descriptor >= 0 &&
-        !context.clients.isKilled(fields[row + CLIENT_ROW]!, fields[row + CLIENT_ID]!)
-      ) {
+      if (!context.clients.isKilled(fields[row + CLIENT_ROW]!, fields[row + CLIENT_ID]!)) {
         fields[IN_DOUBT] = descriptor;
         fields[row + SENT]! += descriptors.send(descriptor, bytes, sent - fields[BASE]!, length);
         fields[IN_DOUBT] = -1;
       }
       isSent &&= fields[row + SENT] === fields[END];
     }
-    if (isSent) fields[STALLED_AT_MS] = -1;
     return isSent;
-  }
-
-  private isOutOfPatience(): boolean {
-    const { fields } = this.log;
-    if (fields[STALLED_AT_MS]! < 0) fields[STALLED_AT_MS] = this.lockedAtMs;
-    return this.lockedAtMs - fields[STALLED_AT_MS]! >= fields[PATIENCE_MS]!;
   }
 
   private holdsLease(): boolean {

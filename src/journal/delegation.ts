@@ -39,7 +39,6 @@ import {
   LOSSES,
   MAY_SYNC,
   OPENED_AT_MS,
-  PATIENCE_MS,
   SENT,
   SharedLog,
   SKIPS_ASIDES,
@@ -53,8 +52,6 @@ import {
 import type { LogReader, StreamLog } from "./stream-log.ts";
 
 export const FOREVER: number = Number.POSITIVE_INFINITY;
-/** The owner of an embedded store is the application's thread, which may wait for the writer. */
-const STORE_PATIENCE_MS = 1000;
 /** How long a broken store waits for a holder of the lock, which may never release it. */
 const BROKEN_MS = 1000;
 const SLEEP_MS = 10;
@@ -115,16 +112,14 @@ export class Delegation {
     const { log, merge, reader } = this.parts;
     const { fields } = shared;
     assert(this.state === "owned" && reader.isAllCommitted, "a delegation with open commits");
-    const mayLag = host.mayPassReplicas && file === null && host.context.groups === null;
-    if (!host.mayLend && !mayLag) return;
+    if (!host.mayLend) return;
     fields[FILE] = file === null ? -1 : file.lend(this.recall);
-    if ((file !== null && fields[FILE] < 0) || !this.lendSockets(file, mayLag)) return;
+    if ((file !== null && fields[FILE] < 0) || !this.lendSockets(file)) return;
     shared.restart(log.end);
     fields[BACKLOG] = host.hasBacklog() ? log.backlogBytes : -1;
     fields[SKIPS_ASIDES] = Number(file !== null && !log.isFiledWhole);
     fields[MAY_SYNC] = Number(host.maySyncSlowly || file?.syncsFast === true);
     fields[LOSSES] = losses;
-    fields[PATIENCE_MS] = mayLag ? STORE_PATIENCE_MS : FOREVER;
     fields[DATABASE] = merge.pieces.database;
     fields[IS_WITHIN] = Number(merge.pieces.isWithin);
     fields[SYNCED] = file?.isDirty ? -1 : log.end;
@@ -136,22 +131,22 @@ export class Delegation {
   }
 
   /** False if commits would have to wait for the owner anyway. */
-  private lendSockets(file: AppendFile | null, mayLag: boolean): boolean {
-    const { followers, host } = this;
+  private lendSockets(file: AppendFile | null): boolean {
+    const { followers } = this;
     const { log } = this.parts;
     const { fields } = this.shared;
     let count = 0;
     for (const reader of log.readers) {
       const { socket } = reader;
       if (reader === file || reader.isAwaited === false) continue;
-      const isLendable = socket !== undefined && host.mayLend && reader.offset === log.end;
-      const descriptor = isLendable ? socket.lend(this.recall) : -1;
-      if ((descriptor < 0 && !mayLag) || count === SOCKETS_MAX) return false;
+      if (socket === undefined || reader.offset !== log.end || count === SOCKETS_MAX) return false;
+      const descriptor = socket.lend(this.recall);
+      if (descriptor < 0) return false;
       const row = socketRow(count);
       fields[row + DESCRIPTOR] = descriptor;
       fields[row + SENT] = log.end;
-      fields[row + CLIENT_ROW] = socket?.row ?? -1;
-      fields[row + CLIENT_ID] = socket?.id ?? -1;
+      fields[row + CLIENT_ROW] = socket.row;
+      fields[row + CLIENT_ID] = socket.id;
       followers[count++] = reader;
     }
     if (followers.length > count) followers.length = count;
@@ -247,7 +242,6 @@ export class Delegation {
     for (let socket = 0; socket < followers.length; socket++) {
       const row = socketRow(socket);
       const follower = followers[socket]!;
-      if (fields[row + DESCRIPTOR]! < 0) continue;
       assert(follower.offset === this.openedAt, "two threads have written to a follower");
       follower.offset = fields[row + SENT]!;
       follower.socket!.countStreamed(follower.offset - this.openedAt);

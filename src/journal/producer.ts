@@ -8,6 +8,7 @@ import { Committer } from "./committer.ts";
 import type { JournalDeps } from "./journal-deps.ts";
 import type { JournalOwner } from "./journal-owner.ts";
 import { JournalWriter } from "./journal-writer.ts";
+import { ReplicaLag } from "./replica-lag.ts";
 import { RingWriter } from "./ring.ts";
 import { RingCommitPoint } from "./ring-commit-point.ts";
 
@@ -88,8 +89,10 @@ export class Producer {
     if (context.groups?.isDivided) writer.across = new AcrossScopes(context);
     const isOwner = reader === context.thread;
     this.committer = end.hasSharedLog && !isOwner ? this.openCommitter(ring, reader) : null;
+    const mayLag = !isOwner && parts.hosting.commitTerms.mayPassReplicas;
     context.commitPoint = new RingCommitPoint(end, waiting, {
       committer: this.committer,
+      lag: mayLag ? new ReplicaLag(end, context) : null,
       journal: () => (journals.current?.ring === ring ? journals.current : null),
       ringReader: () => parts.ring(reader),
     });

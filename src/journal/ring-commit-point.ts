@@ -4,6 +4,7 @@ import type { Waiting } from "../memory/lock.ts";
 import type { CommitPoint } from "../server/commit-point.ts";
 import type { Committer } from "./committer.ts";
 import type { Journal } from "./journal.ts";
+import type { ReplicaLag } from "./replica-lag.ts";
 import type { RingWriter } from "./ring.ts";
 
 export type CommitHost = {
@@ -13,6 +14,8 @@ export type CommitHost = {
   ringReader(): void;
   /** Null on that thread, and if it is the only one that can commit. */
   readonly committer: Committer | null;
+  /** Only on the other threads of an embedded store. */
+  readonly lag?: ReplicaLag | null;
 };
 
 export class RingCommitPoint implements CommitPoint {
@@ -39,7 +42,7 @@ export class RingCommitPoint implements CommitPoint {
   }
 
   isCommitted(place: number): boolean {
-    return this.ring.isCommitted(place);
+    return this.host.lag?.isAccepted === true || this.ring.isCommitted(place);
   }
 
   isRead(place: number): boolean {
@@ -74,7 +77,8 @@ export class RingCommitPoint implements CommitPoint {
     if (isWithinScript) journal?.turnWithinScript();
     else journal?.turn();
     const isUnderWay = journal !== null || host.committer?.commit(!isWithinScript) === true;
-    if (ring.isCommitted(place)) return true;
+    if (this.isCommitted(place)) return true;
+    host.lag?.missed(place);
     ring.wantCommit();
     // Group commit: writes that arrive during a commit are requested when it wakes this thread.
     if (!isUnderWay && !ring.isRead(place) && ring.isCommitted(this.asked)) {

@@ -26,42 +26,37 @@ export const SKIPS_ASIDES = 4;
 export const MAY_SYNC = 5;
 /** The count of lost leases that the owner has dealt with. */
 export const LOSSES = 6;
-/** How long commits wait for the owner on behalf of a socket. */
-export const PATIENCE_MS = 7;
-export const OPENED_AT_MS = 8;
+export const OPENED_AT_MS = 7;
 
 // The holder of the lock changes these.
-export const BASE = 9;
-export const END = 10;
+export const BASE = 8;
+export const END = 9;
 /** The state of the `Merge` at END. */
-export const DATABASE = 11;
-export const IS_WITHIN = 12;
+export const DATABASE = 10;
+export const IS_WITHIN = 11;
 /** The file has the log up to this offset, in so many more bytes. */
-export const FILED = 13;
-export const FILED_BYTES = 14;
+export const FILED = 12;
+export const FILED_BYTES = 13;
 /** The disk has the file up to this offset, or -1. */
-export const SYNCED = 15;
+export const SYNCED = 14;
 /** When the owner last ran or the file was last synced, and how long that sync took. */
-export const SYNCED_AT_MS = 16;
-export const SYNC_TOOK_MS = 17;
-/** Since when a socket has held up the commits, or -1. */
-export const STALLED_AT_MS = 18;
+export const SYNCED_AT_MS = 15;
+export const SYNC_TOOK_MS = 16;
 /** The descriptor of a call that is under way, has failed, or whose thread has ended; or -1. */
-export const IN_DOUBT = 19;
-export const COMMITS = 20;
+export const IN_DOUBT = 17;
+export const COMMITS = 18;
 /** The number of asides, none of which ends before FILED. */
-export const ASIDES = 21;
-const ERROR_LENGTH = 22;
+export const ASIDES = 19;
+const ERROR_LENGTH = 20;
 
 // The row of a socket.
-/** -1 if only the owner can write to it. */
 export const DESCRIPTOR = 0;
 export const SENT = 1;
 export const CLIENT_ROW = 2;
 export const CLIENT_ID = 3;
 
 export const SOCKETS_MAX: number = REPLICAS_MAX;
-const SOCKETS_AT = 23;
+const SOCKETS_AT = 21;
 const ASIDES_AT: number = SOCKETS_AT + 4 * SOCKETS_MAX;
 const ASIDES_MAX = 256;
 const FIELDS: number = ASIDES_AT + 2 * ASIDES_MAX;
@@ -122,7 +117,6 @@ export class SharedLog {
     fields[FILED] = offset;
     fields[FILED_BYTES] = 0;
     fields[SYNC_TOOK_MS] = 0;
-    fields[STALLED_AT_MS] = -1;
     fields[IN_DOUBT] = -1;
     fields[COMMITS] = 0;
     fields[ASIDES] = 0;

@@ -16,7 +16,7 @@ import { Peers } from "./peers.ts";
 export type CommitTerms = {
   /** False if this thread can be terminated, which closes its descriptors without a recall. */
   readonly mayLend: boolean;
-  /** Without a file or a quorum, commits may pass a replica that only this thread can write to. */
+  /** Without a file or a quorum, replicas lag while they hold up commits: see `ReplicaLag`. */
   readonly mayPassReplicas: boolean;
   /** Other threads sync the file themselves, even on a slow disk. */
   readonly maySyncSlowly: boolean;

@@ -94,3 +94,22 @@ test("replicas lag while a worker that has made the store blocks, and then catch
   Atomics.notify(flag, 0);
   await until("the replica has all writes", async () => replica.get("n") === "100");
 });
+
+test("replicas lag while the creator blocks and only it could commit", async (t) => {
+  const store = open();
+  const replica = await openReplica((await store.listen()).url);
+  t.after(() => replica.close().then(() => store.close()));
+  store.incr("n");
+  await store.callAsync("WAIT", 1, 0);
+  // Other threads go by the creator's count of replicas for a second.
+  store.call("CONFIG", "SET", "min-replicas-to-write", 1, "min-replicas-max-lag", 100);
+  const code = `try {
+      for (const end = Date.now() + 1500; Date.now() < end; Atomics.wait(flag, 0, 0, 10))
+        store.incr("n");
+      await store.callAsync("SET", "end", "reached");
+    } finally { stop(); }`;
+  blockFor(t, store, code);
+  assert.equal(store.get("end"), "reached");
+  await until("the replica has all writes", async () => replica.get("end") === "reached");
+  assert.equal(replica.get("n"), store.get("n"));
+});
