@@ -1,7 +1,7 @@
 /** A replica whose first thread stands still while the primary's last writes reach its socket. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { line, startTrio, writerFirst } from "../quorum/members.ts";
+import { line, startTrio, type Trio, writerFirst } from "../quorum/members.ts";
 import { needsOurs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import type { RespClient } from "../support/resp.ts";
@@ -126,9 +126,15 @@ test("a FAILOVER that was aborted meanwhile does not promote", needsOurs(), asyn
 });
 
 for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: "key=a|b" } })) {
+  const settled = async (members: Trio) => {
+    // If the scope's writer is slow to start, its fallback serves first, and then hands it back.
+    if (name === "scope") await members[0].untilSays("DEL key", ":0");
+    return writerFirst(members, "key");
+  };
+
   test(`SIGTERM of a ${name}'s follower keeps a long stream`, needsOurs(), async (t) => {
     const members = await startTrio(t, { ...scopes, appendonly: "yes" });
-    const [owner, slow, other] = await writerFirst(members, "key");
+    const [owner, slow, other] = await settled(members);
     await owner.say("SET key 0");
     await slow.untilSays("GET key", "0");
     await other.kill();
@@ -143,7 +149,7 @@ for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: "key=
 
   test(`the vote of a ${name} does not overtake the socket`, needsOurs(), async (t) => {
     const members = await startTrio(t, { ...scopes, "busy-reply-threshold": 0 });
-    const [owner, slow, other] = await writerFirst(members, "key");
+    const [owner, slow, other] = await settled(members);
     await owner.say("SET key 0");
     for (const member of [slow, other]) await member.untilSays("GET key", "0");
     await other.kill();
