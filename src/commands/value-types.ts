@@ -1,5 +1,5 @@
 /** The types of values, one line each; see `ValueType`. */
-import type { ValueType } from "../keyspace/value-type.ts";
+import type { ValueType } from "../keyspace/database.ts";
 import { HASH_TYPE } from "./hash/type.ts";
 import { JSON_TYPE } from "./json/type.ts";
 import { LIST_TYPE } from "./list/type.ts";

@@ -1,11 +1,10 @@
 /** Adds the keys of an RDB file to the store, one at a time. The key's shard must be locked. */
 import { Args } from "../base/args.ts";
-import type { Database } from "../keyspace/database.ts";
+import type { Database, ValueType } from "../keyspace/database.ts";
 import { outdateIndexes } from "../keyspace/index-hooks.ts";
 import { dropLoaded, linkLoaded } from "../keyspace/link-loaded.ts";
 import { LOAD_MORE, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../keyspace/loaded-value.ts";
 import type { Store } from "../keyspace/store.ts";
-import type { ValueType } from "../keyspace/value-type.ts";
 import { SLOTS } from "../limits.ts";
 import type { KeyHead } from "../rdb/file.ts";
 import type { RdbReader } from "../rdb/reader.ts";

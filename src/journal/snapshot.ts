@@ -12,7 +12,7 @@
 import type { ViewedRange } from "../base/byte-range.ts";
 import { keySlot } from "../base/crc16.ts";
 import { bigStart, pin, unpin } from "../keyspace/big-string.ts";
-import type { Database } from "../keyspace/database.ts";
+import { type Database, SAVED } from "../keyspace/database.ts";
 import { addGarbage, type ShardLocks } from "../keyspace/flush.ts";
 import { holdForSnapshot } from "../keyspace/held.ts";
 import {
@@ -25,7 +25,6 @@ import {
 import { ALL_KEYS, type KeyChoice } from "../keyspace/key-choice.ts";
 import { beginValue, saveKey, saveKeyHead } from "../keyspace/save-key.ts";
 import type { Store } from "../keyspace/store.ts";
-import { SAVED } from "../keyspace/value-type.ts";
 import {
   CHUNK_SHIFT,
   H_KEPT_MAX,

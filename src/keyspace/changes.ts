@@ -8,15 +8,23 @@ import { keySlot } from "../base/crc16.ts";
 import { H_FLUSHES, S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StoreContext } from "./context.ts";
-import type { Database } from "./database.ts";
 import { INDEXED, outdateIndexes } from "./index-hooks.ts";
 import { I_FIRST, INTEREST_KEYS } from "./interest.ts";
+import type { Records } from "./records.ts";
 
 export const DIRTY: number = statIndex("dirty");
 
 /** Events of a whole new value, by whether Redis sends "overwritten" before or after them. */
 const OVERWRITES_FIRST = /^set$|(?<!^re)store$/;
 const OVERWRITES_LAST: ReadonlySet<string> = new Set(["rename_to", "copy_to", "restore"]);
+
+type Database = Records & {
+  readonly index: number;
+  readonly scopeFirst: number;
+  readonly scopeLast: number;
+  readonly changes: Changes;
+  typeOf(p: number): { readonly name: string };
+};
 
 export class Changes {
   private readonly db: Database;

@@ -45,12 +45,11 @@ import { RdbWriter } from "../rdb/writer.ts";
 import { Elements } from "../structures/element.ts";
 import { KEPT } from "../structures/record.ts";
 import type { Keeping, StoreContext } from "./context.ts";
-import type { Database } from "./database.ts";
+import { type Database, SAVED } from "./database.ts";
 import { KeptFilter } from "./kept-filter.ts";
 import type { KeyChoice } from "./key-choice.ts";
 import { saveKey, saveRest } from "./save-key.ts";
 import { SnapshotTables } from "./snapshot-tables.ts";
-import { SAVED } from "./value-type.ts";
 
 /** Bit of S_INTEREST: the snapshot under way has not seen all of the shard. */
 export const KEEPING = 128;

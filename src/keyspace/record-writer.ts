@@ -29,9 +29,10 @@ import {
 } from "../structures/record.ts";
 import { NO_EXPIRY } from "../structures/segment.ts";
 import { BIG_BLOCK_LOOSE } from "./big-string.ts";
+import type { Changes } from "./changes.ts";
 import type { StoreContext } from "./context.ts";
-import type { Database } from "./database.ts";
 import { settleValue, unitsOfValue, V_KIND, valueWord } from "./large-value.ts";
+import type { Records } from "./records.ts";
 import type { SlotTables } from "./slot-tables.ts";
 
 /** Longest value of a short record. */
@@ -43,6 +44,21 @@ const ROOM_SHIFT = 3;
 export const KEEP_EXPIRY = -1;
 /** Expiry argument of `write`: the record has none afterwards. */
 export const NO_EXPIRY_MS = 0;
+
+type Database = Records & {
+  readonly changes: Changes;
+  head(p: number): number;
+  kindOf(p: number): number;
+  accessOf(p: number): number;
+  valueAt(p: number): number;
+  valueLength(p: number): number;
+  areaBytes(p: number): number;
+  blockOf(p: number): number;
+  unitsOf(p: number): number;
+  unitsAfter(p: number): number;
+  setAccess(p: number, access: number): void;
+  dropValue(p: number, slot: number): number;
+};
 
 export class RecordWriter {
   private readonly db: Database;

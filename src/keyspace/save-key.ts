@@ -2,8 +2,7 @@
 import { RDB_VERSION_MAX } from "../limits.ts";
 import { versionOfType, writeKey } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
-import type { Database } from "./database.ts";
-import { SAVED } from "./value-type.ts";
+import { type Database, SAVED } from "./database.ts";
 
 /** Prepares a writer for a value, and returns the value's RDB type. */
 export function beginValue(db: Database, p: number, to: RdbWriter): number {

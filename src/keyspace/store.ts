@@ -4,9 +4,8 @@
  */
 
 import { StoreContext, type StoreOptions } from "./context.ts";
-import { Database } from "./database.ts";
+import { Database, type ValueType } from "./database.ts";
 import { KeptValues } from "./kept-values.ts";
-import type { ValueType } from "./value-type.ts";
 
 export class Store extends StoreContext {
   declare kept: KeptValues;

@@ -9,12 +9,11 @@
 
 import type { Args } from "../../base/args.ts";
 import { addInt64, fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
-import type { Database } from "../../keyspace/database.ts";
+import { type Database, SAVED } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
 import { LOAD_BAD, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { beginValue } from "../../keyspace/save-key.ts";
-import { SAVED } from "../../keyspace/value-type.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -5,10 +5,9 @@
 
 import type { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
-import type { Database } from "../../keyspace/database.ts";
+import { type Database, SAVED } from "../../keyspace/database.ts";
 import { heldVersion } from "../../keyspace/held.ts";
 import { beginValue } from "../../keyspace/save-key.ts";
-import { SAVED } from "../../keyspace/value-type.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { writeKey } from "../../rdb/file.ts";

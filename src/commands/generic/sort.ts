@@ -5,11 +5,10 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import type { Database } from "../../keyspace/database.ts";
+import type { Database, ValueType } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
 import { LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
-import type { ValueType } from "../../keyspace/value-type.ts";
 import { OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { KeySpec } from "../grammar.ts";

@@ -14,7 +14,7 @@
  */
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { dropEntry, linkEntry, readEntry, takeText } from "../../keyspace/big-entry.ts";
-import type { Database } from "../../keyspace/database.ts";
+import { type Database, SAVED } from "../../keyspace/database.ts";
 import { beginLoadedElements } from "../../keyspace/elements.ts";
 import { settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import {
@@ -25,7 +25,6 @@ import {
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
-import { SAVED } from "../../keyspace/value-type.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
 import { type RdbReader, VALKEY_TYPES, VALKEY_VERSION } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";

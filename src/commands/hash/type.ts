@@ -1,10 +1,10 @@
 import type { ByteRange } from "../../base/byte-range.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { entryBlock, unlinkBlock } from "../../keyspace/big-entry.ts";
+import type { ValueType } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
 import { eachElementBlock, freeElements } from "../../keyspace/elements.ts";
 import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import type { ValueType } from "../../keyspace/value-type.ts";
 import { HASH, HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 import { expireFields } from "./field-expiry.ts";

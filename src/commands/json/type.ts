@@ -1,7 +1,7 @@
 import { copyLong } from "../../base/bytes.ts";
 import { decodeCbor } from "../../json/cbor.ts";
 import { normalize } from "../../json/text.ts";
-import type { Database } from "../../keyspace/database.ts";
+import { type Database, SAVED, type ValueType } from "../../keyspace/database.ts";
 import {
   LOAD_BAD,
   LOAD_NO_MEMORY,
@@ -9,7 +9,6 @@ import {
   type LoadedValue,
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
-import { SAVED, type ValueType } from "../../keyspace/value-type.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import {
   JSON_TYPE_NAME,

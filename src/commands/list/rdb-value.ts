@@ -13,7 +13,7 @@
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { dropEntry, takeText } from "../../keyspace/big-entry.ts";
 import { bigStart } from "../../keyspace/big-string.ts";
-import type { Database } from "../../keyspace/database.ts";
+import { type Database, SAVED } from "../../keyspace/database.ts";
 import { makeValue, settleValue } from "../../keyspace/large-value.ts";
 import {
   LOAD_BAD,
@@ -22,7 +22,6 @@ import {
   type LoadedValue,
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
-import { SAVED } from "../../keyspace/value-type.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { isDisputedText } from "../../rdb/back-lengths.ts";

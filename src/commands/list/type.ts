@@ -1,8 +1,7 @@
 import { copyReference, entryBlock, entryCopy, unlinkBlock } from "../../keyspace/big-entry.ts";
 import { bigStart } from "../../keyspace/big-string.ts";
-import type { Database } from "../../keyspace/database.ts";
+import type { Database, ValueType } from "../../keyspace/database.ts";
 import { makeValue, settleValue, V_COUNT, valueWord } from "../../keyspace/large-value.ts";
-import type { ValueType } from "../../keyspace/value-type.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import {
   EntryText,

@@ -8,12 +8,11 @@
  * A set is loaded as one of entries and gets its encoding at the end, unless it is soon too large.
  */
 import { int64 } from "../../base/int64.ts";
-import type { Database } from "../../keyspace/database.ts";
+import { type Database, SAVED } from "../../keyspace/database.ts";
 import { addElement } from "../../keyspace/elements.ts";
 import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import { LOAD_BAD, LOADED, type LoadedValue, loadFailure } from "../../keyspace/loaded-value.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
-import { SAVED } from "../../keyspace/value-type.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";

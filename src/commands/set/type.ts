@@ -1,6 +1,6 @@
+import type { ValueType } from "../../keyspace/database.ts";
 import { eachElementBlock, freeElements } from "../../keyspace/elements.ts";
 import { V_COUNT, valueWord } from "../../keyspace/large-value.ts";
-import type { ValueType } from "../../keyspace/value-type.ts";
 import { SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
 import { makeLarge } from "./build.ts";
 import { Member } from "./member.ts";

@@ -26,9 +26,8 @@
 import { copyLong } from "../../base/bytes.ts";
 import { fromNumber, int64 } from "../../base/int64.ts";
 import { bigStart } from "../../keyspace/big-string.ts";
-import type { Database } from "../../keyspace/database.ts";
+import { type Database, SAVED } from "../../keyspace/database.ts";
 import { V_TREE, valueWord } from "../../keyspace/large-value.ts";
-import { SAVED } from "../../keyspace/value-type.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";

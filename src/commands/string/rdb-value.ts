@@ -3,14 +3,13 @@
 import { copyBytes, copyLong } from "../../base/bytes.ts";
 import { INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../../base/int64.ts";
 import { bigStart, makeBigBlock } from "../../keyspace/big-string.ts";
-import type { Database } from "../../keyspace/database.ts";
+import { type Database, SAVED } from "../../keyspace/database.ts";
 import {
   LOAD_NO_MEMORY,
   LOADED,
   type LoadedValue,
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
-import { SAVED } from "../../keyspace/value-type.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { RdbReader } from "../../rdb/reader.ts";

@@ -1,4 +1,4 @@
-import type { ValueType } from "../../keyspace/value-type.ts";
+import type { ValueType } from "../../keyspace/database.ts";
 import {
   STRING_BIG,
   STRING_BYTES,

@@ -33,7 +33,6 @@ import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
-import type { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import {
   changesLibraries,
@@ -64,7 +63,10 @@ export type ExecParts = {
   readonly nested: NestedCalls;
   readonly serving: Serving;
   readonly engine: ScriptEngine;
-  readonly locked: Pick<LockedCalls, "wait">;
+  readonly locked: {
+    /** Handles an unavailable lock, and returns the outcome. */
+    wait(session: Session, command: Command, reply: Reply, shard: number): number;
+  };
   readonly host: ExecHost;
 };
 

@@ -1,22 +1,53 @@
 /** Starts and ends a session's waits: for a lock, a pause, a deferred reply or an event. */
 import { assert } from "../../base/assert.ts";
-import type { Block } from "../../commands/session.ts";
+import type { Block, Session } from "../../commands/session.ts";
+import type { Link } from "../../env/env.ts";
+import type { ClientTotals } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import type { ThreadContext } from "../context.ts";
 import { PARKED } from "../dispatch/outcome.ts";
-import type { ClientSession } from "./client-session.ts";
-import type { WaitsFor } from "./phase.ts";
+import type { BlockedClient } from "./blocked.ts";
+import type { SessionRow } from "./client-row.ts";
+import type { SessionInput } from "./input.ts";
+import type { SessionOutput } from "./output.ts";
+import type { Phase, WaitsFor } from "./phase.ts";
+import type { Pushes } from "./pushes.ts";
+import type { SessionHost } from "./session-host.ts";
 
 const BLOCKED = statIndex("blocked_clients");
 const NET_INPUT = statIndex("net_input_bytes");
 /** `hasLeft` looks for the end of the input after at most this many bytes. */
 const lookAhead = new Uint8Array(16 << 10);
 
+type WaitingSession = Session &
+  BlockedClient & {
+    readonly server: ThreadContext;
+    readonly host: SessionHost<WaitingSession>;
+    readonly link: Link;
+    readonly input: SessionInput;
+    readonly output: SessionOutput;
+    readonly pushes: Pushes;
+    readonly shown: SessionRow;
+    readonly totals: ClientTotals;
+    readonly phase: Phase;
+    readonly isClosing: boolean;
+    readonly isRunning: boolean;
+    readonly isReadingPaused: boolean;
+    hasAfterRequestWork: boolean;
+    lastCommand: number;
+    requestDone(reply: Reply, mark: number): boolean;
+    turnDone(): void;
+    resume(): void;
+    sendDue(): void;
+    giveUp(): void;
+  };
+
 export class SessionWaits {
   reason: WaitsFor = "nothing";
-  private readonly session: ClientSession;
+  private readonly session: WaitingSession;
 
-  constructor(session: ClientSession) {
+  constructor(session: WaitingSession) {
     this.session = session;
   }
 
