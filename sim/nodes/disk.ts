@@ -5,7 +5,7 @@
  */
 import type { Random } from "../../src/base/random.ts";
 import type { Disk } from "../../src/env/disk.ts";
-import { folderOf, MemoryDisk, type MemoryFile } from "../../src/env/memory-disk.ts";
+import { folderOf, MemoryDisk, MemoryFile } from "../../src/env/memory-disk.ts";
 
 /** Small, since the files of a run are. */
 const SECTOR_BYTES = 64;
@@ -52,12 +52,12 @@ export class FaultyDisk extends MemoryDisk {
     return "No space left on device";
   }
 
-  /** As on ext4 and XFS, the sync of a new file keeps its name too. */
   /** Blocking and background syncs take turns. */
   protected override syncsFast(file: MemoryFile): boolean {
     return this.state === "sound" && file.size % 3 === 0;
   }
 
+  /** As on ext4 and XFS, the sync of a new file keeps its name too. */
   protected override sync(file: MemoryFile, size: number): string | null {
     for (const [path, named] of this.files) if (named === file) this.durable.set(path, file);
     return super.sync(file, size);
@@ -81,6 +81,20 @@ export class FaultyDisk extends MemoryDisk {
   erase(isErased: (path: string) => boolean): void {
     for (const files of [this.files, this.durable])
       for (const path of files.keys()) if (isErased(path)) files.delete(path);
+  }
+
+  /** Returns a function that puts these files back as they are now. */
+  keep(isKept: (path: string) => boolean): () => void {
+    const copies = new Map<string, MemoryFile>();
+    for (const [path, { bytes }] of this.files) {
+      if (!isKept(path)) continue;
+      copies.set(path, new MemoryFile());
+      copies.get(path)!.append(bytes);
+    }
+    return () => {
+      this.erase(isKept);
+      for (const [path, copy] of copies) this.files.set(path, copy);
+    };
   }
 
   cutPower(): void {

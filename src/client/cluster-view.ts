@@ -126,6 +126,16 @@ function ownersBy<Line extends NodeLine>(lines: readonly Line[]): (Line | undefi
   return owners;
 }
 
+/** A slot has an owner if any node has heard a claim that a silent primary cannot repeat. */
+function addSilentOwners(owners: (Member | undefined)[], members: readonly Member[]): void {
+  if (!owners.includes(undefined)) return;
+  const silent = new Map(members.filter((one) => !isUp(one)).map((one) => [one.id, one]));
+  const lines = members.flatMap(({ sees }) => sees.filter(({ id }) => silent.has(id)));
+  ownersBy(lines).forEach((line, slot) => {
+    owners[slot] ??= line && silent.get(line.id);
+  });
+}
+
 function disputesOf(witness: Member, owners: View["owners"]): Dispute[] {
   const disputes = new Map<string, Dispute>();
   ownersBy(witness.sees).forEach((believed, slot) => {
@@ -141,6 +151,7 @@ function disputesOf(witness: Member, owners: View["owners"]): Dispute[] {
 /** Fills in the members' `slots`, and makes their names unique. */
 export function mergeView(seed: string, members: readonly Member[]): View {
   const owners = ownersBy(members);
+  addSilentOwners(owners, members);
   owners.forEach((owner, slot) => owner?.slots.push(slot));
   const twins = members.filter((a) => members.some((b) => a !== b && a.name === b.name));
   for (const twin of twins) twin.name = twin.address;

@@ -50,6 +50,7 @@ export class Ballot {
       );
       return;
     }
+    this.#busSender.tellMissedSlots(candidate, header);
     const epoch = view.currentEpoch;
     view.lastVoteEpoch = epoch;
     const primary = candidate.primary!;

@@ -26,7 +26,7 @@ import {
   PACKET_KINDS,
   type PingBody,
 } from "../bus/packet.ts";
-import type { BusLink, ClusterNode } from "./node.ts";
+import { type BusLink, type ClusterNode, slotsBeyond } from "./node.ts";
 import type { View } from "./view.ts";
 
 /** The minimum number of gossip entries in a ping, not counting unreachable nodes. */
@@ -92,6 +92,14 @@ export class BusSender {
     const isUnsaved = this.#claim.replicaOf !== "" || this.#claim.configEpoch < configEpoch;
     if (owner !== myself || !isUnsaved)
       this.answer(node, { kind: "update", id, configEpoch, slots: slots.claimsOf(owner) });
+  }
+
+  /** Tells a replica of the slots that it has missed, since its failed primary cannot. */
+  tellMissedSlots(replica: ClusterNode, { configEpoch, slots }: Header): void {
+    const { primary } = replica;
+    if (primary === null || (primary.isWorking && primary.crashedMs === 0)) return;
+    const missed = slotsBeyond(this.#view.slots.claimsOf(primary), slots);
+    if (missed.length > 0 && primary.configEpoch >= configEpoch) this.correct(replica, primary);
   }
 
   broadcast(

@@ -46,6 +46,7 @@ export class Claims {
     const claimant = sender.isPrimary ? sender : sender.primary;
     if (claimant !== null && !sameSlots(claimant.slots, header.slots)) {
       if (sender.isPrimary) this.#apply(sender, header.configEpoch, header.slots);
+      else this.#busSender.tellMissedSlots(sender, header);
       this.#correct(sender, header);
     }
     this.#leaveChain();
@@ -57,12 +58,7 @@ export class Claims {
     const view = this.#view;
     const node = view.nodes.find(body.id);
     if (node === null || node.configEpoch > body.configEpoch) return;
-    // The epoch alone may be known from one of its replicas.
-    const mine = view.myself.speaksFor;
-    const isOutbid =
-      mine.configEpoch < body.configEpoch &&
-      slotsBeyond(body.slots, node.slots).some((slot) => mine.hasSlot(slot));
-    if (node.configEpoch === body.configEpoch && (!isOutbid || node === view.myself)) return;
+    if (node.configEpoch === body.configEpoch && !this.#isNews(node, body.slots)) return;
     if (node === view.myself) {
       // This node's file had an older epoch than others know, so they would reject its claim.
       node.configEpoch = body.configEpoch;
@@ -74,6 +70,21 @@ export class Claims {
     view.changed();
     this.#apply(node, body.configEpoch, body.slots);
     this.#leaveChain();
+  }
+
+  /**
+   * Whether a claim under a known epoch changes the slots of this shard. The epoch alone may have
+   * come from a replica, and the primary with the greatest epoch takes no new one for an import.
+   */
+  #isNews(node: ClusterNode, claimed: Uint8Array): boolean {
+    const { myself, slots } = this.#view;
+    const mine = myself.speaksFor;
+    const gained = slotsBeyond(claimed, node.slots);
+    if (node !== myself.primary)
+      return mine.configEpoch < node.configEpoch && gained.some((slot) => mine.hasSlot(slot));
+    const wins = (slot: number): boolean =>
+      slots.isFree(slot) || slots.ownerOf(slot)!.configEpoch < node.configEpoch;
+    return node.isPrimary && gained.some(wins);
   }
 
   /**

@@ -34,7 +34,12 @@ export function busAdvice(caller: Member, called: Member): string {
 function disagreement(view: View): string | null {
   const [pair] = strangers(view);
   if (pair !== undefined) return busAdvice(...pair);
-  return view.disputes[0] === undefined ? null : disputeText(view, view.disputes[0]);
+  // Nodes that have missed a dead owner's claim only agree once it is replaced.
+  const dispute = view.disputes.find(
+    ({ believed, owner, witness }) =>
+      owner === undefined || isUp(owner) || believed?.id === (witness.primaryId ?? witness.id),
+  );
+  return dispute === undefined ? null : disputeText(view, dispute);
 }
 
 /** Waits until the nodes know each other, agree about the slots, and `also` returns null. */
