@@ -154,16 +154,23 @@ export class Survival {
   }
 
   /**
-   * A slow read can keep the winner of a quorum from writing for seconds, and who returns meanwhile
-   * is too late for the election. Otherwise the first write, which is now, dates it well enough.
+   * A slow read can keep the winner of a quorum from writing for seconds, and a crash that of a
+   * cluster. A server that returns meanwhile is too late for the election. Otherwise the first
+   * write, which is now, dates it well enough.
    */
-  private electedMs({ name }: SimServer, sinceMs: number): number {
+  private electedMs(writer: SimServer, sinceMs: number): number {
+    const { name } = writer;
     const { stage } = this;
     const { nowMs } = stage.time;
     const timeOf = (text: string): number => {
       const event = stage.events.findLast((one) => one.includes(` ${name}: ${text}`));
       return nowMs - Number(stage.elapsed(nowMs)) + Number.parseFloat(event ?? "");
     };
+    const tookOverMs = timeOf("This node has taken over");
+    const hasDied = this.moments.some(
+      ({ atMs, dead }) => atMs > tookOverMs && dead.includes(writer),
+    );
+    if (hasDied && tookOverMs > sinceMs) return tookOverMs;
     const wonMs = timeOf("Quorum: elected");
     const wasHeldUp = timeOf("a read stalls") <= wonMs && wonMs < timeOf("the read has ended");
     return wasHeldUp && wonMs > sinceMs ? wonMs : nowMs;
@@ -220,8 +227,12 @@ export class Survival {
       ({ atMs }) => atMs <= endMs && atMs > endMs - timeoutMs - ELECTION_MS,
     );
     const underWay = write.server === previous ? this.whileUnderWay(write, holder) : [];
-    const isKeptOut = ({ absent, atMs, cut, dead }: Moment): boolean =>
+    // A process that lives through a single poll has had no time for a heartbeat.
+    const isBetweenDeaths = (i: number): boolean =>
+      [i - 1, i + 1].every((at) => moments[at]?.dead.includes(holder));
+    const isKeptOut = ({ absent, atMs, cut, dead }: Moment, i: number): boolean =>
       absent.includes(holder) ||
+      isBetweenDeaths(i) ||
       underWay.includes(atMs) ||
       cut.some(([a, b]) => a === holder && (b === writer || (b !== previous && !dead.includes(b))));
     if (longestRun(moments.map(isKeptOut)) * POLL_MS >= timeoutMs * (1 - HEARTBEAT_SHARE))

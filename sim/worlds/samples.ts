@@ -55,7 +55,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "cluster-storm": {
     fixed: 12,
     fresh: 22,
-    regressions: [5020],
+    regressions: [5020, 38000210],
     least: { writes: 20, "new writers": 0.3 },
     excusedMax: 0.2,
   },
@@ -70,11 +70,17 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "quorum-restarts": {
     fixed: 6,
     fresh: 20,
+    regressions: [48000304],
     least: { writes: 10, "busy start": 0.5 },
     excusedMax: 0.3,
   },
   "sync-slow-bases": { fixed: 2, fresh: 10, least: { writes: 10, reads: 10 } },
-  "sync-operator": { fixed: 2, fresh: 2, least: { writes: 10, verbs: 1, "never returns": 0.5 } },
+  "sync-operator": {
+    fixed: 2,
+    fresh: 2,
+    regressions: [38000065],
+    least: { writes: 10, verbs: 1, "never returns": 0.5 },
+  },
   "sync-lost-member": { fixed: 2, fresh: 5, least: { writes: 10, advice: 0.5 } },
   "sync-replication": {
     fixed: 10,
