@@ -1,5 +1,5 @@
 /** Writes to files and sockets of another thread: descriptors belong to the process. */
-import { fdatasyncSync, writeSync } from "node:fs";
+import { fdatasyncSync, fstatSync, writeSync } from "node:fs";
 import { errorText } from "./config-host.ts";
 
 /** A file or link whose descriptor other threads can write to. */
@@ -12,6 +12,8 @@ export type Lendable = {
 };
 
 export type Descriptors = {
+  /** Tells apart the sockets and files that have had one number. It is -1 if that is closed. */
+  inode(descriptor: number): number;
   /** Gives a socket as many of the bytes as it takes at once. Returns the count: 0 on an error. */
   send(socket: number, source: Uint8Array, start: number, end: number): number;
   /** Blocks until the kernel has the bytes. Returns the error, or null. */
@@ -21,6 +23,13 @@ export type Descriptors = {
 };
 
 export const systemDescriptors: Descriptors = {
+  inode(descriptor) {
+    try {
+      return fstatSync(descriptor).ino;
+    } catch {
+      return -1;
+    }
+  },
   send(socket, source, start, end) {
     try {
       return writeSync(socket, source, start, end - start);

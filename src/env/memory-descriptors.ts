@@ -19,6 +19,11 @@ export class MemoryDescriptors implements Descriptors {
     this.targets.delete(descriptor);
   }
 
+  /** No simulated thread dies alone, so `send` must get to see every write to a closed socket. */
+  inode(): number {
+    return 0;
+  }
+
   send(socket: number, source: Uint8Array, start: number, end: number): number {
     const target = this.targets.get(socket);
     assert(target !== undefined && "writeNow" in target, "a write to a closed socket");

@@ -27,6 +27,7 @@ import {
   FILED,
   FILED_BYTES,
   IN_DOUBT,
+  INODE,
   IS_WITHIN,
   LOSSES,
   MAY_SYNC,
@@ -44,6 +45,8 @@ import {
 const ADOPTED_FROM: number = 1 << 20;
 /** For so long, `min-replicas-to-write` may go by the owner's last count. */
 const COUNT_VALID_MS = 1000;
+/** A thread that runs out of heap first stalls for longer than this, to collect all its garbage. */
+const OWNER_ALIVE_MS = 20;
 
 export type CommitterHost = {
   readonly context: ThreadContext;
@@ -268,7 +271,11 @@ export class Committer {
       const sent = fields[row + SENT]!;
       if (sent === fields[END]) continue;
       // CLIENT KILL takes effect with its reply, even if the owner wakes later.
-      if (!context.clients.isKilled(fields[row + CLIENT_ROW]!, fields[row + CLIENT_ID]!)) {
+      const isKilled = context.clients.isKilled(
+        fields[row + CLIENT_ROW]!,
+        fields[row + CLIENT_ID]!,
+      );
+      if (!isKilled && this.isStillLent(row)) {
         fields[IN_DOUBT] = descriptor;
         fields[row + SENT]! += descriptors.send(descriptor, bytes, sent - fields[BASE]!, length);
         fields[IN_DOUBT] = -1;
@@ -276,6 +283,13 @@ export class Committer {
       isSent &&= fields[row + SENT] === fields[END];
     }
     return isSent;
+  }
+
+  /** The process outlives a dead owner for a moment, in which a new client may get its descriptor. */
+  private isStillLent(row: number): boolean {
+    const { fields } = this.log;
+    if (this.nowMs - fields[OPENED_AT_MS]! < OWNER_ALIVE_MS) return true;
+    return this.host.descriptors.inode(fields[row + DESCRIPTOR]!) === fields[row + INODE];
   }
 
   private holdsLease(): boolean {

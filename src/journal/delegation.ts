@@ -10,9 +10,11 @@
  *      but the sinks and the lease can hold up a later write.
  *   3. Meanwhile its own log stands still, and is a prefix of the whole.
  *   4. A descriptor is recalled before it is closed, so no write meets a number that was reused.
+ *      Only if the owner runs out of heap does Node close its sockets unasked: see `isStillLent`.
  *   5. A call without a recorded success stops all commits until the owner has repaired that sink.
  */
 import { assert } from "../base/assert.ts";
+import type { Descriptors } from "../env/descriptors.ts";
 import type { Waiting } from "../memory/lock.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { CommitTerms } from "../server/hosting.ts";
@@ -35,6 +37,7 @@ import {
   FILED,
   FILED_BYTES,
   IN_DOUBT,
+  INODE,
   IS_WITHIN,
   LOSSES,
   MAY_SYNC,
@@ -61,6 +64,7 @@ const OVERDUE_COMMITS = 64;
 export type DelegationHost = CommitTerms & {
   readonly context: ThreadContext;
   readonly waiting: Waiting;
+  readonly descriptors: Descriptors | undefined;
   /** Replication needs the log. */
   hasBacklog(): boolean;
   /** Threads of this mask (modulo 32) must look at the ring again. */
@@ -147,6 +151,8 @@ export class Delegation {
       fields[row + SENT] = log.end;
       fields[row + CLIENT_ROW] = socket.row;
       fields[row + CLIENT_ID] = socket.id;
+      if (followers[count] !== reader)
+        fields[row + INODE] = this.host.descriptors!.inode(descriptor);
       followers[count++] = reader;
     }
     if (followers.length > count) followers.length = count;

@@ -145,6 +145,7 @@ export class FilePersistence implements Persistence {
     const buffer = makeRing(RING_UNITS, isShared ? SHARED_LOG_BYTES : 0);
     const journal = new Journal(buffer, offset ?? this.loadedOffset, {
       ...hosting.commitTerms,
+      descriptors,
       waiting,
       hasBacklog: () => this.journals.of("replication") !== null,
       filed: () => this.showFiled(),

@@ -54,10 +54,12 @@ export const DESCRIPTOR = 0;
 export const SENT = 1;
 export const CLIENT_ROW = 2;
 export const CLIENT_ID = 3;
+export const INODE = 4;
+const SOCKET_FIELDS = 5;
 
 export const SOCKETS_MAX: number = REPLICAS_MAX;
 const SOCKETS_AT = 21;
-const ASIDES_AT: number = SOCKETS_AT + 4 * SOCKETS_MAX;
+const ASIDES_AT: number = SOCKETS_AT + SOCKET_FIELDS * SOCKETS_MAX;
 const ASIDES_MAX = 256;
 const FIELDS: number = ASIDES_AT + 2 * ASIDES_MAX;
 const ERROR_BYTES = 128;
@@ -69,7 +71,7 @@ export const SHARED_LOG_BYTES: number = 32 << 20;
 
 /** The index of a socket's row in `fields`. */
 export function socketRow(socket: number): number {
-  return SOCKETS_AT + 4 * socket;
+  return SOCKETS_AT + SOCKET_FIELDS * socket;
 }
 
 /** The index in `fields` of an aside's first offset. Its end follows. */
