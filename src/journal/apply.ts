@@ -3,6 +3,7 @@
 import { Args } from "../base/args.ts";
 import { latin1 } from "../base/bytes.ts";
 import { endTransaction } from "../commands/transactions/watch.ts";
+import { DIRTY } from "../keyspace/changes.ts";
 import { statIndex } from "../observe/counters.ts";
 import {
   COMPLETE,
@@ -18,7 +19,7 @@ import type { Dispatcher } from "../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../server/dispatch/outcome.ts";
 import type { ApplySession } from "./apply-session.ts";
 import { type ParallelReplay, RUN_BYTES_MIN } from "./parallel-replay.ts";
-import { replayErrorOf } from "./replay-errors.ts";
+import { stopsReplay } from "./replay-errors.ts";
 
 const UNEXPECTED = statIndex("unexpected_errors");
 const HASH = 35;
@@ -30,7 +31,7 @@ export type ApplyParts = {
   readonly dispatcher: Dispatcher;
   /** Unless null, it runs batches. For `mustWait` and `ran`, a batch is one request. */
   parallel?(): ParallelReplay | null;
-  /** The replay has stopped within a batch, whose later writes have run. Its locks are held. */
+  /** The replay has stopped within a batch or a transaction, so writes past `applied` have run. */
   overran?(): void;
   /** Whether the data may differ from the log writer's, in which case data errors are tolerated. */
   mayDiffer(): boolean;
@@ -192,7 +193,8 @@ export class LogApplier {
     if (parallel === null || parts.mustWait?.()) return at;
     const bytes = parallel.frame(chunk, at, end) - at;
     let hasFailed = false;
-    const hasRun = parallel.run(chunk, at, parts.session.db, (request, error, within) => {
+    const terms = { database: parts.session.db, mayDiffer: parts.mayDiffer() };
+    const hasRun = parallel.run(chunk, at, terms, (request, error, within) => {
       if (this.problem !== "") return;
       hasFailed = true;
       if (within > 0) this.applied = offset + within;
@@ -228,10 +230,11 @@ export class LogApplier {
   /** Runs a request that ends `bytes` into the current call's input. */
   private run(request: Args, bytes: number): boolean {
     const { dispatcher, session } = this.parts;
-    const { commands, reply } = session.server;
+    const { commands, reply, stats } = session.server;
     if (this.parts.mustWait?.()) return false;
     if (request.count > 0) request.named = commands.logged(request);
     let outcome: number = request.count === 0 ? DONE : AGAIN;
+    const dirty = stats.own(DIRTY);
     reply.errorLog = this.errors;
     while (outcome === AGAIN) outcome = dispatcher.execute(session, request, reply);
     reply.errorLog = null;
@@ -239,6 +242,7 @@ export class LogApplier {
     this.parts.ran?.(this.errors.length > 0);
     if (this.errors.length > 0)
       for (const error of this.errors.splice(0)) this.fail(request, error);
+    if (this.problem !== "" && stats.own(DIRTY) !== dirty) this.parts.overran?.();
     this.lastNote = "";
     reply.discard();
     reply.errors = 0;
@@ -261,8 +265,7 @@ export class LogApplier {
         : behavior !== "ignore" && config.flag("replica-read-only");
     if (isStrict)
       throw new Error(`propagation-error-behavior is ${behavior}, and ${name} got ${error}`);
-    const kind = replayErrorOf(name.toLowerCase(), text);
-    if (kind === "fatal" || (kind === "data" && !this.parts.mayDiffer()))
+    if (stopsReplay(name.toLowerCase(), text, this.parts.mayDiffer()))
       this.problem ||= `${name}: ${error}`;
     this.parts.failed(name.toLowerCase(), error, this.applied);
   }

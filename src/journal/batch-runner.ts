@@ -9,6 +9,7 @@ import { Ahead } from "../server/dispatch/ahead.ts";
 import type { PersistenceParts } from "../server/persistence.ts";
 import { ApplySession } from "./apply-session.ts";
 import { NONE, REQUEST_BYTES_MAX, ReplayBatch } from "./replay-batch.ts";
+import { stopsReplay } from "./replay-errors.ts";
 
 const HELPED = statIndex("replay_helped_commands");
 
@@ -90,7 +91,7 @@ export class BatchRunner {
     let at = 0;
     for (let request = first; request !== NONE; ) {
       const count = ahead.read(bytes, at, end, this.session.db);
-      for (let n = 0; n < count; n++) {
+      for (let n = 0; n < count && request !== NONE; n++) {
         at = ahead.take(n);
         request = this.run(request, ahead.args);
       }
@@ -115,14 +116,19 @@ export class BatchRunner {
     return end;
   }
 
-  /** Returns the group's next request. */
+  /** Returns the group's next request; NONE also after an error that stops the replay. */
   private run(request: number, args: Args): number {
     const { context, dispatcher } = this.parts;
     const { commands, reply } = context;
-    dispatcher.runInBatch(this.session, commands.logged(args)!, args, reply);
-    if (this.errors.length > 0) this.batch.fail(request, this.errors.splice(0)[0]!);
+    const command = commands.logged(args)!;
+    dispatcher.runInBatch(this.session, command, args, reply);
     reply.discard();
     reply.errors = 0;
+    if (this.errors.length > 0) {
+      const error = this.errors.splice(0)[0]!;
+      this.batch.fail(request, error);
+      if (stopsReplay(command.name, error, this.batch.mayDiffer)) return NONE;
+    }
     return this.batch.nextOf(request);
   }
 }

@@ -24,6 +24,7 @@ class Replay {
   readonly applier: LogApplier;
   readonly failures: string[] = [];
   hasOverrun = false;
+  mayDiffer = true;
   /** Called while a batch is open. A thread that answers its bell runs all groups. */
   ring = (thread: number): void => this.server.host.servers[thread]!.rung();
 
@@ -37,7 +38,7 @@ class Replay {
       session: new ApplySession(context, dispatcher),
       parallel: () => (isParallel ? parallel : null),
       overran: () => (this.hasOverrun = true),
-      mayDiffer: () => true,
+      mayDiffer: () => this.mayDiffer,
       failed: (...failure) => this.failures.push(failure.join(" ")),
     });
   }
@@ -186,5 +187,26 @@ test("a fatal error has its own offset, and all writes before it have run", () =
   assert.deepEqual(replay.failures, [`set -ERR syntax error ${SETS.length}`]);
   assert.equal(replay.applier.applied, SETS.length);
   assert.equal(replay.client.say("DBSIZE"), `:${RUN}\r\n`);
+  assert.ok(replay.hasOverrun);
+});
+
+for (const [write, mayDiffer] of [
+  ["SET {a}:1 w UNKNOWN", true],
+  ["LPUSH {a}:1 w", false],
+] as const) {
+  test(`a slot gets no write after the fatal ${write}`, () => {
+    const replay = new Replay();
+    replay.mayDiffer = mayDiffer;
+    replay.take(SETS + run((n) => (n === 100 ? write : `INCR {a}:${n % 2}`)));
+    assert.ok(replay.hasOverrun);
+    assert.equal(replay.client.say("MGET {a}:0 {a}:1"), "*2\r\n$2\r\n50\r\n$2\r\n50\r\n");
+  });
+}
+
+test("a fatal error within a transaction leaves a gap too", () => {
+  const replay = new Replay(false);
+  const lines = ["MULTI", "SET a v UNKNOWN", "SET b v", "EXEC"];
+  replay.take(lines.map((line) => requestText(line.split(" "))).join(""));
+  assert.deepEqual([replay.applier.applied, replay.client.say("DBSIZE")], [0, ":1\r\n"]);
   assert.ok(replay.hasOverrun);
 });

@@ -4,7 +4,8 @@
  *
  * - A batch is atomic: the leader holds its locks, and stays in one call, until all of it has run.
  *   So readers, snapshots, offsets and changes of role see a prefix of the log.
- * - One thread runs all writes to a shard, in the order of the log.
+ * - One thread runs all writes to a shard, in the order of the log, up to the first that stops the
+ *   replay. Other shards may be past that write, but each has a prefix of its own history.
  * - Nothing observes the order between shards: else the caller replays the run by itself.
  * - No write in a batch waits, and the leader waits only for groups that are running. So a thread
  *   that is busy with something else delays nothing.
@@ -30,6 +31,7 @@ import type { PersistenceParts } from "../server/persistence.ts";
 import { BatchRunner, type RunnerParts } from "./batch-runner.ts";
 import {
   BATCH_BYTES,
+  type BatchTerms,
   GROUPS_MAX,
   REQUEST_BYTES_MAX,
   REQUESTS_MAX,
@@ -129,7 +131,7 @@ export class ParallelReplay {
   }
 
   /** Runs all of the run that was just framed at `start`, or none of it and returns false. */
-  run(chunk: Uint8Array, start: number, database: number, failed: BatchFailed): boolean {
+  run(chunk: Uint8Array, start: number, terms: BatchTerms, failed: BatchFailed): boolean {
     const { args, runner } = this;
     if (runner === null) return false;
     const { context, locks, waiting } = this.parts;
@@ -140,7 +142,7 @@ export class ParallelReplay {
     if (helpers <= 0) return false;
     copyLong(batch.bytes, 0, chunk, start, bytes);
     if (!this.lock(bytes)) return false;
-    batch.open(database);
+    batch.open(terms);
     this.wake(helpers);
     const began = waiting.now();
     runner.lead();

@@ -24,6 +24,7 @@ const RETURNED = 2;
 const DATABASE = 3;
 const FAILURES = 4;
 const CHANGES = 5;
+const MAY_DIFFER = 6;
 const FIRST_AT = 32;
 const NEXT_AT = FIRST_AT + GROUPS_MAX;
 const OFFSETS_AT = NEXT_AT + REQUESTS_MAX;
@@ -38,6 +39,9 @@ export const BATCH_BYTES: number = WORDS * 4 + REQUEST_BYTES_MAX;
 /** The last groups usually end sooner than a sleeping thread would wake. */
 const SPINS = 2000;
 const WAIT_MS = 1000;
+
+/** For `mayDiffer`, see `stopsReplay`. */
+export type BatchTerms = { readonly database: number; readonly mayDiffer: boolean };
 
 export type Failure = { readonly request: number; readonly error: string };
 
@@ -78,9 +82,10 @@ export class ReplayBatch {
   }
 
   /** Lets any thread claim the groups. */
-  open(database: number): void {
+  open({ database, mayDiffer }: BatchTerms): void {
     const { words } = this;
     words[DATABASE] = database;
+    words[MAY_DIFFER] = Number(mayDiffer);
     words[FAILURES] = 0;
     words[CHANGES] = 0;
     Atomics.add(words, ISSUED, this.groups);
@@ -107,6 +112,10 @@ export class ReplayBatch {
 
   get database(): number {
     return this.words[DATABASE]!;
+  }
+
+  get mayDiffer(): boolean {
+    return this.words[MAY_DIFFER] !== 0;
   }
 
   nextOf(request: number): number {

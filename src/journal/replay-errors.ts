@@ -28,3 +28,9 @@ export function replayErrorOf(command: string, error: string): ReplayError {
   if (SCRIPTS.has(command)) return error.startsWith(OOM) ? "fatal" : "data";
   return isDataError(error) ? "data" : "fatal";
 }
+
+/** `mayDiffer`: the data need not be that of the log's writer. */
+export function stopsReplay(command: string, error: string, mayDiffer: boolean): boolean {
+  const kind = replayErrorOf(command, error);
+  return kind === "fatal" || (kind === "data" && !mayDiffer);
+}

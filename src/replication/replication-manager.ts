@@ -42,6 +42,7 @@ import { Terms } from "./sync/terms.ts";
 import { Waiters } from "./waits.ts";
 
 const RECOVERING = "NOMASTERLINK Can't SYNC until the replicas have reported their offsets";
+const GAP = "Promoted after a replicated write has failed: the data lacks it, but has later writes";
 const OTHER_NODE = "NOMASTERLINK Can't SYNC: another node has taken your primary's address";
 
 /** Follows another server; null stops following. */
@@ -568,6 +569,7 @@ export class ReplicationManager {
     this.generations.isLeading = true;
     this.renameHistory(this.generations.newId());
     const hasGap = context.replicationStatus.get("has_gap") !== 0;
+    if (hasGap) context.log("warning", GAP);
     // The log lacks the flush, or the writes after the gap, so a node that resumed would differ.
     if (hasGap || (context.cluster !== null && isFlushedReplica(context)))
       this.changeHistory({ previousId: NO_ID, previousEnd: -1 });

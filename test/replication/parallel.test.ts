@@ -103,7 +103,7 @@ async function replicaWithGap(t: TestContext): Promise<[Server, Server, RespClie
   for (const socket of [up, down]) socket.on("error", () => {});
   down.pipe(up).pipe(down);
   await linked(client);
-  const stream = [["SET", "key", "value", "UNKNOWN"], ...BURST.slice(0, 400)];
+  const stream = [["SET", KEYS[0]!, "value", "UNKNOWN"], ...BURST.slice(0, 400)];
   down.write(Buffer.concat(stream.map(encodeCommand)));
   await until("the link ends", async () => (await figure(client, "master_link_status")) !== "up");
   assert.match(await say(client, "GET", KEYS[0]!), /^-MASTERDOWN/);
@@ -133,5 +133,8 @@ test("no replica resumes from a promoted one whose data has a gap", needsOurs(),
   const [, , client] = await replicaWithGap(t);
   await say(client, "REPLICAOF", "NO", "ONE");
   assert.equal(await figure(client, "second_repl_offset"), "-1");
-  assert.equal(await readPrefix(client), KEYS.length + 400);
+  // Only the shards in the group of the failed write have stopped at it.
+  const values = (await say(client, "MGET", ...KEYS)).match(/(?<=")\d+(?=")/g)!;
+  assert.equal(values[0], "1");
+  assert.deepEqual(new Set(values), new Set(["1", "5"]));
 });
