@@ -35,7 +35,8 @@ export class KernelInstance {
   readonly floats: Float32Array;
   readonly words: Int32Array;
   readonly longs: BigUint64Array;
-  private readonly isWorkspace: boolean;
+  /** Its inputs are copies. */
+  readonly isWorkspace: boolean;
   private operand: Uint8Array | null = null;
 
   constructor(run: KernelSet, buffer: ArrayBufferLike, scratchAt: number, isWorkspace: boolean) {

@@ -53,6 +53,13 @@ export type KernelSet = RowKernels & {
   mergeRegisters(to: number, packed: number, count: number): void;
   /** Packs a multiple of 16 registers, and clears the 4 bytes after them. */
   packRegisters(packed: number, from: number, count: number): void;
+  /** Like `mergeRegisters`, but both sides are packed, and `count` is at least 32. */
+  raisePacked(to: number, from: number, count: number): void;
+  /**
+   * For each pair of 64-bit words, XORed with those of `key`, adds the XOR of the halves of their
+   * 128-bit product to the word at `sum`.
+   */
+  mixPairs(sum: number, key: number, at: number, pairs: number): void;
   /** Adds stripes of 64 bytes to the eight lanes of XXH3, and scrambles these after every 16. */
   hashStripes(lanes: number, secret: number, at: number, stripes: number): void;
 };

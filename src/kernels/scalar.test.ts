@@ -37,6 +37,8 @@ const CALLS: Record<keyof KernelSet, Call> = {
   combineBits: (random, _, a, b) => [a, b, 16 * random.below(20), random.below(16)],
   mergeRegisters: (random, bytes, a, b) => [registersAt(bytes, a), b, 16 * random.below(99)],
   packRegisters: (random, bytes, a, b) => [a, registersAt(bytes, b), 16 + 16 * random.below(99)],
+  raisePacked: (random, _, a, b) => [a, random.below(8) === 0 ? a : b, 32 + 16 * random.below(99)],
+  mixPairs: (random, _, a, b, c) => [a, b, c, random.below(9)],
   hashStripes: (random, _, a, b, c) => [a, b, c, random.below(50)],
   siftSketches: (random, bytes, a, b, c) => {
     ofFloats(random, bytes, a, b, c);

@@ -20,6 +20,8 @@ export function scalarKernels(buffer: ArrayBufferLike): KernelSet {
     combineBits: combineBits.bind(null, view),
     mergeRegisters: mergeRegisters.bind(null, view),
     packRegisters: packRegisters.bind(null, view),
+    raisePacked: raisePacked.bind(null, view),
+    mixPairs: mixPairs.bind(null, view),
     hashStripes: hashStripes.bind(null, view),
     siftSketches: siftSketches.bind(null, view),
     dotFloats: ofRows(sumOfFloats.bind(null, view, false)),
@@ -86,6 +88,28 @@ function packRegisters(view: DataView, packed: number, from: number, count: numb
     view.setInt32(at, low | ((word >> 4) & 0x3f000) | ((word >> 6) & 0xfc0000), true);
   }
   view.setInt32(at, 0, true);
+}
+
+function raisePacked(view: DataView, to: number, from: number, count: number): void {
+  for (let i = 0; i < (count / 4) * 3; i += 3) {
+    const a = view.getInt32(to + i, true);
+    const b = view.getInt32(from + i, true);
+    let larger = 0;
+    for (let mask = 63; mask < 1 << 24; mask <<= 6) {
+      const lead = (a & mask) - (b & mask);
+      larger |= (a & mask) - (lead & (lead >> 31));
+    }
+    view.setUint16(to + i, larger, true);
+    view.setUint8(to + i + 2, larger >> 16);
+  }
+}
+
+function mixPairs(view: DataView, sum: number, key: number, at: number, pairs: number): void {
+  const long = (offset: number): bigint => view.getBigUint64(offset, true);
+  for (let i = 0; i < 16 * pairs; i += 16) {
+    const product = (long(at + i) ^ long(key + i)) * (long(at + i + 8) ^ long(key + i + 8));
+    view.setBigUint64(sum, long(sum) + (product ^ (product >> 64n)), true);
+  }
 }
 
 const PRIME32_1 = 0x9e3779b1 | 0;

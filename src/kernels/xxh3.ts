@@ -1,7 +1,7 @@
 /** XXH3 with 64 and 128 bits, the default secret and seed 0, as the xxHash specification has it. */
 
 import { assert } from "../base/assert.ts";
-import { BLOCK_BYTES, instanceFor } from "./instance.ts";
+import { BLOCK_BYTES, instanceFor, type KernelInstance } from "./instance.ts";
 
 const SECRET_BYTES = 192;
 const SECRET = Uint8Array.from(
@@ -39,6 +39,8 @@ const FIRST_LANES = BigUint64Array.from([
 ]);
 
 const STRIPE_BYTES = 64;
+/** Among the 64-bit results of the kernels, the sum follows the eight lanes. */
+const SUM = 8;
 
 const wrap = (n: bigint): bigint => BigInt.asUintN(64, n);
 const u32 = (view: DataView, at: number): bigint => BigInt(view.getUint32(at, true));
@@ -71,8 +73,8 @@ export function xxh3Hex(source: Uint8Array, start: number, end: number): string 
 
 function xxh3(source: Uint8Array, start: number, length: number): bigint {
   if (length > 240) return merge(lanesOf(source, start, length), 11, BigInt(length) * PRIME64_1);
-  const input = new DataView(source.buffer, source.byteOffset + start, length);
-  return length <= 16 ? hashShort(input) : hashMedium(input);
+  if (length > 16) return hashMedium(source, start, length);
+  return hashShort(new DataView(source.buffer, source.byteOffset + start, length));
 }
 
 function hashShort(input: DataView): bigint {
@@ -98,24 +100,29 @@ function mix16(input: DataView, at: number, key: number): bigint {
   return fold(u64(input, at) ^ u64(secret, key), u64(input, at + 8) ^ u64(secret, key + 8));
 }
 
-function hashMedium(input: DataView): bigint {
-  const length = input.byteLength;
-  const mix = (at: number, key: number): bigint => mix16(input, at, key);
-  let sum = BigInt(length) * PRIME64_1;
+function hashMedium(source: Uint8Array, start: number, length: number): bigint {
+  const kernels = instanceFor(source);
+  const { longs, run } = kernels;
+  const sum = kernels.resultsAt + 8 * SUM;
+  const key = kernels.constant(SECRET);
+  const at = kernels.input(source, start, length);
+  longs[SUM] = wrap(BigInt(length) * PRIME64_1);
   if (length <= 128) {
-    for (let i = 0; 32 * i < length; i++) {
-      sum += mix(16 * i, 32 * i) + mix(length - 16 * (i + 1), 32 * i + 16);
+    for (let i = 0; 2 * i < length; i += 16) {
+      run.mixPairs(sum, key + 2 * i, at + i, 1);
+      run.mixPairs(sum, key + 2 * i + 16, at + length - 16 - i, 1);
     }
-    return avalanche(sum);
+  } else {
+    run.mixPairs(sum, key, at, 8);
+    longs[SUM] = avalanche(longs[SUM]);
+    run.mixPairs(sum, key + 3, at + 128, (length >> 4) - 8);
+    run.mixPairs(sum, key + 119, at + length - 16, 1);
   }
-  for (let i = 0; i < 8; i++) sum += mix(16 * i, 16 * i);
-  sum = avalanche(sum);
-  for (let i = 8; i < length >> 4; i++) sum += mix(16 * i, 16 * (i - 8) + 3);
-  return avalanche(sum + mix(length - 16, 119));
+  return avalanche(longs[SUM]);
 }
 
-/** The eight lanes of a long input, at the start of the returned array. */
-function lanesOf(source: Uint8Array, start: number, length: number): BigUint64Array {
+/** Leaves the eight lanes of a long input in the results of the returned instance. */
+function lanesOf(source: Uint8Array, start: number, length: number): KernelInstance {
   const kernels = instanceFor(source);
   const { longs, resultsAt, run } = kernels;
   const key = kernels.constant(SECRET);
@@ -127,16 +134,14 @@ function lanesOf(source: Uint8Array, start: number, length: number): BigUint64Ar
   }
   const last = kernels.input(source, start + length - STRIPE_BYTES, STRIPE_BYTES);
   run.hashStripes(resultsAt, key + SECRET_BYTES - STRIPE_BYTES - 7, last, 1);
-  return longs;
+  return kernels;
 }
 
-function merge(lanes: BigUint64Array, key: number, first: bigint): bigint {
-  let sum = first;
-  for (let i = 0; i < 8; i += 2) {
-    const at = key + 8 * i;
-    sum += fold(lanes[i]! ^ u64(secret, at), lanes[i + 1]! ^ u64(secret, at + 8));
-  }
-  return avalanche(sum);
+function merge(lanes: KernelInstance, key: number, first: bigint): bigint {
+  const { longs, resultsAt, run } = lanes;
+  longs[SUM] = first;
+  run.mixPairs(resultsAt + 8 * SUM, lanes.constant(SECRET) + key, resultsAt, 4);
+  return avalanche(longs[SUM]);
 }
 
 type Halves = [low: bigint, high: bigint];

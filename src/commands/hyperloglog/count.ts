@@ -8,16 +8,18 @@ import { STRING_BIG } from "../../structures/record.ts";
 import { key, multiple, opt, str } from "../grammar.ts";
 import { KEY_ACCESS, KEY_INSERT, KEY_RO, KEY_RW, type KeyList } from "../key-specs.ts";
 import type { CommandSpec } from "../spec.ts";
-import { found } from "../string/value.ts";
+import { found, isString, readString } from "../string/value.ts";
 import { place, placed, REGISTERS } from "./hash.ts";
 import {
   denseRegister,
   emptyUnion,
   estimate,
+  isSketch,
   isSparse,
   keepCount,
   keptCount,
   makeStale,
+  mergeDense,
   type Registers,
   readRegisters,
   setDenseRegister,
@@ -86,6 +88,35 @@ function addToDense(db: Database, args: Args, reply: Reply): void {
     db.changes.addCount(changes - 1);
   }
   reply.integer(changes > 0 ? 1 : 0);
+}
+
+/** Whether the destination exists, and every key that exists holds a dense sketch. */
+function areAllDense(db: Database, args: Args): boolean {
+  for (let i = 1; i < args.count; i++) {
+    const p = db.find(args, i);
+    if (p === 0 && i > 1) continue;
+    if (p === 0 || !isString(db, p)) return false;
+    readString(db, p);
+    if (!isSketch(found) || isSparse(found)) return false;
+  }
+  return true;
+}
+
+/** PFMERGE of dense sketches. They are too short to be big strings, which a reply could pin. */
+function mergeInPlace(db: Database, args: Args, reply: Reply): void {
+  const target = db.findRead(args, 1);
+  readString(db, target);
+  const { source, start } = found;
+  for (let i = 2; i < args.count; i++) {
+    const p = db.findRead(args, i);
+    if (p === 0) continue;
+    readString(db, p);
+    mergeDense(source, start, found);
+  }
+  makeStale(source, start);
+  db.noteWrite(1, target);
+  db.changes.key("pfadd", args, 1);
+  reply.ok();
 }
 
 function raiseEach(registers: Registers): void {
@@ -170,6 +201,10 @@ export const PFMERGE: CommandSpec = {
   findKeys: findMerged,
   locks: "keys",
   run(db, args, reply) {
+    if (areAllDense(db, args)) {
+      mergeInPlace(db, args, reply);
+      return;
+    }
     const registers = unionOrReply(db, args, reply);
     if (registers === null) return;
     let isDense = false;

@@ -14,7 +14,7 @@
 import { assert } from "../../base/assert.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { copyLong } from "../../base/bytes.ts";
-import { workspace } from "../../kernels/instance.ts";
+import { instanceFor, workspace } from "../../kernels/instance.ts";
 import { Q, REGISTERS } from "./hash.ts";
 
 export const HEADER_BYTES = 16;
@@ -98,6 +98,20 @@ function readDense({ source, start }: ByteRange, into: Registers): true {
   const packed = kernels.input(source, start + HEADER_BYTES, PACKED_BYTES);
   kernels.run.mergeRegisters(kernels.resultsAt, packed, REGISTERS);
   return true;
+}
+
+/** Raises the registers of the dense sketch at `start` to those of another dense one. */
+export function mergeDense(target: Uint8Array, start: number, other: ByteRange): void {
+  const kernels = instanceFor(target);
+  const { isWorkspace, resultsAt, run, u8 } = kernels;
+  const to = kernels.input(target, start + HEADER_BYTES, PACKED_BYTES);
+  let from = other.start + HEADER_BYTES;
+  if (isWorkspace || other.source !== target) {
+    copyLong(u8, resultsAt, other.source, from, PACKED_BYTES);
+    from = resultsAt;
+  }
+  run.raisePacked(to, from, REGISTERS);
+  if (isWorkspace) copyLong(target, start + HEADER_BYTES, u8, to, PACKED_BYTES);
 }
 
 export function denseRegister(source: Uint8Array, start: number, i: number): number {

@@ -1,15 +1,8 @@
-/** The loop of XXH3 over long inputs. */
+/** The loops of XXH3. */
 
 const PRIME32_1: u64 = 0x9e3779b1;
 const STRIPES_PER_BLOCK = 16;
 const SCRAMBLE_KEY_AT: usize = 128;
-
-/** For each of two lanes, the product of the halves of its keyed input. */
-function products(input: v128, key: v128): v128 {
-  const keyed = v128.xor(input, key);
-  const lows = i32x4.shuffle(keyed, keyed, 0, 2, 0, 2);
-  return i64x2.extmul_low_i32x4_u(lows, i32x4.shuffle(keyed, keyed, 1, 3, 1, 3));
-}
 
 /** A lane takes its own products and its neighbor's inputs. */
 function addToLanes(lanes: usize, own: v128, inputs: v128): void {
@@ -28,8 +21,12 @@ function accumulate(lanes: usize, key: usize, at: usize, stripes: i32): void {
   for (; stripes > 0; stripes--, key += 8, at += 64) {
     const a = v128.load(at);
     const b = v128.load(at, 16);
-    productsA = i64x2.add(productsA, inline.always(products(a, v128.load(key))));
-    productsB = i64x2.add(productsB, inline.always(products(b, v128.load(key, 16))));
+    const keyedA = v128.xor(a, v128.load(key));
+    const keyedB = v128.xor(b, v128.load(key, 16));
+    const lows = i32x4.shuffle(keyedA, keyedB, 0, 2, 4, 6);
+    const highs = i32x4.shuffle(keyedA, keyedB, 1, 3, 5, 7);
+    productsA = i64x2.add(productsA, i64x2.extmul_low_i32x4_u(lows, highs));
+    productsB = i64x2.add(productsB, i64x2.extmul_high_i32x4_u(lows, highs));
     inputsA = i64x2.add(inputsA, a);
     inputsB = i64x2.add(inputsB, b);
   }
@@ -51,5 +48,21 @@ export function hashStripes(lanes: usize, secret: usize, at: usize, stripes: i32
     inline.always(accumulate(lanes + 32, secret + 32, at + 32, count));
     at += 64 * count;
     if (stripes >= STRIPES_PER_BLOCK) scramble(lanes, secret + SCRAMBLE_KEY_AT);
+  }
+}
+
+function multiplyHigh(a: u64, b: u64): u64 {
+  const aLow = u64(u32(a));
+  const bLow = u64(u32(b));
+  const middle = (a >> 32) * bLow + ((aLow * bLow) >> 32);
+  const other = aLow * (b >> 32) + u64(u32(middle));
+  return (a >> 32) * (b >> 32) + (middle >> 32) + (other >> 32);
+}
+
+export function mixPairs(sum: usize, key: usize, at: usize, pairs: i32): void {
+  for (; pairs > 0; pairs--, key += 16, at += 16) {
+    const a = load<u64>(at) ^ load<u64>(key);
+    const b = load<u64>(at, 8) ^ load<u64>(key, 8);
+    store<u64>(sum, load<u64>(sum) + ((a * b) ^ inline.always(multiplyHigh(a, b))));
   }
 }

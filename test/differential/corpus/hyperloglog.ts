@@ -64,6 +64,26 @@ PFDEBUG ENCODING nokey
 PFDEBUG ENCODING
 PFSELFTEST x
 
+# PFMERGE of dense sketches
+PFADD a a b c d e f g h
+PFADD b g h i j k l m n
+PFADD c x y z
+PFDEBUG TODENSE a
+PFDEBUG TODENSE b
+PFDEBUG TODENSE c
+PFCOUNT a
+EXPIREAT a 4000000000
+SET s text
+PFMERGE a b s
+GET a
+PFMERGE a b nokey a c
+GET a
+GET b
+PFCOUNT a
+EXPIRETIME a
+PFMERGE a
+GETRANGE a 8 15
+
 # The cached number is made stale and fresh
 PFADD h a
 GETRANGE h 8 15
