@@ -92,8 +92,9 @@ export async function costs(
 ): Promise<number[]> {
   const requests = await Promise.all(sides.map((side) => side.prepare(calls)));
   const least = requests.map((request) => (request === null ? Number.NaN : Infinity));
-  const us = options.smoke ? 0 : (options.seconds * 1e6) / options.pairs;
+  const allUs = options.smoke ? 0 : options.seconds * 1e6;
   for (let run = options.smoke ? 0 : -WARM_UP_RUNS; run < options.pairs; run++) {
+    const us = allUs / (run < 0 ? WARM_UP_RUNS : options.pairs);
     for (const [i, request] of requests.entries()) {
       if (request === null || (run < 0 && i > 0)) continue;
       const cost = await sides[i]!.measure(request, us);

@@ -13,6 +13,7 @@ const COUNTS = [1000, 10_000] as const;
 const SMOKE_COUNTS = [2, 20] as const;
 /** A smoke run takes one case of so many. */
 const SMOKE_STEP = 100;
+const PROGRESS_STEP = 100;
 /** Lines of the table for each population. */
 const SHOWN = 5;
 /** A job of V8's compiler can fill a whole measurement, so a high cost is measured again. */
@@ -46,7 +47,9 @@ async function measure(
 ): Promise<Costs> {
   const swept = casesOf(options.calls).filter((_, i) => !options.smoke || i % SMOKE_STEP === 0);
   const found: Costs = new Map();
-  for (const calls of [...swept, ...(options.calls.length === 0 ? MORE_CASES : [])]) {
+  const cases = [...swept, ...(options.calls.length === 0 ? MORE_CASES : [])];
+  for (const [i, calls] of cases.entries()) {
+    if (i > 0 && i % PROGRESS_STEP === 0) progress(`  ${i} of ${cases.length} cases`);
     const name = calls.map((call) => call.join(" ")).join(" | ");
     const plausibleUs = before === undefined ? PLAIN_US : 2 * before.get(name)!;
     let [us = 0] = await costs([side], calls, options);
@@ -66,7 +69,7 @@ function measureBoth(kind: Options["subject"], name: string, options: Options): 
     const all: Costs[] = [];
     let n = 0;
     for (const count of options.smoke ? SMOKE_COUNTS : COUNTS) {
-      if (!options.smoke) progress(`${kind}: ${count} ${name}`);
+      if (!options.smoke) progress(`populations: ${kind}, ${count} ${name}`);
       for (; n < count; n++) await POPULATIONS[name]!(crowd, n);
       all.push(await measure(target!, side, options, all[0]));
     }
@@ -96,7 +99,11 @@ export const populations: Row = {
         return { cells: [name, calls.slice(0, 48), ...figures], excess: ours / theirs || 0 };
       });
       lines.sort((a, b) => b.excess - a.excess);
-      rows.push(...lines.slice(0, SHOWN).map(({ cells }) => cells));
+      for (const { cells } of lines.slice(0, SHOWN)) {
+        rows.push(cells);
+        // The row is slow, so an interrupted run should leave what it has found.
+        if (!options.smoke) progress(cells.join("  "));
+      }
     }
     return {
       title: "populations: the costs that grow most beside Redis's, with ten times the population",
