@@ -1,5 +1,6 @@
 /** Every wait of `min-sync-replicas` in a cluster has an end, and says what it waits for. */
 import assert from "node:assert/strict";
+import { findProblems } from "../nodes/tool.ts";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { fieldOf } from "../../src/testing/exchange.ts";
@@ -100,5 +101,20 @@ test("the source of a hand-over takes its slots back once the other shard is for
   stage.time.run(4 * TIMEOUT_MS);
   assert.deepEqual(awaitedBy(primary).split(",").sort(), ids.toSorted());
   for (const id of ids) primary.ask("CLUSTER", "FORGET", id);
+  assert.equal(served(), "old");
+});
+
+test("check says that a hand-over waits for a destination without slots or replicas", async () => {
+  const { add, added, all, head, primary, served, stage } = firstImport(5);
+  const lostIds = added.slice(1).map(idOf);
+  for (const server of added) server.kill();
+  head.start();
+  stage.time.run(3 * TIMEOUT_MS);
+  for (const server of all) for (const id of lostIds) server.ask("CLUSTER", "FORGET", id);
+  stage.time.run(3 * TIMEOUT_MS);
+  assert.deepEqual(writersOf(all, "{b}"), []);
+  const [problem] = await findProblems(stage, `${primary.host}:${PORT}`);
+  assert.match(problem?.why ?? "", new RegExp(`Add a replica: .* --replica-of ${head.host}:`));
+  add(head);
   assert.equal(served(), "old");
 });

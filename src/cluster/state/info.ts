@@ -29,6 +29,8 @@ export function infoText(state: ClusterState, overflows: number, migrations = 0)
   if (state.file.isFailing) lines.push("cluster_config_save_status:err");
   if (obstacle !== "none") lines.push(`cluster_failover_obstacle:${obstacle}`);
   if (myself.primary?.isWorking === false) lines.push(...orphanLines(state));
+  if (myself.slotCount === 0 && myself.isPrimary && state.sync?.isGettingSlots)
+    lines.push("cluster_getting_slots:1");
   const awaited = [...view.recoveryAwaits, ...(state.sync?.term?.awaited ?? [])];
   if (awaited.length > 0) lines.push(`cluster_awaited_nodes:${awaited.join()}`);
   return lines.map((line) => `${line}\r\n`).join("");

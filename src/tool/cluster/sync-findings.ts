@@ -77,7 +77,9 @@ function* primaryFindings(view: View, node: Member): Generator<Finding> {
 export function* syncFindings(view: View, node: Member): Generator<Finding> {
   if (!isPrimary(node) || !isUp(node)) return;
   const replicas = replicasOf(view, node).filter(isUp);
-  const isUsed = node.epoch < 0 || node.slots.length > 0;
+  // The source of a hand-over holds its slots until the destination serves.
+  const hasSlots = node.slots.length > 0 || figure(node, "cluster_getting_slots") > 0;
+  const isUsed = node.epoch < 0 || hasSlots;
   if (neededBy(node) === 0) {
     const other = view.members.find((member) => neededBy(member) > 0);
     if (other === undefined || !isUsed) return;
