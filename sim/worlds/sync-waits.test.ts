@@ -1,11 +1,11 @@
 /** Every wait of `min-sync-replicas` in a cluster has an end, and says what it waits for. */
 import assert from "node:assert/strict";
-import { findProblems } from "../nodes/tool.ts";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { fieldOf } from "../../src/testing/exchange.ts";
 import { writersOf } from "../nodes/checks.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
+import { findProblems } from "../nodes/tool.ts";
 import { discord } from "./cluster.ts";
 import { figure } from "./pair.ts";
 import { cluster } from "./shard.ts";
@@ -117,4 +117,14 @@ test("check says that a hand-over waits for a destination without slots or repli
   assert.match(problem?.why ?? "", new RegExp(`Add a replica: .* --replica-of ${head.host}:`));
   add(head);
   assert.equal(served(), "old");
+});
+
+test("clients that give up on a held slot do not keep their connections", () => {
+  const { added, primary, stage } = firstImport(5);
+  for (const server of added) server.kill();
+  stage.time.run(TIMEOUT_MS);
+  const clients = (): string => fieldOf(primary.ask("INFO", "clients"), "connected_clients");
+  const before = clients();
+  for (let n = 0; n < 5; n++) assert.equal(primary.askWithin(10, ["GET", "{b}"]), undefined);
+  assert.equal(clients(), before);
 });

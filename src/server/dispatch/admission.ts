@@ -184,7 +184,7 @@ export class Admission {
     return mayWrite && syncGuard.expectsReplicas;
   }
 
-  /** A command waits while its slot is being handed to another node. */
+  /** A command waits, as in a pause, while its slot is being handed to another node. */
   private afterHandOver(session: Session, command: Command, args: Args, reply: Reply): number {
     const { cluster, commands } = this.parts.context;
     if (cluster === null || cluster.isHeld === null) return PASSED;
@@ -199,7 +199,7 @@ export class Admission {
       );
     }
     if (!mustWait) return PASSED;
-    if (cluster.isUp) return PARKED;
+    if (cluster.isUp) return POSTPONED;
     this.refuseUser(session, command, reply, CLUSTERDOWN);
     return DONE;
   }

@@ -437,6 +437,8 @@ export class ServerThread {
     // A release may have missed a mark that was set in the same moment.
     registry.resumeParked();
     registry.pause.endIfOver();
+    // A command that waits for a held slot may have to be refused or redirected by now.
+    if (this.context.cluster?.isHeld) registry.pause.release();
     this.settings.endHotKeysIfOver();
     this.takeMail();
     registry.pollAll();

@@ -258,7 +258,7 @@ export class ThreadSettings implements SettingsHost {
     context.store.isForeign = context.store.isArriving;
     context.cluster!.isHeld = isHeld ? hasSlot : null;
     this.careChanged();
-    if (!isHeld) host.soon(() => registry.resumeParked());
+    if (!isHeld) host.soon(() => registry.pause.release());
   }
 
   private passwordChanged(): void {
