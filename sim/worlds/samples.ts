@@ -34,7 +34,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   cluster: {
     fixed: 25,
     fresh: 10,
-    regressions: [9443007],
+    regressions: [9443007, 108000025],
     least: { writes: 80, "new writers": 0.2, "slow reads": 1 },
     excusedMax: 0.02,
   },

@@ -98,6 +98,9 @@ function judgeAfterRestart(copy: Copy, self: RestartedPrimary): Verdict {
     const mayBeCutOff = self.majorityMs <= copy.heardMs + nodeTimeoutMs || wasCutOff(self);
     if (copy.isZeroHop && mayBeCutOff) return "awaited";
   }
+  // A successor whose claim does not beat this node's epoch will take a new one, or step down.
+  const isSuccessor = !copy.isReplica && copy.isBetter && copy.isZeroHop && copy.isWorking;
+  if (isSuccessor && waitedMs <= self.replicaTimeoutMs) return "awaited";
   const isUnranked = copy.heardMs === 0 || copy.isLoading;
   const mayHaveMore = copy.isReplica && (isUnranked ? self.files !== "current" : copy.isBetter);
   const isReachedByOthers = !copy.hasFailed && waitedMs <= self.replicaTimeoutMs;

@@ -3,7 +3,7 @@
  * config epoch, and the higher epoch wins. A replica repeats its primary's claim.
  */
 import { equalBytes } from "../../base/bytes.ts";
-import type { Body, Header } from "../bus/packet.ts";
+import { type Body, type Header, MESSAGE_LOADING } from "../bus/packet.ts";
 import { hasSlot } from "../sync/record.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
 import { VOTE_TIMEOUTS } from "./ballot.ts";
@@ -271,14 +271,28 @@ export class Claims {
     for (const owner of owners) this.#busSender.correct(sender, owner);
   }
 
-  /** If two primaries share an epoch, the one with the smaller ID takes a new one. */
+  /** If two primaries share an epoch, one of them takes a new one. */
   #resolveCollision(sender: ClusterNode, header: Header): void {
     const { myself, host } = this.#view;
     if (!myself.isPrimary || !sender.isPrimary || header.configEpoch !== myself.configEpoch) return;
     // A new epoch could outbid the replica that is taking over.
-    if (sender.id < myself.id || this.#manual.isPausing) return;
+    if (this.#manual.isPausing || !this.#winsCollision(sender)) return;
     this.#role.claim(true);
     host.log("verbose", `Node ${sender.id} has this node's epoch: it is ${myself.configEpoch} now`);
+  }
+
+  /** The smaller ID wins, except that a new epoch must not depose an elected successor. */
+  #winsCollision(other: ClusterNode): boolean {
+    const { host, myself, nowMs, recovery, rejoinEndMs, shardPeers } = this.#view;
+    if (other.shardId === myself.shardId && other.isZeroHop) {
+      if (host.dataState() === "loading" || other.says(MESSAGE_LOADING)) return false;
+      const lead = this.#view.leadOf(other);
+      if (lead !== 0) return lead < 0;
+    } else if (myself.isVoter && shardPeers.length > 0) {
+      const mayBeReplaced = recovery !== "done" || nowMs < rejoinEndMs;
+      if (mayBeReplaced) return false;
+    }
+    return myself.id < other.id;
   }
 }
 
