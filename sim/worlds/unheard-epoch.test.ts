@@ -10,6 +10,7 @@ const STORIES = [
   { name: "another shard's epoch, after a crash", crashes: true, epochs: 1, collides: true },
   { name: "another shard's epoch, after a cut", crashes: false, epochs: 1, collides: true },
   { name: "a greater epoch, after a crash", crashes: true, epochs: 3, collides: false },
+  { name: "a greater epoch, after a cut", crashes: false, epochs: 3, collides: false },
 ];
 
 /** The primary of {b} has the smallest ID that its shard offers, so it would win a tie. */

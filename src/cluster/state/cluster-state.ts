@@ -94,6 +94,7 @@ export class ClusterState {
     this.#recovery = new Recovery(view, this.busSender);
     this.#health = new Health(view);
     this.#claims = new Claims(view, busSender, this.role, sync, {
+      health: this.#health,
       moveNotices: this.moveNotices,
       manual,
     });

@@ -56,6 +56,7 @@ export class Role {
     this.#manual.end();
     this.#announceOnceDurable(() => {
       if (!myself.isPrimary) return;
+      this.#view.predecessor = old.isPrimary ? old : null;
       host.log("notice", `This node has taken over from ${old.id} in epoch ${myself.configEpoch}`);
       host.follow(null);
     });

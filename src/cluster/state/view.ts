@@ -48,6 +48,8 @@ export class View {
   recoveryAwaits: readonly string[] = [];
   /** A primary that was in a minority does not serve before this time: see `Health`. */
   rejoinEndMs: number = Number.NEGATIVE_INFINITY;
+  /** The primary that this node has replaced, until either is known to be a replica. */
+  predecessor: ClusterNode | null = null;
   /** A change has yet to reach nodes.conf and the health check. */
   isChanged = true;
   #currentEpoch = 0;
@@ -211,6 +213,7 @@ export class View {
     // The election that replaced it is over.
     node.vote = null;
     node.openVotes.clear();
+    if (node === this.predecessor || node === this.myself) this.predecessor = null;
     if (primary === null) return;
     this.nodes.attach(node, primary);
     this.setShard(node, primary.shardId);
