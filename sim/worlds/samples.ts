@@ -66,7 +66,13 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     least: { writes: 10, "new writers": 0.3 },
     excusedMax: 0.05,
   },
-  "cluster-restarts": { fixed: 7, fresh: 10, least: { writes: 20, sleep: 0.5 }, excusedMax: 0.3 },
+  "cluster-restarts": {
+    fixed: 7,
+    fresh: 10,
+    regressions: [118000105],
+    least: { writes: 20, sleep: 0.5 },
+    excusedMax: 0.3,
+  },
   "quorum-restarts": {
     fixed: 6,
     fresh: 20,

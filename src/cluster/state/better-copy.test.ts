@@ -45,6 +45,7 @@ test("a restarted primary judges a replica", () => {
   check(self, [
     ["level", {}, {}, "ignored"],
     ["better", BETTER, OVERDUE, "better"],
+    ["better, and a primary too", { ...BETTER, isReplica: false }, LATE, "awaited"],
     ["Redis, better", { ...BETTER, isZeroHop: false }, {}, "better"],
     ["Redis, which does not stand", { ...BETTER, isZeroHop: false }, LATE, "abandoned"],
     ["better, and silent only here", { ...BETTER, ...SILENT }, LATE, "awaited"],
@@ -70,6 +71,8 @@ test("a replica of a failed primary judges a sibling", () => {
     ["better", BETTER, LATE, "better"],
     ["better, but not eligible", { ...BETTER, willStand: false }, {}, "ignored"],
     ["better, but not elected in time", BETTER, OVERDUE, "ignored"],
+    ["better, and just crashed", { ...BETTER, hasCrashed: true }, {}, "awaited"],
+    ["level, and just crashed", { hasCrashed: true, heardMs: 1 }, {}, "ignored"],
     ["not heard since the failure", { heardMs: 1 }, {}, "awaited"],
     ["not heard for too long", { heardMs: 1 }, LATE, "ignored"],
     ["loading", LOADING, LATE, "awaited"],

@@ -81,6 +81,8 @@ export function judgeCopy(copy: Copy, self: RestartedPrimary | OrphanedReplica):
 function judgeSibling(copy: Copy, self: OrphanedReplica): Verdict {
   const isLate = self.waitedMs > self.nodeTimeoutMs * VOTE_TIMEOUTS;
   if (isLate && self.waitedMs > self.replicaTimeoutMs) return "ignored";
+  // It may restart with its files, and has a node timeout for that.
+  if (copy.hasCrashed) return copy.isBetter ? "awaited" : "ignored";
   const isUnranked = isLate
     ? copy.isLoading && self.levelMs <= copy.loadingMs
     : copy.isLoading || copy.heardMs < self.failedMs;

@@ -284,7 +284,7 @@ export class Election {
     return [primary, ...living].every((one) => this.#view.leadOf(one) <= 0);
   }
 
-  /** After the timeout: a sibling that can be reached has more data, or has not said how much. */
+  /** After the timeout: a sibling that has not timed out has more data, or has not said how much. */
   #awaitsSibling(primary: ClusterNode): boolean {
     const view = this.#view;
     const { host, nowMs, settings } = view;
@@ -298,7 +298,9 @@ export class Election {
       failedMs: primary.failedMs,
       levelMs: view.leadOf(primary) > 0 ? Number.NEGATIVE_INFINITY : linkedMs,
     };
-    const contenders = this.#siblings(primary).filter(({ isContender }) => isContender);
+    const contenders = this.#siblings(primary).filter(
+      (one) => one.isWorking && !one.is(NODE_NOFAILOVER),
+    );
     const verdicts = contenders.map((one) => judgeCopy(copyOf(one, view), self));
     this.#askSiblings(contenders.filter((_, i) => verdicts[i] === "awaited"));
     const isWaiting = verdicts.some((verdict) => verdict !== "ignored");
