@@ -193,8 +193,8 @@ export class Claims {
   }
 
   /**
-   * While this node holds its lease, its predecessor cannot have been elected again. A greater epoch
-   * is then one that it took by itself, unheard, before it was replaced.
+   * While this node holds its lease, its predecessor cannot have been elected again. A greater
+   * epoch is then one that it took by itself, unheard, before it was replaced.
    */
   #hasReplaced(node: ClusterNode): boolean {
     const view = this.#view;
