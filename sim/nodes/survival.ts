@@ -162,17 +162,20 @@ export class Survival {
     const { name } = writer;
     const { stage } = this;
     const { nowMs } = stage.time;
-    const timeOf = (text: string): number => {
-      const event = stage.events.findLast((one) => one.includes(` ${name}: ${text}`));
-      return nowMs - Number(stage.elapsed(nowMs)) + Number.parseFloat(event ?? "");
-    };
+    const startMs = nowMs - Number(stage.elapsed(nowMs));
+    const timeOf = (text: string, untilMs: number = nowMs + 1): number =>
+      stage.events
+        .filter((one) => one.includes(` ${name}: ${text}`))
+        .map((one) => startMs + Number.parseFloat(one))
+        .findLast((atMs) => atMs <= untilMs) ?? Number.NEGATIVE_INFINITY;
     const tookOverMs = timeOf("This node has taken over");
     const hasDied = this.moments.some(
       ({ atMs, dead }) => atMs > tookOverMs && dead.includes(writer),
     );
     if (hasDied && tookOverMs > sinceMs) return tookOverMs;
     const wonMs = timeOf("Quorum: elected");
-    const wasHeldUp = timeOf("a read stalls") <= wonMs && wonMs < timeOf("the read has ended");
+    const stalledMs = timeOf("a read stalls", wonMs);
+    const wasHeldUp = stalledMs > 0 && stalledMs >= timeOf("the read has ended", wonMs);
     return wasHeldUp && wonMs > sinceMs ? wonMs : nowMs;
   }
 
