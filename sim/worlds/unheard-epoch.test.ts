@@ -1,7 +1,8 @@
 /** A primary takes an epoch that nobody hears of, and returns after it has been replaced. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { Role } from "../../src/cluster/state/role.ts";
+import type { SimServer } from "../nodes/server.ts";
 import { cluster } from "./shard.ts";
 
 const STORIES = [
@@ -29,16 +30,20 @@ function scene() {
   return { ...shard, old: writer(), rival: rival! };
 }
 
+function takeEpochs(t: TestContext, old: SimServer, epochs: number) {
+  const { claim } = Role.prototype;
+  const { mock } = t.mock.method(Role.prototype, "claim", function (this: Role) {
+    for (let n = 0; n < epochs; n++) claim.call(this, true);
+  });
+  assert.match(String(old.ask("CLUSTER", "BUMPEPOCH")), /^BUMPED/);
+  mock.restore();
+}
+
 for (const { collides, crashes, epochs, name } of STORIES) {
   test(`a successor keeps its writes when the old primary returns with ${name}`, (t) => {
     const { old, rest, rival, stage, writer } = scene();
     const heal = stage.cut((from, to) => (from === old) !== (to === old));
-    const { claim } = Role.prototype;
-    const { mock } = t.mock.method(Role.prototype, "claim", function (this: Role) {
-      for (let n = 0; n < epochs; n++) claim.call(this, true);
-    });
-    assert.match(String(old.ask("CLUSTER", "BUMPEPOCH")), /^BUMPED/);
-    mock.restore();
+    takeEpochs(t, old, epochs);
     stage.time.run(50);
     if (crashes) old.kill();
     if (collides) rival.ask("CLUSTER", "BUMPEPOCH");
@@ -55,3 +60,60 @@ for (const { collides, crashes, epochs, name } of STORIES) {
     assert.equal(writer().ask("GET", "{b}"), "new");
   });
 }
+
+/** The old primary is cut off with a greater epoch, and its successor has taken a write. */
+function replaced(t: TestContext) {
+  const shard = scene();
+  const { old, stage, writer } = shard;
+  const isolate = (one: SimServer) => stage.cut((from, to) => (from === one) !== (to === one));
+  const heal = isolate(old);
+  takeEpochs(t, old, 3);
+  stage.time.run(4000);
+  const successor = writer();
+  assert.equal(successor.ask("SET", "{b}", "new"), "OK");
+  return { ...shard, heal, isolate, successor };
+}
+
+test("a successor that has restarted keeps its writes", (t) => {
+  const { heal, rest, stage, successor, writer } = replaced(t);
+  successor.kill();
+  successor.start();
+  heal();
+  stage.time.run(5000);
+  rest();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a successor that has lost its lease keeps its writes", (t) => {
+  const { heal, isolate, rest, stage, successor, writer } = replaced(t);
+  const healSuccessor = isolate(successor);
+  stage.time.run(1500);
+  heal();
+  healSuccessor();
+  stage.time.run(5000);
+  rest();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a successor serves again if the old primary deposes it and then crashes", (t) => {
+  const { heal, old, stage, successor, writer } = replaced(t);
+  heal();
+  stage.until(() => (String(successor.ask("ROLE")).startsWith("slave") ? null : "not deposed"));
+  old.kill();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a primary with an unheard epoch serves again if nobody has replaced it", (t) => {
+  const { old, primary, replica, rest, stage, writer } = scene();
+  const shard: unknown[] = [primary, replica];
+  const heal = stage.cut((from, to) => shard.includes(from) !== shard.includes(to));
+  takeEpochs(t, old, 1);
+  stage.time.run(4000);
+  heal();
+  stage.time.run(4000);
+  assert.equal(writer().ask("SET", "{b}", "new"), "OK");
+  rest();
+  stage.time.run(100);
+  old.kill();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});

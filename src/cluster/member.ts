@@ -265,6 +265,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     return this.data.hasStaleFiles(this.parts.config.flag("appendonly"));
   }
 
+  suspendSyncs(): void {
+    this.parts.status.set("may_serve_syncs", 0);
+  }
+
   recovered(as: Recovered): void {
     this.tellShard();
     this.parts.threads.ask(RECOVERED, as, () => {});

@@ -31,7 +31,7 @@ export type ShardStatus = {
 };
 
 /**
- * How a node continues after startup. A primary is "alone" if its shard has no other node.
+ * How a node continues after recovery. A primary is "alone" if its shard has no other node.
  * Otherwise its generation is "new" if its data may differ from its peers', and the "same" if it
  * cannot.
  */

@@ -289,7 +289,9 @@ export class ReplicationManager {
 
   private recovered(as: Recovered): void {
     const { replication, replicationStatus: status } = this.parts.context;
-    if (as !== "replica" && replication.primary === null) {
+    if (this.generations.isLeading) {
+      if (as === "new" && this.journal !== null) this.renameHistory(this.generations.newId());
+    } else if (as !== "replica" && replication.primary === null) {
       // Without a log, writes would not count against the data of a replica that is away.
       if (as === "new") this.primary.keepBacklog();
       this.generations.isLeading = true;

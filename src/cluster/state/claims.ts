@@ -8,7 +8,6 @@ import { hasSlot } from "../sync/record.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
 import { VOTE_TIMEOUTS } from "./ballot.ts";
 import type { BusSender } from "./bus-sender.ts";
-import type { Health } from "./health.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import { type ClusterNode, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
@@ -19,7 +18,6 @@ export class Claims {
   readonly #view: View;
   readonly #busSender: BusSender;
   readonly #role: Role;
-  readonly #health: Health;
   readonly #moveNotices: SlotMoveNotices;
   readonly #manual: ManualFailover;
   readonly #sync: ShardSync | null;
@@ -31,13 +29,8 @@ export class Claims {
     busSender: BusSender,
     role: Role,
     sync: ShardSync | null,
-    {
-      health,
-      manual,
-      moveNotices,
-    }: { health: Health; manual: ManualFailover; moveNotices: SlotMoveNotices },
+    { moveNotices, manual }: { moveNotices: SlotMoveNotices; manual: ManualFailover },
   ) {
-    this.#health = health;
     this.#moveNotices = moveNotices;
     this.#manual = manual;
     this.#sync = sync;
@@ -155,7 +148,6 @@ export class Claims {
     const lost: number[] = [];
     const wanted = slotsBeyond(claimed, node.slots);
     const count = wanted.length + slots.noteClaims(node, claimed);
-    const isDeposed = configEpoch > myself.configEpoch && this.#hasReplaced(node);
     let isOutbid = false;
     let hasKeys = false;
     let isMove = true;
@@ -166,7 +158,7 @@ export class Claims {
         isOutbid = true;
         continue;
       }
-      if (owner === myself && (isDeposed || this.#wasImportedFrom(node, slot))) {
+      if (owner === myself && this.#wasImportedFrom(node, slot)) {
         hasKeys = true;
         continue;
       }
@@ -190,18 +182,6 @@ export class Claims {
       this.#moveNotices.lost(lost, node);
       this.#view.host.drop(lost);
     }
-  }
-
-  /**
-   * While this node holds its lease, its predecessor cannot have been elected again. A greater
-   * epoch is then one that it took by itself, unheard, before it was replaced.
-   */
-  #hasReplaced(node: ClusterNode): boolean {
-    const view = this.#view;
-    if (node !== view.predecessor || node.shardId !== view.myself.shardId) return false;
-    if (view.syncRecordOf(node) !== null) return false;
-    this.#health.evaluate();
-    return view.isOk && view.leadOf(node) < 0;
   }
 
   /** `node` replaced the source of this slot's keys, without knowing that they had all moved. */

@@ -94,7 +94,6 @@ export class ClusterState {
     this.#recovery = new Recovery(view, this.busSender);
     this.#health = new Health(view);
     this.#claims = new Claims(view, busSender, this.role, sync, {
-      health: this.#health,
       moveNotices: this.moveNotices,
       manual,
     });
@@ -417,7 +416,8 @@ export class ClusterState {
     this.moveNotices.step(file.unsavedClaims > 0);
     const hasChanged = view.isChanged;
     view.isChanged = false;
-    if (hasChanged) this.#health.evaluate();
+    if (hasChanged || view.unheardEpochMs !== null) this.#health.evaluate();
+    this.#recovery.watchEpoch();
     file.flush(hasChanged);
     const isHeld = file.unsavedClaims > 0;
     if (hasChanged && !isHeld) this.busSender.refresh();

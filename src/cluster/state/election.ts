@@ -13,6 +13,7 @@ import {
   MESSAGE_CRASH,
   MESSAGE_FINAL,
   MESSAGE_FORCEACK,
+  MESSAGE_LOADING,
   MESSAGE_RECENT,
   MESSAGE_YIELDING,
   NODE_FAIL,
@@ -236,12 +237,12 @@ export class Election {
   /**
    * A restarted replica does not know the age of its data. The data counts as recent if it ranks at
    * least as high as a sibling that has been eligible since the failure, or higher than a primary
-   * that yields.
+   * that must yield.
    */
   #isBestOfRecent(primary: ClusterNode): boolean {
     const { rank } = this.#view;
     const compare = this.#view.rankOrder();
-    if (primary.says(MESSAGE_YIELDING) && compare(rank, primary) > 0) return true;
+    if (this.#mustYield(primary) && compare(rank, primary) > 0) return true;
     const mayStand = (one: ClusterNode): boolean =>
       one.isContender && (one.isZeroHop ? one.says(MESSAGE_RECENT) : one.offset > 0);
     let least = primary.eligibleRank;
@@ -250,6 +251,15 @@ export class Election {
         least = { generation: one.generation, offset: one.offset };
     if (primary.is(NODE_FAIL)) primary.eligibleRank = least;
     return rank.offset > 0 && least !== null && compare(rank, least) >= 0;
+  }
+
+  /** It says so, or has recently reported the data of an earlier epoch than this node's data. */
+  #mustYield(primary: ClusterNode): boolean {
+    const { nowMs, rank } = this.#view;
+    const [theirs, own] = [primary.generation?.[0] ?? 0, rank.generation?.[0] ?? 0];
+    const isReported = primary.offset > 0 && primary.isZeroHop && !primary.says(MESSAGE_LOADING);
+    const isRecent = isReported && this.#view.isRecent(nowMs - primary.heardMs);
+    return primary.says(MESSAGE_YIELDING) || (isRecent && theirs < own);
   }
 
   #siblings(primary: ClusterNode): ClusterNode[] {

@@ -99,14 +99,16 @@ export class Health {
 
   /** False if this node may have been replaced meanwhile. */
   #hasMajority(voters: readonly ClusterNode[]): boolean {
-    const { currentEpoch, myself, nowMs } = this.#view;
+    const { currentEpoch, myself, nowMs, unheardEpochMs } = this.#view;
     const isConfirmed = nowMs < this.#leaseEnd(voters);
     const epoch = this.#epochBeforeSleep;
     if (epoch === null) return isConfirmed;
     if (isConfirmed) this.#epochBeforeSleep = null;
     // Redis answers pings even while it would vote for a successor.
     const isQuiet =
-      epoch === currentEpoch && voters.every((one) => one === myself || one.isZeroHop);
+      epoch === currentEpoch &&
+      unheardEpochMs === null &&
+      voters.every((one) => one === myself || one.isZeroHop);
     return isQuiet && nowMs < this.#leaseEnd(voters, (ms) => ms);
   }
 

@@ -60,7 +60,9 @@ export type ClusterHost = {
   dataState(): "loading" | "unranked" | "ready";
   /** True if a restarted primary's files almost certainly lack its last writes. */
   hasStaleFiles?(): boolean;
-  /** No replica has data that this node lost in its restart: they may sync with it. */
+  /** Refuses syncs until `recovered`, as after a restart. */
+  suspendSyncs?(): void;
+  /** No replica has data that this node lacks: they may sync with it. */
   recovered(as: Recovered): void;
   /** What this primary writes from now on outranks the data of all earlier epochs. */
   beginGeneration?(): void;

@@ -2,10 +2,19 @@
  * A primary that has restarted may have less than its replicas: it has no files, or they lag. Until
  * the replicas have reported their offsets it serves neither clients nor syncs. If one has more, it
  * declares itself failed, which makes replicas of any kind hold an election.
+ *
+ * The same holds for a primary that loses its majority while its latest epoch is unheard. That
+ * epoch may exceed the one of an election held meanwhile, and so depose a successor with more data.
  */
 
 import { NODE_NOFAILOVER } from "../bus/packet.ts";
-import { copyOf, judgeCopy, type RestartedPrimary, type Verdict } from "./better-copy.ts";
+import {
+  type Copy,
+  copyOf,
+  judgeCopy,
+  type RestartedPrimary,
+  type Verdict,
+} from "./better-copy.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
@@ -13,7 +22,8 @@ import type { View } from "./view.ts";
 export class Recovery {
   readonly #view: View;
   readonly #busSender: BusSender;
-  readonly #startedMs: number;
+  #cause: "restart" | "unheard epoch" = "restart";
+  #startedMs: number;
   /** When this node last could not reach a majority, and so perhaps not its replicas. */
   #cutOffMs = Number.NEGATIVE_INFINITY;
   /** The awaited IDs that the log has last named. */
@@ -23,10 +33,43 @@ export class Recovery {
     this.#view = view;
     this.#busSender = busSender;
     this.#startedMs = view.nowMs;
-    // With `min-sync-replicas`, each new term makes a stricter check.
-    const hasTerms = (view.host.sync?.needed ?? 0) > 0 && view.syncRecordOf(view.myself) !== null;
-    if (!view.myself.isVoter || hasTerms || view.shardPeers.length === 0)
-      this.#end(hasTerms ? "same" : "new");
+    if (!this.#hasRivals) this.#end(this.#hasTerms ? "same" : "new");
+  }
+
+  /** With `min-sync-replicas`, each new term makes a stricter check. */
+  get #hasTerms(): boolean {
+    const { host, myself } = this.#view;
+    return (host.sync?.needed ?? 0) > 0 && this.#view.syncRecordOf(myself) !== null;
+  }
+
+  get #hasRivals(): boolean {
+    const view = this.#view;
+    return view.myself.isVoter && !this.#hasTerms && view.shardPeers.length > 0;
+  }
+
+  /** When this node sent the pings that a majority has answered. */
+  get #majorityMs(): number {
+    const { myself, nodes, quorum } = this.#view;
+    const answeredMs = nodes.all
+      .filter((node) => node.isVoter)
+      .map((node) => (node === myself ? Number.POSITIVE_INFINITY : node.confirmedMs))
+      .sort((a, b) => b - a);
+    return answeredMs[quorum - 1] ?? 0;
+  }
+
+  /** Runs after every message, since a deposed successor asks for a sync at once. */
+  watchEpoch(): void {
+    const view = this.#view;
+    if (view.unheardEpochMs === null) return;
+    if (this.#hasRivals && view.nowMs < view.rejoinEndMs) {
+      if (view.recovery === "done") {
+        this.#cause = "unheard epoch";
+        view.recovery = "waiting";
+        view.host.suspendSyncs?.();
+      }
+      this.#startedMs = view.nowMs;
+    }
+    if (!this.#hasRivals || this.#majorityMs > view.unheardEpochMs) view.unheardEpochMs = null;
   }
 
   step(): void {
@@ -37,18 +80,20 @@ export class Recovery {
     const voters = view.nodes.all.filter((node) => node.isVoter && node.isWorking && isHeard(node));
     if (voters.length < view.quorum) this.#cutOffMs = view.nowMs;
     const data = host.dataState();
-    if (!myself.isVoter || data === "unranked") this.#end();
-    if (!myself.isVoter || data !== "ready") return;
+    const isUnranked = data === "unranked" && this.#cause === "restart";
+    if (!myself.isVoter || isUnranked) this.#end();
+    if (!myself.isVoter || isUnranked || data === "loading") return;
     const replicas = view.shardPeers.filter((replica) => !replica.is(NODE_NOFAILOVER));
     const self = this.#describeSelf();
     const judged = (verdict: Verdict): ClusterNode[] =>
-      replicas.filter((replica) => judgeCopy(copyOf(replica, view), self) === verdict);
+      replicas.filter((replica) => judgeCopy(this.#describe(replica), self) === verdict);
     const [better] = judged("better");
     const awaited = judged("awaited");
     view.recoveryAwaits = (better ? [better] : awaited).map(({ id }) => id);
     if (self.waitedMs > self.nodeTimeoutMs) this.#explain();
     if (better !== undefined) this.#yieldTo(better);
-    else if (awaited.length === 0) this.#goOnWithout(judged("abandoned"));
+    else if (awaited.length === 0 && view.unheardEpochMs === null)
+      this.#goOnWithout(judged("abandoned"));
   }
 
   #explain(): void {
@@ -60,13 +105,17 @@ export class Recovery {
     this.#explained = ids;
   }
 
+  #describe(peer: ClusterNode): Copy {
+    const copy = copyOf(peer, this.#view);
+    if (this.#cause === "restart") return copy;
+    // Only a fresh report counts. A stream that the peer still applies is this process's own.
+    const isFresh = peer.confirmedMs >= this.#startedMs;
+    return { ...copy, heardMs: isFresh ? copy.heardMs : 0, isFinal: true };
+  }
+
   #describeSelf(): RestartedPrimary {
-    const { host, myself, nodes, nowMs, quorum, settings } = this.#view;
-    const answeredMs = nodes.all
-      .filter((node) => node.isVoter)
-      .map((node) => (node === myself ? Number.POSITIVE_INFINITY : node.confirmedMs))
-      .sort((a, b) => b - a);
-    const files = host.hasStaleFiles?.() ? "stale" : "current";
+    const { host, nowMs, settings } = this.#view;
+    const files = this.#cause !== "restart" || host.hasStaleFiles?.() ? "stale" : "current";
     return {
       role: "primary",
       nowMs,
@@ -75,7 +124,7 @@ export class Recovery {
       replicaTimeoutMs: settings.replicaTimeoutMs,
       files: host.replicationOffset() === 0 ? "empty" : files,
       cutOffMs: this.#cutOffMs,
-      majorityMs: answeredMs[quorum - 1] ?? 0,
+      majorityMs: this.#majorityMs,
     };
   }
 

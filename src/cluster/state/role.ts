@@ -56,7 +56,6 @@ export class Role {
     this.#manual.end();
     this.#announceOnceDurable(() => {
       if (!myself.isPrimary) return;
-      this.#view.predecessor = old.isPrimary ? old : null;
       host.log("notice", `This node has taken over from ${old.id} in epoch ${myself.configEpoch}`);
       host.follow(null);
     });
@@ -65,18 +64,27 @@ export class Role {
   /**
    * Saves and announces this node's claim. `takesEpoch`: under a new epoch, without an election.
    */
-  claim(takesEpoch: boolean, durable: () => void = () => {}): void {
+  claim(takesEpoch: boolean): void {
     const view = this.#view;
     if (takesEpoch) {
-      view.currentEpoch = view.greatestEpoch + 1;
-      view.myself.configEpoch = view.currentEpoch;
+      this.#takeEpoch();
+      view.unheardEpochMs = Number.POSITIVE_INFINITY;
     }
-    this.#announceOnceDurable(durable);
+    this.#announceOnceDurable(() => {
+      if (takesEpoch) view.unheardEpochMs = view.nowMs;
+    });
   }
 
   /** Takes an epoch, and a generation, beyond those of any replica that may have been elected. */
   outbidReplicas(): void {
-    this.claim(true, () => this.#view.host.beginGeneration?.());
+    this.#takeEpoch();
+    this.#announceOnceDurable(() => this.#view.host.beginGeneration?.());
+  }
+
+  #takeEpoch(): void {
+    const view = this.#view;
+    view.currentEpoch = view.greatestEpoch + 1;
+    view.myself.configEpoch = view.currentEpoch;
   }
 
   #announceOnceDurable(then: () => void): void {

@@ -42,14 +42,17 @@ export class View {
   isOk = false;
   /** This primary holds clients' writes back, so that a replica can take over. */
   isPaused = false;
-  /** The state of a restarted primary: see `Recovery`. */
+  /** Whether this primary must first compare its copy with its peers': see `Recovery`. */
   recovery: "waiting" | "yielding" | "done" = "waiting";
   /** The IDs of the nodes that the recovery waits for. */
   recoveryAwaits: readonly string[] = [];
   /** A primary that was in a minority does not serve before this time: see `Health`. */
   rejoinEndMs: number = Number.NEGATIVE_INFINITY;
-  /** The primary that this node has replaced, until either is known to be a replica. */
-  predecessor: ClusterNode | null = null;
+  /**
+   * When this primary announced an epoch that it took without an election: Infinity until it is
+   * saved, and null once a majority has answered since. See `Recovery`.
+   */
+  unheardEpochMs: number | null = null;
   /** A change has yet to reach nodes.conf and the health check. */
   isChanged = true;
   #currentEpoch = 0;
@@ -213,7 +216,6 @@ export class View {
     // The election that replaced it is over.
     node.vote = null;
     node.openVotes.clear();
-    if (node === this.predecessor || node === this.myself) this.predecessor = null;
     if (primary === null) return;
     this.nodes.attach(node, primary);
     this.setShard(node, primary.shardId);
