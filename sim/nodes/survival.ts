@@ -38,6 +38,7 @@ type Copy = {
 type Moment = {
   readonly atMs: number;
   readonly dead: readonly SimServer[];
+  readonly starts: ReadonlyMap<SimServer, number>;
   /** Not running, or unable to write a vote. */
   readonly absent: readonly SimServer[];
   readonly cut: readonly (readonly [SimServer, SimServer])[];
@@ -49,8 +50,8 @@ type Takeover = {
   readonly writer: SimServer;
   readonly previous: SimServer | null;
   readonly own: Copy;
-  /** When the votes were counted; see `electedMs`. */
-  readonly electedMs: number;
+  /** When the votes were counted; see `electionsOf`. */
+  readonly elections: readonly number[];
   /** What each server held when it was last read before. */
   readonly copies: ReadonlyMap<SimServer, Copy>;
 };
@@ -105,7 +106,11 @@ export class Survival {
         assert(!this.rules.isLossless, `${what}, though processes only ended, one at a time`);
         const takeover = takeovers.find((one) => loses(one, number, write));
         assert(takeover !== undefined, `${what} without a change of the writer`);
-        const holder = this.servers.find((one) => this.isIgnored(one, takeover, number, write));
+        const holder = this.servers.find((one) =>
+          takeover.elections.every((atMs) =>
+            this.isIgnored(one, { ...takeover, electedMs: atMs }, number, write),
+          ),
+        );
         const atMs = this.stage.elapsed(takeover.own.atMs);
         assert(!holder, `${what}: ${takeover.writer.name} won at ${atMs}, ${holder?.name} had it`);
         client.kept.delete(number);
@@ -123,6 +128,7 @@ export class Survival {
     this.moments.push({
       atMs: stage.time.nowMs,
       dead: servers.filter(({ phase }) => phase === "down"),
+      starts: new Map(servers.map((one) => [one, one.starts])),
       absent: servers.filter(({ disk, phase }) => phase !== "running" || disk.state !== "sound"),
       cut,
       blocked: cut.filter(([from, to]) => stage.isCut(from, to)),
@@ -146,37 +152,42 @@ export class Survival {
     if (own === null) return;
     const previous = takeovers.at(-1)?.writer ?? null;
     watched.term = term;
-    const electedMs = this.electedMs(writer, takeovers.at(-1)?.own.atMs ?? 0);
-    takeovers.push({ writer, previous, own, electedMs, copies: new Map(copies) });
+    const elections = this.electionsOf(writer, takeovers.at(-1)?.own.atMs ?? 0);
+    takeovers.push({ writer, previous, own, elections, copies: new Map(copies) });
     if (previous === writer) return;
     if (previous !== null) this.stage.count("new writers");
     this.stage.note(`--- ${writer.name} writes ${prefix}`);
   }
 
   /**
-   * A slow read can keep the winner of a quorum from writing for seconds, and a crash that of a
-   * cluster. A server that returns meanwhile is too late for the election. Otherwise the first
-   * write, which is now, dates it well enough.
+   * A crash, or in a quorum a slow read, can keep a winner from writing for seconds. A server that
+   * returns meanwhile is too late for that election. Otherwise the first write, which is now, dates
+   * the election well enough.
    */
-  private electedMs(writer: SimServer, sinceMs: number): number {
-    const { name } = writer;
-    const { stage } = this;
+  private electionsOf(writer: SimServer, sinceMs: number): number[] {
+    const { moments, stage } = this;
     const { nowMs } = stage.time;
     const startMs = nowMs - Number(stage.elapsed(nowMs));
-    const timeOf = (text: string, untilMs: number = nowMs + 1): number =>
+    const timesOf = (text: string): number[] =>
       stage.events
-        .filter((one) => one.includes(` ${name}: ${text}`))
-        .map((one) => startMs + Number.parseFloat(one))
-        .findLast((atMs) => atMs <= untilMs) ?? Number.NEGATIVE_INFINITY;
-    const tookOverMs = timeOf("This node has taken over");
-    const hasDied = this.moments.some(
-      ({ atMs, dead }) => atMs > tookOverMs && dead.includes(writer),
+        .filter((one) => one.includes(` ${writer.name}: ${text}`))
+        .map((one) => startMs + Number.parseFloat(one));
+    const lastOf = (text: string, untilMs: number): number =>
+      timesOf(text).findLast((atMs) => atMs <= untilMs) ?? 0;
+    const quorumWins = timesOf("Quorum: elected");
+    const wasHeldUp = (wonMs: number): boolean => {
+      const stalledMs = quorumWins.includes(wonMs) ? lastOf("a read stalls", wonMs) : 0;
+      return stalledMs > 0 && stalledMs >= lastOf("the read has ended", wonMs);
+    };
+    const hasCrashedSince = (wonMs: number): boolean =>
+      moments.some(
+        ({ atMs, starts }) => atMs > wonMs - POLL_MS && starts.get(writer)! < writer.starts,
+      );
+    const wins = [...quorumWins, ...timesOf("This node has taken over")].filter(
+      (ms) => ms > sinceMs,
     );
-    if (hasDied && tookOverMs > sinceMs) return tookOverMs;
-    const wonMs = timeOf("Quorum: elected");
-    const stalledMs = timeOf("a read stalls", wonMs);
-    const wasHeldUp = stalledMs > 0 && stalledMs >= timeOf("the read has ended", wonMs);
-    return wasHeldUp && wonMs > sinceMs ? wonMs : nowMs;
+    if (wins.length === 0) return [nowMs];
+    return wins.map((wonMs) => (hasCrashedSince(wonMs) || wasHeldUp(wonMs) ? wonMs : nowMs));
   }
 
   private readAll({ client, copies }: Watched): void {
@@ -216,7 +227,7 @@ export class Survival {
   /** True if this server had the write and the election could have known. */
   private isIgnored(
     holder: SimServer,
-    { copies, electedMs, own, previous, writer }: Takeover,
+    { copies, electedMs, own, previous, writer }: Takeover & { electedMs: number },
     number: number,
     write: Acknowledged,
   ): boolean {

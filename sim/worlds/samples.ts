@@ -62,7 +62,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "quorum-storm": {
     fixed: 8,
     fresh: 28,
-    regressions: [10394],
+    regressions: [168000159, 10394],
     least: { writes: 10, "new writers": 0.3 },
     excusedMax: 0.05,
   },
