@@ -3,6 +3,7 @@ import type { Config } from "../config/config.ts";
 import type { Timers } from "../env/env.ts";
 import { CLUSTER_MANUAL_FAILOVER_MS } from "../limits.ts";
 import type { FileStatus } from "../observe/file-status.ts";
+import type { Transfers } from "../quorum/transfers.ts";
 
 export type Primary = {
   readonly isPrimary: boolean;
@@ -14,6 +15,16 @@ const REDIRECT_MS = 200;
 const DISK_POLL_MS = 500;
 /** The log tries again every second, so a disk that is full for a moment causes no failover. */
 const FAILING_MS = 2000;
+
+/** A member of a quorum as the primary of its scopes. */
+export function ownerOfScopes(transfers: Transfers): Primary {
+  return {
+    get isPrimary(): boolean {
+      return transfers.ownScopes.length > 0;
+    },
+    handOver: (limitMs, done) => transfers.relieve(limitMs, done),
+  };
+}
 
 /** From now on, a primary that cannot write its append-only file hands over. */
 export function handOverOnLogFailure(

@@ -19,7 +19,7 @@ import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
 import type { MemberPlan } from "../server/threads/coordinator.ts";
-import { handOverBeforeShutdown, handOverOnLogFailure } from "./hand-over.ts";
+import { handOverBeforeShutdown, handOverOnLogFailure, ownerOfScopes } from "./hand-over.ts";
 
 type Log = (level: string, text: string) => void;
 
@@ -74,8 +74,8 @@ function planQuorum(
         handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
       );
       // The calls of an embedded store cannot be redirected to another member.
-      if (!isEmbedded)
-        handOverOnLogFailure(member, new FileStatus(shared.files), world.timers, log);
+      for (const primary of isEmbedded ? [] : [member, ownerOfScopes(member.transfers)])
+        handOverOnLogFailure(primary, new FileStatus(shared.files), world.timers, log);
       rpcServer.on(QUORUM, (order, done) => member.ask(order, done));
       return member;
     },

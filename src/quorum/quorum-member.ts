@@ -84,12 +84,12 @@ function warningsOf({ members, groups }: Roster, secret: string, syncReplicas: n
 
 export class QuorumMember {
   readonly groups: readonly ElectionGroup[];
+  readonly transfers: Transfers;
   private readonly parts: QuorumParts;
   private readonly roster: Roster;
   private readonly settings: ElectionSettings;
   private readonly mesh: Mesh;
   private readonly probes: Map<string, LoadProbe> = new Map();
-  private readonly transfers: Transfers;
   private readonly sentinel: Sentinel;
   private readonly pauses: WritePauses;
   private readonly leases: Float64Array;
@@ -176,7 +176,7 @@ export class QuorumMember {
     }
   }
 
-  /** A default scope changes hands only by MOVE-SCOPE. */
+  /** A default scope changes hands like any scope, not by FAILOVER. */
   get isPrimary(): boolean {
     const group = this.groups[PRIMARY_GROUP]!;
     return group.isHeld && group.parts.listed.writer === "";

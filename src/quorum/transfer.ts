@@ -1,6 +1,6 @@
 /**
  * The planned hand-over of a group, on its owner: FAILOVER, MOVE-SCOPE, a fallback returning a
- * scope to its writer, and the relief of a stand-in.
+ * scope to its writer, and the relief of a stand-in or of an owner that cannot write its log.
  *
  *   copying     the target catches up
  *   quiescing   writes have stopped; the target gets the last ones

@@ -1,6 +1,8 @@
 /**
  * Begins and lists hand-overs: those that operators order, and returns of scopes to their writers.
  */
+
+import { assert } from "../base/assert.ts";
 import type { MoveOrder, QuorumAnswer, Shown } from "../commands/quorum/host.ts";
 import { FAILOVER_ERRORS } from "../commands/server/failover.ts";
 import type { FailoverOrder, FailoverState } from "../commands/server/replication-host.ts";
@@ -36,6 +38,10 @@ type Job = {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
+function eligiblePeers({ election: { peers } }: ElectionGroup): string[] {
+  return [...peers.keys()].filter((id) => peers.get(id)!.isEligible).sort();
+}
+
 export class Transfers {
   private readonly parts: TransfersParts;
   private readonly jobs: Job[] = [];
@@ -49,15 +55,14 @@ export class Transfers {
 
   /** Returns each scope whose writer is back and in this member's history; relieves stand-ins. */
   tick(): void {
-    const { absence, clock, groups } = this.parts;
+    const { clock, groups } = this.parts;
     for (const group of groups) {
       if (!group.isHeld || group.isMoving) continue;
       const { assignment, settings } = group.parts;
-      const { peers } = group.election;
-      const isReady = (id: string): boolean =>
-        absence(id) === null && peers.get(id)?.rank.generation === group.rank().generation;
-      const eligible = [...peers.keys()].filter((id) => peers.get(id)!.isEligible).sort();
-      const to = [assignment.writer, ...(group.isStandIn ? eligible : [])].find(isReady);
+      const to = this.firstReady(group, [
+        assignment.writer,
+        ...(group.isStandIn ? eligiblePeers(group) : []),
+      ]);
       if (to === undefined) continue;
       if (clock.monotonicMs() < (this.nextReturnMs.get(group) ?? 0)) continue;
       const changed = ({ state }: Transfer): void => {
@@ -66,6 +71,43 @@ export class Transfers {
       };
       const kind = group.isStandIn ? "relief" : "return";
       this.begin(group, { kind, to, timeoutMs: NEVER, changed });
+    }
+  }
+
+  private firstReady(group: ElectionGroup, ids: readonly string[]): string | undefined {
+    const { generation } = group.rank();
+    const { peers } = group.election;
+    return ids.find(
+      (id) => this.parts.absence(id) === null && peers.get(id)?.rank.generation === generation,
+    );
+  }
+
+  /** The scopes that this member owns, and is not handing over. */
+  get ownScopes(): ElectionGroup[] {
+    return this.parts.groups.filter(
+      (group) => group.parts.listed.writer !== "" && group.isHeld && !group.isMoving,
+    );
+  }
+
+  /**
+   * Hands this member's scopes to their fallbacks. `done` gets the first failure, or null.
+   * A scope returns once this member can make its copy durable.
+   */
+  relieve(timeoutMs: number, done: (failure: string | null) => void): void {
+    const scopes = this.ownScopes;
+    assert(scopes.length > 0, "no scope to hand over");
+    const errors: string[] = [];
+    for (const group of scopes) {
+      const ended = (error: string): void => {
+        errors.push(error && `scope '${group.parts.listed.prefix}': ${error}`);
+        if (errors.length === scopes.length) done(errors.find((one) => one !== "") ?? null);
+      };
+      const changed = ({ error, isRunning }: Transfer): void => {
+        if (!isRunning) ended(error);
+      };
+      const to = this.firstReady(group, eligiblePeers(group));
+      if (to === undefined) ended("no fallback is ready");
+      else this.begin(group, { kind: "relief", to, timeoutMs, changed });
     }
   }
 
