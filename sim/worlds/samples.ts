@@ -84,7 +84,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "sync-operator": {
     fixed: 2,
     fresh: 2,
-    regressions: [38000065, 68000029],
+    regressions: [178000180, 38000065, 68000029],
     least: { writes: 10, verbs: 1, "never returns": 0.5 },
   },
   "sync-lost-member": { fixed: 2, fresh: 5, least: { writes: 10, advice: 0.5 } },

@@ -244,3 +244,9 @@ test("a second Ctrl-C stops in the middle of a batch, and names the open slot", 
   await closed;
   assert.match(text, /This leaves slot 7 half moved. Run: zerohop cluster fix/);
 });
+
+test("check does not advise removing a replica that has just returned", async (t) => {
+  const text = await run(t, [{ slots: "0-16383" }, { of: 1, flag: "slave,fail" }], "check @1");
+  assert.match(text, /cache-2 answers here, but its peers say that it has failed/);
+  assert.doesNotMatch(text, /remove/);
+});

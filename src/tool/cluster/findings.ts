@@ -39,7 +39,7 @@ const LAG_SECONDS_MAX = 10;
 /** INFO has whole seconds, and a primary's links do not all end in the same instant. */
 const SAME_TIME_SECONDS = 2;
 
-const isAlive = (node: Member): boolean => isUp(node) || isLoading(node);
+export const isAlive = (node: Member): boolean => isUp(node) || isLoading(node);
 
 /** "slot 5 is", "slots 5-9 are" */
 export function named(slots: readonly number[], one = "", many = ""): string {
@@ -243,10 +243,10 @@ function* shardFindings(view: View, node: Member): Generator<Finding> {
   }
 }
 
-/** Problems first. */
-export function findingsOf(view: View): Finding[] {
+/** Problems first. `returned`: nodes that answer, although they are marked as failed. */
+export function findingsOf(view: View, returned: readonly Member[] = []): Finding[] {
   const all = view.members.flatMap((node) => [
-    ...shardFindings(view, node),
+    ...(returned.includes(node) ? [returnedFinding(node)] : shardFindings(view, node)),
     ...nodeFindings(view, node),
   ]);
   all.push(...slotFindings(view));
@@ -271,4 +271,11 @@ export function findingsOf(view: View): Finding[] {
     );
   }
   return [...problems, ...all.filter(({ level }) => level === "warning")];
+}
+
+export function returnedFinding({ busPort, name }: Member): Finding {
+  return problem(
+    `${name} answers here, but its peers say that it has failed.`,
+    `If it has just started, wait for it. Otherwise open its bus port ${busPort}, or stop it.`,
+  );
 }

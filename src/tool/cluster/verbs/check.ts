@@ -6,15 +6,17 @@ import {
   isPrimary,
   keyCount,
   livePrimaries,
+  type Member,
   type View,
 } from "../../../client/cluster-view.ts";
 import { fieldsOf, itemsOf } from "../../../client/reply-values.ts";
 import { calmView } from "../agreement.ts";
 import { failingImports } from "../atomic-moves.ts";
-import { findingsOf, stateOf } from "../findings.ts";
+import { findingsOf, isAlive, stateOf } from "../findings.ts";
 import type { Context } from "../job.ts";
 import type { Finding } from "../plan.ts";
 import { strayFindings } from "../strays.ts";
+import { askFailed } from "./dead-nodes.ts";
 
 export type NodeRow = {
   readonly id: string;
@@ -51,8 +53,16 @@ async function functionFindings({ peers }: Context, view: View): Promise<Finding
   return [{ level: "warning", what, why: "Send FUNCTION LOAD REPLACE to every primary." }];
 }
 
+/** Nodes without slots that are marked as failed, but run. They must not be removed. */
+async function returnedNodes(context: Context, { members }: View): Promise<Member[]> {
+  const failed = members.filter(({ flags, slots }) => flags.includes("fail") && slots.length === 0);
+  const asked = await Promise.all(failed.map((node) => askFailed(context, node)));
+  return failed.filter((_, i) => isAlive(asked[i]!));
+}
+
 export async function check(context: Context): Promise<Checkup> {
   const view = await calmView(context);
+  const returned = await returnedNodes(context, view);
   const nodes = view.members.map(
     (node): NodeRow => ({
       id: node.id,
@@ -60,7 +70,7 @@ export async function check(context: Context): Promise<Checkup> {
       address: node.address,
       role: isPrimary(node) ? "primary" : "replica",
       primaryId: node.primaryId,
-      state: stateOf(view, node),
+      state: returned.includes(node) ? "marked as failed" : stateOf(view, node),
       slots: node.slots.length,
       ranges: slotsText(node.slots),
       keys: keyCount(node),
@@ -69,7 +79,7 @@ export async function check(context: Context): Promise<Checkup> {
     }),
   );
   const all = [
-    ...findingsOf(view),
+    ...findingsOf(view, returned),
     ...(await failingImports(context, livePrimaries(view))),
     ...(await strayFindings(context, view)),
     ...(await functionFindings(context, view)),

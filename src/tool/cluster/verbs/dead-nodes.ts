@@ -14,7 +14,7 @@ import {
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted } from "../../wording.ts";
 import { refuseLoading, untilAgreed } from "../agreement.ts";
-import { named, trailing } from "../findings.ts";
+import { named, returnedFinding, trailing } from "../findings.ts";
 import type { Context, Step } from "../job.ts";
 import { waiterFor } from "../last-copies.ts";
 import { countKeys } from "../slot-loads.ts";
@@ -22,7 +22,7 @@ import { candidates, promoteStep } from "./promote.ts";
 import { farewellStep } from "./remove.ts";
 
 /** A view does not ask the nodes that are marked as failed, and that mark outlasts a restart. */
-async function askFailed({ peers }: Context, node: Member): Promise<Member> {
+export async function askFailed({ peers }: Context, node: Member): Promise<Member> {
   if (!node.flags.includes("fail") || node.flags.includes("noaddr")) return node;
   const now = await askMember(peers, node.address).catch((error: Error) =>
     silentMember(node, error.message),
@@ -42,10 +42,8 @@ async function refuseReturning(
   );
   refuseLoading(shard);
   if (!isUp(shard[0]!) || (flags.has("force") && candidates(view, dead).length > 0)) return;
-  throw new Refusal(
-    `${dead.name} answers here, but its peers say that it has failed.`,
-    `If it has just started, wait for it. Otherwise open its bus port ${dead.busPort}, or stop it.`,
-  );
+  const { what, why } = returnedFinding(dead);
+  throw new Refusal(what, why);
 }
 
 function refuseUnmissed(node: Member): void {
