@@ -5,7 +5,7 @@
  * `UsageError`, which the entries print and turn into exit code 2.
  */
 
-import { scanArguments } from "../src/env/arguments.ts";
+import { scanArguments } from "../src/env/process/arguments.ts";
 
 export class UsageError extends Error {
   constructor(message: string) {

@@ -13,7 +13,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { launch } from "../src/env/launch.ts";
+import { launch } from "../src/env/process/launch.ts";
 import { type Options, type Subject, UsageError } from "./options.ts";
 
 const START_TIMEOUT_MS = 60_000;

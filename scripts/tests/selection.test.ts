@@ -21,10 +21,12 @@ test("a page calls for its own blocks, and a test for itself", () => {
 
 test("a layer calls for its simulations, its folder of tests and its settings", () => {
   const ofCluster = calledFor("src/cluster/member.ts");
-  assert.ok(ofCluster.includes("sim/worlds/elections.test.ts"));
+  assert.ok(ofCluster.includes("sim/stories/elections.test.ts"));
   assert.ok(ofCluster.includes("test/cluster/failover.test.ts"));
   assert.ok(!ofCluster.includes("test/process/crash.test.ts"));
-  assert.ok(calledFor("src/env/disk.ts").includes("test/process/crash.test.ts (node-newest)"));
+  assert.ok(
+    calledFor("src/env/files/disk.ts").includes("test/process/crash.test.ts (node-newest)"),
+  );
   assert.ok(calledFor("src/embed/open.ts").includes("test/embed/shared.test.ts"));
 });
 

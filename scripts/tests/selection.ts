@@ -27,7 +27,10 @@ type Rule = readonly [changed: RegExp, paths: readonly string[], ...settings: Se
 
 /** What a changed path calls for: tests by the start of their paths, and whole settings. */
 const RULES: readonly Rule[] = [
-  [/^src\/(journal|replication|cluster|quorum|topology)\//, ["sim/worlds", "sim/quorum"]],
+  [
+    /^src\/(journal|replication|cluster|quorum|topology)\//,
+    ["sim/worlds", "sim/stories", "sim/quorum"],
+  ],
   [/^src\/journal\//, ["test/persistence"]],
   [/^src\/replication\//, ["test/replication"]],
   [/^src\/(cluster|topology)\//, ["test/cluster"]],
@@ -46,7 +49,7 @@ const RULES: readonly Rule[] = [
   ],
   [
     /^src\/(commands\/)?search\//,
-    ["test/clients/search", "sim/worlds/indexes", "test/cluster/indexes"],
+    ["test/clients/search", "sim/stories/indexes", "test/cluster/indexes"],
   ],
   [/^src\/testing\//, ["test/docs/busy-thread"]],
   [/^deploy\//, ["test/deploy"]],

@@ -4,8 +4,8 @@
  * new.
  */
 import type { Random } from "../../src/base/random.ts";
-import type { Disk } from "../../src/env/disk.ts";
-import { folderOf, MemoryDisk, MemoryFile } from "../../src/env/memory-disk.ts";
+import type { Disk } from "../../src/env/files/disk.ts";
+import { folderOf, MemoryDisk, MemoryFile } from "../../src/env/files/memory-disk.ts";
 
 /** Small, since the files of a run are. */
 const SECTOR_BYTES = 64;

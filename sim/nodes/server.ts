@@ -6,7 +6,7 @@ import { serverCommands } from "../../src/commands/all.ts";
 import { Config } from "../../src/config/config.ts";
 import { testConfigHost } from "../../src/config/test-host.ts";
 import type { Clock, LinkHandler } from "../../src/env/env.ts";
-import { MemoryDescriptors } from "../../src/env/memory-descriptors.ts";
+import { MemoryDescriptors } from "../../src/env/files/memory-descriptors.ts";
 import { TakingLink } from "../../src/env/test-link.ts";
 import type { World } from "../../src/env/world.ts";
 import { budget } from "../../src/lua/budget.ts";

@@ -2,7 +2,7 @@
  * Sends transactions of random calls of every write command, which come from the command table. It
  * keeps no record: the worlds compare all copies in the end.
  */
-import { WriteCalls } from "../../src/journal/test-write-calls.ts";
+import { WriteCalls } from "../../src/journal/replay/test-write-calls.ts";
 import type { Request } from "../../src/testing/exchange.ts";
 import { Random } from "../../test/support/random.ts";
 import type { SimServer } from "./server.ts";

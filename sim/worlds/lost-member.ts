@@ -8,7 +8,7 @@ import { inflict, OF_NETWORKS, OF_PROCESSES } from "../nodes/faults.ts";
 import { SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { StrictSurvival } from "../nodes/strict-survival.ts";
-import { figure } from "./pair.ts";
+import { figure } from "../stories/pair.ts";
 import { DIRECTIVES } from "./quorum.ts";
 
 export function lostMemberWorld(stage: Stage): void {

@@ -9,7 +9,7 @@
 
 import type { Config } from "../config/config.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
-import { openFiles, systemUsage, type Usage } from "../env/usage.ts";
+import { openFiles, systemUsage, type Usage } from "../env/process/usage.ts";
 import type { Database } from "../keyspace/database.ts";
 import { averageTimeToLive } from "../keyspace/expiry.ts";
 import { usedBytes } from "../keyspace/roots.ts";

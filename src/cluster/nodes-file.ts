@@ -8,8 +8,8 @@
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import { sha1Hex } from "../base/sha1.ts";
-import type { Disk, DiskFile, Done, Opened } from "../env/disk.ts";
-import { saveFile } from "../env/save-file.ts";
+import type { Disk, DiskFile, Done, Opened } from "../env/files/disk.ts";
+import { saveFile } from "../env/files/save-file.ts";
 import type { Save } from "./state/host.ts";
 
 const RECORDS_MAX = 100;

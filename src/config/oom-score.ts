@@ -3,7 +3,7 @@
  * and comes back when the directive is switched off; while it is off the score is left alone.
  */
 
-import type { OomScoreFile } from "../env/oom-score.ts";
+import type { OomScoreFile } from "../env/process/oom-score.ts";
 import type { Change, Config } from "./config.ts";
 import type { DirectiveName } from "./directive-name.ts";
 

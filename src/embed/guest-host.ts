@@ -1,7 +1,7 @@
 import type { LoopUse } from "../env/env.ts";
-import type { OomScoreFile } from "../env/oom-score.ts";
+import type { OomScoreFile } from "../env/process/oom-score.ts";
+import { systemUsage, type Usage } from "../env/process/usage.ts";
 import { block, heapUsed, loopUse, soon } from "../env/system.ts";
-import { systemUsage, type Usage } from "../env/usage.ts";
 import type { Hosting } from "../server/hosting.ts";
 import type { Ending } from "./call-host.ts";
 import { guestHosting } from "./guest-hosting.ts";

@@ -7,7 +7,7 @@
  * right before it is released, so one that is held by nobody for long counts as held by the dead.
  */
 
-import { JournalLock } from "../journal/journal-lock.ts";
+import { JournalLock } from "../journal/log/journal-lock.ts";
 import { HANDLES_MAX } from "../limits.ts";
 import { H_ATTENTION, H_BROKEN, H_LEASE } from "../memory/layout.ts";
 import { NOT_STARVING, STARVING } from "../memory/lock.ts";

@@ -1,8 +1,8 @@
 /** The data of a store as the bytes of an RDB file: `store.snapshot()` and `open({ data })`. */
 import { StoreError } from "../api/errors.ts";
 import { latin1Bytes } from "../base/bytes.ts";
-import { beginRdb, newRdbWriter } from "../journal/rdb-file.ts";
-import { saveAll } from "../journal/rdb-saver.ts";
+import { beginRdb, newRdbWriter } from "../journal/snapshot/rdb-file.ts";
+import { saveAll } from "../journal/snapshot/rdb-saver.ts";
 import { RdbFileReader, writeFileEnd } from "../rdb/file.ts";
 import { INDEXES_FACT } from "../rdb/indexes-fact.ts";
 import { absoluteExpiry, payloadOf } from "../rdb/payload.ts";

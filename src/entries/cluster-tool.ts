@@ -1,5 +1,5 @@
 /** The entry of `zerohop cluster VERB`. */
-import { systemTerminal } from "../env/terminal.ts";
+import { systemTerminal } from "../env/process/terminal.ts";
 import { runClusterCommand } from "../tool/cluster/cluster-command.ts";
 
 /** `words` begin with the verb. */

@@ -4,8 +4,8 @@ import type { Access } from "../client/peers.ts";
 import { quote, splitWords } from "../config/quoting.ts";
 import { type AdminVisit, Site } from "../console/site.ts";
 import { answerOnDemand } from "../env/on-demand.ts";
+import { systemTerminal, type Terminal } from "../env/process/terminal.ts";
 import { makeHttpServer } from "../env/sockets/http-server.ts";
-import { systemTerminal, type Terminal } from "../env/terminal.ts";
 import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "../tool/flags.ts";
 
 const HELP = `zerohop console [ADDRESS]

@@ -15,20 +15,20 @@ import { applyOomScore } from "../config/oom-score.ts";
 import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
-import { systemOomScore } from "../env/oom-score.ts";
-import { isChecked, processInfo } from "../env/process-info.ts";
-import { addressSpaceLeft, openFilesMax } from "../env/process-limits.ts";
-import { isDenied } from "../env/runtime.ts";
+import { systemOomScore } from "../env/process/oom-score.ts";
+import { isChecked, processInfo } from "../env/process/process-info.ts";
+import { addressSpaceLeft, openFilesMax } from "../env/process/process-limits.ts";
 import {
   isDaemon,
   notifyReady,
   reportStart,
   serviceManager,
   startDaemon,
-} from "../env/service-manager.ts";
+} from "../env/process/service-manager.ts";
+import { tuneCompilers } from "../env/process/v8-flags.ts";
+import { isDenied } from "../env/runtime.ts";
 import { hasFastPath, ioSettingError } from "../env/sockets/io-path.ts";
 import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../env/system.ts";
-import { tuneCompilers } from "../env/v8-flags.ts";
 import { makeWasmMemory } from "../env/webassembly.ts";
 import { systemWorld } from "../env/world.ts";
 import {

@@ -17,10 +17,10 @@ import {
 import { availableParallelism } from "node:os";
 import { dirname, resolve } from "node:path";
 import { getSystemErrorMap } from "node:util";
-import { cpuQuota, memoryLimit } from "./cgroup.ts";
 import { randomHex } from "./entropy.ts";
-import { isSyncDenied } from "./sync-denial.ts";
-import { syncFolderNow } from "./sync-folder.ts";
+import { isSyncDenied } from "./files/sync-denial.ts";
+import { syncFolderNow } from "./files/sync-folder.ts";
+import { cpuQuota, memoryLimit } from "./process/cgroup.ts";
 
 export type SystemConfigHost = {
   readonly cwd: string;

@@ -1,7 +1,7 @@
 /** A thread that another one starts for a piece of work, and ends again. */
 import { type MessagePort, parentPort, Worker } from "node:worker_threads";
 import { THREAD_CODE_MB, THREAD_YOUNG_MB } from "../limits.ts";
-import { addressSpaceLeft } from "./process-limits.ts";
+import { addressSpaceLeft } from "./process/process-limits.ts";
 
 export type SideThread<Request, Reply> = {
   /** False while it starts, and for good if it cannot. */

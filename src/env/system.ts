@@ -11,7 +11,7 @@ import { Random } from "../base/random.ts";
 import { entropy } from "./entropy.ts";
 import type { Clock, LoopUse, RandomSource, Timers } from "./env.ts";
 import { DELAY_MS_MAX, longDelay } from "./long-delay.ts";
-import { addressSpaceLeft } from "./process-limits.ts";
+import { addressSpaceLeft } from "./process/process-limits.ts";
 
 /** The last microsecond of a millisecond. */
 const LAST_FRACTION = 0.9995;

@@ -1,5 +1,5 @@
 /** WebAssembly, where the runtime has it and the address space has room for its memories. */
-import { addressSpaceLeft } from "./process-limits.ts";
+import { addressSpaceLeft } from "./process/process-limits.ts";
 import { isNode } from "./runtime.ts";
 
 /** A shared `WebAssembly.Memory`. It passes between threads like its buffer. */

@@ -1,8 +1,9 @@
 /** Everything that a node needs from outside, in one object: the system's, or a simulated one. */
-import { type Descriptors, systemDescriptors } from "./descriptors.ts";
-import { backgroundDisk, type Disk, waitingDisk } from "./disk.ts";
+
 import { entropy } from "./entropy.ts";
 import type { Clock, RandomSource, Timers } from "./env.ts";
+import { type Descriptors, systemDescriptors } from "./files/descriptors.ts";
+import { backgroundDisk, type Disk, waitingDisk } from "./files/disk.ts";
 import { type Network, systemNetwork } from "./network.ts";
 import { SystemClock, soon, systemTimers } from "./system.ts";
 

@@ -5,25 +5,25 @@
 
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
-import type { Done } from "../env/disk.ts";
+import type { Done } from "../env/files/disk.ts";
 import { ringEach } from "../memory/doorbell.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import type { SharedLoad } from "../server/threads/control-entry.ts";
-import { AppendOnly } from "./append-only.ts";
-import { Journal } from "./journal.ts";
-import { atOnce, type JournalDeps, journalDeps } from "./journal-deps.ts";
-import { JournalOwner } from "./journal-owner.ts";
-import { LoadHelper } from "./load-helper.ts";
+import { AppendOnly } from "./aof/append-only.ts";
+import { LoadHelper } from "./load/load-helper.ts";
+import { Journal } from "./log/journal.ts";
+import { atOnce, type JournalDeps, journalDeps } from "./log/journal-deps.ts";
+import { JournalOwner } from "./log/journal-owner.ts";
+import { Producer } from "./log/producer.ts";
+import { makeRing, RING_UNITS } from "./log/ring.ts";
+import { SHARED_LOG_BYTES } from "./log/shared-log.ts";
 import { ALONE_LINE, NoteReader, PositionNotes } from "./position-notes.ts";
-import { Producer } from "./producer.ts";
-import { emptyStore } from "./rdb-file.ts";
-import { makeRing, RING_UNITS } from "./ring.ts";
 import type { Locate } from "./saved-position.ts";
 import { setDatasetAside } from "./set-aside.ts";
-import { SHARED_LOG_BYTES } from "./shared-log.ts";
 import { Shutdown } from "./shutdown.ts";
-import { SnapshotFile } from "./snapshot-file.ts";
+import { emptyStore } from "./snapshot/rdb-file.ts";
+import { SnapshotFile } from "./snapshot/snapshot-file.ts";
 
 export class FilePersistence implements Persistence {
   /** Called when `log_synced` has changed. */

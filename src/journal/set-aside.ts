@@ -3,12 +3,12 @@
  * and the last data of a member that its new primary may lack. If a member cannot keep its data
  * there, it logs that and goes on.
  */
-import type { Done, OutputFile } from "../env/disk.ts";
+import type { Done, OutputFile } from "../env/files/disk.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
-import { FileFeed, type FileTaker } from "./file-feed.ts";
-import type { JournalDeps } from "./journal-deps.ts";
-import { saveSnapshot } from "./save-job.ts";
-import type { SnapshotFile } from "./snapshot-file.ts";
+import { FileFeed, type FileTaker } from "./load/file-feed.ts";
+import type { JournalDeps } from "./log/journal-deps.ts";
+import { saveSnapshot } from "./snapshot/save-job.ts";
+import type { SnapshotFile } from "./snapshot/snapshot-file.ts";
 
 const FOLDER = "discarded";
 

@@ -2,16 +2,16 @@
 
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
-import type { Done } from "../env/disk.ts";
+import type { Done } from "../env/files/disk.ts";
 import { isAnyMigrating } from "../keyspace/held.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import { isScriptLate, killLateReads } from "../server/dispatch/running-script.ts";
-import type { AppendOnly } from "./append-only.ts";
-import { NO_BASE } from "./journal.ts";
-import type { JournalDeps } from "./journal-deps.ts";
-import type { JournalOwner } from "./journal-owner.ts";
-import type { Producer } from "./producer.ts";
-import type { SnapshotFile } from "./snapshot-file.ts";
+import type { AppendOnly } from "./aof/append-only.ts";
+import { NO_BASE } from "./log/journal.ts";
+import type { JournalDeps } from "./log/journal-deps.ts";
+import type { JournalOwner } from "./log/journal-owner.ts";
+import type { Producer } from "./log/producer.ts";
+import type { SnapshotFile } from "./snapshot/snapshot-file.ts";
 
 /** How often a thread checks whether another one has written the log to its end. */
 const POLL_MS = 2;

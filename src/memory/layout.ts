@@ -97,7 +97,7 @@ export const H_CLOSING = 139;
 export const H_LEASES = 192;
 /** See `topology/tenure.ts`. Each commit writes it, so only the next word shares its cache line. */
 export const H_LOST_LEASES = 224;
-/** See `journal/journal-lock.ts`. */
+/** See `journal/log/journal-lock.ts`. */
 export const H_JOURNAL_LOCK = 225;
 /** Raised after every change of the rows of slots. */
 export const H_SLOT_ROWS = 142;

@@ -11,9 +11,9 @@ import type { ServerStatus } from "../commands/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
 import { toPath } from "../env/config-host.ts";
-import { type FolderLock, lockFolder, lockPlace } from "../env/folder-lock.ts";
-import { lockFolderSync } from "../env/folder-lock-sync.ts";
-import type { ProcessInfo } from "../env/process-info.ts";
+import { type FolderLock, lockFolder, lockPlace } from "../env/files/folder-lock.ts";
+import { lockFolderSync } from "../env/files/folder-lock-sync.ts";
+import type { ProcessInfo } from "../env/process/process-info.ts";
 import type { World } from "../env/world.ts";
 import { newHistoryId } from "../replication/history.ts";
 import {

@@ -10,7 +10,7 @@ import type { Config } from "../config/config.ts";
 import { errorText } from "../env/config-host.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
-import type { ProcessInfo } from "../env/process-info.ts";
+import type { ProcessInfo } from "../env/process/process-info.ts";
 import type { World } from "../env/world.ts";
 import { STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import type { Waiting } from "../memory/lock.ts";

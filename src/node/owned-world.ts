@@ -3,8 +3,9 @@
  * does for a process: `pause` holds back every callback, and `close` ends all timers, ports, links
  * and files, after which the node is never called again.
  */
-import { type Disk, deferredDisk, mapOpened } from "../env/disk.ts";
+
 import type { Link, LinkHandler, Timers } from "../env/env.ts";
+import { type Disk, deferredDisk, mapOpened } from "../env/files/disk.ts";
 import type { Network } from "../env/network.ts";
 import type { World } from "../env/world.ts";
 

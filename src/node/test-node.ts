@@ -9,7 +9,7 @@ import { assert } from "../base/assert.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { Config } from "../config/config.ts";
 import type { Clock, Link, RandomSource } from "../env/env.ts";
-import { MemoryDisk, type MemoryFile } from "../env/memory-disk.ts";
+import { MemoryDisk, type MemoryFile } from "../env/files/memory-disk.ts";
 import type { World } from "../env/world.ts";
 import type { Waiting } from "../memory/lock.ts";
 import type { ClientSession } from "../server/session/client-session.ts";

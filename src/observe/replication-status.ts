@@ -69,7 +69,7 @@ const NAMES = [
   "commit_held_by",
 ] as const;
 
-/** What replies can wait for: see `journal/commit.ts`. */
+/** What replies can wait for: see `journal/log/commit.ts`. */
 const COMMIT_LIMITS = [
   "none",
   "aof-base",

@@ -4,7 +4,7 @@ import { documents, everyType } from "../../test/support/every-type.ts";
 import { FrameReader, textsOf } from "../../test/support/resp-parser.ts";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
-import { saveAll } from "../journal/rdb-saver.ts";
+import { saveAll } from "../journal/snapshot/rdb-saver.ts";
 import { RdbWriter } from "../rdb/writer.ts";
 import { Rebuilder } from "./rebuild.ts";
 

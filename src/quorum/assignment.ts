@@ -4,7 +4,7 @@
  * only a preference: elections alone give the right to write.
  */
 import type { ListedGroup } from "../config/roster.ts";
-import type { Done } from "../env/disk.ts";
+import type { Done } from "../env/files/disk.ts";
 import type { GroupFile } from "./group-file.ts";
 import type { Move } from "./message.ts";
 

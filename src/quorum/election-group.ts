@@ -6,8 +6,8 @@
 
 import { assert } from "../base/assert.ts";
 import type { ListedGroup, Roster } from "../config/roster.ts";
-import type { Done } from "../env/disk.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
+import type { Done } from "../env/files/disk.ts";
 import { OUTSIDE, type Parts } from "../replication/groups/earlier-scopes.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/groups/group-data.ts";
 import { NOTHING, type Rank } from "../replication/rank.ts";

@@ -1,6 +1,6 @@
 /** A file with one record for each group, by prefix: `elect.meta` and `scopes.meta`. */
-import type { Disk, Done } from "../env/disk.ts";
-import { saveFile } from "../env/save-file.ts";
+import type { Disk, Done } from "../env/files/disk.ts";
+import { saveFile } from "../env/files/save-file.ts";
 import { metaText, metaValues } from "../topology/meta-text.ts";
 
 export class GroupFile<Entry> {

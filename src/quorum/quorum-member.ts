@@ -6,8 +6,8 @@
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/quorum/host.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config/roster.ts";
-import type { Disk } from "../env/disk.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
+import type { Disk } from "../env/files/disk.ts";
 import type { Network } from "../env/network.ts";
 import { GROUP_DATA } from "../replication/groups/group-data.ts";
 import { NOTHING, wireOffset } from "../replication/rank.ts";

@@ -1,6 +1,6 @@
 /** Makes a shutdown wait for the replicas, and for the followers of this member's scopes. */
 
-import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { Topic } from "../server/threads/rpc.ts";
 import type { Primary } from "./primary.ts";
 

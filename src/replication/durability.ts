@@ -4,7 +4,7 @@
  * wait ends with success, or with the error that rules success out.
  */
 
-import type { Done } from "../env/disk.ts";
+import type { Done } from "../env/files/disk.ts";
 import type { ThreadContext } from "../server/context.ts";
 import { LOG_FAILS, NO_REPLICAS, SNAPSHOT_FAILS } from "../server/dispatch/gate.ts";
 import type { Primary } from "./primary.ts";

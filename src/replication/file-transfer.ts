@@ -1,5 +1,5 @@
 /** Sends a file to a client, as fast as the client reads it. */
-import type { InputFile } from "../env/disk.ts";
+import type { InputFile } from "../env/files/disk.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 
 /** Sending to a replica pauses while this many bytes are queued for it. */

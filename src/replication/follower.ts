@@ -6,10 +6,10 @@
 
 import { assert } from "../base/assert.ts";
 import type { Position, ShownPrimary, UpstreamState } from "../commands/server/replication-host.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
+import type { StreamLog } from "../journal/log/stream-log.ts";
 import { keyOf, type Source } from "../journal/position-notes.ts";
 import { hasKeys, setFilesAside } from "../journal/set-aside.ts";
-import type { StreamLog } from "../journal/stream-log.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StreamClients } from "../server/replication.ts";
 import { Backoff } from "./backoff.ts";

@@ -7,11 +7,11 @@
  *   $<bytes>\r\n <snapshot>                     from a temporary file
  */
 
-import type { InputFile } from "../env/disk.ts";
-import type { Journal } from "../journal/journal.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
-import { saveSnapshot } from "../journal/save-job.ts";
-import { KEEPS_TOO_MUCH } from "../journal/snapshot.ts";
+import type { InputFile } from "../env/files/disk.ts";
+import type { Journal } from "../journal/log/journal.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
+import { saveSnapshot } from "../journal/snapshot/save-job.ts";
+import { KEEPS_TOO_MUCH } from "../journal/snapshot/snapshot.ts";
 import { ALL_KEYS, keysOfSlots } from "../keyspace/key-choice.ts";
 import { writeAuxField } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";

@@ -11,7 +11,7 @@
  * part of the name, so that copies of the same history can recognize each other.
  */
 
-import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { Generation, PositionNotes } from "../journal/position-notes.ts";
 import type { Topic } from "../server/threads/rpc.ts";
 import { newHistoryId } from "./history.ts";

@@ -2,10 +2,10 @@
  * Sends a snapshot to replicas while it is taken, with no file in between. The slowest replica sets
  * the pace; the primary closes one that takes nothing for `repl-timeout`.
  */
-import type { Done } from "../env/disk.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
-import { beginRdb, NO_MEMORY, newRdbWriter } from "../journal/rdb-file.ts";
-import { CANCELLED, SnapshotJob } from "../journal/snapshot-job.ts";
+import type { Done } from "../env/files/disk.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
+import { beginRdb, NO_MEMORY, newRdbWriter } from "../journal/snapshot/rdb-file.ts";
+import { CANCELLED, SnapshotJob } from "../journal/snapshot/snapshot-job.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
 import { writeFileEnd } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";

@@ -1,5 +1,5 @@
 /** Tells all threads where the log begins and ends. */
-import type { LogReader, StreamLog } from "../journal/stream-log.ts";
+import type { LogReader, StreamLog } from "../journal/log/stream-log.ts";
 import type { ReplicationStatus } from "../observe/replication-status.ts";
 
 export class LogWatcher implements LogReader {

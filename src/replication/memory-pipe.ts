@@ -1,7 +1,7 @@
 /**
  * Stands in for a file that is read while it is written: an append ends when its bytes are read.
  */
-import type { Done, InputFile, OutputFile } from "../env/disk.ts";
+import type { Done, InputFile, OutputFile } from "../env/files/disk.ts";
 
 /** Bytes of one read. The loader holds all locks for them, while clients may be reading. */
 const PIECE_BYTES = 1 << 14;

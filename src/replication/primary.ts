@@ -9,10 +9,10 @@ import {
   type ReplicaOptions,
   type WantedPart,
 } from "../commands/server/replication-host.ts";
-import type { ReplicationLimits } from "../journal/commit.ts";
-import type { Journal } from "../journal/journal.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
-import type { JournalOwner } from "../journal/journal-owner.ts";
+import type { ReplicationLimits } from "../journal/log/commit.ts";
+import type { Journal } from "../journal/log/journal.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
+import type { JournalOwner } from "../journal/log/journal-owner.ts";
 import { statIndex } from "../observe/counters.ts";
 import { REPLICAS_MAX } from "../observe/replication-status.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";

@@ -4,7 +4,7 @@
  * `when`. Other threads read the offsets that count for WAIT from `ReplicationStatus`.
  */
 import { assert } from "../base/assert.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { Topic } from "../server/threads/rpc.ts";
 
 /** Answered once another node gets this server's stream, or after this many milliseconds. */

@@ -2,8 +2,8 @@
  * The file that receives the snapshot of a full sync. Once loaded, it replaces this server's own
  * snapshot, so that a restart does not go back to the data from before the sync.
  */
-import type { OutputFile } from "../env/disk.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { OutputFile } from "../env/files/disk.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import { NOTES_FACT } from "../journal/position-notes.ts";
 import { FILE_END_BYTES, fileEndWithFact } from "../rdb/file.ts";
 

@@ -10,7 +10,7 @@ import type {
   ReplicaState,
   ShownReplica,
 } from "../commands/server/replication-host.ts";
-import type { LogReader } from "../journal/stream-log.ts";
+import type { LogReader } from "../journal/log/stream-log.ts";
 import { OutputWatch } from "../server/session/output-limit.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import { UNSENT_MOST } from "./file-transfer.ts";

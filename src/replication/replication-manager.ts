@@ -10,8 +10,8 @@ import {
 } from "../commands/server/replication-host.ts";
 import type { Endpoint } from "../env/network.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
-import type { Journal } from "../journal/journal.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { Journal } from "../journal/log/journal.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
 import { type GroupNote, isFlushedReplica } from "../journal/position-notes.ts";
 import { type FiledPosition, noteOf } from "../journal/saved-position.ts";

@@ -7,12 +7,12 @@
  *
  * An interrupted load leaves the old data or none, never part of the new data.
  */
-import type { InputFile, OutputFile } from "../env/disk.ts";
-import { FileFeed } from "../journal/file-feed.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
-import { emptyStore, loadLibrary } from "../journal/rdb-file.ts";
-import { RdbLoader } from "../journal/rdb-loader.ts";
-import { RdbTaker } from "../journal/rdb-taker.ts";
+import type { InputFile, OutputFile } from "../env/files/disk.ts";
+import { FileFeed } from "../journal/load/file-feed.ts";
+import { RdbLoader } from "../journal/load/rdb-loader.ts";
+import { RdbTaker } from "../journal/load/rdb-taker.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
+import { emptyStore, loadLibrary } from "../journal/snapshot/rdb-file.ts";
 import { DIRTY } from "../keyspace/changes.ts";
 import type { Database } from "../keyspace/database.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";

@@ -3,7 +3,7 @@
  * announced in advance. The mark is written to the file too, but the loader never reads that far.
  */
 import { equalBytes, latin1Bytes } from "../base/bytes.ts";
-import type { OutputFile } from "../env/disk.ts";
+import type { OutputFile } from "../env/files/disk.ts";
 
 /** Reading from the primary pauses while more than this many bytes wait for the disk. */
 const WAITING_MOST: number = 8 << 20;

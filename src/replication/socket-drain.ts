@@ -4,7 +4,7 @@
  * lost if the replica drops the link, and also if it sends anything: the primary's kernel answers
  * with a reset, and discards what it has yet to send.
  */
-import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
 
 /** A poll that reads fewer bytes than this has emptied the socket. */
 const BACKLOG_BYTES = 16384;

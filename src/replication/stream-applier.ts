@@ -2,10 +2,11 @@
  * Applies a primary's stream. Applied commands are appended to the log byte for byte, so offsets
  * match the primary's. A transaction counts only once it has ended.
  */
-import { LogApplier } from "../journal/apply.ts";
-import { ApplySession } from "../journal/apply-session.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
-import type { StreamLog } from "../journal/stream-log.ts";
+
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
+import type { StreamLog } from "../journal/log/stream-log.ts";
+import { LogApplier } from "../journal/replay/apply.ts";
+import { ApplySession } from "../journal/replay/apply-session.ts";
 import { DIRTY } from "../keyspace/changes.ts";
 
 const BUDGET_MS = 5;

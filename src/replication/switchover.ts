@@ -7,7 +7,7 @@
 import { failoverRefusal, isAt } from "../commands/server/failover.ts";
 import type { FailoverOrder, FailoverState } from "../commands/server/replication-host.ts";
 import type { Endpoint } from "../env/network.ts";
-import type { JournalDeps } from "../journal/journal-deps.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { Topic } from "../server/threads/rpc.ts";
 import type { Primary } from "./primary.ts";
 import { NO_LIMIT } from "./progress.ts";

@@ -4,8 +4,8 @@
  */
 
 import { latin1, latin1Bytes } from "../base/bytes.ts";
-import type { OutputFile } from "../env/disk.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
+import type { OutputFile } from "../env/files/disk.ts";
 import { requestBytes } from "../protocol/request.ts";
 import { type Agreement, Handshake, type Introduction } from "./handshake.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";

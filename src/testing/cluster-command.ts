@@ -2,8 +2,8 @@
 import { nearest } from "../base/nearest.ts";
 import { findDirective } from "../config/table.ts";
 import { camelCase } from "../embed/options.ts";
+import { systemTerminal } from "../env/process/terminal.ts";
 import { endSignal, realTime } from "../env/real-time.ts";
-import { systemTerminal } from "../env/terminal.ts";
 import { CLUSTER_PORT_OFFSET as BUS_ABOVE } from "../limits.ts";
 import { NODES_MAX, startCluster } from "./cluster.ts";
 import { HOST } from "./runner.ts";

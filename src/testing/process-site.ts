@@ -1,8 +1,12 @@
 /** Servers in processes of their own: `process: true`. */
 import { StoreError } from "../api/errors.ts";
 import { systemNetwork } from "../env/network.ts";
+import {
+  ServerFolder,
+  type ServerProcess,
+  startServerProcess,
+} from "../env/process/server-process.ts";
 import { realTime } from "../env/real-time.ts";
-import { ServerFolder, type ServerProcess, startServerProcess } from "../env/server-process.ts";
 import { exchange, type Request, type Value } from "./exchange.ts";
 import { HOST, NODES_FILE, type Phase, type Runner, type Site } from "./runner.ts";
 

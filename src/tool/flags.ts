@@ -4,8 +4,8 @@
 
 import { nearest } from "../base/nearest.ts";
 import type { Access } from "../client/peers.ts";
-import { scanArguments } from "../env/arguments.ts";
-import type { Terminal } from "../env/terminal.ts";
+import { scanArguments } from "../env/process/arguments.ts";
+import type { Terminal } from "../env/process/terminal.ts";
 
 /** A request that was turned down before anything changed. */
 export class Refusal extends Error {

@@ -1,7 +1,7 @@
 /**
  * Until when a member of a cluster or quorum may acknowledge the writes that it has run: the first
  * end among the leases that it has written under. The main thread keeps it in shared memory, and
- * the journal reads it at each commit (`journal/lease-check.ts`).
+ * the journal reads it at each commit (`journal/log/lease-check.ts`).
  *
  * A lease that has run out may still be renewed. One that is not counts as lost, and the replies
  * that have waited for it are never sent.

@@ -1,5 +1,5 @@
 /** Random calls of every write command of the command table, kept away from the ledger's keys. */
-import { WriteCalls } from "../../src/journal/test-write-calls.ts";
+import { WriteCalls } from "../../src/journal/replay/test-write-calls.ts";
 import type { Random } from "../support/random.ts";
 import type { Argument } from "../support/resp.ts";
 import { indexCall } from "./indexes.ts";

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { splitOnWhitespace } from "../../src/base/text.ts";
 import { SECTIONS } from "../../src/commands/server/info/sections.ts";
-import { processInfo } from "../../src/env/process-info.ts";
+import { processInfo } from "../../src/env/process/process-info.ts";
 import { needs } from "../support/environment.ts";
 import { textOf } from "../support/resp-parser.ts";
 import { type Server, startReference } from "../support/servers.ts";

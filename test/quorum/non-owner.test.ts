@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { COMMANDS } from "../../src/commands/all.ts";
 import { FLAG_WRITE } from "../../src/commands/flags.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { WriteCalls } from "../../src/journal/test-write-calls.ts";
+import { WriteCalls } from "../../src/journal/replay/test-write-calls.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
 import { line, startTrio, writerFirst } from "./members.ts";

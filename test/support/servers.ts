@@ -11,7 +11,7 @@ import { availableParallelism } from "node:os";
 import path from "node:path";
 import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { launch as launchServer } from "../../src/env/launch.ts";
+import { launch as launchServer } from "../../src/env/process/launch.ts";
 import { executable } from "./build.ts";
 import { requireTool, subjectRedis, testThreads } from "./environment.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";

@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { after, before, describe, test } from "node:test";
 import { quote, splitWords } from "../../src/config/quoting.ts";
 import { startServer } from "../../src/entries/testing.ts";
-import { systemTerminal, type Terminal } from "../../src/env/terminal.ts";
+import { systemTerminal, type Terminal } from "../../src/env/process/terminal.ts";
 import { runCli } from "../../src/tool/cli/cli.ts";
 import { executable } from "../support/build.ts";
 import { needs, needsOurs, requireTool } from "../support/environment.ts";

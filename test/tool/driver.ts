@@ -1,7 +1,7 @@
 /** Runs `zerohop cluster VERB` in the test's process. */
 import assert from "node:assert/strict";
 import { slotOf } from "../../src/client/routing/directory.ts";
-import { systemTerminal, type Terminal } from "../../src/env/terminal.ts";
+import { systemTerminal, type Terminal } from "../../src/env/process/terminal.ts";
 import { runClusterCommand } from "../../src/tool/cluster/cluster-command.ts";
 
 const real = systemTerminal([]);

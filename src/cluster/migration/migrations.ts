@@ -13,8 +13,8 @@ import type {
   SyncStep,
 } from "../../commands/cluster/host.ts";
 import type { Config } from "../../config/config.ts";
-import type { Disk, Done } from "../../env/disk.ts";
 import type { Timers } from "../../env/env.ts";
+import type { Disk, Done } from "../../env/files/disk.ts";
 import type { Network } from "../../env/network.ts";
 import { CLUSTERDOWN } from "../../protocol/errors.ts";
 import { requestBytes } from "../../protocol/request.ts";

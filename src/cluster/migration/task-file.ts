@@ -3,8 +3,8 @@
 import { formatRanges, parseRanges } from "../../base/slot-ranges.ts";
 import type { Move } from "../../commands/cluster/host.ts";
 import type { Config } from "../../config/config.ts";
-import type { Disk, Done } from "../../env/disk.ts";
-import { saveFile } from "../../env/save-file.ts";
+import type { Disk, Done } from "../../env/files/disk.ts";
+import { saveFile } from "../../env/files/save-file.ts";
 import { metaText, metaValues } from "../../topology/meta-text.ts";
 
 /** Nodes that share a folder have files of different names. */

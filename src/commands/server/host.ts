@@ -1,7 +1,7 @@
 /** What the commands of this group ask of the process and of its settings. */
 import type { Args } from "../../base/args.ts";
 import type { Change } from "../../config/config.ts";
-import type { Usage } from "../../env/usage.ts";
+import type { Usage } from "../../env/process/usage.ts";
 import type { HotKeyTracking } from "../../observe/hot-keys.ts";
 import type { CommandInfo } from "../catalog.ts";
 

@@ -2,7 +2,7 @@
  * The journal's ring that a handle was last told of. A replica detaches its ring, yet logs the
  * writes of its own clients there, so a handle that joins later must learn of it too.
  */
-import { RingReader } from "../../journal/ring.ts";
+import { RingReader } from "../../journal/log/ring.ts";
 import type { ControlEntry } from "../../server/threads/control-entry.ts";
 
 export class LastRing {

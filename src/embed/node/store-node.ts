@@ -7,11 +7,11 @@
 import { StoreError } from "../../api/errors.ts";
 import { busPortOf } from "../../config/bus-port.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
-import { type Done, deferredDisk, waitingDisk } from "../../env/disk.ts";
-import { MemoryDisk } from "../../env/memory-disk.ts";
+import { type Done, deferredDisk, waitingDisk } from "../../env/files/disk.ts";
+import { MemoryDisk } from "../../env/files/memory-disk.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
-import { RETRY_MS } from "../../journal/append-file.ts";
+import { RETRY_MS } from "../../journal/aof/append-file.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
 import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";

@@ -1,6 +1,6 @@
 /** Both ends of all filtered replicas of this server, on the thread that keeps the journal. */
 
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 import { Feed, type FeedSource } from "./feed.ts";

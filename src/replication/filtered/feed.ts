@@ -2,11 +2,11 @@
 
 import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
-import type { Done } from "../../env/disk.ts";
-import type { Journal } from "../../journal/journal.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
-import { SnapshotJob } from "../../journal/snapshot-job.ts";
-import type { LogReader } from "../../journal/stream-log.ts";
+import type { Done } from "../../env/files/disk.ts";
+import type { Journal } from "../../journal/log/journal.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
+import type { LogReader } from "../../journal/log/stream-log.ts";
+import { SnapshotJob } from "../../journal/snapshot/snapshot-job.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { RdbWriter } from "../../rdb/writer.ts";

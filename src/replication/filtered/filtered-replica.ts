@@ -5,11 +5,11 @@
  * it is whole, so that the loss of the source cannot leave this server with neither.
  */
 
-import type { Done } from "../../env/disk.ts";
+import type { Done } from "../../env/files/disk.ts";
 import type { Endpoint } from "../../env/network.ts";
-import { LogApplier } from "../../journal/apply.ts";
-import { ApplySession } from "../../journal/apply-session.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
+import { LogApplier } from "../../journal/replay/apply.ts";
+import { ApplySession } from "../../journal/replay/apply-session.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import { Backoff } from "../backoff.ts";

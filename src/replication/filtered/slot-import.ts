@@ -2,7 +2,7 @@
 
 import type { SlotRange } from "../../base/slot-ranges.ts";
 import type { Endpoint } from "../../env/network.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { H_FLUSHES } from "../../memory/layout.ts";
 import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
 import type { Durability } from "../durability.ts";

@@ -10,11 +10,11 @@
  * by then. With "!" those are the keys outside them.
  */
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
-import type { Done, InputFile, OutputFile } from "../../env/disk.ts";
-import { LogApplier } from "../../journal/apply.ts";
-import { ApplySession } from "../../journal/apply-session.ts";
-import type { Journal } from "../../journal/journal.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Done, InputFile, OutputFile } from "../../env/files/disk.ts";
+import type { Journal } from "../../journal/log/journal.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
+import { LogApplier } from "../../journal/replay/apply.ts";
+import { ApplySession } from "../../journal/replay/apply-session.ts";
 import type { PrefixFilter } from "../filtered/filter.ts";
 import type { Position } from "../rank.ts";
 

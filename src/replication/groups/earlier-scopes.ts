@@ -3,10 +3,10 @@
  * The keys of a new group, and those outside all scopes, have no history yet, so elections rank
  * them by these parts until the group has a note of its own (see quorum/scope-change.ts).
  */
-import type { Done } from "../../env/disk.ts";
+import type { Done } from "../../env/files/disk.ts";
 import type { Endpoint } from "../../env/network.ts";
-import type { Journal } from "../../journal/journal.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Journal } from "../../journal/log/journal.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { type GroupNote, keyOf } from "../../journal/position-notes.ts";
 import { setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Endpoint } from "../../env/network.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer, Topic } from "../../server/threads/rpc.ts";

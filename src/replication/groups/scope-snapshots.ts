@@ -2,8 +2,8 @@
  * With save points, an ordinary replica updates its snapshot right after a FLUSHALL or a full sync.
  * This does the same for followed scopes, which receive neither in that form.
  */
-import type { Journal } from "../../journal/journal.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Journal } from "../../journal/log/journal.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { SLOTS } from "../../limits.ts";
 
 /** Datasets up to this size are saved with all shards locked, larger ones in the background. */

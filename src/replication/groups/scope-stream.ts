@@ -5,10 +5,10 @@
  */
 
 import type { ScopeState } from "../../commands/server/replication-host.ts";
-import type { Done } from "../../env/disk.ts";
+import type { Done } from "../../env/files/disk.ts";
 import type { Endpoint } from "../../env/network.ts";
-import type { Journal } from "../../journal/journal.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Journal } from "../../journal/log/journal.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
 import type { Copies } from "../filtered/copies.ts";

@@ -2,8 +2,8 @@
  * Opens a stream for each group of a member with scopes, and publishes their state to all threads.
  */
 
-import type { Journal } from "../../journal/journal.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Journal } from "../../journal/log/journal.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { REPLICAS_MAX } from "../../observe/replication-status.ts";
 import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";

@@ -7,7 +7,7 @@
 
 import { assert } from "../../base/assert.ts";
 import type { Endpoint } from "../../env/network.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
 import { RankWatch } from "../rank.ts";

@@ -1,7 +1,7 @@
 /** `min-sync-replicas` with scopes: joins their terms to the journal and the threads. */
 import type { ScopeState } from "../../commands/server/replication-host.ts";
-import type { Journal } from "../../journal/journal.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Journal } from "../../journal/log/journal.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { ScopeTerm } from "./scope-term.ts";
 
 export type SyncedScope = {

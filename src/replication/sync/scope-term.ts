@@ -7,8 +7,8 @@
  * for another scope's write, followers acknowledge an empty frame.
  */
 
-import type { Journal } from "../../journal/journal.ts";
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { Journal } from "../../journal/log/journal.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { Feed } from "../filtered/feed.ts";
 import type { Filter } from "../filtered/filter.ts";
 import { Sieve } from "../filtered/sieve.ts";

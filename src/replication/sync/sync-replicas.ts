@@ -7,7 +7,7 @@
  * replica counts, only members (`scope-sync.ts`).
  */
 
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { Progress } from "../progress.ts";
 import type { Replica } from "../replica.ts";
 import type { SyncSet } from "./topics.ts";

@@ -3,7 +3,7 @@
  * promised, whether its data is intact, and the sets of replicas that it proposes as a primary.
  */
 
-import type { JournalDeps } from "../../journal/journal-deps.ts";
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { type GroupNote, isFlushedReplica } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import type { RpcServer } from "../../server/threads/rpc.ts";

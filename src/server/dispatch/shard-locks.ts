@@ -64,7 +64,7 @@ export class DispatchLocks implements ShardLocks {
   isAlone: boolean;
   /** Locks taken since the dispatcher last counted. */
   taken = 0;
-  /** See journal/parallel-replay.ts. */
+  /** See journal/replay/parallel-replay.ts. */
   batch: { readonly hasUnclaimed: boolean } | null = null;
   /**
    * Untimed locks, for steps so short that timing would cost more than the step. A caller that

@@ -1,6 +1,6 @@
 /**
  * Replies that wait for the journal. A write is acknowledged only once it is committed: once the
- * append-only file and the replicas' sockets have it (see `journal/commit.ts`).
+ * append-only file and the replicas' sockets have it (see `journal/log/commit.ts`).
  *
  * A thread collects such replies during a turn of its event loop, asks for one commit at the end of
  * the turn, and sends them in the order in which they came. Their bytes share one buffer and their

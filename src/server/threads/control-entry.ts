@@ -7,7 +7,7 @@ import type { HotKeyTracking } from "../../observe/hot-keys.ts";
 import type { ClusterRow } from "../../topology/cluster-map.ts";
 import type { GroupsView } from "../../topology/group-map.ts";
 
-/** A load in which all threads take part: see journal/load-queue.ts. */
+/** A load in which all threads take part: see journal/load/load-queue.ts. */
 export type SharedLoad = {
   readonly buffer: SharedArrayBuffer;
   /** The keys go to the staged databases. */
@@ -32,7 +32,7 @@ export type ControlEntry =
   | { kind: "journal"; ring: SharedArrayBuffer | null; thread: number }
   /** Asks the other threads to help `thread` with a load. */
   | { kind: "load"; load: SharedLoad; thread: number }
-  /** The memory through which all threads replay a log: see journal/parallel-replay.ts. */
+  /** The memory through which all threads replay a log: see journal/replay/parallel-replay.ts. */
   | { kind: "replay"; batch: SharedArrayBuffer }
   /** Holds writes because the process is about to exit, or releases them. */
   | { kind: "freeze"; on: boolean }

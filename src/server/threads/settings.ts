@@ -10,7 +10,7 @@ import { NO_ID, type ReplicationView } from "../../commands/server/replication-h
 import type { Change } from "../../config/config.ts";
 import { applyOomScore } from "../../config/oom-score.ts";
 import { readThresholds } from "../../config/thresholds.ts";
-import type { OomScoreFile } from "../../env/oom-score.ts";
+import type { OomScoreFile } from "../../env/process/oom-score.ts";
 import { keysOfSlots } from "../../keyspace/key-choice.ts";
 import { OwnKeys } from "../../keyspace/own-keys.ts";
 import { QUERY_BYTES_MAX } from "../../limits.ts";

@@ -8,11 +8,11 @@ import { Worker } from "node:worker_threads";
 import type { Renames } from "../../commands/renames.ts";
 import type { ServerStatus } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
-import { abortProcess } from "../../env/abort.ts";
 import { openChannel, openPorts, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText } from "../../env/config-host.ts";
 import { writeLog } from "../../env/log.ts";
-import { publishReady } from "../../env/service-manager.ts";
+import { abortProcess } from "../../env/process/abort.ts";
+import { publishReady } from "../../env/process/service-manager.ts";
 import { HandleHub, type HandleSender } from "../../env/sockets/handle-pipe.ts";
 import {
   collectGarbage,

@@ -6,7 +6,7 @@ import type { ServerStatus } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { Config } from "../../config/config.ts";
 import type { Clock, RandomSource } from "../../env/env.ts";
-import type { Usage } from "../../env/usage.ts";
+import type { Usage } from "../../env/process/usage.ts";
 import { H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import type { Waiting } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";

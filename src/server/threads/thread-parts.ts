@@ -1,6 +1,6 @@
 import type { ProcessHost } from "../../commands/server/host.ts";
 import type { Link, LinkHandler, LoopUse } from "../../env/env.ts";
-import type { OomScoreFile } from "../../env/oom-score.ts";
+import type { OomScoreFile } from "../../env/process/oom-score.ts";
 import type { Devices } from "../../env/world.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
 import type { ContextParts } from "../context.ts";

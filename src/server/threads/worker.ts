@@ -22,12 +22,13 @@ import type { ServerStatus } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Change, Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
-import { abortProcess } from "../../env/abort.ts";
 import { openChannel, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText, systemConfigHost } from "../../env/config-host.ts";
 import type { Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
-import { type OomScoreFile, systemOomScore } from "../../env/oom-score.ts";
+import { abortProcess } from "../../env/process/abort.ts";
+import { type OomScoreFile, systemOomScore } from "../../env/process/oom-score.ts";
+import { systemUsage, type Usage } from "../../env/process/usage.ts";
 import type { SideThread } from "../../env/side-thread.ts";
 import {
   adoptHandle,
@@ -56,7 +57,6 @@ import {
   systemWaiting,
   whenRung,
 } from "../../env/system.ts";
-import { systemUsage, type Usage } from "../../env/usage.ts";
 import { makeWasmMemory } from "../../env/webassembly.ts";
 import { type Devices, systemWorld } from "../../env/world.ts";
 import { BELL_WORDS, ringBell, takeBellBack } from "../../memory/doorbell.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Link, LinkHandler } from "../../env/env.ts";
-import type { MemoryDescriptors } from "../../env/memory-descriptors.ts";
+import type { MemoryDescriptors } from "../../env/files/memory-descriptors.ts";
 import type { Endpoint, Network } from "../../env/network.ts";
 import type { Scheduler } from "./scheduler.ts";
 

@@ -5,7 +5,7 @@ import { Connection, errorOf, type Word } from "../../client/connection.ts";
 import type { Access } from "../../client/peers.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
 import type { Endpoint } from "../../env/network.ts";
-import type { Terminal } from "../../env/terminal.ts";
+import type { Terminal } from "../../env/process/terminal.ts";
 import type { CliOptions } from "./options.ts";
 
 const NO_PASSWORD = /without any password configured|no password is set/;

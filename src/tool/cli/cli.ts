@@ -1,7 +1,7 @@
 /** `zerohop cli`: one command, lines from standard input, or a conversation. */
 import { errorOf } from "../../client/connection.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
-import type { Terminal } from "../../env/terminal.ts";
+import type { Terminal } from "../../env/process/terminal.ts";
 import { VERSION } from "../../version.ts";
 import { Caller } from "./caller.ts";
 import { commandHelp } from "./command-help.ts";

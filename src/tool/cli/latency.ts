@@ -1,7 +1,7 @@
 /** `--latency`: the time of a PING in milliseconds, a hundred times a second. */
 import { checked } from "../../client/reply-values.ts";
 import { nowMs } from "../../env/client-time.ts";
-import type { Terminal } from "../../env/terminal.ts";
+import type { Terminal } from "../../env/process/terminal.ts";
 import type { Caller } from "./caller.ts";
 import type { Format } from "./format.ts";
 

@@ -1,5 +1,5 @@
 /** The command line of `zerohop cli`: redis-cli's, as far as it goes. */
-import type { Terminal } from "../../env/terminal.ts";
+import type { Terminal } from "../../env/process/terminal.ts";
 import type { Format } from "./format.ts";
 
 export type CliOptions = {

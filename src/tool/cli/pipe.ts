@@ -3,7 +3,7 @@ import { errorOf } from "../../client/connection.ts";
 import { stringOf } from "../../client/reply-values.ts";
 import { repeat } from "../../env/client-time.ts";
 import { randomHex } from "../../env/entropy.ts";
-import type { Terminal } from "../../env/terminal.ts";
+import type { Terminal } from "../../env/process/terminal.ts";
 import type { Caller } from "./caller.ts";
 import { textOf } from "./format.ts";
 

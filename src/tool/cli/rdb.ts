@@ -1,7 +1,7 @@
 /** `--rdb`: a snapshot of the server, into a file or, for "-", to standard output. */
 import { infoOf } from "../../client/reply-values.ts";
-import { replaceFile } from "../../env/replace-file.ts";
-import type { Terminal } from "../../env/terminal.ts";
+import { replaceFile } from "../../env/files/replace-file.ts";
+import type { Terminal } from "../../env/process/terminal.ts";
 import { download } from "../cluster/backup/download.ts";
 import type { Caller } from "./caller.ts";
 

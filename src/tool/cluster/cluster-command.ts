@@ -7,7 +7,7 @@ import { errorOf } from "../../client/connection.ts";
 import { Peers } from "../../client/peers.ts";
 import { checked } from "../../client/reply-values.ts";
 import { nowMs } from "../../env/client-time.ts";
-import type { Terminal } from "../../env/terminal.ts";
+import type { Terminal } from "../../env/process/terminal.ts";
 import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "../flags.ts";
 import { counted, duration, grouped } from "../wording.ts";
 import type { FileContext } from "./backup/common.ts";

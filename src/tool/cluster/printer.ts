@@ -1,6 +1,6 @@
 /** Prints what the tool has to say: as text, or with `--json` as one object a line. */
 import { nowMs } from "../../env/client-time.ts";
-import type { Terminal } from "../../env/terminal.ts";
+import type { Terminal } from "../../env/process/terminal.ts";
 import { counted, duration, grouped, size, table } from "../wording.ts";
 import { type CopyProgress, measured, type Plan, type Progress } from "./plan.ts";
 import type { Checkup } from "./verbs/check.ts";

@@ -1,7 +1,7 @@
 /** Snapshots and append-only files, loaded by a whole server that then uses what it got. */
 import assert from "node:assert/strict";
 import type { SimServer } from "../../../sim/nodes/server.ts";
-import { MemoryFile } from "../../../src/env/memory-disk.ts";
+import { MemoryFile } from "../../../src/env/files/memory-disk.ts";
 import type { Random } from "../../support/random.ts";
 import { Calls, DATA_COMMANDS } from "../calls.ts";
 import { mutate } from "../mutate.ts";

@@ -8,7 +8,7 @@
  * Nothing here waits for a command that runs: most is read without a lock and may be a moment old.
  */
 
-import type { Usage } from "../../../env/usage.ts";
+import type { Usage } from "../../../env/process/usage.ts";
 import type { Database } from "../../../keyspace/database.ts";
 import { averageTimeToLive } from "../../../keyspace/expiry.ts";
 import { NONE_EXPIRE } from "../../../keyspace/roots.ts";

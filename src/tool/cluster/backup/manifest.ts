@@ -1,6 +1,6 @@
 /** Which files make a backup: our `backup.json`, or the `nodes.json` of redis-cli. */
 import { parseSlots } from "../../../base/slot-ranges.ts";
-import type { BackupFolder } from "../../../env/backup-folder.ts";
+import type { BackupFolder } from "../../../env/files/backup-folder.ts";
 import { SLOTS } from "../../../limits.ts";
 import { Refusal } from "../../flags.ts";
 import { named } from "../findings.ts";

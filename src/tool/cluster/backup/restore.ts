@@ -21,8 +21,8 @@ import {
   stringOf,
 } from "../../../client/reply-values.ts";
 import { slotOf } from "../../../client/routing/directory.ts";
-import { BackupFolder } from "../../../env/backup-folder.ts";
 import { sleep } from "../../../env/client-time.ts";
+import { BackupFolder } from "../../../env/files/backup-folder.ts";
 import { SLOTS } from "../../../limits.ts";
 import { NO_INDEXES } from "../../../rdb/indexes-fact.ts";
 import { absoluteExpiry, payloadOf } from "../../../rdb/payload.ts";

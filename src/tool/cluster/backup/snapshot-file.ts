@@ -1,5 +1,5 @@
 /** Reads the keys and functions of an RDB file of any size, and checks the file. */
-import type { BackupFolder, FileReader } from "../../../env/backup-folder.ts";
+import type { BackupFolder, FileReader } from "../../../env/files/backup-folder.ts";
 import { RdbFileReader } from "../../../rdb/file.ts";
 import { INDEXES_FACT } from "../../../rdb/indexes-fact.ts";
 import { skipValue } from "../../../rdb/value-extent.ts";

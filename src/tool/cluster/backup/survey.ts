@@ -1,7 +1,7 @@
 /** Reads a whole backup before a restore, so that a damaged one is refused with nothing changed. */
 import { slotOf } from "../../../client/routing/directory.ts";
-import type { BackupFolder } from "../../../env/backup-folder.ts";
 import { unixMs } from "../../../env/client-time.ts";
+import type { BackupFolder } from "../../../env/files/backup-folder.ts";
 import { mergeIndexes, NO_INDEXES } from "../../../rdb/indexes-fact.ts";
 import { sum } from "../../wording.ts";
 import { checkDatabases, type FileContext, Meter } from "./common.ts";

@@ -1,0 +1,77 @@
+/** Files on a system that, like Windows, refuses some calls that Linux takes. */
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { systemConfigHost } from "../config-host.ts";
+import { backgroundDisk, waitingDisk } from "./disk.ts";
+
+function refusal(code: string): Error {
+  return Object.assign(new Error(code), { code });
+}
+
+/** A file with some text. The mocks made so far are in force until the test ends. */
+function fileUnderMocks(t: TestContext): string {
+  const folder = fs.mkdtempSync(join(tmpdir(), "zerohop-disk-"));
+  syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+    fs.rmSync(folder, { recursive: true });
+  });
+  const path = join(folder, "file");
+  fs.writeFileSync(path, "kept, torn");
+  return path;
+}
+
+test("a file is cut and continued where one opened for appending cannot be truncated", (t) => {
+  const { openSync, ftruncateSync } = fs;
+  const flagsOf = new Map<number, string | number>();
+  t.mock.method(fs, "openSync", (path: string, flags: string | number, mode?: number) => {
+    const file = openSync(path, flags, mode);
+    flagsOf.set(file, flags);
+    return file;
+  });
+  t.mock.method(fs, "ftruncateSync", (file: number, size: number) => {
+    const flags = flagsOf.get(file);
+    if (flags === "a" || (Number(flags) & fs.constants.O_APPEND) !== 0) throw refusal("EPERM");
+    ftruncateSync(file, size);
+  });
+  const path = fileUnderMocks(t);
+  const opened = waitingDisk.openOutput(path, 4);
+  assert.ok(opened.ok);
+  assert.equal(opened.file.size, 4);
+  assert.equal(opened.file.appendNow(Buffer.from(" whole")), null);
+  opened.file.close();
+  assert.equal(fs.readFileSync(path, "latin1"), "kept whole");
+});
+
+for (const [code, expected] of [
+  ["EPERM", null],
+  ["EINVAL", null],
+  ["EIO", "EIO"],
+] as const) {
+  test(`${code} from the sync of a folder is ${expected ? "an" : "no"} error`, async (t) => {
+    t.mock.method(fs, "fsync", (_: number, done: (error: Error) => void) => done(refusal(code)));
+    t.mock.method(fs, "fsyncSync", (file: number) => {
+      if (fs.fstatSync(file).isDirectory()) throw refusal(code);
+    });
+    const path = fileUnderMocks(t);
+    for (const disk of [waitingDisk, backgroundDisk]) {
+      assert.equal(await new Promise((done) => disk.rename(path, path, done)), expected);
+    }
+    assert.equal(systemConfigHost().replaceFile(path, "new"), expected);
+  });
+}
+
+test("the size of a file is unknown, not 0, if the system refuses to tell it", (t) => {
+  const stat = t.mock.method(fs, "statSync");
+  const path = fileUnderMocks(t);
+  assert.equal(waitingDisk.sizeOf(join(path, "below")), 0);
+  stat.mock.mockImplementationOnce(() => {
+    throw refusal("EACCES");
+  });
+  assert.equal(waitingDisk.sizeOf(path), null);
+});

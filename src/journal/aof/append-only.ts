@@ -1,0 +1,381 @@
+/**
+ * `appendonly`: loads the log at the start, keeps it while the server runs, and rewrites it.
+ *
+ * A rewrite starts with all shards locked: earlier changes go into the new base, later ones into a
+ * new part. Until the base is written, the log consists of the old files and the new part.
+ */
+
+import type { Position } from "../../commands/server/replication-host.ts";
+import type { Done } from "../../env/files/disk.ts";
+import { writeAuxField } from "../../rdb/file.ts";
+import { LOG_FAILS } from "../../server/dispatch/gate.ts";
+import { FileFeed } from "../load/file-feed.ts";
+import type { Journal } from "../log/journal.ts";
+import type { JournalDeps } from "../log/journal-deps.ts";
+import { NOTES_FACT, NoteReader } from "../position-notes.ts";
+import { LogApplier } from "../replay/apply.ts";
+import { ApplySession } from "../replay/apply-session.ts";
+import { positionOfNote } from "../saved-position.ts";
+import { setEndAside } from "../set-aside.ts";
+import { type SavePlan, saveSnapshot } from "../snapshot/save-job.ts";
+import { REPLACED } from "../snapshot/snapshot.ts";
+import type { SnapshotFile } from "../snapshot/snapshot-file.ts";
+import { CANCELLED } from "../snapshot/snapshot-job.ts";
+import type { Turnover } from "./append-file.ts";
+import { LogFiles } from "./log-files.ts";
+import { type LogEvent, type LogState, nextLogState } from "./log-state.ts";
+import { LogTaker } from "./log-taker.ts";
+import type { LogPart } from "./manifest.ts";
+import { TornEndCheck } from "./torn-end.ts";
+
+const STOPPED = "the log was stopped";
+const MISCONF = "MISCONF Errors writing to the AOF file: ";
+const GARBLED = " (Bad file format reading the append only file)";
+const CUT_SHORT = " (Unexpected end of file reading the append only file)";
+/** Pause after a rewrite that has failed. */
+const RETRY_SECONDS = 5;
+
+type Fallback = Pick<Turnover, "mayReplace" | "replace">;
+
+export class AppendOnly {
+  readonly files: LogFiles;
+  private readonly parts: JournalDeps;
+  private readonly snapshot: SnapshotFile;
+  /** Good bytes in the last part that was loaded, and bytes of the parts before it. */
+  private lastBytes = 0;
+  private earlierBytes = 0;
+  state: LogState = "off";
+  /** The replication position at the end of the loaded log, if it records one. */
+  position: Position | null = null;
+  readonly notes: NoteReader = new NoteReader();
+  /** How often the log was stopped, which ends a rewrite that is under way. */
+  private stops = 0;
+  private triedAt = 0;
+
+  constructor(parts: JournalDeps, snapshot: SnapshotFile) {
+    this.parts = parts;
+    this.snapshot = snapshot;
+    this.files = new LogFiles(parts.disk, parts.context.config, (text) =>
+      parts.context.log("warning", text),
+    );
+  }
+
+  private advance(event: LogEvent): void {
+    this.state = nextLogState(this.state, event);
+  }
+
+  /** A full sync has replaced the data of a running log, and the new base is not written yet. */
+  get owesBase(): boolean {
+    return this.state === "baseDue" || this.state === "rebasing";
+  }
+
+  refilled(): void {
+    this.advance("refill");
+  }
+
+  /** The files in the manifest hold the whole dataset. */
+  get isComplete(): boolean {
+    return this.parts.context.files.isLogWhole;
+  }
+
+  /** Loads all parts in their order. */
+  load(done: Done): void {
+    const { context, unixSeconds } = this.parts;
+    const { files, log, store } = context;
+    const left = [...this.files.parts];
+    const began = store.clock.monotonicMs();
+    files.set("loading_since", unixSeconds());
+    [this.earlierBytes, this.lastBytes] = [0, 0];
+    store.setApplying(true);
+    const next = (problem: string | null): void => {
+      const part = left.shift();
+      if (problem === null && part !== undefined) {
+        this.earlierBytes += this.lastBytes;
+        this.loadPart(this.files.pathOf(part.name), part.name, left.length === 0, next);
+        return;
+      }
+      store.setApplying(false);
+      files.set("loading_since", 0);
+      const seconds = ((store.clock.monotonicMs() - began) / 1000).toFixed(3);
+      if (problem === null) log("notice", `DB loaded from append only file: ${seconds} seconds`);
+      files.set("log_whole", problem === null ? 1 : 0);
+      done(problem);
+    };
+    next(null);
+  }
+
+  /** Loads one file, whose end may be torn off if it is the last one. */
+  private loadPart(path: string, name: string, isLast: boolean, done: Done): void {
+    const { context, disk, dispatcher, locked, soon } = this.parts;
+    const { log } = context;
+    const opened = disk.openInput(path);
+    if (!opened.ok) {
+      done(`${name} cannot be opened: ${opened.error}`);
+      return;
+    }
+    const { notes } = this;
+    const applier = new LogApplier({
+      noted: (line, end) => notes.readLine(line, end),
+      dispatcher,
+      session: new ApplySession(context, dispatcher),
+      parallel: () => this.parts.replay,
+      mayDiffer: () => true,
+      failed: (command, error, offset) =>
+        log("warning", `${name}: ${command} at offset ${offset} has failed: ${error}`),
+    });
+    const taker = new LogTaker({
+      rdb: this.snapshot.makeTaker(locked, notes),
+      applier,
+      notes,
+      soon,
+    });
+    new FileFeed(opened.file, taker, (problem) => {
+      this.lastBytes = taker.good;
+      this.position = positionOfNote(applier.lastNote);
+      const { good, hasRest } = taker;
+      notes.endFile(applier.applied);
+      applier.release();
+      const end: Done = (error) => done(error === null ? null : `${name}: ${error}`);
+      if (problem !== null) end(`${problem}, at offset ${good}${applier.isGarbled ? GARBLED : ""}`);
+      // Even a snapshot of no keys has a header.
+      else if (good === 0 && name.endsWith(".base.rdb")) done(`${name} is empty`);
+      else if (hasRest) this.dropTornEnd(name, good, isLast, end);
+      else end(null);
+    });
+  }
+
+  /** Fails unless the file may be cut at `good`, which `begin` does. */
+  private dropTornEnd(name: string, good: number, isLast: boolean, done: Done): void {
+    const { config, log } = this.parts.context;
+    const path = this.files.pathOf(name);
+    const checked: Done = (damage) => {
+      if (damage !== null) {
+        done(`${damage}, at offset ${good}${GARBLED}`);
+      } else if (isLast && config.flag("aof-load-truncated")) {
+        log("warning", `!!! Warning: short read while loading the AOF file ${name}!!!`);
+        log("warning", `AOF ${name} loaded anyway because aof-load-truncated is enabled`);
+        setEndAside(this.parts, path, good, done);
+      } else {
+        done(`it ends within a command, at offset ${good}${CUT_SHORT}`);
+      }
+    };
+    const opened = this.parts.disk.openInput(path);
+    if (opened.ok) new FileFeed(opened.file, new TornEndCheck(good), checked);
+    else done(opened.error);
+  }
+
+  /** Continues the loaded log, or starts a new one. */
+  start(journal: Journal, done: Done): void {
+    this.advance("start");
+    this.parts.context.files.set("log_restarts", 0);
+    this.begin(journal, done);
+  }
+
+  private begin(journal: Journal, done: Done): void {
+    // INFO on another thread must never see the log enabled with neither a base nor a rewrite.
+    if (!this.isComplete) this.parts.context.files.set("rewrite_asked", 1);
+    this.parts.context.files.set("log_on", 1);
+    const last = this.files.manifest.increments.at(-1);
+    if (!this.isComplete) {
+      // The files of an earlier run stay whole until ours replace them.
+      this.files.read();
+      this.rewrite(journal, done);
+      return;
+    }
+    if (last === undefined) {
+      [this.earlierBytes, this.lastBytes] = [this.lastBytes, 0];
+      this.files.addFirstPart(this.earlierBytes, (error) =>
+        error === null ? this.begin(journal, done) : done(error),
+      );
+      return;
+    }
+    journal.openFile(this.parts.disk, this.files.pathOf(last.name), this.lastBytes);
+    this.countBytes(journal);
+    this.parts.context.files.set("log_base_bytes", this.earlierBytes + this.lastBytes);
+    // A process that was killed may have left the end of the part unsynced, and clients will see
+    // it.
+    this.files.secure(last, journal.file!.size, done);
+  }
+
+  /** Reports why the append-only file cannot be written, or null once it has recovered. */
+  failed(error: string | null): void {
+    const { context, settings } = this.parts;
+    context.files.set("log_failed", error === null ? 0 : 1);
+    if (error !== null) context.log("warning", `Error writing to the AOF file: ${error}`);
+    settings.setReason(LOG_FAILS, error !== null, MISCONF + (error ?? ""));
+  }
+
+  private countBytes(journal: Journal): void {
+    const { files } = this.parts.context;
+    files.set("log_bytes", this.earlierBytes + (journal.file?.size ?? 0));
+  }
+
+  /** Writes only a base, for when logging is off. */
+  rewriteAlone(): void {
+    const { context } = this.parts;
+    const { files, log } = context;
+    files.set("rewriting_since", this.parts.unixSeconds());
+    files.set("rewrite_asked", 0);
+    const problem = this.files.read() ?? this.files.makeFolder();
+    const base = this.files.nextBase();
+    const end: Done = (error) => {
+      files.set("rewriting_since", 0);
+      if (error === null) files.set("rewrites", files.get("rewrites") + 1);
+      else log("warning", `Background AOF rewrite failed: ${error}`);
+    };
+    const done: Done = (error) => {
+      if (error === null) this.files.rebase(base, null, end);
+      else end(error);
+    };
+    const path = this.files.pathOf(base.name);
+    const isWanted = (): boolean => !context.isFrozen && !context.config.flag("appendonly");
+    if (problem !== null) end(problem);
+    else saveSnapshot(this.parts, { path, isWanted, isBase: true, begun: () => {}, done });
+  }
+
+  /** Many times a second: rewrites the log when it was asked for or is due. */
+  tick(journal: Journal): void {
+    const { context, unixSeconds } = this.parts;
+    const { config, files, log } = context;
+    this.countBytes(journal);
+    if (files.get("rewriting_since") !== 0 || (context.isFrozen && this.isComplete)) return;
+    // A shutdown waits for the first base.
+    const hasFailed = files.get("rewrite_failures") > 0 && !context.isFrozen;
+    if (hasFailed && unixSeconds() - this.triedAt <= RETRY_SECONDS) return;
+    const bytes = files.get("log_bytes");
+    const base = Math.max(files.get("log_base_bytes"), 1);
+    const growth = Math.floor((100 * (bytes - base)) / base);
+    const percentage = config.number("auto-aof-rewrite-percentage");
+    const isGrown = percentage > 0 && growth >= percentage;
+    const isDue = isGrown && bytes > config.number("auto-aof-rewrite-min-size");
+    if (this.isComplete && !isDue && files.get("rewrite_asked") === 0) return;
+    if (isDue) log("notice", `Starting automatic rewriting of AOF on ${growth}% growth`);
+    this.rewrite(journal, () => {});
+  }
+
+  /** Writes a new base, and sends later changes to a new part. */
+  rewrite(journal: Journal, done: Done): void {
+    const { context, unixSeconds } = this.parts;
+    context.files.set("rewriting_since", unixSeconds());
+    context.files.set("rewrite_asked", 0);
+    this.triedAt = unixSeconds();
+    const base = this.files.nextBase();
+    const part = this.files.nextPart();
+    const path = this.files.pathOf(base.name);
+    const { stops } = this;
+    const stopped = (): string | null => (stops === this.stops ? null : STOPPED);
+    const end: Done = (error) => {
+      this.rewritten(journal, path, stopped() ?? error);
+      this.files.removeUnnamed([base, part]);
+      done(stopped() ?? error);
+    };
+    // Check now: failing to create the part later would stop the log.
+    const failure = this.files.makeFolder() ?? (journal.file && this.files.tryMaking(part));
+    if (failure !== null) {
+      end(failure);
+      return;
+    }
+    // Writing the base and switching to the new part may finish in either order.
+    let isHalf = false;
+    let problem: string | null = null;
+    const half: Done = (error) => {
+      problem ??= error ?? stopped();
+      if (!isHalf) isHalf = true;
+      else if (problem !== null || this.files.manifest.base === base) end(problem);
+      else if (this.files.has(part)) this.files.rebase(base, part, end);
+      else end(`${part.name} could not be made`);
+    };
+    const fallback: Fallback = {
+      // Without a base the rewrite ends there, so that another one can begin.
+      mayReplace: () =>
+        isHalf && !stopped() && (problem === null || !this.files.mayName(part.name)),
+      replace: (ready) =>
+        problem === null ? this.files.replaceAll(base, part, ready) : ready(problem),
+    };
+    let hasBegun = false;
+    const begun = (): void => {
+      hasBegun = true;
+      journal.mark(() => {
+        if (stopped()) half(null);
+        else this.turnOver(journal, part, fallback, half);
+      });
+    };
+    const findLastAuxFields: SavePlan["findLastAuxFields"] = (found) =>
+      journal.mark(() => {
+        const notes = journal.notes?.text;
+        found((to) => {
+          if (notes !== undefined) writeAuxField(to, NOTES_FACT, notes);
+        });
+      });
+    const saved: Done = (error) => (hasBegun ? half(error) : end(error));
+    const isWanted = (): boolean => !stopped() && !(context.isFrozen && this.isComplete);
+    saveSnapshot(this.parts, {
+      path,
+      isBase: true,
+      isWanted,
+      begun,
+      findLastAuxFields,
+      done: saved,
+    });
+  }
+
+  /** Everything after this place of the log goes to a new part. */
+  private turnOver(journal: Journal, part: LogPart, fallback: Fallback, done: Done): void {
+    const path = this.files.pathOf(part.name);
+    if (journal.file === null) {
+      journal.openFile(this.parts.disk, path, 0);
+      done(null);
+      return;
+    }
+    const { size } = journal.file;
+    journal.file.turnOverAt({
+      ...fallback,
+      offset: journal.log.end,
+      path,
+      prepare: (ready) => this.files.addPart(part, ready),
+      // Only the last part that a manifest names may have a torn end.
+      mayGiveUp: () => !this.files.mayName(part.name),
+      done: (error) => {
+        if (error === null) this.earlierBytes += size;
+        done(error);
+      },
+    });
+    journal.beginPart();
+  }
+
+  private rewritten(journal: Journal, path: string, error: string | null): void {
+    const { context, disk, unixSeconds } = this.parts;
+    const { files, log } = context;
+    files.set("rewrite_seconds", unixSeconds() - files.get("rewriting_since"));
+    files.set("rewriting_since", 0);
+    const isGivenUp = error === STOPPED || error === CANCELLED;
+    if (error === REPLACED) files.set("rewrite_asked", 1);
+    if (!isGivenUp)
+      files.set("rewrite_failures", error === null ? 0 : files.get("rewrite_failures") + 1);
+    if (error === null) {
+      files.set("rewrites", files.get("rewrites") + 1);
+      files.set("log_whole", 1);
+      if (this.owesBase && !journal.file?.isFailing) this.failed(null);
+      this.advance("baseWritten");
+      this.earlierBytes = disk.sizeOf(path) ?? 0;
+      this.countBytes(journal);
+      files.set("log_base_bytes", files.get("log_bytes"));
+      log("notice", "Background AOF rewrite finished successfully");
+    } else {
+      log("warning", `Background AOF rewrite failed: ${error}`);
+      // The log is useless without a base.
+      if (!this.isComplete) journal.closeFile();
+      if (this.owesBase && !isGivenUp && context.replication.primary === null) this.failed(error);
+    }
+  }
+
+  /** Stops writing the log. The next change makes its files stale. */
+  stop(event: "stop" | "disable"): void {
+    this.advance(event);
+    this.stops++;
+    // The file that failed is given up, so it will never report that it works again.
+    if (this.parts.context.files.get("log_failed") !== 0) this.failed(null);
+    this.parts.context.files.set("log_whole", 0);
+    this.parts.context.files.set("log_on", 0);
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * Consumes one file of an append-only log: a snapshot, commands, or a snapshot followed by
+ * commands, as Redis wrote before it had multi-part logs.
+ */
+import { latin1 } from "../../base/bytes.ts";
+import type { FileTaker } from "../load/file-feed.ts";
+import type { RdbTaker } from "../load/rdb-taker.ts";
+import type { NoteReader } from "../position-notes.ts";
+import type { LogApplier } from "../replay/apply.ts";
+
+const SNAPSHOT = /^(?:REDIS|VALK)/;
+const MAGIC_BYTES = 5;
+
+export type LogTakerParts = {
+  readonly rdb: RdbTaker;
+  readonly applier: LogApplier;
+  readonly notes: NoteReader;
+  soon(run: () => void): void;
+};
+
+export class LogTaker implements FileTaker {
+  readonly isDone = false;
+  private readonly parts: LogTakerParts;
+  private stage: "unknown" | "snapshot" | "commands" | "zeros" = "unknown";
+  problem = "";
+
+  constructor(parts: LogTakerParts) {
+    this.parts = parts;
+  }
+
+  /** The file is fully applied up to this offset. */
+  get good(): number {
+    const { applier, notes, rdb } = this.parts;
+    return rdb.taken + Math.max(applier.applied, notes.notedBytes);
+  }
+
+  /** Some bytes after `good` did not run: a torn end, or damage that `TornEndCheck` finds. */
+  get hasRest(): boolean {
+    return this.stage === "zeros" || !this.parts.applier.isWhole;
+  }
+
+  take(bytes: Uint8Array, view: DataView, length: number, next: (taken: number) => void): void {
+    if (this.stage === "unknown") {
+      const isSnapshot = SNAPSHOT.test(latin1(bytes, 0, Math.min(length, MAGIC_BYTES)));
+      this.stage = isSnapshot ? "snapshot" : "commands";
+    }
+    if (this.stage !== "snapshot") {
+      this.apply(bytes, view, 0, length, next);
+      return;
+    }
+    const { rdb } = this.parts;
+    rdb.take(bytes, view, length, (taken) => {
+      this.problem = rdb.problem;
+      if (!rdb.isDone) {
+        next(taken);
+        return;
+      }
+      this.stage = "commands";
+      this.apply(bytes, view, taken, length, next);
+    });
+  }
+
+  private apply(
+    bytes: Uint8Array,
+    view: DataView,
+    start: number,
+    end: number,
+    next: (taken: number) => void,
+  ): void {
+    const { applier, soon } = this.parts;
+    const at = this.stage === "zeros" ? start : applier.take(bytes, view, start, end);
+    if (applier.problem !== "") {
+      // After a machine crash, a file may have its full length but lack its last bytes.
+      this.stage = "zeros";
+      const isRead = !applier.isGarbled || bytes.subarray(at, end).some((byte) => byte !== 0);
+      if (isRead) this.problem = applier.problem;
+      next(end);
+    } else if (at === end && !applier.isStuck) next(end);
+    // A lock was unavailable.
+    else soon(() => this.apply(bytes, view, at, end, next));
+  }
+
+  ended(): string {
+    return this.stage === "snapshot" ? this.parts.rdb.ended() : "";
+  }
+}

@@ -1,0 +1,88 @@
+/** Feeds a file to a consumer in pieces, at the consumer's pace. */
+import type { Done, InputFile } from "../../env/files/disk.ts";
+
+/** Bytes per read. The buffer grows if the taker needs more for a single item. */
+const PIECE_BYTES = 1 << 18;
+
+export type FileTaker = {
+  /**
+   * Consumes up to `length` bytes and calls `next` with the count. The rest is offered again,
+   * followed by new bytes.
+   */
+  take(bytes: Uint8Array, view: DataView, length: number, next: (taken: number) => void): void;
+  /** The feed stops once `isDone` or `problem` is set. */
+  readonly isDone: boolean;
+  readonly problem: string;
+  /** Called at the end of the file. Returns an error if that is premature, else "". */
+  ended(): string;
+};
+
+export class FileFeed {
+  private readonly file: InputFile;
+  private readonly taker: FileTaker;
+  private readonly done: Done;
+  private readonly pieceBytes: number;
+  private buffer: Uint8Array;
+  private view: DataView;
+  /** Bytes at the start of the buffer that were read and not taken yet. */
+  private length = 0;
+  private isReading = false;
+  private hasNext = false;
+
+  constructor(file: InputFile, taker: FileTaker, done: Done) {
+    this.file = file;
+    this.taker = taker;
+    this.done = done;
+    this.pieceBytes = file.size > 0 ? Math.min(file.size, PIECE_BYTES) : PIECE_BYTES;
+    this.buffer = new Uint8Array(2 * this.pieceBytes);
+    this.view = new DataView(this.buffer.buffer);
+    this.next();
+  }
+
+  /** Loops rather than recurses, since the disk and the taker may call back synchronously. */
+  private next(): void {
+    this.hasNext = true;
+    if (this.isReading) return;
+    this.isReading = true;
+    while (this.hasNext) {
+      this.hasNext = false;
+      this.read();
+    }
+    this.isReading = false;
+  }
+
+  private read(): void {
+    if (this.length + this.pieceBytes > this.buffer.length) this.grow();
+    const room = this.buffer.subarray(this.length, this.length + this.pieceBytes);
+    this.file.read(room, (bytes, error) => {
+      if (error !== null) {
+        this.end(error);
+      } else if (bytes === 0) {
+        this.end(this.taker.ended());
+      } else {
+        this.length += bytes;
+        this.taker.take(this.buffer, this.view, this.length, (taken) => this.taken(taken));
+      }
+    });
+  }
+
+  private taken(bytes: number): void {
+    const { taker } = this;
+    if (bytes > 0) this.buffer.copyWithin(0, bytes, this.length);
+    this.length -= bytes;
+    if (taker.isDone || taker.problem !== "") this.end(taker.problem);
+    else this.next();
+  }
+
+  private end(problem: string): void {
+    this.file.close();
+    this.done(problem === "" ? null : problem);
+  }
+
+  private grow(): void {
+    const buffer = new Uint8Array(2 * this.buffer.length);
+    buffer.set(this.buffer);
+    this.buffer = buffer;
+    this.view = new DataView(buffer.buffer);
+  }
+}

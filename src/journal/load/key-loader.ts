@@ -1,0 +1,110 @@
+/** Adds the keys of an RDB file to the store, one at a time. The key's shard must be locked. */
+import { Args } from "../../base/args.ts";
+import type { Database, ValueType } from "../../keyspace/database.ts";
+import { outdateIndexes } from "../../keyspace/index-hooks.ts";
+import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
+import { LOAD_MORE, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import type { Store } from "../../keyspace/store.ts";
+import { SLOTS } from "../../limits.ts";
+import type { KeyHead } from "../../rdb/file.ts";
+import type { RdbReader } from "../../rdb/reader.ts";
+
+const KEY = 1;
+const SHOWN_BYTES = 100;
+const NO_MEMORY = "there is no memory for it";
+
+/** One standard deviation above the mean keys per slot: enough for five slots in six. */
+function keysPerSlot(keys: number): number {
+  const mean = keys / SLOTS;
+  return Math.floor(mean + Math.sqrt(mean));
+}
+
+export class KeyLoader {
+  /** Why a key failed to load, or "". */
+  problem = "";
+  keys = 0;
+  /** Keys that had expired when they were read. */
+  expired = 0;
+  private readonly store: Store;
+  private readonly databases: readonly Database[];
+  private readonly head: KeyHead;
+  private readonly value: LoadedValue = new LoadedValue();
+  private readonly args: Args = new Args();
+  private readonly types: (ValueType | null)[] = [];
+
+  /** The caller updates `head` for each key. */
+  constructor(store: Store, databases: readonly Database[], head: KeyHead) {
+    this.store = store;
+    this.databases = databases;
+    this.head = head;
+    this.args.count = KEY + 1;
+  }
+
+  /** The name must stay in place until the value is loaded. */
+  begin(source: Uint8Array, view: DataView, start: number, end: number, slot: number): void {
+    const { args } = this;
+    args.buffer = source;
+    args.view = view;
+    args.start[KEY] = start;
+    args.end[KEY] = end;
+    args.slot[KEY] = slot;
+    args.hash[KEY] = this.store.table.hash(view, start, end);
+    this.value.begin();
+  }
+
+  /** False on error, or if more input is needed; reading then resumes at `from.at`. */
+  load(from: RdbReader): boolean {
+    const { args, store, value } = this;
+    const { database, rdbType } = this.head;
+    const db = this.databases[database]!;
+    const shard = store.shardOf(args.slot[KEY]!);
+    this.types[rdbType] ??= db.typeOfRdb(rdbType);
+    const type = this.types[rdbType];
+    if (type === null) {
+      this.problem = `it has a value of type ${rdbType}, which is not known here`;
+      return false;
+    }
+    // This piece may hold no complete element, and an offset into the last piece is invalid here.
+    value.next = from.at;
+    const outcome = type.load!(db, shard, rdbType, from, value);
+    if (outcome === LOADED) return this.link(db, shard);
+    if (outcome === LOAD_MORE) from.at = value.next;
+    else this.reject(outcome === LOAD_NO_MEMORY ? NO_MEMORY : undefined);
+    return false;
+  }
+
+  /** Abandons the current value. The default reason is that it is corrupt. */
+  reject(problem?: string): void {
+    this.release();
+    const name = JSON.stringify(this.args.head(KEY, SHOWN_BYTES));
+    this.problem ||= problem ?? `it has a value that makes no sense: ${name}`;
+  }
+
+  /** Frees a value whose end will never come. */
+  release(): void {
+    const shard = this.store.shardOf(this.args.slot[KEY]!);
+    dropLoaded(this.databases[this.head.database]!, shard, this.value);
+  }
+
+  private link(db: Database, shard: number): boolean {
+    const { args, head, store, value } = this;
+    const { expiryMs } = head;
+    if (expiryMs > 0 && expiryMs <= store.now) {
+      dropLoaded(db, shard, value);
+      this.expired++;
+      return true;
+    }
+    const slot = args.slot[KEY]!;
+    const isFirst = db.tables.rootOf(slot) === 0;
+    const p = linkLoaded(db, args, KEY, db.find(args, KEY), value, expiryMs);
+    if (p === 0) {
+      this.problem = NO_MEMORY;
+      return false;
+    }
+    if (db === db.databases[0]) outdateIndexes(store.control, shard);
+    db.restoreAccess(p, head.idleSeconds, head.frequency);
+    this.keys++;
+    if (isFirst) db.tables.reserveKeys(slot, keysPerSlot(head.expectedKeys));
+    return true;
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * Loads an RDB file into a store, piece by piece. The caller holds all shard locks until `share`;
+ * after that it holds none, and the keys go to a queue.
+ */
+
+import { keySlot } from "../../base/crc16.ts";
+import type { Database } from "../../keyspace/database.ts";
+import type { ShardLocks } from "../../keyspace/flush.ts";
+import type { Store } from "../../keyspace/store.ts";
+import { RdbFileReader } from "../../rdb/file.ts";
+import { INDEXES_FACT } from "../../rdb/indexes-fact.ts";
+import { BatchWriter } from "./batch-writer.ts";
+import { KeyLoader } from "./key-loader.ts";
+import type { LoadQueue } from "./load-queue.ts";
+
+export type LoadedFile = {
+  /** An aux field, such as "repl-id" or "aof-base". */
+  fact(name: string, value: string): void;
+  /** Loads a function library. Returns an error or null. */
+  library(code: Uint8Array): string | null;
+  /** Likewise, the definitions of search indexes. */
+  indexes(text: string): string | null;
+  /** Where the keys go. */
+  readonly databases: readonly Database[];
+};
+
+/** What comes next: any item; the value of a key; the rest of it; the queue's last keys. */
+type State = "item" | "value" | "rest" | "queue" | "done";
+
+export class RdbLoader {
+  /** Why the file cannot be loaded; "" while it can. */
+  problem = "";
+  /** The last `take` stopped to wait for something other than input. */
+  isWaiting = false;
+  /** Pause before the next value, by which point the aux fields about the keys are known. */
+  stopsAtKey = false;
+  readonly about: LoadedFile;
+  private readonly store: Store;
+  private readonly file: RdbFileReader = new RdbFileReader();
+  private readonly own: KeyLoader;
+  private state: State = "item";
+  private slot = 0;
+  private shared: { readonly batches: BatchWriter; readonly locks: ShardLocks } | null = null;
+
+  constructor(store: Store, about: LoadedFile) {
+    this.store = store;
+    this.about = about;
+    this.own = new KeyLoader(store, about.databases, this.file.head);
+  }
+
+  get isDone(): boolean {
+    return this.state === "done";
+  }
+
+  get keys(): number {
+    return this.own.keys + (this.shared?.batches.keys ?? 0);
+  }
+
+  /** Keys that had expired when they were read. */
+  get expired(): number {
+    return this.own.expired + (this.shared?.batches.expired ?? 0);
+  }
+
+  share(queue: LoadQueue, locks: ShardLocks): void {
+    this.file.reader.checksSkipped = false;
+    this.shared = { batches: new BatchWriter(queue, this.store.shards), locks };
+  }
+
+  /**
+   * Consumes as much of `start..end` as possible; `view` has the same indices as `input`. Returns
+   * the index of the first unconsumed byte, where the caller must resume.
+   */
+  take(input: Uint8Array, view: DataView, start: number, end: number): number {
+    const batches = this.shared?.batches;
+    batches?.collect();
+    this.problem ||= batches?.problem ?? "";
+    this.isWaiting = false;
+    this.file.open(input, view, start, end);
+    while (this.problem === "" && this.step());
+    if (this.problem !== "" || this.isDone) batches?.queue.close();
+    return this.file.close();
+  }
+
+  /** Stops the other threads, and frees a value whose end will never come. All shards are locked. */
+  release(): void {
+    this.shared?.batches.queue.close();
+    if (this.state === "rest") this.own.release();
+  }
+
+  /** False if it cannot go on now. */
+  private step(): boolean {
+    switch (this.state) {
+      case "item":
+        return this.readItem();
+      case "value":
+        this.isWaiting = this.stopsAtKey;
+        return !this.isWaiting && this.beginValue();
+      case "rest":
+        return this.shared === null ? this.loadValue() : this.lockAndLoad(this.shared.locks);
+      case "queue":
+        this.isWaiting = this.shared?.batches.drain() === false;
+        if (!this.isWaiting) this.state = "done";
+        return false;
+      case "done":
+        return false;
+    }
+  }
+
+  private readItem(): boolean {
+    const { about, file } = this;
+    const item = file.next();
+    if (item === "key") this.state = "value";
+    else if (item === "end") this.state = "queue";
+    else if (item === "bad") this.problem = file.problem;
+    else if (item === "fact" && file.name === INDEXES_FACT)
+      this.problem = about.indexes(file.value) ?? "";
+    else if (item === "fact") about.fact(file.name, file.value);
+    else if (item === "library") this.problem = about.library(file.library) ?? "";
+    return item !== "more";
+  }
+
+  private beginValue(): boolean {
+    const { file, store } = this;
+    const { head, keyBuffer, keyLength, keyView } = file;
+    if (head.database >= store.databases.length) {
+      this.problem = `it has keys of database ${head.database}, and there are ${store.databases.length}`;
+      return false;
+    }
+    this.slot = keySlot(keyBuffer, 0, keyLength);
+    const outcome = this.shared?.batches.add(file, this.slot, store.shardOf(this.slot)) ?? "unfit";
+    if (outcome === "added") return this.endValue();
+    this.isWaiting = outcome === "full";
+    if (outcome !== "unfit") return false;
+    this.own.begin(keyBuffer, keyView, 0, keyLength, this.slot);
+    this.state = "rest";
+    return true;
+  }
+
+  private lockAndLoad(locks: ShardLocks): boolean {
+    const { store } = this;
+    this.isWaiting = !locks.tryShard(store.shardOf(this.slot), () => {
+      this.loadValue();
+      store.heap.work.settle(false);
+    });
+    return this.state === "item";
+  }
+
+  private loadValue(): boolean {
+    const { file, own } = this;
+    if (own.load(file.reader)) return this.endValue();
+    this.problem = own.problem;
+    if (own.problem === "") file.took(file.reader.at);
+    return false;
+  }
+
+  private endValue(): true {
+    const { file } = this;
+    file.took(file.reader.at);
+    file.forgetKey();
+    this.state = "item";
+    return true;
+  }
+}

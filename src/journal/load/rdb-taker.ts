@@ -1,0 +1,117 @@
+/**
+ * Loads a snapshot file, releasing all locks between pieces. All threads help with a large file.
+ */
+import { RdbFileReader } from "../../rdb/file.ts";
+import type { Locked } from "../../server/dispatch/barrier.ts";
+import { atOnce, type JournalDeps } from "../log/journal-deps.ts";
+import { KeyDelay } from "../snapshot/key-delay.ts";
+import { BatchLoader } from "./batch-loader.ts";
+import type { FileTaker } from "./file-feed.ts";
+import { QUEUE_BYTES } from "./load-queue.ts";
+import type { RdbLoader } from "./rdb-loader.ts";
+
+/** Below this size, one thread finishes before V8 has compiled the loader for the others. */
+const SHARED_FROM_BYTES: number = 2 << 20;
+/** Pause while other threads hold the shards of all batches. */
+const LOCKED_MS = 1;
+
+function isLoadable(bytes: Uint8Array, view: DataView, length: number): boolean {
+  const head = new RdbFileReader();
+  head.open(bytes, view, 0, length);
+  return head.next() !== "bad" && head.taken > 0;
+}
+
+export class RdbTaker implements FileTaker {
+  readonly loader: RdbLoader;
+  /** Bytes that are loaded. */
+  taken = 0;
+  /** Called once the head of the file has shown a version that can be loaded. */
+  beforeKeys: ((goOn: () => void) => void) | null = null;
+  /** Keep expired keys even if the store is not applying a log. */
+  keepsExpired = false;
+  private readonly locked: Locked;
+  private readonly parts: JournalDeps;
+  private readonly delay: KeyDelay;
+  private mayShare: boolean;
+  private batches: BatchLoader | null = null;
+
+  constructor(parts: JournalDeps, loader: RdbLoader, locked: Locked) {
+    this.loader = loader;
+    this.locked = locked;
+    this.parts = parts;
+    this.delay = new KeyDelay(parts, "key-load-delay");
+    this.mayShare = parts.hosting.helpers(parts.context) > 0 && locked !== atOnce;
+  }
+
+  get isDone(): boolean {
+    return this.loader.isDone;
+  }
+
+  get problem(): string {
+    return this.loader.problem;
+  }
+
+  take(bytes: Uint8Array, view: DataView, length: number, next: (taken: number) => void): void {
+    const { beforeKeys, loader } = this;
+    const { files, store } = this.parts.context;
+    if (beforeKeys !== null && this.problem === "" && isLoadable(bytes, view, length)) {
+      this.beforeKeys = null;
+      beforeKeys(() => this.take(bytes, view, length, next));
+      return;
+    }
+    const before = this.taken;
+    const load = (): void => {
+      if (this.keepsExpired) store.setApplying(true);
+      this.taken = before + loader.take(bytes, view, this.taken - before, length);
+      if (this.keepsExpired) store.setApplying(false);
+    };
+    const run = (): void => {
+      const size = Math.max(this.taken, files.get("loading_bytes"));
+      loader.stopsAtKey = this.mayShare && size >= SHARED_FROM_BYTES;
+      if (this.batches === null) this.locked(load, loaded);
+      else this.loadShared(this.batches, load, loaded);
+    };
+    const loaded = (): void => {
+      const mayPause = this.locked !== atOnce && this.problem === "";
+      files.set("loaded_bytes", this.taken);
+      if (loader.isWaiting) {
+        this.share();
+        run();
+      } else if (!(mayPause && this.delay.pauses(loader.keys, loaded))) next(this.taken - before);
+    };
+    run();
+  }
+
+  private share(): void {
+    const { context, locks, settings } = this.parts;
+    const { store, threads } = context;
+    this.mayShare = false;
+    const buffer = store.heap.pool.makeBuffer(QUEUE_BYTES);
+    if (buffer === null) return;
+    const isStaged = this.loader.about.databases !== store.databases;
+    const load = { buffer, isStaged, keepsExpired: this.keepsExpired || store.isApplying };
+    this.batches = new BatchLoader(store, locks, load);
+    this.loader.share(this.batches.queue, locks);
+    settings.shareLoad(load, context.thread);
+    context.log("verbose", `The load goes on in ${threads} threads`);
+  }
+
+  /** Reading comes first, so that the other threads have work. */
+  private loadShared(batches: BatchLoader, load: () => void, loaded: () => void): void {
+    const { after, context, ring, soon } = this.parts;
+    const again = (): void => this.loadShared(batches, load, loaded);
+    load();
+    for (let other = 0; other < context.threads; other++) if (other !== context.thread) ring(other);
+    if (!this.loader.isWaiting) loaded();
+    else if (batches.turn()) soon(again);
+    else after(LOCKED_MS, again);
+  }
+
+  ended(): string {
+    this.locked(
+      () => this.loader.release(),
+      () => {},
+    );
+    return "it ends too early";
+  }
+}

@@ -1,0 +1,259 @@
+/**
+ * The owner's side of commits on other threads. Between its own turns, the owner delegates the end
+ * of the log: it lends the descriptors of the file and the replicas, and opens the shared log. Any
+ * thread then commits (`committer.ts`). Before the owner touches the log again, it closes the shared
+ * log, waits for the journal's lock to be free, and adopts the bytes that the others have written.
+ *
+ *   1. One thread at a time reads the ring and writes to the sinks: the lock's holder while the
+ *      shared log is open, and otherwise the owner.
+ *   2. The owner delegates only when all that it has read is committed, and no limit of `commit.ts`
+ *      but the sinks and the lease can hold up a later write.
+ *   3. Meanwhile its own log stands still, and is a prefix of the whole.
+ *   4. A descriptor is recalled before it is closed, so no write meets a number that was reused.
+ *      Only if the owner runs out of heap does Node close its sockets unasked: see `isStillLent`.
+ *   5. A call without a recorded success stops all commits until the owner has repaired that sink.
+ */
+import { assert } from "../../base/assert.ts";
+import type { Descriptors } from "../../env/files/descriptors.ts";
+import type { Waiting } from "../../memory/lock.ts";
+import type { ThreadContext } from "../../server/context.ts";
+import type { CommitTerms } from "../../server/hosting.ts";
+import type { AppendFile } from "../aof/append-file.ts";
+import { JournalLock } from "./journal-lock.ts";
+import type { Merge } from "./merge.ts";
+import type { RingReader } from "./ring.ts";
+import {
+  ASIDES,
+  asideRow,
+  BACKLOG,
+  BASE,
+  CLIENT_ID,
+  CLIENT_ROW,
+  COMMITS,
+  DATABASE,
+  DESCRIPTOR,
+  END,
+  FILE,
+  FILED,
+  FILED_BYTES,
+  IN_DOUBT,
+  INODE,
+  IS_WITHIN,
+  LOSSES,
+  MAY_SYNC,
+  OPENED_AT_MS,
+  SENT,
+  SharedLog,
+  SKIPS_ASIDES,
+  SOCKETS,
+  SOCKETS_MAX,
+  SYNC_TOOK_MS,
+  SYNCED,
+  SYNCED_AT_MS,
+  socketRow,
+} from "./shared-log.ts";
+import type { LogReader, StreamLog } from "./stream-log.ts";
+
+export const FOREVER: number = Number.POSITIVE_INFINITY;
+/** How long a broken store waits for a holder of the lock, which may never release it. */
+const BROKEN_MS = 1000;
+const SLEEP_MS = 10;
+/** After this many commits of other threads, the owner waits for the lock. */
+const OVERDUE_COMMITS = 64;
+
+export type DelegationHost = CommitTerms & {
+  readonly context: ThreadContext;
+  readonly waiting: Waiting;
+  readonly descriptors: Descriptors | undefined;
+  /** Replication needs the log. */
+  hasBacklog(): boolean;
+  /** Threads of this mask (modulo 32) must look at the ring again. */
+  ringAll(mask: number): void;
+};
+
+type Parts = {
+  readonly reader: RingReader;
+  readonly log: StreamLog;
+  readonly merge: Merge;
+  /** The journal needs a turn. */
+  wake(): void;
+};
+
+export class Delegation {
+  /** `recalled`: no other thread can commit, but their bytes are not adopted yet. */
+  private state: "owned" | "open" | "recalled" = "owned";
+  private readonly host: DelegationHost;
+  private readonly parts: Parts;
+  private readonly shared: SharedLog;
+  private readonly lock: JournalLock;
+  /** The readers of the rows of sockets. */
+  private readonly followers: LogReader[] = [];
+  private openedAt = 0;
+
+  constructor(host: DelegationHost, parts: Parts) {
+    this.host = host;
+    this.parts = parts;
+    this.shared = new SharedLog(parts.reader.buffer, parts.reader.byteLength);
+    this.lock = new JournalLock(host.context.store.control, host.context.thread);
+  }
+
+  get isActive(): boolean {
+    return this.state !== "owned";
+  }
+
+  /** The end of the whole log. No follower has been sent more. */
+  get end(): number {
+    return this.isActive ? this.shared.fields[END]! : this.parts.log.end;
+  }
+
+  get isOverdue(): boolean {
+    return this.shared.fields[COMMITS]! >= OVERDUE_COMMITS;
+  }
+
+  /** Delegates, unless a sink needs the owner. `losses`: see `LeaseCheck.settledLosses`. */
+  open(file: AppendFile | null, losses: number, nowMs: number): void {
+    const { host, shared } = this;
+    const { log, merge, reader } = this.parts;
+    const { fields } = shared;
+    assert(this.state === "owned" && reader.isAllCommitted, "a delegation with open commits");
+    if (!host.mayLend) return;
+    fields[FILE] = file === null ? -1 : file.lend(this.recall);
+    if ((file !== null && fields[FILE] < 0) || !this.lendSockets(file)) return;
+    shared.restart(log.end);
+    fields[BACKLOG] = host.hasBacklog() ? log.backlogBytes : -1;
+    fields[SKIPS_ASIDES] = Number(file !== null && !log.isFiledWhole);
+    fields[MAY_SYNC] = Number(host.maySyncSlowly || file?.syncsFast === true);
+    fields[LOSSES] = losses;
+    fields[DATABASE] = merge.pieces.database;
+    fields[IS_WITHIN] = Number(merge.pieces.isWithin);
+    fields[SYNCED] = file?.isDirty ? -1 : log.end;
+    fields[OPENED_AT_MS] = nowMs;
+    fields[SYNCED_AT_MS] = nowMs;
+    this.openedAt = log.end;
+    this.state = "open";
+    this.reopen();
+  }
+
+  /** False if commits would have to wait for the owner anyway. */
+  private lendSockets(file: AppendFile | null): boolean {
+    const { followers } = this;
+    const { log } = this.parts;
+    const { fields } = this.shared;
+    let count = 0;
+    for (const reader of log.readers) {
+      const { socket } = reader;
+      if (reader === file || reader.isAwaited === false) continue;
+      if (socket === undefined || reader.offset !== log.end || count === SOCKETS_MAX) return false;
+      const descriptor = socket.lend(this.recall);
+      if (descriptor < 0) return false;
+      const row = socketRow(count);
+      fields[row + DESCRIPTOR] = descriptor;
+      fields[row + SENT] = log.end;
+      fields[row + CLIENT_ROW] = socket.row;
+      fields[row + CLIENT_ID] = socket.id;
+      if (followers[count] !== reader)
+        fields[row + INODE] = this.host.descriptors!.inode(descriptor);
+      followers[count++] = reader;
+    }
+    if (followers.length > count) followers.length = count;
+    fields[SOCKETS] = count;
+    return true;
+  }
+
+  private reopen(): void {
+    this.shared.isOpen = true;
+    this.host.ringAll(this.shared.takeWanting());
+  }
+
+  /** Stops the other threads. False if one still commits after `waitMs`: it rings when it is done. */
+  close(waitMs: number): boolean {
+    const { host, lock, shared } = this;
+    if (this.state !== "open") return true;
+    shared.isOpen = false;
+    if (lock.isFree || this.awaitLock(waitMs)) {
+      this.state = "recalled";
+      return true;
+    }
+    this.reopen();
+    shared.want(host.context.thread);
+    if (lock.isFree) this.parts.wake();
+    return false;
+  }
+
+  private awaitLock(waitMs: number): boolean {
+    const { waiting } = this.host;
+    const endMs = waiting.now() + waitMs;
+    while (!this.lock.isFree) {
+      if (waiting.now() >= endMs) return false;
+      this.lock.sleep(waiting, SLEEP_MS);
+    }
+    return true;
+  }
+
+  private readonly recall = (): void => {
+    if (this.state !== "open") return;
+    try {
+      this.close(FOREVER);
+      this.parts.wake();
+    } catch {
+      // Only the waits of a broken store throw, and its descriptors must be closed all the same.
+      const { waiting } = this.host;
+      const endMs = waiting.now() + BROKEN_MS;
+      while (!this.lock.isFree && waiting.now() < endMs);
+      this.state = "recalled";
+    }
+  };
+
+  /** Takes over what the others have done. Returns the number of their turns; 0 if nothing is new. */
+  adopt(file: AppendFile | null): number {
+    const { log, merge, reader } = this.parts;
+    const { fields } = this.shared;
+    assert(this.state === "recalled" && log.end === this.openedAt, "the log has two ends");
+    this.state = "owned";
+    if (fields[END] === this.openedAt && fields[IN_DOUBT]! < 0) return 0;
+    reader.rejoin();
+    merge.pieces.database = fields[DATABASE]! | 0;
+    merge.pieces.isWithin = fields[IS_WITHIN] !== 0;
+    merge.hasLogged = !reader.isAllCommitted;
+    if (file !== null) this.adoptFile(file);
+    this.adoptBytes();
+    this.host.context.keepingRows(() => this.adoptSockets());
+    return Math.max(1, fields[COMMITS]!);
+  }
+
+  private adoptFile(file: AppendFile): void {
+    const { fields } = this.shared;
+    file.adoptWrites(fields[FILED]!, fields[FILED_BYTES]!);
+    if (fields[IN_DOUBT] === fields[FILE]) file.repair(this.shared.error);
+    else if (fields[SYNCED] === fields[FILED]) file.adoptSync(fields[SYNC_TOOK_MS]!);
+  }
+
+  private adoptBytes(): void {
+    const { log } = this.parts;
+    const { bytes, fields, length, view } = this.shared;
+    const base = fields[BASE]!;
+    if (base > log.end) log.skipTo(base);
+    for (let aside = 0; aside < fields[ASIDES]!; aside++) {
+      const end = fields[asideRow(aside) + 1]!;
+      log.append(bytes, view, (log.end - base) | 0, (end - base) | 0);
+      log.setAside(end - fields[asideRow(aside)]!);
+    }
+    log.append(bytes, view, (log.end - base) | 0, length | 0);
+  }
+
+  private adoptSockets(): void {
+    const { followers } = this;
+    const { fields } = this.shared;
+    let inDoubt: LogReader | null = null;
+    for (let socket = 0; socket < followers.length; socket++) {
+      const row = socketRow(socket);
+      const follower = followers[socket]!;
+      assert(follower.offset === this.openedAt, "two threads have written to a follower");
+      follower.offset = fields[row + SENT]!;
+      follower.socket!.countStreamed(follower.offset - this.openedAt);
+      if (fields[row + DESCRIPTOR] === fields[IN_DOUBT]) inDoubt = follower;
+    }
+    // Only the replica knows how much it has got, and it says so when it reconnects.
+    inDoubt?.socket?.destroy();
+  }
+}

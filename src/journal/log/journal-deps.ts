@@ -1,0 +1,29 @@
+import type { Barrier, Locked } from "../../server/dispatch/barrier.ts";
+import type { PersistenceParts } from "../../server/persistence.ts";
+import { ParallelReplay } from "../replay/parallel-replay.ts";
+
+export type JournalDeps = PersistenceParts &
+  Barrier & {
+    readonly replay: ParallelReplay;
+    /** Absolute path of a file in `dir`. */
+    pathOf(name: string): string;
+    unixSeconds(): number;
+  };
+
+/** Once for each thread. */
+export function journalDeps(parts: PersistenceParts): JournalDeps {
+  const { config, store } = parts.context;
+  return {
+    ...parts,
+    ...parts.hosting.barrier(store, parts.locks),
+    replay: new ParallelReplay(parts),
+    pathOf: (name) => config.host.resolvePath(config.dir, name),
+    unixSeconds: () => Math.floor(store.clock.unixMs / 1000),
+  };
+}
+
+/** For callers that already hold all locks. */
+export const atOnce: Locked = (run, after) => {
+  run();
+  after();
+};

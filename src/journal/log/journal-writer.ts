@@ -1,0 +1,303 @@
+/**
+ * A thread's end of the journal: turns its commands' changes into entries. Everything here runs
+ * under the locks of the changed keys, so entries are in the same order as the changes.
+ *
+ *   a command      its request, or the commands that its handler has written instead
+ *   several        MULTI, the commands, EXEC; a SELECT before one of another database
+ *   expired,       in front of the command that met them: in their place within a transaction that
+ *   evicted        has changed something, else as entries of their own, at once
+ */
+
+import type { Args } from "../../base/args.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
+import type { Command } from "../../commands/command.ts";
+import { FLAG_READONLY, FLAG_WRITE } from "../../commands/flags.ts";
+import type { CommandTable } from "../../commands/table.ts";
+import { type CommandWriter, type Effects, NO_COMMAND } from "../../keyspace/effects.ts";
+import type { Store } from "../../keyspace/store.ts";
+import { RequestText } from "../../protocol/request-text.ts";
+import type { AcrossScopes } from "./across-scopes.ts";
+import { requestNames } from "./request-names.ts";
+import { ASIDE, GROUP, OWN, type RingWriter, SELECTS } from "./ring.ts";
+
+export const MULTI: Uint8Array = latin1Bytes("*1\r\n$5\r\nMULTI\r\n");
+const EXEC: Uint8Array = latin1Bytes("*1\r\n$4\r\nEXEC\r\n");
+/** Room for MULTI in front of the commands, which begin at a multiple of 8. */
+const COMMANDS_AT = 16;
+const NOT_KNOWN = -2;
+/** The first line of a request with up to nine words. */
+const COUNT_BYTES = 4;
+
+/** The text of an entry that holds a single command. */
+class AsideText extends RequestText {
+  private readonly whole: () => void;
+
+  constructor(whole: () => void) {
+    super();
+    this.whole = whole;
+  }
+
+  protected override ended(): void {
+    this.whole();
+  }
+}
+
+export type WriterHost = {
+  /** See `SyncGuard`. */
+  readonly guard: { readonly isOn: boolean; readonly dropsMessages: boolean };
+  /** Wakes the thread that reads the ring. */
+  wake(): void;
+  /** There was no room for an entry: the ring must be flushed until there is. */
+  isFull(): void;
+  /** The command under way keeps the lock of this slot's shard until it ends. */
+  holds(slot: number): boolean;
+  /** With `isOwnOnly`: a command of the primary's stream has run, and still has its locks. */
+  applied(): void;
+  /** With `isOwnOnly`: a client's FLUSHDB has run. FLUSHALL tells persistence by itself. */
+  flushed(): void;
+};
+
+export class JournalWriter implements Effects {
+  isMuted = false;
+  /** On a writable replica: log only its own clients' changes, and only to the file. */
+  isOwnOnly = false;
+  /** Set on a member with scopes. */
+  across: AcrossScopes | null = null;
+  readonly ring: RingWriter;
+  private readonly store: Store;
+  private readonly host: WriterHost;
+  /** Each command's name in the journal, by command id. */
+  private readonly names: readonly Uint8Array[];
+  private readonly commandList: readonly Command[];
+  private readonly entry: RequestText = new RequestText();
+  private readonly aside: AsideText = new AsideText(() => this.sendAside());
+  /** The database and slot of `aside`. */
+  private asideDatabase = 0;
+  private asideSlot = 0;
+  /** `store.changes` after the last command that was looked at. */
+  private seen: number;
+  /** Commands in `entry`, and where those of the running command begin. */
+  private commands = 0;
+  private before = 0;
+  /** How many of the commands publish a message. */
+  private messages = 0;
+  private mark = COMMANDS_AT;
+  /** The current database, first database and slot of `entry`. */
+  private database = 0;
+  private first = 0;
+  private slot = NOT_KNOWN;
+  private isOpen = false;
+
+  constructor(store: Store, ring: RingWriter, commands: CommandTable, host: WriterHost) {
+    this.store = store;
+    this.ring = ring;
+    this.names = requestNames(commands);
+    this.commandList = commands.list;
+    this.host = host;
+    this.seen = store.changes;
+    this.clear();
+  }
+
+  /** The change comes from the stream, not from a blocked client that the stream woke. */
+  private get isOfPrimary(): boolean {
+    return this.isOwnOnly && this.store.isApplying && !this.store.isServing;
+  }
+
+  /** Resumes logging, ignoring the changes made so far. */
+  resume(): void {
+    this.seen = this.store.changes;
+  }
+
+  private clear(): void {
+    this.entry.clear();
+    this.entry.length = COMMANDS_AT;
+    this.mark = COMMANDS_AT;
+    this.commands = 0;
+    this.before = 0;
+    this.messages = 0;
+    this.slot = NOT_KNOWN;
+  }
+
+  command(name: string, words: number): CommandWriter {
+    this.commands++;
+    this.entry.begin(words);
+    this.entry.text(name);
+    return this.entry;
+  }
+
+  expired(database: number, slot: number, name: string, words: number): CommandWriter {
+    this.asideDatabase = database;
+    this.asideSlot = slot;
+    this.aside.begin(words);
+    this.aside.text(name);
+    return this.aside;
+  }
+
+  removed(database: number, slot: number, source: Uint8Array, start: number, end: number): void {
+    this.expired(database, slot, "DEL", 2).word(source, start, end);
+  }
+
+  private sendAside(): void {
+    const { aside } = this;
+    if (this.before > 0 && this.host.holds(this.asideSlot)) this.insertAside();
+    else this.send(aside, 0, this.asideDatabase, this.asideSlot, 0);
+    aside.clear();
+  }
+
+  /** Puts `aside` after the transaction's earlier commands, and before the running one's words. */
+  private insertAside(): void {
+    const { aside, entry, mark } = this;
+    const words = entry.length > mark ? entry.bytes.slice(mark, entry.length) : null;
+    const { missing } = entry;
+    const begun = this.commands - this.before;
+    entry.length = mark;
+    entry.raw(aside.bytes.subarray(0, aside.length));
+    this.commands = this.before + 1;
+    this.added(this.asideDatabase, this.asideSlot);
+    if (words !== null) entry.raw(words);
+    entry.missing = missing;
+    this.commands += begun;
+  }
+
+  private send(text: RequestText, start: number, db: number, slot: number, flags: number): void {
+    const { bytes, length, view } = text;
+    if (this.isOfPrimary) return;
+    const kind = this.isOwnOnly ? OWN : flags;
+    if (this.ring.append(bytes, view, start, length, db, slot, kind)) this.host.wake();
+    this.sent(slot, flags);
+  }
+
+  /** Saves a copy if the request, as it lies in its buffer, is the whole entry. False if not. */
+  private sendVerbatim(command: number, db: number, slot: number, args: Args): boolean {
+    if (this.isOpen || this.commands !== 0 || this.isOwnOnly || this.across !== null) return false;
+    const { buffer, count, view } = args;
+    if (!args.isScanned || count > 9) return false;
+    const name = this.names[command]!;
+    const nameAt = args.end[0]! + 2 - name.length;
+    for (let i = name.length - 3; i >= 0; i--) if (buffer[nameAt + i] !== name[i]) return false;
+    const end = args.end[count - 1]! + 2;
+    if (this.ring.append(buffer, view, nameAt - COUNT_BYTES, end, db, slot)) this.host.wake();
+    this.sent(slot, 0);
+    return true;
+  }
+
+  private sent(slot: number, flags: number): void {
+    if (this.host.guard.isOn && (flags & ASIDE) === 0) this.ring.noteChange(slot);
+    if (this.ring.isWaiting) this.host.isFull();
+  }
+
+  commit(command: number, selected: number, slot: number, args: Args): void {
+    const { store } = this;
+    if (this.isOfPrimary) {
+      this.seen = store.changes;
+      this.forget();
+      this.host.applied();
+      return;
+    }
+    const flags = command === NO_COMMAND ? 0 : this.commandList[command]!.flagBits;
+    if (store.changes === this.seen) {
+      if (this.commands !== this.before) this.forget();
+      // A write that finds nothing to do still confirms another client's change.
+      if ((flags & FLAG_WRITE) !== 0) store.needsCommit = true;
+      return;
+    }
+    // A read changes only a cache, as in PFCOUNT, so its reply needs no commit.
+    if ((flags & FLAG_READONLY) === 0) store.needsCommit = true;
+    this.seen = store.changes;
+    if (this.isMuted) {
+      this.forget();
+      return;
+    }
+    if (this.isOwnOnly && this.commandList[command]?.name === "flushdb") this.host.flushed();
+    if (this.sendVerbatim(command, selected, slot, args)) return;
+    const database = this.across?.concerns(command, args)
+      ? this.tellValues(this.across, command, selected, args)
+      : selected;
+    if (this.commands === this.before) this.request(command, args);
+    this.added(database, slot);
+  }
+
+  published(name: string, database: number, args: Args): void {
+    if (this.isMuted || this.isOwnOnly || this.host.guard.dropsMessages) return;
+    const words = this.command(name, args.count);
+    for (let i = 1; i < args.count; i++) words.word(args.source(i), args.start[i]!, args.end[i]!);
+    this.messages++;
+    this.added(database, -1);
+  }
+
+  private added(database: number, slot: number): void {
+    if (this.slot === NOT_KNOWN) {
+      this.database = database;
+      this.first = database;
+      this.slot = slot;
+    } else {
+      if (slot !== this.slot) this.slot = -1;
+      if (database !== this.database) this.select(database);
+    }
+    this.before = this.commands;
+    this.mark = this.entry.length;
+    if (!this.isOpen) this.close();
+  }
+
+  /**
+   * Replaces the running command's words, and returns the database of the new ones. Without memory
+   * for that the words stay, and the followers of both scopes copy them anew.
+   */
+  private tellValues(across: AcrossScopes, command: number, selected: number, args: Args): number {
+    const database = across.databaseOf(command, selected, args);
+    return across.tell(database, args, () => this.forget()) ? database : selected;
+  }
+
+  /** Discards the text that the running command has added to the entry. */
+  private forget(): void {
+    this.entry.length = this.mark;
+    this.commands = this.before;
+  }
+
+  /** Logs the request as sent, under the command's original name. */
+  private request(command: number, args: Args): void {
+    const { entry } = this;
+    this.commands++;
+    entry.begin(args.count);
+    entry.named(this.names[command]!);
+    if (args.isScanned) {
+      entry.rest(args.buffer, args.view, args.end[0]! + 2, args.end[args.count - 1]! + 2);
+      return;
+    }
+    for (let i = 1; i < args.count; i++) {
+      entry.put(args.source(i), args.viewOf(i), args.start[i]!, args.end[i]!);
+    }
+  }
+
+  /** Puts a SELECT in front of the running command's text. */
+  private select(database: number): void {
+    const { entry, mark } = this;
+    const text = entry.bytes.slice(mark, entry.length);
+    entry.length = mark;
+    entry.begin(2);
+    entry.text("SELECT");
+    entry.integer(database);
+    entry.raw(text);
+    this.database = database;
+  }
+
+  open(): void {
+    this.isOpen = true;
+  }
+
+  close(): void {
+    this.isOpen = false;
+    if (this.commands === 0) return;
+    const { database, entry, first } = this;
+    let start = COMMANDS_AT;
+    if (this.commands > 1) {
+      start -= MULTI.length;
+      entry.bytes.set(MULTI, start);
+      entry.raw(EXEC);
+    }
+    const flags = (this.commands > 1 ? GROUP : 0) | (database === first ? 0 : SELECTS);
+    const isAside = this.messages === this.commands && database === first;
+    this.send(entry, start, first, this.slot, isAside ? flags | ASIDE : flags);
+    this.clear();
+  }
+}

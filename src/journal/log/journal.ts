@@ -1,0 +1,533 @@
+/**
+ * The journal, on its owning thread: merges all threads' changes into one log, and writes the log
+ * to the append-only file.
+ *
+ * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
+ * acknowledged (see `commit.ts`). Between turns, other threads commit by themselves if they can
+ * (`delegation.ts`), and otherwise ask for a turn. For changes that no client waits for, the journal
+ * polls while it has read something recently; after that it sleeps until a writer wakes it.
+ */
+
+import { assert } from "../../base/assert.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
+import type { Disk, Done } from "../../env/files/disk.ts";
+import { requestBytes } from "../../protocol/request.ts";
+import { AppendFile, type SyncPolicy } from "../aof/append-file.ts";
+import { flushedNote, OWN_LINE, type PositionNotes } from "../position-notes.ts";
+import { CommitLimits } from "./commit.ts";
+import { Delegation, type DelegationHost, FOREVER } from "./delegation.ts";
+import { LeaseCheck } from "./lease-check.ts";
+import { Merge } from "./merge.ts";
+import { OwnWrites } from "./own-writes.ts";
+import { RingReader } from "./ring.ts";
+import { type Interleaving, StreamLog } from "./stream-log.ts";
+
+const ENTRIES_PER_TURN = 20_000;
+/** How long it keeps polling after the last entry. */
+const AWAKE_MS = 100;
+/** Polls are 1 ms apart, backing off to this interval while other turns do the work. */
+const POLL_MS_MAX = 16;
+/** With this many bytes waiting for the disk, the ring is left to fill, and writers wait. */
+const FILE_LAG_MAX: number = 64 << 20;
+/** Beyond this many turns that wait for a commit, further ones join the last. */
+const PENDING_TURNS_MAX = 4096;
+/** How long work that can be done later waits for a commit on another thread. */
+const LOCK_WAIT_MS = 20;
+
+export const NO_BASE = "the append-only file has no base";
+
+export type JournalHost = DelegationHost & {
+  /** Runs a callback on this thread after the current turn (`soon`) or a delay (`after`). */
+  soon(run: () => void): void;
+  after(ms: number, run: () => void): void;
+  afterInFlightWrites(next: () => void): void;
+  /** Reports why the append-only file cannot be written, or null once it has recovered. */
+  failed(error: string | null): void;
+  /** More of the log may be in the append-only file, or on the disk. */
+  filed(): void;
+  /** The log may have grown. Called before any of that is committed. */
+  logged(): void;
+  /** Replies wait for the base of the file, without which the file cannot be loaded. */
+  awaitsBase(needsSync: boolean): boolean;
+};
+
+/**
+ * Space reserved in the file for own writes up to ring place `end`, with the pieces read so far.
+ */
+type Gap = { readonly end: number; readonly pieces: Uint8Array[]; fill(bytes: Uint8Array): void };
+
+export class Journal implements Interleaving {
+  readonly ring: SharedArrayBuffer;
+  readonly log: StreamLog;
+  readonly merge: Merge;
+  /** Null while there is only a log for replicas, or none is needed. */
+  file: AppendFile | null = null;
+  /** On a replica, the database that the primary's stream is in; else -1. */
+  streamDatabase: () => number = () => -1;
+  /** What replicas get after each turn that has read something, or null. */
+  afterWrites: () => Uint8Array | null = () => null;
+  /** Set on a member of a cluster or quorum. */
+  notes: PositionNotes | null = null;
+  readonly leaseCheck: LeaseCheck;
+  readonly limits: CommitLimits;
+  private stampedAt = 0;
+  private readonly reader: RingReader;
+  private readonly host: JournalHost;
+  /** Null if no other thread can commit. */
+  private delegation: Delegation | null = null;
+  /** The nesting of `enter`, and when the outermost call was made. */
+  private depth = 0;
+  private enteredMs = 0;
+  /** `due`: a turn follows this turn of the event loop. */
+  private state: "idle" | "due" | "running" | "stopped" = "idle";
+  private isPolling = false;
+  private pollMs = 1;
+  /** Turns that have read something since the last poll. */
+  private busyTurns = 0;
+  private lastMs = 0;
+  /** Places of the ring that were read and are not committed, and the log's end at each. */
+  private readonly places: number[] = [];
+  private readonly offsets: number[] = [];
+  /** For each place, how many notes the file must have. A replica's own writes count as notes. */
+  private readonly noteCounts: number[] = [];
+  private ownNotes = 0;
+  /** The ring's tail when a command of the stream last had its locks; null if that was read. */
+  private appliedAt: number | null = null;
+  /** Until that command is in the log, the ring is read no further than this, and marks wait. */
+  private fence: number | null = null;
+  private gap: Gap | null = null;
+  /** Sent to replicas after the next turn's entries. */
+  private trailer: Uint8Array | null = null;
+
+  constructor(ring: SharedArrayBuffer, offset: number, host: JournalHost) {
+    this.ring = ring;
+    this.host = host;
+    this.reader = new RingReader(ring);
+    this.log = new StreamLog(offset);
+    this.log.interleaving = this;
+    this.merge = new Merge(this.reader, this.log, new OwnWrites((own) => this.fileOwn(own)));
+    this.leaseCheck = new LeaseCheck(host.context, {
+      afterRunning: (run) => host.soon(() => host.afterInFlightWrites(() => this.mark(run))),
+      closeWaiting: () => {
+        if (!this.reader.isAllCommitted) this.closeWaiting();
+      },
+    });
+    const { leaseCheck, log, merge, reader } = this;
+    const { awaitsBase, context } = host;
+    this.limits = new CommitLimits({ awaitsBase, context, leaseCheck, log, merge, reader });
+    if (reader.hasSharedLog)
+      this.delegation = new Delegation(host, { log, merge, reader, wake: () => this.wake() });
+    log.claim = () => this.claim();
+    this.wake();
+  }
+
+  /** The end of the log, including what other threads have added since the last turn. */
+  get end(): number {
+    return this.delegation?.end ?? this.log.end;
+  }
+
+  /** Runs something while `log` is the whole log, and no other thread commits. */
+  exclusively<T>(run: () => T): T {
+    this.enter(FOREVER);
+    const result = run();
+    this.leave();
+    return result;
+  }
+
+  /** Like `exclusively`, for periodic work: it is skipped if another thread's commit takes long. */
+  unlessBusy(run: () => void): void {
+    if (!this.enter(LOCK_WAIT_MS)) return;
+    run();
+    this.leave();
+  }
+
+  private enter(waitMs: number): boolean {
+    const { delegation } = this;
+    if (delegation?.close(waitMs) === false) return false;
+    if (this.depth++ > 0 || delegation === null) return true;
+    this.enteredMs = this.nowMs;
+    const turns = delegation.isActive ? delegation.adopt(this.file) : 0;
+    if (turns === 0) return true;
+    this.lastMs = this.enteredMs;
+    this.busyTurns += turns;
+    this.wake();
+    return true;
+  }
+
+  /** Delegates at once, since this thread's next command may be a long one. */
+  private leave(): void {
+    const { delegation, leaseCheck, limits, merge, reader } = this;
+    if (--this.depth > 0 || delegation === null) return;
+    const { nowMs } = this;
+    this.host.context.replicationStatus.countLocked(nowMs - this.enteredMs);
+    const isInterleaved = this.gap !== null || this.fence !== null;
+    if (reader.isAllCommitted && merge.isIdle && !isInterleaved && limits.areDelegable)
+      delegation.open(this.file, leaseCheck.settledLosses, nowMs);
+  }
+
+  private claim(): void {
+    if (!this.delegation?.isActive) return;
+    this.enter(FOREVER);
+    this.depth--;
+    this.wake();
+  }
+
+  /** From now on only this thread commits. */
+  endDelegation(): void {
+    this.claim();
+    this.delegation = null;
+  }
+
+  /** Another thread has read entries that it could not commit. */
+  private get hasLeftovers(): boolean {
+    return this.places.length === 0 && !this.reader.isAllCommitted;
+  }
+
+  private get nowMs(): number {
+    return this.host.context.store.clock.monotonicMs();
+  }
+
+  /** There may be something to read. */
+  wake(): void {
+    if (this.state !== "idle") return;
+    this.state = "due";
+    this.host.soon(this.turnIfDue);
+  }
+
+  private readonly turnIfDue = (): void => {
+    if (this.state === "due") this.turn();
+  };
+
+  private readonly poll = (): void => {
+    this.isPolling = false;
+    this.pollMs = Math.max(1, Math.min(2 * this.busyTurns, 2 * this.pollMs, POLL_MS_MAX));
+    this.turn();
+    this.busyTurns = 0;
+  };
+
+  /** Reads, writes and commits the pending entries. Must not be called within a command. */
+  turn(): void {
+    if (this.state === "stopped" || this.state === "running") return;
+    this.state = "running";
+    const taken = this.read();
+    // A mark may have stopped the journal.
+    if (this.state !== "running") return;
+    this.state = "idle";
+    const now = this.nowMs;
+    if (taken > 0) {
+      this.lastMs = now;
+      this.busyTurns++;
+    }
+    if (taken === ENTRIES_PER_TURN || this.trailer !== null) this.wake();
+    else if (!this.isPolling && (now - this.lastMs < AWAKE_MS || !this.reader.sleep())) {
+      this.isPolling = true;
+      this.host.after(this.pollMs, this.poll);
+    }
+  }
+
+  /** Returns the number of entries read. */
+  private read(): number {
+    if (!this.enterTurn()) return 0;
+    const { controlLog } = this.host.context;
+    const taken = this.take(this.fence === null);
+    // The entries may have been made under a stricter `appendfsync` than this thread knows of.
+    if (controlLog.isBehind()) controlLog.take();
+    this.file?.advance();
+    this.commit();
+    this.leave();
+    return taken;
+  }
+
+  private enterTurn(): boolean {
+    return this.enter(this.delegation?.isOverdue ? LOCK_WAIT_MS : 0);
+  }
+
+  /**
+   * Like `turn`, from within a script of this thread that keeps the event loop from running. It does
+   * I/O only, and stops at a mark.
+   */
+  turnWithinScript(): void {
+    if (this.state === "stopped" || this.state === "running" || !this.enterTurn()) return;
+    this.take(false);
+    if (this.needsSync) this.file?.syncNow();
+    this.commit();
+    this.leave();
+    this.wake();
+  }
+
+  private take(runsMarks: boolean): number {
+    const { file, gap, log, merge, reader } = this;
+    assert(!this.delegation?.isActive, "two threads read the ring");
+    const isFileBehind = file !== null && gap === null && file.lag > FILE_LAG_MAX;
+    if (!reader.isEmpty && runsMarks) this.stamp();
+    const taken = isFileBehind
+      ? 0
+      : merge.take(ENTRIES_PER_TURN, runsMarks, gap?.end ?? this.fence);
+    if (this.gap?.end === reader.next) this.closeGap(this.gap);
+    if (taken > 0 || this.hasLeftovers) {
+      const at = Math.min(this.places.length, PENDING_TURNS_MAX);
+      this.places[at] = reader.next;
+      this.offsets[at] = log.end;
+      this.noteCounts[at] = this.ownNotes;
+      this.trailer ??= this.afterWrites();
+    }
+    if (this.trailer !== null) merge.say(this.trailer);
+    this.trailer = null;
+    const waiting = reader.release();
+    if (waiting !== 0) this.host.ringAll(waiting);
+    log.feedAll();
+    return taken;
+  }
+
+  get flushedNote(): string {
+    return flushedNote(this.host.context);
+  }
+
+  get frozenOffset(): number {
+    return this.host.context.replicationStatus.get("frozen_offset");
+  }
+
+  private fileOwn(commands: Uint8Array): void {
+    if (this.gap === null) this.frameOwn((file) => file.insert(commands));
+    else this.gap.pieces.push(commands);
+  }
+
+  private closeGap({ fill, pieces }: Gap): void {
+    this.gap = null;
+    fill(Buffer.concat(pieces));
+  }
+
+  /** Wraps own writes in the markers that separate them from the stream. */
+  private frameOwn(insert: (file: AppendFile) => void): void {
+    const { file, notes } = this;
+    if (file === null) return;
+    // Wherever a member's file is cut off, these commands must not raise its rank.
+    if (notes !== null) file.insert(latin1Bytes(OWN_LINE + this.flushedNote));
+    insert(file);
+    this.selectStream();
+    if (notes !== null) file.insert(latin1Bytes(notes.text));
+    this.ownNotes = file.noteCount;
+    file.take();
+  }
+
+  /** On a writable replica: a command of the stream has run, and still has its locks. */
+  applied(): void {
+    if (this.fence === null) this.appliedAt = this.reader.isEmpty ? null : this.reader.tail;
+  }
+
+  catchUp(): boolean {
+    if (!this.reader.isEmpty || this.merge.hasMarks) this.turn();
+    // A mark refers to the data at one moment, so the stream must not overtake it.
+    return !this.merge.hasMarks && this.gap === null;
+  }
+
+  get isOvertaken(): boolean {
+    return this.appliedAt !== null;
+  }
+
+  takeEarlier(): boolean {
+    const { merge, reader } = this;
+    if (((reader.next - this.appliedAt!) | 0) >= 0) return true;
+    this.fence = this.appliedAt;
+    this.take(false);
+    return reader.next === this.fence || merge.isAtMark;
+  }
+
+  reserveEarlier(): void {
+    this.frameOwn((file) => {
+      this.gap = { end: this.appliedAt!, pieces: [], fill: file.reserve() };
+    });
+  }
+
+  takeLater(): void {
+    this.appliedAt = null;
+    this.fence = null;
+    this.wake();
+  }
+
+  private get needsSync(): boolean {
+    const { config, controlLog } = this.host.context;
+    return config.text("appendfsync") === "always" || controlLog.isBehind();
+  }
+
+  /**
+   * With `appendonly`, the offset up to which a restart of the process would find the log in the
+   * files: -1 while they have no base. No copy counts for `min-sync-replicas` beyond it.
+   */
+  get filedOffset(): number {
+    const { config, files } = this.host.context;
+    if (!config.flag("appendonly")) return this.log.end;
+    return files.isLogWhole ? (this.file?.offset ?? -1) : -1;
+  }
+
+  /** Moves the commit point as far as the limits allow. */
+  commit(): void {
+    if (!this.enter(0)) return;
+    this.commitTurns();
+    this.leave();
+  }
+
+  private commitTurns(): void {
+    const { limits, noteCounts, offsets, places } = this;
+    this.host.logged();
+    if (places.length === 0) return;
+    limits.update(this.file, this.needsSync);
+    if (limits.heldBy === "lease") {
+      // Nothing rings when the lease is renewed or lost.
+      this.lastMs = this.nowMs;
+      if (!this.isPolling) this.wake();
+    }
+    let place: number | undefined;
+    const keptNotes = this.ownNotes === 0 ? 0 : this.file!.keptNotes(this.needsSync);
+    while (offsets.length > 0 && offsets[0]! <= limits.offset && noteCounts[0]! <= keptNotes) {
+      limits.assertSafe(offsets.shift()!);
+      noteCounts.shift();
+      place = places.shift();
+    }
+    limits.show(places.length > 0);
+    if (place !== undefined) this.commitTo(place);
+  }
+
+  private commitTo(place: number): void {
+    const waiting = this.reader.commit(place);
+    if (place === this.reader.next) this.merge.hasLogged = false;
+    if (waiting !== 0) this.host.ringAll(waiting);
+  }
+
+  /**
+   * This server has stopped being the primary, so what is not committed may be lost: the clients
+   * that wait for it are closed. Own writes alone are no reason for that.
+   */
+  abandon(): void {
+    this.claim();
+    const { reader } = this;
+    if (!this.merge.hasLogged) return;
+    reader.abandon();
+    this.places.length = 0;
+    this.offsets.length = 0;
+    this.noteCounts.length = 0;
+    this.limits.show(false);
+    this.commitTo(reader.next);
+  }
+
+  /** Like `abandon`, but the commit point stays: other writes before it may yet be confirmed. */
+  closeWaiting(): void {
+    this.reader.abandon();
+  }
+
+  /** Sends replicas a request after the changes so far, in the same write if possible. */
+  sayNext(text: Uint8Array): void {
+    this.trailer = text;
+    this.wake();
+  }
+
+  /** Starts appending future log bytes after the first `size` bytes of a file. */
+  openFile(disk: Disk, path: string, size: number): void {
+    this.enter(FOREVER);
+    const { context, failed } = this.host;
+    this.file = new AppendFile(disk, this.log, path, size, {
+      get policy() {
+        return context.config.text("appendfsync") as SyncPolicy;
+      },
+      nowMs: () => this.nowMs,
+      wake: () => this.wake(),
+      advanced: () => {
+        this.host.filed();
+        this.commit();
+      },
+      failed,
+    });
+    this.log.add(this.file);
+    this.beginPart();
+    this.leave();
+  }
+
+  /** The file's next command must not depend on an earlier SELECT. */
+  beginPart(): void {
+    this.enter(FOREVER);
+    this.stampedAt = 0;
+    if (this.selectStream()) this.file?.advance();
+    if (this.notes !== null) this.file?.note(this.notes.text);
+    this.leave();
+  }
+
+  /** True if the file gets a SELECT now, as on a replica; else the log gets one when it needs it. */
+  private selectStream(): boolean {
+    const database = this.streamDatabase();
+    this.merge.forgetDatabase();
+    if (database >= 0) this.file?.insert(requestBytes(["SELECT", String(database)]));
+    return database >= 0;
+  }
+
+  /** `aof-timestamp-enabled`: commands are about to be logged. */
+  stamp(): void {
+    const { config, store } = this.host.context;
+    if (this.file === null || this.merge.pieces.isWithin || !config.flag("aof-timestamp-enabled"))
+      return;
+    store.clock.refresh();
+    const seconds = Math.floor(store.clock.unixMs / 1000);
+    if (seconds !== this.stampedAt) this.file.note(`#TS:${seconds}\r\n`);
+    this.stampedAt = seconds;
+  }
+
+  closeFile(): void {
+    if (this.file === null) return;
+    this.claim();
+    this.host.context.replicationStatus.set("log_synced_ahead", -1);
+    const { file } = this;
+    this.log.remove(file);
+    this.file = null;
+    this.gap = null;
+    if (this.ownNotes > file.keptNotes(this.needsSync)) this.closeWaiting();
+    this.ownNotes = 0;
+    this.noteCounts.fill(0);
+    file.close();
+  }
+
+  /** Calls `run` when the log holds all earlier changes and no later ones. */
+  mark(run: () => void): void {
+    this.enter(FOREVER);
+    this.merge.whenAt(this.reader.tail, run);
+    // The log of a replica has changes that never were in the ring.
+    if (this.reader.isEmpty && this.fence === null) this.merge.runMarks();
+    else this.wake();
+    this.leave();
+  }
+
+  tick(): void {
+    this.unlessBusy(() => {
+      this.file?.tick();
+      this.commit();
+    });
+  }
+
+  /** Calls back once all changes so far are written, synced or not, or writing has failed. */
+  whenWritten(done: Done): void {
+    this.mark(() => {
+      if (this.file?.hasAll === false) this.file.advance();
+      if (this.filedOffset < 0) done(NO_BASE);
+      else if (this.file?.hasAll === false) this.file.whenSynced(done);
+      else done(null);
+    });
+  }
+
+  /** Calls back once all changes so far are synced, or syncing has failed. */
+  flush(done: Done): void {
+    this.enter(FOREVER);
+    if (this.hasLeftovers) this.turnWithinScript();
+    this.mark(() => (this.file === null ? done(null) : this.file.whenSynced(done)));
+    while (!this.reader.isEmpty && this.merge.hasMarks && this.read() > 0);
+    this.leave();
+  }
+
+  stop(): void {
+    this.endDelegation();
+    this.state = "stopped";
+    this.closeFile();
+    if (this.host.context.syncGuard.isOn && this.reader.owesCommit) this.reader.abandon();
+    else if (!this.reader.isAllCommitted && !this.leaseCheck.allowsCommit(this.log.end))
+      this.closeWaiting();
+    this.limits.show(false);
+    this.host.ringAll(this.reader.finish());
+  }
+}

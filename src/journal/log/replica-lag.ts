@@ -1,0 +1,47 @@
+/**
+ * Lets replicas lag while a commit for them alone waits for the journal's owner. In an embedded
+ * store the owner is a thread of the application, which may in turn be waiting for the writer.
+ */
+import type { ThreadContext } from "../../server/context.ts";
+import type { RingWriter } from "./ring.ts";
+
+const PATIENCE_MS = 1000;
+/** A longer time between two requests means that this thread has stood still too. */
+const ROUND_MS_MAX = 200;
+
+export class ReplicaLag {
+  private readonly ring: RingWriter;
+  private readonly context: ThreadContext;
+  /** The oldest place whose commit was requested in vain, or null. */
+  private place: number | null = null;
+  private waitedMs = 0;
+  private lastMs = 0;
+
+  constructor(ring: RingWriter, context: ThreadContext) {
+    this.ring = ring;
+    this.context = context;
+  }
+
+  /** Writes count as committed until the owner has caught up. */
+  get isAccepted(): boolean {
+    if (!this.isStalled() || this.waitedMs < PATIENCE_MS) return false;
+    const { config, groups, syncGuard } = this.context;
+    return groups === null && syncGuard.needed === 0 && !config.flag("appendonly");
+  }
+
+  /** A request has not led to a commit of this place. */
+  missed(place: number): void {
+    const nowMs = this.context.store.clock.monotonicMs();
+    if (this.isStalled()) this.waitedMs += Math.min(nowMs - this.lastMs, ROUND_MS_MAX);
+    else {
+      this.place = place;
+      this.waitedMs = 0;
+    }
+    this.lastMs = nowMs;
+  }
+
+  private isStalled(): boolean {
+    if (this.place !== null && this.ring.isCommitted(this.place)) this.place = null;
+    return this.place !== null;
+  }
+}

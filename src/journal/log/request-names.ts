@@ -1,0 +1,12 @@
+/** The journal logs commands under their original names, even if they are renamed. */
+import { latin1Bytes, upperText } from "../../base/bytes.ts";
+import type { CommandTable } from "../../commands/table.ts";
+
+/** Each name as a bulk string, by command id. A subcommand uses its container's name. */
+export function requestNames(commands: CommandTable): readonly Uint8Array[] {
+  return commands.list.map(({ container, name }) => {
+    // As in Redis, a replica is spared the read.
+    const own = name === "getset" ? "SET" : upperText(container?.name ?? name);
+    return latin1Bytes(`$${own.length}\r\n${own}\r\n`);
+  });
+}

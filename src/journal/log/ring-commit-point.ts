@@ -1,0 +1,94 @@
+/** One thread's view of how far the journal has committed, and its way to ask for more. */
+
+import type { Waiting } from "../../memory/lock.ts";
+import type { CommitPoint } from "../../server/commit-point.ts";
+import type { Committer } from "./committer.ts";
+import type { Journal } from "./journal.ts";
+import type { ReplicaLag } from "./replica-lag.ts";
+import type { RingWriter } from "./ring.ts";
+
+export type CommitHost = {
+  /** The journal of the ring, if this thread keeps it. */
+  journal(): Journal | null;
+  /** Wakes the thread that does. */
+  ringReader(): void;
+  /** Null on that thread, and if it is the only one that can commit. */
+  readonly committer: Committer | null;
+  /** Only on the other threads of an embedded store. */
+  readonly lag?: ReplicaLag | null;
+};
+
+export class RingCommitPoint implements CommitPoint {
+  private readonly ring: RingWriter;
+  private readonly waiting: Waiting;
+  private readonly host: CommitHost;
+  /** The ring's count of abandons at the last tick, and at the one before. */
+  private lastAbandons: number;
+  private settledAbandons: number;
+  /** The place for which the reader was last woken. */
+  private asked: number;
+
+  constructor(ring: RingWriter, waiting: Waiting, host: CommitHost) {
+    this.ring = ring;
+    this.waiting = waiting;
+    this.host = host;
+    this.asked = ring.tail;
+    this.lastAbandons = ring.abandons;
+    this.settledAbandons = ring.abandons;
+  }
+
+  get tail(): number {
+    return this.ring.tail;
+  }
+
+  isCommitted(place: number): boolean {
+    return this.host.lag?.isAccepted === true || this.ring.isCommitted(place);
+  }
+
+  isRead(place: number): boolean {
+    return this.ring.isRead(place);
+  }
+
+  get lastChange(): number {
+    return this.ring.lastChange;
+  }
+
+  isSlotCommitted(slot: number): boolean {
+    return this.ring.isSlotCommitted(slot);
+  }
+
+  get hasAbandoned(): boolean {
+    return this.ring.abandons !== this.settledAbandons;
+  }
+
+  /** Within two ticks this thread has taken the mail and sent the output of the abandoned writes. */
+  tick(): void {
+    this.settledAbandons = this.lastAbandons;
+    this.lastAbandons = this.ring.abandons;
+    this.host.committer?.tick();
+  }
+
+  request(place: number, isWithinScript: boolean): boolean {
+    const { host, ring } = this;
+    if (ring.isCommitted(place)) return true;
+    // Entries that found no room hold up all later ones.
+    if (ring.isWaiting) ring.flush();
+    const journal = host.journal();
+    if (isWithinScript) journal?.turnWithinScript();
+    else journal?.turn();
+    const isUnderWay = journal !== null || host.committer?.commit(!isWithinScript) === true;
+    if (this.isCommitted(place)) return true;
+    host.lag?.missed(place);
+    ring.wantCommit();
+    // Group commit: writes that arrive during a commit are requested when it wakes this thread.
+    if (!isUnderWay && !ring.isRead(place) && ring.isCommitted(this.asked)) {
+      this.asked = place;
+      host.ringReader();
+    }
+    return ring.isCommitted(place);
+  }
+
+  block(place: number, ms: number): void {
+    this.ring.awaitCommit(place, this.waiting, ms);
+  }
+}

@@ -1,0 +1,404 @@
+/**
+ * Carries all changes to the journal: a ring in shared memory that every thread writes and one
+ * at a time reads. A place is a position in an endless stream: a wrapping int32, in 8-byte units.
+ *
+ *   word 0    TAIL: where the next entry begins
+ *   word 32   HEAD: up to here everything was read, and is zero again
+ *   word 33   COMMITTED: writes before this place may be acknowledged
+ *   word 34   1 once the journal has ended, after which nothing waits for it
+ *   word 35   how many times uncommitted writes were abandoned
+ *   word 36   the size of the ring, in units
+ *   word 64   1 while the reader sleeps, and must be rung
+ *   word 65   bit per thread (modulo 32) that waits for room
+ *   word 66   bit per thread (modulo 32) that waits for a commit
+ *   word 96   with `min-sync-replicas`, the place after the last change: of anything, of several
+ *             slots, and of each slot
+ *   then      the ring, and after it room for an entry that begins at its end
+ *   last      with several threads, the shared log (`shared-log.ts`)
+ *
+ * An entry is one or more pieces: i32 length (17 bits), flags, database (11 bits), never 0; i32
+ * slot + 1, or 0; then the bytes, padded to 8. The first word is written last.
+ *
+ * A thread reserves a place with one atomic add while it holds the changed key's lock, so a key's
+ * entries are in the order of its changes. Reserving never fails or waits: if there is no room yet,
+ * the thread keeps the entry and copies it in later.
+ */
+import { assert } from "../../base/assert.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import { SLOTS } from "../../limits.ts";
+import type { Waiting as Sleeper } from "../../memory/lock.ts";
+
+const TAIL = 0;
+const HEAD = 32;
+const COMMITTED = 33;
+const ENDED = 34;
+const ABANDONS = 35;
+const UNITS = 36;
+const ASLEEP = 64;
+const WANTED = 65;
+const COMMIT_WANTED = 66;
+const CHANGED = 96;
+/** Slot -1 uses the preceding word. */
+const SLOT_CHANGED = 98;
+const RING_AT: number = 128 + SLOTS;
+/** The maximum size of a piece. */
+export const PIECE_BYTES: number = 1 << 16;
+const PIECE_UNITS: number = PIECE_BYTES / 8 + 1;
+export const RING_UNITS: number = 1 << 19;
+
+/** Above this many units, `fill` is faster than a loop. */
+const FILLED_FROM = 64;
+
+const LENGTH_MASK = 0x1ffff;
+/** The entry goes on in the next piece. */
+export const MORE: number = 1 << 17;
+/** Commands in it may select another database. */
+export const SELECTS: number = 1 << 18;
+/** It is for replicas alone. */
+export const ASIDE: number = 1 << 31;
+/** Both flags, which no other entry has: it is for the file alone. See `own-writes.ts`. */
+export const OWN: number = ASIDE | SELECTS;
+/** It begins with MULTI. */
+export const GROUP: number = 1 << 30;
+const DATABASE_SHIFT = 19;
+const DATABASE_MASK = 0x7ff;
+
+/** Places start just before the wraparound, so all but the shortest runs exercise it. */
+const FIRST_PLACE: number = 2 ** 31 - 1024;
+
+function ringBytes(units: number): number {
+  return RING_AT * 4 + (units + PIECE_UNITS) * 8;
+}
+
+export function makeRing(units: number = RING_UNITS, sharedLogBytes = 0): SharedArrayBuffer {
+  const buffer = new SharedArrayBuffer(ringBytes(units) + sharedLogBytes);
+  const words = new Int32Array(buffer);
+  for (const word of [TAIL, HEAD, COMMITTED, CHANGED]) words[word] = FIRST_PLACE;
+  words[UNITS] = units;
+  return buffer;
+}
+
+/** State common to the reader and the writers. */
+class RingEnd {
+  readonly buffer: SharedArrayBuffer;
+  protected readonly words: Int32Array;
+  protected readonly u8: Uint8Array;
+  readonly view: DataView;
+  protected readonly units: number;
+
+  constructor(buffer: SharedArrayBuffer) {
+    this.buffer = buffer;
+    this.words = new Int32Array(buffer);
+    this.u8 = new Uint8Array(buffer);
+    this.view = new DataView(buffer);
+    this.units = this.words[UNITS]!;
+  }
+
+  /** Where the ring ends in its buffer. */
+  get byteLength(): number {
+    return ringBytes(this.units);
+  }
+
+  get hasSharedLog(): boolean {
+    return this.buffer.byteLength > this.byteLength;
+  }
+
+  /** The current end of the stream, after all entries so far. */
+  get tail(): number {
+    return Atomics.load(this.words, TAIL);
+  }
+
+  /** The place after the last change that `noteChange` was told of. */
+  get lastChange(): number {
+    return Atomics.load(this.words, CHANGED);
+  }
+
+  /** Measured back from TAIL, so that a place stays reached however far the others move on. */
+  protected hasReached(word: number, place: number): boolean {
+    const reached = Atomics.load(this.words, word);
+    const tail = Atomics.load(this.words, TAIL);
+    return (tail - place) >>> 0 >= (tail - reached) >>> 0;
+  }
+
+  /** Index of the first word of a place. */
+  protected at(place: number): number {
+    return RING_AT + ((place & (this.units - 1)) << 1);
+  }
+}
+
+/** A piece that has reserved its place and is waiting for room. */
+type Waiting = { place: number; about: number; slot: number; bytes: Uint8Array };
+
+/** `Buffer.slice` does not copy. */
+function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  return new Uint8Array(bytes.subarray(start, end));
+}
+
+export class RingWriter extends RingEnd {
+  private readonly thread: number;
+  private readonly waiting: Waiting[] = [];
+
+  constructor(buffer: SharedArrayBuffer, thread: number) {
+    super(buffer);
+    this.thread = thread;
+  }
+
+  get isWaiting(): boolean {
+    return this.waiting.length > 0;
+  }
+
+  /**
+   * Appends bytes `start..end` as one entry, with SELECTS if it has such commands. True if the
+   * reader sleeps and must be rung.
+   */
+  append(
+    bytes: Uint8Array,
+    view: DataView,
+    start: number,
+    end: number,
+    database: number,
+    slot: number,
+    flags = 0,
+  ): boolean {
+    const about = flags | (database << DATABASE_SHIFT);
+    const length = end - start;
+    if (length <= PIECE_BYTES) {
+      const units = (length + 15) >>> 3;
+      const place = Atomics.add(this.words, TAIL, units);
+      if (this.hasRoom(place, units)) this.put(place, about, slot, bytes, view, start, length);
+      else this.waiting.push({ place, about, slot, bytes: copyOf(bytes, start, end) });
+    } else {
+      this.appendLong(copyOf(bytes, start, end), about, slot);
+    }
+    return Atomics.load(this.words, ASLEEP) !== 0 && Atomics.exchange(this.words, ASLEEP, 0) !== 0;
+  }
+
+  private appendLong(bytes: Uint8Array, about: number, slot: number): void {
+    const { length } = bytes;
+    const pieces = Math.ceil(length / PIECE_BYTES);
+    const last = length - (pieces - 1) * PIECE_BYTES;
+    const units = (pieces - 1) * PIECE_UNITS + ((last + 15) >>> 3);
+    let place = Atomics.add(this.words, TAIL, units);
+    for (let n = 0; n < pieces; n++) {
+      const piece = bytes.subarray(n * PIECE_BYTES, (n + 1) * PIECE_BYTES);
+      const flag = n < pieces - 1 ? MORE : 0;
+      this.waiting.push({ place, about: about | flag, slot, bytes: piece });
+      place = (place + PIECE_UNITS) | 0;
+    }
+    this.flush();
+  }
+
+  /** HEAD is read each time: a copy would be wrong once other threads have made the places wrap. */
+  private hasRoom(place: number, units: number): boolean {
+    return ((place + units - Atomics.load(this.words, HEAD)) | 0) <= this.units;
+  }
+
+  private put(
+    place: number,
+    about: number,
+    slot: number,
+    bytes: Uint8Array,
+    view: DataView,
+    start: number,
+    length: number,
+  ): void {
+    const at = this.at(place);
+    copyBytes(this.u8, this.view, (at + 2) << 2, bytes, view, start, length);
+    this.words[at + 1] = slot + 1;
+    Atomics.store(this.words, at, about | length);
+  }
+
+  /** Copies waiting pieces into the ring while there is room. False if any remain. */
+  flush(): boolean {
+    const { waiting } = this;
+    let done = 0;
+    for (const { place, about, slot, bytes } of waiting) {
+      if (!this.hasRoom(place, (bytes.length + 15) >>> 3)) break;
+      const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+      this.put(place, about, slot, bytes, view, 0, bytes.length);
+      done++;
+    }
+    if (done > 0) waiting.splice(0, done);
+    return waiting.length === 0;
+  }
+
+  /** Asks to be woken when there is room. The caller must then `flush` once more. */
+  want(): void {
+    Atomics.or(this.words, WANTED, 1 << (this.thread & 31));
+  }
+
+  /** Whether the writes before a place that `tail` has given may be acknowledged. */
+  isCommitted(place: number): boolean {
+    return this.hasReached(COMMITTED, place) || Atomics.load(this.words, ENDED) !== 0;
+  }
+
+  /** Whether the reader has taken the entries before a place that `tail` has given. */
+  isRead(place: number): boolean {
+    return this.hasReached(HEAD, place);
+  }
+
+  get abandons(): number {
+    return Atomics.load(this.words, ABANDONS);
+  }
+
+  /** Records that the last entry changed `slot` (-1: several slots). Call it under their locks. */
+  noteChange(slot: number): void {
+    this.raise(SLOT_CHANGED + slot);
+    this.raise(CHANGED);
+  }
+
+  /** TAIL is read after the word, so that the word never moves back. */
+  private raise(word: number): void {
+    const { words } = this;
+    let seen = Atomics.load(words, word);
+    while (Atomics.compareExchange(words, word, seen, this.tail) !== seen) {
+      seen = Atomics.load(words, word);
+    }
+  }
+
+  /** Whether every noted change of a slot is committed; with -1, of all slots. */
+  isSlotCommitted(slot: number): boolean {
+    const { words } = this;
+    if (this.isCommitted(this.lastChange)) return true;
+    return (
+      slot >= 0 &&
+      this.isCommitted(Atomics.load(words, SLOT_CHANGED + slot)) &&
+      this.isCommitted(Atomics.load(words, SLOT_CHANGED - 1))
+    );
+  }
+
+  /** Asks to be woken at the next commit. The caller must then recheck `isCommitted`. */
+  wantCommit(): void {
+    Atomics.or(this.words, COMMIT_WANTED, 1 << (this.thread & 31));
+  }
+
+  /** Blocks this thread until the next commit or for `ms`, unless the place is committed. */
+  awaitCommit(place: number, sleeper: Sleeper, ms: number): void {
+    this.wantCommit();
+    const seen = Atomics.load(this.words, COMMITTED);
+    if (!this.isCommitted(place)) sleeper.wait(this.words, COMMITTED, seen, ms);
+  }
+}
+
+/** The reading end. Its fields describe the last piece read, and are valid until the next read. */
+export class RingReader extends RingEnd {
+  readonly source: Uint8Array;
+  start = 0;
+  end = 0;
+  database = 0;
+  /** -1: the entry is about several slots, or none. */
+  slot = 0;
+  /** MORE, SELECTS, ASIDE and GROUP. */
+  flags = 0;
+  private readonly doubles: Float64Array;
+  /** The place of the next piece, and the last place published in HEAD. */
+  private place: number;
+  private told: number;
+
+  constructor(buffer: SharedArrayBuffer) {
+    super(buffer);
+    this.source = this.u8;
+    this.doubles = new Float64Array(buffer);
+    this.place = Atomics.load(this.words, HEAD);
+    this.told = this.place;
+  }
+
+  /** Place of the next entry. */
+  get next(): number {
+    return this.place;
+  }
+
+  /** Goes on where the last reader has stopped. */
+  rejoin(): void {
+    assert(this.told === this.place, "a reader has left the ring without releasing it");
+    this.place = Atomics.load(this.words, HEAD);
+    this.told = this.place;
+  }
+
+  isBefore(place: number): boolean {
+    return ((place - this.place) | 0) > 0;
+  }
+
+  /** Everything that was given a place has been read. */
+  get isEmpty(): boolean {
+    return Atomics.load(this.words, TAIL) === this.place;
+  }
+
+  /** Reads the next piece; false if it is not there yet. */
+  read(): boolean {
+    const at = this.at(this.place);
+    const about = Atomics.load(this.words, at);
+    if (about === 0) return false;
+    const length = about & LENGTH_MASK;
+    this.start = (at + 2) << 2;
+    this.end = this.start + length;
+    this.database = (about >>> DATABASE_SHIFT) & DATABASE_MASK;
+    this.flags = about & (MORE | SELECTS | ASIDE | GROUP);
+    this.slot = this.words[at + 1]! - 1;
+    return true;
+  }
+
+  /** Zeroes the piece just read and moves past it. */
+  drop(): void {
+    const units = (this.end - this.start + 15) >>> 3;
+    const first = (this.start >> 3) - 1;
+    const { doubles } = this;
+    if (units > FILLED_FROM) doubles.fill(0, first, first + units);
+    else for (let unit = first; unit < first + units; unit++) doubles[unit] = 0;
+    this.place = (this.place + units) | 0;
+  }
+
+  /** Makes the dropped space available to writers. Returns the threads waiting for room. */
+  release(): number {
+    if (this.told === this.place) return 0;
+    this.told = this.place;
+    Atomics.store(this.words, HEAD, this.place);
+    return Atomics.load(this.words, WANTED) === 0 ? 0 : Atomics.exchange(this.words, WANTED, 0);
+  }
+
+  /** Lets the writes before a place be acknowledged. Returns the threads that wait for a commit. */
+  commit(place: number): number {
+    const committed = Atomics.load(this.words, COMMITTED);
+    if (place === committed) return 0;
+    const isAhead = (place - committed) >>> 0 <= (this.place - committed) >>> 0;
+    assert(isAhead, "the commit point moves back, or past what was read");
+    Atomics.store(this.words, COMMITTED, place);
+    return this.takeWaiting();
+  }
+
+  /** Everything that was read is committed. */
+  get isAllCommitted(): boolean {
+    return Atomics.load(this.words, COMMITTED) === this.place;
+  }
+
+  /** Some change that was noted is not committed. */
+  get owesCommit(): boolean {
+    return !this.hasReached(COMMITTED, this.lastChange);
+  }
+
+  /** The replies that wait now must never be sent. Call it before the commit point passes them. */
+  abandon(): void {
+    Atomics.add(this.words, ABANDONS, 1);
+  }
+
+  /** Marks the journal as ended. Returns the threads waiting for a commit. */
+  finish(): number {
+    Atomics.store(this.words, ENDED, 1);
+    return this.takeWaiting();
+  }
+
+  private takeWaiting(): number {
+    if (Atomics.load(this.words, COMMIT_WANTED) === 0) return 0;
+    const threads = Atomics.exchange(this.words, COMMIT_WANTED, 0);
+    Atomics.notify(this.words, COMMITTED);
+    return threads;
+  }
+
+  /** Asks the next writer to wake the reader. Returns false instead if there are unread entries. */
+  sleep(): boolean {
+    Atomics.store(this.words, ASLEEP, 1);
+    if (this.isEmpty) return true;
+    Atomics.store(this.words, ASLEEP, 0);
+    return false;
+  }
+}

@@ -1,0 +1,251 @@
+/**
+ * All changes as one byte stream, on the journal's thread. Offsets count from the start of the
+ * stream (`master_repl_offset`), however much of it has been dropped.
+ *
+ * The readers are the append-only file and the replicas. Bytes are kept while a reader requires
+ * them, and beyond that up to the backlog size, for replicas that reconnect. A dropped piece is
+ * reused unless a reader may still refer to it: allocating a new one for each megabyte would make
+ * V8 collect the whole heap every few seconds.
+ */
+
+import { assert } from "../../base/assert.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import type { StreamClient } from "../../server/session/stream-client.ts";
+
+/** Bytes per allocation. */
+const PIECE_BYTES = 1 << 20;
+
+export type LogReader = {
+  /** How far the reader has consumed the log. The log advances this. */
+  offset: number;
+  /** If true, the log keeps all unread bytes. Otherwise it may drop them and call `lost`. */
+  readonly mustHaveAll: boolean;
+  /** Consumes `start..end`, or a prefix of it. Returns the byte count: 0 while busy. */
+  take(source: Uint8Array, start: number, end: number): number;
+  /** It has kept no reference to the bytes of its last `take`. */
+  readonly hasCopied?: boolean;
+  /**
+   * The first offset that the reader could send without waiting for its peer, but has not yet
+   * handed to the kernel. Replies to writes from there on are held.
+   */
+  unsentFrom?(): number;
+  /** False if writes are acknowledged without it. A change counts from the next commit. */
+  readonly isAwaited?: boolean;
+  /** Its connection, if that gets the bytes of the log as they are. */
+  readonly socket?: StreamClient | undefined;
+  /** The reader's next bytes were dropped, and it has been removed from the log. */
+  lost(): void;
+};
+
+/** Interleaves a replica's own writes with its primary's stream in the append-only file. */
+export type Interleaving = {
+  /** Takes the clients' changes before the stream runs. False if the stream must wait for them. */
+  catchUp(): boolean;
+  /** Own writes came before the command that has just run, and are not taken yet. */
+  readonly isOvertaken: boolean;
+  /** Takes those, once the log has all earlier commands. False if some are not in the ring yet. */
+  takeEarlier(): boolean;
+  /** The command cannot wait for the remaining writes, so the file reserves space before it. */
+  reserveEarlier(): void;
+  /** The command goes into the log now, so later own writes may be taken again. */
+  takeLater(): void;
+};
+
+type Piece = {
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  length: number;
+  /** A reader may still refer to its bytes. */
+  isLent: boolean;
+};
+
+function newPiece(offset: number, bytes: Uint8Array = new Uint8Array(PIECE_BYTES)): Piece {
+  return { offset, bytes, view: new DataView(bytes.buffer), length: 0, isLent: false };
+}
+
+export class StreamLog {
+  /** Bytes kept at the end of the log, even after all readers have consumed them. */
+  backlogBytes = 0;
+  /** Files get every byte, so that their length tells the offset. */
+  isFiledWhole = false;
+  /** Set by the journal. */
+  interleaving: Interleaving | null = null;
+  /** Set by the journal: makes this the whole log until the next commit. See `delegation.ts`. */
+  claim: () => void = () => {};
+  private readonly pieces: Piece[] = [];
+  readonly readers: Set<LogReader> = new Set();
+  /** Parts that are for replicas alone, in ascending order; see `asideAt`. */
+  private readonly asides: { readonly start: number; readonly end: number }[] = [];
+  private last: Piece;
+  private spare: Uint8Array | undefined;
+  /** The last contiguous range added by `appendAside`. */
+  private saidStart = -1;
+  private saidEnd = -1;
+
+  constructor(offset: number) {
+    this.last = newPiece(offset);
+    this.pieces.push(this.last);
+  }
+
+  /** Offset after the last byte. */
+  get end(): number {
+    return this.last.offset + this.last.length;
+  }
+
+  /** Offset after the last change: `end`, less the PINGs and GETACKs that follow that. */
+  get changedEnd(): number {
+    return this.saidEnd === this.end ? this.saidStart : this.end;
+  }
+
+  /** The first offset that can still be read. */
+  get start(): number {
+    return this.pieces[0]!.offset;
+  }
+
+  /** The log is retained from here on. Earlier bytes remain only until their piece is dropped. */
+  get keptFrom(): number {
+    let from = this.end - this.backlogBytes;
+    for (const reader of this.readers) if (reader.mustHaveAll) from = Math.min(from, reader.offset);
+    return Math.max(from, this.start);
+  }
+
+  /** The least `unsentFrom` of all readers. */
+  get unsentFrom(): number {
+    let from = Number.POSITIVE_INFINITY;
+    for (const reader of this.readers) from = Math.min(from, reader.unsentFrom?.() ?? from);
+    return from;
+  }
+
+  /** The bytes from an offset up to `end` or the end of their piece; valid until `append`. */
+  slice(offset: number, end: number): Uint8Array {
+    const piece = this.pieceAt(offset);
+    return piece.bytes.subarray(offset - piece.offset, Math.min(piece.length, end - piece.offset));
+  }
+
+  /** Discards everything and continues at an offset in another history. */
+  restart(offset: number): void {
+    this.claim();
+    this.pieces.length = 0;
+    this.asides.length = 0;
+    this.saidEnd = -1;
+    this.last = newPiece(offset);
+    this.pieces.push(this.last);
+    for (const reader of this.readers) {
+      assert(!reader.mustHaveAll, "a reader of the log lacks what is forgotten");
+      reader.offset = offset;
+    }
+  }
+
+  /** Continues at a later offset, which all readers have reached. */
+  skipTo(offset: number): void {
+    for (const reader of this.readers)
+      assert(reader.offset >= offset, "a reader lacks what is skipped");
+    this.last = newPiece(offset, this.last.isLent ? undefined : this.last.bytes);
+    this.pieces.splice(0, this.pieces.length, this.last);
+    this.asides.length = 0;
+  }
+
+  /** `view` has the same indices as `source`. */
+  append(source: Uint8Array, view: DataView, start: number, end: number): void {
+    let from = start;
+    while (from < end) {
+      const { last } = this;
+      const taken = Math.min(end - from, PIECE_BYTES - last.length);
+      copyBytes(last.bytes, last.view, last.length, source, view, from, taken);
+      last.length += taken;
+      from += taken;
+      if (last.length === PIECE_BYTES) this.addPiece();
+    }
+  }
+
+  /** Like `append`, but for bytes that do not change the data. Files omit them. */
+  appendAside(source: Uint8Array): void {
+    this.saidStart = this.changedEnd;
+    this.append(source, new DataView(source.buffer, source.byteOffset), 0, source.length);
+    this.saidEnd = this.end;
+    this.setAside(source.length);
+  }
+
+  /** Marks the last bytes of the log as for replicas alone. */
+  setAside(bytes: number): void {
+    if (this.isFiledWhole) return;
+    const { asides, end } = this;
+    const start = asides.at(-1)?.end === end - bytes ? asides.pop()!.start : end - bytes;
+    asides.push({ start, end });
+  }
+
+  /** The first part for replicas alone that ends after an offset, or null. */
+  asideAt(offset: number): { readonly start: number; readonly end: number } | null {
+    return this.asides[this.asidesUpTo(offset)] ?? null;
+  }
+
+  private asidesUpTo(offset: number): number {
+    let [low, high] = [0, this.asides.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.asides[middle]!.end <= offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  private addPiece(): void {
+    this.last = newPiece(this.end, this.spare);
+    this.spare = undefined;
+    this.pieces.push(this.last);
+  }
+
+  /** Adds a reader, whose offset must still be within the log. */
+  add(reader: LogReader): void {
+    this.claim();
+    assert(reader.offset >= this.start && reader.offset <= this.end, "a reader outside of the log");
+    this.readers.add(reader);
+  }
+
+  remove(reader: LogReader): void {
+    this.claim();
+    this.readers.delete(reader);
+  }
+
+  /** Gives a reader as many unread bytes as it accepts. */
+  feed(reader: LogReader): void {
+    for (;;) {
+      const piece = this.pieceAt(reader.offset);
+      const from = reader.offset - piece.offset;
+      if (from === piece.length) return;
+      const taken = reader.take(piece.bytes, from, piece.length);
+      if (reader.hasCopied !== true) piece.isLent = true;
+      if (taken === 0) return;
+      reader.offset += taken;
+    }
+  }
+
+  /** Feeds all readers, then drops the pieces that are not needed. */
+  feedAll(): void {
+    for (const reader of this.readers) this.feed(reader);
+    this.trim();
+  }
+
+  private pieceAt(offset: number): Piece {
+    const { pieces } = this;
+    const index = Math.floor((offset - pieces[0]!.offset) / PIECE_BYTES);
+    return pieces[Math.min(index, pieces.length - 1)]!;
+  }
+
+  /** Drops whole pieces. */
+  private trim(): void {
+    const needed = this.keptFrom;
+    const { pieces } = this;
+    let dropped = 0;
+    while (dropped < pieces.length - 1 && pieces[dropped + 1]!.offset <= needed) dropped++;
+    if (dropped === 0) return;
+    for (const { bytes, isLent } of pieces.splice(0, dropped)) if (!isLent) this.spare = bytes;
+    this.asides.splice(0, this.asidesUpTo(this.start));
+    for (const reader of this.readers) {
+      if (reader.offset >= this.start) continue;
+      this.readers.delete(reader);
+      reader.lost();
+    }
+  }
+}

@@ -1,0 +1,272 @@
+/** Replays commands, chunk by chunk, from an append-only file or a primary's stream. */
+
+import { Args } from "../../base/args.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { endTransaction } from "../../commands/transactions/watch.ts";
+import { DIRTY } from "../../keyspace/changes.ts";
+import { statIndex } from "../../observe/counters.ts";
+import {
+  COMPLETE,
+  FAILED,
+  NEED_MORE,
+  NO_ROOM,
+  Parser,
+  type ParserLimits,
+} from "../../protocol/parser.ts";
+import { ODD, scan } from "../../protocol/scan.ts";
+import { Ahead } from "../../server/dispatch/ahead.ts";
+import type { Dispatcher } from "../../server/dispatch/dispatcher.ts";
+import { AGAIN, DONE } from "../../server/dispatch/outcome.ts";
+import type { ApplySession } from "./apply-session.ts";
+import { type ParallelReplay, RUN_BYTES_MIN } from "./parallel-replay.ts";
+import { stopsReplay } from "./replay-errors.ts";
+
+const UNEXPECTED = statIndex("unexpected_errors");
+const HASH = 35;
+const LF = 10;
+const SHOWN_BYTES = 128;
+
+export type ApplyParts = {
+  readonly session: ApplySession;
+  readonly dispatcher: Dispatcher;
+  /** Unless null, it runs batches. For `mustWait` and `ran`, a batch is one request. */
+  parallel?(): ParallelReplay | null;
+  /** The replay has stopped within a batch or a transaction, so writes past `applied` have run. */
+  overran?(): void;
+  /** Whether the data may differ from the log writer's, in which case data errors are tolerated. */
+  mayDiffer(): boolean;
+  /** A command that succeeded when it was logged has failed on replay. */
+  failed(command: string, error: string, offset: number): void;
+  /** True while the next request must wait, as for a lock. */
+  mustWait?(): boolean;
+  /** A request has run, and `applied` does not count it yet. */
+  ran?(hasFailed: boolean): void;
+  /** An annotation has ended at this offset. */
+  noted?(line: string, end: number): void;
+};
+
+export class LogApplier {
+  /** Bytes up to the last command, or whole transaction, that has run. */
+  applied = 0;
+  /** Why the replay stopped, or "". */
+  problem = "";
+  /** The replay stopped because the bytes are not a valid request. */
+  isGarbled = false;
+  /** The last annotation, unless a command has followed it. */
+  lastNote = "";
+  private readonly parts: ApplyParts;
+  private readonly args: Args = new Args();
+  private readonly ahead: Ahead;
+  private readonly parser: Parser;
+  private readonly limits: ParserLimits;
+  /** Bytes consumed by earlier calls. */
+  private before = 0;
+  /** Up to this offset, requests run one by one. */
+  private serialEnd = 0;
+  /** The parser holds a request that could not be run yet. */
+  private hasRequest = false;
+  private isInNote = false;
+  /** The current request's errors. */
+  private readonly errors: string[] = [];
+
+  constructor(parts: ApplyParts) {
+    const { dispatcher, session } = parts;
+    this.parts = parts;
+    this.ahead = new Ahead(session.server);
+    this.parser = new Parser(session.server.store.heap, new Args());
+    this.limits = {
+      bulkMax: Number.POSITIVE_INFINITY,
+      queryMax: Number.POSITIVE_INFINITY,
+      unauthenticated: false,
+      admitLong: (bytes) => dispatcher.memory.admitArgument(bytes),
+    };
+  }
+
+  /** No request, annotation or transaction is incomplete: the log may end here. */
+  get isWhole(): boolean {
+    return this.parser.idle && !this.hasRequest && !this.isInNote && !this.isInTransaction;
+  }
+
+  private get isInTransaction(): boolean {
+    return this.parts.session.transaction.isOpen;
+  }
+
+  /**
+   * Runs as much of `start..end` as possible. Returns the index of the first unconsumed byte, where
+   * the caller must resume. Stops early if a lock is unavailable or the bytes are invalid.
+   */
+  take(chunk: Uint8Array, view: DataView, start: number, end: number): number {
+    const { dispatcher, session } = this.parts;
+    // Clients run between two calls, while a transaction of the log may be open.
+    session.careChanged();
+    const at = this.takeSome(chunk, view, start, end);
+    dispatcher.careFor(false);
+    this.before += at - start;
+    return at;
+  }
+
+  /** Like `take`, as one turn of a thread that serves clients too. */
+  takeLive(chunk: Uint8Array, view: DataView, start: number, end: number): number {
+    const { dispatcher, session } = this.parts;
+    const { store } = session.server;
+    session.server.countFor(-1);
+    dispatcher.readClock();
+    store.setApplying(true);
+    const at = this.take(chunk, view, start, end);
+    store.setApplying(false);
+    dispatcher.count();
+    return at;
+  }
+
+  /** A view with the same indices as `chunk`, cached for the links' read buffer. */
+  viewOf(chunk: Uint8Array): DataView {
+    return this.ahead.viewOf(chunk);
+  }
+
+  /** The last request has not run, even if all its bytes were taken. */
+  get isStuck(): boolean {
+    return this.hasRequest || this.problem !== "";
+  }
+
+  /** Frees a request or transaction that will never be whole. */
+  release(): void {
+    this.parser.release();
+    endTransaction(this.parts.session);
+  }
+
+  private takeSome(chunk: Uint8Array, view: DataView, start: number, end: number): number {
+    const { ahead, args, parser } = this;
+    let at = start;
+    if (this.hasRequest && !this.run(parser.args, at - start)) return at;
+    while (at < end) {
+      if (parser.idle && (this.isInNote || chunk[at] === HASH)) {
+        const after = this.skipNote(chunk, at, end);
+        // A hole may have taken the end of the line, and commands with it.
+        if (chunk.subarray(at, after).includes(0))
+          return this.hole(at + chunk.subarray(at).indexOf(0));
+        at = after;
+        if (!this.isInNote) this.parts.noted?.(this.lastNote, this.before + at - start);
+        continue;
+      }
+      const batchEnd = this.takeBatch(chunk, at, end, this.before + at - start);
+      if (this.problem !== "") return at;
+      if (batchEnd > at) {
+        at = batchEnd;
+        continue;
+      }
+      const count = parser.idle ? ahead.read(chunk, at, end, this.parts.session.db) : 0;
+      for (let n = 0; n < count; n++) {
+        const after = ahead.take(n);
+        if (!this.run(ahead.args, after - start)) return at;
+        at = after;
+      }
+      if (count > 0) continue;
+      const after = parser.idle ? scan(chunk, at, end, args) : ODD;
+      if (after !== ODD) {
+        args.buffer = chunk;
+        args.view = view;
+        if (!this.run(args, after - start)) return at;
+        at = after;
+        continue;
+      }
+      const result = parser.feed(chunk, at, end, this.limits);
+      at = parser.consumed;
+      if (parser.zeroAt >= 0) return this.hole(parser.zeroAt);
+      if (result === COMPLETE && chunk[at - 1] === 0) return this.hole(at);
+      if (result === NEED_MORE || result === NO_ROOM) break;
+      if (result !== COMPLETE || parser.outOfMemory) {
+        this.isGarbled = result === FAILED;
+        this.problem = this.isGarbled ? parser.error : "there is no memory for a value";
+        return at;
+      }
+      this.hasRequest = true;
+      if (!this.run(parser.args, at - start)) return at;
+    }
+    return at;
+  }
+
+  /** Runs a batch from `at`, which is `offset` in the log. Returns its end, or `at` for none. */
+  private takeBatch(chunk: Uint8Array, at: number, end: number, offset: number): number {
+    const { parts } = this;
+    if (end - at < RUN_BYTES_MIN || offset < this.serialEnd || !this.isWhole) return at;
+    const parallel = parts.parallel?.() ?? null;
+    if (parallel === null || parts.mustWait?.()) return at;
+    const bytes = parallel.frame(chunk, at, end) - at;
+    let hasFailed = false;
+    const terms = { database: parts.session.db, mayDiffer: parts.mayDiffer() };
+    const hasRun = parallel.run(chunk, at, terms, (request, error, within) => {
+      if (this.problem !== "") return;
+      hasFailed = true;
+      if (within > 0) this.applied = offset + within;
+      this.fail(request, error);
+      if (this.problem !== "") parts.overran?.();
+    });
+    // The next request has ended the run. A log of short runs must not be scanned twice throughout.
+    this.serialEnd = offset + bytes + (hasRun ? 1 : RUN_BYTES_MIN);
+    if (!hasRun) return at;
+    parts.ran?.(hasFailed);
+    this.lastNote = "";
+    if (this.problem === "") this.applied = offset + bytes;
+    return at + bytes;
+  }
+
+  /** A block that never reached the disk reads as zeros, which a client's parser lets pass. */
+  private hole(at: number): number {
+    this.isGarbled = true;
+    this.problem = "there are zeros in place of a command";
+    return at;
+  }
+
+  /** Skips an annotation: a line that starts with `#`. */
+  private skipNote(chunk: Uint8Array, start: number, end: number): number {
+    const line = chunk.subarray(start, end).indexOf(LF);
+    const after = line < 0 ? end : start + line + 1;
+    const text = latin1(chunk, start, Math.min(after, start + SHOWN_BYTES));
+    this.lastNote = this.isInNote ? this.lastNote + text : text;
+    this.isInNote = line < 0;
+    return after;
+  }
+
+  /** Runs a request that ends `bytes` into the current call's input. */
+  private run(request: Args, bytes: number): boolean {
+    const { dispatcher, session } = this.parts;
+    const { commands, reply, stats } = session.server;
+    if (this.parts.mustWait?.()) return false;
+    if (request.count > 0) request.named = commands.logged(request);
+    let outcome: number = request.count === 0 ? DONE : AGAIN;
+    const dirty = stats.own(DIRTY);
+    reply.errorLog = this.errors;
+    while (outcome === AGAIN) outcome = dispatcher.execute(session, request, reply);
+    reply.errorLog = null;
+    if (outcome !== DONE) return false;
+    this.parts.ran?.(this.errors.length > 0);
+    if (this.errors.length > 0)
+      for (const error of this.errors.splice(0)) this.fail(request, error);
+    if (this.problem !== "" && stats.own(DIRTY) !== dirty) this.parts.overran?.();
+    this.lastNote = "";
+    reply.discard();
+    reply.errors = 0;
+    if (this.hasRequest) this.parser.finish();
+    this.hasRequest = false;
+    if (!this.isInTransaction && this.problem === "") this.applied = this.before + bytes;
+    return this.problem === "";
+  }
+
+  private fail(request: Args, text: string): void {
+    const error = `-${text.slice(0, SHOWN_BYTES)}`;
+    const name = request.head(0, SHOWN_BYTES);
+    const { config, replication, stats } = this.parts.session.server;
+    stats.add(UNEXPECTED, 1);
+    const behavior = config.text("propagation-error-behavior");
+    // On a writable replica, its own clients may have caused the error.
+    const isStrict =
+      replication.primary === null
+        ? behavior === "panic"
+        : behavior !== "ignore" && config.flag("replica-read-only");
+    if (isStrict)
+      throw new Error(`propagation-error-behavior is ${behavior}, and ${name} got ${error}`);
+    if (stopsReplay(name.toLowerCase(), text, this.parts.mayDiffer()))
+      this.problem ||= `${name}: ${error}`;
+    this.parts.failed(name.toLowerCase(), error, this.applied);
+  }
+}

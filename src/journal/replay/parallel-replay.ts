@@ -1,0 +1,201 @@
+/**
+ * Replays long runs of single-key writes on all threads. The thread that reads the log leads: it
+ * sorts a run by shard, locks those shards, wakes the others, and runs groups like them.
+ *
+ * - A batch is atomic: the leader holds its locks, and stays in one call, until all of it has run.
+ *   So readers, snapshots, offsets and changes of role see a prefix of the log.
+ * - One thread runs all writes to a shard, in the order of the log, up to the first that stops the
+ *   replay. Other shards may be past that write, but each has a prefix of its own history.
+ * - Nothing observes the order between shards: else the caller replays the run by itself.
+ * - No write in a batch waits, and the leader waits only for groups that are running. So a thread
+ *   that is busy with something else delays nothing.
+ */
+import { Args } from "../../base/args.ts";
+import { copyLong } from "../../base/bytes.ts";
+import { keySlot } from "../../base/crc16.ts";
+import { type Command, LOCKS_KEYS } from "../../commands/command.ts";
+import { FLAG_WRITE } from "../../commands/flags.ts";
+import { SPAN_BYTES } from "../../limits.ts";
+import {
+  H_HELD,
+  H_LATE_SCRIPTS,
+  H_LISTENERS,
+  H_SNAPSHOT,
+  S_AWAITED_KEYS,
+  S_TRACKED,
+  shardRow,
+} from "../../memory/layout.ts";
+import { statIndex } from "../../observe/counters.ts";
+import { ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.ts";
+import type { PersistenceParts } from "../../server/persistence.ts";
+import { BatchRunner, type RunnerParts } from "./batch-runner.ts";
+import {
+  BATCH_BYTES,
+  type BatchTerms,
+  GROUPS_MAX,
+  REQUEST_BYTES_MAX,
+  REQUESTS_MAX,
+  type ReplayBatch,
+} from "./replay-batch.ts";
+import { mayFailOnCopy } from "./replay-errors.ts";
+
+const BATCHED = statIndex("replay_batched_commands");
+const PARALLEL_USEC = statIndex("replay_parallel_usec");
+
+/** Less of a log is not worth framing. */
+export const RUN_BYTES_MIN = 4096;
+/** Short requests that are worth waking a thread for, and the bytes that count as one more. */
+const REQUESTS_PER_THREAD = 128;
+const BYTES_PER_REQUEST = 256;
+/** Several, so that the threads finish at about the same time. */
+const GROUPS_PER_THREAD = 8;
+/** Memory that must be free, since a write cannot wait for it: by request byte, and by shard. */
+const ROOM_PER_BYTE = 64;
+const ROOM_PER_SHARD: number = 2 * SPAN_BYTES;
+
+export type ReplayParts = RunnerParts &
+  Pick<PersistenceParts, "hosting" | "locks" | "ring" | "settings" | "waiting">;
+
+/** Gets a failed request and its offset in the run, while the shards are still locked. */
+export type BatchFailed = (request: Args, error: string, offset: number) => void;
+
+/** The most words with which a call of this command may join a batch. */
+function batchedWordsMax(command: Command): number {
+  if ((command.flagBits & FLAG_WRITE) === 0 || mayFailOnCopy(command)) return 0;
+  if (command.isDirect) return SCANNED_ARGS_MAX;
+  // DEL of one key, which is how an expiry is logged.
+  return command.locks === LOCKS_KEYS && command.keyFirst === 1 ? 2 : 0;
+}
+
+export class ParallelReplay {
+  /** What other threads have added to `dirty` in this thread's batches. */
+  helpersChanges = 0;
+  private readonly parts: ReplayParts;
+  private readonly args: Args = new Args();
+  /** Null until a log has needed it. */
+  private runner: BatchRunner | null = null;
+  /** By command. */
+  private wordsMax: Uint16Array = new Uint16Array(0);
+  /** By shard: 1 if the framed run writes to it. */
+  private readonly written: Uint8Array;
+  private lastRung = 0;
+
+  constructor(parts: ReplayParts) {
+    this.parts = parts;
+    this.written = new Uint8Array(parts.context.shards);
+  }
+
+  /** Every thread gets the batch's memory through the control log. */
+  attach(buffer: SharedArrayBuffer): void {
+    const { context, locks } = this.parts;
+    this.runner = new BatchRunner(this.parts, buffer);
+    this.wordsMax = Uint16Array.from(context.commands.list, batchedWordsMax);
+    locks.batch = this.runner.batch;
+  }
+
+  help(): void {
+    this.runner?.help();
+  }
+
+  /** Sorts the run that begins at `start`. Returns its end; `end` if no batch may run now. */
+  frame(chunk: Uint8Array, start: number, end: number): number {
+    const { context, settings } = this.parts;
+    this.runner?.batch.clear();
+    if (!this.mayShare) return end;
+    if (this.runner === null) {
+      const buffer = context.store.heap.pool.makeBuffer(BATCH_BYTES);
+      if (buffer === null) return end;
+      settings.shareReplay(buffer);
+    }
+    return this.sort(this.runner!.batch, chunk, start, Math.min(end, start + REQUEST_BYTES_MAX));
+  }
+
+  private sort(batch: ReplayBatch, chunk: Uint8Array, start: number, end: number): number {
+    const { args, wordsMax, written } = this;
+    const { commands, shards, store, threads } = this.parts.context;
+    const rangesPerShard = Math.min(GROUPS_MAX, GROUPS_PER_THREAD * threads) / shards;
+    written.fill(0);
+    args.buffer = chunk;
+    let at = start;
+    while (batch.requests < REQUESTS_MAX) {
+      const after = scan(chunk, at, end, args, SCANNED_ARGS_MAX);
+      const command = after === ODD ? null : commands.logged(args);
+      if (command === null || args.count > wordsMax[command.id]! || !command.takes(args.count))
+        break;
+      const shard = store.shardOf(keySlot(chunk, args.start[1]!, args.end[1]!));
+      written[shard] = 1;
+      batch.add((shard * rangesPerShard) | 0, after - start);
+      at = after;
+    }
+    return at;
+  }
+
+  /** Runs all of the run that was just framed at `start`, or none of it and returns false. */
+  run(chunk: Uint8Array, start: number, terms: BatchTerms, failed: BatchFailed): boolean {
+    const { args, runner } = this;
+    if (runner === null) return false;
+    const { context, locks, waiting } = this.parts;
+    const { batch } = runner;
+    const bytes = batch.offsetOf(batch.requests);
+    const shares = Math.floor((batch.requests + bytes / BYTES_PER_REQUEST) / REQUESTS_PER_THREAD);
+    const helpers = Math.min(shares, batch.groups, context.threads) - 1;
+    if (helpers <= 0) return false;
+    copyLong(batch.bytes, 0, chunk, start, bytes);
+    if (!this.lock(bytes)) return false;
+    batch.open(terms);
+    this.wake(helpers);
+    const began = waiting.now();
+    runner.lead();
+    batch.join(waiting);
+    context.stats.add(PARALLEL_USEC, Math.round((waiting.now() - began) * 1000));
+    context.stats.add(BATCHED, batch.requests);
+    this.helpersChanges += batch.changes;
+    for (const { error, request } of batch.failures()) {
+      const offset = batch.offsetOf(request);
+      scan(chunk, start + offset, start + bytes, args, SCANNED_ARGS_MAX);
+      failed(args, error, offset);
+    }
+    locks.release();
+    return true;
+  }
+
+  /** Only the answer under the batch's locks is final. */
+  private get mayShare(): boolean {
+    const { context, dispatcher, hosting } = this.parts;
+    const { control, effects, listener } = context.store;
+    if (hosting.helpers(context) === 0 || context.controlLog.isBehind()) return false;
+    const isOrderSeen =
+      effects !== null ||
+      dispatcher.isObserved ||
+      control[shardRow(0) + S_TRACKED] !== 0 ||
+      (listener !== null && control[H_LISTENERS] !== 0);
+    const mayWait = control[H_SNAPSHOT] !== 0 || control[H_HELD] !== 0;
+    // While a script is late, a reader that meets any lock gets -BUSY.
+    return !isOrderSeen && !mayWait && control[H_LATE_SCRIPTS] === 0;
+  }
+
+  private lock(bytes: number): boolean {
+    const { context, dispatcher, locks } = this.parts;
+    const { shards, store } = context;
+    if (!dispatcher.memory.hasRoom(bytes * ROOM_PER_BYTE + shards * ROOM_PER_SHARD)) return false;
+    dispatcher.readClock();
+    locks.wantNone();
+    for (let shard = 0; shard < shards; shard++) if (this.written[shard] !== 0) locks.want(shard);
+    if (locks.acquire() >= 0) return false;
+    let mayRun = this.mayShare;
+    for (let shard = 0; shard < shards && mayRun; shard++)
+      mayRun = !locks.holds(shard) || store.control[shardRow(shard) + S_AWAITED_KEYS] === 0;
+    if (!mayRun) locks.release();
+    return mayRun;
+  }
+
+  /** The threads take turns, since some may be busy. */
+  private wake(helpers: number): void {
+    const { context, ring } = this.parts;
+    const { thread, threads } = context;
+    for (let n = 0; n < helpers; n++) {
+      this.lastRung = (this.lastRung + 1) % (threads - 1);
+      ring((thread + 1 + this.lastRung) % threads);
+    }
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * Which errors a replay may skip. A logged write has succeeded once, so an error means that it
+ * is lost here, and the replay stops. The exceptions are errors that come from the data alone: the
+ * clients of a writable replica can cause them, in its stream and so in its append-only file.
+ */
+import type { Command } from "../../commands/command.ts";
+import { isDataError } from "../../protocol/data-errors.ts";
+import { OOM } from "../../protocol/errors.ts";
+
+/** They change no data. Valkey passes CLUSTER SETSLOT on to its replicas. */
+const NO_WRITES: ReadonlySet<string> = new Set(["cluster", "replconf", "publish", "spublish"]);
+/** Redis before 7 logs a script as it was sent, even if it has failed after a write. */
+const SCRIPTS: ReadonlySet<string> = new Set(["eval", "evalsha"]);
+
+/** They may need far more memory than their size suggests, or carry a type that we lack. */
+const UNCERTAIN = /^(?:append|setrange|setbit|bitfield|restore(?:-asking)?)$/;
+
+/** Whether a single-key write may fail even on an exact copy that has memory to spare. */
+export function mayFailOnCopy({ name, spec }: Command): boolean {
+  return UNCERTAIN.test(name) || spec.flags.includes("module");
+}
+
+export type ReplayError = "harmless" | "data" | "fatal";
+
+/** `command` is the request's name in lower case. */
+export function replayErrorOf(command: string, error: string): ReplayError {
+  if (NO_WRITES.has(command)) return "harmless";
+  if (SCRIPTS.has(command)) return error.startsWith(OOM) ? "fatal" : "data";
+  return isDataError(error) ? "data" : "fatal";
+}
+
+/** `mayDiffer`: the data need not be that of the log's writer. */
+export function stopsReplay(command: string, error: string, mayDiffer: boolean): boolean {
+  const kind = replayErrorOf(command, error);
+  return kind === "fatal" || (kind === "data" && !mayDiffer);
+}

@@ -1,0 +1,188 @@
+/**
+ * Random calls of every write command there is, most of them valid, about a few keys of each type.
+ */
+import { CallMaker, type CommandSyntax, type Syntax } from "../../../test/differential/grammar.ts";
+import type { Random } from "../../../test/support/random.ts";
+import { Args } from "../../base/args.ts";
+import { COMMANDS } from "../../commands/all.ts";
+import type { Command } from "../../commands/command.ts";
+import { FLAG_WRITE } from "../../commands/flags.ts";
+import type { Argument } from "../../commands/grammar.ts";
+import { KeyList } from "../../commands/key-specs.ts";
+import { CommandTable } from "../../commands/table.ts";
+
+/** Calls that chance seldom makes valid. F is a field, T a time, N a small number. */
+const RARE: readonly string[] = [
+  "HSET hash:a F 1 F 2 F 3",
+  "HGETDEL hash:a FIELDS 2 F F",
+  "HGETEX hash:a EX N FIELDS 1 F",
+  "HGETEX hash:a PERSIST FIELDS 1 F",
+  "HSETEX hash:a FXX PX T FIELDS 1 F v",
+  "HSETEX hash:a KEEPTTL FIELDS 1 F w",
+  "HEXPIRE hash:a N FIELDS 2 F F",
+  "HEXPIREAT hash:a 1 FIELDS 1 F",
+  "HPEXPIRE hash:a T NX FIELDS 1 F",
+  "HPEXPIREAT hash:a 1800000000000 GT FIELDS 1 F",
+  "HPERSIST hash:a FIELDS 2 F F",
+  "HINCRBYFLOAT hash:a F 0.3",
+  "ZADD sorted-set:lex 0 F 0 F 0 F",
+  "ZREMRANGEBYLEX sorted-set:lex [F (x",
+  "XADD stream:a * F 1",
+  "XADD stream:a IDMP F N * F 1",
+  "XADD stream:a IDMPAUTO F * F 1",
+  "XCFGSET stream:a IDMP-MAXSIZE N",
+  "XADD stream:b MAXLEN ~ 3 N-* F 1",
+  "XADD stream:b N-N F 1",
+  "DEL stream:c",
+  "XGROUP CREATE stream:c g 0 MKSTREAM",
+  "XGROUP CREATECONSUMER stream:c g F",
+  "XADD stream:c 1-1 F 1",
+  "XADD stream:c 2-1 F 1",
+  "XADD stream:c 3-1 F 1",
+  "XREADGROUP GROUP g F COUNT 2 STREAMS stream:c >",
+  "XACK stream:c g 1-1",
+  "XCLAIM stream:c g F 0 2-1",
+  "XNACK stream:c g SILENT IDS 2 3-1 2-1 FORCE",
+  "XIDMPRECORD stream:c F F 1-1",
+  "XREADGROUP GROUP g F COUNT 1 CLAIM 0 STREAMS stream:c >",
+  "XAUTOCLAIM stream:c g F 0 0 COUNT 2",
+  "XREADGROUP GROUP g F NOACK STREAMS stream:c >",
+  "XDEL stream:c 2-1",
+  "XGROUP DELCONSUMER stream:c g F",
+  "XGROUP SETID stream:c g 0",
+  "XREADGROUP GROUP g F STREAMS stream:c >",
+  "XACKDEL stream:c g DELREF IDS 1 1-1",
+  "XDELEX stream:c IDS 1 3-1",
+  "XGROUP DESTROY stream:c g",
+  "ZADD sorted-set:d 1 F 2 F",
+  "BZMPOP 0 1 sorted-set:d MIN",
+  "RPUSH list:e pivot",
+  "LINSERT list:e BEFORE pivot F",
+  "BITFIELD bitmap:a INCRBY u8 N N",
+  "PFADD hyperloglog:z F",
+  "PFDEBUG TODENSE hyperloglog:z",
+  "SET moved:F 1",
+  "MOVE moved:F 1",
+  "XTRIM stream:b MINID = N",
+  "GEOADD geo:a N N F N N F",
+  "GEORADIUS geo:a N N 500 km COUNT 2 STORE geo:b",
+  "GEORADIUSBYMEMBER geo:a F 900 km STOREDIST geo:c",
+  "GEOSEARCHSTORE geo:b geo:a FROMLONLAT N N BYRADIUS 500 km ASC",
+];
+
+/** More of them, which the simulator does not make. */
+const NEWER_RARE: readonly string[] = [
+  'JSON.SET json:a $ {"n":N,"s":"","b":true,"l":[N,1.0],"o":{"F":N}} NX',
+  'JSON.MSET json:a $.o.F [N] json:b $ {"l":[N]}',
+  'JSON.MERGE json:a $.o {"F":null,"F":{"n":N}}',
+  "JSON.NUMINCRBY json:a $..n N",
+  "JSON.NUMMULTBY json:a $.l[0] 0.N",
+  "JSON.NUMPOWBY json:b $.l[*] 2",
+  'JSON.STRAPPEND json:a $.s "F"',
+  "JSON.TOGGLE json:a .b",
+  "JSON.ARRAPPEND json:a $.l N N",
+  "JSON.ARRINSERT json:a $.l 0 N",
+  "JSON.ARRPOP json:a $.l N",
+  "JSON.ARRTRIM json:a $.l 0 N",
+  "JSON.DEL json:a $.l[?(@>N)]",
+  "JSON.CLEAR json:b $.l",
+  "JSON.FORGET json:b",
+  "SET string:same v",
+  "DELIFEQ string:same v",
+  "ZADD sorted-set:f N F",
+  "ZINTERSTORE sorted-set:e 1 sorted-set:f",
+];
+
+function filled(line: string, random: Random): string[] {
+  const fill = (letter: string): string => {
+    if (letter === "F") return random.pick(["f1", "f2", "f3", "f4", "10"]);
+    return letter === "T" ? String(random.between(1, 5000)) : String(random.between(1, 9));
+  };
+  return line.split(" ").map((word) => word.replace(/\b[FTN]\b/g, fill));
+}
+
+function syntaxOf({
+  multiple,
+  multipleToken,
+  name,
+  optional,
+  parts,
+  token,
+  type,
+}: Argument): Syntax {
+  const flags = [
+    ...(optional ? ["optional"] : []),
+    ...(multiple ? ["multiple"] : []),
+    ...(multipleToken ? ["multiple_token"] : []),
+  ];
+  return { name, type, token, flags, arguments: (parts ?? []).map(syntaxOf) };
+}
+
+function argsOf(words: readonly string[]): Args {
+  const args = new Args();
+  args.reserve(words.length);
+  args.count = words.length;
+  args.buffer = Uint8Array.from(Buffer.from(words.join(""), "latin1"));
+  args.view = new DataView(args.buffer.buffer);
+  for (const [i, { length }] of words.entries()) {
+    args.start[i] = i === 0 ? 0 : args.end[i - 1]!;
+    args.end[i] = args.start[i]! + length;
+  }
+  return args;
+}
+
+const TABLE = new CommandTable(COMMANDS);
+
+export class WriteCalls {
+  readonly names: readonly string[];
+  private readonly random: Random;
+  private readonly groups: Map<string, string> = new Map();
+  private readonly syntax: CommandSyntax[] = [];
+  private calls: CallMaker | null = null;
+  /** In their order, since some make others valid. */
+  private rare = 0;
+  private readonly rareCalls: readonly string[];
+
+  /** The simulator leaves out modules, so that its recorded seeds keep making the same calls. */
+  constructor(random: Random, hasModules = true) {
+    this.random = random;
+    this.rareCalls = hasModules ? [...NEWER_RARE, ...RARE] : RARE;
+    for (const { flagBits, name, spec } of TABLE.list) {
+      if ((flagBits & FLAG_WRITE) === 0 || name === "restore-asking") continue;
+      if (!hasModules && spec.flags.includes("module")) continue;
+      // Only a primary may send it.
+      if (name === "trimslots") continue;
+      // These need a whole server.
+      if (name === "migrate" || spec.group === "scripting" || spec.group === "search") continue;
+      this.groups.set(name, spec.group);
+      this.syntax.push({ words: name.split("|"), arguments: (spec.args ?? []).map(syntaxOf) });
+    }
+    this.names = [...this.groups.keys()];
+  }
+
+  /** Of its command: "xgroup|create". */
+  nameOf([first = "", second = ""]: readonly string[]): string {
+    const name = first.toLowerCase();
+    return this.groups.has(name) ? name : `${name}|${second.toLowerCase()}`;
+  }
+
+  /** Puts a prefix before each key of a call. Returns its command, or null if it is malformed. */
+  addPrefix(words: string[], prefix: string): Command | null {
+    const args = argsOf(words);
+    const command = TABLE.resolve(args, 0);
+    if (command === null || !command.takes(words.length)) return null;
+    const keys = new KeyList();
+    command.keyPositions(args, keys);
+    for (let k = 0; k < keys.count; k++) words[keys.at[k]!] = prefix + words[keys.at[k]!];
+    return command;
+  }
+
+  next(unixMs: number): string[] {
+    const { groups, random, rareCalls, syntax } = this;
+    if (random.chance(0.1)) return filled(rareCalls[this.rare++ % rareCalls.length]!, random);
+    this.calls ??= new CallMaker(random, syntax, syntax, Math.floor(unixMs / 1000));
+    const call = this.calls.next();
+    const group = random.chance(0.95) ? `${groups.get(this.nameOf(call))}:` : "";
+    return call.map((word) => (/^[a-h]$/.test(word) ? group + word : word));
+  }
+}

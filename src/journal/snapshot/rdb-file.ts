@@ -1,0 +1,136 @@
+/** Writes and reads the snapshot in `dbfilename`: an RDB file that is replaced as a whole. */
+
+import { latin1, latin1Bytes } from "../../base/bytes.ts";
+import type { Disk, Done, OutputFile } from "../../env/files/disk.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { emptyDatabase } from "../../keyspace/flush.ts";
+import { SNAPSHOT_REPLACED } from "../../keyspace/kept-values.ts";
+import type { Store } from "../../keyspace/store.ts";
+import { SLOTS } from "../../limits.ts";
+import { writeAuxField, writeFileEnd, writeFileHead, writeLibrary } from "../../rdb/file.ts";
+import { INDEXES_FACT } from "../../rdb/indexes-fact.ts";
+import { RdbWriter } from "../../rdb/writer.ts";
+import { encodeIndexes } from "../../search/index-catalog.ts";
+import type { ThreadContext } from "../../server/context.ts";
+
+export const NO_MEMORY = "Cannot allocate memory";
+
+export function newRdbWriter(store: Store): RdbWriter {
+  const writer = new RdbWriter();
+  writer.isCompressing = store.rdbCompression;
+  return writer;
+}
+
+/** Writes what precedes the keys; a base begins an append-only log. All shards are locked. */
+export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean): void {
+  const { status, services, store } = context;
+  writeFileHead(to, store.rdbWriteVersion);
+  writeAuxField(to, "redis-ver", status.redisVersion);
+  writeAuxField(to, "redis-bits", "64");
+  writeAuxField(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
+  writeAuxField(to, "used-mem", String(store.heap.usedUnits() * 8));
+  writeAuxField(to, "aof-base", isBase ? "1" : "0");
+  const { all } = services.indexes.catalog;
+  if (all.length > 0) writeAuxField(to, INDEXES_FACT, encodeIndexes(all));
+  for (const { text } of services.functions.libraries()) writeLibrary(to, latin1Bytes(text));
+}
+
+/**
+ * A temporary file that will replace `path`. `flush` appends the contents of `writer`, and `finish`
+ * renames the file into place.
+ */
+export class NewRdbFile {
+  readonly writer: RdbWriter;
+  private readonly disk: Disk;
+  private readonly path: string;
+  private readonly temporary: string;
+  private readonly file: OutputFile;
+  private isOpen = true;
+
+  constructor(disk: Disk, path: string, temporary: string, file: OutputFile, writer: RdbWriter) {
+    this.disk = disk;
+    this.path = path;
+    this.temporary = temporary;
+    this.file = file;
+    this.writer = writer;
+  }
+
+  flush(done: Done): void {
+    const { writer } = this;
+    if (writer.isFull) {
+      done(NO_MEMORY);
+      return;
+    }
+    const bytes = writer.bytes.subarray(0, writer.length);
+    this.file.append(bytes, (error) => {
+      writer.drain();
+      done(error);
+    });
+  }
+
+  /** `objection` is checked last: a newer snapshot may have been installed during a slow sync. */
+  finish(done: Done, objection: () => string | null = () => null): void {
+    const { disk, file, path, temporary } = this;
+    writeFileEnd(this.writer);
+    this.flush((notWritten) => {
+      if (notWritten !== null) {
+        done(notWritten);
+        return;
+      }
+      file.sync((notSynced) => {
+        this.close();
+        const problem = notSynced ?? objection();
+        if (problem === null) disk.rename(temporary, path, done);
+        else done(problem);
+      });
+    });
+  }
+
+  private close(): void {
+    if (this.isOpen) this.file.close();
+    this.isOpen = false;
+  }
+
+  /** Closes and removes the temporary file. */
+  giveUp(): void {
+    this.close();
+    this.disk.remove(this.temporary);
+  }
+}
+
+/** Loads a function library from a snapshot. Returns an error or null. */
+export function loadLibrary(context: ThreadContext, code: Uint8Array): string | null {
+  const text = latin1(code, 0, code.length);
+  const loaded = context.services.functions.load(text, true);
+  if (!("error" in loaded)) return null;
+  const hint = text.includes("REDIS_VERSION") ? " (it reads reported-redis-version)" : "";
+  return `a library of functions: ${loaded.error}${hint}`;
+}
+
+/**
+ * Removes all keys, functions and indexes, to be replaced from a file or from staged databases. All
+ * shards must be locked.
+ */
+export function emptyStore(
+  { services, store }: ThreadContext,
+  staged: readonly Database[] = [],
+): void {
+  const { changes } = store;
+  store.kept.abandon(SNAPSHOT_REPLACED);
+  services.functions.flush();
+  services.indexes.dropAll();
+  for (const db of store.databases) {
+    db.scopeFirst = 0;
+    db.scopeLast = SLOTS - 1;
+    if (!db.tables.attach()) continue;
+    db.changes.allKeys(0);
+    emptyDatabase(db);
+  }
+  for (const twin of staged) {
+    const db = store.databases[twin.index]!;
+    db.changes.allKeys(0, twin);
+    db.tables.swapWith(twin.tables);
+  }
+  // No command made this change, so the journal must not attribute it to the next one.
+  store.changes = changes;
+}

@@ -1,0 +1,80 @@
+/** Writes a snapshot to a file while others write to the store. */
+import type { Done } from "../../env/files/disk.ts";
+import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
+import type { RdbWriter } from "../../rdb/writer.ts";
+import type { JournalDeps } from "../log/journal-deps.ts";
+import { beginRdb, NewRdbFile, newRdbWriter } from "./rdb-file.ts";
+import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
+
+/** Bytes per write. */
+const PIECE_BYTES = 1 << 17;
+
+type AuxFieldWriter = (to: RdbWriter) => void;
+
+export type SavePlan = {
+  readonly path: string;
+  /** It is the beginning of an append-only log. */
+  readonly isBase: boolean;
+  /** Names the temporary file; random unless it is given. */
+  readonly id?: number;
+  readonly choice?: KeyChoice;
+  /** See `SnapshotPlan`. It may write more aux fields. */
+  begun(to: RdbWriter): void;
+  /**
+   * Called at the same moment as `begun`. Once the journal reaches that moment, it passes `found` a
+   * writer for the trailing aux fields. A small snapshot finishes sooner and waits for it.
+   */
+  findLastAuxFields?(found: (write: AuxFieldWriter) => void): void;
+  isWanted(): boolean;
+  readonly done: Done;
+};
+
+export function temporaryOf({ context, pathOf }: JournalDeps, id: number): string {
+  return pathOf(`temp-${context.status.processId}-${id}.rdb`);
+}
+
+export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
+  const { context, disk } = parts;
+  const { choice = ALL_KEYS, done, isBase, isWanted, path } = plan;
+  // Jobs wait for each other with their files open, so no two may share a name.
+  const temporary = temporaryOf(parts, plan.id ?? context.random.u32());
+  const opened = disk.openOutput(temporary, 0);
+  if (!opened.ok) {
+    done(opened.error);
+    return;
+  }
+  const writer = newRdbWriter(context.store);
+  const file = new NewRdbFile(disk, path, temporary, opened.file, writer);
+  const end: Done = (error) => {
+    if (error !== null) file.giveUp();
+    done(error);
+  };
+  const objection = (): string | null => (isWanted() ? null : CANCELLED);
+  let writeLastAuxFields: AuxFieldWriter | null =
+    plan.findLastAuxFields === undefined ? () => {} : null;
+  let hasKeys = false;
+  const finish = (): void => {
+    writeLastAuxFields!(writer);
+    file.finish(end, objection);
+  };
+  new SnapshotJob(parts, {
+    choice,
+    isWanted,
+    writer,
+    pieceBytes: PIECE_BYTES,
+    begun() {
+      beginRdb(context, writer, isBase);
+      plan.findLastAuxFields?.((write) => {
+        writeLastAuxFields = write;
+        if (hasKeys) parts.soon(finish);
+      });
+      plan.begun(writer);
+    },
+    flush: (flushed) => file.flush(flushed),
+    done(error) {
+      hasKeys = error === null;
+      if (error !== null) end(error);
+      else if (writeLastAuxFields !== null) finish();
+    },
+  }).begin();
+}

@@ -1,0 +1,311 @@
+import type { Position } from "../../commands/server/replication-host.ts";
+import type { Disk, Done, InputFile, Opened } from "../../env/files/disk.ts";
+import { SKIPPED_MODULE, writeAuxField } from "../../rdb/file.ts";
+import type { RdbWriter } from "../../rdb/writer.ts";
+import type { Locked } from "../../server/dispatch/barrier.ts";
+import { SNAPSHOT_FAILS } from "../../server/dispatch/gate.ts";
+import { FileFeed } from "../load/file-feed.ts";
+import { RdbLoader } from "../load/rdb-loader.ts";
+import { RdbTaker } from "../load/rdb-taker.ts";
+import type { JournalDeps } from "../log/journal-deps.ts";
+import { FIRST_NOTES, flushedNote, NOTES_FACT, NoteReader, notesAt } from "../position-notes.ts";
+import { type Locate, positionOfAuxFields, writePosition } from "../saved-position.ts";
+import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter } from "./rdb-file.ts";
+import { saveAll } from "./rdb-saver.ts";
+import { type SavePlan, saveSnapshot, temporaryOf } from "./save-job.ts";
+import { REPLACED } from "./snapshot.ts";
+import { CANCELLED } from "./snapshot-job.ts";
+
+/** Bytes per write. */
+const PIECE_BYTES = 1 << 20;
+/** Pause after a snapshot that has failed, as in Redis. */
+const RETRY_SECONDS = 5;
+
+/** Values of `save_failed`. */
+const ABANDONED = 1;
+const NOT_WRITTEN = 2;
+
+const MISCONF =
+  "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. " +
+  "Commands that may modify the data set are disabled, because this instance is configured to " +
+  "report errors during writes if RDB snapshotting fails (stop-writes-on-bgsave-error option). " +
+  "Please check the Redis logs for details about the RDB error.";
+
+export class SnapshotFile {
+  /** The replication position of the loaded snapshot, if it records one. */
+  position: Position | null = null;
+  readonly notes: NoteReader = new NoteReader();
+  private readonly parts: JournalDeps;
+
+  constructor(parts: JournalDeps) {
+    this.parts = parts;
+  }
+
+  /** Writes are refused because a snapshot failed, on any thread. */
+  private get isRefusing(): boolean {
+    return (this.parts.context.gate.reasons & SNAPSHOT_FAILS) !== 0;
+  }
+
+  open(disk: Disk): Opened<InputFile> {
+    const { context, pathOf } = this.parts;
+    return disk.openInput(pathOf(context.config.text("dbfilename")));
+  }
+
+  /** Creates a loader that reports to the server log. */
+  makeTaker(
+    locked: Locked,
+    notes: NoteReader,
+    auxFields: Map<string, string> = new Map(),
+  ): RdbTaker {
+    const { context, unixSeconds } = this.parts;
+    const { log, store } = context;
+    const loader = new RdbLoader(store, {
+      fact(name, value) {
+        auxFields.set(name, value);
+        if (name === NOTES_FACT) notes.readFact(value);
+        // Replicas will go on from this file, so they must be told when a key expires.
+        if (name === "repl-id") store.setApplying(true);
+        if (name === SKIPPED_MODULE) log("warning", `Skipping data of the module type ${value}`);
+        if (name === "redis-ver") log("notice", `Loading RDB produced by version ${value}`);
+        if (name === "ctime") log("notice", `RDB age ${unixSeconds() - Number(value)} seconds`);
+      },
+      indexes: (text) => context.services.indexes.load(text),
+      library: (code) => loadLibrary(context, code),
+      databases: store.databases,
+    });
+    return new RdbTaker(this.parts, loader, locked);
+  }
+
+  load(file: InputFile, locked: Locked, done: Done): void {
+    const { context, unixSeconds } = this.parts;
+    const { files, log, store } = context;
+    const began = store.clock.monotonicMs();
+    files.set("loading_since", unixSeconds());
+    files.set("loading_bytes", file.size);
+    const auxFields = new Map<string, string>();
+    const taker = this.makeTaker(locked, this.notes, auxFields);
+    new FileFeed(file, taker, (problem) => {
+      store.setApplying(false);
+      this.position = positionOfAuxFields(auxFields);
+      const { expired, keys } = taker.loader;
+      files.set("loading_since", 0);
+      files.set("loaded_keys", keys);
+      files.set("expired_keys", expired);
+      if (problem === null) {
+        const seconds = ((store.clock.monotonicMs() - began) / 1000).toFixed(3);
+        log("notice", `Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}.`);
+        log("notice", `DB loaded from disk: ${seconds} seconds`);
+      }
+      done(problem);
+    });
+  }
+
+  save(done: Done, locate: Locate | null = null): void {
+    const { context, hosting, locked, soon } = this.parts;
+    if (!hosting.savesInBackground) {
+      locked(
+        () => this.saveLocked(done),
+        () => {},
+      );
+      return;
+    }
+    let changes = 0;
+    const ended = this.begin(() => changes, done);
+    const isFinal = context.isFrozen;
+    const { files } = context;
+    const id = context.random.u32();
+    let flushSaves: number | null = null;
+    const isOvertaken = (): boolean =>
+      flushSaves !== null && flushSaves !== files.get("flush_saves");
+    const cancels = files.get("save_cancels");
+    const isCancelled = (): boolean => context.isFrozen || files.get("save_cancels") !== cancels;
+    const plan: SavePlan = {
+      id,
+      isWanted: () => !isOvertaken() && (isFinal || !isCancelled()),
+      path: this.path,
+      isBase: false,
+      begun: (to) => {
+        changes = context.stats.sum("dirty");
+        flushSaves = files.get("flush_saves");
+        files.set("saving_id", id);
+        // Placed before the keys, this field tells the loader to keep expired ones.
+        if (locate !== null) writeAuxField(to, "repl-id", context.replication.id);
+        else this.writeNotes(to);
+      },
+      findLastAuxFields(found) {
+        if (locate === null) found(() => {});
+        else locate((position) => found((to) => writePosition(to, position)));
+      },
+      done(error: string | null) {
+        if (!isOvertaken()) {
+          ended(error);
+          return;
+        }
+        // The newer snapshot supersedes this one.
+        files.set("saving_since", 0);
+        done(files.get("save_failed") === 0 ? null : CANCELLED);
+      },
+    };
+    // Deferred: the session may not be marked as waiting yet.
+    soon(() => saveSnapshot(this.parts, plan));
+  }
+
+  private get path(): string {
+    return this.parts.pathOf(this.parts.context.config.text("dbfilename"));
+  }
+
+  /** Saves at once: all shards are locked, and the disk calls back before it returns. */
+  saveLocked(done: Done, isBesideOther = false): void {
+    const changes = this.parts.context.stats.sum("dirty");
+    this.write(
+      this.parts.lockedDisk,
+      this.path,
+      false,
+      this.begin(() => changes, done, isBesideOther),
+    );
+  }
+
+  /**
+   * Called after FLUSHALL, with all shards still locked. Saves at once if there are save points.
+   */
+  flushed(): void {
+    const { config, files } = this.parts.context;
+    if (config.text("save") === "" || config.text("dbfilename") === "") return;
+    // The keys of a load are not the dataset yet.
+    if (files.get("loading_since") !== 0 || files.get("emptied") !== 0) return;
+    this.saveLocked(() => {}, this.overtake());
+  }
+
+  /** Replaces the file with a complete snapshot of the current data. Returns an error or null. */
+  adopt(path: string): string | null {
+    let problem: string | null = null;
+    this.overtake();
+    this.parts.lockedDisk.rename(path, this.path, (error) => (problem = error));
+    return problem;
+  }
+
+  /** A snapshot under way must not replace the newer one that follows. True if there is one. */
+  private overtake(): boolean {
+    const { context, lockedDisk } = this.parts;
+    const { files } = context;
+    const isSaving = files.get("saving_since") !== 0;
+    files.set("flush_saves", files.get("flush_saves") + 1);
+    // Another thread may be about to rename its file, which then fails.
+    if (isSaving) lockedDisk.remove(temporaryOf(this.parts, files.get("saving_id")));
+    return isSaving;
+  }
+
+  /**
+   * Records the start of a snapshot, and returns the callback for its end. `changes` gives the
+   * change count that the snapshot captures. `isBesideOther` leaves `saving_since` to another
+   * running snapshot.
+   */
+  private begin(changes: () => number, done: Done, isBesideOther = false): Done {
+    const { context, unixSeconds } = this.parts;
+    const { config, files, log, store } = context;
+    const began = store.clock.monotonicMs();
+    if (!isBesideOther) files.set("saving_since", unixSeconds());
+    return (error) => {
+      if (!isBesideOther) files.set("saving_since", 0);
+      files.set("tried_at", unixSeconds());
+      // An abandoned snapshot says nothing about the disk, so it does not stop writes.
+      const failure = error === CANCELLED || error === REPLACED ? ABANDONED : NOT_WRITTEN;
+      files.set("save_failed", error === null ? 0 : Math.max(failure, files.get("save_failed")));
+      if (error === null) files.set("save_failures", 0);
+      else if (failure === NOT_WRITTEN) files.set("save_failures", files.get("save_failures") + 1);
+      files.set("save_seconds", Math.floor((store.clock.monotonicMs() - began) / 1000));
+      if (error === null) {
+        files.set("saved_at", unixSeconds());
+        files.set("saved_changes", changes());
+        files.set("saves", files.get("saves") + 1);
+        log("notice", "DB saved on disk");
+      } else {
+        log("warning", `Failed to write ${config.text("dbfilename")}: ${error}`);
+      }
+      this.refuseWrites();
+      done(error);
+    };
+  }
+
+  /** Writes the whole dataset to a file; `isBase` if it starts an append-only log. */
+  write(disk: Disk, path: string, isBase: boolean, done: Done): void {
+    const { context, pathOf } = this.parts;
+    const { status, store } = context;
+    const temporary = pathOf(`temp-${status.processId}.rdb`);
+    const opened = disk.openOutput(temporary, 0);
+    if (!opened.ok) {
+      done(opened.error);
+      return;
+    }
+    const writer = newRdbWriter(store);
+    const file = new NewRdbFile(disk, path, temporary, opened.file, writer);
+    let problem: string | null = null;
+    const flushed = (error: string | null): void => {
+      problem ??= error;
+    };
+    beginRdb(context, writer, isBase);
+    this.writeNotes(writer);
+    saveAll(store, writer, () => {
+      if (writer.length >= PIECE_BYTES && problem === null) file.flush(flushed);
+    });
+    if (problem === null) file.finish(flushed);
+    if (problem !== null) file.giveUp();
+    done(problem);
+  }
+
+  /** For a snapshot of a member that does not wait for the journal, or has none. */
+  private writeNotes(to: RdbWriter): void {
+    const { cluster, replication, replicationStatus } = this.parts.context;
+    // The last changes, such as a flush, may not be in the log yet. No command is one byte long.
+    const offset = replicationStatus.get("log_end") + 1;
+    if (replication.notes !== "")
+      writeAuxField(
+        to,
+        NOTES_FACT,
+        notesAt(replication.notes, offset) + flushedNote(this.parts.context),
+      );
+    else if (cluster !== null) writeAuxField(to, NOTES_FACT, FIRST_NOTES);
+  }
+
+  /** Starts or stops refusing writes, depending on the last snapshot's result. */
+  private refuseWrites(): void {
+    const { context, settings } = this.parts;
+    const { config, files } = context;
+    const isBad =
+      files.get("save_failed") === NOT_WRITTEN &&
+      config.text("save") !== "" &&
+      config.flag("stop-writes-on-bgsave-error");
+    if (isBad === this.isRefusing) return;
+    settings.setReason(SNAPSHOT_FAILS, isBad, MISCONF);
+  }
+
+  /** Many times a second: saves when that is due. */
+  tick(save: () => void): void {
+    const { context, unixSeconds } = this.parts;
+    const { config, files, log, stats } = context;
+    if (config.text("dbfilename") === "" || files.get("saving_since") !== 0) return;
+    if (context.isFrozen) return;
+    this.refuseWrites();
+    const now = unixSeconds();
+    if (files.get("save_failed") !== 0 && now - files.get("tried_at") <= RETRY_SECONDS) return;
+    const changes = stats.sum("dirty") - files.get("saved_changes");
+    for (const { most, within } of savePoints(config.text("save"))) {
+      const isDue = changes >= most && now - files.get("saved_at") > within;
+      // While writes are refused, no save point would ever come due.
+      if (!isDue && !this.isRefusing) continue;
+      log("notice", `${most} changes in ${within} seconds. Saving...`);
+      save();
+      return;
+    }
+  }
+}
+
+/** A snapshot is due `within` seconds after the last one if there were `most` changes. */
+function savePoints(text: string): { within: number; most: number }[] {
+  const numbers = text === "" ? [] : text.split(" ").map(Number);
+  const points: { within: number; most: number }[] = [];
+  for (let i = 0; i < numbers.length; i += 2) {
+    points.push({ within: numbers[i]!, most: numbers[i + 1]! });
+  }
+  return points;
+}

@@ -1,0 +1,238 @@
+/**
+ * Takes a snapshot while the store is being written: in short turns, and only as fast as the
+ * receiver accepts the bytes. A process runs one at a time; the next waits. Dedicated threads take
+ * over the walk of a large snapshot.
+ */
+
+import type { Done } from "../../env/files/disk.ts";
+import { holdForSnapshot } from "../../keyspace/held.ts";
+import { SNAPSHOT_NONE } from "../../keyspace/kept-values.ts";
+import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
+import { H_KEPT_WAITING, H_SNAPSHOT } from "../../memory/layout.ts";
+import type { RdbWriter } from "../../rdb/writer.ts";
+import type { JournalDeps } from "../log/journal-deps.ts";
+import { KeyDelay } from "./key-delay.ts";
+import { KEEPS_TOO_MUCH, Snapshot } from "./snapshot.ts";
+import { SnapshotThreads, type ThreadsHost } from "./snapshot-threads.ts";
+import { SpareCores } from "./spare-cores.ts";
+
+/**
+ * A turn lasts as long as the gap since the last one, within these bounds, so a lone client hardly
+ * waits and many clients cannot starve the snapshot.
+ */
+const TURN_MIN_MS = 0.1;
+const TURN_MAX_MS = 1;
+/** How often a job checks whether another snapshot has ended. */
+const BUSY_MS = 10;
+/** Pause when every shard that is left is locked. */
+const LOCKED_MS = 1;
+/** Writers wait about this long for a receiver that takes nothing. */
+const STALLED_MS = 500;
+/** Anything smaller is written faster than a thread can start. */
+const DATA_BYTES_PER_THREAD: number = 16 << 20;
+/** The job begins by itself if its thread takes longer to start. */
+const START_MS = 500;
+/** Each piece wakes the job's thread twice. */
+const THREAD_PIECE_BYTES: number = 1 << 20;
+
+export const CANCELLED = "it is not needed any more";
+
+export type SnapshotPlan = {
+  readonly choice: KeyChoice;
+  readonly writer: RdbWriter;
+  /** `flush` is called when the writer holds this many bytes. */
+  readonly pieceBytes: number;
+  /**
+   * The caller can start over with a faster receiver. Then a receiver that stalls at the limit of
+   * kept bytes ends the snapshot with `KEEPS_TOO_MUCH`; otherwise the limit is lifted meanwhile.
+   */
+  readonly hasFallback?: boolean;
+  /**
+   * Called at the snapshot's point in time, with all shards locked. A `journal.mark` made here runs
+   * at the matching log offset.
+   */
+  begun(): void;
+  /** Once this is false the snapshot ends with `CANCELLED`, and makes way for the next. */
+  isWanted(): boolean;
+  /** Empties the writer. An error ends the snapshot. */
+  flush(done: Done): void;
+  /** Without an error, the writer holds the last keys. */
+  readonly done: Done;
+};
+
+export class SnapshotJob {
+  private readonly parts: JournalDeps;
+  private readonly plan: SnapshotPlan;
+  private readonly snapshot: Snapshot;
+  private readonly delay: KeyDelay;
+  private threads: SnapshotThreads | null = null;
+  /** Bytes that may be kept beside the data while clients go on writing. */
+  private keptMax = 0;
+  /** When the flush that is under way began, or null. */
+  private flushingSinceMs: number | null = null;
+
+  constructor(parts: JournalDeps, plan: SnapshotPlan) {
+    this.parts = parts;
+    this.plan = plan;
+    this.snapshot = new Snapshot(parts.context.store, parts.locks, plan.choice);
+    this.delay = new KeyDelay(parts, "rdb-key-save-delay");
+  }
+
+  begin(): void {
+    const { after, context, locked } = this.parts;
+    const { files, store } = context;
+    const isHalfLoaded = (): boolean =>
+      files.get("emptied") !== 0 && files.get("loading_since") !== 0;
+    const isFree = (): boolean => store.control[H_SNAPSHOT] === SNAPSHOT_NONE && !isHalfLoaded();
+    const start = (): void => {
+      if (!isFree()) return;
+      this.keptMax = this.configuredLimit();
+      this.snapshot.begin(this.keptMax);
+      if (Number.isFinite(this.keptMax)) this.watchReceiver();
+      this.plan.begun();
+    };
+    const goOn = (): void => {
+      if (this.snapshot.isBegun) this.firstTurn();
+      else after(BUSY_MS, () => this.begin());
+    };
+    if (!this.plan.isWanted()) this.plan.done(CANCELLED);
+    else if (isFree()) locked(start, goOn);
+    else goOn();
+  }
+
+  private configuredLimit(): number {
+    const { config } = this.parts.context;
+    const limit = config.number("snapshot-copy-limit");
+    if (limit > 0) return limit;
+    return config.maxmemory > 0 ? config.maxmemory / 4 : Number.POSITIVE_INFINITY;
+  }
+
+  private firstTurn(): void {
+    const { store, threads } = this.parts.context;
+    const { choice, writer } = this.plan;
+    const most = Math.min(
+      Math.floor((store.heap.usedUnits() * 8) / DATA_BYTES_PER_THREAD),
+      threads,
+    );
+    if (choice === ALL_KEYS && most > 0)
+      this.threads = new SnapshotThreads(this.threadsHost(most), this.snapshot, writer);
+    this.awaitThread(START_MS);
+  }
+
+  /** Starting the walk here would make V8 compile it on one more thread. */
+  private awaitThread(leftMs: number): void {
+    const { after, context } = this.parts;
+    const isUrgent = context.store.control[H_KEPT_WAITING] !== 0 || !this.plan.isWanted();
+    if (isUrgent || leftMs <= 0 || !this.threads?.isStarting) this.turn();
+    else after(BUSY_MS, () => this.awaitThread(leftMs - BUSY_MS));
+  }
+
+  private threadsHost(most: number): ThreadsHost {
+    const { context, locks, startReader } = this.parts;
+    const spareCores = new SpareCores(context);
+    return {
+      store: context.store,
+      pieceBytes: THREAD_PIECE_BYTES,
+      wanted: () => Math.max(1, Math.min(spareCores.count(), most)),
+      start: startReader,
+      joined: (count) => context.log("verbose", `The snapshot is joined by its thread ${count}`),
+      share: (isOn) => locks.share(isOn),
+    };
+  }
+
+  private turn(pausedMs = 0): void {
+    this.write(pausedMs);
+    this.resumeWriters();
+  }
+
+  private write(pausedMs: number): void {
+    const { after, context, soon } = this.parts;
+    const { clock } = context.store;
+    const { plan, snapshot } = this;
+    if (!plan.isWanted()) {
+      this.giveUp(CANCELLED);
+      return;
+    }
+    const again = (): void => this.turn();
+    if (this.threads?.isInCharge) {
+      if (this.delay.pauses(snapshot.keys + this.threads.keys, again)) return;
+      this.threads.fetch(() => {
+        this.passOn();
+        this.resumeWriters();
+      });
+      return;
+    }
+    const began = clock.monotonicMs();
+    const turnMs = Math.min(Math.max(pausedMs, TURN_MIN_MS), TURN_MAX_MS);
+    let misses = 0;
+    while (!snapshot.isDone && snapshot.problem === "" && plan.writer.length < plan.pieceBytes) {
+      if (this.delay.pauses(snapshot.keys, again)) return;
+      misses = snapshot.step(plan.writer) ? 0 : misses + 1;
+      if (misses > snapshot.shardsLeft) {
+        after(LOCKED_MS, again);
+        return;
+      }
+      const now = clock.monotonicMs();
+      if (now - began < turnMs) continue;
+      soon(() => this.turn(clock.monotonicMs() - now));
+      return;
+    }
+    this.passOn();
+  }
+
+  private passOn(): void {
+    const { snapshot } = this;
+    if (snapshot.problem !== "") this.giveUp(snapshot.problem);
+    else if (snapshot.isDone) this.endThreads(() => this.plan.done(null));
+    else this.flush();
+  }
+
+  private endThreads(done: () => void): void {
+    if (this.threads === null) done();
+    else this.threads.end(done);
+  }
+
+  private flush(): void {
+    const { store } = this.parts.context;
+    this.flushingSinceMs = store.clock.monotonicMs();
+    this.plan.flush((error) => {
+      // The snapshot was abandoned during the flush.
+      if (this.flushingSinceMs === null) return;
+      this.flushingSinceMs = null;
+      holdForSnapshot(store, Number.isFinite(this.keptMax));
+      if (error === null) this.turn();
+      else this.giveUp(error);
+    });
+  }
+
+  /** A stalled receiver must not stall the writers too. */
+  private watchReceiver(): void {
+    if (this.snapshot.isDone) return;
+    const { store } = this.parts.context;
+    const nowMs = store.clock.monotonicMs();
+    if (nowMs - (this.flushingSinceMs ?? nowMs) >= STALLED_MS) {
+      const isAtLimit = store.control[H_KEPT_WAITING] !== 0 || store.kept.units * 8 > this.keptMax;
+      if (!this.plan.hasFallback) holdForSnapshot(store, false);
+      else if (isAtLimit) this.giveUp(KEEPS_TOO_MUCH);
+      this.resumeWriters();
+    }
+    this.parts.after(STALLED_MS / 2, () => this.watchReceiver());
+  }
+
+  private resumeWriters(): void {
+    const { context, locks } = this.parts;
+    if (Atomics.exchange(context.store.control, H_KEPT_WAITING, 0) !== 0) locks.resumeAll();
+  }
+
+  private giveUp(problem: string): void {
+    this.flushingSinceMs = null;
+    this.endThreads(() => this.freeKept(problem));
+  }
+
+  private freeKept(problem: string): void {
+    const isOver = this.snapshot.giveUp();
+    this.resumeWriters();
+    if (isOver) this.plan.done(problem);
+    else this.parts.soon(() => this.freeKept(problem));
+  }
+}

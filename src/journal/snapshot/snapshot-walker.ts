@@ -1,0 +1,109 @@
+/** Continues a snapshot on a dedicated thread, a piece at a time: see snapshot-threads.ts. */
+import { copyLong } from "../../base/bytes.ts";
+import { H_KEPT_WAITING } from "../../memory/layout.ts";
+import { type Crc64, crc64 } from "../../rdb/crc64.ts";
+import { RdbWriter } from "../../rdb/writer.ts";
+import type { ReaderParts } from "../../server/persistence.ts";
+import { type Progress, Snapshot } from "./snapshot.ts";
+
+/** How often the job checks for cancellation; more often while writers wait for it. */
+const TURN_MS = 20;
+const AWAITED_TURN_MS = 1;
+/** Pause when every shard that is left is locked. */
+const LOCKED_MS = 1;
+/** A file can be loaded in parallel only if it interleaves keys from several shards. */
+const BYTES_PER_SHARD = 16384;
+
+export type PieceRequest = {
+  /** Shared memory for the piece. */
+  readonly piece: Uint8Array;
+  /** In the first request only. */
+  readonly progress: Progress | null;
+  readonly isCompressing: boolean;
+  readonly rdbWriteVersion: number;
+  readonly padsListpacks: boolean;
+};
+
+export type PieceReply = {
+  readonly length: number;
+  readonly sum: Crc64;
+  readonly keys: number;
+  /** It may end within a value, so the next piece of this thread must follow it. */
+  readonly isCut: boolean;
+  readonly hasParts: boolean;
+  readonly isDone: boolean;
+  /** There was no memory for a value. */
+  readonly isFull: boolean;
+};
+
+class SnapshotWalker {
+  private readonly parts: ReaderParts;
+  private readonly snapshot: Snapshot;
+  private readonly writer: RdbWriter = new RdbWriter();
+  /** Bytes of the writer that were in earlier pieces. */
+  private taken = 0;
+
+  constructor(parts: ReaderParts) {
+    this.parts = parts;
+    this.snapshot = new Snapshot(parts.store, parts.locks);
+  }
+
+  fill(request: PieceRequest): PieceReply {
+    const { snapshot, writer } = this;
+    const { piece, progress } = request;
+    const { keys } = snapshot;
+    if (progress !== null) snapshot.help(progress);
+    if (this.taken === writer.length) this.walk(request);
+    const start = this.taken;
+    const length = Math.min(writer.length - start, piece.length);
+    this.taken += length;
+    copyLong(piece, 0, writer.bytes, start, length);
+    const sum = { hi: 0, lo: 0 };
+    crc64(writer.bytes, start, this.taken, sum);
+    const isCut = this.taken < writer.length || snapshot.isPartBegun;
+    const { hasParts, isDone } = snapshot;
+    return {
+      length,
+      sum,
+      keys: snapshot.keys - keys,
+      isCut,
+      hasParts,
+      isDone,
+      isFull: writer.isFull,
+    };
+  }
+
+  private walk(request: PieceRequest): void {
+    const { snapshot, writer } = this;
+    const { sleep, store } = this.parts;
+    store.rdbWriteVersion = request.rdbWriteVersion;
+    store.padsListpacks = request.padsListpacks;
+    writer.isCompressing = request.isCompressing;
+    writer.skip();
+    this.taken = 0;
+    snapshot.forgetDatabase();
+    // The pieces of other threads wait for the end of a value that was cut.
+    const enough = snapshot.isPartBegun ? 0 : request.piece.length / 2;
+    // The last step usually fits in the remainder.
+    const most = request.piece.length * 0.9;
+    const began = store.clock.monotonicMs();
+    let misses = 0;
+    let nextShardAt = BYTES_PER_SHARD;
+    while (!snapshot.isDone && snapshot.problem === "") {
+      misses = snapshot.step(writer) ? 0 : misses + 1;
+      if (misses > snapshot.shardsLeft) sleep(LOCKED_MS);
+      if (writer.length >= nextShardAt && !snapshot.hasParts) {
+        snapshot.turnToNextShard();
+        nextShardAt = writer.length + BYTES_PER_SHARD;
+      }
+      if (writer.length >= (snapshot.isPartBegun ? most : enough)) return;
+      const turnMs = store.control[H_KEPT_WAITING] === 0 ? TURN_MS : AWAITED_TURN_MS;
+      if (store.clock.monotonicMs() - began >= turnMs) return;
+    }
+  }
+}
+
+export function snapshotWalker(parts: ReaderParts): (request: PieceRequest) => PieceReply {
+  const walker = new SnapshotWalker(parts);
+  return (request) => walker.fill(request);
+}

@@ -1,0 +1,459 @@
+/**
+ * A point-in-time snapshot of the chosen keys, taken while the store is being written. `begin`
+ * fixes the point in time, and each `step` writes some more keys in RDB format.
+ *
+ * Writers keep the old values of the keys they change (see keyspace/kept-values.ts). The walk locks
+ * one shard at a time, for a few keys each time, and leaves contended shards for later. Large
+ * values are written in steps. Values that writers wait for, and kept values, go first.
+ *
+ * The walk's progress is stored in the shards, so other threads can take steps too: see `handOver`.
+ */
+
+import type { ViewedRange } from "../../base/byte-range.ts";
+import { keySlot } from "../../base/crc16.ts";
+import { bigStart, pin, unpin } from "../../keyspace/big-string.ts";
+import { type Database, SAVED } from "../../keyspace/database.ts";
+import { addGarbage, type ShardLocks } from "../../keyspace/flush.ts";
+import { holdForSnapshot } from "../../keyspace/held.ts";
+import {
+  KEEPING,
+  NOT_BEGUN,
+  SNAPSHOT_NONE,
+  SNAPSHOT_REPLACED,
+  SNAPSHOT_RUNS,
+} from "../../keyspace/kept-values.ts";
+import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
+import { beginValue, saveKey, saveKeyHead } from "../../keyspace/save-key.ts";
+import type { Store } from "../../keyspace/store.ts";
+import {
+  CHUNK_SHIFT,
+  H_KEPT_MAX,
+  H_KEPT_WAITING,
+  H_SNAPSHOT,
+  S_INTEREST,
+  S_KEPT,
+  S_KEPT_UNWRITTEN,
+  S_KEPT_WANTED,
+  S_SAVED_CLAIM,
+  S_SAVED_DATABASE,
+  S_SAVED_HASH,
+  S_SAVED_SLOT,
+  shardRow,
+  UNIT_MASK,
+} from "../../memory/layout.ts";
+import { isAwaited } from "../../memory/lock.ts";
+import { writeDatabase, writeKey, writeSelect } from "../../rdb/file.ts";
+import { writeJsonValue } from "../../rdb/module-value.ts";
+import type { RdbWriter } from "../../rdb/writer.ts";
+import { isBig, isLarge, STRING_BYTES } from "../../structures/record.ts";
+import { dismantle, HASH_END, scanUnordered } from "../../structures/table-walks.ts";
+
+export const REPLACED = "the dataset was replaced by a load";
+export const KEEPS_TOO_MUCH = "there is no memory for changed keys";
+
+const RDB_STRING = 0;
+/** Keys written, and slots scanned, each time a lock is held. */
+const KEYS_PER_LOCK = 64;
+const SLOTS_PER_LOCK = 1024;
+/** A segment with more record bytes than this is written in several steps. */
+const BYTES_PER_SCAN = 32768;
+const ROWS_PER_LOCK = 512;
+/** With more units kept than this, or than half the limit, the walk pauses to write them. */
+const KEPT_UNITS_HIGH: number = 1 << 20;
+
+/** A large value that is written step by step. Databases are numbered as at the beginning. */
+type Part = { readonly database: number; readonly slot: number; readonly key: ViewedRange };
+
+/** A big string, pinned so that it can be written without holding a lock. */
+type Big = {
+  readonly database: number;
+  readonly expiryMs: number;
+  readonly key: Uint8Array;
+  readonly rdbType: number;
+  readonly block: number;
+  readonly bytes: number;
+};
+
+/** A snapshot's state between two steps; enough for another thread to continue it. */
+export type Progress = {
+  readonly left: number[];
+  readonly parts: Part[];
+  readonly isPartBegun: boolean;
+  readonly sized: Set<number>;
+};
+
+export class Snapshot {
+  isBegun = false;
+  /** Keys written so far. */
+  keys = 0;
+  private readonly store: Store;
+  private readonly locks: ShardLocks;
+  private readonly choice: KeyChoice;
+  private left: number[] = [];
+  /** The current shard's large values that are waiting to be written. */
+  private parts: Part[] = [];
+  private readonly bigs: Big[] = [];
+  /** The first of `parts` is partly written. */
+  isPartBegun = false;
+  /** Another thread has begun the snapshot, and will end it. */
+  private isHelping = false;
+  private database = -1;
+  /** Databases whose sizes are already in the file. */
+  private sized: Set<number> = new Set();
+
+  constructor(store: Store, locks: ShardLocks, choice: KeyChoice = ALL_KEYS) {
+    this.choice = choice;
+    this.store = store;
+    this.locks = locks;
+  }
+
+  /** All shards are locked, and no other snapshot is under way. `keptMax` bytes may be kept. */
+  begin(keptMax: number): void {
+    this.isBegun = true;
+    const { control, shards } = this.store;
+    control[H_KEPT_MAX] = Math.min(Math.floor(keptMax / 8), 2 ** 32 - 1) | 0;
+    for (let shard = 0; shard < shards; shard++) {
+      const row = shardRow(shard);
+      const end = this.store.firstSlot(shard + 1);
+      const first = this.chosenFrom(this.store.firstSlot(shard), end);
+      if (first === end) continue;
+      control[row + S_SAVED_SLOT] = first;
+      control[row + S_SAVED_DATABASE] = 0;
+      control[row + S_SAVED_HASH] = 0;
+      control[row + S_SAVED_CLAIM] = 0;
+      control[row + S_INTEREST] = control[row + S_INTEREST]! | KEEPING;
+      this.left.push(shard);
+    }
+    if (this.isDone) return;
+    this.store.kept.tables.begin();
+    holdForSnapshot(this.store, Number.isFinite(keptMax));
+    Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
+  }
+
+  /**
+   * Returns the state for a new helper thread, which takes over the pending large values. Once all
+   * helpers are done, further steps here find nothing to write and end the snapshot.
+   */
+  handOver(): Progress {
+    const { isPartBegun, left, parts, sized } = this;
+    this.parts = [];
+    this.isPartBegun = false;
+    return { isPartBegun, left, parts, sized };
+  }
+
+  help(progress: Progress): void {
+    Object.assign(this, progress);
+    this.isBegun = true;
+    this.isHelping = true;
+  }
+
+  /** Forces a database selector, since another thread's keys may precede the next key. */
+  forgetDatabase(): void {
+    this.database = -1;
+  }
+
+  get hasParts(): boolean {
+    return this.parts.length > 0;
+  }
+
+  /** Leaves the current shard for later, if possible. */
+  turnToNextShard(): void {
+    if (!this.hasParts && this.left.length > 1) this.left.push(this.left.shift()!);
+  }
+
+  /** The first chosen slot in `first..end`, else `end`. */
+  private chosenFrom(first: number, end: number): number {
+    let slot = first;
+    while (slot < end && !this.choice.hasSlot(slot)) slot++;
+    return slot;
+  }
+
+  get shardsLeft(): number {
+    return this.left.length;
+  }
+
+  get isDone(): boolean {
+    return this.isBegun && this.left.length === 0;
+  }
+
+  /** Why the snapshot cannot complete, or "". */
+  get problem(): string {
+    const state = Atomics.load(this.store.control, H_SNAPSHOT);
+    if (state === SNAPSHOT_RUNS || this.left.length === 0) return "";
+    return state === SNAPSHOT_REPLACED ? REPLACED : KEEPS_TOO_MUCH;
+  }
+
+  /** Writes some keys of one shard. Returns false if the shard is busy, and moves on if it can. */
+  step(to: RdbWriter): boolean {
+    if (!this.hasParts) this.putUrgentFirst();
+    const { control } = this.store;
+    const shard = this.left[0]!;
+    const row = shardRow(shard);
+    let isContended = true;
+    let hasStepped = false;
+    this.locks.tryShard(shard, () => {
+      if (control[row + S_SAVED_CLAIM] !== 0 && !this.hasParts) return;
+      hasStepped = true;
+      // A writer may have failed the snapshot under a lock; no old values are kept after that.
+      const isFinished = this.problem === "" && this.stepLocked(shard, to);
+      control[row + S_SAVED_CLAIM] = this.hasParts ? 1 : 0;
+      if (isFinished) this.leaveShard();
+      // The next step would retake the lock before a waiting thread wakes up.
+      isContended = !isFinished && isAwaited(control, row);
+    });
+    if (this.bigs.length > 0) this.writeBigs(to);
+    if (isContended) this.turnToNextShard();
+    return hasStepped;
+  }
+
+  /** Prefers a shard whose value a writer waits for; then, if much is kept, one with kept keys. */
+  private putUrgentFirst(): void {
+    const { control, kept } = this.store;
+    const high = Math.min(KEPT_UNITS_HIGH, (control[H_KEPT_MAX]! >>> 0) / 2);
+    let at = control[H_KEPT_WAITING] === 0 ? -1 : this.findShard(S_KEPT_WANTED);
+    if (at < 0 && kept.units > high) at = this.findShard(S_KEPT_UNWRITTEN);
+    if (at > 0) this.left.unshift(...this.left.splice(at, 1));
+  }
+
+  private findShard(word: number): number {
+    return this.left.findIndex((shard) => this.store.control[shardRow(shard) + word] !== 0);
+  }
+
+  /** The first shard is finished, and still locked. */
+  private leaveShard(): void {
+    this.left.shift();
+    if (!this.isDone || this.isHelping) return;
+    this.store.kept.tables.end((block, keys) => addGarbage(this.store, block, keys));
+    holdForSnapshot(this.store, false);
+    Atomics.store(this.store.control, H_SNAPSHOT, SNAPSHOT_NONE);
+  }
+
+  /** Returns true when the shard is finished. */
+  private stepLocked(shard: number, to: RdbWriter): boolean {
+    const { control } = this.store;
+    const row = shardRow(shard);
+    const part = this.parts[0];
+    if (part !== undefined) {
+      if (this.stepPart(shard, part, to)) this.parts.shift();
+    } else if (control[row + S_KEPT_WANTED] !== 0) {
+      this.takeWanted(row);
+    } else if ((control[row + S_INTEREST]! & KEEPING) === 0) {
+      return this.writeKept(shard, to) && this.freeRows(shard);
+    } else if (this.writeKept(shard, to) && this.walk(shard, row, to)) {
+      control[row + S_INTEREST] = control[row + S_INTEREST]! & ~KEEPING;
+    }
+    return false;
+  }
+
+  private takeWanted(at: number): void {
+    const { control, kept } = this.store;
+    const row = control[at + S_KEPT_WANTED]!;
+    control[at + S_KEPT_WANTED] = 0;
+    if (kept.isChosen(row, this.choice)) this.addPart(kept.databaseOf(row), kept.keyOf(row));
+    else kept.setCursor(row, SAVED);
+  }
+
+  private addPart(database: number, name: Uint8Array): void {
+    const source = name.slice();
+    const key = { source, view: new DataView(source.buffer), start: 0, end: source.length };
+    this.parts.push({ database, slot: keySlot(source, 0, source.length), key });
+  }
+
+  /** Continues in slot, database and hash order. Returns true at the end of the shard. */
+  private walk(shard: number, row: number, to: RdbWriter): boolean {
+    const { control, databases, kept, table } = this.store;
+    const end = this.store.firstSlot(shard + 1);
+    const last = databases.findLastIndex((db) => kept.tables.hasTables(db.index));
+    let slot = control[row + S_SAVED_SLOT]!;
+    let index = control[row + S_SAVED_DATABASE]!;
+    let hash = control[row + S_SAVED_HASH]! >>> 0;
+    let left = KEYS_PER_LOCK;
+    const visit = (pointer: number): void => {
+      left--;
+      this.meet(shard, index, pointer, to);
+    };
+    for (let looks = 0; slot < end && looks < SLOTS_PER_LOCK; looks++) {
+      if (left <= 0 || this.parts.length > 0 || this.bigs.length > 0) break;
+      hash = scanUnordered(table, kept.tables.rootOf(index, slot), hash, BYTES_PER_SCAN, visit);
+      if (hash < HASH_END) continue;
+      hash = 0;
+      index = index < last ? this.nextDatabase(index) : 0;
+      if (index === 0) slot = this.chosenFrom(slot + 1, end);
+    }
+    control[row + S_SAVED_SLOT] = slot;
+    control[row + S_SAVED_DATABASE] = index;
+    control[row + S_SAVED_HASH] = hash | 0;
+    // Until a large value is fully written, a command that changes it must keep the rest.
+    return slot === end && this.parts.length === 0;
+  }
+
+  /** The next database that has keys at all, or 0 after the last one. */
+  private nextDatabase(index: number): number {
+    const { databases, kept } = this.store;
+    let next = index + 1;
+    while (next < databases.length && !kept.tables.hasTables(next)) next++;
+    return next === databases.length ? 0 : next;
+  }
+
+  /** Writes a key that the walk meets, unless it was changed since the beginning. */
+  private meet(shard: number, database: number, p: number, to: RdbWriter): void {
+    const { control, kept } = this.store;
+    const db = kept.tables.databaseOf(database);
+    const source = db.bytesOf(p);
+    const start = db.keyAt(p);
+    const end = start + db.keyLength(p);
+    if (!this.choice.hasName(source, start, end)) return;
+    const kind = db.kindOf(p);
+    const view = db.viewOf(p);
+    const hasRows = control[shardRow(shard) + S_KEPT] !== 0;
+    if (isLarge(kind) || (hasRows && kept.filter.mayHave(shard, view, start, end))) {
+      if (kept.find(shard, database, { source, view, start, end }) !== 0) return;
+    }
+    if (isLarge(kind)) {
+      kept.add(shard, NOT_BEGUN);
+      this.addPart(database, source.subarray(start, end));
+      return;
+    }
+    this.keys++;
+    if (isBig(kind)) {
+      this.pinBig(db, database, p, source.slice(start, end));
+      return;
+    }
+    this.select(database, to);
+    if (kind !== STRING_BYTES) {
+      saveKey(db, p, to);
+      return;
+    }
+    // Bypasses `saveKey`: V8 compiles each of its layers with all callees, in every snapshot
+    // thread.
+    writeKey(to, db.expiryOf(p), RDB_STRING, source, start, end);
+    to.string(source, end, end + db.valueLength(p));
+  }
+
+  private pinBig(db: Database, database: number, p: number, key: Uint8Array): void {
+    const block = db.blockOf(p);
+    pin(this.store.heap, block);
+    const bytes = db.valueLength(p);
+    const rdbType = db.typeOf(p).rdbType!(db, p);
+    this.bigs.push({ database, rdbType, expiryMs: db.expiryOf(p), key, block, bytes });
+  }
+
+  /** No lock is held. */
+  private writeBigs(to: RdbWriter): void {
+    const { heap } = this.store;
+    for (const { block, bytes, database, expiryMs, key, rdbType } of this.bigs.splice(0)) {
+      this.select(database, to);
+      writeKey(to, expiryMs, rdbType, key, 0, key.length);
+      const start = bigStart(block);
+      const source = heap.u8[block >>> CHUNK_SHIFT]!;
+      if (rdbType === RDB_STRING) to.string(source, start, start + bytes);
+      else writeJsonValue(to, source, start, start + bytes);
+      unpin(heap, block);
+    }
+  }
+
+  /** Writes a step of a large value. True at its end. */
+  private stepPart(shard: number, { database, key, slot }: Part, to: RdbWriter): boolean {
+    const { heap, kept, table } = this.store;
+    const row = kept.find(shard, database, key);
+    // Memory ran out, so the snapshot has failed.
+    if (row === 0) return true;
+    const cursor = kept.cursorOf(row);
+    if (!this.isPartBegun) {
+      this.select(database, to);
+      this.keys++;
+    }
+    if (cursor === SAVED) {
+      // A writer kept the unwritten rest of the value before changing it.
+      this.isPartBegun = false;
+      this.writeBlock(row, to);
+      kept.dropBlock(shard, row);
+      return true;
+    }
+    const db = kept.tables.databaseOf(database);
+    const hash = table.hash(key.view, key.start, key.end);
+    const p = table.find(kept.tables.rootOf(database, slot), hash, key.view, key.start, key.end);
+    let next = SAVED;
+    if (isBig(db.kindOf(p))) {
+      this.pinBig(db, database, p, key.source);
+    } else {
+      // Another thread, with another writer, may have begun it.
+      if (this.isPartBegun) beginValue(db, p, to);
+      else saveKeyHead(db, p, to);
+      next = db.typeOf(p).save!(db, p, to, this.isPartBegun ? cursor : 0);
+    }
+    this.isPartBegun = next !== SAVED;
+    heap.work.visited(KEYS_PER_LOCK);
+    kept.setCursor(row, next);
+    return next === SAVED;
+  }
+
+  /** Writes and frees some keys that were kept. True if none are left. */
+  private writeKept(shard: number, to: RdbWriter): boolean {
+    const { kept } = this.store;
+    for (let n = 0; n < KEYS_PER_LOCK; n++) {
+      const row = kept.takeUnwritten(shard);
+      if (row === 0) return true;
+      if (kept.blockOf(row) !== 0 && kept.isChosen(row, this.choice)) {
+        this.select(kept.databaseOf(row), to);
+        this.writeBlock(row, to);
+        this.keys++;
+      }
+      kept.dropBlock(shard, row);
+    }
+    return false;
+  }
+
+  /** Frees some rows of a shard that is not needed any more. True if none are left. */
+  private freeRows(shard: number): boolean {
+    const { control, heap, kept } = this.store;
+    const root = shardRow(shard) + S_KEPT;
+    const freed = dismantle(kept.rows.table, shard, control, root, ROWS_PER_LOCK, (row) => {
+      kept.dropBlock(shard, row);
+      heap.free(shard, row);
+    });
+    return freed < ROWS_PER_LOCK;
+  }
+
+  private writeBlock(row: number, to: RdbWriter): void {
+    const { heap, kept } = this.store;
+    const block = kept.blockOf(row);
+    if (block === 0) return;
+    const start = (block & UNIT_MASK) << 3;
+    to.raw(heap.u8[block >>> CHUNK_SHIFT]!, start, start + kept.bytesOf(row));
+  }
+
+  private select(index: number, to: RdbWriter): void {
+    if (index === this.database) return;
+    this.database = index;
+    if (this.sized.has(index)) {
+      writeSelect(to, index);
+      return;
+    }
+    this.sized.add(index);
+    const db = this.store.kept.tables.databaseOf(index);
+    let keys = 0;
+    let expires = 0;
+    for (let shard = 0; shard < this.store.shards; shard++) {
+      keys += db.tables.shardKeys(shard);
+      expires += db.tables.shardExpires(shard);
+    }
+    writeDatabase(to, index, keys, expires);
+  }
+
+  /** Frees the kept values, a few per call. Returns true once all are gone. */
+  giveUp(): boolean {
+    const { control } = this.store;
+    const shard = this.left[0];
+    if (shard === undefined) return true;
+    const row = shardRow(shard);
+    const got = this.locks.tryShard(shard, () => {
+      control[row + S_INTEREST] = control[row + S_INTEREST]! & ~KEEPING;
+      control[row + S_KEPT_WANTED] = 0;
+      control[row + S_KEPT_UNWRITTEN] = 0;
+      if (this.freeRows(shard)) this.leaveShard();
+    });
+    if (!got) this.left.push(this.left.shift()!);
+    return this.isDone;
+  }
+}
