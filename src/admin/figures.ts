@@ -28,13 +28,13 @@ import type { StatName } from "../observe/counters.ts";
 import type { Histogram } from "../observe/latency-histogram.ts";
 import { ownerRow, threadOfRow } from "../observe/rows.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
+import type { Standing } from "../server/threads/role-view.ts";
 import {
   newLockCounters,
   type SharedState,
   type ThreadView,
   viewShared,
 } from "../server/threads/shared-state.ts";
-import type { Standing } from "../server/threads/standing.ts";
 import type { TopologyNode } from "../topology/slot-map.ts";
 
 export type FigureSource = {

@@ -23,7 +23,7 @@ import {
   type ClusterPort,
   IS_ENDING,
   type Spread,
-} from "../server/threads/cluster-port.ts";
+} from "../server/threads/cluster-rpc.ts";
 import { clientPort } from "../topology/cluster-map.ts";
 import { type LeaseEnd, NO_LEASE, SERVING_LEASE, storeLease } from "../topology/lease.ts";
 import { Tenure } from "../topology/tenure.ts";

@@ -8,9 +8,9 @@
 import type { Args } from "../base/args.ts";
 import { parseDouble } from "../base/double.ts";
 import type { Database } from "../keyspace/database.ts";
-import { isKeyHeld } from "../keyspace/held.ts";
-import { I_FIRST } from "../keyspace/interest.ts";
+import { isKeyHeld } from "../keyspace/migrating-keys.ts";
 import type { WaitingClient } from "../keyspace/waiters.ts";
+import { I_FIRST } from "../keyspace/watched-keys.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { Reply } from "../protocol/reply.ts";
 import { redirectOf } from "../topology/redirect.ts";

@@ -3,7 +3,7 @@
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/files/disk.ts";
-import { isAnyMigrating } from "../keyspace/held.ts";
+import { isAnyMigrating } from "../keyspace/migrating-keys.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import { isScriptLate, killLateReads } from "../server/dispatch/running-script.ts";
 import type { AppendOnly } from "./aof/append-only.ts";

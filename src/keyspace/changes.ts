@@ -9,8 +9,8 @@ import { H_FLUSHES, S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts"
 import { statIndex } from "../observe/counters.ts";
 import type { StoreContext } from "./context.ts";
 import { INDEXED, outdateIndexes } from "./index-hooks.ts";
-import { I_FIRST, INTEREST_KEYS } from "./interest.ts";
 import type { Records } from "./records.ts";
+import { I_FIRST, INTEREST_KEYS } from "./watched-keys.ts";
 
 export const DIRTY: number = statIndex("dirty");
 

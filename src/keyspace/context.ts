@@ -27,10 +27,10 @@ import {
   lruClock,
 } from "./eviction/last-use.ts";
 import type { IndexHooks } from "./index-hooks.ts";
-import { Interest } from "./interest.ts";
 import { KeyArgs } from "./key-args.ts";
 import { defaultThresholds, type Thresholds } from "./thresholds.ts";
 import { type ReadyKey, Waiters } from "./waiters.ts";
+import { Interest } from "./watched-keys.ts";
 
 const BULK_MAX: number = 512 << 20;
 

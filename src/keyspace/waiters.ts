@@ -16,7 +16,7 @@
 import type { Args } from "../base/args.ts";
 import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT, S_AWAITED_KEYS, UNIT_MASK } from "../memory/layout.ts";
-import { I_FIRST, I_LAST, type Interest } from "./interest.ts";
+import { I_FIRST, I_LAST, type Interest } from "./watched-keys.ts";
 
 const NEXT = 0;
 const ROW = 1;

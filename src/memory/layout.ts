@@ -103,7 +103,7 @@ export const H_JOURNAL_LOCK = 225;
 export const H_SLOT_ROWS = 142;
 /** Clients that subscribe to something, in all threads. */
 export const H_LISTENERS = 146;
-/** Not 0 while writes to some keys must wait: see `keyspace/held.ts`. */
+/** Not 0 while writes to some keys must wait: see `keyspace/migrating-keys.ts`. */
 export const H_HELD = 150;
 /** Raised whenever a database is emptied or swapped. */
 export const H_FLUSHES = 158;

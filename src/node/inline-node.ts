@@ -15,7 +15,7 @@ import type { World } from "../env/world.ts";
 import { STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import type { Waiting } from "../memory/lock.ts";
 import { newHistoryId } from "../replication/history.ts";
-import type { ClusterEndpoint } from "../server/threads/cluster-port.ts";
+import type { ClusterEndpoint } from "../server/threads/cluster-rpc.ts";
 import type { MemberPlan } from "../server/threads/coordinator.ts";
 import { LISTEN } from "../server/threads/rpc.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";

@@ -17,7 +17,7 @@ import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
 import { ReplicationStatus } from "../observe/replication-status.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
-import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-port.ts";
+import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-rpc.ts";
 import type { MemberPlan } from "../server/threads/coordinator.ts";
 import { handOverBeforeShutdown, handOverOnLogFailure, ownerOfScopes } from "./hand-over.ts";
 

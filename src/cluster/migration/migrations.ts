@@ -20,7 +20,7 @@ import { CLUSTERDOWN } from "../../protocol/errors.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { loginWords } from "../../replication/handshake.ts";
 import { Peers } from "../../server/peers.ts";
-import type { ClusterThreads } from "../../server/threads/cluster-port.ts";
+import type { ClusterThreads } from "../../server/threads/cluster-rpc.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";

@@ -6,7 +6,7 @@
 import type { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { heldVersion } from "../../keyspace/held.ts";
+import { heldVersion } from "../../keyspace/migrating-keys.ts";
 import { beginValue } from "../../keyspace/save-key.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
 import { requestBytes } from "../../protocol/request.ts";

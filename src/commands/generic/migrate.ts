@@ -5,7 +5,7 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/held.ts";
+import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/migrating-keys.ts";
 import { NOT_AN_INTEGER, OOM, oneLine, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request.ts";

@@ -5,8 +5,8 @@
 
 import { keySlot } from "../../base/crc16.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { isAnyMigrating } from "../../keyspace/held.ts";
 import { KeyArgs } from "../../keyspace/key-args.ts";
+import { isAnyMigrating } from "../../keyspace/migrating-keys.ts";
 import { SLOTS } from "../../limits.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import {

@@ -5,8 +5,8 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { I_VERSION, I_WATCHERS } from "../../keyspace/interest.ts";
 import type { Store } from "../../keyspace/store.ts";
+import { I_VERSION, I_WATCHERS } from "../../keyspace/watched-keys.ts";
 import { S_WATCHED_KEYS } from "../../memory/layout.ts";
 import type { Session } from "../session.ts";
 import { soonUnderShard } from "../under-shard.ts";

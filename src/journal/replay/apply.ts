@@ -14,9 +14,9 @@ import {
   type ParserLimits,
 } from "../../protocol/parser.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
-import { Ahead } from "../../server/dispatch/ahead.ts";
 import type { Dispatcher } from "../../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../../server/dispatch/outcome.ts";
+import { Ahead } from "../../server/dispatch/read-ahead.ts";
 import type { ApplySession } from "./apply-session.ts";
 import { type ParallelReplay, RUN_BYTES_MIN } from "./parallel-replay.ts";
 import { stopsReplay } from "./replay-errors.ts";

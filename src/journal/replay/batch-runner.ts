@@ -5,7 +5,7 @@ import { copyBytes } from "../../base/bytes.ts";
 import { DIRTY } from "../../keyspace/changes.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.ts";
-import { Ahead } from "../../server/dispatch/ahead.ts";
+import { Ahead } from "../../server/dispatch/read-ahead.ts";
 import type { PersistenceParts } from "../../server/persistence.ts";
 import { ApplySession } from "./apply-session.ts";
 import { NONE, REQUEST_BYTES_MAX, ReplayBatch } from "./replay-batch.ts";

@@ -5,9 +5,9 @@
  */
 
 import type { Done } from "../../env/files/disk.ts";
-import { holdForSnapshot } from "../../keyspace/held.ts";
 import { SNAPSHOT_NONE } from "../../keyspace/kept-values.ts";
 import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
+import { holdForSnapshot } from "../../keyspace/migrating-keys.ts";
 import { H_KEPT_WAITING, H_SNAPSHOT } from "../../memory/layout.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";

@@ -14,7 +14,6 @@ import { keySlot } from "../../base/crc16.ts";
 import { bigStart, pin, unpin } from "../../keyspace/big-string.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { addGarbage, type ShardLocks } from "../../keyspace/flush.ts";
-import { holdForSnapshot } from "../../keyspace/held.ts";
 import {
   KEEPING,
   NOT_BEGUN,
@@ -23,6 +22,7 @@ import {
   SNAPSHOT_RUNS,
 } from "../../keyspace/kept-values.ts";
 import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
+import { holdForSnapshot } from "../../keyspace/migrating-keys.ts";
 import { beginValue, saveKey, saveKeyHead } from "../../keyspace/save-key.ts";
 import type { Store } from "../../keyspace/store.ts";
 import {

@@ -38,9 +38,9 @@ import {
 import { BIG_BLOCK_LOOSE, BIG_BLOCK_ORPHAN, bigCapacity } from "../big-string.ts";
 import type { Database } from "../database.ts";
 import { dueTime, isMissed } from "../expiry.ts";
-import { I_FIRST } from "../interest.ts";
 import { unitsOfValue, V_KIND, V_NEXT, valueWord } from "../large-value.ts";
 import { SIDE_TABLES } from "../side-table.ts";
+import { I_FIRST } from "../watched-keys.ts";
 import { type HeapCheck, hex, reach, unitsAt } from "./marks.ts";
 
 type Found = { keys: number; expires: number; units: number };

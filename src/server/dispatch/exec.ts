@@ -43,7 +43,7 @@ import {
 } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { beginsWrites, Route, routingOf } from "./routing.ts";
-import type { Serving } from "./serving.ts";
+import type { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 /** A transaction has these flags only if all its commands do. */

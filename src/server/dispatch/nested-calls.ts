@@ -17,11 +17,11 @@ import { FLAG_FAST, FLAG_READONLY, FLAG_WRITE } from "../../commands/flags.ts";
 import { KeyList } from "../../commands/key-specs.ts";
 import type { Session } from "../../commands/session.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { isAnyMigrating, isKeyHeld } from "../../keyspace/held.ts";
+import { isAnyMigrating, isKeyHeld } from "../../keyspace/migrating-keys.ts";
 import { H_SNAPSHOT } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
-import { type EachShard, setScope } from "./each.ts";
+import { type EachShard, setScope } from "./each-shard.ts";
 import { Route, redirectOfKeys, routingOf } from "./routing.ts";
 
 /** True if a call is about keys that its arguments name, though it may lock more than those. */

@@ -40,7 +40,7 @@ import { refusalInScript } from "./permissions.ts";
 import { beginsWrites } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
 import { SCRIPT_CROSSSLOT, ScriptKeys } from "./script-keys.ts";
-import type { Serving } from "./serving.ts";
+import type { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 const MINUS = 45;

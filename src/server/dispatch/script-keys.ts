@@ -7,7 +7,7 @@ import type { Command } from "../../commands/command.ts";
 import { FLAG_WRITE } from "../../commands/flags.ts";
 import type { KeyList } from "../../commands/key-specs.ts";
 import type { Session } from "../../commands/session.ts";
-import { isKeyMigrating } from "../../keyspace/held.ts";
+import { isKeyMigrating } from "../../keyspace/migrating-keys.ts";
 import { CROSSSLOT } from "../../protocol/errors.ts";
 import { ROUTE_CHANNEL } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";

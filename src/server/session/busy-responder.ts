@@ -14,8 +14,8 @@ import { splitInline } from "../../protocol/inline.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
 import { ABORTED, breakTransaction } from "../dispatch/admission.ts";
-import { isHttp } from "../dispatch/naming.ts";
 import { refusalFor } from "../dispatch/permissions.ts";
+import { isHttp } from "../dispatch/resolve-command.ts";
 import type { ClientSession } from "./client-session.ts";
 
 /** The responder stops reading from a session whose backlog reaches this size. */

@@ -14,9 +14,9 @@ import type { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request-bytes.ts";
 import { FAST_ARGS_MAX, ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.ts";
 import { breakTransaction, endAsking } from "../dispatch/admission.ts";
-import type { Ahead } from "../dispatch/ahead.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { AGAIN, DONE, PARKED } from "../dispatch/outcome.ts";
+import type { Ahead } from "../dispatch/read-ahead.ts";
 import type { SessionInput } from "./input.ts";
 import { sizeRefusal } from "./request-size.ts";
 

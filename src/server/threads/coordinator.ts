@@ -17,7 +17,7 @@ import {
   HAND_OVER,
   JOB,
   SPREAD,
-} from "./cluster-port.ts";
+} from "./cluster-rpc.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import { type Answer, type Question, RpcClient, RpcServer } from "./rpc.ts";
 import type { SharedState } from "./shared-state.ts";

@@ -34,7 +34,7 @@ import type { ClientSession } from "../session/client-session.ts";
 import { Monitors } from "../session/monitors.ts";
 import { Pause } from "../session/pause.ts";
 import { SessionRegistry } from "../session/registry.ts";
-import { CLUSTER, HAND_OVER, IS_ENDING, JOB, QUORUM, SPREAD, type Spread } from "./cluster-port.ts";
+import { CLUSTER, HAND_OVER, IS_ENDING, JOB, QUORUM, SPREAD, type Spread } from "./cluster-rpc.ts";
 import { ControlLog } from "./control-log.ts";
 import { Housekeeper } from "./housekeeper.ts";
 import { Housekeeping } from "./housekeeping.ts";

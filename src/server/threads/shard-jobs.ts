@@ -4,8 +4,8 @@
  * only later jobs for the same slots.
  */
 
-import { isAnyMigrating } from "../../keyspace/held.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
+import { isAnyMigrating } from "../../keyspace/migrating-keys.ts";
 import { keysOfSlot } from "../../keyspace/walk.ts";
 import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";

@@ -37,9 +37,9 @@ import type { Connected } from "./listeners.ts";
 import { bindAll } from "./listeners.ts";
 import { processTitle } from "./process-title.ts";
 import { relayClient } from "./relayed-clients.ts";
+import { Standing } from "./role-view.ts";
 import { LISTEN } from "./rpc.ts";
 import { newLockCounters, type SharedState } from "./shared-state.ts";
-import { Standing } from "./standing.ts";
 import { WATCH_MS, Watchdog } from "./watchdog.ts";
 import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker.ts";
 

@@ -11,7 +11,7 @@ import type { Args } from "../base/args.ts";
 import { H_HELD } from "../memory/layout.ts";
 import type { StoreContext } from "./context.ts";
 import type { Database } from "./database.ts";
-import { I_HELD, I_VERSION } from "./interest.ts";
+import { I_HELD, I_VERSION } from "./watched-keys.ts";
 
 const BY_SNAPSHOT: number = 1 << 30;
 

@@ -14,7 +14,7 @@ import { shardRow } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { PAUSE } from "../../search/traversal.ts";
 import type { ThreadContext } from "../context.ts";
-import { NOT_QUIET, runWhenQuiet } from "./quiet.ts";
+import { NOT_QUIET, runWhenQuiet } from "./await-writes.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 const LAST_SLOT = SLOTS - 1;
