@@ -26,3 +26,10 @@ test("constants are for everybody, entries and the layers apart for nobody below
   assert.equal(isAllowed("src/client/view.ts", "../server/context.ts"), false);
   assert.equal(isAllowed("src/testing/server.ts", "../server/context.ts"), true);
 });
+
+test("the product may not import the support code of tests", () => {
+  const line = 'import { makeHeap } from "../memory/test-heap.ts";';
+  assert.equal(checkLayers("src/keyspace/store.ts", line).length, 1);
+  assert.deepEqual(checkLayers("src/keyspace/store.test.ts", line), []);
+  assert.deepEqual(checkLayers("src/keyspace/test-store.ts", line), []);
+});

@@ -52,9 +52,14 @@ function mayImport(from: string, to: string): boolean {
   return (STEP_OF.get(to) ?? STEPS.length) < step;
 }
 
-/** Imports of the source at `path` that go up, or to the side. */
+/** Support code of tests lies among the source as `test-<subject>.ts`. */
+function isTestSupport(path: string): boolean {
+  return posix.basename(path).startsWith("test-");
+}
+
+/** Imports of the source at `path` that go up, to the side, or to the support code of tests. */
 export function checkLayers(path: string, content: string): Problem[] {
-  if (!path.startsWith("src/") || path.endsWith(".test.ts") || /\/test-[^/]*$/.test(path)) {
+  if (!path.startsWith("src/") || path.endsWith(".test.ts") || isTestSupport(path)) {
     return [];
   }
   const from = roomOf(path);
@@ -62,6 +67,10 @@ export function checkLayers(path: string, content: string): Problem[] {
   content.split("\n").forEach((text, index) => {
     const target = /\b(?:from|import) "(\.{1,2}\/[^"]+)"/.exec(text)?.[1];
     if (target === undefined) return;
+    if (isTestSupport(target)) {
+      problems.push({ line: index + 1, text: `only tests may import ${target}` });
+      return;
+    }
     const to = roomOf(posix.join(posix.dirname(path), target));
     if (mayImport(from, to)) return;
     const remedy = "move the shared part down, or have the higher layer pass it in";

@@ -14,7 +14,6 @@ import { emptyDatabase, freeGarbageSlice } from "../../src/keyspace/flush.ts";
 import { makeRoots } from "../../src/keyspace/roots.ts";
 import { Store } from "../../src/keyspace/store.ts";
 import type { Heap } from "../../src/memory/heap.ts";
-import { MIB, newHeaps } from "../../src/memory/heap-test-support.ts";
 import {
   DATABASE_ROW_WORDS,
   DATABASES_AT,
@@ -24,6 +23,7 @@ import {
   LOCK_WORD,
 } from "../../src/memory/layout.ts";
 import { FREE } from "../../src/memory/lock.ts";
+import { MIB, newHeaps } from "../../src/memory/test-heap.ts";
 import { Stats, statsBytes } from "../../src/observe/counters.ts";
 import { type Body, type Fault, Machine, type Scheduler, type StepThread } from "./machine.ts";
 import { everyOrder, randomScheduler } from "./schedulers.ts";

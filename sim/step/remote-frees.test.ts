@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MIB, newHeaps, unitsUsed } from "../../src/memory/heap-test-support.ts";
 import { CHUNK_SHIFT, P_KIND, S_REMOTE_FREE, shardRow } from "../../src/memory/layout.ts";
+import { MIB, newHeaps, unitsUsed } from "../../src/memory/test-heap.ts";
 import { type Body, type Fault, Machine, type Scheduler } from "./machine.ts";
 import { everyOrder, randomScheduler } from "./schedulers.ts";
 

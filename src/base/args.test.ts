@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Args } from "./args.ts";
-import { argsOf } from "./args-test-support.ts";
 import { int64 } from "./int64.ts";
+import { argsOf } from "./test-args.ts";
 
 test("arguments are compared, shown and copied", () => {
   const args = argsOf("Set", "k\xff", "");

@@ -1,7 +1,7 @@
 /** Keys that are spelled like a command's own options are still found, and nothing else is. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { argsOf } from "../base/args-test-support.ts";
+import { argsOf } from "../base/test-args.ts";
 import { COMMANDS } from "./all.ts";
 import type { Argument } from "./grammar.ts";
 import { KeyList } from "./key-specs.ts";

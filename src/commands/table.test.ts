@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { argsOf } from "../base/args-test-support.ts";
 import { Random } from "../base/random.ts";
+import { argsOf } from "../base/test-args.ts";
 import {
   type Command,
   LOCKS_ALL,

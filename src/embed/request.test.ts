@@ -1,7 +1,7 @@
 /** What a request takes of arguments that change while they are taken. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MIB, newHeaps } from "../memory/heap-test-support.ts";
+import { MIB, newHeaps } from "../memory/test-heap.ts";
 import { ADMITTED } from "../protocol/parser.ts";
 import { commandName, RequestWriter } from "./request.ts";
 

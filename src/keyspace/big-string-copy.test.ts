@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Heap } from "../memory/heap.ts";
-import { MIB, newControl, poolHosts } from "../memory/heap-test-support.ts";
 import { CHUNK_SHIFT, H_LARGE_UNITS, H_SPANS_LIMIT, UNIT_MASK } from "../memory/layout.ts";
+import { MIB, newControl, poolHosts } from "../memory/test-heap.ts";
 import { BIG_BLOCK_ORPHAN, bigStart, isLoose, isPinned, makeBigBlock } from "./big-string.ts";
 import { BlockCopy } from "./big-string-copy.ts";
 

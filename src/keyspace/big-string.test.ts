@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CHUNK_BYTES_MAX } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
-import { chunkCount, MIB, newHeaps, unitsUsed } from "../memory/heap-test-support.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
+import { chunkCount, MIB, newHeaps, unitsUsed } from "../memory/test-heap.ts";
 import {
   BIG_BLOCK_LOOSE,
   BIG_BLOCK_ORPHAN,

@@ -6,7 +6,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Random, seedText, testSeed } from "../../test/support/random.ts";
 import type { Heap } from "./heap.ts";
-import { MIB, newHeaps, unitsUsed } from "./heap-test-support.ts";
 import {
   CHUNK_SHIFT,
   H_GARBAGE,
@@ -30,6 +29,7 @@ import {
   SLAB_PAGES,
   SLAB_UNITS,
 } from "./size-classes.ts";
+import { MIB, newHeaps, unitsUsed } from "./test-heap.ts";
 
 function heapsOf(threads: number, shards: number, checked = false): Heap[] {
   return newHeaps(threads, { shards, chunkBytes: 16 * MIB, checked });

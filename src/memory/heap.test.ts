@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { seedText, testSeed } from "../../test/support/random.ts";
 import { Random } from "../base/random.ts";
 import { Heap } from "./heap.ts";
-import { MIB, newControl, poolHosts, unitsUsed } from "./heap-test-support.ts";
 import { CHUNK_SHIFT, H_SPANS_LIMIT, H_SPANS_USED, UNIT_MASK } from "./layout.ts";
+import { MIB, newControl, poolHosts, unitsUsed } from "./test-heap.ts";
 
 const anyBuffer = (bytes: number): SharedArrayBuffer => new SharedArrayBuffer(bytes);
 

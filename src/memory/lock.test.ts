@@ -35,7 +35,7 @@ import {
   THREADS,
   WORDS,
   type WorkerTask,
-} from "./lock-test-worker.ts";
+} from "./test-lock-worker.ts";
 
 /** The line under test is not the first, so that a forgotten `line +` shows. */
 const LINE = LOCK_LINE_WORDS;
@@ -231,7 +231,7 @@ async function runThreads(
   const words = new Int32Array(new SharedArrayBuffer(WORDS * 4));
   const ends = Array.from({ length: THREADS }, async (_, thread) => {
     const workerData: WorkerTask = { ...task, words, thread, seed: task.seed + thread };
-    const worker = new Worker(new URL("./lock-test-worker.js", import.meta.url), { workerData });
+    const worker = new Worker(new URL("./test-lock-worker.js", import.meta.url), { workerData });
     const [code] = await once(worker, "exit");
     assert.equal(code, 0);
   });

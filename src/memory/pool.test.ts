@@ -7,7 +7,6 @@ import { test } from "node:test";
 import { Random, seedText, testSeed } from "../../test/support/random.ts";
 import { CHUNK_BYTES_MAX, SPAN_BYTES } from "../limits.ts";
 import { Heap } from "./heap.ts";
-import { chunkCount, MIB, newControl, newHeaps, poolHosts } from "./heap-test-support.ts";
 import {
   H_FREE_SPANS,
   H_SPANS_LIMIT,
@@ -16,6 +15,7 @@ import {
   SPAN_UNIT_SHIFT,
 } from "./layout.ts";
 import type { PoolHost } from "./pool.ts";
+import { chunkCount, MIB, newControl, newHeaps, poolHosts } from "./test-heap.ts";
 
 const SPAN_UNITS = 1 << SPAN_UNIT_SHIFT;
 

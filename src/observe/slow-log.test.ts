@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { argsOf } from "../base/args-test-support.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import { Random } from "../base/random.ts";
+import { argsOf } from "../base/test-args.ts";
 import { newLockCounters } from "../server/threads/shared-state.ts";
 import { headsOfBigs, SlowLog, slowLogBytes, slowLogWords } from "./slow-log.ts";
 

@@ -9,7 +9,7 @@ import { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import { INLINE_MAX, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
-import { MIB, newHeaps, unitsUsed } from "../memory/heap-test-support.ts";
+import { MIB, newHeaps, unitsUsed } from "../memory/test-heap.ts";
 import { ADMITTED, COMPLETE, FAILED, NEED_MORE, Parser, type ParserLimits } from "./parser.ts";
 import { requestText } from "./test-request.ts";
 

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { type Random, seeded } from "../../test/support/random.ts";
 import { latin1 } from "../base/bytes.ts";
 import { OldElements } from "./old-encodings.ts";
-import { ziplist, zipmap } from "./old-encodings-test-support.ts";
+import { ziplist, zipmap } from "./test-old-encodings.ts";
 
 const old = new OldElements();
 

@@ -4,15 +4,9 @@ import { test } from "node:test";
 import { isLong } from "../../test/support/environment.ts";
 import { type Random, seeded } from "../../test/support/random.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
-import {
-  MIB,
-  newControl,
-  poolHosts,
-  RefusingHeap,
-  unitsUsed,
-} from "../memory/heap-test-support.ts";
 import { CHUNK_SHIFT } from "../memory/layout.ts";
 import type { PoolHost } from "../memory/pool.ts";
+import { MIB, newControl, poolHosts, RefusingHeap, unitsUsed } from "../memory/test-heap.ts";
 import { EndBlocks, FULL } from "./end-block.ts";
 import { Entry, EntryText, entryEnd } from "./entry.ts";
 

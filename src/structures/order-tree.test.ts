@@ -6,16 +6,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isLong } from "../../test/support/environment.ts";
 import { type Random, seeded } from "../../test/support/random.ts";
-import {
-  MIB,
-  newControl,
-  poolHosts,
-  RefusingHeap,
-  unitsUsed,
-} from "../memory/heap-test-support.ts";
 import type { PoolHost } from "../memory/pool.ts";
+import { MIB, newControl, poolHosts, RefusingHeap, unitsUsed } from "../memory/test-heap.ts";
 import { AFTER, BEFORE, OrderTree, PROBE } from "./order-tree.ts";
-import { checkTree } from "./order-tree-test-model.ts";
+import { checkTree } from "./test-order-tree-model.ts";
 
 function newHeap(): RefusingHeap {
   const [host] = poolHosts(1) as [PoolHost];

@@ -9,8 +9,8 @@ import { seedText, testSeed } from "../../test/support/random.ts";
 import { Random } from "../base/random.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
 import { codeFor, FULL_AT, homeOf, NO_EXPIRY, REMOVED, tagOf } from "./segment.ts";
-import { TableModel } from "./table-test-model.ts";
 import { eachSegment, segmentInfo } from "./table-walks.ts";
+import { TableModel } from "./test-table-model.ts";
 
 test("a tag is never that of an empty or of a removed place", () => {
   for (let hash = -70_000; hash < 70_000; hash++) {

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NO_EXPIRY } from "./segment.ts";
-import { filledTable, TableModel } from "./table-test-model.ts";
 import { depthOf, HASH_END, scanUnordered } from "./table-walks.ts";
+import { filledTable, TableModel } from "./test-table-model.ts";
 
 test("an unordered scan visits each record once, within the range that it reports", () => {
   for (const hash of [(h: number) => h, () => 99]) {

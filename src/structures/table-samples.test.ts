@@ -11,8 +11,8 @@ import {
   randomRecords,
   randomRun,
 } from "./table-samples.ts";
-import { filledTable, TableModel } from "./table-test-model.ts";
 import { eachRecord, eachSegment, segmentInfo } from "./table-walks.ts";
+import { filledTable, TableModel } from "./test-table-model.ts";
 
 /** Sum of (seen - expected)^2 / expected, and what it exceeds with a chance of one in a million. */
 function chiSquare(counts: readonly number[], draws: number): { value: number; most: number } {

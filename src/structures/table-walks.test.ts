@@ -6,8 +6,8 @@ import { test } from "node:test";
 import { seeded } from "../../test/support/random.ts";
 import type { Random } from "../base/random.ts";
 import { NO_EXPIRY } from "./segment.ts";
-import { filledTable, type TableModel } from "./table-test-model.ts";
 import { depthOf, dueRecords, eachSegment, HASH_END, scanTable } from "./table-walks.ts";
+import { filledTable, type TableModel } from "./test-table-model.ts";
 
 /** Keys whose time has come, by the model. */
 function dueKeys(model: TableModel, now: number): Set<string> {

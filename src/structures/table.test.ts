@@ -13,8 +13,8 @@ import type { Random } from "../base/random.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
 import { keyOffset, recordUnits, STRING_BYTES, STRING_INT32 } from "./record.ts";
 import { NO_EXPIRY } from "./segment.ts";
-import { type HashStub, TableModel } from "./table-test-model.ts";
 import { depthOf, dismantle, eachRecord } from "./table-walks.ts";
+import { type HashStub, TableModel } from "./test-table-model.ts";
 
 const KEYS_MAX = 3000;
 

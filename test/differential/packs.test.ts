@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { latin1 } from "../../src/base/bytes.ts";
-import { ziplist, zipmap } from "../../src/rdb/old-encodings-test-support.ts";
 import { isPayload, RdbReader } from "../../src/rdb/reader.ts";
+import { ziplist, zipmap } from "../../src/rdb/test-old-encodings.ts";
 import { RdbWriter } from "../../src/rdb/writer.ts";
 import { ENTRY_EXTRA_BYTES, Entry, EntryText, entryEnd } from "../../src/structures/entry.ts";
 import { areCanonical, countEntries } from "../../src/structures/entry-check.ts";

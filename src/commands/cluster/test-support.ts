@@ -3,9 +3,9 @@
  * the plain port (owner -1) or an owner's. No sockets and no threads.
  */
 
-import { argsOf } from "../../base/args-test-support.ts";
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes.ts";
+import { argsOf } from "../../base/test-args.ts";
 import { Config } from "../../config/config.ts";
 import { testConfigHost } from "../../config/test-host.ts";
 import { SLOTS } from "../../limits.ts";

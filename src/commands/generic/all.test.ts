@@ -1,7 +1,7 @@
 /** Replies, errors and events of the key commands, with one shard and with several. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { argsOf } from "../../base/args-test-support.ts";
+import { argsOf } from "../../base/test-args.ts";
 import { COMMANDS } from "../all.ts";
 import type { CommandSpec } from "../spec.ts";
 import { bulk, error, integer, NIL, OK, type TestStore } from "../test-store.ts";

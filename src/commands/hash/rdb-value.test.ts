@@ -12,7 +12,7 @@ import {
   restore,
   store,
 } from "../../../test/support/rdb-values.ts";
-import { ziplist, zipmap } from "../../rdb/old-encodings-test-support.ts";
+import { ziplist, zipmap } from "../../rdb/test-old-encodings.ts";
 import { bulk, OK } from "../test-store.ts";
 
 /** Unix milliseconds of the fields that have a time in the payloads below. */

@@ -11,7 +11,7 @@ import {
   restore,
   store,
 } from "../../../test/support/rdb-values.ts";
-import { ziplist } from "../../rdb/old-encodings-test-support.ts";
+import { ziplist } from "../../rdb/test-old-encodings.ts";
 import { freeGarbage } from "../generic/test-keys.ts";
 import { bulk, OK } from "../test-store.ts";
 import { RDB_LISTPACKS } from "./rdb-value.ts";

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { argsOf } from "../../base/args-test-support.ts";
+import { argsOf } from "../../base/test-args.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { CONNECTION_COMMANDS } from "../connection/all.ts";
 import { int, key, multiple, opt, str } from "../grammar.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakeSource } from "../../../test/support/config-source.ts";
-import { argsOf } from "../../base/args-test-support.ts";
+import { argsOf } from "../../base/test-args.ts";
 import { type Change, Config } from "../../config/config.ts";
 import { Reply } from "../../protocol/reply.ts";
 import type { Session } from "../session.ts";

@@ -13,7 +13,7 @@ import {
 } from "../../../test/support/rdb-values.ts";
 import { parseReply, textsOf } from "../../../test/support/resp-parser.ts";
 import { toHex } from "../../base/bytes.ts";
-import { ziplist } from "../../rdb/old-encodings-test-support.ts";
+import { ziplist } from "../../rdb/test-old-encodings.ts";
 import { bulk, OK, type TestStore } from "../test-store.ts";
 
 const LONG = "x".repeat(70);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { argsOf } from "../../base/args-test-support.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { Random } from "../../base/random.ts";
+import { argsOf } from "../../base/test-args.ts";
 import { quote } from "../../config/quoting.ts";
 import { MonitorLine } from "./monitor-line.ts";
 

@@ -6,15 +6,9 @@
 import { assert } from "../base/assert.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Random } from "../base/random.ts";
-import {
-  MIB,
-  newControl,
-  poolHosts,
-  RefusingHeap,
-  unitsUsed,
-} from "../memory/heap-test-support.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
 import type { PoolHost } from "../memory/pool.ts";
+import { MIB, newControl, poolHosts, RefusingHeap, unitsUsed } from "../memory/test-heap.ts";
 import { FLAG_EXPIRY, FLAG_LONG, isLong, keyOffset, recordUnits, STRING_BYTES } from "./record.ts";
 import { NO_EXPIRY, Segments } from "./segment.ts";
 import { Table } from "./table.ts";
