@@ -1,7 +1,7 @@
 /** The doorbell in every order of steps: whatever was put down before a ring is seen. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BELL_WORDS, ringBell, takeBellBack } from "../../src/memory/doorbell.ts";
+import { BELL_WORDS, takeBellBack, wakeThread } from "../../src/memory/doorbell.ts";
 import { type Body, type Fault, Machine, type Scheduler } from "./machine.ts";
 import { everyOrder, randomScheduler } from "./schedulers.ts";
 
@@ -38,7 +38,7 @@ function runBell({ ringers, times, scheduler, fault, looksFirst }: Visit): numbe
     return () => {
       for (let time = 1; time <= times; time++) {
         seen[MAIL + n] = time;
-        ringBell(seen, LISTENER);
+        wakeThread(seen, LISTENER);
       }
     };
   };

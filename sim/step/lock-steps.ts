@@ -48,7 +48,7 @@ class LockWorld {
   readonly result: LockResult = newResult();
   readonly machine: Machine;
   /** Threads whose mark no release has returned yet. */
-  readonly unrung: Set<number> = new Set();
+  readonly unwoken: Set<number> = new Set();
   taken = 0;
   private inside = 0;
   private sinceStarving = 0;
@@ -112,7 +112,7 @@ class LockWorld {
     seen[COUNTER] = before + 1;
     thread.once(() => this.inside--);
     const mask = release(seen, LINE);
-    thread.once(() => this.ring(mask));
+    thread.once(() => this.wake(mask));
   }
 
   private park(thread: StepThread, part: Part & { kind: "park" }): void {
@@ -124,15 +124,15 @@ class LockWorld {
       }
       thread.once(() => {
         this.result.parked++;
-        this.unrung.add(thread.id);
+        this.unwoken.add(thread.id);
       });
       park(seen, LINE, thread.id);
       if (!part.isCareless && tryAcquire(seen, LINE, thread.id)) this.hold(thread, 0);
     }
   }
 
-  private ring(mask: number): void {
-    for (const id of [...this.unrung]) if (mask & (1 << id)) this.unrung.delete(id);
+  private wake(mask: number): void {
+    for (const id of [...this.unwoken]) if (mask & (1 << id)) this.unwoken.delete(id);
   }
 
   /** What must hold when all threads are done. */
@@ -142,7 +142,7 @@ class LockWorld {
     assert(words[LINE + LOCK_STARVING] === 0, "threads are counted that do not starve");
     assert(words[COUNTER] === this.taken, "an update is lost");
     assert(words[LINE + LOCK_PARKED] === 0, "a mark is left");
-    assert(this.unrung.size === 0, "a parked thread was not rung");
+    assert(this.unwoken.size === 0, "a parked thread was not woken");
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Every order of steps of small cases, and many random orders of larger ones: the lock excludes, no
- * wake-up is lost, grants that nobody wants are taken back, and whoever parked is rung. The
+ * wake-up is lost, grants that nobody wants are taken back, and whoever parked is woken. The
  * canaries leave out or tear one atomic call; each must be found.
  */
 import assert from "node:assert/strict";

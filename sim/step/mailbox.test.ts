@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BELL_WORDS, ringBell, takeBellBack } from "../../src/memory/doorbell.ts";
+import { BELL_WORDS, takeBellBack, wakeThread } from "../../src/memory/doorbell.ts";
 import { Mailboxes, mailboxBytes } from "../../src/memory/mailbox.ts";
 import { newLockCounters } from "../../src/server/threads/shared-state.ts";
 import { type Body, type Fault, Machine, type Scheduler, type StepThread } from "./machine.ts";
@@ -38,7 +38,7 @@ function runMailboxes({ writers, messages, ringBytes, scheduler, fault }: Visit)
       threads,
       waiting: thread.waiting,
       counters: newLockCounters(),
-      ring: (to) => ringBell(seen.bells, to),
+      wake: (to) => wakeThread(seen.bells, to),
     });
     Object.assign(boxes, { i32: seen.words });
     return boxes;
@@ -90,7 +90,7 @@ test("two writers and room enough, in every order with at most 2 preemptions", (
     least = Math.min(least, runMailboxes({ writers: 2, messages: 1, ringBytes: 64, scheduler }));
   });
   assert.ok(orders > 200, `only ${orders} orders`);
-  assert.equal(least, 1, "the reader was rung for each message");
+  assert.equal(least, 1, "the reader was woken for each message");
 });
 
 test("one writer and a ring that is full at once, in every order with at most 2 preemptions", () => {

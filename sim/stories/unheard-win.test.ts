@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { ConfigFile } from "../../src/cluster/state/config-file.ts";
 import { Election } from "../../src/cluster/state/election.ts";
 import { Role } from "../../src/cluster/state/role.ts";
-import { SharedTenure } from "../../src/topology/tenure.ts";
+import { SharedCommitLease } from "../../src/topology/commit-lease.ts";
 import { unlinked, writersOf } from "../nodes/checks.ts";
 import type { SimServer } from "../nodes/server.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
@@ -169,7 +169,7 @@ test("a lease that is given up just before the next begins costs no writer its c
   const shard = cluster(6, { "cluster-ping-interval": 500 }, 2);
   const { primary, replica, stage } = shard;
   const outbids = t.mock.method(Role.prototype, "outbidReplicas").mock;
-  const losses = t.mock.method(SharedTenure.prototype, "countLoss").mock;
+  const losses = t.mock.method(SharedCommitLease.prototype, "countLoss").mock;
   const runUntil = (isDone: () => boolean): void => {
     for (let ms = 0; ms < 2 * TIMEOUT_MS && !isDone(); ms++) stage.time.run(1);
     assert(isDone());

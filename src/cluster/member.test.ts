@@ -22,7 +22,7 @@ function stage() {
     ask() {},
     leases: new Float64Array(3 * LEASE_DOUBLES),
     killLateReads() {},
-    tenure: { countLoss() {}, setEnd() {} },
+    commitLease: { countLoss() {}, setEnd() {} },
   };
   const member = new ClusterMember({
     ...{ status: idle, disk: idle, network: idle, saved: null, unfinished: null, threads },

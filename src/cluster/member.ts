@@ -25,8 +25,8 @@ import {
   type Spread,
 } from "../server/threads/cluster-rpc.ts";
 import { clientPort } from "../topology/cluster-map.ts";
+import { CommitLease } from "../topology/commit-lease.ts";
 import { type LeaseEnd, NO_LEASE, SERVING_LEASE, storeLease } from "../topology/lease.ts";
-import { Tenure } from "../topology/tenure.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
 import { DataRank } from "./data-rank.ts";
@@ -96,7 +96,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private earlierLinkMs = 0;
   /** No other node can have replaced this primary before the lease ends. */
   private lease: LeaseEnd = NO_LEASE;
-  private readonly tenure: Tenure;
+  private readonly commitLease: CommitLease;
   /** All keys must be deleted, whatever the shard's record says. */
   private isEmptying = false;
   /** The claim has changed to agree with the record, and the threads may not know yet. */
@@ -112,7 +112,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.settings = settingsOf(parts.config, parts.endpoint);
     this.clock = parts.clock;
     this.random = parts.random;
-    this.tenure = new Tenure(parts.threads.tenure, parts.clock);
+    this.commitLease = new CommitLease(parts.threads.commitLease, parts.clock);
     this.sync = threadHost({
       ...parts,
       enter: (run) => this.state.enter(run),
@@ -372,7 +372,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   isClosingWriters(): boolean {
-    return this.tenure.isClosing;
+    return this.commitLease.isClosing;
   }
 
   changed(slots: readonly number[]): void {
@@ -412,12 +412,12 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   /** The threads stop serving at the end of the lease by themselves, in case this thread stalls. */
   private serve(): void {
-    const { lease, tenure } = this;
+    const { lease, commitLease } = this;
     const { isOk, myself } = this.view;
     // The cluster may be down because of other nodes' slots, which does not end the lease.
-    if (!myself.isVoter) tenure.end(this, true);
-    else if (isOk || tenure.holds(this)) tenure.renew(this, lease);
-    tenure.tick();
+    if (!myself.isVoter) commitLease.end(this, true);
+    else if (isOk || commitLease.holds(this)) commitLease.renew(this, lease);
+    commitLease.tick();
     storeLease(this.parts.threads.leases, SERVING_LEASE, isOk ? lease : NO_LEASE);
   }
 
@@ -443,8 +443,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   losesSlots(isDeposed: boolean): void {
-    const { parts, pause, tenure } = this;
-    const cancel = isDeposed ? parts.timers.after(DEPOSED_MS, () => tenure.abandonWrites()) : null;
+    const { parts, pause, commitLease } = this;
+    const cancel = isDeposed
+      ? parts.timers.after(DEPOSED_MS, () => commitLease.abandonWrites())
+      : null;
     pause.untilRerouted(() => cancel?.());
   }
 

@@ -108,7 +108,7 @@ export type Session = {
   /** Closes it, because it has missed something. */
   closeForLoss(): void;
   /** Whether its commands take the longer path may have changed. */
-  careChanged(): void;
+  updateSlowPath(): void;
   /** A command within EXEC or a script is running. */
   isNested: boolean;
   /** False where a command that would wait is to answer at once instead, as in a transaction. */

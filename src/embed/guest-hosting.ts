@@ -15,7 +15,7 @@ export function guestHosting(): Hosting {
     helpers: () => 0,
     parkWriters: () => {},
     openPeers: () => NO_PEERS,
-    commitTerms: { mayLend: nodeThread === 0, mayPassReplicas: true, maySyncSlowly: true },
+    commitOptions: { mayLend: nodeThread === 0, mayPassReplicas: true, maySyncSlowly: true },
     savesInBackground: false,
     hasDirectCalls: true,
     mayLeaveFiles: false,

@@ -119,7 +119,7 @@ export class StoreSession implements Session {
 
   track(): void {}
 
-  careChanged(): void {}
+  updateSlowPath(): void {}
 
   subscriptionsChanged(): void {}
 

@@ -15,7 +15,7 @@ import type { Devices } from "../env/world.ts";
 import { freeLooseOf, unpinAllOf } from "../keyspace/big-string.ts";
 import { disownGarbage, freeGarbageSlice, hasGarbage } from "../keyspace/flush.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
-import { ringBell } from "../memory/doorbell.ts";
+import { wakeThread } from "../memory/doorbell.ts";
 import {
   H_ATTENTION,
   H_BROKEN,
@@ -439,7 +439,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     this.attention = LOOK;
     this.forgetWorkers();
     // Ends the wait for it.
-    ringBell(this.bells, this.row);
+    wakeThread(this.bells, this.row);
     this.bus.close();
     server.context.store.blockCopy.drop();
     // The row will be another handle's.
@@ -465,8 +465,8 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
       .map(({ node }) => node);
   }
 
-  ring(thread: number): void {
-    ringBell(this.bells, thread);
+  wake(thread: number): void {
+    wakeThread(this.bells, thread);
   }
 
   soon(run: () => void): void {

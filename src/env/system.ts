@@ -152,11 +152,11 @@ export function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-/** Calls `rung` after the word has become other than 0; at once if it is. */
-export function whenRung(words: Int32Array, index: number, rung: () => void): void {
+/** Calls `woken` after the word has become other than 0; at once if it is. */
+export function whenWoken(words: Int32Array, index: number, woken: () => void): void {
   const { async, value } = Atomics.waitAsync(words, index, 0);
-  if (async) void value.then(rung);
-  else rung();
+  if (async) void value.then(woken);
+  else woken();
 }
 
 /**

@@ -6,7 +6,7 @@
 import type { EndOptions } from "../commands/server/host.ts";
 import type { Position } from "../commands/server/replication-host.ts";
 import type { Done } from "../env/files/disk.ts";
-import { ringEach } from "../memory/doorbell.ts";
+import { wakeEach } from "../memory/doorbell.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import type { SharedLoad } from "../server/threads/control-entry.ts";
@@ -61,7 +61,7 @@ export class FilePersistence implements Persistence {
     const { context, settings } = this.parts;
     const isLogged = context.config.flag("appendonly");
     context.gate.hold(LOADING, true);
-    settings.careChanged();
+    settings.updateSlowPath();
     const end: Done = (problem) => {
       if (problem === null) {
         prepare();
@@ -139,12 +139,12 @@ export class FilePersistence implements Persistence {
   }
 
   private makeJournal(offset: number | null): Journal {
-    const { after, afterInFlightWrites, context, ring, settings, soon } = this.parts;
+    const { after, afterInFlightWrites, context, wake, settings, soon } = this.parts;
     const { descriptors, hosting, waiting } = this.parts;
     const isShared = context.threads > 1 && descriptors !== undefined;
     const buffer = makeRing(RING_UNITS, isShared ? SHARED_LOG_BYTES : 0);
     const journal = new Journal(buffer, offset ?? this.loadedOffset, {
-      ...hosting.commitTerms,
+      ...hosting.commitOptions,
       descriptors,
       waiting,
       hasBacklog: () => this.journals.of("replication") !== null,
@@ -158,7 +158,7 @@ export class FilePersistence implements Persistence {
       soon,
       after,
       afterInFlightWrites,
-      ringAll: (mask) => ringEach(mask, context.threads, ring),
+      wakeAll: (mask) => wakeEach(mask, context.threads, wake),
       failed: (error) => this.appendOnly.failed(error),
     });
     if (this.isMember) {
@@ -244,7 +244,7 @@ export class FilePersistence implements Persistence {
     this.producer.attach(ring, thread);
   }
 
-  careChanged(): void {
+  updateSlowPath(): void {
     this.producer.update();
   }
 
@@ -268,7 +268,7 @@ export class FilePersistence implements Persistence {
     this.parts.replay.attach(batch);
   }
 
-  rung(): void {
+  woken(): void {
     this.parts.replay.help();
     this.loadHelper.wake();
     this.journals.current?.wake();

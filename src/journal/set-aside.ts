@@ -5,7 +5,7 @@
  */
 import type { Done, OutputFile } from "../env/files/disk.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
-import { FileFeed, type FileTaker } from "./load/file-feed.ts";
+import { type FileConsumer, FileFeed } from "./load/file-feed.ts";
 import type { JournalDeps } from "./log/journal-deps.ts";
 import { saveSnapshot } from "./snapshot/save-job.ts";
 import type { SnapshotFile } from "./snapshot/snapshot-file.ts";
@@ -113,16 +113,16 @@ export function setEndAside(parts: JournalDeps, path: string, from: number, done
   else copied(input.error);
 }
 
-function copier(from: number, to: OutputFile): FileTaker {
+function copier(from: number, to: OutputFile): FileConsumer {
   let offset = 0;
-  const taker = {
+  const consumer = {
     isDone: false,
     problem: "",
     ended: () => "",
     take(bytes: Uint8Array, _view: DataView, length: number, next: (taken: number) => void): void {
       const start = Math.max(0, from - offset);
       const appended: Done = (error) => {
-        taker.problem = error ?? "";
+        consumer.problem = error ?? "";
         next(length);
       };
       offset += length;
@@ -130,5 +130,5 @@ function copier(from: number, to: OutputFile): FileTaker {
       else next(length);
     },
   };
-  return taker;
+  return consumer;
 }

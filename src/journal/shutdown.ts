@@ -152,7 +152,7 @@ export class Shutdown {
 
   /** Writes are frozen. Calls back once the journal's thread has synced the earlier ones. */
   private finishLog(done: () => void): void {
-    const { after, afterInFlightWrites, context, ring } = this.parts;
+    const { after, afterInFlightWrites, context, wake } = this.parts;
     const { files } = context;
     if (this.producer.ring === null) {
       done();
@@ -164,7 +164,7 @@ export class Shutdown {
     };
     afterInFlightWrites(() => {
       files.set("flush_asked", ASKED);
-      if (this.journals.current === null) ring(this.producer.reader);
+      if (this.journals.current === null) wake(this.producer.reader);
       else this.flushIfAsked();
       wait();
     });
@@ -176,7 +176,7 @@ export class Shutdown {
     if (this.journals.current === null || files.get("flush_asked") !== ASKED) return;
     files.set("flush_asked", FLUSHING);
     this.journals.sync(() => {
-      // A request that came meanwhile has rung this thread, and gets a flush of its own.
+      // A request that came meanwhile has woken this thread, and gets a flush of its own.
       if (files.get("flush_asked") === FLUSHING) files.set("flush_asked", FLUSHED);
     });
   }

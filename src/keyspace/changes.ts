@@ -50,7 +50,7 @@ export class Changes {
 
   /** Redis: a value that arrives whole is a new key, even where it takes the place of `old`. */
   replacedWhole(args: Args, i: number, old: number): void {
-    if (old !== 0) this.tellOf("new", args, i);
+    if (old !== 0) this.notifyOf("new", args, i);
   }
 
   /** Something changed that belongs to no key: a library of functions, or an index. */
@@ -118,27 +118,27 @@ export class Changes {
       store.tracker?.changed(shard, args.range(i), true);
     const { listener } = store;
     if (listener === null || event === "") return;
-    if (OVERWRITES_FIRST.test(event) || OVERWRITES_FIRST.test(also)) this.tellOverwrite(args, i);
+    if (OVERWRITES_FIRST.test(event) || OVERWRITES_FIRST.test(also)) this.notifyOverwrite(args, i);
     listener.changed(this.index, event, args.source(i), args.start[i]!, args.end[i]!, also);
-    if (OVERWRITES_LAST.has(event)) this.tellOverwrite(args, i);
+    if (OVERWRITES_LAST.has(event)) this.notifyOverwrite(args, i);
   }
 
   /** Sends "overwritten" and "type_changed" if the key in argument `i` had a value before. */
-  private tellOverwrite(args: Args, i: number): void {
+  private notifyOverwrite(args: Args, i: number): void {
     const { writtenArgument, writtenType } = this.store;
     if (writtenArgument !== i || writtenType === "") return;
-    this.tellOf("overwritten", args, i);
+    this.notifyOf("overwritten", args, i);
     // Not `find`: a value whose time has passed must not expire before its change is told.
     const root = this.db.tables.cells[this.db.tables.base + args.slot[i]!]!;
     const p =
       root === 0
         ? 0
         : this.store.table.find(root, args.hash[i]!, args.viewOf(i), args.start[i]!, args.end[i]!);
-    if (p !== 0 && this.db.typeOf(p).name !== writtenType) this.tellOf("type_changed", args, i);
+    if (p !== 0 && this.db.typeOf(p).name !== writtenType) this.notifyOf("type_changed", args, i);
   }
 
   /** An event that is no change. */
-  tellOf(event: string, args: Args, i: number): void {
+  notifyOf(event: string, args: Args, i: number): void {
     const { listener } = this.store;
     if (listener === null) return;
     listener.changed(this.index, event, args.source(i), args.start[i]!, args.end[i]!, "");

@@ -158,7 +158,7 @@ export class RecordWriter {
       heap.free(shard, p);
       return 0;
     }
-    this.db.changes.tellOf("new", args, i);
+    this.db.changes.notifyOf("new", args, i);
     this.tables.count(shard, 1, expiry > 0 ? 1 : 0);
     if (expiry > 0) this.store.expiresAt(shard, expiry, this.tables.shardExpires(shard));
     this.tables.addUnits(slot, blockSize(units));

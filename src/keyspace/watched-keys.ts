@@ -8,7 +8,7 @@
  *   0  version: raised with every change of the key
  *   1  transactions that watch it
  *   2  first, 3 last of those that wait for it
- *   4  threads to ring when MIGRATE lets go of it, 0 if it does not hold it
+ *   4  threads to wake when MIGRATE lets go of it, 0 if it does not hold it
  *
  * Everything runs under the shard's lock.
  */

@@ -31,8 +31,8 @@ import {
   INTRUSIONS_AT,
   LOCKS,
   PARKS_AT,
-  RUNG_AT,
   THREADS,
+  WOKEN_AT,
   WORDS,
   type WorkerTask,
 } from "./test-lock-worker.ts";
@@ -265,9 +265,9 @@ test("four threads on two locks lose no update and no parked thread", async () =
         const mask = release(words, line);
         for (let thread = 0; thread < THREADS; thread++) {
           const at = lock * THREADS + thread;
-          const rung = words[RUNG_AT + at]! + ((mask >>> thread) & 1);
-          assert.equal(rung, words[PARKS_AT + at], `lock ${lock}, thread ${thread}`);
-          parks += rung;
+          const woken = words[WOKEN_AT + at]! + ((mask >>> thread) & 1);
+          assert.equal(woken, words[PARKS_AT + at], `lock ${lock}, thread ${thread}`);
+          parks += woken;
         }
       }
       assert.ok(parks > LOCKS * THREADS);

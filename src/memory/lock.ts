@@ -147,7 +147,7 @@ function takeBackGrant(words: Int32Array, line: number): void {
 }
 
 /**
- * Gives the lock up. Returns the threads with parked sessions; the caller must ring them.
+ * Gives the lock up. Returns the threads with parked sessions; the caller must wake them.
  *
  * Plain reads, since an atomic one is a call of 8 ns: a starving count that is missed is seen by
  * the next release, and on x64 the exchange keeps the read of the parked mask after it.

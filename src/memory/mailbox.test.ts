@@ -6,7 +6,7 @@ import { LOCK_LINE_WORDS } from "./layout.ts";
 import { MAIL_KINDS } from "./mail-kinds.ts";
 import { Mailboxes, mailboxBytes } from "./mailbox.ts";
 
-type Post = { threads: Mailboxes[]; rung: number[] };
+type Post = { threads: Mailboxes[]; woken: number[] };
 
 /** What each mailbox has handed over since it was looked at. */
 const handed = new WeakMap<Mailboxes, string[]>();
@@ -17,7 +17,7 @@ function post(threads: number, ringBytes?: number, passed = 0): Post {
   const words = new Int32Array(buffer);
   if (passed !== 0) words.fill(passed, LOCK_LINE_WORDS, LOCK_LINE_WORDS + 1);
   if (passed !== 0) words.fill(passed, 2 * LOCK_LINE_WORDS, 2 * LOCK_LINE_WORDS + 1);
-  const rung: number[] = [];
+  const woken: number[] = [];
   const boxes = Array.from({ length: threads }, (_, thread) => {
     const box = new Mailboxes({
       buffer,
@@ -25,7 +25,7 @@ function post(threads: number, ringBytes?: number, passed = 0): Post {
       threads,
       waiting: { wait: () => assert.fail("a lock was waited for"), now: () => 0 },
       counters: newLockCounters(),
-      ring: (to) => rung.push(to),
+      wake: (to) => woken.push(to),
     });
     const list: string[] = [];
     handed.set(box, list);
@@ -37,7 +37,7 @@ function post(threads: number, ringBytes?: number, passed = 0): Post {
     }
     return box;
   });
-  return { threads: boxes, rung };
+  return { threads: boxes, woken };
 }
 
 function taken(box: Mailboxes): string[] {
@@ -51,25 +51,25 @@ function send(from: Mailboxes, to: number, words: string, kind = 1): void {
 }
 
 test("messages come in order, and only the first of those unread rings", () => {
-  const { threads, rung } = post(3);
+  const { threads, woken } = post(3);
   const [a, b, c] = threads as [Mailboxes, Mailboxes, Mailboxes];
   send(b, 0, "one");
   send(c, 0, "", 4);
   send(b, 0, "two");
-  assert.deepEqual(rung, [0]);
+  assert.deepEqual(woken, [0]);
   assert.deepEqual(taken(a), ["1:1:one", "2:4:", "1:1:two"]);
   assert.deepEqual(taken(a), []);
   send(b, 0, "three");
-  assert.deepEqual(rung, [0, 0]);
+  assert.deepEqual(woken, [0, 0]);
   assert.deepEqual(taken(c), []);
   assert.deepEqual(taken(a), ["1:1:three"]);
 });
 
 test("a thread may write to itself", () => {
-  const { threads, rung } = post(1, 64);
+  const { threads, woken } = post(1, 64);
   const [a] = threads as [Mailboxes];
   for (const word of ["one", "two", "three", "four"]) send(a, 0, word);
-  assert.deepEqual(rung, [0]);
+  assert.deepEqual(woken, [0]);
   const got = taken(a);
   a.flush();
   assert.deepEqual([...got, ...taken(a)], ["0:1:one", "0:1:two", "0:1:three", "0:1:four"]);
@@ -95,15 +95,15 @@ test("a ring goes on where its counts of bytes turn over", () => {
 
 describe("what does not fit the ring", () => {
   test("waits, and the receiver rings when there is room", () => {
-    const { threads, rung } = post(2, 256);
+    const { threads, woken } = post(2, 256);
     const [a, b] = threads as [Mailboxes, Mailboxes];
     const words = Array.from({ length: 20 }, (_, i) => `message ${i}`);
     for (const word of words) send(b, 0, word);
-    assert.deepEqual(rung, [0]);
+    assert.deepEqual(woken, [0]);
     const got: string[] = [];
     for (let n = 0; n < 20 && got.length < 20; n++) {
       got.push(...taken(a));
-      assert.equal(rung.at(-1), got.length < 20 ? 1 : 0);
+      assert.equal(woken.at(-1), got.length < 20 ? 1 : 0);
       b.flush();
     }
     got.push(...taken(a));

@@ -47,7 +47,7 @@ export type MailboxParts = {
   threads: number;
   waiting: Waiting;
   counters: LockCounters;
-  ring(thread: number): void;
+  wake(thread: number): void;
 };
 
 export class Mailboxes {
@@ -155,7 +155,7 @@ export class Mailboxes {
     Atomics.store(this.i32, box + WRITTEN, written);
     const wasEmpty = Atomics.load(this.i32, box + READ) === first;
     release(this.i32, box);
-    if (wasEmpty && written !== first) this.parts.ring(to);
+    if (wasEmpty && written !== first) this.parts.wake(to);
     return isDone ? -1 : at;
   }
 
@@ -191,7 +191,7 @@ export class Mailboxes {
     if (Atomics.load(i32, box + WANTED) === 0) return;
     const wanted = Atomics.exchange(i32, box + WANTED, 0);
     for (let t = 0; t < this.parts.threads; t++) {
-      if (t !== this.parts.thread && (wanted & (1 << (t & 31))) !== 0) this.parts.ring(t);
+      if (t !== this.parts.thread && (wanted & (1 << (t & 31))) !== 0) this.parts.wake(t);
     }
   }
 

@@ -1,9 +1,9 @@
 /**
  * One thread of lock.test.ts: adds to plain counters inside critical sections, on two locks in
- * random order, and counts how often it parked and whom its releases told it to ring.
+ * random order, and counts how often it parked and whom its releases told it to wake.
  *
  * The control words are: the lock lines, then from `COUNTERS_AT` per lock the counter, and from
- * `RUNG_AT` per lock and thread how often a release returned the thread's parked bit.
+ * `WOKEN_AT` per lock and thread how often a release returned the thread's parked bit.
  */
 
 // biome-ignore lint/plugin: only a test starts this thread, and the data comes from it.
@@ -19,9 +19,9 @@ export const THREADS = 4;
 export const COUNTERS_AT: number = LOCKS * LOCK_LINE_WORDS;
 /** Times a thread parked, per lock and thread; only the thread itself writes its word. */
 export const PARKS_AT: number = COUNTERS_AT + LOCKS * LOCK_LINE_WORDS;
-export const RUNG_AT: number = PARKS_AT + LOCKS * THREADS;
+export const WOKEN_AT: number = PARKS_AT + LOCKS * THREADS;
 /** Sections in which the owner's word named another thread. */
-export const INTRUSIONS_AT: number = RUNG_AT + LOCKS * THREADS;
+export const INTRUSIONS_AT: number = WOKEN_AT + LOCKS * THREADS;
 /** Threads that are ready to begin; all begin together. */
 const READY_AT: number = INTRUSIONS_AT + 1;
 export const WORDS: number = READY_AT + 1;
@@ -59,9 +59,9 @@ function take(task: WorkerTask, line: number, random: Random, counters: LockCoun
   }
 }
 
-function ring(words: Int32Array, lock: number, mask: number): void {
+function wake(words: Int32Array, lock: number, mask: number): void {
   for (let thread = 0; thread < THREADS; thread++) {
-    if (mask & (1 << thread)) Atomics.add(words, RUNG_AT + lock * THREADS + thread, 1);
+    if (mask & (1 << thread)) Atomics.add(words, WOKEN_AT + lock * THREADS + thread, 1);
   }
 }
 
@@ -69,7 +69,7 @@ function ring(words: Int32Array, lock: number, mask: number): void {
 function parkOnce(words: Int32Array, lock: number, thread: number): void {
   const at = lock * THREADS + thread;
   const parks = Atomics.load(words, PARKS_AT + at);
-  if (Atomics.load(words, RUNG_AT + at) !== parks) return;
+  if (Atomics.load(words, WOKEN_AT + at) !== parks) return;
   Atomics.store(words, PARKS_AT + at, parks + 1);
   park(words, lock * LOCK_LINE_WORDS, thread);
 }
@@ -90,7 +90,7 @@ function run(task: WorkerTask): void {
     spin(random.below(spinMax));
     if (words[line + LOCK_OWNER] !== thread + 1) Atomics.add(words, INTRUSIONS_AT, 1);
     words[counter] = before + 1;
-    ring(words, lock, release(words, line));
+    wake(words, lock, release(words, line));
     spin(random.below(spinMax));
   }
 }

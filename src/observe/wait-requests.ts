@@ -1,10 +1,10 @@
 /**
  * What a thread with a client in WAIT needs from the thread that keeps the journal, in shared
- * memory: the log's offset after that client's writes, and a ring when a replica has answered.
+ * memory: the log's offset after that client's writes, and a wake when a replica has answered.
  *
  *   word 0   ASKED: requests for an offset so far
  *   word 1   ANSWERED: OFFSET is after all that was changed before this request
- *   word 2   WAITING: bit per thread (modulo 32) that wants to be rung, once
+ *   word 2   WAITING: bit per thread (modulo 32) that wants to be woken, once
  *   byte 16  OFFSET, a double
  *
  * Requests that overlap share an answer. A later offset only makes a wait stricter.
@@ -51,7 +51,7 @@ export class WaitRequests {
     Atomics.or(this.words, WAITING, 1 << (thread & 31));
   }
 
-  /** Returns the threads to ring. */
+  /** Returns the threads to wake. */
   takeWaiting(): number {
     return Atomics.exchange(this.words, WAITING, 0);
   }

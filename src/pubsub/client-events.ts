@@ -50,7 +50,7 @@ export type ClientEventsParts = {
   /** The side shard's lock. */
   readonly side: { lock(): void; unlock(): void };
   /** Makes a thread call `take` and resume its parked sessions. */
-  ring(thread: number): void;
+  wake(thread: number): void;
   soon(run: () => void): void;
 };
 
@@ -91,10 +91,10 @@ export class ClientEvents {
 
   /** Tells a thread that it has missed an event. */
   lose(thread: number, kind: number): void {
-    const { queues, ring, side } = this.parts;
+    const { queues, wake, side } = this.parts;
     side.lock();
     queues.noteLoss(thread, kind);
-    if (queues.markFilled(thread)) ring(thread);
+    if (queues.markFilled(thread)) wake(thread);
     side.unlock();
   }
 
@@ -109,7 +109,7 @@ export class ClientEvents {
     this.schedule();
   }
 
-  /** Takes the side shard's lock unless another thread is publishing, which then rings this one. */
+  /** Takes the side shard's lock unless another thread is publishing, which then wakes this one. */
   tryLockSubscriptions(): boolean {
     const { queues, side, thread } = this.parts;
     this.take();
@@ -125,17 +125,17 @@ export class ClientEvents {
 
   /** Forgets a thread that was terminated. */
   forget(thread: number): void {
-    const { queues, ring, side } = this.parts;
+    const { queues, wake, side } = this.parts;
     side.lock();
     queues.drain(thread, []);
-    queues.endPublishing(thread, ring);
+    queues.endPublishing(thread, wake);
     side.unlock();
   }
 
   /** Gives the pending events their place in the order. */
   commit(): void {
     if (!this.hasPending) return;
-    const { queues, ring, side, thread } = this.parts;
+    const { queues, wake, side, thread } = this.parts;
     side.lock();
     for (const event of this.pending) {
       if (event.thread === thread) {
@@ -144,9 +144,9 @@ export class ClientEvents {
         continue;
       }
       if (!queues.append(event)) this.overflow(event);
-      if (queues.markFilled(event.thread)) ring(event.thread);
+      if (queues.markFilled(event.thread)) wake(event.thread);
     }
-    if (this.isPublishing) queues.endPublishing(thread, ring);
+    if (this.isPublishing) queues.endPublishing(thread, wake);
     side.unlock();
     this.pending.length = 0;
     this.pendingBytes = 0;

@@ -7,17 +7,17 @@ import { ClientEvents, EVENT_MESSAGE, EVENT_SERVED } from "./client-events.ts";
 import { EventQueues, eventQueueBytes } from "./event-queues.ts";
 
 /** Three threads with room for 128 bytes of events each, and what the first one is told. */
-function threads(): { t: TestStore; all: ClientEvents[]; told: string[]; rung: number[] } {
+function threads(): { t: TestStore; all: ClientEvents[]; told: string[]; woken: number[] } {
   const t = new TestStore({ commands: [] });
   const buffer = new SharedArrayBuffer(eventQueueBytes(3, 256));
   const told: string[] = [];
-  const rung: number[] = [];
+  const woken: number[] = [];
   const all = [0, 1, 2].map((thread) => {
     const events = new ClientEvents({
       thread,
       queues: new EventQueues(buffer, 3, t.store.heap),
       side: { lock() {}, unlock() {} },
-      ring: (other) => rung.push(other),
+      wake: (other) => woken.push(other),
       soon() {},
     });
     const receive = (bytes: Uint8Array, client: number): void =>
@@ -26,11 +26,11 @@ function threads(): { t: TestStore; all: ClientEvents[]; told: string[]; rung: n
     events.register(EVENT_SERVED, { receive, sendOtherwise: () => told.push("otherwise") });
     return events;
   });
-  return { t, all, told, rung };
+  return { t, all, told, woken };
 }
 
 test("events that overflow the buffer keep their order, outside maxmemory", () => {
-  const { t, all, told, rung } = threads();
+  const { t, all, told, woken } = threads();
   const sent = [5, 100, 1, 300_000, 7, 150_000, 150_001, 2].map((length, n) => {
     const sender = all[1 + (n % 2)]!;
     sender.add(0, EVENT_MESSAGE, n, new Uint8Array(length).fill(n));
@@ -41,7 +41,7 @@ test("events that overflow the buffer keep their order, outside maxmemory", () =
   all[0]!.add(0, EVENT_MESSAGE, 9, Uint8Array.of(9));
   all[0]!.take();
   assert.deepEqual(told, [...sent, "9:1:9"]);
-  assert.deepEqual(rung, [0]);
+  assert.deepEqual(woken, [0]);
   assert.equal(t.store.heap.usedUnits(), 0);
 });
 
@@ -58,12 +58,12 @@ test("beyond the bound a message is reported as lost, and a reply goes another w
 });
 
 test("subscriptions wait for a thread that publishes, until it commits or is terminated", () => {
-  const { all, rung } = threads();
+  const { all, woken } = threads();
   for (const end of [() => all[1]!.commit(), () => all[2]!.forget(1)]) {
     all[1]!.beginPublishing();
     assert.equal(all[0]!.tryLockSubscriptions(), false);
     end();
-    assert.deepEqual(rung.splice(0), [0]);
+    assert.deepEqual(woken.splice(0), [0]);
     assert.equal(all[0]!.tryLockSubscriptions(), true);
   }
 });

@@ -11,9 +11,9 @@ import type { Done } from "../env/files/disk.ts";
 import { OUTSIDE, type Parts } from "../replication/groups/earlier-scopes.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/groups/group-data.ts";
 import { NOTHING, type Rank } from "../replication/rank.ts";
+import type { CommitLease } from "../topology/commit-lease.ts";
 import type { GroupRow } from "../topology/group-map.ts";
 import { type LeaseEnd, storeLease } from "../topology/lease.ts";
-import type { Tenure } from "../topology/tenure.ts";
 import type { Assignment } from "./assignment.ts";
 import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
 import type { GroupFile } from "./group-file.ts";
@@ -42,7 +42,7 @@ export type GroupParts = {
   readonly lease: Float64Array;
   /** The same array, starting at the members' promises for this group. */
   readonly promises: Float64Array;
-  readonly tenure: Tenure;
+  readonly commitLease: CommitLease;
   readonly clock: Clock;
   readonly random: RandomSource;
   /** False with `replica-priority 0`. */
@@ -450,7 +450,7 @@ export class ElectionGroup implements ElectionHost {
     this.advance("closed");
     this.leaderTerm = null;
     this.parts.show();
-    this.parts.tenure.end(this, this.transfer?.state === "resigned");
+    this.parts.commitLease.end(this, this.transfer?.state === "resigned");
     if (wasOwner) this.order({ kind: "close" });
   }
 
@@ -461,7 +461,7 @@ export class ElectionGroup implements ElectionHost {
     const { lease } = this.election;
     if (settings.syncReplicas)
       promises.set(roster.members.map(({ id }) => (isLeading ? lease.promiseEnd(id) : 0)));
-    if (isLeading) this.parts.tenure.renew(this, end);
+    if (isLeading) this.parts.commitLease.renew(this, end);
     storeLease(this.parts.lease, 0, end);
     if (this.stage === "promoted" && end.monotonicMs > 0) this.advance("open");
   }

@@ -13,9 +13,9 @@ import { GROUP_DATA } from "../replication/groups/group-data.ts";
 import { NOTHING, wireOffset } from "../replication/rank.ts";
 import { WritePauses } from "../replication/write-pauses.ts";
 import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
+import { CommitLease } from "../topology/commit-lease.ts";
 import { type ElectionStatus, PRIMARY_GROUP } from "../topology/group-map.ts";
 import { LEASE_DOUBLES } from "../topology/lease.ts";
-import { Tenure } from "../topology/tenure.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
 import type { ElectionSettings } from "./election.ts";
 import { ElectionGroup, type SavedGroup } from "./election-group.ts";
@@ -37,7 +37,7 @@ export type QuorumParts = {
   readonly config: Config;
   readonly threads: Pick<
     ClusterThreads,
-    "publish" | "ask" | "deliver" | "tenure" | "killLateReads"
+    "publish" | "ask" | "deliver" | "commitLease" | "killLateReads"
   >;
   readonly files: QuorumFiles;
   readonly isEmbedded: boolean;
@@ -93,7 +93,7 @@ export class QuorumMember {
   private readonly sentinel: Sentinel;
   private readonly pauses: WritePauses;
   private readonly leases: Float64Array;
-  private readonly tenure: Tenure;
+  private readonly commitLease: CommitLease;
   private readonly stopTicks: () => void;
   /** The state last sent to the threads, for each group. */
   private readonly shown: string[] = [];
@@ -109,7 +109,7 @@ export class QuorumMember {
     this.settings = electionSettingsOf(config, roster);
     const doubles = roster.groups.length * (LEASE_DOUBLES + roster.members.length);
     this.leases = new Float64Array(new SharedArrayBuffer(doubles * 8));
-    this.tenure = new Tenure(threads.tenure, parts.clock);
+    this.commitLease = new CommitLease(threads.commitLease, parts.clock);
     this.pauses = new WritePauses(threads);
     this.mesh = new Mesh({
       ...parts,
@@ -232,7 +232,7 @@ export class QuorumMember {
       votes: files.votes,
       lease: this.leases.subarray(group * LEASE_DOUBLES, (group + 1) * LEASE_DOUBLES),
       promises: this.leases.subarray(groups.length * LEASE_DOUBLES + group * members.length),
-      tenure: this.tenure,
+      commitLease: this.commitLease,
       clock,
       random,
       mayBePrimary: () => config.number("replica-priority") > 0,
@@ -267,7 +267,7 @@ export class QuorumMember {
     }
     this.transfers.tick();
     this.sentinel.announce();
-    this.tenure.tick();
+    this.commitLease.tick();
   }
 
   /** If this group has changed, publishes all groups to the threads. */

@@ -283,11 +283,11 @@ export class Primary implements ReplicationLimits {
 
   /** Writes must satisfy these sets from now on. Commands may have waited for that. */
   useSets(sets: readonly SyncSet[]): void {
-    const { context, ring } = this.parts;
+    const { context, wake } = this.parts;
     this.syncReplicas.sets = sets;
     this.syncReplicas.recount();
     this.journal?.commit();
-    for (let thread = 0; thread < context.threads; thread++) ring(thread);
+    for (let thread = 0; thread < context.threads; thread++) wake(thread);
   }
 
   /** Frees the backlog after `repl-backlog-ttl` without a replica or a feed. */

@@ -156,7 +156,7 @@ export class ReplicationManager {
         if (!this.primary.isLeaving) this.primary.askAll();
       },
       progress: this.primary.progress,
-      ring: parts.ring,
+      wake: parts.wake,
     });
     this.switchover = this.openRoles();
     this.follower = this.openFollower();
@@ -469,7 +469,7 @@ export class ReplicationManager {
 
   /** A follower or the file has advanced. */
   heard(): void {
-    this.waiters.ringWaiting();
+    this.waiters.wakeWaiting();
     this.primary.progress.poll();
   }
 

@@ -49,8 +49,8 @@ class ThreadReplication implements Replication {
     this.parts = parts;
     this.socketSender = new SocketSender(journal);
     this.manager = context.thread === MANAGER_THREAD ? makeManager(parts) : null;
-    const ringJournal = (): void => parts.ring(MANAGER_THREAD);
-    this.waits = new Waits(context, ringJournal, this.manager?.waiters ?? null);
+    const wakeJournal = (): void => parts.wake(MANAGER_THREAD);
+    this.waits = new Waits(context, wakeJournal, this.manager?.waiters ?? null);
   }
 
   attach(id: number, wanted: WantedPart | null, options: ReplicaOptions): string | null {
@@ -141,8 +141,8 @@ class ThreadReplication implements Replication {
     return this.waits.begin({ replicas, files, ofFiles }, reached);
   }
 
-  rung(): void {
-    this.waits.rung();
+  woken(): void {
+    this.waits.woken();
   }
 
   tick(): void {

@@ -9,8 +9,8 @@
  */
 import type { InputFile, OutputFile } from "../env/files/disk.ts";
 import { FileFeed } from "../journal/load/file-feed.ts";
+import { RdbConsumer } from "../journal/load/rdb-consumer.ts";
 import { RdbLoader } from "../journal/load/rdb-loader.ts";
-import { RdbTaker } from "../journal/load/rdb-taker.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import { emptyStore, loadLibrary } from "../journal/snapshot/rdb-file.ts";
 import { DIRTY } from "../keyspace/changes.ts";
@@ -130,11 +130,11 @@ export class SnapshotLoader {
     files.set("loading_bytes", file.size);
     files.set("loaded_bytes", 0);
     this.showLoading(true);
-    const taker = new RdbTaker(parts, this.loader, parts.locked);
+    const consumer = new RdbConsumer(parts, this.loader, parts.locked);
     // The primary decides when a key expires.
-    taker.keepsExpired = true;
-    if (this.staged.length === 0) taker.beforeKeys = (goOn) => this.empty(goOn);
-    new FileFeed(file, taker, (error) => {
+    consumer.keepsExpired = true;
+    if (this.staged.length === 0) consumer.beforeKeys = (goOn) => this.empty(goOn);
+    new FileFeed(file, consumer, (error) => {
       if (error === null && !this.isReceived) this.awaitsMark = true;
       else if (this.file === null) this.end(error);
       else this.file.whenSynced(() => this.end(error));

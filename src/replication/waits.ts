@@ -4,7 +4,7 @@
  */
 
 import type { ReplicaWait } from "../commands/server/replication-host.ts";
-import { ringEach } from "../memory/doorbell.ts";
+import { wakeEach } from "../memory/doorbell.ts";
 import { REPLICAS_MAX } from "../observe/replication-status.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { RpcServer, Topic } from "../server/threads/rpc.ts";
@@ -63,15 +63,15 @@ function isReached(context: ThreadContext, { demand, offset }: Waiter): boolean 
 /** The waits of one thread's clients. */
 export class Waits {
   private readonly context: ThreadContext;
-  private readonly ringJournal: () => void;
+  private readonly wakeJournal: () => void;
   /** Null unless this thread keeps the journal. */
   private readonly waiters: Waiters | null;
   /** The waits of this thread, if another keeps the journal. */
   private readonly asking: Set<Waiter> = new Set();
 
-  constructor(context: ThreadContext, ringJournal: () => void, waiters: Waiters | null) {
+  constructor(context: ThreadContext, wakeJournal: () => void, waiters: Waiters | null) {
     this.context = context;
-    this.ringJournal = ringJournal;
+    this.wakeJournal = wakeJournal;
     this.waiters = waiters;
   }
 
@@ -94,7 +94,7 @@ export class Waits {
     replicationStatus.waitRequests.wantRing(thread);
     waiter.request = replicationStatus.waitRequests.ask();
     this.asking.add(waiter);
-    this.ringJournal();
+    this.wakeJournal();
     return () => void this.asking.delete(waiter);
   }
 
@@ -104,8 +104,8 @@ export class Waits {
     return waiter.offset >= 0;
   }
 
-  /** This thread's doorbell rang. */
-  rung(): void {
+  /** This thread was woken. */
+  woken(): void {
     const { asking, context } = this;
     this.waiters?.answerRequests();
     if (asking.size === 0) return;
@@ -125,7 +125,7 @@ export type WaitersHost = {
   changedEnd(): number;
   askAll(): void;
   readonly progress: Progress;
-  readonly ring: (thread: number) => void;
+  readonly wake: (thread: number) => void;
 };
 
 /** The part that runs on the journal's thread. */
@@ -152,14 +152,14 @@ export class Waiters {
       waitRequests.answer(request, offset);
       const replicas = countReplicas(context, offset, false);
       if (isAnyBehind(context, offset)) host.askAll();
-      if (replicas + countFiles(context, offset) > 0) this.ringWaiting();
+      if (replicas + countFiles(context, offset) > 0) this.wakeWaiting();
     });
   }
 
   /** A replica or the file has advanced: wakes the other threads whose clients wait. */
-  ringWaiting(): void {
+  wakeWaiting(): void {
     const { replicationStatus, threads } = this.context;
-    ringEach(replicationStatus.waitRequests.takeWaiting(), threads, this.host.ring);
+    wakeEach(replicationStatus.waitRequests.takeWaiting(), threads, this.host.wake);
   }
 
   /** Waits for all changes so far. The returned function cancels the wait. */

@@ -7,7 +7,7 @@ import type { Circle, Intersection, QueryNode, Range } from "./query-tree.ts";
 import { FREQUENCY_MASK, ONCE } from "./terms.ts";
 
 /** Sums over all shards. */
-export type Census = {
+export type Statistics = {
   documents: number;
   failures: number;
   length: number;
@@ -15,7 +15,7 @@ export type Census = {
   /** Shards without a complete index. */
   stale: number;
   /** How many documents have each term of the query. */
-  readonly holders: number[];
+  readonly documentFrequencies: number[];
 };
 
 const K1 = 1.2;
@@ -24,14 +24,16 @@ const B = 0.75;
 export class Matcher {
   private readonly definition: Definition;
   /** Null if scores are not needed. */
-  private readonly rarities: readonly number[] | null;
+  private readonly idf: readonly number[] | null;
   private readonly averageLength: number;
 
-  constructor(definition: Definition, census: Census | null) {
+  constructor(definition: Definition, statistics: Statistics | null) {
     this.definition = definition;
-    this.rarities =
-      census?.holders.map((n) => Math.log(1 + (census.documents - n + 0.5) / (n + 0.5))) ?? null;
-    this.averageLength = (census && census.length / census.documents) || ONCE;
+    this.idf =
+      statistics?.documentFrequencies.map((n) =>
+        Math.log(1 + (statistics.documents - n + 0.5) / (n + 0.5)),
+      ) ?? null;
+    this.averageLength = (statistics && statistics.length / statistics.documents) || ONCE;
   }
 
   /** At least 0, or NO_MATCH. */
@@ -40,13 +42,13 @@ export class Matcher {
       case "term": {
         const posting = document.posting(node);
         if (!isInFields(posting, node)) return NO_MATCH;
-        if (!node.isText || this.rarities === null) return 0;
-        return this.rarities[node.number]! * this.saturated(posting & FREQUENCY_MASK, document);
+        if (!node.isText || this.idf === null) return 0;
+        return this.idf[node.number]! * this.saturated(posting & FREQUENCY_MASK, document);
       }
       case "pattern": {
         const frequency = document.frequency(node);
         if (frequency === NO_MATCH) return NO_MATCH;
-        return node.isText && this.rarities !== null ? this.saturated(frequency, document) : 0;
+        return node.isText && this.idf !== null ? this.saturated(frequency, document) : 0;
       }
       case "and":
         return this.scoreAll(node, document);
@@ -93,7 +95,7 @@ export class Matcher {
     for (const part of parts) {
       const score = this.score(part, document);
       if (score === NO_MATCH) continue;
-      if (this.rarities === null) return 0;
+      if (this.idf === null) return 0;
       sum = Math.max(sum, 0) + score;
     }
     return sum;

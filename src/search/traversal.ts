@@ -12,7 +12,7 @@ import type { Index } from "./index-catalog.ts";
 import { firstWord, T_COUNT, X_DOCUMENTS, X_FAILURES, X_LENGTH, X_UNITS } from "./index-memory.ts";
 import { IndexReader } from "./index-reader.ts";
 import { type Indexes, SLICE_WORK } from "./indexes.ts";
-import { type Census, Matcher } from "./matcher.ts";
+import { Matcher, type Statistics } from "./matcher.ts";
 import { once, Planner } from "./planner.ts";
 import type { Query } from "./query-tree.ts";
 import { SketchQuery, sketchCount } from "./sketches.ts";
@@ -52,7 +52,7 @@ export class Traversal {
   private readonly planner: Planner;
   private readonly first: number;
   private readonly last: number;
-  /** By shard, from the first: the census has found that nothing matches there. */
+  /** By shard, from the first: the statistics have found that nothing matches there. */
   private readonly isBarren: boolean[] = [];
   private sketchQuery: SketchQuery | null = null;
 
@@ -116,44 +116,51 @@ export class Traversal {
   }
 
   /** Keys past their time count until they are removed. */
-  *census(): Steps<Census> {
+  *statistics(): Steps<Statistics> {
     const { query, reader } = this;
     const { memory } = reader;
-    const holders = query.terms.map(() => 0);
-    const census = { documents: 0, failures: 0, length: 0, bytes: 0, stale: 0, holders };
+    const documentFrequencies = query.terms.map(() => 0);
+    const statistics = {
+      documents: 0,
+      failures: 0,
+      length: 0,
+      bytes: 0,
+      stale: 0,
+      documentFrequencies,
+    };
     for (let shard = this.first; shard <= this.last; shard++) {
       if (this.spend(1)) yield PAUSE;
       yield shard;
       const isIndexed = this.open(shard) || (yield* this.build());
       this.isBarren[shard - this.first] = isIndexed && !this.planner.mayMatch(query.root);
       if (!isIndexed) {
-        census.stale++;
-        yield* this.eachKey((key) => this.count(key, census));
+        statistics.stale++;
+        yield* this.eachKey((key) => this.count(key, statistics));
         continue;
       }
       const { head } = reader;
       const failures = memory.word(head, X_FAILURES);
-      census.documents += memory.documentCount(head) - failures;
-      census.failures += failures;
-      census.length += memory.double(head, firstWord(head) + X_LENGTH);
-      census.bytes += (memory.word(head, X_UNITS) >>> 0) * UNIT_BYTES;
+      statistics.documents += memory.documentCount(head) - failures;
+      statistics.failures += failures;
+      statistics.length += memory.double(head, firstWord(head) + X_LENGTH);
+      statistics.bytes += (memory.word(head, X_UNITS) >>> 0) * UNIT_BYTES;
       for (const term of query.terms) {
         const row = reader.rowOf(term);
-        if (row !== 0) holders[term.number]! += memory.termWord(row, T_COUNT);
+        if (row !== 0) documentFrequencies[term.number]! += memory.termWord(row, T_COUNT);
       }
     }
-    return census;
+    return statistics;
   }
 
-  private count(key: string, census: Census): void {
+  private count(key: string, statistics: Statistics): void {
     const { index, indexes, query } = this;
     const content = indexes.contentOf(index.definition, indexes.recordOf(key), 0);
     if (content === null) return;
     const analysis = indexes.analyze(index.definition, content);
-    census[analysis === null ? "failures" : "documents"]++;
-    census.length += analysis?.length ?? 0;
+    statistics[analysis === null ? "failures" : "documents"]++;
+    statistics.length += analysis?.length ?? 0;
     for (const { name, number } of query.terms)
-      if (analysis?.terms.has(name)) census.holders[number]!++;
+      if (analysis?.terms.has(name)) statistics.documentFrequencies[number]!++;
     this.spend(query.size >> 2);
   }
 
@@ -197,7 +204,7 @@ export class Traversal {
     const { index, query, reader } = this;
     const matcher = new Matcher(
       index.definition,
-      isScored && query.hasText ? yield* this.census() : null,
+      isScored && query.hasText ? yield* this.statistics() : null,
     );
     const test = (document: Document | null): void => {
       if (document === null) return;

@@ -18,7 +18,7 @@ export type CommitPoint = {
   /** Many times a second, between commands. */
   tick(): void;
   /**
-   * Makes the journal commit up to a place, and returns whether it has. If not, this thread is rung
+   * Makes the journal commit up to a place, and returns whether it has. If not, this thread is woken
    * at the next commit.
    */
   request(place: number, isWithinScript: boolean): boolean;

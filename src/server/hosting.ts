@@ -13,7 +13,7 @@ import type { DispatchLocks } from "./dispatch/shard-locks.ts";
 import { Peers } from "./peers.ts";
 
 /** The terms on which the journal's thread lets other threads commit. */
-export type CommitTerms = {
+export type CommitOptions = {
   /** False if this thread can be terminated, which closes its descriptors without a recall. */
   readonly mayLend: boolean;
   /** Without a file or a quorum, replicas lag while they hold up commits: see `ReplicaLag`. */
@@ -31,10 +31,10 @@ export type Hosting = {
   /** How many other threads may be given a part of a load or a replay. */
   helpers(context: ThreadContext): number;
   /** Starts or stops parking this thread's writers until the journal has room. */
-  parkWriters(context: ThreadContext, settings: { careChanged(): void }, isOn: boolean): void;
+  parkWriters(context: ThreadContext, settings: { updateSlowPath(): void }, isOn: boolean): void;
   /** Connections to other servers, for MIGRATE. */
   openPeers(context: ThreadContext): PeersHost;
-  readonly commitTerms: CommitTerms;
+  readonly commitOptions: CommitOptions;
   /** Otherwise a save finishes under the locks, within its call, and waits for no replica. */
   readonly savesInBackground: boolean;
   /** The program calls the store itself. Such calls are never parked, paused or killed. */
@@ -61,13 +61,13 @@ export function serverHosting(loop: EventLoop): Hosting {
     helpers: ({ threads }) => threads - 1,
     parkWriters({ gate }, settings, isOn) {
       gate.hold(JOURNAL_FULL, isOn);
-      settings.careChanged();
+      settings.updateSlowPath();
     },
     openPeers({ config, log }) {
       const network = secured(loop.devices.network, config, "tls-cluster", log);
       return new Peers(network, (ms, run) => loop.after(ms, run), soon);
     },
-    commitTerms: { mayLend: true, mayPassReplicas: false, maySyncSlowly: false },
+    commitOptions: { mayLend: true, mayPassReplicas: false, maySyncSlowly: false },
     savesInBackground: true,
     hasDirectCalls: false,
     mayLeaveFiles: true,

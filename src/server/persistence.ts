@@ -24,7 +24,7 @@ export type Persistence = PersistenceHost & {
   /** Sends future changes to this ring, which `thread` reads. Null stops logging. */
   attach(ring: SharedArrayBuffer | null, thread: number): void;
   /** The configuration or the role may have changed. */
-  careChanged(): void;
+  updateSlowPath(): void;
   /** The current ring, for a thread that joins late. */
   attached(): { ring: SharedArrayBuffer | null; thread: number };
   /** This thread has changes for which the ring had no room. */
@@ -35,8 +35,8 @@ export type Persistence = PersistenceHost & {
   syncLog(done: (error: string | null) => void): void;
   joinLoad(load: SharedLoad): void;
   joinReplay(batch: SharedArrayBuffer): void;
-  /** The doorbell of this thread rang. */
-  rung(): void;
+  /** This thread was woken. */
+  woken(): void;
 };
 
 /** Settings that are broadcast to every thread. */
@@ -47,7 +47,7 @@ export type SharedReasons = {
   shareLoad(load: SharedLoad, thread: number): void;
   shareReplay(batch: SharedArrayBuffer): void;
   /** This thread has changed a reason of its own gate. */
-  careChanged(): void;
+  updateSlowPath(): void;
   freeze(on: boolean): void;
   /** Broadcasts changes in replication state. */
   changeReplication(changes: Partial<ReplicationView>): void;
@@ -65,8 +65,8 @@ export type PersistenceParts = Devices & {
   soon(run: () => void): void;
   /** Like `soon`, but after a delay. */
   after(ms: number, run: () => void): void;
-  /** Makes a thread call `rung`. This thread does so after the current turn. */
-  ring(thread: number): void;
+  /** Makes a thread call `woken`. This thread does so after the current turn. */
+  wake(thread: number): void;
   /** Lets sessions that wait for room in the journal try again. */
   resume(): void;
   /** Says whether changes of this thread wait for room in the journal. */

@@ -6,8 +6,8 @@ import type { StreamClient } from "./session/stream-client.ts";
 import type { RpcClient, RpcServer } from "./threads/rpc.ts";
 
 export type Replication = ReplicationHost & {
-  /** This thread's doorbell rang. */
-  rung(): void;
+  /** This thread was woken. */
+  woken(): void;
   /** Many times a second, on the thread that keeps the journal. */
   tick(): void;
   /** The dataset is loaded: begins to follow the primary that the configuration names. */

@@ -236,7 +236,7 @@ export class TestServer {
     assert(tryAcquire(control, row, this.host.servers.length), "the shard is locked");
     return () => {
       const parked = release(control, row);
-      if (parked !== 0) this.host.servers[0]?.ringParked(parked);
+      if (parked !== 0) this.host.servers[0]?.wakeParked(parked);
       this.host.settle();
     };
   }

@@ -21,7 +21,7 @@ export const LEASE_DOUBLES = 2;
 export const SERVING_LEASE = 0;
 /** An elected primary with `min-sync-replicas` serves reads. */
 export const SYNC_LEASE = 1;
-/** Writes that have run are acknowledged: see `tenure.ts`. */
+/** Writes that have run are acknowledged: see `commit-lease.ts`. */
 export const COMMIT_LEASE = 2;
 
 /** The three leases above. A quorum has one more for each election group: see `GroupsView`. */

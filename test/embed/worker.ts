@@ -4,7 +4,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { WholeHandle } from "../../src/embed/handle.ts";
 import { busyWord, Members } from "../../src/embed/members.ts";
 import type { Store } from "../../src/entries/index.ts";
-import { ringBell } from "../../src/memory/doorbell.ts";
+import { wakeThread } from "../../src/memory/doorbell.ts";
 import { H_SHARDS, shardRow } from "../../src/memory/layout.ts";
 import { release, tryAcquire } from "../../src/memory/lock.ts";
 import { STORE_URL } from "../support/bundled-store.ts";
@@ -117,7 +117,7 @@ function holdFor(): void {
   Atomics.store(words, 1, 1);
   for (let shard = 0; shard < shards; shard++) {
     const parked = release(lines, shardRow(shard));
-    for (let t = 0; t < 64; t++) if ((parked & (1 << (t & 31))) !== 0) ringBell(bells, t);
+    for (let t = 0; t < 64; t++) if ((parked & (1 << (t & 31))) !== 0) wakeThread(bells, t);
   }
   store[Symbol.dispose]();
 }

@@ -19,7 +19,7 @@ import { makeSharedBuffer, SystemClock, systemWaiting } from "../../src/env/syst
 import { TakingLink } from "../../src/env/test-link.ts";
 import { systemWorld } from "../../src/env/world.ts";
 import { checkHeap } from "../../src/keyspace/check/heap-check.ts";
-import { BELL_WORDS, ringBell, takeBellBack } from "../../src/memory/doorbell.ts";
+import { BELL_WORDS, takeBellBack, wakeThread } from "../../src/memory/doorbell.ts";
 import { H_GARBAGE, LOCK_WORD, SHARD_ROW_WORDS, SHARDS_AT } from "../../src/memory/layout.ts";
 import { FREE, HELD } from "../../src/memory/lock.ts";
 import type { ChunkMessage } from "../../src/memory/pool.ts";
@@ -66,7 +66,7 @@ export type WorkerStart = {
 export type WorkerEnd = {
   counted: number[][];
   parked: number;
-  /** Times that a parked session was not rung within RING_MS. */
+  /** Times that a parked session was not woken within RING_MS. */
   missed: number;
   /** Of the last thread to stop: what is wrong with the heap, and the counters. */
   findings: string[];
@@ -214,7 +214,7 @@ class Worker {
       ordered: () => assert.fail("the control log is not used here"),
       postControl: (entry) => bus.postControl(entry),
       takeControl: () => bus.takeControl(),
-      ring: (thread) => ringBell(this.#bells, thread),
+      wake: (thread) => wakeThread(this.#bells, thread),
       soon: (run) => this.#soon.push(run),
       after: () => assert.fail("no command waits here"),
       sleep: () => {},
@@ -299,12 +299,12 @@ class Worker {
     }
   }
 
-  /** As the event loop of a real thread when its bell rang. */
+  /** As the event loop of a real thread when it is woken. */
   #hear(): void {
     const at = this.#start.thread * BELL_WORDS;
     if (Atomics.load(this.#bells, at) !== 0) {
       takeBellBack(this.#bells, this.#start.thread);
-      this.#server.rung();
+      this.#server.woken();
     }
     for (const run of this.#soon.splice(0)) run();
     for (const client of this.#clients) client.read();

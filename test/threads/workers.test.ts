@@ -91,7 +91,7 @@ for (const checked of [false, true]) {
       assert.equal(
         sum(({ missed }) => missed),
         0,
-        "a parked session was not rung",
+        "a parked session was not woken",
       );
     } catch (error) {
       console.error(seedText(seed));

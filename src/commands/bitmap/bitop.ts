@@ -9,9 +9,9 @@ import { OOM, SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { STRING_RAW } from "../../structures/record.ts";
 import { key, multiple, oneOf, token } from "../grammar.ts";
+import { propagateBytes, propagateDeletion } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
 import { found, isString, readString, setBytes } from "../string/value.ts";
-import { tellBytes, tellDeletion } from "../tell.ts";
 
 /** These compare the first source with the union of the others. */
 const OF_FIRST = ["DIFF", "DIFF1", "ANDOR"] as const;
@@ -149,11 +149,11 @@ export const BITOP: CommandSpec = {
         reply.error(OOM);
         return;
       }
-      if (NEWER.includes(operation)) tellBytes(db, args, 2, result);
+      if (NEWER.includes(operation)) propagateBytes(db, args, 2, result);
       db.changes.key("set", args, 2);
     } else if (old !== 0) {
       db.remove(args, 2, old);
-      if (NEWER.includes(operation)) tellDeletion(db, args, 2);
+      if (NEWER.includes(operation)) propagateDeletion(db, args, 2);
       db.changes.key("del", args, 2);
     }
     reply.integer(result.length);

@@ -47,7 +47,7 @@ export const ASKING: CommandSpec = {
   locks: "none",
   run: inAnyCluster((session, _args, reply) => {
     session.isAsking = true;
-    session.careChanged();
+    session.updateSlowPath();
     reply.ok();
   }),
 };

@@ -64,7 +64,7 @@ export class FakeCluster {
       proto,
       readonlyMode: false,
       publish: () => {},
-      careChanged: () => {},
+      updateSlowPath: () => {},
     };
     return { ...session, server: server as unknown as Server } as Session;
   }

@@ -1,6 +1,6 @@
 /**
  * CLIENT LIST, INFO and KILL. The clients of all threads are rows in shared memory, so nothing here
- * asks another thread. KILL writes a word into the client's row and rings its thread.
+ * asks another thread. KILL writes a word into the client's row and wakes its thread.
  */
 import type { Args } from "../../base/args.ts";
 import type { ClientRow } from "../../observe/client-table.ts";

@@ -14,7 +14,7 @@ function lines(client: TestClient, call: string): string[] {
   return client.text(call).split("\n").slice(0, -1);
 }
 
-/** Kills are carried out when the other thread's bell has rung. */
+/** Kills are carried out when the other thread is woken. */
 function callAndSettle(server: TestServer, client: TestClient, call: string): string {
   const reply = client.say(call);
   server.host.settle();

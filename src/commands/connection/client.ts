@@ -178,7 +178,7 @@ const CLIENT_CAPA: CommandSpec = {
   run(session: Session, args: Args, reply: Reply): void {
     for (let i = REST; i < args.count; i++)
       if (args.is(i, "REDIRECT")) session.takesRedirects = true;
-    session.careChanged();
+    session.updateSlowPath();
     session.publish();
     reply.ok();
   },

@@ -21,8 +21,8 @@ import { versionOfType } from "../../rdb/file.ts";
 import { isPayload, payloadVersion, RdbReader, typeInVersion } from "../../rdb/reader.ts";
 import { KEPT_BYTES, RdbWriter } from "../../rdb/writer.ts";
 import { int, key, opt, since, str, token } from "../grammar.ts";
+import { propagateDeletion, propagateRequest } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellDeletion, tellRequest } from "../tell.ts";
 import { int64OrReply } from "./integer-arguments.ts";
 
 const BAD_PAYLOAD = "ERR DUMP payload version or checksum are wrong";
@@ -188,7 +188,7 @@ function restore(db: Database, args: Args, reply: Reply): void {
     dropLoaded(db, db.store.shardOf(args.slot[1]!), loaded);
     if (old !== 0) {
       db.remove(args, 1, old);
-      tellDeletion(db, args, 1);
+      propagateDeletion(db, args, 1);
       db.changes.key("del", args, 1);
     }
     reply.ok();
@@ -201,7 +201,7 @@ function restore(db: Database, args: Args, reply: Reply): void {
   }
   db.restoreAccess(p, options.idleSeconds, options.freq);
   if (expiry !== NO_EXPIRY_MS && !options.isAbsolute) {
-    tellRequest(db, args, "RESTORE", args.count, ["ABSTTL"], new Map([[TTL, expiry]]));
+    propagateRequest(db, args, "RESTORE", args.count, ["ABSTTL"], new Map([[TTL, expiry]]));
   }
   db.changes.replacedWhole(args, 1, old);
   db.changes.key("restore", args, 1);

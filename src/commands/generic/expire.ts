@@ -14,8 +14,8 @@ import { invalidExpire, OOM, unsupportedOption } from "../../protocol/errors.ts"
 import type { Reply } from "../../protocol/reply.ts";
 import type { Argument } from "../grammar.ts";
 import { int, key, oneOf, opt, since, token, unixTime } from "../grammar.ts";
+import { propagateDeletion, propagateExpiry } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellDeletion, tellExpiry } from "../tell.ts";
 import { int64OrReply } from "./integer-arguments.ts";
 
 const EXPIRE_CONDITION: Argument = opt(
@@ -96,10 +96,10 @@ function expire(db: Database, args: Args, unit: Unit, reply: Reply): void {
   }
   if (expiry <= db.store.now) {
     db.remove(args, 1, p);
-    tellDeletion(db, args, 1);
+    propagateDeletion(db, args, 1);
     db.changes.key("del", args, 1);
   } else if (db.writer.setExpiry(args, 1, p, expiry) !== 0) {
-    tellExpiry(db, args, 1, expiry);
+    propagateExpiry(db, args, 1, expiry);
     db.changes.key("expire", args, 1);
   } else {
     reply.error(OOM);

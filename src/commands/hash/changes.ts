@@ -9,7 +9,7 @@ import type { CommandWriter } from "../../keyspace/effects.ts";
 import { KEY } from "./packed-hash.ts";
 import { KEEP_TIME } from "./value.ts";
 
-function tellArgument(words: CommandWriter, args: Args, i: number): void {
+function propagateArgument(words: CommandWriter, args: Args, i: number): void {
   words.word(args.source(i), args.start[i]!, args.end[i]!);
 }
 
@@ -25,26 +25,26 @@ export function nameFields(db: Database, args: Args, first: number, end: number)
 }
 
 /** HSET with the fields and values of arguments `first` to `end`, the last one excluded. */
-export function tellFields(db: Database, args: Args, first: number, end: number): void {
+export function propagateFields(db: Database, args: Args, first: number, end: number): void {
   const { effects } = db.store;
   if (effects === null) return;
   const words = effects.command("HSET", 2 + end - first);
-  tellArgument(words, args, KEY);
-  for (let i = first; i < end; i++) tellArgument(words, args, i);
+  propagateArgument(words, args, KEY);
+  for (let i = first; i < end; i++) propagateArgument(words, args, i);
 }
 
 /** HSET of the field in argument `i` with a value that is in no argument. */
-export function tellValue(db: Database, args: Args, i: number, value: string): void {
+export function propagateValue(db: Database, args: Args, i: number, value: string): void {
   const { effects } = db.store;
   if (effects === null) return;
   const words = effects.command("HSET", 4);
-  tellArgument(words, args, KEY);
-  tellArgument(words, args, i);
+  propagateArgument(words, args, KEY);
+  propagateArgument(words, args, i);
   words.text(value);
 }
 
 /** HSETEX with the fields and values of arguments `first` to `end`; `ms` as `setField` takes it. */
-export function tellTimedFields(
+export function propagateTimedFields(
   db: Database,
   args: Args,
   first: number,
@@ -54,12 +54,12 @@ export function tellTimedFields(
   const { effects } = db.store;
   if (effects === null) return;
   const words = effects.command("HSETEX", (ms === KEEP_TIME ? 5 : 6) + end - first);
-  tellArgument(words, args, KEY);
+  propagateArgument(words, args, KEY);
   words.text(ms === KEEP_TIME ? "KEEPTTL" : "PXAT");
   if (ms !== KEEP_TIME) words.integer(ms);
   words.text("FIELDS");
   words.integer((end - first) / 2);
-  for (let i = first; i < end; i++) tellArgument(words, args, i);
+  for (let i = first; i < end; i++) propagateArgument(words, args, i);
 }
 
 /** Fields, as arguments, to which the running command gave a time or took it, and removed ones. */
@@ -76,39 +76,44 @@ export class TimeChanges {
   finish(db: Database, args: Args, ms: number, isGone: boolean): void {
     const { changed, removed } = this;
     if (changed.length > 0) {
-      tellTimes(db, args, ms, changed);
+      propagateTimes(db, args, ms, changed);
       for (const i of changed) nameField(db, args, i);
       db.changes.key(ms === 0 ? "hpersist" : "hexpire", args, KEY);
       // Redis: HPERSIST is one change.
       if (ms !== 0) db.changes.addCount(changed.length - 1);
     }
     if (removed.length > 0) {
-      this.tellRemoved(db, args);
+      this.propagateRemoved(db, args);
       for (const i of removed) nameField(db, args, i);
       db.changes.key("hdel", args, KEY, isGone ? "del" : "");
       db.changes.addCount(removed.length - 1);
     }
   }
 
-  private tellRemoved(db: Database, args: Args): void {
+  private propagateRemoved(db: Database, args: Args): void {
     const { effects } = db.store;
     if (effects === null) return;
     const words = effects.command("HDEL", 2 + this.removed.length);
-    tellArgument(words, args, KEY);
-    for (const i of this.removed) tellArgument(words, args, i);
+    propagateArgument(words, args, KEY);
+    for (const i of this.removed) propagateArgument(words, args, i);
   }
 }
 
 /** HPEXPIREAT of some fields; HPERSIST if `ms` is 0. */
-export function tellTimes(db: Database, args: Args, ms: number, fields: readonly number[]): void {
+export function propagateTimes(
+  db: Database,
+  args: Args,
+  ms: number,
+  fields: readonly number[],
+): void {
   const { effects } = db.store;
   if (effects === null) return;
   const isPersisting = ms === 0;
   const length = (isPersisting ? 4 : 5) + fields.length;
   const words = effects.command(isPersisting ? "HPERSIST" : "HPEXPIREAT", length);
-  tellArgument(words, args, KEY);
+  propagateArgument(words, args, KEY);
   if (!isPersisting) words.integer(ms);
   words.text("FIELDS");
   words.integer(fields.length);
-  for (const i of fields) tellArgument(words, args, i);
+  for (const i of fields) propagateArgument(words, args, i);
 }

@@ -32,7 +32,7 @@ export function liveField(db: Database, args: Args, p: number, i: number): numbe
   if (field === 0 || !isPast(db, fieldTime(db, p, field))) return field;
   if (!db.keepsExpired(p, args.slot[KEY]!)) {
     db.store.kept.keepRecord(db.index, args.slot[KEY]!, p);
-    tellExpired(db, args, i);
+    propagateExpired(db, args, i);
     // What was kept has been walked over: the field must be the one found last.
     met.hash = removeField(db, args, p, findArgument(db, args, p, i));
     met.field = 0;
@@ -42,7 +42,7 @@ export function liveField(db: Database, args: Args, p: number, i: number): numbe
   return 0;
 }
 
-function tellExpired(db: Database, args: Args, i: number): void {
+function propagateExpired(db: Database, args: Args, i: number): void {
   const { effects } = db.store;
   if (effects === null) return;
   const words = effects.expired(db.index, args.slot[KEY]!, "HDEL", 3);
@@ -78,7 +78,7 @@ export function expireFields(db: Database, args: Args, p: number, most: number):
   db.store.kept.keepRecord(db.index, args.slot[KEY]!, p);
   const count = findPast(db, p, found.subarray(0, Math.min(most, found.length)));
   if (count === 0) return 0;
-  tellNames(db, args, p, count);
+  propagateNames(db, args, p, count);
   if (count === hashLength(db, p)) {
     db.remove(args, KEY, p);
     met.hash = 0;
@@ -89,7 +89,7 @@ export function expireFields(db: Database, args: Args, p: number, most: number):
   return count;
 }
 
-function tellNames(db: Database, args: Args, p: number, count: number): void {
+function propagateNames(db: Database, args: Args, p: number, count: number): void {
   const { effects, listener } = db.store;
   if (effects === null && listener === null) return;
   const words = effects?.expired(db.index, args.slot[KEY]!, "HDEL", 2 + count);

@@ -6,7 +6,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import { EXPIRATION_OR_PERSIST } from "../expiration-argument.ts";
 import { block, int, key, multiple, oneOf, opt, str, token, unixTime } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { nameFields, TimeChanges, tellFields, tellTimedFields } from "./changes.ts";
+import { nameFields, propagateFields, propagateTimedFields, TimeChanges } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
 import {
   FIELDS,
@@ -171,8 +171,8 @@ function setFields(db: Database, args: Args, found: number, reply: Reply): void 
     p = q;
   }
   if (i > first) {
-    if (ms === 0) tellFields(db, args, first, i);
-    else tellTimedFields(db, args, first, i, ms);
+    if (ms === 0) propagateFields(db, args, first, i);
+    else propagateTimedFields(db, args, first, i, ms);
     nameFields(db, args, first, i);
     db.changes.key("hset", args, KEY, ms > 0 ? "hexpire" : "");
     db.changes.addCount((i - first) / 2 - 1);

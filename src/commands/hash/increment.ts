@@ -17,7 +17,7 @@ import { int64OrReply } from "../generic/integer-arguments.ts";
 import { double, int, key, str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { parseFloatText } from "../string/counters.ts";
-import { nameField, tellTimes, tellValue } from "./changes.ts";
+import { nameField, propagateTimes, propagateValue } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
 import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { KEY } from "./packed-hash.ts";
@@ -118,9 +118,9 @@ export const HINCRBYFLOAT: CommandSpec = {
     }
     // The sum and not the amount, since another machine may round otherwise. HSET takes the time
     // away.
-    tellValue(db, args, 2, text);
+    propagateValue(db, args, 2, text);
     const ms = db.store.effects === null ? 0 : fieldTime(db, q, findArgument(db, args, q, 2));
-    if (ms !== 0) tellTimes(db, args, ms, [2]);
+    if (ms !== 0) propagateTimes(db, args, ms, [2]);
     nameField(db, args, 2);
     db.changes.key("hincrbyfloat", args, KEY);
     reply.text(text);

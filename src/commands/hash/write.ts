@@ -6,7 +6,7 @@ import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, key, multiple, str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
-import { nameField, nameFields, tellFields } from "./changes.ts";
+import { nameField, nameFields, propagateFields } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
 import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { createFromArguments, KEY, NOT_PACKED } from "./packed-hash.ts";
@@ -41,7 +41,7 @@ function setFields(db: Database, args: Args, reply: Reply): number {
     const q = setArgument(db, args, p, findArgument(db, args, p, i), i + 1, 0);
     if (q === 0) {
       if (i > 2) {
-        tellFields(db, args, 2, i);
+        propagateFields(db, args, 2, i);
         nameFields(db, args, 2, i);
         db.changes.key("hset", args, KEY);
         db.changes.addCount((i - 2) / 2 - 1);

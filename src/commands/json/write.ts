@@ -13,8 +13,8 @@ import { dataError } from "../../protocol/data-errors.ts";
 import { SYNTAX_ERROR, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, key, multiple, oneOf, opt, str, token } from "../grammar.ts";
+import { propagateRequest } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellRequest } from "../tell.ts";
 import { commit, type Failure, jsonCommand, jsonOf, NOT_JSON, pathOf } from "./operands.ts";
 import { documentOf, isJson } from "./value.ts";
 
@@ -150,7 +150,7 @@ export const JSON_MSET: CommandSpec = jsonCommand({
       const i = 1 + 3 * n;
       const failure = commit(db, args, i, db.findWrite(args, i), doc, "json.mset");
       if (failure !== undefined) {
-        if (hasWritten) tellRequest(db, args, "JSON.MSET", i, []);
+        if (hasWritten) propagateRequest(db, args, "JSON.MSET", i, []);
         return failure;
       }
       hasWritten = true;

@@ -19,7 +19,7 @@ import { decodeIndexes, type Index, type NamedIndex } from "../../search/index-c
 import type { Indexes } from "../../search/indexes.ts";
 import { attempt, Refusal, refuse, unsupported, WordReader } from "../../search/word-reader.ts";
 import { block, int, multiple, oneOf, opt, str, token } from "../grammar.ts";
-import { tellDeletions, tellSelect } from "../server/tell-databases.ts";
+import { propagateDeletions, propagateSelect } from "../server/propagate-databases.ts";
 import type { Session } from "../session.ts";
 import type { CommandMeta, CommandSpec } from "../spec.ts";
 import { checkPermission, checkPlacement, checkSlot, findIndex } from "./index-access.ts";
@@ -108,7 +108,7 @@ function deleteKeys(
   if (!session.isApplying && isAnyMigrating(store)) refuse("TRYAGAIN Keys are being migrated");
   const args = new KeyArgs();
   const [first, last] = indexes.shardsOf(definition);
-  if (selected !== db) tellSelect(db);
+  if (selected !== db) propagateSelect(db);
   for (let shard = first; shard <= last; shard++) {
     const cursor = indexes.firstKeys(shard, definition);
     for (
@@ -124,13 +124,13 @@ function deleteKeys(
         args.setKey(db, p, slot, store.table.hashOf(p));
         store.kept.keep(db.index, args, 1);
         if (db.find(args, 1) === 0) continue;
-        tellDeletions(db, [p]);
+        propagateDeletions(db, [p]);
         db.remove(args, 1, p);
         db.changes.key("del", args, 1);
       }
     }
   }
-  if (selected !== db) tellSelect(selected);
+  if (selected !== db) propagateSelect(selected);
   store.effects?.command("FT._DROPINDEXIFX", 2).text(definition.name);
 }
 

@@ -81,7 +81,7 @@ function describeKeys({ isJson, prefixes, score, scoreField }: Definition): Fact
 }
 
 function* info({ index: { definition }, traverse }: Request): Steps<Answer> {
-  const { bytes, documents, failures, stale } = yield* traverse(queryOfAll()).census();
+  const { bytes, documents, failures, stale } = yield* traverse(queryOfAll()).statistics();
   return (reply) =>
     replyFact(reply, {
       index_name: definition.name,

@@ -11,7 +11,7 @@ import type { KeyChoice } from "../../keyspace/key-choice.ts";
 import { SLOTS } from "../../limits.ts";
 import { NO_INDEXES } from "../../rdb/indexes-fact.ts";
 import { moveRecord } from "../generic/rename-copy.ts";
-import { recordsOf, tellDeletions, tellSelect } from "./tell-databases.ts";
+import { propagateDeletions, propagateSelect, recordsOf } from "./propagate-databases.ts";
 
 const KEY = 1;
 /** The name that a key has while its namesake from the other database takes its place. */
@@ -32,11 +32,11 @@ export function flushChosen(
   const { kept, table } = selected.store;
   const args = new KeyArgs();
   for (const db of databases.filter((one) => one.tables.attach())) {
-    tellSelect(db);
+    propagateSelect(db);
     for (let slot = 0; slot < SLOTS; slot++) {
       if (!choice.hasSlot(slot) || db.tables.rootOf(slot) === 0) continue;
       const records = chosenRecords(db, slot, choice);
-      tellDeletions(db, records);
+      propagateDeletions(db, records);
       for (const p of records) {
         args.setKey(db, p, slot, table.hashOf(p));
         kept.keep(db.index, args, KEY);
@@ -45,7 +45,7 @@ export function flushChosen(
       }
     }
   }
-  tellSelect(selected);
+  propagateSelect(selected);
   // Indexes go with the keys outside all scopes, among which is the empty name.
   const hasIndexes = databases[0]!.index === 0 && choice.hasName(args.buffer, 0, 0);
   if (hasIndexes && selected.store.indexes?.dropAll()) {
@@ -67,7 +67,7 @@ export function swapChosen(
     if (choice.hasSlot(slot) && (a.tables.rootOf(slot) !== 0 || b.tables.rootOf(slot) !== 0))
       hasRoom = swap.swapSlot(slot);
   }
-  tellSelect(selected);
+  propagateSelect(selected);
   return hasRoom;
 }
 
@@ -153,7 +153,7 @@ class Swap {
     if (i === KEY) from.changes.key("", args, KEY);
     if (j === KEY) to.changes.secondKey("", args, KEY);
     if (effects === null) return true;
-    if (this.told !== from) tellSelect(from);
+    if (this.told !== from) propagateSelect(from);
     this.told = from;
     const words = effects.command(from === to ? "RENAME" : "MOVE", 3);
     words.word(args.buffer, 0, args.end[i]!);

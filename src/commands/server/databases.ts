@@ -12,7 +12,7 @@ import type { Argument } from "../grammar.ts";
 import { int, oneOf, opt, since, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { flushChosen, swapChosen } from "./chosen-keys.ts";
-import { tellFlush, tellFlushAll } from "./tell-databases.ts";
+import { propagateFlush, propagateFlushAll } from "./propagate-databases.ts";
 
 const FLUSH_TYPE: Argument = opt(
   oneOf("flush-type", since("4.0.0", token("ASYNC")), since("6.2.0", token("SYNC"))),
@@ -79,7 +79,7 @@ export const FLUSHDB: CommandSpec = {
       reply.ok();
       return;
     }
-    tellFlush(db, [db]);
+    propagateFlush(db, [db]);
     db.changes.allKeys(keysInScope(db));
     emptyDatabase(db);
     if (db.index === 0) dropIndexes(db);
@@ -114,7 +114,7 @@ export const FLUSHALL: CommandSpec = {
       each.scopeFirst = db.scopeFirst;
       each.scopeLast = db.scopeLast;
     }
-    tellFlushAll(db);
+    propagateFlushAll(db);
     for (const each of db.databases) {
       each.changes.allKeys(keysInScope(each));
       atOnceMax -= Math.min(emptyDatabase(each, atOnceMax), atOnceMax);

@@ -26,7 +26,7 @@ function addArgument(db: Database, args: Args, p: number, i: number): number {
 }
 
 /** Tells that this many members were added, all in front of argument `end`. */
-function tellAdded(db: Database, args: Args, added: number, end: number): void {
+function propagateAdded(db: Database, args: Args, added: number, end: number): void {
   if (added === 0) return;
   if (end < args.count) {
     const words = db.store.effects?.command("SADD", end);
@@ -57,7 +57,7 @@ export const SADD: CommandSpec = {
       p = q;
     }
     const added = p === 0 ? 0 : setSize(db, p) - before;
-    tellAdded(db, args, added, i);
+    propagateAdded(db, args, added, i);
     if (i < args.count) reply.error(OOM);
     else reply.integer(added);
   },

@@ -115,7 +115,7 @@ export function giveScores(
     else updated++;
   }
   const changed = added + updated;
-  if (changed > 0) tellScores(db, args, i - step + 1, changed, options);
+  if (changed > 0) propagateScores(db, args, i - step + 1, changed, options);
   if (i < args.count) reply.error(OOM);
   else if ((options & INCR) === 0) reply.integer(options & CH ? changed : added);
   else if (reached === undefined) reply.nil();
@@ -123,7 +123,13 @@ export function giveScores(
 }
 
 /** Tells of changes by the words in front of argument `end`; those after were not done. */
-function tellScores(db: Database, args: Args, end: number, changed: number, options: number): void {
+function propagateScores(
+  db: Database,
+  args: Args,
+  end: number,
+  changed: number,
+  options: number,
+): void {
   if (end < args.count) {
     const words = db.store.effects?.command(upperText(args.text(0)), end);
     for (let i = 1; i < end; i++) words?.word(args.source(i), args.start[i]!, args.end[i]!);

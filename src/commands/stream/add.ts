@@ -26,7 +26,7 @@ import {
   type TokenName,
 } from "./producers.ts";
 import { POLICY } from "./references.ts";
-import { TRIM, TrimOptions, tellLength, trim } from "./trim.ts";
+import { propagateLength, TRIM, TrimOptions, trim } from "./trim.ts";
 import {
   appendEntry,
   isStreamOrReply,
@@ -131,7 +131,7 @@ function add(db: Database, args: Args, reply: Reply): void {
     !options.followsReferences &&
     (wanted !== "nothing" || options.isRough || options.policy !== undefined)
   )
-    tellAdd(db, args, from, name);
+    propagateAdd(db, args, from, name);
   db.changes.key("xadd", args, 1, trimmed > 0 ? "xtrim" : "");
 }
 
@@ -161,12 +161,12 @@ function countDuplicate(
   if (stateOf(db, head) === 0) return;
   setFigure(db, head, DUPLICATES, figureOf(db, head, DUPLICATES) + 1);
   options.strategy = "none";
-  tellAdd(db, args, from, name);
+  propagateAdd(db, args, from, name);
   db.changes.streamGroups("", args, 1);
 }
 
 /** Tells the journal which ID the entry got, and how many entries were left. */
-function tellAdd(db: Database, args: Args, from: number, name: TokenName | null): void {
+function propagateAdd(db: Database, args: Args, from: number, name: TokenName | null): void {
   const { effects, heap } = db.store;
   if (effects === null) return;
   const hasTrimmed = options.strategy !== "none" && !options.followsReferences;
@@ -175,7 +175,7 @@ function tellAdd(db: Database, args: Args, from: number, name: TokenName | null)
     3 + (hasTrimmed ? 3 : 0) + (name === null ? 0 : 3) + args.count - from,
   );
   words.word(args.source(1), args.start[1]!, args.end[1]!);
-  if (hasTrimmed) tellLength(words, streamLength(heap, db.blockOf(db.find(args, 1))));
+  if (hasTrimmed) propagateLength(words, streamLength(heap, db.blockOf(db.find(args, 1))));
   if (name !== null) {
     words.text("IDMP");
     for (const { source, start, end } of [name.producer, name.token])
@@ -207,7 +207,7 @@ function addEntry(
   const isAdded = hasRoom && appendEntry(db, shard, head, id, args, from);
   if (isAdded && name !== null) remember(db, shard, head, name, id);
   // Such trimming tells its own steps, which may delete this entry.
-  if (isAdded && options.followsReferences) tellAdd(db, args, from, name);
+  if (isAdded && options.followsReferences) propagateAdd(db, args, from, name);
   const trimmed = isAdded ? trim(db, args, head, options) : -1;
   if (p !== 0) {
     db.writer.settle(slot, head, before);

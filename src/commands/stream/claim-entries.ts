@@ -7,7 +7,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import { int64OrReply } from "../generic/integer-arguments.ts";
 import { replyId, StreamEntries } from "./entries.ts";
-import { IdList, type Names, tellClaim } from "./group-effects.ts";
+import { IdList, type Names, propagateClaim } from "./group-effects.ts";
 import { findGroup, noGroupOrKey, setActive } from "./groups.ts";
 import {
   addPending,
@@ -122,10 +122,10 @@ export function replyClaimed(db: Database, head: number, isQuiet: boolean, reply
 }
 
 /** Tells of what was claimed and what was found to be deleted; `more` changes came with that. */
-export function tellAll(db: Database, args: Args, terms: Terms, more: number): void {
+export function propagateAll(db: Database, args: Args, terms: Terms, more: number): void {
   const { deliveries, isQuiet, unixMs } = terms;
-  tellClaim(db, args, NAMES, claimed, unixMs, deliveries, !isQuiet);
-  tellClaim(db, args, NAMES, deleted, unixMs, deliveries, !isQuiet);
+  propagateClaim(db, args, NAMES, claimed, unixMs, deliveries, !isQuiet);
+  propagateClaim(db, args, NAMES, deleted, unixMs, deliveries, !isQuiet);
   const changes = Math.max(claimed.count + deleted.count, more);
   if (changes > 0) db.changes.streamGroups("", args, NAMES.key, changes);
 }

@@ -16,15 +16,15 @@ import {
   deleted,
   groupOrReply,
   NAMES,
+  propagateAll,
   readIdle,
   replyClaimed,
   replyIds,
   type Terms,
-  tellAll,
 } from "./claim-entries.ts";
 import { askingConsumer } from "./deliver.ts";
 import { replyId } from "./entries.ts";
-import { tellProgress } from "./group-effects.ts";
+import { propagateProgress } from "./group-effects.ts";
 import { V_DELIVERED } from "./groups.ts";
 import { boundOrReply, idOrReply, isId } from "./id-argument.ts";
 import { pendingFrom } from "./pending-entries.ts";
@@ -101,8 +101,8 @@ function claimIds(db: Database, args: Args, reply: Reply): void {
   // Without memory for more, what was claimed is answered.
   if (isFull && claimed.count === 0) reply.error(OOM);
   else replyClaimed(db, head, terms.isQuiet, reply);
-  if (isLater) tellProgress(db, args, NAMES, group);
-  tellAll(db, args, terms, isLater ? 1 : 0);
+  if (isLater) propagateProgress(db, args, NAMES, group);
+  propagateAll(db, args, terms, isLater ? 1 : 0);
 }
 
 /** Most entries that XAUTOCLAIM may claim, argument `i`; NaN if it is wrong, which is answered. */
@@ -161,7 +161,7 @@ function claimOld(db: Database, args: Args, reply: Reply): void {
   replyId(id, reply);
   replyClaimed(db, head, terms.isQuiet, reply);
   replyIds(deleted, reply);
-  tellAll(db, args, terms, 0);
+  propagateAll(db, args, terms, 0);
 }
 
 export const XAUTOCLAIM: CommandSpec = {

@@ -7,7 +7,13 @@ import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import { replyWhole } from "../generic/integer-arguments.ts";
 import { replyId, StreamEntries } from "./entries.ts";
-import { IdList, type Names, tellClaim, tellConsumer, tellProgress } from "./group-effects.ts";
+import {
+  IdList,
+  type Names,
+  propagateClaim,
+  propagateConsumer,
+  propagateProgress,
+} from "./group-effects.ts";
 import {
   addConsumer,
   consumerTree,
@@ -60,7 +66,7 @@ export function askingConsumer(
   const shard = store.shardOf(args.slot[names.key]!);
   const consumer = addConsumer(db, shard, head, group);
   if (consumer === 0) return 0;
-  tellConsumer(db, args, names);
+  propagateConsumer(db, args, names);
   db.changes.streamGroups("xgroup-createconsumer", args, names.key);
   return consumer;
 }
@@ -225,9 +231,9 @@ function replyNew(
   reply.endArray(mark, replied);
   if (replied === 0) return false;
   if (idle.count + ids.count > 0) setActive(db, consumer, now);
-  tellClaim(db, args, names, idle, now, -1, true);
-  tellClaim(db, args, names, ids, now, 1, true);
-  if (replied > idle.count) tellProgress(db, args, names, group);
+  propagateClaim(db, args, names, idle, now, -1, true);
+  propagateClaim(db, args, names, ids, now, 1, true);
+  if (replied > idle.count) propagateProgress(db, args, names, group);
   db.changes.streamGroups("", args, names.key);
   return true;
 }
@@ -276,6 +282,6 @@ function replyOld(
     pending = replied === count ? 0 : pendingAfter(db, root, pending);
   }
   reply.endArray(mark, replied);
-  tellClaim(db, args, names, ids, now, -1, true);
+  propagateClaim(db, args, names, ids, now, -1, true);
   if (ids.count > 0) db.changes.streamGroups("", args, names.key, 0);
 }

@@ -44,11 +44,11 @@ export class IdList {
 /** The arguments that name key, group and consumer. */
 export type Names = { key: number; group: number; consumer: number };
 
-function tellArgument(words: CommandWriter, args: Args, i: number): void {
+function propagateArgument(words: CommandWriter, args: Args, i: number): void {
   words.word(args.source(i), args.start[i]!, args.end[i]!);
 }
 
-function tellId(words: CommandWriter): void {
+function propagateId(words: CommandWriter): void {
   words.word(idText, 0, id.format(idText, 0));
 }
 
@@ -56,7 +56,7 @@ function tellId(words: CommandWriter): void {
  * The consumer got these entries, or they were found to be deleted. `deliveries` is how often each
  * was delivered, -1: once more than before, or as often if not `isCounted`.
  */
-export function tellClaim(
+export function propagateClaim(
   db: Database,
   args: Args,
   names: Names,
@@ -70,13 +70,13 @@ export function tellClaim(
   const isQuiet = deliveries >= 0 || !isCounted;
   const extra = (deliveries >= 0 ? 2 : 0) + (isQuiet ? 1 : 0);
   const words = effects.command("XCLAIM", 8 + ids.count + extra);
-  tellArgument(words, args, names.key);
-  tellArgument(words, args, names.group);
-  tellArgument(words, args, names.consumer);
+  propagateArgument(words, args, names.key);
+  propagateArgument(words, args, names.group);
+  propagateArgument(words, args, names.consumer);
   words.integer(0);
   for (let i = 0; i < ids.count; i++) {
     ids.read(i, id);
-    tellId(words);
+    propagateId(words);
   }
   words.text("TIME");
   words.integer(unixMs);
@@ -90,26 +90,26 @@ export function tellClaim(
 }
 
 /** The group has another last ID, or number of entries read. */
-export function tellProgress(db: Database, args: Args, names: Names, group: number): void {
+export function propagateProgress(db: Database, args: Args, names: Names, group: number): void {
   const { effects, heap } = db.store;
   if (effects === null) return;
   const words = effects.command("XGROUP", 7);
   words.text("SETID");
-  tellArgument(words, args, names.key);
-  tellArgument(words, args, names.group);
+  propagateArgument(words, args, names.key);
+  propagateArgument(words, args, names.group);
   readId(heap, group, V_DELIVERED, id);
-  tellId(words);
+  propagateId(words);
   words.text("ENTRIESREAD");
   words.integer(entriesRead(heap, group));
 }
 
 /** The group has a consumer more. */
-export function tellConsumer(db: Database, args: Args, names: Names): void {
+export function propagateConsumer(db: Database, args: Args, names: Names): void {
   const { effects } = db.store;
   if (effects === null) return;
   const words = effects.command("XGROUP", 5);
   words.text("CREATECONSUMER");
-  tellArgument(words, args, names.key);
-  tellArgument(words, args, names.group);
-  tellArgument(words, args, names.consumer);
+  propagateArgument(words, args, names.key);
+  propagateArgument(words, args, names.group);
+  propagateArgument(words, args, names.consumer);
 }

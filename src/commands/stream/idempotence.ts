@@ -9,8 +9,8 @@ import { NO_SUCH_KEY, NOT_AN_INTEGER, OOM, SYNTAX_ERROR } from "../../protocol/e
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import { int, key, opt, str, token } from "../grammar.ts";
+import { propagateRequest } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellRequest } from "../tell.ts";
 import { StreamEntries } from "./entries.ts";
 import { idOrReply } from "./id-argument.ts";
 import {
@@ -110,7 +110,7 @@ function configure(db: Database, args: Args, reply: Reply): void {
   for (const [n, { figure }] of LIMITS.entries()) setFigure(db, head, figure, values[n]!);
   db.writer.settle(slot, head, before);
   // Both limits, since a replica's directives may differ.
-  tellRequest(
+  propagateRequest(
     db,
     args,
     "XCFGSET",

@@ -8,8 +8,8 @@ import { NOT_AN_INTEGER, OOM, oneLine } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import { block, int, key, multiple, oneOf, opt, str, token } from "../grammar.ts";
+import { propagateRequest } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellRequest } from "../tell.ts";
 import { groupOrReply } from "./claim-entries.ts";
 import { StreamEntries } from "./entries.ts";
 import { idOrReply, isId } from "./id-argument.ts";
@@ -94,12 +94,12 @@ function releaseOne(
 }
 
 /** Tells the journal of a call that ran out of memory after so many IDs. */
-function tellPart(db: Database, args: Args, options: Options, done: number): void {
+function propagatePart(db: Database, args: Args, options: Options, done: number): void {
   const words = ["IDS", String(done)];
   for (let n = 0; n < done; n++) words.push(args.text(options.first + n));
   if (options.retriesAt !== 0) words.push("RETRYCOUNT", args.text(options.retriesAt));
   if (options.isForced) words.push("FORCE");
-  tellRequest(db, args, "XNACK", MODE + 1, words);
+  propagateRequest(db, args, "XNACK", MODE + 1, words);
 }
 
 function release(db: Database, args: Args, reply: Reply): void {
@@ -128,7 +128,7 @@ function release(db: Database, args: Args, reply: Reply): void {
   if (done < count) reply.error(OOM);
   else reply.integer(released);
   if (released === 0) return;
-  if (done < count) tellPart(db, args, options, done);
+  if (done < count) propagatePart(db, args, options, done);
   db.changes.streamGroups("", args, 1, released);
   db.changes.wake(args, 1);
 }

@@ -234,7 +234,7 @@ function trimReferenced(db: Database, args: Args, head: number, options: TrimOpt
   if (effects !== null) {
     const words = effects.command("XTRIM", 5);
     words.word(args.source(1), args.start[1]!, args.end[1]!);
-    tellLength(words, left);
+    propagateLength(words, left);
   }
   return before - left;
 }
@@ -254,7 +254,7 @@ function trimBlock(db: Database, shard: number, head: number, options: TrimOptio
 }
 
 /** What was removed by any strategy is removed by this one too. */
-export function tellLength(words: CommandWriter, length: number): void {
+export function propagateLength(words: CommandWriter, length: number): void {
   words.text("MAXLEN");
   words.text("=");
   words.integer(length);

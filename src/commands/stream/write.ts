@@ -13,7 +13,7 @@ import type { CommandSpec } from "../spec.ts";
 import { renewFirstId, StreamEntries } from "./entries.ts";
 import { idOrReply, isId } from "./id-argument.ts";
 import { deleteById, POLICY } from "./references.ts";
-import { TRIM, TrimOptions, tellLength, trim } from "./trim.ts";
+import { propagateLength, TRIM, TrimOptions, trim } from "./trim.ts";
 import {
   isStreamOrReply,
   readId,
@@ -182,7 +182,7 @@ function trimKey(db: Database, args: Args, reply: Reply): void {
   ) {
     const words = effects.command("XTRIM", 5);
     words.word(args.source(1), args.start[1]!, args.end[1]!);
-    tellLength(words, streamLength(heap, head));
+    propagateLength(words, streamLength(heap, head));
   }
   db.changes.key("xtrim", args, 1);
   db.changes.addCount(trimmed - 1);

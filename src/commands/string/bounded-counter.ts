@@ -20,8 +20,8 @@ import {
 import type { Reply } from "../../protocol/reply.ts";
 import { EXPIRATION_OR_PERSIST } from "../expiration-argument.ts";
 import { double, int, key, oneOf, opt, str, token } from "../grammar.ts";
+import { propagateDeletion, propagateRequest } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellDeletion, tellRequest } from "../tell.ts";
 import { floatOf, parseFloatText } from "./counters.ts";
 import { EX, EX_AT, expiryOrReply, PERSIST, PX, PX_AT } from "./options.ts";
 import { isString, readInteger, setBytes, setInteger } from "./value.ts";
@@ -213,14 +213,14 @@ function store<T>(
   if (isTimed && expiryMs <= db.store.now) {
     if (old === 0) return true;
     db.remove(args, 1, old);
-    tellDeletion(db, args, 1);
+    propagateDeletion(db, args, 1);
     db.changes.key("del", args, 1);
     return true;
   }
   const persists = expiryMs === NO_EXPIRY_MS && old !== 0 && db.expiryOf(old) !== 0;
   if (!numbers.write(db, args, old, n, expiryMs)) return false;
   const life = isTimed ? ["PXAT", String(expiryMs)] : expiryMs === KEEP_EXPIRY ? ["KEEPTTL"] : [];
-  tellRequest(db, args, "SET", 2, [numbers.text(n), ...life]);
+  propagateRequest(db, args, "SET", 2, [numbers.text(n), ...life]);
   const event = typeof n === "bigint" ? "incrby" : "incrbyfloat";
   db.changes.key(event, args, 1, isTimed ? "expire" : persists ? "persist" : "");
   return true;

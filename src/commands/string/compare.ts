@@ -6,8 +6,8 @@ import type { Database } from "../../keyspace/database.ts";
 import { WRONGTYPE, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { type Argument, key, oneOf, opt, str, token } from "../grammar.ts";
+import { propagateDeletion } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellDeletion } from "../tell.ts";
 import { comparisonAt, IF_DIFFERENT, IF_DIGEST, IF_EQ } from "./options.ts";
 import { found, isString, readString } from "./value.ts";
 
@@ -66,7 +66,7 @@ function deleteIf(
   }
   if (verdict) {
     db.remove(args, 1, p);
-    tellDeletion(db, args, 1);
+    propagateDeletion(db, args, 1);
     db.changes.key("del", args, 1);
   }
   reply.integer(verdict ? 1 : 0);

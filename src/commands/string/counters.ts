@@ -26,8 +26,8 @@ import {
 } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { double, int, key } from "../grammar.ts";
+import { propagateText } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellText } from "../tell.ts";
 import { found, isString, readInteger, readString, setBytes, setInteger } from "./value.ts";
 
 const DECREMENT_OVERFLOW = "ERR decrement would overflow";
@@ -153,7 +153,7 @@ export const INCRBYFLOAT: CommandSpec = {
       return;
     }
     // The sum, since another machine may round otherwise.
-    tellText(db, args, 1, text);
+    propagateText(db, args, 1, text);
     db.changes.key("incrbyfloat", args, 1);
     reply.text(text);
   },

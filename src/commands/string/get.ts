@@ -12,8 +12,8 @@ import { NOT_AN_INTEGER, OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { EXPIRATION_OR_PERSIST } from "../expiration-argument.ts";
 import { int, key, multiple, str } from "../grammar.ts";
+import { propagateDeletion, propagateExpiry, propagatePersistence } from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellDeletion, tellExpiry, tellPersistence } from "../tell.ts";
 import { ABSOLUTE, expiryOrReply, options, PERSIST, parseOptionsOrReply } from "./options.ts";
 import { isString, replyRange, replyString, setString, stringLength } from "./value.ts";
 
@@ -94,7 +94,7 @@ export const GETDEL: CommandSpec = {
     const p = db.findRead(args, 1);
     if (!getOrReply(db, p, reply) || p === 0) return;
     db.remove(args, 1, p);
-    tellDeletion(db, args, 1);
+    propagateDeletion(db, args, 1);
     db.changes.key("del", args, 1);
   },
 };
@@ -152,7 +152,7 @@ export const GETEX: CommandSpec = {
     if (timeAt === 0 && (flags & PERSIST) === 0) return;
     if (timeAt !== 0 && (flags & ABSOLUTE) !== 0 && expiryMs <= db.store.now) {
       db.remove(args, 1, p);
-      tellDeletion(db, args, 1);
+      propagateDeletion(db, args, 1);
       db.changes.key("del", args, 1);
       return;
     }
@@ -162,8 +162,8 @@ export const GETEX: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    if (timeAt === 0) tellPersistence(db, args, 1);
-    else tellExpiry(db, args, 1, expiryMs);
+    if (timeAt === 0) propagatePersistence(db, args, 1);
+    else propagateExpiry(db, args, 1, expiryMs);
     db.changes.key(timeAt === 0 ? "persist" : "expire", args, 1);
   },
 };

@@ -13,8 +13,13 @@ import type { Reply } from "../../protocol/reply.ts";
 import { block, int, key, multiple, oneOf, opt, since, str, token, unixTime } from "../grammar.ts";
 import type { KeyList } from "../key-specs.ts";
 import { KEY_ACCESS, KEY_OW, KEY_RW, KEY_UPDATE } from "../key-specs.ts";
+import {
+  propagateDeletion,
+  propagateRequest,
+  propagateString,
+  propagateTimedString,
+} from "../propagate.ts";
 import type { CommandSpec } from "../spec.ts";
-import { tellDeletion, tellRequest, tellString, tellTimedString } from "../tell.ts";
 import { COMPARISONS, passes } from "./compare.ts";
 import { getOrReply } from "./get.ts";
 import {
@@ -127,7 +132,7 @@ function setWithOptions(db: Database, args: Args, reply: Reply): void {
   if ((flags & ABSOLUTE) !== 0 && expiryMs <= db.store.now) {
     if (old !== 0) {
       db.remove(args, 1, old);
-      tellDeletion(db, args, 1);
+      propagateDeletion(db, args, 1);
       db.changes.key("del", args, 1);
     }
     if (!isGet) reply.ok();
@@ -138,8 +143,8 @@ function setWithOptions(db: Database, args: Args, reply: Reply): void {
     reply.error(OOM);
     return;
   }
-  if (timeAt !== 0) tellTimedString(db, args, 1, 2, expiryMs);
-  else if (comparedAt !== 0) tellString(db, args, 1, 2, expiryMs === KEEP_EXPIRY);
+  if (timeAt !== 0) propagateTimedString(db, args, 1, 2, expiryMs);
+  else if (comparedAt !== 0) propagateString(db, args, 1, 2, expiryMs === KEEP_EXPIRY);
   db.changes.key("set", args, 1, timeAt === 0 ? "" : "expire");
   if (!isGet) reply.ok();
 }
@@ -170,7 +175,7 @@ function setWithTime(db: Database, args: Args, reply: Reply, flag: number, name:
   const expiryMs = expiryOrReply(db, args, 2, flag, name, reply);
   if (expiryMs === 0) return;
   if (setString(db, args, 1, 3, db.findWrite(args, 1), expiryMs)) {
-    tellTimedString(db, args, 1, 3, expiryMs);
+    propagateTimedString(db, args, 1, 3, expiryMs);
     db.changes.key("set", args, 1, "expire");
     reply.ok();
   } else {
@@ -211,7 +216,7 @@ function setPairsOrReply(db: Database, args: Args, reply: Reply): boolean {
   const { count } = args;
   for (let i = 1; i < count; i += 2) {
     if (!setString(db, args, i, i + 1, db.findWrite(args, i), NO_EXPIRY_MS)) {
-      if (i > 1) tellRequest(db, args, "MSET", i, []);
+      if (i > 1) propagateRequest(db, args, "MSET", i, []);
       reply.error(OOM);
       return false;
     }
@@ -288,8 +293,8 @@ function setPairsWithOptions(db: Database, args: Args, reply: Reply): void {
       return;
     }
     // As SETs, which older replicas know too.
-    if (timeAt !== 0) tellTimedString(db, args, i, i + 1, expiryMs);
-    else tellString(db, args, i, i + 1, expiryMs === KEEP_EXPIRY);
+    if (timeAt !== 0) propagateTimedString(db, args, i, i + 1, expiryMs);
+    else propagateString(db, args, i, i + 1, expiryMs === KEEP_EXPIRY);
     // Redis: unlike SET, it announces the expiry first.
     if (timeAt === 0) db.changes.key("set", args, i);
     else db.changes.key("expire", args, i, "set");

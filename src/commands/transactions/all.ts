@@ -20,7 +20,7 @@ const MULTI: CommandSpec = {
       return;
     }
     session.transaction.begin();
-    session.careChanged();
+    session.updateSlowPath();
     reply.ok();
   },
 };
@@ -69,7 +69,7 @@ const WATCH: CommandSpec = {
       reply.error(OOM);
       return;
     }
-    session.careChanged();
+    session.updateSlowPath();
     reply.ok();
   },
 };

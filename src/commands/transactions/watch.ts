@@ -77,7 +77,7 @@ export function unwatch(session: Session): void {
     soonUnderShard(server, shardOfWatch(store, watch), () => dropWatch(store, watch));
   }
   transaction.watches = [];
-  session.careChanged();
+  session.updateSlowPath();
 }
 
 /** Ends a session's transaction, if there is one. */
@@ -86,5 +86,5 @@ export function endTransaction(session: Session): void {
   if (transaction.watches.length > 0) unwatch(session);
   if (!transaction.isOpen) return;
   transaction.end(session.server.store.heap);
-  session.careChanged();
+  session.updateSlowPath();
 }

@@ -23,7 +23,7 @@ import { Coordinator } from "../../server/threads/coordinator.ts";
 import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/rpc.ts";
 import type { SharedState } from "../../server/threads/shared-state.ts";
 import type { Subsystems } from "../../server/threads/thread-parts.ts";
-import { SharedTenure } from "../../topology/tenure.ts";
+import { SharedCommitLease } from "../../topology/commit-lease.ts";
 import type { CallHost } from "../call-host.ts";
 import type { Members } from "../members.ts";
 import { JOURNAL_ENDED, LAPSED, NOT_LOGGED, NOT_TAKEN } from "../unconfirmed.ts";
@@ -68,7 +68,7 @@ export class StoreNode {
   private readonly handle: NodeHandle;
   private readonly life: OwnedWorld;
   private readonly coordinator: Coordinator;
-  private readonly tenure: SharedTenure;
+  private readonly commitLease: SharedCommitLease;
   private readonly releases: (() => void)[] = [];
   /** Holds the reply of a call while other work uses the thread's. */
   private spare: Reply | null = null;
@@ -80,7 +80,7 @@ export class StoreNode {
     const guarded = (run: () => void): void => void handle.guarded(run);
     const soon = (run: () => void): void => this.tasks.soon(() => guarded(run));
     this.handle = handle;
-    this.tenure = new SharedTenure(new Int32Array(shared.control));
+    this.commitLease = new SharedCommitLease(new Int32Array(shared.control));
     const disk = deferredDisk(waitingDisk, soon);
     this.life = new OwnedWorld({ ...systemWorld(KEEP_ALIVE_SECONDS), disk, soon }, guarded);
     this.world = this.life.world;
@@ -219,7 +219,7 @@ export class StoreNode {
     let isBusy = false;
     for (const { handle, links, tasks } of this.handle.neighbours()) {
       links.sendBacklogs();
-      handle.guarded(() => handle.server.rung());
+      handle.guarded(() => handle.server.woken());
       if (tasks.runDue()) isBusy = true;
     }
     return isBusy;
@@ -272,7 +272,7 @@ export class StoreNode {
    */
   afterCall(): string | null {
     const { context, persistence } = this.handle.server;
-    const losses = context.groups === null ? 0 : this.tenure.losses;
+    const losses = context.groups === null ? 0 : this.commitLease.losses;
     const hasLapsed = context.groups?.takeLapse();
     if (!context.store.needsCommit) return this.afterRead();
     context.store.needsCommit = false;
@@ -282,7 +282,7 @@ export class StoreNode {
       if (persistence.isFlushing) return NOT_TAKEN;
     }
     const error = this.awaitsCommit ? this.commit() : null;
-    if (context.groups !== null && this.tenure.losses !== losses) return LAPSED;
+    if (context.groups !== null && this.commitLease.losses !== losses) return LAPSED;
     if (error === null) this.turnIfDue();
     return error;
   }
@@ -309,7 +309,7 @@ export class StoreNode {
 
   /** That takes the event loop of the very thread that would wait for it. */
   private get cannotRenewLease(): boolean {
-    return this.tenure.hasLapsed(this.world.clock) && this.isOnFirstThread;
+    return this.commitLease.hasLapsed(this.world.clock) && this.isOnFirstThread;
   }
 
   /** Replicas, rewrites and some commits wait for the first thread, which may do nothing but read. */

@@ -1,5 +1,5 @@
 /** A handle hears its doorbell while it has sessions, and the first one always: for the journal. */
-import { whenRung } from "../../env/system.ts";
+import { whenWoken } from "../../env/system.ts";
 import { BELL_WORDS, takeBellBack } from "../../memory/doorbell.ts";
 import type { CallHost } from "../call-host.ts";
 
@@ -18,8 +18,8 @@ export function hearBell(thread: BellOwner): void {
       return;
     }
     takeBellBack(bells, row);
-    thread.guarded(() => thread.server.rung());
-    whenRung(bells, row * BELL_WORDS, listen);
+    thread.guarded(() => thread.server.woken());
+    whenWoken(bells, row * BELL_WORDS, listen);
   };
   listen();
 }

@@ -103,17 +103,17 @@ function runAll(caller: Caller, steps: readonly PreparedCall[]): unknown[] | nul
   const { session, thread } = caller;
   const { dispatcher } = thread.server;
   // Before each command: a call may give other sessions a turn, and they reset this.
-  dispatcher.careFor(true);
+  dispatcher.setSlowPath(true);
   try {
     caller.reply(MULTI, false, []);
     for (const { words } of steps) {
-      dispatcher.careFor(true);
+      dispatcher.setSlowPath(true);
       caller.call(words[0] as string, words.slice(1), false);
     }
-    dispatcher.careFor(true);
+    dispatcher.setSlowPath(true);
     return caller.reply(EXEC, true, []) as unknown[] | null;
   } finally {
-    dispatcher.careFor(false);
+    dispatcher.setSlowPath(false);
     thread.guarded(() => endTransaction(session));
   }
 }

@@ -3,14 +3,14 @@ import { once } from "node:events";
 import { type AddressInfo, connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { HTTP_CONNECTION_REQUESTS_MAX } from "../../limits.ts";
-import { makeHttpServer, type RpcServer } from "./http-server.ts";
+import { type HttpHandler, makeHttpServer } from "./http-server.ts";
 
 async function serve(
   t: TestContext,
-  rpcServer: RpcServer,
+  handler: HttpHandler,
 ): Promise<{ url: string; errors: unknown[]; emit(error: Error): void }> {
   const errors: unknown[] = [];
-  const server = makeHttpServer(rpcServer, (error) => errors.push(error));
+  const server = makeHttpServer(handler, (error) => errors.push(error));
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   t.after(() => server.close());

@@ -38,7 +38,7 @@ export type HttpAnswer = {
   readonly allow?: string;
 };
 
-export type RpcServer = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
+export type HttpHandler = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
 
 const BODY_REFUSED: HttpAnswer = {
   status: 413,
@@ -57,7 +57,7 @@ export function refuseForeignHost(host: string): HttpAnswer | null {
 }
 
 /** A server that does not listen yet. `failed` hears of what goes wrong while it does. */
-export function makeHttpServer(rpcServer: RpcServer, failed: (error: unknown) => void): Server {
+export function makeHttpServer(handler: HttpHandler, failed: (error: unknown) => void): Server {
   const server = createServer({
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
     headersTimeout: HTTP_REQUEST_MS,
@@ -79,7 +79,7 @@ export function makeHttpServer(rpcServer: RpcServer, failed: (error: unknown) =>
     counts.set(request.socket, count);
     if (count > HTTP_CONNECTION_REQUESTS_MAX) return;
     if (count === HTTP_CONNECTION_REQUESTS_MAX) response.setHeader("Connection", "close");
-    void respond(request, response, rpcServer, failed);
+    void respond(request, response, handler, failed);
   });
   return server;
 }
@@ -87,7 +87,7 @@ export function makeHttpServer(rpcServer: RpcServer, failed: (error: unknown) =>
 async function respond(
   request: IncomingMessage,
   response: ServerResponse,
-  rpcServer: RpcServer,
+  handler: HttpHandler,
   failed: (error: unknown) => void,
 ): Promise<void> {
   const login = request.headers["x-zerohop-login"] as string | undefined;
@@ -107,7 +107,7 @@ async function respond(
   try {
     const { host = "", accept = "" } = headers;
     const more = login === undefined ? {} : { login, body: await bodyOf(request) };
-    send(response, await rpcServer({ method, path, host, accept, ...more }));
+    send(response, await handler({ method, path, host, accept, ...more }));
   } catch (error) {
     // A fault of ours in what is only looked at: the server goes on, the log has it.
     failed(error);

@@ -22,9 +22,9 @@ import { REPLACED } from "../snapshot/snapshot.ts";
 import type { SnapshotFile } from "../snapshot/snapshot-file.ts";
 import { CANCELLED } from "../snapshot/snapshot-job.ts";
 import type { Turnover } from "./append-file.ts";
+import { LogConsumer } from "./log-consumer.ts";
 import { LogFiles } from "./log-files.ts";
 import { type LogEvent, type LogState, nextLogState } from "./log-state.ts";
-import { LogTaker } from "./log-taker.ts";
 import type { LogPart } from "./manifest.ts";
 import { TornEndCheck } from "./torn-end.ts";
 
@@ -123,16 +123,16 @@ export class AppendOnly {
       failed: (command, error, offset) =>
         log("warning", `${name}: ${command} at offset ${offset} has failed: ${error}`),
     });
-    const taker = new LogTaker({
-      rdb: this.snapshot.makeTaker(locked, notes),
+    const consumer = new LogConsumer({
+      rdb: this.snapshot.makeConsumer(locked, notes),
       applier,
       notes,
       soon,
     });
-    new FileFeed(opened.file, taker, (problem) => {
-      this.lastBytes = taker.good;
+    new FileFeed(opened.file, consumer, (problem) => {
+      this.lastBytes = consumer.good;
       this.position = positionOfNote(applier.lastNote);
-      const { good, hasRest } = taker;
+      const { good, hasRest } = consumer;
       notes.endFile(applier.applied);
       applier.release();
       const end: Done = (error) => done(error === null ? null : `${name}: ${error}`);

@@ -5,7 +5,7 @@
  * Redis's, and takes any line without a CR for an unfinished one.
  */
 import { MULTIBULK_MAX } from "../../limits.ts";
-import type { FileTaker } from "../load/file-feed.ts";
+import type { FileConsumer } from "../load/file-feed.ts";
 
 const LF = 10;
 const CR = 13;
@@ -29,7 +29,7 @@ type Expected =
   | "zeros";
 
 /** Checks that a file, from the offset of a command on, is a prefix of a well-formed log. */
-export class TornEndCheck implements FileTaker {
+export class TornEndCheck implements FileConsumer {
   readonly isDone = false;
   problem = "";
   private readonly from: number;

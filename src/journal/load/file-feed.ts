@@ -1,10 +1,10 @@
 /** Feeds a file to a consumer in pieces, at the consumer's pace. */
 import type { Done, InputFile } from "../../env/files/disk.ts";
 
-/** Bytes per read. The buffer grows if the taker needs more for a single item. */
+/** Bytes per read. The buffer grows if the consumer needs more for a single item. */
 const PIECE_BYTES = 1 << 18;
 
-export type FileTaker = {
+export type FileConsumer = {
   /**
    * Consumes up to `length` bytes and calls `next` with the count. The rest is offered again,
    * followed by new bytes.
@@ -19,7 +19,7 @@ export type FileTaker = {
 
 export class FileFeed {
   private readonly file: InputFile;
-  private readonly taker: FileTaker;
+  private readonly consumer: FileConsumer;
   private readonly done: Done;
   private readonly pieceBytes: number;
   private buffer: Uint8Array;
@@ -29,9 +29,9 @@ export class FileFeed {
   private isReading = false;
   private hasNext = false;
 
-  constructor(file: InputFile, taker: FileTaker, done: Done) {
+  constructor(file: InputFile, consumer: FileConsumer, done: Done) {
     this.file = file;
-    this.taker = taker;
+    this.consumer = consumer;
     this.done = done;
     this.pieceBytes = file.size > 0 ? Math.min(file.size, PIECE_BYTES) : PIECE_BYTES;
     this.buffer = new Uint8Array(2 * this.pieceBytes);
@@ -39,7 +39,7 @@ export class FileFeed {
     this.next();
   }
 
-  /** Loops rather than recurses, since the disk and the taker may call back synchronously. */
+  /** Loops rather than recurses, since the disk and the consumer may call back synchronously. */
   private next(): void {
     this.hasNext = true;
     if (this.isReading) return;
@@ -58,19 +58,19 @@ export class FileFeed {
       if (error !== null) {
         this.end(error);
       } else if (bytes === 0) {
-        this.end(this.taker.ended());
+        this.end(this.consumer.ended());
       } else {
         this.length += bytes;
-        this.taker.take(this.buffer, this.view, this.length, (taken) => this.taken(taken));
+        this.consumer.take(this.buffer, this.view, this.length, (taken) => this.taken(taken));
       }
     });
   }
 
   private taken(bytes: number): void {
-    const { taker } = this;
+    const { consumer } = this;
     if (bytes > 0) this.buffer.copyWithin(0, bytes, this.length);
     this.length -= bytes;
-    if (taker.isDone || taker.problem !== "") this.end(taker.problem);
+    if (consumer.isDone || consumer.problem !== "") this.end(consumer.problem);
     else this.next();
   }
 

@@ -5,7 +5,7 @@
 import type { Args } from "../../base/args.ts";
 import { payloadOf } from "../../commands/generic/dump.ts";
 import { KEY_RO, KeyList } from "../../commands/key-specs.ts";
-import { tellDeletion } from "../../commands/tell.ts";
+import { propagateDeletion } from "../../commands/propagate.ts";
 import type { ThreadContext } from "../../server/context.ts";
 
 /** These name several keys, but what they do to one does not depend on another's value. */
@@ -58,7 +58,7 @@ export class AcrossScopes {
     begin();
     for (const { i, p, payload } of values) {
       if (payload === null) {
-        tellDeletion(db, args, i);
+        propagateDeletion(db, args, i);
         continue;
       }
       const words = effects!.command("RESTORE", 6);

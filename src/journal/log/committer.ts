@@ -7,7 +7,7 @@
 import type { Descriptors } from "../../env/files/descriptors.ts";
 import type { ThreadContext } from "../../server/context.ts";
 import { NO_REPLICAS } from "../../server/dispatch/gate.ts";
-import { SharedTenure } from "../../topology/tenure.ts";
+import { SharedCommitLease } from "../../topology/commit-lease.ts";
 import { SYNC_EVERY_MS } from "../aof/append-file.ts";
 import { JournalLock } from "./journal-lock.ts";
 import { PieceMerge } from "./piece-merge.ts";
@@ -53,8 +53,8 @@ export type CommitterHost = {
   readonly descriptors: Descriptors;
   /** By this thread's settings, the ring is the one that a primary logs to. */
   isAttached(): boolean;
-  ringOwner(): void;
-  ringAll(mask: number): void;
+  wakeOwner(): void;
+  wakeAll(mask: number): void;
 };
 
 export class Committer {
@@ -63,9 +63,9 @@ export class Committer {
   private readonly log: SharedLog;
   private readonly merge: PieceMerge;
   private readonly lock: JournalLock;
-  private readonly tenure: SharedTenure;
+  private readonly commitLease: SharedCommitLease;
   private lockedAtMs = 0;
-  /** The threads to ring once the lock is released. */
+  /** The threads to wake once the lock is released. */
   private waiting = 0;
 
   constructor(ring: SharedArrayBuffer, host: CommitterHost) {
@@ -75,7 +75,7 @@ export class Committer {
     this.log = new SharedLog(ring, this.reader.byteLength);
     this.merge = new PieceMerge(this.reader, this.log);
     this.lock = new JournalLock(store.control, thread);
-    this.tenure = new SharedTenure(store.control);
+    this.commitLease = new SharedCommitLease(store.control);
   }
 
   private get nowMs(): number {
@@ -105,7 +105,7 @@ export class Committer {
     const needsOwner =
       !isForOwner && (!this.commitTo(until, needsSync) || log.length > ADOPTED_FROM);
     this.release();
-    if (needsOwner) host.ringOwner();
+    if (needsOwner) host.wakeOwner();
     return !isForOwner;
   }
 
@@ -147,7 +147,7 @@ export class Committer {
     lock.release();
     if (!log.isOpen) lock.wakeSleeper();
     this.waiting = 0;
-    this.host.ringAll(waiting | log.takeWanting());
+    this.host.wakeAll(waiting | log.takeWanting());
   }
 
   /** False if something is in the way. */
@@ -184,7 +184,7 @@ export class Committer {
     fields[DATABASE] = merge.database;
     fields[IS_WITHIN] = Number(merge.isWithin);
     if (reader.next !== from) this.showEnd();
-    this.host.ringAll(reader.release());
+    this.host.wakeAll(reader.release());
     lock.setMerging(false);
     return reader.next !== from;
   }
@@ -293,7 +293,9 @@ export class Committer {
   }
 
   private holdsLease(): boolean {
-    const { host, log, tenure } = this;
-    return !tenure.hasLapsed(host.context.store.clock) && tenure.losses === log.fields[LOSSES];
+    const { host, log, commitLease } = this;
+    return (
+      !commitLease.hasLapsed(host.context.store.clock) && commitLease.losses === log.fields[LOSSES]
+    );
   }
 }

@@ -17,7 +17,7 @@ import { assert } from "../../base/assert.ts";
 import type { Descriptors } from "../../env/files/descriptors.ts";
 import type { Waiting } from "../../memory/lock.ts";
 import type { ThreadContext } from "../../server/context.ts";
-import type { CommitTerms } from "../../server/hosting.ts";
+import type { CommitOptions } from "../../server/hosting.ts";
 import type { AppendFile } from "../aof/append-file.ts";
 import { JournalLock } from "./journal-lock.ts";
 import type { Merge } from "./merge.ts";
@@ -61,14 +61,14 @@ const SLEEP_MS = 10;
 /** After this many commits of other threads, the owner waits for the lock. */
 const OVERDUE_COMMITS = 64;
 
-export type DelegationHost = CommitTerms & {
+export type DelegationHost = CommitOptions & {
   readonly context: ThreadContext;
   readonly waiting: Waiting;
   readonly descriptors: Descriptors | undefined;
   /** Replication needs the log. */
   hasBacklog(): boolean;
   /** Threads of this mask (modulo 32) must look at the ring again. */
-  ringAll(mask: number): void;
+  wakeAll(mask: number): void;
 };
 
 type Parts = {
@@ -162,10 +162,10 @@ export class Delegation {
 
   private reopen(): void {
     this.shared.isOpen = true;
-    this.host.ringAll(this.shared.takeWanting());
+    this.host.wakeAll(this.shared.takeWanting());
   }
 
-  /** Stops the other threads. False if one still commits after `waitMs`: it rings when it is done. */
+  /** Stops the other threads. False if one still commits after `waitMs`: it wakes us afterwards. */
   close(waitMs: number): boolean {
     const { host, lock, shared } = this;
     if (this.state !== "open") return true;

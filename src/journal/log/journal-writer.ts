@@ -211,7 +211,7 @@ export class JournalWriter implements Effects {
     if (this.isOwnOnly && this.commandList[command]?.name === "flushdb") this.host.flushed();
     if (this.sendVerbatim(command, selected, slot, args)) return;
     const database = this.across?.concerns(command, args)
-      ? this.tellValues(this.across, command, selected, args)
+      ? this.propagateValues(this.across, command, selected, args)
       : selected;
     if (this.commands === this.before) this.request(command, args);
     this.added(database, slot);
@@ -243,7 +243,12 @@ export class JournalWriter implements Effects {
    * Replaces the running command's words, and returns the database of the new ones. Without memory
    * for that the words stay, and the followers of both scopes copy them anew.
    */
-  private tellValues(across: AcrossScopes, command: number, selected: number, args: Args): number {
+  private propagateValues(
+    across: AcrossScopes,
+    command: number,
+    selected: number,
+    args: Args,
+  ): number {
     const database = across.databaseOf(command, selected, args);
     return across.tell(database, args, () => this.forget()) ? database : selected;
   }

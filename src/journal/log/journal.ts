@@ -274,7 +274,7 @@ export class Journal implements Interleaving {
     if (this.trailer !== null) merge.say(this.trailer);
     this.trailer = null;
     const waiting = reader.release();
-    if (waiting !== 0) this.host.ringAll(waiting);
+    if (waiting !== 0) this.host.wakeAll(waiting);
     log.feedAll();
     return taken;
   }
@@ -373,7 +373,7 @@ export class Journal implements Interleaving {
     if (places.length === 0) return;
     limits.update(this.file, this.needsSync);
     if (limits.heldBy === "lease") {
-      // Nothing rings when the lease is renewed or lost.
+      // Nothing wakes the journal when the lease is renewed or lost.
       this.lastMs = this.nowMs;
       if (!this.isPolling) this.wake();
     }
@@ -391,7 +391,7 @@ export class Journal implements Interleaving {
   private commitTo(place: number): void {
     const waiting = this.reader.commit(place);
     if (place === this.reader.next) this.merge.hasLogged = false;
-    if (waiting !== 0) this.host.ringAll(waiting);
+    if (waiting !== 0) this.host.wakeAll(waiting);
   }
 
   /**
@@ -528,6 +528,6 @@ export class Journal implements Interleaving {
     else if (!this.reader.isAllCommitted && !this.leaseCheck.allowsCommit(this.log.end))
       this.closeWaiting();
     this.limits.show(false);
-    this.host.ringAll(this.reader.finish());
+    this.host.wakeAll(this.reader.finish());
   }
 }

@@ -4,7 +4,7 @@
  * was elected meanwhile lacks that write. So the lease must still hold once the sockets have it.
  */
 import type { ThreadContext } from "../../server/context.ts";
-import { SharedTenure } from "../../topology/tenure.ts";
+import { SharedCommitLease } from "../../topology/commit-lease.ts";
 
 export type LeaseCheckHost = {
   /** Calls `run` once every command that has begun is over, and its changes are in the log. */
@@ -18,7 +18,7 @@ export class LeaseCheck {
   leasedOffset = -1;
   private readonly context: ThreadContext;
   private readonly host: LeaseCheckHost;
-  private readonly tenure: SharedTenure;
+  private readonly commitLease: SharedCommitLease;
   private seenLosses: number;
   /** Losses after which a script that began under the lease may still be running. */
   private openLosses = 0;
@@ -26,8 +26,8 @@ export class LeaseCheck {
   constructor(context: ThreadContext, host: LeaseCheckHost) {
     this.context = context;
     this.host = host;
-    this.tenure = new SharedTenure(context.store.control);
-    this.seenLosses = this.tenure.losses;
+    this.commitLease = new SharedCommitLease(context.store.control);
+    this.seenLosses = this.commitLease.losses;
   }
 
   /** The count of lost leases, none of which concerns a later write; -1 while one may. */
@@ -40,7 +40,7 @@ export class LeaseCheck {
     const { store, syncGuard } = this.context;
     // With `min-sync-replicas` the replicas vouch for each write.
     if (syncGuard.needed > 0) return true;
-    if (this.tenure.hasLapsed(store.clock)) return false;
+    if (this.commitLease.hasLapsed(store.clock)) return false;
     this.leasedOffset = sentOffset;
     this.poll();
     if (this.openLosses > 0) this.host.closeWaiting();
@@ -49,7 +49,7 @@ export class LeaseCheck {
 
   /** Also many times a second, so that an old loss does not count against writes of a new lease. */
   poll(): void {
-    const { losses } = this.tenure;
+    const { losses } = this.commitLease;
     if (losses === this.seenLosses) return;
     this.seenLosses = losses;
     if (this.context.syncGuard.needed > 0) return;

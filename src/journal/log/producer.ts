@@ -2,7 +2,7 @@
  * Connects one thread to the journal's ring: gives the store its writer and the sessions their
  * commit point, and makes writes wait while the ring has no room.
  */
-import { ringEach } from "../../memory/doorbell.ts";
+import { wakeEach } from "../../memory/doorbell.ts";
 import { AcrossScopes } from "./across-scopes.ts";
 import { Committer } from "./committer.ts";
 import type { JournalDeps } from "./journal-deps.ts";
@@ -89,31 +89,31 @@ export class Producer {
     if (context.groups?.isDivided) writer.across = new AcrossScopes(context);
     const isOwner = reader === context.thread;
     this.committer = end.hasSharedLog && !isOwner ? this.openCommitter(ring, reader) : null;
-    const mayLag = !isOwner && parts.hosting.commitTerms.mayPassReplicas;
+    const mayLag = !isOwner && parts.hosting.commitOptions.mayPassReplicas;
     context.commitPoint = new RingCommitPoint(end, waiting, {
       committer: this.committer,
       lag: mayLag ? new ReplicaLag(end, context) : null,
       journal: () => (journals.current?.ring === ring ? journals.current : null),
-      ringReader: () => parts.ring(reader),
+      wakeReader: () => parts.wake(reader),
     });
     return writer;
   }
 
   private openCommitter(buffer: SharedArrayBuffer, owner: number): Committer {
-    const { context, descriptors, ring } = this.parts;
+    const { context, descriptors, wake } = this.parts;
     return new Committer(buffer, {
       context,
       descriptors: descriptors!,
       isAttached: () => this.ring === buffer && context.replication.primary === null,
-      ringOwner: () => ring(owner),
-      ringAll: (mask) => ringEach(mask, context.threads, ring),
+      wakeOwner: () => wake(owner),
+      wakeAll: (mask) => wakeEach(mask, context.threads, wake),
     });
   }
 
   private wakeReader(): void {
     const journal = this.journals.current;
     if (journal !== null) journal.wake();
-    else this.parts.ring(this.reader);
+    else this.parts.wake(this.reader);
   }
 
   private flushLater(end: RingWriter): void {
@@ -144,7 +144,7 @@ export class Producer {
       if (end.flush()) unflushed.delete(end);
     }
     if (unflushed.size > 0) {
-      // This makes room, and then rings this thread.
+      // This makes room, and then wakes this thread.
       this.committer?.commit(false);
       return;
     }

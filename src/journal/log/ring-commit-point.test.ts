@@ -7,7 +7,7 @@ test("writes that come during a commit wake the journal once, when that commit r
   const ring = makeRing(64);
   const [writer, reader] = [new RingWriter(ring, 1), new RingReader(ring)];
   let wakes = 0;
-  const host = { committer: null, journal: () => null, ringReader: () => wakes++ };
+  const host = { committer: null, journal: () => null, wakeReader: () => wakes++ };
   const point = new RingCommitPoint(writer, { wait() {}, now: () => 0 }, host);
   const bytes = new Uint8Array(8);
   const write = (): boolean => {
@@ -23,7 +23,7 @@ test("writes that come during a commit wake the journal once, when that commit r
   assert.equal(write(), false);
   const first = readAll();
   assert.deepEqual([write(), write(), wakes], [false, false, 1]);
-  assert.equal(reader.commit(first), 1 << 1, "the writer's thread is rung");
+  assert.equal(reader.commit(first), 1 << 1, "the writer's thread is woken");
   assert.deepEqual([point.request(point.tail, false), wakes], [false, 2]);
   assert.equal(reader.commit(readAll()), 1 << 1);
   assert.deepEqual([point.request(point.tail, false), wakes], [true, 2]);

@@ -11,7 +11,7 @@ export type CommitHost = {
   /** The journal of the ring, if this thread keeps it. */
   journal(): Journal | null;
   /** Wakes the thread that does. */
-  ringReader(): void;
+  wakeReader(): void;
   /** Null on that thread, and if it is the only one that can commit. */
   readonly committer: Committer | null;
   /** Only on the other threads of an embedded store. */
@@ -83,7 +83,7 @@ export class RingCommitPoint implements CommitPoint {
     // Group commit: writes that arrive during a commit are requested when it wakes this thread.
     if (!isUnderWay && !ring.isRead(place) && ring.isCommitted(this.asked)) {
       this.asked = place;
-      host.ringReader();
+      host.wakeReader();
     }
     return ring.isCommitted(place);
   }

@@ -102,7 +102,7 @@ export class SharedLog {
     Atomics.store(this.words, OPEN, Number(isOpen));
   }
 
-  /** Asks to be rung when the log is opened or the lock released. The caller must then try again. */
+  /** Asks to be woken when the log is opened or the lock released. The caller must then try again. */
   want(thread: number): void {
     Atomics.or(this.words, WANTED, 1 << (thread & 31));
   }

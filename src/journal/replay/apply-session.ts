@@ -45,9 +45,9 @@ export class ApplySession implements Session {
   readonly mayBlock: boolean = false;
   readonly isBlocked: boolean = false;
   progress: unknown = null;
-  private readonly dispatcher: { careFor(isSpecial: boolean): void };
+  private readonly dispatcher: { setSlowPath(isSpecial: boolean): void };
 
-  constructor(server: ThreadContext, dispatcher: { careFor(isSpecial: boolean): void }) {
+  constructor(server: ThreadContext, dispatcher: { setSlowPath(isSpecial: boolean): void }) {
     this.server = server;
     this.dispatcher = dispatcher;
     this.createdMs = server.store.clock.unixMs;
@@ -57,8 +57,8 @@ export class ApplySession implements Session {
 
   track(): void {}
 
-  careChanged(): void {
-    this.dispatcher.careFor(this.transaction.isOpen);
+  updateSlowPath(): void {
+    this.dispatcher.setSlowPath(this.transaction.isOpen);
   }
 
   hold(): (write: (reply: Reply) => void) => void {

@@ -98,9 +98,9 @@ export class LogApplier {
   take(chunk: Uint8Array, view: DataView, start: number, end: number): number {
     const { dispatcher, session } = this.parts;
     // Clients run between two calls, while a transaction of the log may be open.
-    session.careChanged();
+    session.updateSlowPath();
     const at = this.takeSome(chunk, view, start, end);
-    dispatcher.careFor(false);
+    dispatcher.setSlowPath(false);
     this.before += at - start;
     return at;
   }

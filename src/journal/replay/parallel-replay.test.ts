@@ -26,12 +26,12 @@ class Replay {
   hasOverrun = false;
   mayDiffer = true;
   /** Called while a batch is open. A thread that answers its bell runs all groups. */
-  ring = (thread: number): void => this.server.host.servers[thread]!.rung();
+  wake = (thread: number): void => this.server.host.servers[thread]!.woken();
 
   constructor(isParallel = true) {
     const { context, dispatcher, persistence } = this.server.host.servers[0]!;
     const { parts } = persistence as FilePersistence;
-    const parallel = new ParallelReplay({ ...parts, ring: (thread) => this.ring(thread) });
+    const parallel = new ParallelReplay({ ...parts, wake: (thread) => this.wake(thread) });
     persistence.joinReplay = (batch) => parallel.attach(batch);
     this.applier = new LogApplier({
       dispatcher,
@@ -105,8 +105,8 @@ test(`batches give the same data, errors, offsets and statistics (${seedText(SEE
   const random = new Random(SEED);
   const log = randomLog(random);
   const [serial, parallel] = [new Replay(false), new Replay()];
-  const { ring } = parallel;
-  parallel.ring = (thread) => random.chance(0.6) && ring(thread);
+  const { wake } = parallel;
+  parallel.wake = (thread) => random.chance(0.6) && wake(thread);
   for (let at = 0; at < log.length; ) {
     const piece = log.slice(at, (at += random.between(1, 100_000)));
     assert.equal(serial.take(piece).length, 0, serial.applier.problem);
@@ -120,7 +120,7 @@ test(`batches give the same data, errors, offsets and statistics (${seedText(SEE
 test("a reader waits for the whole batch, and its thread does not sleep meanwhile", () => {
   const replay = new Replay();
   replay.server.onWait = () => assert.fail("a thread has slept");
-  replay.ring = (thread) => thread === 2 && assert.equal(replay.client.say("GET k0"), "");
+  replay.wake = (thread) => thread === 2 && assert.equal(replay.client.say("GET k0"), "");
   replay.take(SETS);
   replay.server.host.settle();
   assert.equal(replay.client.link.sent, "$1\r\nv\r\n");

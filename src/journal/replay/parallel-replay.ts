@@ -31,7 +31,7 @@ import type { PersistenceParts } from "../../server/persistence.ts";
 import { BatchRunner, type RunnerParts } from "./batch-runner.ts";
 import {
   BATCH_BYTES,
-  type BatchTerms,
+  type BatchOptions,
   GROUPS_MAX,
   REQUEST_BYTES_MAX,
   REQUESTS_MAX,
@@ -54,7 +54,7 @@ const ROOM_PER_BYTE = 64;
 const ROOM_PER_SHARD: number = 2 * SPAN_BYTES;
 
 export type ReplayParts = RunnerParts &
-  Pick<PersistenceParts, "hosting" | "locks" | "ring" | "settings" | "waiting">;
+  Pick<PersistenceParts, "hosting" | "locks" | "wake" | "settings" | "waiting">;
 
 /** Gets a failed request and its offset in the run, while the shards are still locked. */
 export type BatchFailed = (request: Args, error: string, offset: number) => void;
@@ -78,7 +78,7 @@ export class ParallelReplay {
   private wordsMax: Uint16Array = new Uint16Array(0);
   /** By shard: 1 if the framed run writes to it. */
   private readonly written: Uint8Array;
-  private lastRung = 0;
+  private lastWoken = 0;
 
   constructor(parts: ReplayParts) {
     this.parts = parts;
@@ -131,7 +131,7 @@ export class ParallelReplay {
   }
 
   /** Runs all of the run that was just framed at `start`, or none of it and returns false. */
-  run(chunk: Uint8Array, start: number, terms: BatchTerms, failed: BatchFailed): boolean {
+  run(chunk: Uint8Array, start: number, terms: BatchOptions, failed: BatchFailed): boolean {
     const { args, runner } = this;
     if (runner === null) return false;
     const { context, locks, waiting } = this.parts;
@@ -191,11 +191,11 @@ export class ParallelReplay {
 
   /** The threads take turns, since some may be busy. */
   private wake(helpers: number): void {
-    const { context, ring } = this.parts;
+    const { context, wake } = this.parts;
     const { thread, threads } = context;
     for (let n = 0; n < helpers; n++) {
-      this.lastRung = (this.lastRung + 1) % (threads - 1);
-      ring((thread + 1 + this.lastRung) % threads);
+      this.lastWoken = (this.lastWoken + 1) % (threads - 1);
+      wake((thread + 1 + this.lastWoken) % threads);
     }
   }
 }

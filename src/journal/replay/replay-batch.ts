@@ -41,7 +41,7 @@ const SPINS = 2000;
 const WAIT_MS = 1000;
 
 /** For `mayDiffer`, see `stopsReplay`. */
-export type BatchTerms = { readonly database: number; readonly mayDiffer: boolean };
+export type BatchOptions = { readonly database: number; readonly mayDiffer: boolean };
 
 export type Failure = { readonly request: number; readonly error: string };
 
@@ -82,7 +82,7 @@ export class ReplayBatch {
   }
 
   /** Lets any thread claim the groups. */
-  open({ database, mayDiffer }: BatchTerms): void {
+  open({ database, mayDiffer }: BatchOptions): void {
     const { words } = this;
     words[DATABASE] = database;
     words[MAY_DIFFER] = Number(mayDiffer);

@@ -5,8 +5,8 @@ import type { RdbWriter } from "../../rdb/writer.ts";
 import type { Locked } from "../../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../../server/dispatch/gate.ts";
 import { FileFeed } from "../load/file-feed.ts";
+import { RdbConsumer } from "../load/rdb-consumer.ts";
 import { RdbLoader } from "../load/rdb-loader.ts";
-import { RdbTaker } from "../load/rdb-taker.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { FIRST_NOTES, flushedNote, NOTES_FACT, NoteReader, notesAt } from "../position-notes.ts";
 import { type Locate, positionOfAuxFields, writePosition } from "../saved-position.ts";
@@ -52,11 +52,11 @@ export class SnapshotFile {
   }
 
   /** Creates a loader that reports to the server log. */
-  makeTaker(
+  makeConsumer(
     locked: Locked,
     notes: NoteReader,
     auxFields: Map<string, string> = new Map(),
-  ): RdbTaker {
+  ): RdbConsumer {
     const { context, unixSeconds } = this.parts;
     const { log, store } = context;
     const loader = new RdbLoader(store, {
@@ -73,7 +73,7 @@ export class SnapshotFile {
       library: (code) => loadLibrary(context, code),
       databases: store.databases,
     });
-    return new RdbTaker(this.parts, loader, locked);
+    return new RdbConsumer(this.parts, loader, locked);
   }
 
   load(file: InputFile, locked: Locked, done: Done): void {
@@ -83,11 +83,11 @@ export class SnapshotFile {
     files.set("loading_since", unixSeconds());
     files.set("loading_bytes", file.size);
     const auxFields = new Map<string, string>();
-    const taker = this.makeTaker(locked, this.notes, auxFields);
-    new FileFeed(file, taker, (problem) => {
+    const consumer = this.makeConsumer(locked, this.notes, auxFields);
+    new FileFeed(file, consumer, (problem) => {
       store.setApplying(false);
       this.position = positionOfAuxFields(auxFields);
-      const { expired, keys } = taker.loader;
+      const { expired, keys } = consumer.loader;
       files.set("loading_since", 0);
       files.set("loaded_keys", keys);
       files.set("expired_keys", expired);

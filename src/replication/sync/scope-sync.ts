@@ -30,7 +30,7 @@ export class ScopeSync {
 
   /** Call when a follower has advanced, a scope has changed state, or time has passed. */
   update(): void {
-    const { context, ring, settings } = this.files;
+    const { context, wake, settings } = this.files;
     const { replicationStatus: status, groups } = context;
     let fewest = Number.POSITIVE_INFINITY;
     for (const [group, scope] of this.scopes.entries()) {
@@ -44,7 +44,7 @@ export class ScopeSync {
     if (scopeStates.some((state, group) => state !== context.replication.scopeStates[group])) {
       settings.changeReplication({ scopeStates });
       if (!scopeStates.includes("serving")) status.set("sync_replicas", 0);
-      for (let thread = 0; thread < context.threads; thread++) ring(thread);
+      for (let thread = 0; thread < context.threads; thread++) wake(thread);
     }
     this.journal()?.commit();
   }

@@ -355,7 +355,7 @@ export function breakTransaction({ transaction }: Session): void {
 export function endAsking(session: Session, command: Command | null): void {
   if (session.transaction.isOpen || command?.name === "asking") return;
   session.isAsking = false;
-  session.careChanged();
+  session.updateSlowPath();
 }
 
 function notForListeners({ name }: Command): string {

@@ -90,7 +90,7 @@ export class Dispatcher implements ShardsHost {
   private readonly nested: NestedCalls;
   /** Clients are paused, MONITOR is active, or hot keys are tracked. */
   private isWatching = false;
-  /** The current session needs the slow path: see `Session.careChanged`. */
+  /** The current session needs the slow path: see `Session.updateSlowPath`. */
   private isSpecial = false;
   private readonly pause: PauseGate;
   private readonly monitors: MonitorTap;
@@ -143,7 +143,7 @@ export class Dispatcher implements ShardsHost {
     return this.monitors.isOn || this.hotKeys.active !== null;
   }
 
-  careFor(isSpecial: boolean): void {
+  setSlowPath(isSpecial: boolean): void {
     this.isSpecial = isSpecial;
     this.isSlowPath = this.isWatching || isSpecial;
   }

@@ -70,7 +70,7 @@ export type RunningParts = {
   /** No client could kill a late script, so it ends by itself unless it has written. */
   readonly endsLateReads: boolean;
   /** Wakes the other threads to answer their waiting clients. */
-  ringAll(): void;
+  wakeAll(): void;
   /** Answers the clients of this thread, most of them with this error. */
   serveOwn(busy: string): void;
   /** Gives the journal a turn, and sends the replies that have waited for it. */
@@ -122,7 +122,7 @@ export class RunningScript implements RunningHost {
       if (p !== 0) tables.remove(SIDE_RUNNING, p);
       tables.unlock();
     }
-    this.parts.ringAll();
+    this.parts.wakeAll();
   }
 
   /** Publishes the running function for other threads. */
@@ -154,7 +154,7 @@ export class RunningScript implements RunningHost {
   }
 
   mustEnd(): boolean {
-    const { context, endsLateReads, ringAll } = this.parts;
+    const { context, endsLateReads, wakeAll } = this.parts;
     const state = Atomics.load(this.control, this.word);
     const nowMs = context.store.clock.monotonicMs();
     if (nowMs - Math.max(this.beganMs, this.committedMs) >= COMMIT_EVERY_MS) {
@@ -174,7 +174,7 @@ export class RunningScript implements RunningHost {
     if ((state & IS_FUNCTION) !== 0) this.tell();
     Atomics.or(this.control, this.word, IS_LATE);
     Atomics.add(this.control, H_LATE_SCRIPTS, 1);
-    ringAll();
+    wakeAll();
     return endsLateReads && (state & HAS_WRITTEN) === 0;
   }
 

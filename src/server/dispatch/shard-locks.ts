@@ -53,7 +53,7 @@ export type LockHost = {
   /** Events are committed before a lock is released, so they precede the next holder's. */
   readonly events: { readonly hasPending: boolean; commit(): void };
   /** Wakes the threads in `mask` (modulo 32), which have sessions parked on a released lock. */
-  ringParked(mask: number): void;
+  wakeParked(mask: number): void;
 };
 
 export class DispatchLocks implements ShardLocks {
@@ -239,7 +239,7 @@ export class DispatchLocks implements ShardLocks {
     const { events } = this.host;
     if (events.hasPending) events.commit();
     const parked = release(this.control, line);
-    if (parked !== 0) this.host.ringParked(parked);
+    if (parked !== 0) this.host.wakeParked(parked);
   }
 
   private acquireLine(line: number): boolean {
@@ -267,12 +267,12 @@ export class DispatchLocks implements ShardLocks {
 
   /** Makes the parked sessions of all threads retry. */
   resumeAll(): void {
-    this.host.ringParked(-1);
+    this.host.wakeParked(-1);
   }
 
   /** Likewise for this thread, in the next turn of its event loop. */
   resumeOwn(): void {
-    this.host.ringParked(1 << (this.context.thread & 31));
+    this.host.wakeParked(1 << (this.context.thread & 31));
   }
 
   /** Marks the unavailable lock, so that its release wakes this thread. */

@@ -164,7 +164,7 @@ export class ClientSession
     this.output = new SessionOutput(this, link, host.held);
     this.shown = new SessionRow(this, clientMemory, link);
     this.shown.publishAll();
-    this.careChanged();
+    this.updateSlowPath();
     this.shown.publishUse();
   }
 
@@ -178,7 +178,7 @@ export class ClientSession
     this.tracking = options;
     if (options === null) tracking.end(this);
     else tracking.begin(this);
-    this.careChanged();
+    this.updateSlowPath();
   }
 
   onData(chunk: Uint8Array, length: number): void {
@@ -214,7 +214,7 @@ export class ClientSession
     this.isRunning = true;
     host.isInTurn = true;
     if (this.isSpecial) {
-      dispatcher.careFor(true);
+      dispatcher.setSlowPath(true);
       host.parserLimits.unauthenticated = mustLogIn(this);
     }
     this.output.limitReply();
@@ -225,7 +225,7 @@ export class ClientSession
     this.writePushes(reply);
     const at = host.requests.run(this, chunk, start, end, reply);
     if (this.isSpecial) {
-      dispatcher.careFor(false);
+      dispatcher.setSlowPath(false);
       this.shown.publishCounts();
     }
     host.parserLimits.unauthenticated = false;
@@ -513,7 +513,7 @@ export class ClientSession
     if (this.isRunning && !this.isMuted) this.writePushes(this.server.reply);
     this.track(null);
     this.resetState();
-    this.careChanged();
+    this.updateSlowPath();
     this.server.reply.proto = 2;
     this.server.store.touches = true;
     if (this.isMonitoring) {
@@ -634,11 +634,11 @@ export class ClientSession
 
   subscriptionsChanged(): void {
     this.kind = this.subscriptions.isEmpty ? CLASS_NORMAL : CLASS_PUBSUB;
-    this.careChanged();
+    this.updateSlowPath();
     this.publish();
   }
 
-  careChanged(): void {
+  updateSlowPath(): void {
     const { isAuthenticated, subscriptions, transaction, user } = this;
     const mayAll = user.isFree && isAuthenticated;
     const isTracking = this.tracking !== null;
@@ -654,7 +654,7 @@ export class ClientSession
     this.findAfterRequestWork();
     this.shown.publishCounts();
     if (!this.isRunning) return;
-    this.host.dispatcher.careFor(this.isSpecial);
+    this.host.dispatcher.setSlowPath(this.isSpecial);
     this.host.parserLimits.unauthenticated = mustLogIn(this);
   }
 
@@ -671,7 +671,7 @@ export class ClientSession
   login(user: SessionUser): void {
     this.user = user;
     this.isAuthenticated = true;
-    this.careChanged();
+    this.updateSlowPath();
     this.publish();
   }
 
@@ -727,7 +727,7 @@ export class ClientSession
     this.streamEvents = events;
     this.kind = kind;
     this.isPausable = false;
-    this.careChanged();
+    this.updateSlowPath();
     this.findAfterRequestWork();
     this.publish();
   }

@@ -220,7 +220,7 @@ export class HeldReplies {
   }
 
   /** The journal may have committed more. */
-  rung(): void {
+  woken(): void {
     if (this.count === 0) return;
     this.release();
     if (this.count > 0) this.commitSoon();

@@ -173,7 +173,7 @@ describe("pushed bytes", () => {
   });
 });
 
-test("a thread that is rung looks at no client that nothing has befallen", () => {
+test("a thread that is woken looks at no client that nothing has befallen", () => {
   const server = new TestServer();
   const [killer, victim] = [server.connect(), server.connect({ thread: 1 })];
   const idle = Array.from({ length: 50 }, () => server.connect({ thread: 1 }));

@@ -61,7 +61,7 @@ export type RegistryHost = {
   /** Runs something on this thread once the current turn is over. */
   soon(run: () => void): void;
   /** Makes another thread look at the control log. */
-  ring(thread: number): void;
+  wake(thread: number): void;
 };
 
 export type RegistryParts = {
@@ -235,7 +235,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   unpauseClients(): void {
     const { controlLog, thread, threads } = this.context;
     controlLog.publish({ kind: "unpause" });
-    for (let t = 0; t < threads; t++) if (t !== thread) this.host.ring(t);
+    for (let t = 0; t < threads; t++) if (t !== thread) this.host.wake(t);
   }
 
   closeKilled({ thread, id }: ClientPlace): void {
@@ -397,7 +397,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
         user === session.user &&
         [...channels, ...shardChannels].every((one) => user.mayUseChannel(one, false)) &&
         [...patterns].every((one) => user.mayUseChannel(one, true));
-      if (isHeard) session.careChanged();
+      if (isHeard) session.updateSlowPath();
       else session.closeForUser();
     }
     // Deferred: the turn that ran ACL SETUSER may still be in progress.

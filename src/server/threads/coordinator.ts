@@ -8,8 +8,8 @@ import type { BusPort } from "../../config/bus-port.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { Network } from "../../env/network.ts";
 import { THREADS_MAX } from "../../limits.ts";
+import { SharedCommitLease } from "../../topology/commit-lease.ts";
 import { nodeLeases } from "../../topology/lease.ts";
-import { SharedTenure } from "../../topology/tenure.ts";
 import { killLateReads } from "../dispatch/running-script.ts";
 import {
   type ClusterEndpoint,
@@ -101,7 +101,7 @@ export class Coordinator {
       deliver: (message) => first.ask(SPREAD, [message], () => {}),
       killLateReads: () => killLateReads(control, THREADS_MAX),
       leases: nodeLeases(shared.control),
-      tenure: new SharedTenure(control),
+      commitLease: new SharedCommitLease(control),
     };
     this.member = plan?.open({ endpoint, shared, threads, rpcServer }) ?? null;
     this.early = null;

@@ -19,7 +19,7 @@ function twoThreads(): { rpcClient: RpcClient; rpcServer: RpcServer; settle: () 
       threads: 2,
       waiting: { wait: () => assert.fail("a lock was waited for"), now: () => 0 },
       counters: newLockCounters(),
-      ring: () => {},
+      wake: () => {},
     });
   });
   const rpcServer = new RpcServer();

@@ -158,7 +158,7 @@ export class ServerThread {
       threads: threadRows(threads),
       waiting,
       counters,
-      ring: (other) => this.ring(other),
+      wake: (other) => this.wake(other),
     });
   }
 
@@ -170,7 +170,7 @@ export class ServerThread {
       thread,
       queues: new EventQueues(eventQueues, threads, store.heap),
       side,
-      ring: (other) => this.ring(other),
+      wake: (other) => this.wake(other),
       soon: (run) => this.host.soon(run),
     });
   }
@@ -180,7 +180,7 @@ export class ServerThread {
       context: this.context,
       tables,
       endsLateReads: this.hosting.hasDirectCalls,
-      ringAll: () => this.ringOthers(),
+      wakeAll: () => this.wakeOthers(),
       serveOwn: (busy) => this.serveWhileBusy(busy),
       commit: () => this.commitWithinScript(),
     });
@@ -229,7 +229,7 @@ export class ServerThread {
       hosting: this.hosting,
       soon: (run) => host.soon(run),
       after: (ms, run) => void host.after(ms, run),
-      ring: (thread) => this.ring(thread),
+      wake: (thread) => this.wake(thread),
       resume: () => registry.resumeParked(),
       setUnflushed: (isOn) => host.setUnflushed?.(isOn),
       startReader: () => host.startReader?.() ?? null,
@@ -261,11 +261,11 @@ export class ServerThread {
     return new Users(commands, config, {
       publishUser: (name, rules) => {
         this.settings.publishUser(name, rules);
-        this.ringOthers();
+        this.wakeOthers();
       },
       publishUserGone: (name) => {
         this.settings.publishUserGone(name);
-        this.ringOthers();
+        this.wakeOthers();
       },
     });
   }
@@ -333,9 +333,9 @@ export class ServerThread {
     });
   }
 
-  private ringOthers(): void {
+  private wakeOthers(): void {
     const { thread, threads } = this.context;
-    for (let other = 0; other < threads; other++) if (other !== thread) this.host.ring(other);
+    for (let other = 0; other < threads; other++) if (other !== thread) this.host.wake(other);
   }
 
   /** Forwards a message to other nodes, batched with the others from this turn. */
@@ -359,7 +359,7 @@ export class ServerThread {
 
   private pauseEnded(): void {
     const { host, registry, settings } = this;
-    settings.careChanged();
+    settings.updateSlowPath();
     // Deferred: a turn may be in progress.
     if (registry.pause.hasWaiting) host.soon(() => registry.pause.release());
   }
@@ -384,30 +384,30 @@ export class ServerThread {
     return this.registry.connect(link, ownerPort, isUnix);
   }
 
-  ringParked(mask: number): void {
+  wakeParked(mask: number): void {
     const { host, registry } = this;
     const { thread, threads } = this.context;
     for (let t = 0; t < threadRows(threads); t++) {
       if ((mask & (1 << (t & 31))) === 0) continue;
       if (t === thread) host.soon(() => registry.resumeParked());
-      else host.ring(t);
+      else host.wake(t);
     }
   }
 
-  private ring(thread: number): void {
-    if (thread === this.context.thread) this.host.soon(() => this.rung());
-    else this.host.ring(thread);
+  private wake(thread: number): void {
+    if (thread === this.context.thread) this.host.soon(() => this.woken());
+    else this.host.wake(thread);
   }
 
-  /** The doorbell rang: control log, parked sessions, mail. Costs nothing for idle clients. */
-  rung(): void {
+  /** This thread was woken: control log, parked sessions, mail. Costs nothing for idle clients. */
+  woken(): void {
     const { controlLog } = this.context;
     if (controlLog.isBehind()) controlLog.take();
     this.settings.lookAtScript();
-    this.replication.rung();
+    this.replication.woken();
     // Before the parked sessions: they wait for the locks of a batch only once it needs no help.
-    this.persistence.rung();
-    this.registry.held.rung();
+    this.persistence.woken();
+    this.registry.held.woken();
     this.registry.resumeParked();
     this.takeMail();
     this.registry.clientMemory.evict();

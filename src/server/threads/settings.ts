@@ -53,7 +53,7 @@ export type SettingsParts = {
 
 /** Where this thread sends its changes: see `Persistence`. */
 type JournalEnd = {
-  careChanged(): void;
+  updateSlowPath(): void;
   joinLoad(load: SharedLoad): void;
   joinReplay(batch: SharedArrayBuffer): void;
   attach(ring: SharedArrayBuffer | null, thread: number): void;
@@ -108,7 +108,7 @@ export class ThreadSettings implements SettingsHost {
         return;
       case "reason":
         context.gate.set(entry.reason, entry.on, entry.text);
-        this.careChanged();
+        this.updateSlowPath();
         return;
       case "journal":
       case "load":
@@ -146,7 +146,7 @@ export class ThreadSettings implements SettingsHost {
         return;
       case "monitors":
         registry.monitors.count(entry.thread, entry.sessions);
-        this.careChanged();
+        this.updateSlowPath();
         return;
     }
   }
@@ -167,7 +167,7 @@ export class ThreadSettings implements SettingsHost {
   private freezeChanged(isOn: boolean): void {
     this.parts.context.isFrozen = isOn;
     this.parts.registry.pause.freeze(isOn);
-    this.careChanged();
+    this.updateSlowPath();
   }
 
   private debugChanged({ kind, on }: { kind: ControlEntry["kind"]; on: boolean }): void {
@@ -214,7 +214,7 @@ export class ThreadSettings implements SettingsHost {
     const { context, dispatcher } = this.parts;
     context.hotKeys = tracking === null ? null : new HotKeys(tracking, context.thread);
     dispatcher.hotKeys.active = context.hotKeys;
-    this.careChanged();
+    this.updateSlowPath();
   }
 
   /** Returns to the fast path after HOTKEYS STOP, or when the duration is over. */
@@ -225,7 +225,7 @@ export class ThreadSettings implements SettingsHost {
     if (active === null || active.isActive(unixMs)) return;
     active.stop({ unixMs, ...context.services.process.usage() });
     dispatcher.hotKeys.active = null;
-    this.careChanged();
+    this.updateSlowPath();
   }
 
   private pauseChanged(entry: ControlEntry & { kind: `${string}pause` }): void {
@@ -233,7 +233,7 @@ export class ThreadSettings implements SettingsHost {
     if (entry.kind === "pause") pause.begin(entry.nowMs, entry.endMs, entry.isAll);
     else if (entry.kind === "unpause") pause.end();
     else pause.holdWrites(entry.endMs);
-    this.careChanged();
+    this.updateSlowPath();
   }
 
   private replicationChanged(changes: Partial<ReplicationView>): void {
@@ -243,7 +243,7 @@ export class ThreadSettings implements SettingsHost {
     if (changes.failover !== undefined) registry.pause.failOver(changes.failover !== "no-failover");
     updateOwnerRoles(context);
     if (isDemoted) host.soon(() => registry.blocked.dismissAll());
-    this.careChanged();
+    this.updateSlowPath();
   }
 
   private slotsLeft(slots: readonly number[]): void {
@@ -257,7 +257,7 @@ export class ThreadSettings implements SettingsHost {
     context.store.isArriving = isArriving ? hasSlot : null;
     context.store.isForeign = context.store.isArriving;
     context.cluster!.isHeld = isHeld ? hasSlot : null;
-    this.careChanged();
+    this.updateSlowPath();
     if (!isHeld) host.soon(() => registry.pause.release());
   }
 
@@ -288,7 +288,7 @@ export class ThreadSettings implements SettingsHost {
     dispatcher.memory.admitsApplied = context.groups !== null;
     for (const stats of context.ownRows().commandStats) stats.track(config.latencyTracking);
     clientMemory.setLimit(config.clientMemoryMax);
-    this.careChanged();
+    this.updateSlowPath();
     if (clientMemory.isLimited) host.soon(() => clientMemory.evict());
   }
 
@@ -298,13 +298,13 @@ export class ThreadSettings implements SettingsHost {
     const isBusy = services.running.refusalOfAll() !== null;
     if (isBusy === ((gate.reasons & BUSY) !== 0)) return;
     gate.hold(BUSY, isBusy);
-    this.careChanged();
+    this.updateSlowPath();
   }
 
   /** Recomputes whether commands and turns need the slow path. */
-  careChanged(): void {
+  updateSlowPath(): void {
     this.findReasons();
-    this.persistence?.careChanged();
+    this.persistence?.updateSlowPath();
     const { context, dispatcher, hosting, registry } = this.parts;
     const { clientMemory, pause } = registry;
     const isReplica = context.replication.primary !== null;

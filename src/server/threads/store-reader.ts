@@ -15,7 +15,7 @@ import {
 import { makeWasmMemory } from "../../env/webassembly.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
 import { Store } from "../../keyspace/store.ts";
-import { ringBell, ringEach } from "../../memory/doorbell.ts";
+import { wakeEach, wakeThread } from "../../memory/doorbell.ts";
 import { Heap } from "../../memory/heap.ts";
 import { shardRow } from "../../memory/layout.ts";
 import { release, tryAcquire } from "../../memory/lock.ts";
@@ -92,7 +92,7 @@ function viewStore({ databases, shared }: ReaderStart, bus: Bus): Store {
 
 function shardLocks(shared: SharedState, { control, heap, thread }: Store): ShardLocks {
   const bells = new Int32Array(shared.bells);
-  const ring = (other: number): void => ringBell(bells, other);
+  const wake = (other: number): void => wakeThread(bells, other);
   return {
     tryShard(shard, run) {
       const line = shardRow(shard);
@@ -100,7 +100,7 @@ function shardLocks(shared: SharedState, { control, heap, thread }: Store): Shar
       heap.pool.sync();
       run();
       heap.work.settle(true);
-      ringEach(release(control, line), shared.threads, ring);
+      wakeEach(release(control, line), shared.threads, wake);
       return true;
     },
   };

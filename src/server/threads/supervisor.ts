@@ -22,7 +22,7 @@ import {
   systemWaiting,
 } from "../../env/system.ts";
 import { THREAD_CODE_MB, THREAD_STACK_MB, THREAD_YOUNG_MB } from "../../limits.ts";
-import { ringBell } from "../../memory/doorbell.ts";
+import { wakeThread } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK, H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
@@ -216,7 +216,7 @@ export class Supervisor {
     release(control, H_CONTROL_LOCK);
     // Clients may be waiting for the entry, and an idle thread would see it only at its next tick.
     const bells = new Int32Array(this.plan.shared.bells);
-    for (let thread = 0; thread < this.threads.length; thread++) ringBell(bells, thread);
+    for (let thread = 0; thread < this.threads.length; thread++) wakeThread(bells, thread);
   }
 
   private startWorkers(): Promise<HandleSender[]> {

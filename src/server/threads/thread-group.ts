@@ -135,7 +135,7 @@ export class ThreadGroup {
       ordered: (run) => run(),
       postControl: (entry) => bus.postControl(entry),
       takeControl: () => bus.takeControl(),
-      ring: (other) => worlds[other]?.soon(() => servers[other]?.rung()),
+      wake: (other) => worlds[other]?.soon(() => servers[other]?.woken()),
       isThread: () => true,
       askMain: (question) =>
         host.soonOnMain(() =>

@@ -17,7 +17,7 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     /** Passes a question to main, whose answer goes to `ServerThread.main`. */
     askMain(question: Question): void;
     /** Makes another thread look at its parked sessions, its clients and its mail. */
-    ring(thread: number): void;
+    wake(thread: number): void;
     /** Runs something on this thread once the current turn is over. */
     soon(run: () => void): void;
     /** Like `soon`, but after a delay. Returns a function that cancels it. */

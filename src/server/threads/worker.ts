@@ -55,11 +55,11 @@ import {
   systemRandom,
   systemTimers,
   systemWaiting,
-  whenRung,
+  whenWoken,
 } from "../../env/system.ts";
 import { makeWasmMemory } from "../../env/webassembly.ts";
 import { type Devices, systemWorld } from "../../env/world.ts";
-import { BELL_WORDS, ringBell, takeBellBack } from "../../memory/doorbell.ts";
+import { BELL_WORDS, takeBellBack, wakeThread } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
@@ -377,12 +377,12 @@ class WorkerThread implements ThreadHost {
   private listenForBell(): void {
     const { thread } = this.start;
     takeBellBack(this.bells, thread);
-    this.server?.rung();
-    whenRung(this.bells, thread * BELL_WORDS, () => this.listenForBell());
+    this.server?.woken();
+    whenWoken(this.bells, thread * BELL_WORDS, () => this.listenForBell());
   }
 
-  ring(thread: number): void {
-    ringBell(this.bells, thread);
+  wake(thread: number): void {
+    wakeThread(this.bells, thread);
   }
 
   soon(run: () => void): void {

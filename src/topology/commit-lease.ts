@@ -25,7 +25,7 @@ const RENEWAL_MS = 2000;
 const CLOSING_MS = 500;
 
 /** The words in shared memory. */
-export class SharedTenure {
+export class SharedCommitLease {
   private readonly control: Int32Array;
   private readonly leases: Float64Array;
 
@@ -35,7 +35,7 @@ export class SharedTenure {
   }
 
   /**
-   * Read it after `hasLapsed`: a loss is counted before its lease leaves the tenure. An atomic load
+   * Read it after `hasLapsed`: a loss is counted before its lease leaves the commit lease. An atomic load
    * could overtake that plain read on Arm. An addition cannot: if it comes before the one in
    * `countLoss`, the two synchronize, and the read has not seen the end that is stored afterwards.
    */
@@ -64,13 +64,13 @@ type Held = LeaseEnd & { lapseSeenMs: number | null };
 /**
  * The main thread's side. Each lease is named by its holder: an election group, or a cluster node.
  */
-export class Tenure {
-  private readonly shared: Pick<SharedTenure, "countLoss" | "setEnd">;
+export class CommitLease {
+  private readonly shared: Pick<SharedCommitLease, "countLoss" | "setEnd">;
   private readonly clock: Clock;
   private readonly leases: Map<object, Held> = new Map();
   private lostMs: number = Number.NEGATIVE_INFINITY;
 
-  constructor(shared: Pick<SharedTenure, "countLoss" | "setEnd">, clock: Clock) {
+  constructor(shared: Pick<SharedCommitLease, "countLoss" | "setEnd">, clock: Clock) {
     this.shared = shared;
     this.clock = clock;
   }

@@ -11,19 +11,19 @@ function put(words: CommandWriter, args: Args, i: number): void {
 }
 
 /** DEL of the key in argument `i`. */
-export function tellDeletion(db: Database, args: Args, i: number): void {
+export function propagateDeletion(db: Database, args: Args, i: number): void {
   const { effects } = db.store;
   if (effects !== null) put(effects.command("DEL", 2), args, i);
 }
 
 /** PERSIST of the key in argument `i`. */
-export function tellPersistence(db: Database, args: Args, i: number): void {
+export function propagatePersistence(db: Database, args: Args, i: number): void {
   const { effects } = db.store;
   if (effects !== null) put(effects.command("PERSIST", 2), args, i);
 }
 
 /** PEXPIREAT of the key in argument `i`. */
-export function tellExpiry(db: Database, args: Args, i: number, unixMs: number): void {
+export function propagateExpiry(db: Database, args: Args, i: number, unixMs: number): void {
   const words = db.store.effects?.command("PEXPIREAT", 3);
   if (words === undefined) return;
   put(words, args, i);
@@ -31,7 +31,7 @@ export function tellExpiry(db: Database, args: Args, i: number, unixMs: number):
 }
 
 /** SET of the key in argument `i` to that in argument `value`, with a time. */
-export function tellTimedString(
+export function propagateTimedString(
   db: Database,
   args: Args,
   i: number,
@@ -47,7 +47,7 @@ export function tellTimedString(
 }
 
 /** SET of the key in argument `i` to that in argument `value`, without a time of its own. */
-export function tellString(
+export function propagateString(
   db: Database,
   args: Args,
   i: number,
@@ -62,7 +62,7 @@ export function tellString(
 }
 
 /** SET of the key in argument `i` to some bytes. */
-export function tellBytes(db: Database, args: Args, i: number, bytes: Uint8Array): void {
+export function propagateBytes(db: Database, args: Args, i: number, bytes: Uint8Array): void {
   const words = db.store.effects?.command("SET", 3);
   if (words === undefined) return;
   put(words, args, i);
@@ -70,7 +70,7 @@ export function tellBytes(db: Database, args: Args, i: number, bytes: Uint8Array
 }
 
 /** SET of the key in argument `i` to a text, which leaves its time. */
-export function tellText(db: Database, args: Args, i: number, text: string): void {
+export function propagateText(db: Database, args: Args, i: number, text: string): void {
   const words = db.store.effects?.command("SET", 4);
   if (words === undefined) return;
   put(words, args, i);
@@ -79,7 +79,7 @@ export function tellText(db: Database, args: Args, i: number, text: string): voi
 }
 
 /** The request as it came, with other words in the places of some arguments, and more after it. */
-export function tellRequest(
+export function propagateRequest(
   db: Database,
   args: Args,
   name: string,

@@ -6,7 +6,7 @@ import type { Locked } from "../../server/dispatch/barrier.ts";
 import { atOnce, type JournalDeps } from "../log/journal-deps.ts";
 import { KeyDelay } from "../snapshot/key-delay.ts";
 import { BatchLoader } from "./batch-loader.ts";
-import type { FileTaker } from "./file-feed.ts";
+import type { FileConsumer } from "./file-feed.ts";
 import { QUEUE_BYTES } from "./load-queue.ts";
 import type { RdbLoader } from "./rdb-loader.ts";
 
@@ -21,7 +21,7 @@ function isLoadable(bytes: Uint8Array, view: DataView, length: number): boolean 
   return head.next() !== "bad" && head.taken > 0;
 }
 
-export class RdbTaker implements FileTaker {
+export class RdbConsumer implements FileConsumer {
   readonly loader: RdbLoader;
   /** Bytes that are loaded. */
   taken = 0;
@@ -98,10 +98,10 @@ export class RdbTaker implements FileTaker {
 
   /** Reading comes first, so that the other threads have work. */
   private loadShared(batches: BatchLoader, load: () => void, loaded: () => void): void {
-    const { after, context, ring, soon } = this.parts;
+    const { after, context, wake, soon } = this.parts;
     const again = (): void => this.loadShared(batches, load, loaded);
     load();
-    for (let other = 0; other < context.threads; other++) if (other !== context.thread) ring(other);
+    for (let other = 0; other < context.threads; other++) if (other !== context.thread) wake(other);
     if (!this.loader.isWaiting) loaded();
     else if (batches.turn()) soon(again);
     else after(LOCKED_MS, again);

@@ -18,11 +18,11 @@ export function recordsOf(db: Database, slot: number): number[] {
 }
 
 /** A command that has told another database than its client's must end with that one. */
-export function tellSelect({ index, store }: Database): void {
+export function propagateSelect({ index, store }: Database): void {
   store.effects?.command("SELECT", 2).integer(index);
 }
 
-export function tellDeletions(db: Database, records: readonly number[]): void {
+export function propagateDeletions(db: Database, records: readonly number[]): void {
   const { effects } = db.store;
   for (let at = 0; effects !== null && at < records.length; at += KEYS_PER_DEL) {
     const some = records.slice(at, at + KEYS_PER_DEL);
@@ -35,18 +35,19 @@ export function tellDeletions(db: Database, records: readonly number[]): void {
  * A client of database `selected` is about to empty these databases. True if keys were named, since
  * it sees only the slots of one shard owner.
  */
-export function tellFlush(selected: Database, databases: readonly Database[]): boolean {
+export function propagateFlush(selected: Database, databases: readonly Database[]): boolean {
   const { scopeFirst, scopeLast, store } = selected;
   if (store.effects === null || (scopeFirst === 0 && scopeLast === SLOTS - 1)) return false;
   for (const db of databases.filter((one) => one.tables.attach())) {
-    tellSelect(db);
-    for (let slot = scopeFirst; slot <= scopeLast; slot++) tellDeletions(db, recordsOf(db, slot));
+    propagateSelect(db);
+    for (let slot = scopeFirst; slot <= scopeLast; slot++)
+      propagateDeletions(db, recordsOf(db, slot));
   }
-  tellSelect(selected);
+  propagateSelect(selected);
   return true;
 }
 
-export function tellFlushAll(selected: Database): void {
-  if (tellFlush(selected, selected.databases))
+export function propagateFlushAll(selected: Database): void {
+  if (propagateFlush(selected, selected.databases))
     selected.store.effects!.command("PING", 2).text(KEYS_FLUSHED);
 }

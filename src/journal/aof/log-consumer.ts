@@ -3,28 +3,28 @@
  * commands, as Redis wrote before it had multi-part logs.
  */
 import { latin1 } from "../../base/bytes.ts";
-import type { FileTaker } from "../load/file-feed.ts";
-import type { RdbTaker } from "../load/rdb-taker.ts";
+import type { FileConsumer } from "../load/file-feed.ts";
+import type { RdbConsumer } from "../load/rdb-consumer.ts";
 import type { NoteReader } from "../position-notes.ts";
 import type { LogApplier } from "../replay/apply.ts";
 
 const SNAPSHOT = /^(?:REDIS|VALK)/;
 const MAGIC_BYTES = 5;
 
-export type LogTakerParts = {
-  readonly rdb: RdbTaker;
+export type LogConsumerParts = {
+  readonly rdb: RdbConsumer;
   readonly applier: LogApplier;
   readonly notes: NoteReader;
   soon(run: () => void): void;
 };
 
-export class LogTaker implements FileTaker {
+export class LogConsumer implements FileConsumer {
   readonly isDone = false;
-  private readonly parts: LogTakerParts;
+  private readonly parts: LogConsumerParts;
   private stage: "unknown" | "snapshot" | "commands" | "zeros" = "unknown";
   problem = "";
 
-  constructor(parts: LogTakerParts) {
+  constructor(parts: LogConsumerParts) {
     this.parts = parts;
   }
 
