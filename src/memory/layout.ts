@@ -95,7 +95,7 @@ export const H_CLOSING = 139;
 
 /** Six doubles: see `topology/lease.ts`. */
 export const H_LEASES = 192;
-/** See `topology/commit-lease.ts`. Each commit writes it, so only the next word shares its cache line. */
+/** See `topology/commit-lease.ts`. Each commit writes it: only one word shares its cache line. */
 export const H_LOST_LEASES = 224;
 /** See `journal/log/journal-lock.ts`. */
 export const H_JOURNAL_LOCK = 225;

@@ -1,6 +1,6 @@
 /**
  * What a thread with a client in WAIT needs from the thread that keeps the journal, in shared
- * memory: the log's offset after that client's writes, and a wake when a replica has answered.
+ * memory: the log's offset after that client's writes, and a wake-up when a replica has answered.
  *
  *   word 0   ASKED: requests for an offset so far
  *   word 1   ANSWERED: OFFSET is after all that was changed before this request

@@ -18,8 +18,8 @@ export type CommitPoint = {
   /** Many times a second, between commands. */
   tick(): void;
   /**
-   * Makes the journal commit up to a place, and returns whether it has. If not, this thread is woken
-   * at the next commit.
+   * Makes the journal commit up to a place, and returns whether it has. If not, this thread is
+   * woken at the next commit.
    */
   request(place: number, isWithinScript: boolean): boolean;
   /** Blocks this thread until the next commit, for `ms` at most. */

@@ -35,7 +35,7 @@ export class SharedCommitLease {
   }
 
   /**
-   * Read it after `hasLapsed`: a loss is counted before its lease leaves the commit lease. An atomic load
+   * Read it after `hasLapsed`: a loss is counted before the lost lease is removed. An atomic load
    * could overtake that plain read on Arm. An addition cannot: if it comes before the one in
    * `countLoss`, the two synchronize, and the read has not seen the end that is stored afterwards.
    */
