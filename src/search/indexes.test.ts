@@ -216,3 +216,20 @@ test("sketches find 95% of the neighbors, for each metric, off the origin and af
     }
   });
 });
+
+test("a build indexes records of the long form: big values and long names", () => {
+  const server = new TestServer();
+  const client = server.connect();
+  const keys = ["d:1", `d:${"n".repeat(40)}`, `d:${"n".repeat(300)}`];
+  const document = (bytes: number) => JSON.stringify({ tag: "x", text: "a".repeat(bytes) });
+  for (const key of keys) {
+    client.call("JSON.SET", key, "$", document(70_000));
+    client.call("JSON.SET", `${key}:small`, "$", document(10));
+    client.call("SET", `${key}:string`, "a".repeat(70_000));
+  }
+  client.say("FT.CREATE i ON JSON PREFIX 1 d: SCHEMA $.tag AS tag TAG");
+  const found = ask(server, client, "FT.SEARCH", "i", "@tag:{x}", "NOCONTENT");
+  assert.match(found, /^\*7\r\n:6\r\n/);
+  for (const key of keys) assert.ok(found.includes(`\r\n${key}\r\n`), key);
+  assertSound(client);
+});

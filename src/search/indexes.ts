@@ -230,7 +230,7 @@ export class Indexes implements IndexHooks {
 
   /** Advances over a few keys of a shard, and returns those with a prefix. Null at the end. */
   nextKeys(shard: number, definition: Definition, cursor: KeyCursor): string[] | null {
-    const { db, memory, store } = this;
+    const { db, store } = this;
     const last = definition.slot < 0 ? store.firstSlot(shard + 1) - 1 : definition.slot;
     const slot = db.tables.nextSlot(cursor.slot, last);
     if (slot > last) return null;
@@ -238,8 +238,9 @@ export class Indexes implements IndexHooks {
     const from = slot === cursor.slot ? cursor.hash : 0;
     const next = scanTable(store.table, db.tables.rootOf(slot), from, KEYS_PER_STEP, (p) => {
       const start = db.keyAt(p);
-      if (hasPrefix(definition, db.bytesOf(p), start, start + db.keyLength(p)))
-        keys.push(memory.nameOf(p));
+      const end = start + db.keyLength(p);
+      const bytes = db.bytesOf(p);
+      if (hasPrefix(definition, bytes, start, end)) keys.push(latin1(bytes, start, end));
       this.work += 2;
     });
     cursor.slot = next < HASH_END ? slot : slot + 1;
