@@ -165,10 +165,15 @@ const FOR_BROWSERS = {
 const COMPACT = { lineLimit: 200, minifyWhitespace: true } as const;
 const READABLE_BYTES_MAX = 500_000;
 
+/** The dead code from which Node's `import` learns the names of a CommonJS module. */
+const EXPORTED_NAMES = /^0 && \(module\.exports = \{[^}]*\}\);$/m;
+
 function commonJsOf(bundled: string): Buffer {
   const source = withBuiltins(bundled);
-  const isLarge = source.length > READABLE_BYTES_MAX;
-  return Buffer.from(isLarge ? transformSync(source, COMPACT).code : source, "utf8");
+  if (source.length <= READABLE_BYTES_MAX) return Buffer.from(source, "utf8");
+  const names = EXPORTED_NAMES.exec(source)?.[0] ?? "";
+  const compact = transformSync(source.replace(EXPORTED_NAMES, ""), COMPACT).code;
+  return Buffer.from(`${compact}${names}\n`, "utf8");
 }
 
 async function bundle(entry: Entry): Promise<void> {

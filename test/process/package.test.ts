@@ -108,6 +108,12 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
   assert.equal(`${embedded.stdout}${embedded.stderr}`, "1\n");
   assert.ok(existsSync(path.join(own, "dist", "types", "entries", "index.d.ts")));
 
+  for (const preset of ["zerohop/vitest", "zerohop/vitest/upstash"]) {
+    const words = ["--import", preset, "-p", "process.env.REDIS_URL"];
+    const { stderr, stdout } = await runProgram(process.execPath, words, { folder });
+    assert.match(`${stderr}${stdout}`, /^redis:\/\//, preset);
+  }
+
   await checkFace(folder, tarball);
 
   const version = await runProgram(path.join(modules, ".bin", "zerohop"), ["--version"]);
