@@ -67,6 +67,11 @@ export type Link = {
    * link is to be destroyed. One that cannot move returns the name for a `RelayedLink`.
    */
   giveAway?(): { close(): void; unref(): void } | string;
+  /**
+   * Stops reading and returns true, unless the link has unsent output or input that the handler has
+   * not seen. After that `giveAway` loses no byte, and `resume` calls the move off.
+   */
+  detach?(): boolean;
   readonly isSecure?: true;
   /** It carries the commands of HTTP requests. */
   readonly isHttp?: true;

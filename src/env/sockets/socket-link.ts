@@ -241,6 +241,13 @@ export class SocketLink implements Link {
     return this.state === "open" && !this.isWriting && !this.isEnding ? this.descriptor : -1;
   }
 
+  detach(): boolean {
+    const isQuiet = !this.isWriting && !this.isDelivering && !this.isEnding;
+    if (!isQuiet || this.state !== "open" || this.input === "ended") return false;
+    this.pause();
+    return true;
+  }
+
   giveAway(): AcceptedHandle {
     this.pause();
     return this.handle;

@@ -30,6 +30,7 @@ import { abortProcess } from "../../env/process/abort.ts";
 import { type OomScoreFile, systemOomScore } from "../../env/process/oom-score.ts";
 import { systemUsage, type Usage } from "../../env/process/usage.ts";
 import type { SideThread } from "../../env/side-thread.ts";
+import { clientLink } from "../../env/sockets/client-link.ts";
 import {
   adoptHandle,
   PASS_CONNECTION,
@@ -324,7 +325,7 @@ class WorkerThread implements ThreadHost {
     const isUnix = kind === PASS_UNIX_CONNECTION;
     const { server } = this;
     if (server === null) return;
-    const link = new SocketLink(handle, isUnix ? this.unixPath : null, this.config.tcpKeepalive);
+    const link = clientLink(handle, isUnix ? this.unixPath : null, this.config.tcpKeepalive);
     const isHttp = kind === PASS_HTTP_CONNECTION || kind === PASS_HTTPS_CONNECTION;
     const offer = (offered: Link) =>
       isHttp ? this.connectHttp(server, offered) : server.connect(offered, owner, isUnix);
