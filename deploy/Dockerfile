@@ -1,10 +1,10 @@
 # From the root of the repository: docker build -f deploy/Dockerfile -t zerohop:0.5.0 .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /src
 COPY . .
 RUN npm ci --ignore-scripts && npm run build -- --bundles && rm -f dist/*.map
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /src/package.json /src/LICENSE /opt/zerohop/
 COPY --from=build /src/dist /opt/zerohop/dist
 RUN chmod +x /opt/zerohop/dist/main.js \

@@ -24,9 +24,7 @@ test("a layer calls for its simulations, its folder of tests and its settings", 
   assert.ok(ofCluster.includes("sim/stories/elections.test.ts"));
   assert.ok(ofCluster.includes("test/cluster/failover.test.ts"));
   assert.ok(!ofCluster.includes("test/process/crash.test.ts"));
-  assert.ok(
-    calledFor("src/env/files/disk.ts").includes("test/process/crash.test.ts (node-newest)"),
-  );
+  assert.ok(calledFor("src/env/files/disk.ts").includes("test/process/crash.test.ts (node-24)"));
   assert.ok(calledFor("src/embed/open.ts").includes("test/embed/shared.test.ts"));
 });
 

@@ -45,7 +45,7 @@ const RULES: readonly Rule[] = [
   [
     /^(src\/(env|entries|config|node)\/|package\.json)/,
     ["test/process", "test/docs/releases"],
-    ...(["portable", "node-20", "node-newest"] as const),
+    ...(["portable", "node-20", "node-24"] as const),
   ],
   [
     /^src\/(commands\/)?search\//,

@@ -3,13 +3,7 @@ import { delimiter, dirname } from "node:path";
 import { requireTool, type Tool } from "../../test/support/environment.ts";
 import { onMachine } from "../../test/support/machine.ts";
 
-export type SettingName =
-  | "default"
-  | "node-20"
-  | "node-newest"
-  | "portable"
-  | "16-processors"
-  | "long";
+export type SettingName = "default" | "node-20" | "node-24" | "portable" | "16-processors" | "long";
 
 export type Setting = {
   /** The tests that run in it, by the start of their paths. */
@@ -34,7 +28,7 @@ const DEPEND_ON_NODE: readonly string[] = [
 export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
   default: { paths: [""] },
   "node-20": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-20.19" },
-  "node-newest": { paths: DEPEND_ON_NODE, node: "node-newest" },
+  "node-24": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-24" },
   portable: {
     paths: [
       ...["test/client/", "test/clients/ioredis", "test/clients/node-redis"],

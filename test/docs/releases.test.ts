@@ -8,8 +8,11 @@ import { type Block, parseBlocks } from "./pages.ts";
 /** It shows that a feature was missing, which is no promise. */
 const isOutgrown = ({ fails, output }: Block) => fails && /is not supported yet/.test(output ?? "");
 
+/** What the releases call themselves. */
+const OWN_VERSIONS = /0\.[14]\.0/g;
+
 for (const page of ownParts(releasedPages())) {
-  const blocks = parseBlocks(page, releasedText(page).replaceAll("0.1.0", VERSION));
+  const blocks = parseBlocks(page, releasedText(page).replaceAll(OWN_VERSIONS, VERSION));
   testPage(
     page,
     blocks.filter((block) => !isOutgrown(block)),

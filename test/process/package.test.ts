@@ -1,6 +1,7 @@
 /** The package as it is published: installed into an empty folder it needs nothing else. */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import path from "node:path";
 import { test } from "node:test";
 import { packedTarball, withExecutable } from "../support/build.ts";
@@ -68,6 +69,42 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
   assert.doesNotMatch(client, /engine\.cjs|src\/(server|commands)\//);
 }
 
+const JEST =
+  'await (entry.default ?? entry)(); console.log(process.env.REDIS_URL.startsWith("redis://"))';
+const VITEST = 'console.log(process.env.REDIS_URL.startsWith("redis://"))';
+/** For each entry of `exports`, a program that prints "true" if the entry works. */
+const USES: Readonly<Record<string, string>> = {
+  ".": 'console.log(entry.open().incr("n") === 1)',
+  "./client": 'console.log(typeof entry.ClusterClient.connect === "function")',
+  "./testing": 'console.log(typeof entry.startServer === "function")',
+  "./jest": JEST,
+  "./jest/upstash": JEST,
+  "./vitest": VITEST,
+  "./vitest/upstash": VITEST,
+};
+
+/** Loads every entry of `exports` by `import`, `require` and `--import`. */
+async function loadEntries(folder: string): Promise<void> {
+  const { exports } = createRequire(path.join(folder, "any.js"))("zerohop/package.json");
+  assert.deepEqual(Object.keys(exports).sort(), [...Object.keys(USES), "./package.json"].sort());
+  for (const [entry, use] of Object.entries(USES)) {
+    const name = path.posix.join("zerohop", entry);
+    const imported = `import * as entry from "${name}"; ${use}`;
+    const required = `const entry = require("${name}"); (async () => { ${use} })()`;
+    const ways = {
+      import: ["--input-type=module", "-e", imported],
+      "--import": ["--import", name, "--input-type=module", "-e", use === VITEST ? use : imported],
+      require: ["-e", required],
+    };
+    for (const [way, words] of Object.entries(ways)) {
+      const { stderr, stdout } = await runProgram(process.execPath, words, { folder });
+      // These modules await their server, and Node cannot `require` a module that awaits.
+      if (use === VITEST && way === "require") assert.match(stderr, /ERR_REQUIRE_ASYNC_MODULE/);
+      else assert.equal(`${stderr}${stdout}`, "true\n", `${name} by ${way}`);
+    }
+  }
+}
+
 test("packed, installed without a registry, and run", needsOurs(), async () => {
   const tarball = await packedTarball();
   const folder = temporaryFolder();
@@ -108,12 +145,7 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
   assert.equal(`${embedded.stdout}${embedded.stderr}`, "1\n");
   assert.ok(existsSync(path.join(own, "dist", "types", "entries", "index.d.ts")));
 
-  for (const preset of ["zerohop/vitest", "zerohop/vitest/upstash"]) {
-    const words = ["--import", preset, "-p", "process.env.REDIS_URL"];
-    const { stderr, stdout } = await runProgram(process.execPath, words, { folder });
-    assert.match(`${stderr}${stdout}`, /^redis:\/\//, preset);
-  }
-
+  await loadEntries(folder);
   await checkFace(folder, tarball);
 
   const version = await runProgram(path.join(modules, ".bin", "zerohop"), ["--version"]);

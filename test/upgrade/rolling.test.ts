@@ -4,8 +4,9 @@ import { type TestContext, test } from "node:test";
 import { withBase } from "../../bench/gate-base.ts";
 import { Ledger } from "../cluster/ledger.ts";
 import { agreed, ask, joinCluster, replicate, untilAll, untilLinked } from "../cluster/nodes.ts";
-import { planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
+import { line, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
 import { needsLong, ownParts, repositoryRoot } from "../support/environment.ts";
+import { documents, everyType } from "../support/every-type.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { needsHistory, RELEASES_WITH_CLUSTERS } from "../support/releases.ts";
 import { type Options, startZeroHop } from "../support/servers.ts";
@@ -82,11 +83,46 @@ async function flushScopes(t: TestContext, entry: string, old: string): Promise<
   }
 }
 
+/** The release is killed. Its log has a base and later writes; its snapshot has them all. */
+async function openFiles(t: TestContext, entry: string): Promise<void> {
+  const dir = temporaryFolder();
+  t.after(() => removeFolder(dir));
+  const options = { dir, threads: 1, "enable-debug-command": "yes" };
+  const old = await startZeroHop({ ...options, appendonly: "yes" }, { entry });
+  const client = await old.connect();
+  const hasSearch = (await line(client, "FT._LIST")) === "*0";
+  const write = async (prefix: string): Promise<void> => {
+    const index = `FT.CREATE ${prefix} PREFIX 1 ${prefix} SCHEMA a NUMERIC`.split(" ");
+    for (const words of [...everyType(prefix), ...(hasSearch ? [...documents(prefix), index] : [])])
+      assert.doesNotMatch(await line(client, ...words), /^-/);
+  };
+  await write("base:");
+  await client.call("BGREWRITEAOF");
+  await untilAll([old], async (node) =>
+    /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/.test(await ask(node, "INFO persistence")),
+  );
+  await write("later:");
+  assert.equal(await ask(old, "SAVE"), "OK");
+  const digest = await ask(old, "DEBUG DIGEST");
+  assert.match(digest, /^[\da-f]{40}$/);
+  await old.end("SIGKILL");
+  for (const appendonly of ["yes", "no"]) {
+    const server = await startZeroHop({ ...options, appendonly });
+    assert.equal(await ask(server, "DEBUG DIGEST"), digest, `appendonly ${appendonly}`);
+    for (const index of hasSearch ? ["base:", "later:"] : []) {
+      const found = await line(await server.connect(), "FT.SEARCH", index, "@a:[1 1]", "NOCONTENT");
+      assert.equal(found, `*2 :1 ${index}small-hash`);
+    }
+    await server.end("SIGKILL");
+  }
+}
+
 for (const release of ownParts(RELEASES_WITH_CLUSTERS)) {
   test(`a rolling upgrade from ${release} loses no write`, needsHistory(), (t) =>
     withBase(repositoryRoot, release, async (base) => {
       if (base.kind === "none") assert.fail(base.reason);
       const { entry } = base;
+      await t.test("of its files", (t) => openFiles(t, entry));
       await t.test("of a cluster", (t) => upgradeCluster(t, entry));
       await t.test("of a quorum", (t) => upgradeQuorum(t, entry, ""));
       await t.test("of scopes", needsLong(), (t) => upgradeQuorum(t, entry, "x:=a|b"));
