@@ -12,7 +12,7 @@ export type EnvironmentSetting = {
 export const PREFIX = "ZEROHOP_";
 
 /** Variables with our prefix that are no directives: switches of the code and of its tests. */
-const OTHER_VARIABLES = /^ZEROHOP_(?:CHECK|DAEMON|IO|LONG|PASSWORD|TEST_.*)$/;
+const OTHER_VARIABLES = /^ZEROHOP_(?:CHECK|DAEMON|IO|LONG|PASSWORD|SHUFFLE|TEST_.*)$/;
 
 /**
  * What Kubernetes gives every container for a service whose name starts with "zerohop". Another of

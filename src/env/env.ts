@@ -69,7 +69,8 @@ export type Link = {
   giveAway?(): { close(): void; unref(): void } | string;
   /**
    * Stops reading and returns true, unless the link has unsent output or input that the handler has
-   * not seen. After that `giveAway` loses no byte, and `resume` calls the move off.
+   * not seen. After that `giveAway` loses no byte. `resume` calls the move off, also after
+   * `giveAway`: the other thread may refuse the handle, or have no descriptor for it.
    */
   detach?(): boolean;
   readonly isSecure?: true;

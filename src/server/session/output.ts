@@ -70,6 +70,11 @@ export class SessionOutput implements HeldTarget {
     return this.heldCount > 0;
   }
 
+  /** All output is with the kernel, and the next reply owes nothing to the journal. */
+  get isSettled(): boolean {
+    return this.heldCount === 0 && this.awaited === "nothing" && this.link.pending() === 0;
+  }
+
   private get isGone(): boolean {
     return this.isClosed || this.owner.phase === "linkGone";
   }
