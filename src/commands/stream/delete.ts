@@ -89,7 +89,7 @@ function deleteEntries(db: Database, args: Args, acknowledges: boolean, reply: R
 export const XDELEX: CommandSpec = {
   name: "XDELEX",
   since: "8.2.0",
-  complexity: "O(N*G) for N IDs and G groups.",
+  complexity: "O(N) for N IDs; with DELREF or ACKED, O(N*G) for G groups.",
   summary: "Deletes stream entries by ID, with a rule for those that groups still refer to.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), POLICY, IDS],
@@ -100,7 +100,7 @@ export const XDELEX: CommandSpec = {
 export const XACKDEL: CommandSpec = {
   name: "XACKDEL",
   since: "8.2.0",
-  complexity: "O(N*G) for N IDs and G groups.",
+  complexity: "O(N) for N IDs; with DELREF or ACKED, O(N*G) for G groups.",
   summary: "Acknowledges pending entries of a group and deletes them, as XDELEX does.",
   flags: ["write", "fast"],
   args: [key(["RW", "update", "delete"]), str("group"), POLICY, IDS],

@@ -33,8 +33,7 @@ export class References {
   readonly #args: Args;
   readonly #head: number;
   readonly #shard: number;
-  /** The elements that name the groups. */
-  readonly #groups: number[] = [];
+  #listed: number[] | null = null;
   /** Entries that were acknowledged. */
   acknowledged = 0;
 
@@ -43,7 +42,15 @@ export class References {
     this.#args = args;
     this.#head = head;
     this.#shard = db.store.shardOf(args.slot[1]!);
-    eachNamed(db, head, (element) => this.#groups.push(element));
+  }
+
+  /** The elements that name the groups. KEEPREF never asks, so its cost does not grow with them. */
+  get #groups(): readonly number[] {
+    if (this.#listed !== null) return this.#listed;
+    const listed: number[] = [];
+    eachNamed(this.#db, this.#head, (element) => listed.push(element));
+    this.#listed = listed;
+    return listed;
   }
 
   /** Applies a policy to an entry. False if the entry must stay. */
