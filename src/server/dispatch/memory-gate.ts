@@ -13,6 +13,9 @@
  * otherwise its session is parked while the thread keeps evicting between other sessions' turns. If
  * there is nothing to evict, the command is refused.
  *
+ * When maxmemory is lowered, the limit in force follows the memory down (`excess`), so a request
+ * waits only for the room that it needs itself.
+ *
  * Summing the counters of all shards costs more than a SET. So after a check, a thread admits small
  * requests unchecked until it has used its `allowance`. All allowances together are a thousandth of
  * maxmemory. A thread that evicts also makes room for a few more requests.
@@ -119,6 +122,8 @@ export class MemoryGate {
   /** The most that the heap can grow to; infinite if no key may be evicted for its sake. */
   private heapBytes = Number.POSITIVE_INFINITY;
   private band = 0;
+  /** Bytes above a lowered limit that are yet to be evicted. Until the next change, it only falls. */
+  private excess = 0;
   /** The largest request that is admitted without a check or a reservation. */
   private smallMax = 0;
   private slack = 0;
@@ -172,6 +177,13 @@ export class MemoryGate {
     const ofChunks = CHUNKS_MAX * config.memoryChunk;
     const heapBytes = Math.min(this.control[H_SPANS_LIMIT]! * SPAN_BYTES || ofChunks, ofChunks);
     const evicts = config.maxmemory > 0 && config.maxmemoryPolicy !== "noeviction";
+    const evictedAbove = Number.isFinite(this.heapBytes)
+      ? this.maxmemory
+      : Number.POSITIVE_INFINITY;
+    this.removed = 0;
+    if (!evicts) this.excess = 0;
+    else if (config.maxmemory < evictedAbove)
+      this.excess = Math.max(0, this.taken() - config.maxmemory);
     this.heapBytes = evicts ? heapBytes : Number.POSITIVE_INFINITY;
     const limit = evictionLimit(config.maxmemory, this.heapBytes);
     this.eviction.configure(policy, config.number("maxmemory-samples"));
@@ -344,6 +356,7 @@ export class MemoryGate {
 
   private admitSlowly(need: number): number {
     if (this.isPaused || (this.admitsApplied && this.store.isApplying)) return ADMITTED;
+    this.lowerExcess();
     const units = Math.ceil(need / UNIT_BYTES);
     // This may be the request that `held` is reserved for.
     if (units >= this.held) this.unhold();
@@ -369,12 +382,21 @@ export class MemoryGate {
       this.release();
       return REFUSED;
     }
-    if (room + this.band >= 0) {
+    // Until a round has evicted something, the request may yet have to be refused.
+    const excess = this.removed > 0 ? this.excess : 0;
+    if (room + this.band + excess >= 0) {
+      // One round of eviction for each turn, not for each command of a pipeline.
+      if (excess > 0) this.isSpent = !this.host.retriesAtOnce;
       this.goOnSoon();
       return ADMITTED;
     }
     this.wait(need);
     return LATER;
+  }
+
+  /** Reservations count as taken, so the room that is made for a waiting request stays its own. */
+  private lowerExcess(): void {
+    if (this.excess > 0) this.excess = Math.max(0, Math.min(this.excess, -this.room()));
   }
 
   /** Keeps a waiting request's reservation, so that small requests cannot starve it. */
@@ -411,6 +433,7 @@ export class MemoryGate {
     this.removedBytes = 0;
     this.visitedBefore = this.store.heap.work.visitedTotal;
     const outcome = this.freeSome(wanted, began);
+    if (outcome === NOTHING_TO_EVICT) this.excess = 0;
     const ms = this.clock.monotonicMs() - began;
     const { stats } = this.store;
     stats.max(SLICE_KEYS, this.removed);
@@ -503,10 +526,11 @@ export class MemoryGate {
     this.host.enter();
     if (this.isPaused) return;
     const outcome = this.makeRoom(0);
+    this.lowerExcess();
     // Where nothing could be freed the next tick tries again.
     if (outcome === TIME_IS_UP && this.hasFreed) this.goOnSoon();
     if (this.leastWanted === Number.POSITIVE_INFINITY) return;
-    const room = this.room() + this.held * UNIT_BYTES + this.band;
+    const room = this.room() + this.held * UNIT_BYTES + this.band + this.excess;
     if (outcome === TIME_IS_UP && room < this.leastWanted) return;
     this.leastWanted = Number.POSITIVE_INFINITY;
     this.host.resume();
