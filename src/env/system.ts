@@ -7,11 +7,12 @@ import { setImmediate } from "node:timers";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { resourceLimits } from "node:worker_threads";
+import { checkAllocationsWith } from "../base/allocate.ts";
 import { Random } from "../base/random.ts";
 import { entropy } from "./entropy.ts";
 import type { Clock, LoopUse, RandomSource, Timers } from "./env.ts";
 import { DELAY_MS_MAX, longDelay } from "./long-delay.ts";
-import { addressSpaceLeft } from "./process/process-limits.ts";
+import { hasAddresses, isSafeToAllocate } from "./memory-grant.ts";
 
 /** The last microsecond of a millisecond. */
 const LAST_FRACTION = 0.9995;
@@ -159,20 +160,18 @@ export function whenWoken(words: Int32Array, index: number, woken: () => void): 
   else woken();
 }
 
-/**
- * What is left of a bounded address space for the collector. V8 collects garbage when it is refused
- * memory, and ends the process if it has no room for that.
- */
-const COLLECTOR_BYTES = 64 * 1024 * 1024;
-
-/** Whether so many bytes more may be asked for without danger for the process. */
-export function hasAddresses(bytes: number): boolean {
-  return bytes + COLLECTOR_BYTES <= addressSpaceLeft();
+/** Buffers that are garbage may be what takes the room. */
+function isGranted(bytes: number): boolean {
+  if (isSafeToAllocate(bytes)) return true;
+  collectGarbage();
+  return isSafeToAllocate(bytes);
 }
+
+checkAllocationsWith(isGranted);
 
 /** A shared buffer, or null when the system refuses one that large. */
 export function makeSharedBuffer(bytes: number): SharedArrayBuffer | null {
-  if (!hasAddresses(bytes)) return null;
+  if (!hasAddresses(bytes) || !isGranted(bytes)) return null;
   try {
     return new SharedArrayBuffer(bytes);
   } catch (error) {

@@ -1,4 +1,5 @@
 /** WebAssembly, where the runtime has it and the address space has room for its memories. */
+import { isSafeToAllocate } from "./memory-grant.ts";
 import { addressSpaceLeft } from "./process/process-limits.ts";
 import { isNode } from "./runtime.ts";
 
@@ -17,6 +18,8 @@ const PAGE_BYTES = 65536;
  * A thread that opens many stores must leave room for the application.
  */
 const MEMORIES_MAX = 32;
+/** Those 10 GiB, and room for plain buffers afterwards. */
+const MEMORY_ADDRESS_BYTES = 16 * 2 ** 30;
 
 /** glibc gives huge pages only to what `malloc` allocates, as it does a plain buffer. */
 function wantsHugePages(bytes: number): boolean {
@@ -30,6 +33,7 @@ const collected = new FinalizationRegistry<null>(() => memories--);
 export function makeWasmMemory(bytes: number): WasmMemory | null {
   if (!isNode || typeof WebAssembly === "undefined" || wantsHugePages(bytes)) return null;
   if (memories === MEMORIES_MAX || Number.isFinite(addressSpaceLeft())) return null;
+  if (!isSafeToAllocate(bytes, MEMORY_ADDRESS_BYTES)) return null;
   const pages = Math.ceil(bytes / PAGE_BYTES);
   try {
     const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });

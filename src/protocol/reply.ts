@@ -7,6 +7,7 @@
  *
  * All text is binary: one character per byte. Text of an error has no leading "-".
  */
+import { tryBuffer } from "../base/allocate.ts";
 import { copyLong, copyWords, latin1Bytes, writeLatin1 } from "../base/bytes.ts";
 import { DOUBLE_CHARS_MAX, writeDouble } from "../base/double.ts";
 import { formatInt64, INT64_CHARS_MAX } from "../base/int64.ts";
@@ -108,7 +109,7 @@ export class Reply {
   private grow(bytes: number): number {
     let size = this.buffer.length * 2;
     while (size < bytes) size *= 2;
-    const memory = bytes > this.limit ? null : makeBuffer(Math.min(size, REPLY_BYTES_MAX));
+    const memory = bytes > this.limit ? null : tryBuffer(Math.min(size, REPLY_BYTES_MAX));
     if (memory === null) return this.overflow();
     const buffer = new Uint8Array(memory);
     buffer.set(this.buffer.subarray(0, this.length));
@@ -440,15 +441,6 @@ export class Reply {
       piece.done();
     }
     this.length = mark;
-  }
-}
-
-function makeBuffer(bytes: number): ArrayBuffer | null {
-  try {
-    return new ArrayBuffer(bytes);
-  } catch {
-    // RangeError: there is no memory for it.
-    return null;
   }
 }
 

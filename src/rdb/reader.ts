@@ -8,6 +8,7 @@
  *   "full"    There is no memory for a string that was compressed.
  */
 
+import { tryBytes } from "../base/allocate.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 import { equalBytes, writeDecimal } from "../base/bytes.ts";
 import { parseDouble } from "../base/double.ts";
@@ -209,12 +210,9 @@ export class RdbReader implements ViewedRange {
 
   private makeText(bytes: number): boolean {
     if (this.text.length >= bytes) return true;
-    try {
-      this.text = new Uint8Array(bytes);
-    } catch {
-      // RangeError: there is no memory for it.
-      return false;
-    }
+    const text = tryBytes(bytes);
+    if (text === null) return false;
+    this.text = text;
     this.textView = new DataView(this.text.buffer);
     return true;
   }

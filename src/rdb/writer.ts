@@ -6,6 +6,7 @@
  * Without memory for more, `isFull` is true, and nothing is written until `clear`.
  */
 
+import { tryBytes } from "../base/allocate.ts";
 import { copyLong, copyWords } from "../base/bytes.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../base/int64.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
@@ -99,7 +100,7 @@ export class RdbWriter {
     if (this.isFull) return false;
     const wanted = this.length + bytes;
     if (wanted <= this.bytes.length) return true;
-    const more = wanted > REPLY_BYTES_MAX ? null : newBytes(Math.min(2 * wanted, REPLY_BYTES_MAX));
+    const more = wanted > REPLY_BYTES_MAX ? null : tryBytes(Math.min(2 * wanted, REPLY_BYTES_MAX));
     if (more === null) {
       this.isFull = true;
       return false;
@@ -237,7 +238,7 @@ export class RdbWriter {
   /** Memory for a string that is put together first; null when there is none. */
   private packOf(bytes: number): Uint8Array | null {
     if (this.pack.length < bytes) {
-      const more = newBytes(Math.max(bytes, KEPT_BYTES));
+      const more = tryBytes(Math.max(bytes, KEPT_BYTES));
       if (more === null) this.isFull = true;
       else this.pack = more;
     }
@@ -270,13 +271,4 @@ function viewOf(bytes: Uint8Array): DataView {
     views.set(bytes, view);
   }
   return view;
-}
-
-function newBytes(length: number): Uint8Array | null {
-  try {
-    return new Uint8Array(length);
-  } catch {
-    // RangeError: there is no memory for it.
-    return null;
-  }
 }

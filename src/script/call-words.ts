@@ -3,6 +3,7 @@
  * that serves every call of a thread.
  */
 
+import { tryBytes } from "../base/allocate.ts";
 import { Args } from "../base/args.ts";
 import { writeLatin1 } from "../base/bytes.ts";
 import { formatDouble } from "../base/double.ts";
@@ -56,7 +57,10 @@ export class CallWords {
 
   #allocate(bytes: number): void {
     const { args } = this;
-    args.buffer = new Uint8Array(bytes);
+    const buffer = tryBytes(bytes);
+    // The script sees it as "not enough memory".
+    if (buffer === null) throw new RangeError("Array buffer allocation failed");
+    args.buffer = buffer;
     args.view = new DataView(args.buffer.buffer);
   }
 }

@@ -2,6 +2,7 @@
  * Texts by number, copied one after another: what SORT compares, answers with and stores. There is
  * room for 1 GiB and TEXTS_MAX of them.
  */
+import { tryBytes } from "../../base/allocate.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { compareBytes, copyLong, copyShort } from "../../base/bytes.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -55,7 +56,7 @@ export class Texts implements ViewedRange {
   }
 
   private growBytes(least: number): void {
-    const more = least > BYTES_MAX ? null : newBytes(Math.min(2 * least, BYTES_MAX));
+    const more = least > BYTES_MAX ? null : tryBytes(Math.min(2 * least, BYTES_MAX));
     if (more === null) {
       this.isFull = true;
       return;
@@ -108,13 +109,4 @@ export function copyText(
 /** Answers with the text that is open. */
 export function replyText({ source, view, start, end }: Texts, reply: Reply): void {
   reply.bulkFrom(source, view, start, end - start);
-}
-
-function newBytes(length: number): Uint8Array | null {
-  try {
-    return new Uint8Array(length);
-  } catch {
-    // RangeError: there is no memory for it.
-    return null;
-  }
 }

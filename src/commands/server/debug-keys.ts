@@ -1,5 +1,6 @@
 /** DEBUG's subcommands about keys and the heap they are in. */
 
+import { tryBytes } from "../../base/allocate.ts";
 import { Args } from "../../base/args.ts";
 import { latin1, latin1Bytes, writeLatin1 } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
@@ -170,13 +171,7 @@ function replyTables(db: Database, args: Args, reply: Reply): void {
 
 /** Null if there is no array as large as that. */
 function zeros(size: number): Uint8Array | null {
-  if (size >= CHUNK_BYTES_MAX) return null;
-  try {
-    return new Uint8Array(size);
-  } catch {
-    // A RangeError: the system has not the memory.
-    return null;
-  }
+  return size >= CHUNK_BYTES_MAX ? null : tryBytes(size);
 }
 
 /**

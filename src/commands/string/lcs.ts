@@ -6,6 +6,7 @@
  * Only one row of lengths is kept. What the way back needs is one bit per pair: whether dropping
  * the last byte of `a` leaves more than dropping that of `b`.
  */
+import { tryBuffer, tryBytes } from "../../base/allocate.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 
 export type LcsTable = {
@@ -30,15 +31,10 @@ export function lcsTable(a: ByteRange, b: ByteRange): LcsTable | null {
   const aLength = a.end - a.start;
   const bLength = b.end - b.start;
   const rowBytes = (bLength + 7) >>> 3;
-  let row: Uint32Array;
-  let dropA: Uint8Array;
-  try {
-    row = new Uint32Array(bLength + 1);
-    dropA = new Uint8Array(aLength * rowBytes);
-  } catch {
-    // A RangeError: an array as long as that cannot be had.
-    return null;
-  }
+  const cells = tryBuffer(4 * (bLength + 1));
+  const dropA = tryBytes(aLength * rowBytes);
+  if (cells === null || dropA === null) return null;
+  const row = new Uint32Array(cells);
   for (let i = 0; i < aLength; i++) {
     fillRow(row, dropA, i * rowBytes, a.source[a.start + i]!, b);
   }

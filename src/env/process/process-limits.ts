@@ -27,3 +27,22 @@ export function addressSpaceLeft(): number {
   const pages = Number(readFileSync("/proc/self/statm", "latin1").split(" ", 1)[0]);
   return most - pages * PAGE_BYTES;
 }
+
+/** The longest range of free addresses below the main thread's stack. */
+export function largestAddressGap(): number {
+  let maps: string;
+  try {
+    maps = readFileSync("/proc/self/maps", "latin1");
+  } catch {
+    // Not Linux.
+    return Number.POSITIVE_INFINITY;
+  }
+  let largest = 0;
+  let free = 0;
+  for (const [line, start, end] of maps.matchAll(/^([\da-f]+)-([\da-f]+) .*/gm)) {
+    largest = Math.max(largest, Number.parseInt(start!, 16) - free);
+    if (line.endsWith("[stack]")) break;
+    free = Number.parseInt(end!, 16);
+  }
+  return largest;
+}

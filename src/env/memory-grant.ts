@@ -1,0 +1,43 @@
+/**
+ * Asks whether the system would grant a buffer, without making one. From Node 25 on, a worker
+ * thread ends when the system refuses it a buffer or a WebAssembly memory, where earlier versions
+ * and the main thread throw a RangeError. Only growing a resizable buffer still throws.
+ */
+import { isMainThread } from "node:worker_threads";
+import { addressSpaceLeft, largestAddressGap } from "./process/process-limits.ts";
+import { isNode } from "./runtime.ts";
+
+type Resizable = { resize(bytes: number): void; transfer(bytes: number): unknown };
+
+/**
+ * Room that must remain for the collector. V8 collects garbage when it is refused memory, and ends
+ * the process if it has no room for that.
+ */
+const COLLECTOR_BYTES = 64 * 1024 * 1024;
+
+const isRefusalFatal = isNode && !isMainThread && Number.parseInt(process.versions.node, 10) >= 25;
+
+/** Whether so many bytes more may be asked for under `ulimit -v`. */
+export function hasAddresses(bytes: number): boolean {
+  return bytes + COLLECTOR_BYTES <= addressSpaceLeft();
+}
+
+/** False if asking for these bytes, within a range of `addresses`, would end this thread. */
+export function isSafeToAllocate(bytes: number, addresses: number = bytes): boolean {
+  if (!isRefusalFatal) return true;
+  if (!hasAddresses(addresses) || addresses + COLLECTOR_BYTES > largestAddressGap()) return false;
+  const most = bytes + COLLECTOR_BYTES;
+  let probe: Resizable | undefined;
+  try {
+    probe = new ArrayBuffer(0, { maxByteLength: most }) as unknown as Resizable;
+    // The system accounts for the pages, though none is touched.
+    probe.resize(most);
+    return true;
+  } catch {
+    // A RangeError.
+    return false;
+  } finally {
+    // Frees it at once. Shrinking would write zeros to all of it first.
+    probe?.transfer(0);
+  }
+}
