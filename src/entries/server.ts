@@ -18,6 +18,8 @@ import { writeLog, writeLogPicture } from "../env/log.ts";
 import { systemOomScore } from "../env/process/oom-score.ts";
 import { isChecked, processInfo } from "../env/process/process-info.ts";
 import { addressSpaceLeft, openFilesMax } from "../env/process/process-limits.ts";
+import { shareWithThreads } from "../env/process/process-wide.ts";
+import { exitDespiteLookups } from "../env/process/prompt-exit.ts";
 import {
   isDaemon,
   notifyReady,
@@ -380,10 +382,12 @@ export async function main(bundles: Bundles): Promise<void> {
   const names = new CommandNames(COMMAND_NAMES.filter((name) => !name.includes("|")));
   const { config, hasDefaultSave, warnings } = await loadConfig(names);
   prepareFiles(config);
+  shareWithThreads();
   const places = clientPlaces(config);
   const clientRows = Math.min(Math.max(config.maxclients, CLIENT_ROWS), places.most);
   const { status, nodeId, shared } = await startNode(config, clientRows);
-  const member = planMember(config, systemWorld(0), (level, text) => writeLog(config, level, text));
+  const log = (level: string, text: string): void => writeLog(config, level, text);
+  const member = planMember(config, systemWorld(0, log), log);
   if (typeof member === "string") failStarting(config, member);
   const chunks = firstChunks(config, shared);
   const oomScoreBefore = startOomScore(config);
@@ -422,4 +426,5 @@ export async function main(bundles: Bundles): Promise<void> {
   logStart(supervisor, config, [...warnings, places.warning]);
   if (hasDefaultSave) supervisor.log("notice", defaultSaveNotice(config));
   await serve(supervisor, config);
+  exitDespiteLookups();
 }

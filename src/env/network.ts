@@ -3,10 +3,13 @@
  * their own.
  */
 
+import type { LookupAddress } from "node:dns";
+import type { LookupFunction } from "node:net";
 import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 import { getSystemErrorName } from "node:util";
 import { PORT_MAX } from "../limits.ts";
 import type { Link, LinkHandler } from "./env.ts";
+import { Resolver, type ResolverLog } from "./resolver.ts";
 import { isDenied } from "./runtime.ts";
 import { hasFastPath } from "./sockets/io-path.ts";
 import { type Listener, listenAt, listenTcp, type TcpEndpoint } from "./sockets/listen.ts";
@@ -65,10 +68,10 @@ const NEXT_ADDRESS_MS = 250;
 
 /**
  * Keep-alive probes find dead peers that are never written to. Without `holds`, the process may
- * end while ports and links are open.
+ * end while ports and links are open. `log` hears of failed name lookups.
  */
-export function systemNetwork(keepAliveSeconds: number, holds = true): Network {
-  return (hasFastPath() ? fastNetwork : portableNetwork)(keepAliveSeconds, holds);
+export function systemNetwork(keepAliveSeconds: number, holds = true, log?: ResolverLog): Network {
+  return (hasFastPath() ? fastNetwork : portableNetwork)(keepAliveSeconds, holds, log);
 }
 
 type Start = (
@@ -90,7 +93,11 @@ function tcpEndpoint({ host, port }: Endpoint): TcpEndpoint {
   return { host, port, backlog: BACKLOG, ipv6Only: host.includes(":") };
 }
 
-export function portableNetwork(keepAliveSeconds: number, holds = true): Network {
+export function portableNetwork(
+  keepAliveSeconds: number,
+  holds = true,
+  log?: ResolverLog,
+): Network {
   const start = starter(keepAliveSeconds, holds);
   type Reserved = { endpoint: Endpoint; listener: Listener; accepted: Parameters<Start>[1] };
   const reserved = new Set<Reserved>();
@@ -114,18 +121,44 @@ export function portableNetwork(keepAliveSeconds: number, holds = true): Network
       entry.accepted = accepted;
       return entry.listener;
     },
-    connect(endpoint, opened) {
-      if (endpoint.port !== (endpoint.port & PORT_MAX) || isDenied("net")) {
-        const failure = setTimeout(() => opened(null, false), 0);
-        return () => clearTimeout(failure);
-      }
-      return connectNet(endpoint, (handle, isRefused) => {
-        if (handle === null) opened(null, isRefused);
-        else start(handle, (link) => opened(readingToEnd(link), false));
-      });
-    },
+    connect: connector(start, log, dialNet),
   };
 }
+
+/** Calls back later, once. Returns what gives up. */
+type Dial = (
+  addresses: readonly LookupAddress[],
+  endpoint: Endpoint,
+  done: (handle: AcceptedHandle | null, isRefused: boolean) => void,
+) => () => void;
+
+function connector(start: Start, log: ResolverLog | undefined, dial: Dial): Network["connect"] {
+  const resolver = new Resolver(log ?? (() => {}));
+  return (endpoint, opened) => {
+    if (endpoint.port !== (endpoint.port & PORT_MAX) || isDenied("net")) {
+      const failure = setTimeout(() => opened(null, false), 0);
+      return () => clearTimeout(failure);
+    }
+    let stop = resolver.resolve(endpoint.host, (addresses, isCurrent) => {
+      if (addresses.length === 0) {
+        opened(null, false);
+        return;
+      }
+      stop = dial(addresses, endpoint, (handle, isRefused) => {
+        // A refusal at an address that may be outdated says nothing about the peer.
+        if (handle === null) opened(null, isRefused && isCurrent);
+        else start(handle, (link) => opened(readingToEnd(link), false));
+      });
+    });
+    return () => stop();
+  };
+}
+
+const dialNet: Dial = (addresses, endpoint, done) => {
+  const lookup: LookupFunction = (_host, _options, found) =>
+    process.nextTick(found, null, [...addresses]);
+  return connectNet({ ...endpoint, lookup }, done);
+};
 
 /** A replica must get all that its primary has sent, though it cannot acknowledge any more. */
 function readingToEnd(link: StartableLink): Link {
@@ -133,7 +166,7 @@ function readingToEnd(link: StartableLink): Link {
   return link;
 }
 
-function fastNetwork(keepAliveSeconds: number, holds: boolean): Network {
+function fastNetwork(keepAliveSeconds: number, holds: boolean, log?: ResolverLog): Network {
   const start = starter(keepAliveSeconds, holds);
   return {
     listen(endpoint, accepted) {
@@ -141,27 +174,7 @@ function fastNetwork(keepAliveSeconds: number, holds: boolean): Network {
       if (!holds) listener.handle.unref();
       return listener;
     },
-    connect(endpoint, opened) {
-      let isWanted = true;
-      let stop = (): void => {};
-      // Addresses in numbers come back at once.
-      process.getBuiltinModule("node:dns").lookup(endpoint.host, { all: true }, (error, found) => {
-        if (!isWanted) return;
-        if (error !== null || found.length === 0 || endpoint.port !== (endpoint.port & PORT_MAX)) {
-          opened(null, false);
-          return;
-        }
-        const addresses = found.map(({ address }) => address);
-        stop = dialAny(addresses, endpoint.port, (handle, isRefused) => {
-          if (handle === null) opened(null, isRefused);
-          else start(handle, (link) => opened(readingToEnd(link), false));
-        });
-      });
-      return () => {
-        isWanted = false;
-        stop();
-      };
-    },
+    connect: connector(start, log, dialAny),
   };
 }
 
@@ -170,8 +183,8 @@ function fastNetwork(keepAliveSeconds: number, holds: boolean): Network {
  * the first connection. A failure is a refusal only if all refused. Returns what gives up.
  */
 function dialAny(
-  addresses: readonly string[],
-  port: number,
+  addresses: readonly LookupAddress[],
+  { port }: Endpoint,
   done: (handle: TcpHandle | null, isRefused: boolean) => void,
 ): () => void {
   const pending = new Set<TcpHandle>();
@@ -185,7 +198,7 @@ function dialAny(
   };
   const dialNext = (): void => {
     clearTimeout(timer);
-    const handle = dial(addresses[next++]!, port, (status) => {
+    const handle = dial(addresses[next++]!.address, port, (status) => {
       // Closing a handle calls back too.
       if (!pending.delete(handle)) return;
       if (status === 0) {

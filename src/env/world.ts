@@ -5,6 +5,7 @@ import type { Clock, RandomSource, Timers } from "./env.ts";
 import { type Descriptors, systemDescriptors } from "./files/descriptors.ts";
 import { backgroundDisk, type Disk, waitingDisk } from "./files/disk.ts";
 import { type Network, systemNetwork } from "./network.ts";
+import type { ResolverLog } from "./resolver.ts";
 import { SystemClock, soon, systemTimers } from "./system.ts";
 
 export type Devices = {
@@ -25,9 +26,9 @@ export type World = Devices & {
   soon(run: () => void): void;
 };
 
-export function systemWorld(keepAliveSeconds: number): World {
+export function systemWorld(keepAliveSeconds: number, log?: ResolverLog): World {
   return {
-    network: systemNetwork(keepAliveSeconds),
+    network: systemNetwork(keepAliveSeconds, true, log),
     disk: backgroundDisk,
     lockedDisk: waitingDisk,
     descriptors: systemDescriptors,

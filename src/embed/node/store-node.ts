@@ -82,7 +82,10 @@ export class StoreNode {
     this.handle = handle;
     this.commitLease = new SharedCommitLease(new Int32Array(shared.control));
     const disk = deferredDisk(waitingDisk, soon);
-    this.life = new OwnedWorld({ ...systemWorld(KEEP_ALIVE_SECONDS), disk, soon }, guarded);
+    const system = systemWorld(KEEP_ALIVE_SECONDS, (level, text) =>
+      handle.server.context.log(level, text),
+    );
+    this.life = new OwnedWorld({ ...system, disk, soon }, guarded);
     this.world = this.life.world;
     this.links = new ReplicationLinks(handle, this.life);
     this.firstThread = new FirstThread(handle);

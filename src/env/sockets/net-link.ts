@@ -1,8 +1,9 @@
 /** Links and listeners of the portable I/O path, on the public API of `node:net`. */
-import type { ListenOptions, Server, Socket } from "node:net";
+import type { ListenOptions, LookupFunction, Server, Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Link, LinkHandler } from "../env.ts";
 import { isDenied, isNode } from "../runtime.ts";
+import { keepAlive } from "./keep-alive.ts";
 import { type AcceptedHandle, addressText, isReset, SocketLink } from "./socket-link.ts";
 
 /**
@@ -71,12 +72,11 @@ export function listenNet(
 
 /** Tries every address of a name. It is a refusal only if all refuse. Returns what gives up. */
 export function connectNet(
-  place: { host: string; port: number },
+  place: { host: string; port: number; lookup?: LookupFunction },
   done: (handle: NetHandle | null, isRefused: boolean) => void,
 ): () => void {
-  const { host, port } = place;
   const { connect } = process.getBuiltinModule("node:net");
-  const socket = connect({ host, port, allowHalfOpen: true, autoSelectFamily: true });
+  const socket = connect({ ...place, allowHalfOpen: true, autoSelectFamily: true });
   const handle = new NetHandle(socket);
   let isPending = true;
   const settle = (result: NetHandle | null, isRefused: boolean): void => {
@@ -114,7 +114,7 @@ class NetLink implements Link {
     this.local = path === null ? addressText(socket.localAddress, socket.localPort) : `${path}:0`;
     if (path === null) {
       socket.setNoDelay(true);
-      if (keepAliveSeconds > 0) socket.setKeepAlive(true, keepAliveSeconds * 1000);
+      if (keepAliveSeconds > 0) keepAlive(socket, keepAliveSeconds, 1000);
     }
     socket.pause();
     socket.on("data", (chunk: Buffer) => this.deliver(chunk));

@@ -8,9 +8,11 @@
  *
  * There is no net.Socket around the handle: making one costs more than the rest of a connect.
  */
+
 import { readSync, writeSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
 import type { Link, LinkHandler } from "../env.ts";
+import { keepAlive } from "./keep-alive.ts";
 import {
   END_OF_STREAM,
   lastRead,
@@ -91,7 +93,7 @@ export class SocketLink implements Link {
       this.remote = remoteOf(handle);
       this.local = addressText(local.address, local.port);
       stream.setNoDelay(true);
-      if (keepAliveSeconds > 0) stream.setKeepAlive(true, keepAliveSeconds);
+      if (keepAliveSeconds > 0) keepAlive(stream, keepAliveSeconds, 1);
     } else {
       this.remote = `${path}:0`;
       this.local = `${path}:0`;

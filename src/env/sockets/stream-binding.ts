@@ -25,7 +25,14 @@ type StreamBinding = {
 /** One of Node's internal bindings. */
 export function binding(name: string): unknown {
   const internal = process as unknown as { binding(name: string): unknown };
-  return internal.binding(name);
+  if (process.noDeprecation) return internal.binding(name);
+  // With --pending-deprecation, each thread would print DEP0111, which users can do nothing about.
+  process.noDeprecation = true;
+  try {
+    return internal.binding(name);
+  } finally {
+    process.noDeprecation = false;
+  }
 }
 
 /** Null where the runtime has no such binding, or denies it as Node does under --permission. */

@@ -268,6 +268,8 @@ export class Supervisor {
       if (message.kind === "loaded") this.loaded(message.problem);
       if (message.kind === "shutdown") this.end("User requested shutdown...");
       if (message.kind === "closed" && ++this.closed === this.threads.length) this.allClosed();
+      if (message.kind === "ended" && ++this.ended === this.threads.length)
+        this.coordinator.whenSaved(() => this.exit());
       if (message.kind === "answer") this.coordinator.first.answered(message.answer);
       if (message.kind === "question") {
         this.coordinator.asked(thread, message.question, (answer) =>
@@ -278,7 +280,6 @@ export class Supervisor {
     worker.on("error", (error) => this.threadFailed(thread, errorText(error)));
     worker.on("exit", (status) => {
       if (!this.isEnding || status !== 0) this.threadFailed(thread, "it ended unexpectedly");
-      else if (++this.ended === this.threads.length) this.coordinator.whenSaved(() => this.exit());
     });
   }
 

@@ -123,6 +123,8 @@ export type ToSupervisor =
   /** Loading has finished; `problem` says why if it failed. */
   | { kind: "loaded"; problem: string | null }
   | { kind: "shutdown" }
+  /** Its last reply is out. The thread itself may linger, while a name lookup is in flight. */
+  | { kind: "ended" }
   | { kind: "question"; question: Question }
   | { kind: "answer"; answer: Answer }
   | { kind: "closed" };
@@ -194,7 +196,7 @@ class WorkerThread implements ThreadHost {
     this.control = new Int32Array(start.shared.control);
     this.config = new Config(systemConfigHost());
     this.config.apply(start.config);
-    this.devices = systemWorld(this.config.tcpKeepalive);
+    this.devices = systemWorld(this.config.tcpKeepalive, (level, text) => this.log(level, text));
     this.config.file = start.configFile;
     // An idle thread receives messages as events, so the bus must keep them until they are needed.
     this.channel = openChannel(start.channel, (message) => this.bus.accept(message));
@@ -503,13 +505,17 @@ class WorkerThread implements ThreadHost {
   private end(): void {
     for (const { listener } of this.listeners) listener.close();
     const { server } = this;
-    if (server === null) process.exit(0);
+    const exit: () => never = () => {
+      this.post({ kind: "ended" });
+      process.exit(0);
+    };
+    if (server === null) exit();
     server.end();
     const leave = (): void => {
       // The first thread may have left without taking a replica that was passed to it.
       for (const session of server.registry.sessions.values()) if (!session.isGivenAway) return;
       this.channel.close();
-      process.exit(0);
+      exit();
     };
     systemTimers.every(LEAVE_MS, leave);
     leave();

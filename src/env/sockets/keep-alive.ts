@@ -1,0 +1,16 @@
+/** TCP keep-alive as Redis sets it, so that a short outage of the network drops no idle client. */
+
+type Probed = {
+  setKeepAlive(isOn: boolean, idle: number, interval: number, count: number): unknown;
+};
+
+const PROBES = 3;
+
+/**
+ * The socket counts time in `unitsPerSecond`. Older versions of Node ignore the interval and the
+ * count, and probe ten times a second apart.
+ */
+export function keepAlive(socket: Probed, seconds: number, unitsPerSecond: number): void {
+  const interval = Math.max(1, Math.floor(seconds / PROBES));
+  socket.setKeepAlive(true, seconds * unitsPerSecond, interval * unitsPerSecond, PROBES);
+}
