@@ -1,13 +1,14 @@
 /**
  * TLS as the directives describe it. Each thread reads the certificates when it first needs them,
- * and again after any CONFIG SET of a `tls-` directive. Connections that are open keep the old
- * ones.
+ * and again after any CONFIG SET of a `tls-` directive or once `tls-auto-reload-interval` has
+ * passed. Connections that are open keep the old ones.
  */
 
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
 import { loadTls, type TlsContexts, type TlsIdentity } from "../env/sockets/tls-context.ts";
 import { type TlsRole, withTls } from "../env/sockets/tls-link.ts";
+import { systemWaiting } from "../env/system.ts";
 import type { Change, Config } from "./config.ts";
 import type { DirectiveName } from "./directive-name.ts";
 
@@ -60,16 +61,21 @@ export function tlsProblem(config: Config, changes: readonly Change[] = []): str
   return typeof result === "string" ? `Failed to configure TLS: ${result}` : null;
 }
 
-const loaded = new WeakMap<Config, { generation: number; contexts: TlsContexts }>();
+type Loaded = { generation: number; sinceMs: number; contexts: TlsContexts };
+
+const loaded = new WeakMap<Config, Loaded>();
 
 /** If the files have become unusable since they were checked, the contexts from before serve on. */
 function contextsOf(config: Config, log: Log): TlsContexts | undefined {
   const generation = config.tlsGeneration;
-  if (loaded.get(config)?.generation !== generation) {
-    const contexts = load(config, []);
-    if (typeof contexts === "string") log("warning", `Failed to configure TLS: ${contexts}`);
-    else if (contexts !== null) loaded.set(config, { generation, contexts });
-  }
+  const nowMs = systemWaiting.now();
+  const intervalMs = config.number("tls-auto-reload-interval") * 1000 || Number.POSITIVE_INFINITY;
+  const last = loaded.get(config);
+  if (last?.generation === generation && nowMs - last.sinceMs < intervalMs) return last.contexts;
+  const contexts = load(config, []);
+  if (typeof contexts === "string") log("warning", `Failed to configure TLS: ${contexts}`);
+  else if (contexts !== null) loaded.set(config, { generation, sinceMs: nowMs, contexts });
+  if (last !== undefined) last.sinceMs = nowMs;
   return loaded.get(config)?.contexts;
 }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
@@ -118,6 +119,52 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
       "default",
     ]);
     assert.match(await ask(server, "INFO stats"), /acl_access_denied_tls_cert:2\b/);
+    await server.stop();
+  });
+
+  test("a session resumes on every thread, until the authorities change", async () => {
+    const options = await directives();
+    const server = await startZeroHop({ ...options, threads: 4 });
+    const sockets: tls.TLSSocket[] = [];
+    let session: Buffer | undefined;
+    const resumes = async (): Promise<boolean> => {
+      const place = { host: "127.0.0.1", port: options["tls-port"] };
+      const socket = tls.connect({
+        ...place,
+        ...clientOptions("first"),
+        ...(session && { session }),
+      });
+      sockets.push(socket);
+      socket.on("session", (ticket) => (session ??= ticket)).on("error", () => {});
+      await once(socket, "secureConnect");
+      const isReused = socket.isSessionReused();
+      if (session === undefined) await once(socket, "session");
+      return isReused;
+    };
+    assert.equal(await resumes(), false);
+    for (let i = 0; i < 16; i++) assert.ok(await resumes(), `connection ${i}`);
+    assert.equal(await ask(server, `CONFIG SET tls-ca-cert-file ${path("stranger.crt")}`), "OK");
+    assert.equal(await resumes(), false);
+    for (const socket of sockets) socket.destroy();
+    await server.stop();
+  });
+
+  test("tls-auto-reload-interval picks up new files, and outlasts broken ones", async () => {
+    const install = (name: string, ...kinds: string[]): void => {
+      for (const kind of kinds) copyFileSync(path(`${name}.${kind}`), path(`renewed.${kind}`));
+    };
+    install("first", "crt", "key");
+    const options = await directives("renewed");
+    const server = await startZeroHop({ ...options, threads: 1, "tls-auto-reload-interval": 1 });
+    const shown = () => visit(options["tls-port"], "first");
+    assert.equal(await shown(), "first");
+    install("second", "crt");
+    await untilAll([server], async () => {
+      assert.equal(await shown(), "first");
+      return server.output().includes("Failed to configure TLS");
+    });
+    install("second", "key");
+    await untilAll([server], async () => (await shown()) === "second");
     await server.stop();
   });
 

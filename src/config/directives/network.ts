@@ -185,6 +185,12 @@ export const TLS: readonly DirectiveSpec[] = [
     summary: "Seconds a TLS session is kept.",
   },
   {
+    name: "tls-auto-reload-interval",
+    type: integer(0, INT_MAX),
+    default: "0",
+    summary: "Seconds after which certificates and keys are read again; 0 for never.",
+  },
+  {
     name: "tls-session-caching",
     type: yesNo,
     default: "yes",

@@ -78,7 +78,6 @@ const NOT_SUPPORTED: readonly Row[] = [
   ["cluster-databases", number, "1"],
   ["import-mode", yesNo, "no"],
   ["rdma-port", number, "0"],
-  ["tls-auto-reload-interval", number, "0"],
 ];
 
 function specsOf(rows: readonly Row[], support: "accepted" | "default"): DirectiveSpec[] {

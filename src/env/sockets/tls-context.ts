@@ -1,7 +1,9 @@
 /** Certificates and keys as OpenSSL needs them. Node's TLS is loaded only where it is used. */
+
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { SecureContext, SecureContextOptions, SecureVersion } from "node:tls";
+import { processWide } from "../process/process-wide.ts";
 
 /** Paths are absolute, or empty. */
 export type TlsIdentity = {
@@ -35,12 +37,30 @@ export function loadTls(settings: TlsSettings): TlsContexts | string {
   const { createSecureContext } = process.getBuiltinModule("node:tls");
   try {
     const common = commonOptions(settings);
-    const contextOf = ({ cert, key, password }: TlsIdentity): SecureContext =>
-      createSecureContext({ ...common, cert: read(cert), key: read(key), passphrase: password });
-    return { server: contextOf(settings.server), client: contextOf(settings.client) };
+    const optionsOf = ({ cert, key, password }: TlsIdentity): SecureContextOptions => ({
+      ...common,
+      cert: read(cert),
+      key: read(key),
+      passphrase: password,
+    });
+    const server = optionsOf(settings.server);
+    return {
+      server: createSecureContext({ ...server, ticketKeys: ticketKeysOf(server) }),
+      client: createSecureContext(optionsOf(settings.client)),
+    };
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/**
+ * The same on all threads, so that a session resumes on any of them. A resumed session skips the
+ * check of its certificate, so other authorities or settings must give other keys.
+ */
+function ticketKeysOf(options: SecureContextOptions): Buffer {
+  const { createHmac } = process.getBuiltinModule("node:crypto");
+  // SHA-384 gives the 48 bytes that OpenSSL takes.
+  return createHmac("sha384", processWide().ticketSecret).update(JSON.stringify(options)).digest();
 }
 
 function read(path: string): Buffer {
