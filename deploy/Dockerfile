@@ -13,7 +13,8 @@ RUN chmod +x /opt/zerohop/dist/main.js \
 USER 1000:1000
 WORKDIR /data
 VOLUME /data
-ENV ZEROHOP_APPENDONLY=yes
+ENV ZEROHOP_DEFAULT_APPENDONLY=yes
+# Not a default: the health check must know the port.
 ENV ZEROHOP_ADMIN_PORT=7090
 EXPOSE 6379 7090
 HEALTHCHECK --start-period=5m CMD ["node", "-e", "fetch(`http://127.0.0.1:${process.env.ZEROHOP_ADMIN_PORT}/readyz`).then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]

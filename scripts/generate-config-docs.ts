@@ -23,7 +23,7 @@ Generated from \`src/config/\` by \`npm run docs\`.
 ZeroHop knows the directives of Redis up to 8.8 and of Valkey up to 9.1, and has some of its own.
 There are four sources, and later ones override earlier ones:
 
-1. the default;
+1. the default, which \`ZEROHOP_DEFAULT_MAXMEMORY=1gb\` replaces, as an image may;
 2. files in redis.conf's syntax: \`zerohop /path/to/redis.conf\`, and \`-\` for standard input;
 3. the environment: \`ZEROHOP_MAXMEMORY=1gb\`, in upper case with \`_\` for \`-\`;
 4. the command line: \`--maxmemory 1gb\`.

@@ -1,4 +1,7 @@
-/** Directives from the environment: `ZEROHOP_MAXMEMORY`, upper case with `_` for `-`. */
+/**
+ * Directives from the environment: `ZEROHOP_MAXMEMORY`, upper case with `_` for `-`.
+ * `ZEROHOP_DEFAULT_MAXMEMORY` applies only if nothing else sets the directive.
+ */
 import { upperText } from "../base/bytes.ts";
 import { directiveNames } from "./table.ts";
 
@@ -10,6 +13,7 @@ export type EnvironmentSetting = {
 };
 
 export const PREFIX = "ZEROHOP_";
+const DEFAULT_PREFIX = `${PREFIX}DEFAULT_`;
 
 /** Variables with our prefix that are no directives: switches of the code and of its tests. */
 const OTHER_VARIABLES = /^ZEROHOP_(?:CHECK|DAEMON|IO|LONG|PASSWORD|SHUFFLE|TEST_.*)$/;
@@ -36,6 +40,7 @@ function variableNames(): Map<string, string> {
 /** In the order of the variables' names, so that a start does not depend on that of the shell. */
 export function environmentSettings(
   env: Readonly<Record<string, string | undefined>>,
+  layer: "settings" | "defaults" = "settings",
 ): EnvironmentSetting[] {
   let names: Map<string, string> | undefined;
   const settings: EnvironmentSetting[] = [];
@@ -44,11 +49,13 @@ export function environmentSettings(
     if (!variable.startsWith(PREFIX) || value === undefined) continue;
     if (OTHER_VARIABLES.test(variable) || SERVICE_LINKS.test(variable)) continue;
     if (variable.endsWith("_PORT") && SERVICE_ADDRESS.test(value)) continue;
+    if (variable.startsWith(DEFAULT_PREFIX) !== (layer === "defaults")) continue;
     names ??= variableNames();
-    const name = names.get(variable);
+    const plain = variable.replace(DEFAULT_PREFIX, PREFIX);
+    const name = names.get(plain);
     settings.push({
       place: `environment ${variable}`,
-      words: [name ?? variable, value],
+      words: [name ?? plain, value],
       unknown: name === undefined,
     });
   }

@@ -363,3 +363,35 @@ test("it tells when the default save points apply", () => {
     false,
   ]);
 });
+
+describe("the image's defaults", () => {
+  const env = { ZEROHOP_DEFAULT_APPENDONLY: "yes" };
+  const isLogged = (world: FakeWorld): boolean => started(world).flag("appendonly");
+
+  test("give way to a file, the environment and the command line", () => {
+    assert.ok(isLogged({ env }));
+    assert.ok(isLogged(withFile("port 1", { env })));
+    assert.ok(!isLogged(withFile("appendonly no", { env })));
+    assert.ok(!isLogged({ env: { ...env, ZEROHOP_APPENDONLY: "no" } }));
+    assert.ok(!isLogged({ env, argv: ["--appendonly", "no"] }));
+  });
+
+  test("outrank a file where the folder has a log", () => {
+    const files = { "appendonlydir/appendonly.aof.manifest": "" };
+    const loaded = load(new FakeSource(withFile("appendonly no", { env, files })));
+    assert.ok(loaded.kind === "start" && loaded.config.flag("appendonly"));
+    assert.match(loaded.warnings.join(), /r.conf line 1: appendonly no is ignored/);
+    const renamed = { env, files: { "/d/l/a.manifest": "" }, directories: ["/d"] };
+    assert.ok(
+      isLogged(withFile("appendonly no\ndir /d\nappenddirname l\nappendfilename a", renamed)),
+    );
+    assert.ok(!isLogged(withFile("appendonly no", { files })));
+    assert.ok(!isLogged(withFile("appendonly no", { env, files, argv: ["--appendonly", "no"] })));
+  });
+
+  test("a command may begin with redis-server, unless a file has that name", () => {
+    const argv = ["redis-server", "r.conf"];
+    assert.equal(started({ argv, files: { "r.conf": "port 1" } }).port, 1);
+    assert.equal(started({ argv: ["redis-server"], files: { "redis-server": "port 2" } }).port, 2);
+  });
+});

@@ -2,9 +2,9 @@
  * From the command line, the environment and files to a `Config`, or to one line that says all that
  * is wrong, and where.
  *
- * Later wins: files (standard input is one), then `ZEROHOP_*`, then the command line. Values that
- * are valid but not supported are refused only after the last layer and after the rules between
- * directives, so that a later layer can take them back.
+ * Later wins: `ZEROHOP_DEFAULT_*`, files (standard input is one), `ZEROHOP_*`, the command line.
+ * Values that are valid but not supported are refused only after the last layer and after the rules
+ * between directives, so that a later layer can take them back.
  */
 import { lowerText } from "../base/bytes.ts";
 import { nearest } from "../base/nearest.ts";
@@ -56,7 +56,7 @@ const GUARDS =
 
 /** Who only asks whether a configuration is sound need not know the commands. */
 export function load(source: ConfigSource, renameCommand: RenameCommand = () => null): Loaded {
-  const line = parseCommandLine(source.argv);
+  const line = parseCommandLine(withoutProgram(source));
   const config = new Config(source);
   const state: State = {
     source,
@@ -76,6 +76,15 @@ export function load(source: ConfigSource, renameCommand: RenameCommand = () => 
     : { kind: "error", message: `zerohop: ${errors.join("; ")}` };
 }
 
+/** Compose files that were written for Redis's image begin their command with its program. */
+function withoutProgram(source: ConfigSource): readonly string[] {
+  const [first = "", ...rest] = source.argv;
+  const isProgram =
+    /^(?:.*\/)?(?:redis-server|valkey-server|zerohop)$/.test(first) &&
+    !source.readFile(source.resolvePath(source.cwd, first)).ok;
+  return isProgram ? rest : source.argv;
+}
+
 function note({ errors }: State, error: Outcome): void {
   if (error !== null) errors.push(error);
 }
@@ -91,11 +100,43 @@ function readLayers(state: State, line: CommandLine): void {
     if (input.ok) readText(state, "standard input", input.text, 0);
     else note(state, `can't read standard input: ${input.error}`);
   }
+  const ofFiles = state.places.get("appendonly");
   for (const { place, words, unknown } of environmentSettings(source.env)) {
     if (unknown) unknownVariable(state, place, words[0]);
     else note(state, setByWords(state, place, words, 0));
   }
   for (const text of line.settings) note(state, readLine(state, COMMAND_LINE, text, 0));
+  readDefaults(state, ofFiles);
+}
+
+/** `ofFiles` is where a file has set `appendonly`, if one has. */
+function readDefaults(state: State, ofFiles: Origin | undefined): void {
+  let logDefault: Origin | undefined;
+  for (const { place, words, unknown } of environmentSettings(state.source.env, "defaults")) {
+    const name = findDirective(words[0])?.row.name ?? "";
+    if (unknown) unknownVariable(state, place, words[0]);
+    else if (!state.texts.has(name)) note(state, setByWords(state, place, words, 0));
+    else if (name === "appendonly" && lowerText(words[1]) === "yes") logDefault = place;
+  }
+  const isOffByFile =
+    state.texts.get("appendonly") === "no" && state.places.get("appendonly") === ofFiles;
+  // The log may be the only copy of the data, written while the default still outranked files.
+  if (logDefault === undefined || !isOffByFile || !hasLog(state)) return;
+  note(state, setByWords(state, logDefault, ["appendonly", "yes"], 0));
+  state.warnings.push(
+    `${ofFiles}: appendonly no is ignored, since ${currentDir(state)} has an append-only file. ` +
+      "To do without it, run SAVE and restart with --appendonly no",
+  );
+}
+
+function hasLog(state: State): boolean {
+  const { config, source, texts } = state;
+  const dir = currentDir(state);
+  const name = texts.get("appendfilename") ?? config.text("appendfilename");
+  const folder = texts.get("appenddirname") ?? config.text("appenddirname");
+  const has = (path: string, file: string): boolean =>
+    source.listDirectory(path)?.includes(file) === true;
+  return has(source.resolvePath(dir, folder), `${name}.manifest`) || has(dir, name);
 }
 
 /** Others set variables with our prefix too, so an unknown one is usually only a warning. */
