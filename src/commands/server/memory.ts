@@ -19,7 +19,7 @@ import { int, key, opt, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import type { Session } from "../session.ts";
 import type { CommandMeta, CommandSpec } from "../spec.ts";
-import { memoryFigures } from "./info/memory.ts";
+import { memoryFigures, neededBytes } from "./info/memory.ts";
 import { InfoView } from "./info/view.ts";
 import { memoryReport } from "./memory-report.ts";
 
@@ -141,6 +141,7 @@ const MEMORY_STATS: CommandSpec = {
       ],
     ]);
     const { peak, used, dataset, allocated, active, touched, resident } = figures;
+    const needed = neededBytes(figures);
     writeMap(reply, [
       ["peak.allocated", peak],
       ["total.allocated", used],
@@ -172,8 +173,8 @@ const MEMORY_STATS: CommandSpec = {
       ["allocator-rss.bytes", touched - active],
       ["rss-overhead.ratio", { double: quotient(resident, touched) }],
       ["rss-overhead.bytes", resident - touched],
-      ["fragmentation", { double: quotient(resident, used) }],
-      ["fragmentation.bytes", resident - used],
+      ["fragmentation", { double: quotient(resident, needed) }],
+      ["fragmentation.bytes", resident - needed],
     ]);
   },
 };

@@ -73,6 +73,14 @@ export function memoryFigures(view: InfoView): MemoryBytes {
   };
 }
 
+/**
+ * What would be resident if the heap had no holes. It includes the runtime, which `used_memory`
+ * leaves out, and which would otherwise pass for fragmentation.
+ */
+export function neededBytes(bytes: MemoryBytes): number {
+  return Math.max(0, bytes.resident - bytes.touched) + bytes.allocated;
+}
+
 /** The bytes, and the same for people. */
 function both(name: string, about: string, bytes: Bytes): Field[] {
   return [
@@ -178,7 +186,12 @@ export const MEMORY: Section = {
     ...compared("allocator_frag", "Spans in use against blocks", active, allocated),
     ...compared("allocator_rss", "Spans ever in use against those in use", touched, active),
     ...compared("rss_overhead", "Resident memory against spans ever in use", resident, touched),
-    ...compared("mem_fragmentation", "Resident memory against `used_memory`", resident, used),
+    ...compared(
+      "mem_fragmentation",
+      "Resident memory against the same without the heap's unused part",
+      resident,
+      (view) => neededBytes(memoryFigures(view)),
+    ),
     field(
       "mem_database_roots",
       "Bytes of the roots of databases with keys, which neither `used_memory` nor `maxmemory` counts.",
