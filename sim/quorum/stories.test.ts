@@ -80,6 +80,8 @@ class Story {
     const { node } = boxes.find(({ host }) => host === prompt[0])!;
     const name = prompt.slice(0, -1);
     const callers = this.callers.get(node) ?? new Map<string, Caller>();
+    // A demoted primary closes its connections, and the next command opens another.
+    if (command !== "" && callers.get(name)?.isClosed) callers.delete(name);
     const caller = callers.get(name) ?? new Caller(node, !name.endsWith(".app"));
     this.callers.set(node, callers.set(name, caller));
     let reply = command === "" ? caller.take() : caller.send(command);

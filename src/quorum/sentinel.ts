@@ -2,6 +2,7 @@
 
 import { latin1Bytes } from "../base/bytes.ts";
 import type { QuorumAnswer, SentinelTopic, Shown } from "../commands/quorum/host.ts";
+import { primaryOptions } from "../commands/quorum/sentinel-admin.ts";
 import type { FailoverOrder } from "../commands/server/replication-host.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster } from "../config/roster.ts";
@@ -10,6 +11,7 @@ import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
 import { sentinelId } from "../topology/group-map.ts";
 import type { ElectionGroup } from "./election-group.ts";
 import { type GroupMessage, SENTINEL_CLIENT, SENTINEL_FAILOVER } from "./message.ts";
+import { type Instance, instanceFields } from "./sentinel-fields.ts";
 
 export type SentinelParts = {
   readonly config: Config;
@@ -22,22 +24,25 @@ export type SentinelParts = {
   failOver(order: FailoverOrder): string | null;
 };
 
-const DOWN = ",s_down,disconnected";
 /** Writes wait for the replica to catch up, so they must not wait without a limit. */
 const HAND_OVER: FailoverOrder = { to: null, timeoutMs: 10_000, isForced: false };
+const DEFAULT_PRIORITY = 100;
 const NO_REPLICA = "NOGOODSLAVE No suitable replica to promote";
 
 export class Sentinel {
   private readonly parts: SentinelParts;
   /** The last known primary, or the guess that a client was given. */
   private primary: ListedMember | null = null;
-  /** Clients were told that this member is the primary, since it last followed another. */
+  /** When `primary` last changed. */
+  private switchedMs: number;
+  /** Since it last followed another, this member was the primary, or clients were told so. */
   private hasClients = false;
-  /** The instances reported to subscribers as down, each as a role and a member ID. */
-  private readonly down: Set<string> = new Set();
+  /** The instances reported to subscribers as down, each as a role and an ID, and since when. */
+  private readonly down: Map<string, number> = new Map();
 
   constructor(parts: SentinelParts) {
     this.parts = parts;
+    this.switchedMs = this.nowMs();
   }
 
   heard(message: GroupMessage): void {
@@ -75,7 +80,7 @@ export class Sentinel {
     this.hasClients = false;
   }
 
-  /** As Sentinel does, since some clients ask for the primary only when they connect. */
+  /** As Sentinel does, since proxies and some clients pick the primary only when they connect. */
   private closeClients(): void {
     if (this.hasClients) this.parts.threads.publish({ kind: "close-clients" });
   }
@@ -83,6 +88,8 @@ export class Sentinel {
   /** Publishes a Sentinel event to this member's subscribers for each change in `describe`. */
   announce(): void {
     const { config, roster, group } = this.parts;
+    // The clients of a default scope are redirected, like those of any scope.
+    if (group.isHeld && group.parts.listed.writer === "") this.hasClients = true;
     const old = this.primary;
     const primary = roster.members.find(({ id }) => id === group.election.primary) ?? old;
     this.primary = primary;
@@ -90,6 +97,7 @@ export class Sentinel {
     const name = config.text("quorum-name");
     const address = `${primary.host} ${primary.port}`;
     const isSwitched = old !== null && primary !== old;
+    if (isSwitched) this.switchedMs = this.nowMs();
     if (isSwitched) this.publish("+switch-master", `${name} ${old.host} ${old.port} ${address}`);
     this.report(`master ${primary.id}`, `master ${name} ${address}`, this.isPrimaryUp(primary));
     for (const member of roster.members) {
@@ -107,7 +115,7 @@ export class Sentinel {
   private report(instance: string, text: string, isUp: boolean): void {
     if (isUp !== this.down.has(instance)) return;
     if (isUp) this.down.delete(instance);
-    else this.down.add(instance);
+    else this.down.set(instance, this.nowMs());
     this.publish(isUp ? "-sdown" : "+sdown", text);
   }
 
@@ -131,7 +139,7 @@ export class Sentinel {
     return members
       .filter((one) => one !== self)
       .map((one) => (about === "sentinels" ? one : { ...one, port: this.sentinelPortOf(one) }))
-      .map((one) => this.instance(one, sentinelId(one.id), "sentinel", this.isUp(one)));
+      .map((one) => this.describeSentinel(one));
   }
 
   /** On every member, `sentinel-port` is at the same distance from the port for clients. */
@@ -164,15 +172,19 @@ export class Sentinel {
     const isUp = this.isPrimaryUp(primary);
     if (primary === roster.self) this.hasClients = true;
     else if (isUp) this.tell(primary, SENTINEL_CLIENT);
-    const others = String(roster.members.length - 1);
-    return {
-      ...this.instance(primary, config.text("quorum-name"), "master", isUp),
-      "role-reported": "master",
-      "config-epoch": String(election.epoch),
+    const others = roster.members.length - 1;
+    return instanceFields(this.instance(primary, config.text("quorum-name"), "master", isUp), {
+      "config-epoch": election.epoch,
       "num-slaves": others,
       "num-other-sentinels": others,
-      quorum: String((roster.members.length >> 1) + 1),
-    };
+      ...primaryOptions(config, roster),
+    });
+  }
+
+  /** A member's vote is known only to its candidate. */
+  private describeSentinel(member: ListedMember): Shown {
+    const instance = this.instance(member, sentinelId(member.id), "sentinel", this.isUp(member));
+    return instanceFields(instance, { "voted-leader": "?", "voted-leader-epoch": 0 });
   }
 
   private tell(primary: ListedMember, answers: number): void {
@@ -191,28 +203,49 @@ export class Sentinel {
     const offset = wireOffset(rank);
     const isUp = this.isReplicaUp(replica);
     const isLinked = isUp && rank.generation === this.rankOf(primary)?.generation;
-    return {
-      ...this.instance(replica, hostAndPort(replica.host, replica.port), "slave", isUp),
-      "role-reported": "slave",
+    const instance = this.instance(replica, hostAndPort(replica.host, replica.port), "slave", isUp);
+    return instanceFields(instance, {
+      "master-link-down-time": isLinked ? 0 : (instance.downMs ?? instance.roleMs),
       "master-link-status": isLinked ? "ok" : "err",
       "master-host": primary.host,
-      "master-port": String(primary.port),
-      "slave-repl-offset": String(Math.max(0, offset)),
-    };
+      "master-port": primary.port,
+      "slave-priority": this.priorityOf(replica),
+      "slave-repl-offset": Math.max(0, offset),
+      "replica-announced": 1,
+    });
+  }
+
+  /** Of another member's `replica-priority`, only whether it may lead is known. */
+  private priorityOf(member: ListedMember): number {
+    const { config, group, roster } = this.parts;
+    if (member === roster.self) return config.number("replica-priority");
+    return group.election.peers.get(member.id)?.isEligible === false ? 0 : DEFAULT_PRIORITY;
   }
 
   private isUp(member: ListedMember): boolean {
     return member === this.parts.roster.self || this.parts.absence(member.id) === null;
   }
 
-  private instance(member: ListedMember, name: string, role: string, isUp: boolean): Shown {
+  private instance(
+    member: ListedMember,
+    name: string,
+    role: Instance["role"],
+    isUp: boolean,
+  ): Instance {
+    const { group, roster } = this.parts;
+    const { host, id, port } = member;
+    const nowMs = this.nowMs();
+    const heardMs = member === roster.self ? nowMs : group.election.peers.get(id)?.heardMs;
     return {
-      name,
-      ip: member.host,
-      port: String(member.port),
-      runid: sentinelId(member.id),
-      flags: isUp ? role : role + DOWN,
-      "down-after-milliseconds": String(this.parts.group.parts.settings.downAfterMs),
+      ...{ name, host, port, role, runId: sentinelId(id) },
+      downMs: isUp ? null : nowMs - (this.down.get(`${role} ${id}`) ?? nowMs),
+      silenceMs: nowMs - (heardMs ?? this.switchedMs),
+      roleMs: nowMs - this.switchedMs,
+      downAfterMs: group.parts.settings.downAfterMs,
     };
+  }
+
+  private nowMs(): number {
+    return this.parts.group.clock.monotonicMs();
   }
 }

@@ -6,7 +6,7 @@ import net from "node:net";
 import { test } from "node:test";
 import { load, stopAll, until } from "../replication/support.ts";
 import { freePort } from "../support/ports.ts";
-import { count, line, planTrio, startTrio, untilEqual, writerFirst } from "./members.ts";
+import { closed, count, line, planTrio, startTrio, untilEqual, writerFirst } from "./members.ts";
 
 const READONLY = "-READONLY You can't write against a read only replica.";
 
@@ -39,17 +39,17 @@ test("SIGSTOP: a primary that wakes up acknowledges none of the writes that wait
   const [old, b, c] = await writerFirst(await startTrio(t));
   await old.untilSays("WAIT 2 100", ":2");
   const [waiter, queuer] = [await old.server.connect(), await old.server.connect()];
-  const popped = line(waiter, "BLPOP", "jobs", 0);
+  const popped = line(waiter, "BLPOP", "jobs", 0).catch(closed);
   await queuer.pipeline([["MULTI"], ["SET", "k", "queued"]]);
   await old.untilSays("INFO clients", /blocked_clients:1/);
   old.server.child.kill("SIGSTOP");
   const [next] = await writerFirst([b, c]);
   await next.untilSays("RPUSH jobs one", ":1");
-  const late = [old.say("SET k stale"), line(queuer, "EXEC")];
+  const late = [old.say("SET k stale"), line(queuer, "EXEC").catch(closed)];
   old.server.child.kill("SIGCONT");
   for (const reply of await Promise.all(late))
-    assert.match(reply, /^-.*(writes fenced|READONLY|LOADING)/);
-  assert.match(await popped, /^-UNBLOCKED force unblock/);
+    assert.match(reply, /^-.*(writes fenced|READONLY|LOADING|closed)/);
+  assert.match(await popped, /^-(UNBLOCKED force unblock|closed)/);
   await untilEqual([old, b, c]);
   assert.equal(await old.say("EXISTS k jobs"), ":1");
 });

@@ -29,6 +29,12 @@ export async function line(client: RespClient, ...words: Argument[]): Promise<st
     .replaceAll("\r\n", " ");
 }
 
+/** Stands for the reply on a connection that a demoted primary has closed. */
+export function closed(error: Error): string {
+  if (!/was closed|ECONNRESET|EPIPE/.test(error.message)) throw error;
+  return "-closed";
+}
+
 export class Member {
   readonly id: string;
   readonly port: number;
@@ -72,11 +78,21 @@ export class Member {
   }
 
   say(command: string): Promise<string> {
-    return line(this.client, ...command.split(" "));
+    return this.reconnecting((client) => line(client, ...command.split(" ")));
   }
 
   figure(name: string): Promise<string> {
-    return figure(this.client, name);
+    return this.reconnecting((client) => figure(client, name));
+  }
+
+  /** A demoted primary closes its connections. Like any client, this one then connects again. */
+  private async reconnecting(ask: (client: RespClient) => Promise<string>): Promise<string> {
+    if (this.client.isClosed) this.client = await this.server.connect();
+    return ask(this.client).catch(async (error: Error) => {
+      closed(error);
+      this.client = await this.server.connect();
+      return ask(this.client);
+    });
   }
 
   /** Repeats a command until it gets this reply. */
@@ -142,9 +158,10 @@ export async function count(
   const clients = await Promise.all(members.map(({ server }) => server.connect()));
   let isOver = false;
   let counted = 0;
-  const loops = clients.map(async (client) => {
+  const loops = clients.map(async (client, i) => {
     while (!isOver) {
-      if ((await line(client, "INCR", key)).startsWith(":")) counted++;
+      if (client.isClosed) client = await members[i]!.server.connect();
+      if ((await line(client, "INCR", key).catch(closed)).startsWith(":")) counted++;
       else await delay(1);
     }
   });

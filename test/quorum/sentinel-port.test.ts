@@ -33,7 +33,7 @@ async function startMembers(t: TestContext): Promise<Trio> {
   const [a] = trio;
   await a.say("SET k v");
   await untilEqual(trio);
-  await a.untilSays(`SENTINEL REPLICAS ${name}`, /^\*2( .* flags slave down.* ok){2}/);
+  await a.untilSays(`SENTINEL REPLICAS ${name}`, /^\*2( .* flags slave link.* ok){2}/);
   return trio;
 }
 

@@ -86,11 +86,11 @@ test("queries, events and clients through three changes of the primary", needsOu
     for (const member of trio) {
       for (const word of ["MASTER", "PRIMARY"]) {
         await member.untilSays(`SENTINEL GET-${word}-ADDR-BY-NAME shop`, `*2 127.0.0.1 ${a.port}`);
-        const described = new RegExp(`name shop ip 127.0.0.1 port ${a.port} .* flags master down`);
+        const described = new RegExp(`name shop ip 127.0.0.1 port ${a.port} .* flags master link`);
         assert.match(await member.say(`SENTINEL ${word} shop`), described);
       }
       assert.match(await member.say("SENTINEL MASTERS"), /^\*1 .* num-other-sentinels 2/);
-      await member.untilSays("SENTINEL REPLICAS shop", /^\*2( .* flags slave down.* ok){2}/);
+      await member.untilSays("SENTINEL REPLICAS shop", /^\*2( .* flags slave link.* ok){2}/);
     }
     const others = await b.say("SENTINEL SENTINELS shop");
     assert.ok(others.includes(`port ${c.port} runid ${await c.say("SENTINEL MYID")}`), others);
@@ -119,7 +119,7 @@ test("queries, events and clients through three changes of the primary", needsOu
     );
     await b.untilSays("DEL probe", ":0");
     await allWrite();
-    await b.untilSays("SENTINEL REPLICAS shop", /^\*2( .* flags slave down.* ok){2}/);
+    await b.untilSays("SENTINEL REPLICAS shop", /^\*2( .* flags slave link.* ok){2}/);
   });
 
   await t.test("SIGTERM: the primary hands over first", async () => {
@@ -143,7 +143,7 @@ test(
   needsOurs(),
   async (t) => {
     const [a, b, c] = await writerFirst(await startTrio(t, OPTIONS));
-    await a.untilSays("SENTINEL REPLICAS shop", /^\*2( .* flags slave down.* ok){2}/);
+    await a.untilSays("SENTINEL REPLICAS shop", /^\*2( .* flags slave link.* ok){2}/);
     await a.say("SENTINEL MASTERS");
     await a.say("SET k v");
     a.say("SHUTDOWN FAILOVER").catch(() => "it has no reply");

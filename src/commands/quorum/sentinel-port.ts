@@ -3,8 +3,8 @@ import type { Args } from "../../base/args.ts";
 import { splitOnWhitespace } from "../../base/text.ts";
 
 const COMMANDS: ReadonlySet<string> = new Set(
-  splitOnWhitespace(`auth client command hello info ping psubscribe punsubscribe quit reset role
-    sentinel subscribe unsubscribe`),
+  splitOnWhitespace(`acl auth client command hello info ping psubscribe punsubscribe quit reset
+    role sentinel subscribe unsubscribe`),
 );
 
 /** Those on which a Sentinel reports, also where a member never does: clients act on them. */

@@ -1,4 +1,5 @@
 /** SENTINEL: the queries by which clients find the primary of a quorum. */
+
 import type { Reply } from "../../protocol/reply.ts";
 import { type GroupMap, sentinelId } from "../../topology/group-map.ts";
 import { str } from "../grammar.ts";
@@ -6,6 +7,7 @@ import { helpCommand } from "../help.ts";
 import type { CommandSpec } from "../spec.ts";
 import { askMember, inQuorum, replyAnswer, replyShown, SINCE } from "./ask-member.ts";
 import type { Shown } from "./host.ts";
+import { ADMIN_HELP, ADMIN_SUBCOMMANDS, NO_SUCH_NAME } from "./sentinel-admin.ts";
 
 type Query = {
   /** Other spellings follow the first. */
@@ -17,7 +19,7 @@ type Query = {
   write(reply: Reply, maps: readonly Shown[], groups: GroupMap): void;
 };
 
-const noSuchName = (reply: Reply): void => reply.error("ERR No such master with that name");
+const noSuchName = (reply: Reply): void => reply.error(NO_SUCH_NAME);
 const writeAll: Query["write"] = (reply, maps) => replyAnswer(reply, { maps });
 
 function hasMajority({ roster, view }: GroupMap): boolean {
@@ -155,6 +157,7 @@ export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
     locks: "none",
     run: inQuorum(({ roster }, reply) => reply.text(sentinelId(roster.self.id))),
   },
+  ...ADMIN_SUBCOMMANDS,
   helpCommand("SENTINEL", { since: SINCE }, [
     ...QUERIES.flatMap(({ names, summary, unknown }) => [
       `${names.join(" | ")}${unknown === null ? "" : " <name>"}`,
@@ -166,5 +169,6 @@ export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
     `    ${FAILOVER}`,
     "MYID",
     `    ${MYID}`,
+    ...ADMIN_HELP,
   ]),
 ];

@@ -1,6 +1,6 @@
 import { hostAndPort } from "../../../config/roster.ts";
 import { PRIMARY_GROUP } from "../../../topology/group-map.ts";
-import { family, field, type Section } from "./section.ts";
+import { family, field, idle, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
 function primaryLines({ server }: InfoView): string[] {
@@ -22,6 +22,14 @@ export const SENTINEL_SECTION: Section = {
   isShown: (view) => view.isSentinel,
   entries: [
     field("sentinel_masters", "1: the primary of the quorum.", () => 1),
+    ...idle("Members have no TILT mode and run no scripts.", {
+      sentinel_tilt: 0,
+      sentinel_tilt_since_seconds: -1,
+      sentinel_total_tilt: 0,
+      sentinel_running_scripts: 0,
+      sentinel_scripts_queue_length: 0,
+      sentinel_simulate_failure_flags: 0,
+    }),
     family("master<i>", "Its name, state and address, and the members beside it.", primaryLines),
   ],
 };
