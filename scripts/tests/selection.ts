@@ -51,6 +51,7 @@ const RULES: readonly Rule[] = [
     /^src\/(commands\/)?search\//,
     ["test/clients/search", "sim/stories/indexes", "test/cluster/indexes"],
   ],
+  [/^src\/(keyspace|rdb|search|structures)\//, ["test/values"]],
   [/^src\/testing\//, ["test/docs/busy-thread"]],
   [/^deploy\//, ["test/deploy"]],
   [/^bench\//, ["bench/"]],

@@ -19,7 +19,7 @@ export type Setting = {
 const DEPEND_ON_NODE: readonly string[] = [
   ...["base", "embed", "env", "lua", "memory", "protocol", "rdb"].map((layer) => `src/${layer}`),
   ...["bullmq", "ioredis", "node-redis"].map((client) => `test/clients/${client}`),
-  ...["connections", "crash", "descriptors", "package.", "portable"].map(
+  ...["connections", "crash", "descriptors", "package.", "portable", "refusing-system"].map(
     (name) => `test/process/${name}`,
   ),
   "test/owners/routing",
@@ -46,7 +46,13 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
   },
   // The long forms that guard a promise of durability.
   long: {
-    paths: ["test/chaos/bullmq", "test/chaos/linearizable", "test/cluster/kills", "test/upgrade"],
+    paths: [
+      "test/chaos/bullmq",
+      "test/chaos/linearizable",
+      "test/cluster/kills",
+      "test/upgrade",
+      "test/values",
+    ],
     environment: { ZEROHOP_LONG: "1" },
     cores: 1,
   },
