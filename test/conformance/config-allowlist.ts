@@ -18,6 +18,7 @@ export const OTHER_NAMES: readonly string[] = [
   "log-format",
   "log-timestamp-format",
   "io-threads-do-reads",
+  "tls-auto-reload-interval",
 ];
 
 /** Names of our own. */
