@@ -62,6 +62,8 @@ export class Console extends TakingLink {
   readonly values: Value[] = [];
   session: LinkHandler | null = null;
   isDestroyed = false;
+  /** The server has closed it, as a demoted primary does. */
+  isEnded = false;
   /** Called in the instant in which the server writes a reply. */
   onReply: () => void = () => {};
   /** Runs something on the connection's thread. */
@@ -77,6 +79,11 @@ export class Console extends TakingLink {
     readReplies(this.reader, source.subarray(start, end), this.values);
     this.onReply();
     return true;
+  }
+
+  override end(): void {
+    this.isEnded = true;
+    super.end();
   }
 
   override destroy(): void {
@@ -334,6 +341,7 @@ export class SimServer {
   askWithin(ms: number, request: Request): Value | undefined {
     const { node, stage } = this;
     if (node === null || this.phase === "paused") return undefined;
+    if (this.console?.isEnded) this.reconnect();
     const line = this.console ?? this.open(0);
     this.console = null;
     line.send([request]);
