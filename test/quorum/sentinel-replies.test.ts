@@ -1,4 +1,4 @@
-/** A quorum beside a real Sentinel: the fields of its replies, and what tools and proxies rely on. */
+/** A quorum beside a real Sentinel: the fields of its replies, and what tools and proxies need. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

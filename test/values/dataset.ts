@@ -106,7 +106,7 @@ export class Dataset {
     await this.write(client);
   }
 
-  /** Expects the value under a new name too, of the next length and on the other side of the indexes. */
+  /** Expects the value under a new name too: of the next length, and with the other prefix. */
   expectCopy(key: string): string {
     const { cell, content } = this.expected.get(key)!;
     const nameBytes = NAME_BYTES[(NAME_BYTES.indexOf(cell.nameBytes) + 1) % NAME_BYTES.length]!;

@@ -11,7 +11,7 @@ import { type Options, type Server, startZeroHop } from "../support/servers.ts";
 import { type Dataset, must, PREFIX } from "./dataset.ts";
 import { CHUNK_BYTES, FAR } from "./values.ts";
 
-/** Writes the dataset, sends it down the path, and returns a client of the server that has it now. */
+/** Writes the dataset, sends it down the path, and returns a client of the server at its end. */
 export type Path = (data: Dataset, t: TestContext) => Promise<RespClient>;
 
 const OPTIONS: Options = {

@@ -34,7 +34,7 @@ function inGroups(cells: readonly Cell[], size: number): Cell[][] {
   return Array.from({ length: count }, (_, group) => cells.filter((_, i) => i % count === group));
 }
 
-/** The cells for each server. A value the size of a chunk is too costly to take in all of its cells. */
+/** The cells for each server. A value the size of a chunk is costly, so it gets only one cell. */
 function draw(random: Random): Cell[][] {
   const one = (cells: readonly Cell[]): Cell => cells[random.below(cells.length)]!;
   const ordinary = TABLE.filter(([cell]) => !cell!.value.isHuge);

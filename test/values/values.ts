@@ -44,7 +44,7 @@ function value(name: string, ...calls: Call[]): Value {
   return { name, writes: () => calls };
 }
 
-/** Values with one part of each size: around a threshold of the type, 64 KiB, two spans, a chunk. */
+/** Values with a part of each size: around the type's threshold, 64 KiB, two spans, a chunk. */
 function sized(own: readonly number[], writes: (part: string) => Call[]): Value[] {
   const shared = [BIG_STRING_BYTES - 1, BIG_STRING_BYTES, BIG_STRING_BYTES + 1, 2 * SPAN_BYTES + 1];
   return [...own, ...shared, CHUNK_BYTES - 4 * SPAN_BYTES, CHUNK_BYTES + 1].map((bytes) => ({
