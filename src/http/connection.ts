@@ -101,16 +101,19 @@ export class RestConnection implements HttpConnection, SessionEvents {
 
   ended(why: Refusal): void {
     const [response] = this.responses;
+    const isDropped = this.session.client?.phase === "closed" && this.unsent() > 0;
+    // A long response is finished first.
+    if (!isDropped && this.exchange?.body) return;
     this.exchange = null;
     // A client that was dropped while it did not read must not keep what waits for it.
-    if (this.session.client?.phase === "closed" && this.unsent() > 0) this.stream.destroy();
+    if (isDropped) this.stream.destroy();
     else if (response === undefined) this.stream.end();
     else if (!response.headersSent) this.refuse(response, why);
     else response.end();
   }
 
   unsent(): number {
-    return this.responses[0]?.writableLength ?? 0;
+    return (this.responses[0]?.writableLength ?? 0) + (this.exchange?.body?.keptBytes ?? 0);
   }
 }
 

@@ -1,39 +1,81 @@
 /** Replies of RESP2 as the body of a response: JSON, or events. */
-import { ARRAY, ElementReader, ERROR, INTEGER, itemsOf, textOf } from "./replies.ts";
+import { ARRAY, BULK, ElementReader, ERROR, INTEGER, itemsOf, textOf } from "./replies.ts";
 
 const OK: Buffer = Buffer.from("+OK\r\n");
-/** Short strings are joined as they add up, since each costs more than its text. */
-const PIECES_MAX = 4096;
+/** About the length of a piece of JSON. A multiple of 3, so that pieces of base64 can be joined. */
+export const PIECE_BYTES: number = 3 * 16384;
 
 export function errorJson(text: string): string {
   return `{"error":${JSON.stringify(text)}}`;
 }
 
-/** `{"result":...}` or `{"error":...}`. */
-export function resultJson(reply: Buffer, isBase64: boolean): string {
-  if (reply[0] === ERROR) return errorJson(textOf(reply));
+/** An array with the JSON of each reply, in pieces. */
+export function* resultsJson(replies: readonly Buffer[], isBase64: boolean): Generator<string> {
+  let json = "[";
+  for (const [index, reply] of replies.entries()) {
+    if (index > 0) json += ",";
+    for (const piece of resultJson(reply, isBase64)) {
+      json += piece;
+      if (json.length < PIECE_BYTES) continue;
+      yield json;
+      json = "";
+    }
+  }
+  yield `${json}]`;
+}
+
+/** `{"result":...}` or `{"error":...}`, in pieces. */
+export function resultJson(reply: Buffer, isBase64: boolean): Iterable<string> {
+  if (reply[0] === ERROR) return [errorJson(textOf(reply))];
   // Clients leave "OK" undecoded only here, not inside an array.
-  if (reply.length === OK.length && reply.equals(OK)) return '{"result":"OK"}';
+  if (reply.length === OK.length && reply.equals(OK)) return ['{"result":"OK"}'];
+  return valueJson(reply, isBase64);
+}
+
+function* valueJson(reply: Buffer, isBase64: boolean): Generator<string> {
   const reader = new ElementReader();
   /** For each array that is open, the elements that it lacks. */
   const open: number[] = [];
-  const pieces: string[] = [];
-  let json = "";
+  let json = '{"result":';
   while (reader.read(reply)) {
-    if (pieces.length > PIECES_MAX) json += pieces.splice(0).join("");
     if (reader.mark === ARRAY && reader.count > 0) {
       open.push(reader.count);
-      pieces.push("[");
+      json += "[";
       continue;
     }
-    pieces.push(elementJson(reply, reader, isBase64));
+    if (reader.mark === BULK && reader.count > PIECE_BYTES) {
+      yield `${json}"`;
+      yield* stringJson(reply.subarray(reader.start, reader.end), isBase64);
+      json = '"';
+    } else {
+      json += elementJson(reply, reader, isBase64);
+    }
     while (open.length > 0 && --open[open.length - 1]! === 0) {
       open.pop();
-      pieces.push("]");
+      json += "]";
     }
-    if (open.length > 0) pieces.push(",");
+    if (open.length > 0) json += ",";
+    if (json.length < PIECE_BYTES) continue;
+    yield json;
+    json = "";
   }
-  return `{"result":${json}${pieces.join("")}}`;
+  yield `${json}}`;
+}
+
+/** What stands between the quotes of a long string. */
+function* stringJson(bytes: Buffer, isBase64: boolean): Generator<string> {
+  for (let start = 0, end = 0; start < bytes.length; start = end) {
+    end = Math.min(start + PIECE_BYTES, bytes.length);
+    if (!isBase64) end = characterStart(bytes, end);
+    const text = bytes.toString(isBase64 ? "base64" : "utf8", start, end);
+    yield isBase64 ? text : JSON.stringify(text).slice(1, -1);
+  }
+}
+
+/** Where the UTF-8 character around `at` begins. A stray continuation byte stands for itself. */
+function characterStart(bytes: Buffer, at: number): number {
+  for (let start = at; start > at - 4; start--) if ((bytes[start] ?? 0) >> 6 !== 2) return start;
+  return at;
 }
 
 function elementJson(reply: Buffer, element: ElementReader, isBase64: boolean): string {

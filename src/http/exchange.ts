@@ -1,7 +1,8 @@
 /** One request whose commands run: gathers their replies, and writes the response. */
 
 import type { HttpHeaders, HttpResponse } from "../env/sockets/link-http.ts";
-import { errorJson, eventText, resultJson } from "./encoding.ts";
+import { errorJson, eventText, PIECE_BYTES, resultJson, resultsJson } from "./encoding.ts";
+import { LongBody } from "./long-body.ts";
 import type { Refusal } from "./refusal.ts";
 import { ARRAY, ERROR, itemsOf } from "./replies.ts";
 import type { Job, Words } from "./request.ts";
@@ -25,17 +26,30 @@ export function refuse(response: HttpResponse, { error, status }: Refusal): void
 }
 
 function respond(response: HttpResponse, status: number, body: string | Buffer): void {
+  writeHead(response, status, typeof body === "string", Buffer.byteLength(body));
+  response.end(body);
+}
+
+/** Without a length, the body goes in chunks. */
+function writeHead(response: HttpResponse, status: number, isJson: boolean, bytes?: number): void {
   response.writeHead(status, {
-    "Content-Type": typeof body === "string" ? JSON_TYPE : "application/octet-stream",
-    "Content-Length": Buffer.byteLength(body),
+    "Content-Type": isJson ? JSON_TYPE : "application/octet-stream",
+    ...(bytes !== undefined && { "Content-Length": bytes }),
     "Cache-Control": "no-store",
     // Upstash's clients send it back to read their own writes, which one server gives them anyway.
     "Upstash-Sync-Token": ++responses,
   });
-  response.end(body);
+}
+
+function* slicesOf(replies: readonly Buffer[]): Generator<Buffer> {
+  for (const reply of replies)
+    for (let at = 0; at < reply.length; at += PIECE_BYTES)
+      yield reply.subarray(at, at + PIECE_BYTES);
 }
 
 export class Exchange {
+  /** Null unless the response is a long one, and has begun. */
+  body: LongBody | null = null;
   private readonly session: RestSession;
   private readonly job: Job;
   private readonly response: HttpResponse;
@@ -85,7 +99,7 @@ export class Exchange {
   }
 
   take(reply: Buffer): void {
-    if (this.response.writableEnded) return;
+    if (this.response.writableEnded || this.body !== null) return;
     if (this.job.kind === "events") {
       this.stream(reply);
       return;
@@ -135,17 +149,24 @@ export class Exchange {
   }
 
   private answerOne(reply: Buffer): void {
-    const { format } = this;
-    const body = format === "resp2" ? reply : resultJson(reply, format === "base64");
-    respond(this.response, reply[0] === ERROR ? 400 : 200, body);
+    const status = reply[0] === ERROR ? 400 : 200;
+    this.answer(status, [reply], resultJson(reply, this.format === "base64"));
   }
 
   private answerAll(replies: readonly Buffer[]): void {
-    const { format } = this;
-    const body =
-      format === "resp2"
-        ? Buffer.concat(replies)
-        : `[${replies.map((reply) => resultJson(reply, format === "base64")).join()}]`;
-    respond(this.response, 200, body);
+    this.answer(200, replies, resultsJson(replies, this.format === "base64"));
+  }
+
+  private answer(status: number, replies: readonly Buffer[], json: Iterable<string>): void {
+    const { response } = this;
+    const isJson = this.format !== "resp2";
+    const bytes = replies.reduce((sum, reply) => sum + reply.length, 0);
+    if (bytes <= PIECE_BYTES) {
+      respond(response, status, isJson ? [...json].join("") : Buffer.concat(replies));
+      return;
+    }
+    writeHead(response, status, isJson, isJson ? undefined : bytes);
+    const pieces = isJson ? json[Symbol.iterator]() : slicesOf(replies);
+    this.body = new LongBody(response, pieces, bytes, () => this.session.client!.onDrain());
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { resultJson } from "./encoding.ts";
+import { PIECE_BYTES, resultJson, resultsJson } from "./encoding.ts";
 import { ReplySplitter } from "./replies.ts";
 
 const REPLIES = new Map([
@@ -19,7 +19,7 @@ test("replies are found in pieces of any length, and become JSON", () => {
     for (let at = 0; at < bytes.length; at += length) {
       splitter.push(bytes.subarray(at, at + length));
       for (let reply = splitter.next(); reply !== null; reply = splitter.next())
-        found.set(String(reply), resultJson(reply, false));
+        found.set(String(reply), [...resultJson(reply, false)].join(""));
     }
     assert.deepEqual(found, REPLIES, `pieces of ${length}`);
   }
@@ -27,5 +27,33 @@ test("replies are found in pieces of any length, and become JSON", () => {
 
 test("a reply may be nested deeper than the stack allows", () => {
   const json = resultJson(Buffer.from(`${"*1\r\n".repeat(50_000)}:1\r\n`), false);
-  assert.equal(json, `{"result":${"[".repeat(50_000)}1${"]".repeat(50_000)}}`);
+  assert.equal([...json].join(""), `{"result":${"[".repeat(50_000)}1${"]".repeat(50_000)}}`);
+});
+
+test("a long string is cut between characters, wherever the piece ends", () => {
+  const middle = Buffer.from([
+    ...Buffer.from('é€😀"\n'),
+    0xf0,
+    0x9f,
+    0x41,
+    0x80,
+    0x80,
+    0x80,
+    0x80,
+    0x80,
+  ]);
+  for (let before = PIECE_BYTES - middle.length; before <= PIECE_BYTES; before++) {
+    const value = Buffer.concat([Buffer.alloc(before, "a"), middle, Buffer.alloc(PIECE_BYTES, 1)]);
+    const reply = Buffer.concat([
+      Buffer.from(`*2\r\n$${value.length}\r\n`),
+      value,
+      Buffer.from("\r\n:1\r\n"),
+    ]);
+    for (const isBase64 of [false, true]) {
+      const result = [value.toString(isBase64 ? "base64" : "utf8"), 1];
+      const pieces = [...resultsJson([reply, reply], isBase64)];
+      assert.ok(pieces.length > 2);
+      assert.ok(pieces.join("") === JSON.stringify([{ result }, { result }]), `after ${before}`);
+    }
+  }
 });

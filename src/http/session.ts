@@ -18,7 +18,7 @@ export type SessionEvents = {
   reply(reply: Buffer): void;
   /** No reply will follow. */
   ended(why: Refusal): void;
-  /** Bytes of events that the peer has not taken yet. */
+  /** Bytes of the response that the peer has not taken yet. */
   unsent(): number;
 };
 
@@ -102,6 +102,7 @@ export class RestSession implements Link {
     if (this.isStreaming) this.room = REST_REPLY_BYTES_MAX;
     for (let reply = replies.next(); reply !== null; reply = replies.next()) events.reply(reply);
     this.isDeliveryDue = false;
+    if (events.unsent() > 0) this.client?.shown.publishUse();
     if (this.ending !== null) events.ended(this.ending);
   }
 

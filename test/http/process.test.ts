@@ -1,12 +1,11 @@
 /** The HTTP ports of a server process: threads, both I/O paths, TLS, addresses and the end. */
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { Agent } from "node:https";
-import { join } from "node:path";
 import { test } from "node:test";
 import { startTrio, writerFirst } from "../quorum/members.ts";
-import { needs, requireTool } from "../support/environment.ts";
+import { makeCertificate } from "../support/certificate.ts";
+import { needs } from "../support/environment.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { type Server, startZeroHop } from "../support/servers.ts";
 import { said, until } from "./support.ts";
@@ -31,20 +30,16 @@ for (const io of ["fast", "portable"]) {
   test(`on the ${io} path, http-tls-port checks certificates`, needs("openssl"), async (t) => {
     const folder = temporaryFolder();
     t.after(() => removeFolder(folder));
-    const [cert, key] = [join(folder, "crt"), join(folder, "key")];
-    const words = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a";
-    const files = ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", cert];
-    execFileSync(requireTool("openssl"), [...words.split(" "), ...files], { stdio: "pipe" });
-    const tls = { "tls-cert-file": cert, "tls-key-file": key, "tls-ca-cert-file": cert };
+    const tls = makeCertificate(folder);
     const server = await startZeroHop(
       { ...OPTIONS, ...tls, "http-tls-port": await freePort() },
       launch,
     );
     const url = `https://${server.listeners.get("https")}`;
-    const ca = readFileSync(cert);
+    const ca = readFileSync(tls["tls-cert-file"]);
     const ping = (agent: Agent): Promise<string> => said(url, ["PING"], { agent });
     assert.equal(
-      await ping(new Agent({ ca, cert: ca, key: readFileSync(key) })),
+      await ping(new Agent({ ca, cert: ca, key: readFileSync(tls["tls-key-file"]) })),
       '200 {"result":"PONG"}',
     );
     await assert.rejects(ping(new Agent({ ca })));

@@ -7,7 +7,8 @@ export function streamOf(link: Link): { stream: Duplex; handler: LinkHandler } {
   let drained: (() => void) | null = null;
   let isPaused = false;
   const send = (bytes: Buffer, done: () => void): void => {
-    if (link.write(bytes, 0, bytes.length) || link.pending() === 0) done();
+    link.write(bytes, 0, bytes.length);
+    if (link.pending() === 0) done();
     else drained = done;
   };
   const stream = new Duplex({

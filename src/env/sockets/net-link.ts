@@ -4,6 +4,7 @@ import { clearTimeout, setTimeout } from "node:timers";
 import type { Link, LinkHandler } from "../env.ts";
 import { isDenied, isNode } from "../runtime.ts";
 import { keepAlive } from "./keep-alive.ts";
+import { PacedOutput } from "./paced-output.ts";
 import { type AcceptedHandle, addressText, isReset, SocketLink } from "./socket-link.ts";
 
 /**
@@ -104,11 +105,17 @@ class NetLink implements Link {
   readonly descriptor: number = -1;
   handler: LinkHandler | null = null;
   private readonly socket: Socket;
+  private readonly output: PacedOutput;
+  private isEnding = false;
   private isFull = false;
   private fullTimer: NodeJS.Timeout | undefined;
 
   constructor(socket: Socket, path: string | null, keepAliveSeconds: number) {
     this.socket = socket;
+    this.output = new PacedOutput({
+      buffered: () => socket.writableLength,
+      send: (bytes) => this.send(bytes),
+    });
     this.remote =
       path === null ? addressText(socket.remoteAddress, socket.remotePort) : `${path}:0`;
     this.local = path === null ? addressText(socket.localAddress, socket.localPort) : `${path}:0`;
@@ -121,6 +128,7 @@ class NetLink implements Link {
     socket.on("end", () => this.handler?.onEnd());
     socket.on("close", () => {
       clearTimeout(this.fullTimer);
+      this.output.close();
       this.handler?.onClose();
     });
   }
@@ -150,29 +158,34 @@ class NetLink implements Link {
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {
-    if (!this.socket.writable) return true;
-    this.socket.write(Buffer.from(source.subarray(start, end)), this.written);
-    if (this.pending() === 0) return true;
+    return this.output.write(source, start, end);
+  }
+
+  private send(bytes: Uint8Array): void {
+    const { socket } = this;
+    if (!socket.writable) return;
+    socket.write(Buffer.from(bytes), this.written);
+    if (socket.writableLength === 0) return;
     if (isNode) this.isFull = true;
     else this.fullTimer ??= setTimeout(() => (this.isFull = true), FULL_AFTER_MS).unref();
-    return false;
   }
 
   private readonly written = (error?: Error | null): void => {
-    if (error || this.socket.destroyed || this.pending() > 0) return;
+    if (error || this.socket.destroyed || this.socket.writableLength > 0) return;
     clearTimeout(this.fullTimer);
     this.fullTimer = undefined;
     this.isFull = false;
-    this.handler?.onDrain();
+    this.output.feed();
+    if (this.isEnding) this.end();
+    else if (this.pending() === 0) this.handler?.onDrain();
   };
 
   writeShared(chunk: Uint8Array, done: () => void): void {
-    this.write(chunk, 0, chunk.length);
-    done();
+    this.output.writeShared(chunk, done);
   }
 
   pending(): number {
-    return this.socket.writableLength;
+    return this.output.pending;
   }
 
   unsent(): number {
@@ -192,7 +205,9 @@ class NetLink implements Link {
   }
 
   end(): void {
-    this.socket.end(() => this.socket.destroy());
+    const { socket } = this;
+    this.isEnding = true;
+    if (this.output.isFed && !socket.writableEnded) socket.end(() => socket.destroy());
   }
 
   destroy(): void {

@@ -5,6 +5,7 @@
 import type { MessagePort } from "node:worker_threads";
 import { openChannel, type ThreadChannel } from "../channel.ts";
 import type { Link, LinkHandler } from "../env.ts";
+import { PacedOutput } from "./paced-output.ts";
 
 /** A number: so many more bytes have been read. */
 type ToLink = Uint8Array | number | "pause" | "resume" | "end" | "destroy";
@@ -79,7 +80,17 @@ export class RelayedLink implements Link {
   /** Events that `readNow` took off the channel. */
   private readonly events: FromLink[] = [];
   private readBytes = 0;
-  private pendingBytes = 0;
+  /** Posted, and not reported as sent. */
+  private postedBytes = 0;
+  private readonly output: PacedOutput = new PacedOutput({
+    buffered: () => this.postedBytes,
+    send: (bytes) => {
+      this.postedBytes += bytes.length;
+      this.post(new Uint8Array(bytes));
+    },
+  });
+  /** `due`: the end waits for output that is not posted yet. */
+  private ending: "no" | "due" | "posted" = "no";
   private isFull = false;
   private isPaused = true;
   private isDelivering = false;
@@ -101,7 +112,7 @@ export class RelayedLink implements Link {
 
   private queue(message: FromLink): void {
     // At once, so that `pending` is right while a script keeps the events from being handled.
-    if (typeof message === "number") this.pendingBytes -= message;
+    if (typeof message === "number") this.postedBytes -= message;
     if (typeof message === "object" || message === "end") this.input.push(message);
     else this.events.push(message);
   }
@@ -125,7 +136,9 @@ export class RelayedLink implements Link {
     else if (typeof event !== "number") this.isFull = true;
     else if (event > 0) {
       this.isFull = false;
-      if (this.pendingBytes === 0) this.handler?.onDrain();
+      this.output.feed();
+      if (this.ending === "due") this.end();
+      else if (this.pending() === 0) this.handler?.onDrain();
     }
   }
 
@@ -160,26 +173,23 @@ export class RelayedLink implements Link {
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {
-    this.pendingBytes += end - start;
-    this.post(new Uint8Array(source.subarray(start, end)));
-    return true;
+    return this.output.write(source, start, end);
   }
 
   writeShared(chunk: Uint8Array, done: () => void): void {
-    this.write(chunk, 0, chunk.length);
-    done();
+    this.output.writeShared(chunk, done);
   }
 
   pending(): number {
-    return this.pendingBytes;
+    return this.output.pending;
   }
 
   unsent(): number {
-    return this.pendingBytes;
+    return this.output.pending;
   }
 
   inTransit(): number {
-    return this.isFull || this.channel === null ? 0 : this.pendingBytes;
+    return this.isFull || this.channel === null ? 0 : this.output.pending;
   }
 
   pause(): void {
@@ -194,7 +204,8 @@ export class RelayedLink implements Link {
   }
 
   end(): void {
-    this.post("end");
+    this.ending = this.output.isFed ? "posted" : "due";
+    if (this.ending === "posted") this.post("end");
   }
 
   destroy(): void {
@@ -202,6 +213,9 @@ export class RelayedLink implements Link {
     this.post("destroy");
     if (this.closesChannel) this.channel.close();
     this.channel = null;
-    setImmediate(() => this.handler?.onClose());
+    setImmediate(() => {
+      this.output.close();
+      this.handler?.onClose();
+    });
   }
 }

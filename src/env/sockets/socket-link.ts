@@ -13,6 +13,7 @@ import { readSync, writeSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
 import type { Link, LinkHandler } from "../env.ts";
 import { keepAlive } from "./keep-alive.ts";
+import { OutputQueue } from "./output-queue.ts";
 import {
   END_OF_STREAM,
   lastRead,
@@ -57,21 +58,19 @@ type StreamHandle = AcceptedHandle & {
   readonly writeQueueSize?: number;
 };
 
-type Queued = { bytes: Buffer; done: (() => void) | null };
-
 export class SocketLink implements Link {
   readonly remote: string;
   readonly local: string;
   readonly descriptor: number;
   /** Set right after construction, before anything can be read. */
   handler: LinkHandler | null = null;
+  /** Called while the descriptor is still open. */
+  beforeClose: (() => void) | null = null;
   private readsToEnd = false;
   private readonly handle: StreamHandle;
-  private readonly queue: Queued[] = [];
-  private pendingBytes = 0;
-  /** A request is on its way; the rest of the queue waits for it. */
-  private isWriting = false;
-  private queuedBytes = 0;
+  private readonly queue: OutputQueue = new OutputQueue();
+  /** Of the request that is on its way, for which the queue waits; 0 if there is none. */
+  private writingBytes = 0;
   private isEnding = false;
   private isShutDown = false;
   private state: "open" | "closing" | "closed" = "open";
@@ -124,10 +123,7 @@ export class SocketLink implements Link {
 
   write(source: Uint8Array, start: number, end: number): boolean {
     if (this.state === "closed") return true;
-    if (this.isWriting) {
-      this.enqueue(Buffer.from(source.buffer, source.byteOffset + start, end - start), null);
-      return false;
-    }
+    if (this.isWriting) return this.queue.add(source, start, end);
     return this.send(viewToWrite(source, start, end), null);
   }
 
@@ -136,15 +132,16 @@ export class SocketLink implements Link {
       done();
       return;
     }
-    const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    if (this.isWriting) this.enqueue(bytes, done);
-    else if (this.send(bytes, done)) done();
+    if (this.isWriting) this.queue.addShared(chunk, done);
+    else this.sendPiece(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length), done);
   }
 
-  private enqueue(bytes: Buffer, done: (() => void) | null): void {
-    this.queue.push({ bytes, done });
-    this.pendingBytes += bytes.length;
-    this.queuedBytes += bytes.length;
+  private get isWriting(): boolean {
+    return this.writingBytes > 0;
+  }
+
+  private sendPiece(bytes: Buffer, done: (() => void) | null): void {
+    if (this.send(bytes, done)) done?.();
   }
 
   /** Gives bytes to the handle. True if the system took them all. */
@@ -158,11 +155,10 @@ export class SocketLink implements Link {
     }
     if (!lastWriteWasAsync()) return true;
     spare = newWriteRequest();
-    this.isWriting = true;
-    this.pendingBytes += bytes.length;
+    this.writingBytes = bytes.length;
     // The request keeps the bytes alive until they are written.
     request.bytes = bytes;
-    request.oncomplete = (status) => this.sent(status, bytes.length, done);
+    request.oncomplete = (status) => this.sent(status, done);
     return false;
   }
 
@@ -170,30 +166,24 @@ export class SocketLink implements Link {
     return this.readsToEnd && this.input !== "ended" && isReset(getSystemErrorName(error));
   }
 
-  private sent(status: number, length: number, done: (() => void) | null): void {
+  private sent(status: number, done: (() => void) | null): void {
     const hasFailed = status !== 0 && !this.readsOnAfter(status);
     if (hasFailed) this.destroy();
-    this.isWriting = false;
-    this.pendingBytes -= length;
+    this.writingBytes = 0;
     done?.();
-    while (!this.isWriting && this.state !== "closed") {
-      const next = this.queue.shift();
-      if (next === undefined) break;
-      this.pendingBytes -= next.bytes.length;
-      this.queuedBytes -= next.bytes.length;
-      if (this.send(next.bytes, next.done)) next.done?.();
-    }
-    if (this.pendingBytes > 0 || this.state === "closed" || hasFailed) return;
+    while (!this.isWriting && this.queue.bytes > 0 && this.state !== "closed")
+      this.queue.take(Number.POSITIVE_INFINITY, (bytes, last) => this.sendPiece(bytes, last));
+    if (this.isWriting || this.state === "closed" || hasFailed) return;
     if (this.isEnding) this.finish();
     else this.handler?.onDrain();
   }
 
   pending(): number {
-    return this.pendingBytes;
+    return this.writingBytes + this.queue.bytes;
   }
 
   unsent(): number {
-    return this.isWriting ? this.queuedBytes + (this.handle.writeQueueSize ?? 0) : 0;
+    return this.isWriting ? this.queue.bytes + (this.handle.writeQueueSize ?? 0) : 0;
   }
 
   pause(): void {
@@ -258,7 +248,7 @@ export class SocketLink implements Link {
   end(): void {
     this.recall?.();
     this.isEnding = true;
-    if (this.pendingBytes === 0) this.finish();
+    if (!this.isWriting) this.finish();
   }
 
   /**
@@ -291,12 +281,13 @@ export class SocketLink implements Link {
     if (this.state !== "open") return;
     this.recall?.();
     this.state = "closing";
+    this.beforeClose?.();
     this.handle.close(() => this.closed());
   }
 
   private closed(): void {
     this.state = "closed";
-    for (const { done } of this.queue.splice(0)) done?.();
+    this.queue.clear();
     this.handler?.onClose();
   }
 }

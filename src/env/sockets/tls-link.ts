@@ -10,6 +10,7 @@ import { randomHex } from "../entropy.ts";
 import type { Link, LinkHandler } from "../env.ts";
 import { systemTimers } from "../system.ts";
 import { streamOf } from "./link-stream.ts";
+import { PacedOutput } from "./paced-output.ts";
 import { relayFrom } from "./relay.ts";
 
 const HANDSHAKE_MS = 30_000;
@@ -82,6 +83,7 @@ class TlsLink implements Link {
   handler: LinkHandler | null = null;
   private readonly below: Link;
   private readonly socket: TLSSocket;
+  private readonly output: PacedOutput;
   private isTrusted = false;
   private isEnding = false;
   private isRelayed = false;
@@ -93,6 +95,10 @@ class TlsLink implements Link {
     this.descriptor = below.descriptor;
     const socket = openSocket(wire, role);
     this.socket = socket;
+    this.output = new PacedOutput({
+      buffered: () => socket.writableLength,
+      send: (bytes) => void socket.write(Buffer.from(bytes), this.written),
+    });
     const fail = (error: Error): void => {
       if (!this.isTrusted) role.failed(`${error.message.trim()} (addr=${this.remote})`);
       socket.destroy();
@@ -112,6 +118,7 @@ class TlsLink implements Link {
     socket.once("close", () => {
       stopTimer();
       wire.destroy();
+      this.output.close();
       this.handler?.onClose();
     });
   }
@@ -132,11 +139,15 @@ class TlsLink implements Link {
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {
-    this.socket.write(Buffer.from(source.subarray(start, end)), (error) => {
-      if (!error && this.pending() === 0) this.handler?.onDrain();
-    });
-    return true;
+    return this.output.write(source, start, end);
   }
+
+  private readonly written = (error?: Error | null): void => {
+    if (error || this.socket.destroyed) return;
+    this.output.feed();
+    if (this.isEnding) this.end();
+    else if (this.pending() === 0) this.handler?.onDrain();
+  };
 
   peerName(): string | undefined {
     const name: unknown = this.isTrusted
@@ -146,12 +157,11 @@ class TlsLink implements Link {
   }
 
   writeShared(chunk: Uint8Array, done: () => void): void {
-    this.write(chunk, 0, chunk.length);
-    done();
+    this.output.writeShared(chunk, done);
   }
 
   pending(): number {
-    return this.socket.writableLength;
+    return this.output.pending;
   }
 
   unsent(): number {
@@ -180,7 +190,9 @@ class TlsLink implements Link {
 
   end(): void {
     this.isEnding = true;
-    if (this.isTrusted) this.socket.end(() => this.socket.destroy());
+    const { socket } = this;
+    if (this.isTrusted && this.output.isFed && !socket.writableEnded)
+      socket.end(() => socket.destroy());
   }
 
   destroy(): void {

@@ -1,0 +1,85 @@
+/**
+ * The output of a link that its socket has no room for yet. Long writes and values of the heap stay
+ * where they are. Short writes are copied together, since each would otherwise keep its caller's
+ * whole buffer alive. So the memory behind the queue is close to `bytes`.
+ */
+
+/** Up to this length a write is copied. Also the size of the blocks that gather such writes. */
+const COPIED_BYTES = 16384;
+
+type Entry = {
+  readonly source: Uint8Array;
+  start: number;
+  end: number;
+  readonly done: (() => void) | null;
+  next: Entry | null;
+};
+
+/** Gets a piece, and must call `done`, if there is one, once the piece may change. */
+export type PieceConsumer = (piece: Buffer, done: (() => void) | null) => void;
+
+export class OutputQueue {
+  bytes = 0;
+  private first: Entry | null = null;
+  private last: Entry | null = null;
+  /** The last entry, while that is a block of copies. */
+  private block: Entry | null = null;
+
+  /** As `Link.write`. */
+  add(source: Uint8Array, start: number, end: number): boolean {
+    const length = end - start;
+    if (length > COPIED_BYTES) {
+      this.append(source, start, end, null);
+      return false;
+    }
+    if (length === 0) return true;
+    if (this.block === null || this.block.end + length > this.block.source.length)
+      this.block = this.append(new Uint8Array(this.nextBlockBytes(length)), 0, 0, null);
+    this.block.source.set(source.subarray(start, end), this.block.end);
+    this.block.end += length;
+    this.bytes += length;
+    return true;
+  }
+
+  /** Blocks double, so that a few bytes between two long values take little room. */
+  private nextBlockBytes(length: number): number {
+    return Math.max(length, Math.min(2 * (this.block?.source.length ?? 0), COPIED_BYTES));
+  }
+
+  /** As `Link.writeShared`. */
+  addShared(chunk: Uint8Array, done: () => void): void {
+    if (chunk.length === 0) done();
+    else this.append(chunk, 0, chunk.length, done);
+  }
+
+  private append(source: Uint8Array, start: number, end: number, done: Entry["done"]): Entry {
+    const entry = { source, start, end, done, next: null };
+    if (this.last === null) this.first = entry;
+    else this.last.next = entry;
+    this.last = entry;
+    this.block = null;
+    this.bytes += end - start;
+    return entry;
+  }
+
+  /** Removes at most `most` bytes. The queue must not be empty. */
+  take(most: number, consume: PieceConsumer): void {
+    const entry = this.first!;
+    const { source, start } = entry;
+    const length = Math.min(most, entry.end - start);
+    const isWhole = start + length === entry.end;
+    entry.start += length;
+    this.bytes -= length;
+    if (isWhole) this.first = entry.next;
+    if (this.first === null) this.last = this.block = null;
+    consume(
+      Buffer.from(source.buffer, source.byteOffset + start, length),
+      isWhole ? entry.done : null,
+    );
+  }
+
+  /** Drops everything, and releases the values of the heap. */
+  clear(): void {
+    while (this.first !== null) this.take(Number.POSITIVE_INFINITY, (_, done) => done?.());
+  }
+}

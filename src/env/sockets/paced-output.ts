@@ -1,0 +1,67 @@
+/**
+ * The output of a link that must copy what it sends: through TLS, `node:net` or another thread. It
+ * copies only a window at a time, as the socket drains. The rest waits in an `OutputQueue`.
+ */
+import { OutputQueue } from "./output-queue.ts";
+
+export const WINDOW_BYTES = 131072;
+
+export type CopyingSink = {
+  /** Bytes that it has been given and has not sent yet. */
+  buffered(): number;
+  /** Copies the bytes. Its owner calls `feed` when `buffered` has fallen. */
+  send(bytes: Uint8Array): void;
+};
+
+export class PacedOutput {
+  private readonly sink: CopyingSink;
+  private readonly queue: OutputQueue = new OutputQueue();
+  private isClosed = false;
+
+  constructor(sink: CopyingSink) {
+    this.sink = sink;
+  }
+
+  get pending(): number {
+    return this.queue.bytes + this.sink.buffered();
+  }
+
+  /** The sink has been given everything. */
+  get isFed(): boolean {
+    return this.queue.bytes === 0;
+  }
+
+  /** As `Link.write`. */
+  write(source: Uint8Array, start: number, end: number): boolean {
+    if (this.isClosed || start === end) return true;
+    if (this.isFed && this.sink.buffered() + end - start <= WINDOW_BYTES) {
+      this.sink.send(source.subarray(start, end));
+      return true;
+    }
+    const isCopied = this.queue.add(source, start, end);
+    this.feed();
+    return isCopied || this.isFed;
+  }
+
+  writeShared(chunk: Uint8Array, done: () => void): void {
+    this.queue.addShared(chunk, done);
+    if (this.isClosed) this.queue.clear();
+    else this.feed();
+  }
+
+  feed(): void {
+    const { queue, sink } = this;
+    while (queue.bytes > 0 && sink.buffered() < WINDOW_BYTES)
+      queue.take(WINDOW_BYTES - sink.buffered(), this.send);
+  }
+
+  private readonly send = (piece: Uint8Array, done: (() => void) | null): void => {
+    this.sink.send(piece);
+    done?.();
+  };
+
+  close(): void {
+    this.isClosed = true;
+    this.queue.clear();
+  }
+}
