@@ -3,7 +3,14 @@ import { delimiter, dirname } from "node:path";
 import { requireTool, type Tool } from "../../test/support/environment.ts";
 import { onMachine } from "../../test/support/machine.ts";
 
-export type SettingName = "default" | "node-20" | "node-24" | "portable" | "16-processors" | "long";
+export type SettingName =
+  | "default"
+  | "node-20"
+  | "node-24"
+  | "libuv"
+  | "portable"
+  | "16-processors"
+  | "long";
 
 export type Setting = {
   /** The tests that run in it, by the start of their paths. */
@@ -22,6 +29,7 @@ const DEPEND_ON_NODE: readonly string[] = [
   ...["connections", "crash", "descriptors", "package.", "portable", "refusing-system"].map(
     (name) => `test/process/${name}`,
   ),
+  "test/links/contract",
   "test/owners/routing",
 ];
 
@@ -29,6 +37,14 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
   default: { paths: [""] },
   "node-20": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-20.19" },
   "node-24": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-24" },
+  // The default is io_uring, where it can run.
+  libuv: {
+    paths: [
+      ...["test/abuse", "test/chaos/chaos", "test/differential", "test/persistence"],
+      ...["test/threads", "test/links/slow-readers", "test/links/soak"],
+    ],
+    environment: { ZEROHOP_IO: "libuv" },
+  },
   portable: {
     paths: [
       ...["test/client/", "test/clients/ioredis", "test/clients/node-redis"],

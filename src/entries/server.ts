@@ -29,6 +29,7 @@ import {
 } from "../env/process/service-manager.ts";
 import { tuneCompilers } from "../env/process/v8-flags.ts";
 import { isDenied } from "../env/runtime.ts";
+import { forcedPathError } from "../env/sockets/client-link.ts";
 import { hasFastPath, ioSettingError } from "../env/sockets/io-path.ts";
 import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../env/system.ts";
 import { makeWasmMemory } from "../env/webassembly.ts";
@@ -92,7 +93,7 @@ async function loadConfig(
   const loaded = load(source, (from, to) => names.rename(from, to));
   if (loaded.kind === "error") fail(loaded.message);
   if (isDenied("worker")) fail("zerohop: Node's --permission denies threads: add --allow-worker");
-  const ioError = ioSettingError();
+  const ioError = ioSettingError() ?? forcedPathError();
   if (ioError !== null) fail(`zerohop: ${ioError}`);
   const { config } = loaded;
   // A service manager watches the process that it started.
@@ -357,7 +358,7 @@ function logStart(supervisor: Supervisor, config: Config, warnings: readonly str
         "default a password or turns it off, clients connect without one.",
     );
   }
-  if (!hasFastPath()) supervisor.log("notice", "Using the portable I/O path, with one thread.");
+  if (!hasFastPath()) supervisor.log("notice", "The portable I/O path has one thread.");
   logMode(config);
   supervisor.log("notice", "Server initialized");
   const memoryWarning = maxmemoryWarning(config);

@@ -23,6 +23,14 @@ export type LoopUse = {
   readonly activeMs: number;
 };
 
+/** How a thread reads and writes its clients' sockets. */
+export type IoPath = {
+  readonly name: "io_uring" | "libuv" | "portable" | "host";
+  readonly reason: string;
+  /** The most that the buffers which its clients share can take. */
+  readonly bufferBytes: number;
+};
+
 export type RandomSource = {
   /** 0 <= n < 2^32. */
   u32(): number;
@@ -55,6 +63,8 @@ export type Link = {
    * the socket is full. A link without this gives the kernel at once all that it takes.
    */
   inTransit?(): number;
+  /** Bytes that it has received, and keeps until it is resumed. */
+  keptInput?(): number;
   /** Stops and resumes reading. */
   pause(): void;
   resume(): void;
@@ -73,6 +83,8 @@ export type Link = {
    * `giveAway`: the other thread may refuse the handle, or have no descriptor for it.
    */
   detach?(): boolean;
+  /** From now on each write goes to the kernel at once, and not at the end of the turn. */
+  leaveRing?(): void;
   readonly isSecure?: true;
   /** It carries the commands of HTTP requests. */
   readonly isHttp?: true;

@@ -22,3 +22,14 @@ export function throwsAtPendingDeprecations(): boolean {
   const options = [...execArgv, env["NODE_OPTIONS"]].join(" ");
   return env["NODE_PENDING_DEPRECATION"] === "1" || /--pending[-_]deprecation/.test(options);
 }
+
+/** Runs something without the warning that Node gives at the first use of an unstable API. */
+export function withoutWarnings<Result>(run: () => Result): Result {
+  const { emitWarning } = process;
+  process.emitWarning = () => {};
+  try {
+    return run();
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+}

@@ -25,7 +25,11 @@ export const isCi: boolean = process.env["CI"] === "true";
 
 export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJECT"];
 
+/** CI's machine can run a ring, so there a fallback on a Node with `node:ffi` is a failure. */
+export const expectsRing: boolean = isCi && Number.parseInt(process.versions.node, 10) >= 26;
+
 export type Tool =
+  | "cc"
   | "docker-compose"
   | "go"
   | "hadolint"

@@ -13,7 +13,7 @@ import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { launch as launchServer } from "../../src/env/process/launch.ts";
 import { executable } from "./build.ts";
-import { requireTool, subjectRedis, testThreads } from "./environment.ts";
+import { expectsRing, requireTool, subjectRedis, testThreads } from "./environment.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";
 import { type Address, deferred, RespClient, within } from "./resp.ts";
 
@@ -188,9 +188,20 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
     program ?? node,
     [...command, main, ...(launch.configFile === undefined ? [] : [launch.configFile])],
     launch.configFile === undefined ? { ...withPort, threads } : withPort,
-    launch.environment,
+    // Earlier releases know fewer values.
+    launch.entry !== undefined && process.env["ZEROHOP_IO"] === "libuv"
+      ? { ...launch.environment, ZEROHOP_IO: "auto" }
+      : launch.environment,
   );
+  if (Object.keys(launch).length === 0) assertIoPath(started);
   return new Server(started, addressOf(started, options));
+}
+
+/** A test must run on the I/O path of its setting. The log names it, unless it goes elsewhere. */
+function assertIoPath({ output }: Started): void {
+  const wanted = process.env["ZEROHOP_IO"] ?? (expectsRing ? "io_uring" : "auto");
+  const [line, path = wanted] = /Using the (\w+) I\/O path.*/.exec(output.join("")) ?? [];
+  if (wanted !== "auto" && path !== wanted) throw new Error(`not on ${wanted}: ${line}`);
 }
 
 /** Starts a redis-server without persistence. */

@@ -1,6 +1,7 @@
 /** What the commands of this group ask of the process and of its settings. */
 import type { Args } from "../../base/args.ts";
 import type { Change } from "../../config/config.ts";
+import type { IoPath } from "../../env/env.ts";
 import type { Usage } from "../../env/process/usage.ts";
 import type { HotKeyTracking } from "../../observe/hot-keys.ts";
 import type { CommandInfo } from "../catalog.ts";
@@ -70,6 +71,7 @@ export type ProcessHost = {
   /** Where threads come and go, whether this one is there. */
   isThread(thread: number): boolean;
   usage(): Usage;
+  readonly ioPath: IoPath;
 };
 
 /** Where to listen for the plain port; addresses as `bind` has them, null for those of now. */

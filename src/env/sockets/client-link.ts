@@ -1,6 +1,70 @@
-/** Makes the link of a client's connection, on the server thread that will serve it. */
+/**
+ * Chooses the I/O path of a server thread's clients, and makes their links. The store and the test
+ * kit never come here, since a ring takes over the waiting of its thread.
+ */
+import type { IoPath, LoopUse } from "../env.ts";
+import { isNode } from "../runtime.ts";
+import { atExit, loopUse } from "../system.ts";
+import { KERNEL } from "../uring/layouts.ts";
+import { Native, SystemCallError } from "../uring/native.ts";
+import { MEMORY_BYTES } from "../uring/uring.ts";
+import { hasFastPath, ioSetting } from "./io-path.ts";
 import type { StartableLink } from "./net-link.ts";
+import { RingLink } from "./ring-link.ts";
+import { RingLoop } from "./ring-loop.ts";
 import { type AcceptedHandle, SocketLink } from "./socket-link.ts";
+
+const CAUSES: Readonly<Record<number, string>> = {
+  [KERNEL.EPERM]: "the container or the kernel forbids io_uring",
+  [KERNEL.ENOSYS]: "the container or the kernel lacks io_uring",
+  [KERNEL.EINVAL]: "io_uring needs Linux 6.1 or later",
+};
+
+let ring: RingLoop | null = null;
+let chosen: IoPath | null = null;
+
+/** A ring that has passed its self-test, or why there is none. */
+function openRing(): RingLoop | string {
+  if (process.platform !== "linux" || process.arch !== "x64" || !isNode)
+    return "io_uring needs Node on Linux x64";
+  try {
+    const native = Native.load();
+    return native === null ? "this version of Node has no node:ffi" : new RingLoop(native);
+  } catch (error) {
+    const text = (error instanceof Error ? error.message : String(error)).split("\n")[0]!;
+    const cause = error instanceof SystemCallError ? CAUSES[error.errno] : undefined;
+    return cause === undefined ? text : `${cause} (${text})`;
+  }
+}
+
+function choose(): IoPath {
+  const setting = ioSetting();
+  const forced = `ZEROHOP_IO is ${setting}`;
+  if (!hasFastPath()) {
+    const reason = setting === "portable" ? forced : "Node's socket handles are not available";
+    return { name: "portable", reason, bufferBytes: 0 };
+  }
+  const opened = setting === "libuv" ? forced : openRing();
+  if (typeof opened === "string") return { name: "libuv", reason: opened, bufferBytes: 0 };
+  ring = opened;
+  atExit(() => opened.close());
+  const reason = setting === "io_uring" ? forced : "the self-test passed";
+  return { name: "io_uring", reason, bufferBytes: MEMORY_BYTES };
+}
+
+/** The first call opens this thread's ring, if it can have one. */
+export function clientPath(): IoPath {
+  chosen ??= choose();
+  return chosen;
+}
+
+/** Why the path that `ZEROHOP_IO` forces is not available, or null. */
+export function forcedPathError(): string | null {
+  const setting = ioSetting();
+  if (setting === "auto" || setting === "portable") return null;
+  const { name, reason } = clientPath();
+  return name === setting ? null : `environment ZEROHOP_IO: cannot use ${setting}: ${reason}`;
+}
 
 /** `path` is the unix socket's own, null for TCP. */
 export function clientLink(
@@ -8,5 +72,18 @@ export function clientLink(
   path: string | null,
   keepAliveSeconds: number,
 ): StartableLink {
-  return new SocketLink(handle, path, keepAliveSeconds);
+  const link = new SocketLink(handle, path, keepAliveSeconds);
+  return ring === null ? link : new RingLink(link, ring);
+}
+
+/** Sends the clients' output now. For a thread that will not end its turn for a while. */
+export function flushClients(): void {
+  ring?.flush();
+}
+
+/** Like `loopUse`, with the turns and waits of the ring. */
+export function clientLoopUse(): LoopUse {
+  const use = loopUse();
+  if (ring === null) return use;
+  return { cycles: use.cycles + ring.turns, activeMs: use.activeMs - ring.idleMs };
 }

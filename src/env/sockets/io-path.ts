@@ -1,6 +1,6 @@
 /**
- * Chooses between the two I/O paths. The fast one works on Node's internal handles and passes
- * descriptors between threads. The portable one uses `node:net` alone.
+ * Whether the process can use Node's internal handles and pass descriptors between threads: the
+ * fast path. The portable one uses `node:net` alone. `client-link.ts` adds io_uring to the first.
  */
 import { binding, hasStreamBinding } from "./stream-binding.ts";
 
@@ -11,20 +11,25 @@ type Probe = {
 };
 type TcpBinding = { TCP: new (type: number) => Probe; constants: { SERVER: number } };
 
+const SETTINGS: readonly string[] = ["auto", "io_uring", "libuv", "portable"];
+
+export function ioSetting(): string {
+  return process.env["ZEROHOP_IO"] || "auto";
+}
+
 let isFast: boolean | undefined;
 
 /** The first call probes the runtime. `ZEROHOP_IO=portable` forces the portable path. */
 export function hasFastPath(): boolean {
-  isFast ??= process.env["ZEROHOP_IO"] !== "portable" && hasStreamBinding && hasDescriptors();
+  isFast ??= ioSetting() !== "portable" && hasStreamBinding && hasDescriptors();
   return isFast;
 }
 
 /** What is wrong with `ZEROHOP_IO`, or null. */
 export function ioSettingError(): string | null {
-  const value = process.env["ZEROHOP_IO"] || "auto";
-  return value === "auto" || value === "portable"
+  return SETTINGS.includes(ioSetting())
     ? null
-    : "environment ZEROHOP_IO: must be auto or portable";
+    : `environment ZEROHOP_IO: must be one of ${SETTINGS.join(", ")}`;
 }
 
 function hasDescriptors(): boolean {

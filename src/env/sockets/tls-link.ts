@@ -181,7 +181,12 @@ class TlsLink implements Link {
     this.socket.resume();
   }
 
+  leaveRing(): void {
+    this.below.leaveRing?.();
+  }
+
   giveAway(): string {
+    this.leaveRing();
     this.isRelayed = true;
     const name = `zerohop relay ${randomHex(12)}`;
     this.handler = relayFrom(this, name, () => this.socket.destroy());

@@ -162,8 +162,8 @@ export class SessionRow {
     }
     this.isBare = isBare;
     const argumentBytes = parser.argumentBytes;
-    const queryBytes = input.unparsed;
-    const rest = input.capacity - queryBytes - argumentBytes;
+    const queryBytes = input.unparsed + (link.keptInput?.() ?? 0);
+    const rest = input.capacity - input.unparsed - argumentBytes;
     const free = Math.max(0, rest);
     server.clients.setUse(
       row,

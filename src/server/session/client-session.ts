@@ -370,6 +370,7 @@ export class ClientSession
     this.isReadingPaused = true;
     this.link.pause();
     this.shown.publishFlags();
+    this.shown.publishUse();
   }
 
   overQueryLimit(source: Uint8Array, start: number, end: number): void {
@@ -724,6 +725,7 @@ export class ClientSession
   }
 
   beginStream(events: StreamEvents, kind: number = CLASS_REPLICA): void {
+    this.link.leaveRing?.();
     this.streamEvents = events;
     this.kind = kind;
     this.isPausable = false;

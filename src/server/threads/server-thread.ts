@@ -182,7 +182,10 @@ export class ServerThread {
       endsLateReads: this.hosting.hasDirectCalls,
       wakeAll: () => this.wakeOthers(),
       serveOwn: (busy) => this.serveWhileBusy(busy),
-      commit: () => this.commitWithinScript(),
+      commit: () => {
+        this.commitWithinScript();
+        this.host.flushClients?.();
+      },
     });
   }
 
@@ -307,6 +310,11 @@ export class ServerThread {
         sleep: (ms) => host.sleep(ms),
         isThread: (other) => host.isThread(other),
         usage: () => host.usage(),
+        ioPath: host.ioPath ?? {
+          name: "host",
+          reason: "it runs in an application",
+          bufferBytes: 0,
+        },
       },
       persistence: this.persistence,
       replication: this.replication,
@@ -320,6 +328,7 @@ export class ServerThread {
       this.host.acceptNow?.();
       this.registry.serveWhileBusy(busy);
     });
+    this.host.flushClients?.();
   }
 
   /** Keeps the journal, and the replies waiting for it, moving while a script runs. */

@@ -1,5 +1,5 @@
 import type { ProcessHost } from "../../commands/server/host.ts";
-import type { Link, LinkHandler, LoopUse } from "../../env/env.ts";
+import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import type { OomScoreFile } from "../../env/process/oom-score.ts";
 import type { Devices } from "../../env/world.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
@@ -13,7 +13,7 @@ import type { ControlChannel } from "./control-log.ts";
 import type { Question } from "./rpc.ts";
 
 export type ThreadHost = ControlChannel<ControlEntry> &
-  Omit<ProcessHost, "listenOn" | "handOver"> & {
+  Omit<ProcessHost, "listenOn" | "handOver" | "ioPath"> & {
     /** Passes a question to main, whose answer goes to `ServerThread.main`. */
     askMain(question: Question): void;
     /** Makes another thread look at its parked sessions, its clients and its mail. */
@@ -35,6 +35,10 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     readonly startReader?: PersistenceParts["startReader"];
     /** Accepts new connections while the event loop is blocked. */
     acceptNow?(): void;
+    /** Sends the output that the clients' links have gathered for the end of the turn. */
+    flushClients?(): void;
+    /** By default, the event loop belongs to an application. */
+    readonly ioPath?: IoPath;
     log(level: string, text: string): void;
     heapUsed(): number;
     loopUse(): LoopUse;

@@ -24,13 +24,18 @@ import { type Change, Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
 import { openChannel, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText, systemConfigHost } from "../../env/config-host.ts";
-import type { Link, LinkHandler, LoopUse } from "../../env/env.ts";
+import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
 import { abortProcess } from "../../env/process/abort.ts";
 import { type OomScoreFile, systemOomScore } from "../../env/process/oom-score.ts";
 import { systemUsage, type Usage } from "../../env/process/usage.ts";
 import type { SideThread } from "../../env/side-thread.ts";
-import { clientLink } from "../../env/sockets/client-link.ts";
+import {
+  clientLink,
+  clientLoopUse,
+  clientPath,
+  flushClients,
+} from "../../env/sockets/client-link.ts";
 import {
   adoptHandle,
   PASS_CONNECTION,
@@ -49,7 +54,6 @@ import {
   block,
   collectGarbage,
   heapUsed,
-  loopUse,
   makeSharedBuffer,
   SystemClock,
   soon,
@@ -163,6 +167,7 @@ export function runThread(
 class WorkerThread implements ThreadHost {
   readonly oomScore: OomScoreFile = systemOomScore;
   readonly mayRenewHeap = true;
+  readonly ioPath: IoPath = clientPath();
   readonly devices: Devices;
   private readonly start: ThreadStart;
   private readonly port: MessagePort;
@@ -251,7 +256,8 @@ class WorkerThread implements ThreadHost {
       counters: this.counters,
       ...this.subsystems,
     });
-    const { server } = this;
+    const { ioPath, server } = this;
+    if (thread === 0) this.log("notice", `Using the ${ioPath.name} I/O path: ${ioPath.reason}.`);
     server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
     this.keepHouse(server);
     this.listenForBell();
@@ -397,6 +403,7 @@ class WorkerThread implements ThreadHost {
   }
 
   sleep(ms: number): void {
+    flushClients();
     block(ms);
   }
 
@@ -483,7 +490,11 @@ class WorkerThread implements ThreadHost {
   }
 
   loopUse(): LoopUse {
-    return loopUse();
+    return clientLoopUse();
+  }
+
+  flushClients(): void {
+    flushClients();
   }
 
   usage(): Usage {

@@ -63,6 +63,17 @@ export const SERVER: Section = {
       multiplexing_api: "libuv",
       atomicvar_api: "Atomics",
     }),
+    field(
+      "io_path",
+      "How this thread serves sockets: `io_uring`, `libuv`, `portable`, or `host` in a store or kit.",
+      ({ server }) => server.services.process.ioPath.name,
+    ),
+    field("io_path_reason", "Why it does.", ({ server }) => server.services.process.ioPath.reason),
+    field(
+      "io_buffer_bytes",
+      "The most that the buffers of each thread's ring take.",
+      ({ server }) => server.services.process.ioPath.bufferBytes,
+    ),
     ...idle("No C compiler was at work.", { gcc_version: "0.0.0" }),
     field("node_version", "The version of Node.js.", ({ server }) => server.status.nodeVersion),
     field(

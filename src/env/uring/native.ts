@@ -1,0 +1,115 @@
+/** The functions of the C library and of libuv that the ring needs, through `node:ffi`. */
+import { getSystemErrorName } from "node:util";
+import { withoutWarnings } from "../runtime.ts";
+import { KERNEL } from "./layouts.ts";
+
+type Pointer = bigint | ArrayBufferView;
+type Signature = { return: string; arguments: string[] };
+
+type Ffi = {
+  dlopen(path: null, signatures: Record<string, Signature>): { functions: Functions };
+  toArrayBuffer(address: bigint, bytes: number, copy: false): ArrayBuffer;
+  getRawPointer(view: ArrayBufferView): bigint;
+  getCurrentEventLoop(): bigint;
+};
+
+type Functions = {
+  syscall(call: number, a: number, b: bigint, c: bigint, d: number, e: bigint): number;
+  mmap(at: bigint, bytes: bigint, access: number, flags: number, fd: number, from: bigint): bigint;
+  munmap(at: bigint, bytes: bigint): number;
+  close(fd: number): number;
+  socketpair(domain: number, type: number, protocol: number, fds: Pointer): number;
+  setsockopt(fd: number, level: number, name: number, value: Pointer, bytes: number): number;
+  __errno_location(): bigint;
+  uv_backend_fd(loop: bigint): number;
+  uv_backend_timeout(loop: bigint): number;
+  uv_update_time(loop: bigint): void;
+  /** Only the low 32 bits. */
+  uv_now(loop: bigint): number;
+};
+
+const INT = "int32";
+const LONG = "int64";
+const POINTER = "pointer";
+
+function signature(result: string, ...types: string[]): Signature {
+  return { return: result, arguments: types };
+}
+
+/** Node calls a function directly only if it has at most six arguments. */
+const SIGNATURES: Record<keyof Functions, Signature> = {
+  syscall: signature(INT, INT, INT, LONG, LONG, INT, LONG),
+  mmap: signature(LONG, LONG, LONG, INT, INT, INT, LONG),
+  munmap: signature(INT, LONG, LONG),
+  close: signature(INT, INT),
+  socketpair: signature(INT, INT, INT, INT, POINTER),
+  setsockopt: signature(INT, INT, INT, INT, POINTER, INT),
+  __errno_location: signature(POINTER),
+  uv_backend_fd: signature(INT, LONG),
+  uv_backend_timeout: signature(INT, LONG),
+  uv_update_time: signature("void", LONG),
+  uv_now: signature(INT, LONG),
+};
+
+export type Mapping = { readonly address: bigint; readonly buffer: ArrayBuffer };
+
+export class SystemCallError extends Error {
+  readonly errno: number;
+
+  constructor(call: string, errno: number) {
+    super(`${call} failed with ${errno > 0 ? getSystemErrorName(-errno) : "no error code"}`);
+    this.errno = errno;
+  }
+}
+
+/** One for each thread, since `errno` and the event loop belong to a thread. */
+export class Native {
+  readonly c: Functions;
+  readonly loop: bigint;
+  private readonly ffi: Ffi;
+  private readonly errnoCell: Int32Array;
+
+  /** Null if Node has no `node:ffi`. Throws if that is denied, or is not as we know it. */
+  static load(): Native | null {
+    const ffi = withoutWarnings(() => process.getBuiltinModule("node:ffi")) as Ffi | undefined;
+    return ffi === undefined ? null : new Native(ffi);
+  }
+
+  private constructor(ffi: Ffi) {
+    this.ffi = ffi;
+    this.c = ffi.dlopen(null, SIGNATURES).functions;
+    this.loop = ffi.getCurrentEventLoop();
+    this.errnoCell = new Int32Array(ffi.toArrayBuffer(this.c.__errno_location(), 4, false));
+  }
+
+  get errno(): number {
+    return this.errnoCell[0]!;
+  }
+
+  /** Returns a call's result, or throws its error. */
+  check(call: string, result: number): number {
+    if (result < 0) throw new SystemCallError(call, this.errno);
+    return result;
+  }
+
+  /** The view must lie outside of V8's heap, and stay alive while the address is in use. */
+  addressOf(view: ArrayBufferView): bigint {
+    return this.ffi.getRawPointer(view);
+  }
+
+  /** Maps a part of a descriptor, or fresh memory for -1. */
+  map(bytes: number, descriptor = -1, offset = 0): Mapping {
+    const access = KERNEL.PROT_READ | KERNEL.PROT_WRITE;
+    const flags = descriptor < 0 ? KERNEL.MAP_PRIVATE | KERNEL.MAP_ANONYMOUS : KERNEL.MAP_SHARED;
+    const address = this.c.mmap(0n, BigInt(bytes), access, flags, descriptor, BigInt(offset));
+    if (address === -1n) throw new SystemCallError("mmap", this.errno);
+    return { address, buffer: this.ffi.toArrayBuffer(address, bytes, false) };
+  }
+
+  /** Detaches the buffer first, so that a stale view reads nothing instead of crashing. */
+  unmap({ address, buffer }: Mapping): void {
+    const bytes = BigInt(buffer.byteLength);
+    buffer.transfer(0);
+    this.c.munmap(address, bytes);
+  }
+}

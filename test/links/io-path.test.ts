@@ -1,0 +1,83 @@
+/** A server chooses its I/O path, names it, and falls back without a warning. */
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { KERNEL } from "../../src/env/uring/layouts.ts";
+import { needs, requireTool, restricted } from "../support/environment.ts";
+import { textOf } from "../support/resp-parser.ts";
+import { type Launch, runZeroHop, startZeroHop } from "../support/servers.ts";
+import { needsOf } from "./pairs.ts";
+
+const AUTO = { ZEROHOP_IO: "auto" };
+
+async function assertPath(launch: Launch, path: string, reason: RegExp): Promise<void> {
+  const environment = { ...AUTO, ...launch.environment };
+  const server = await startZeroHop({ threads: 2, save: "" }, { ...launch, environment });
+  let warnings = "";
+  server.child.stderr!.on("data", (chunk) => (warnings += chunk));
+  for (let n = 0; n < 2; n++) {
+    const info = textOf((await (await server.connect()).call("INFO", "server")).reply);
+    assert.equal(/^io_path:(.*)\r/m.exec(info)?.[1], path);
+    assert.match(/^io_path_reason:(.*)\r/m.exec(info)![1]!, reason);
+  }
+  await server.stop();
+  assert.match(new RegExp(`Using the ${path} I/O path: (.*)`).exec(server.output())![1]!, reason);
+  assert.doesNotMatch(server.output(), /\(node:\d+\).*(FFI|Deprecation)/);
+  assert.equal(warnings, "");
+}
+
+function denying(call: number): NodeJS.ProcessEnv {
+  return {
+    NODE_OPTIONS: `--import ${import.meta.resolve("./deny-io-uring.js")}`,
+    ZEROHOP_TEST_DENIED_CALL: String(call),
+  };
+}
+
+function preloading(code: string): Launch {
+  const options = `--import data:text/javascript,${encodeURIComponent(code)}`;
+  return { environment: { NODE_OPTIONS: options.replaceAll("'", "%27") } };
+}
+
+for (const path of ["libuv", "portable"]) {
+  test(`ZEROHOP_IO forces ${path}`, () =>
+    assertPath({ environment: { ZEROHOP_IO: path } }, path, /ZEROHOP_IO/));
+}
+
+test("an older Node gets libuv", needs("node-24"), () =>
+  assertPath({ node: requireTool("node-24") }, "libuv", /no node:ffi|needs Node on Linux x64/),
+);
+
+describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
+  test("it is chosen", () => assertPath({}, "io_uring", /self-test passed/));
+
+  test("it can be forced, and gives no warning with --pending-deprecation", () => {
+    const environment = { ZEROHOP_IO: "io_uring", NODE_OPTIONS: "--pending-deprecation" };
+    return assertPath({ environment }, "io_uring", /ZEROHOP_IO/);
+  });
+
+  // Node itself cannot run if only io_uring_enter is denied.
+  for (const call of ["setup", "register"] as const) {
+    test(`a seccomp filter that denies io_uring_${call} leaves libuv`, () => {
+      const environment = denying(KERNEL[`__NR_io_uring_${call}`]);
+      return assertPath({ environment }, "libuv", RegExp(`forbids io_uring .io_uring_${call}`));
+    });
+  }
+
+  test("a forced ring that is denied ends the start", async () => {
+    const environment = { ...denying(KERNEL.__NR_io_uring_setup), ZEROHOP_IO: "io_uring" };
+    const { code, stderr } = await runZeroHop(["--port", "auto"], { environment });
+    assert.equal(code, 1);
+    assert.match(stderr, /ZEROHOP_IO: cannot use io_uring: .*forbids/);
+  });
+
+  test("a changed node:ffi leaves libuv", () => {
+    const change = `const get = process.getBuiltinModule;
+      process.getBuiltinModule = (name) => name === "node:ffi" ? { open() {} } : get(name);`;
+    return assertPath(preloading(change), "libuv", /dlopen/);
+  });
+
+  test("--permission leaves the portable path", () => {
+    const options = [...restricted(), "--allow-fs-write=*", "--allow-worker", "--allow-net"];
+    const NODE_OPTIONS = [...options, "--disable-warning=SecurityWarning"].join(" ");
+    return assertPath({ environment: { NODE_OPTIONS } }, "portable", /not available/);
+  });
+});

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test } from "node:test";
+import { KERNEL, STRUCTS } from "../../src/env/uring/layouts.ts";
+import { needs, requireTool } from "../support/environment.ts";
+
+const HEADERS = ["errno", "poll", "stddef", "sys/mman", "sys/socket", "sys/syscall"];
+const onX64 = process.platform === "linux" && process.arch === "x64";
+
+function compile(facts: readonly [string, number][]): string {
+  const lines = [
+    ...[...HEADERS, "linux/io_uring", "linux/time_types"].map((name) => `#include <${name}.h>`),
+    ...facts.map(([what, value]) => `_Static_assert(${what} == ${value}, "${what}");`),
+  ];
+  const words = ["-x", "c", "-fsyntax-only", "-"];
+  return spawnSync(requireTool("cc"), words, { input: lines.join("\n"), encoding: "utf8" }).stderr;
+}
+
+test("the layouts are those of the headers", onX64 ? needs("cc") : { skip: "x64 only" }, () => {
+  const facts: [string, number][] = Object.entries(KERNEL);
+  for (const [name, members] of Object.entries(STRUCTS)) {
+    for (const [member, value] of Object.entries(members)) {
+      const what =
+        member === "sizeof" ? `sizeof(struct ${name})` : `offsetof(struct ${name}, ${member})`;
+      facts.push([what, value]);
+    }
+  }
+  assert.equal(compile(facts), "");
+  assert.match(compile([["IORING_OP_SEND", KERNEL.IORING_OP_RECV]]), /IORING_OP_SEND/);
+});

@@ -1,0 +1,170 @@
+/** Every kind of link that a socket can have, connected to a peer in this thread. */
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import net from "node:net";
+import { join } from "node:path";
+import { after, type TestContext } from "node:test";
+import tls from "node:tls";
+import { MessageChannel } from "node:worker_threads";
+import type { Link, LinkHandler } from "../../src/env/env.ts";
+import { clientLink, clientPath } from "../../src/env/sockets/client-link.ts";
+import { listenAt, listenUnix } from "../../src/env/sockets/listen.ts";
+import { linkOf, listenNet, type StartableLink } from "../../src/env/sockets/net-link.ts";
+import { RelayedLink, relayFrom } from "../../src/env/sockets/relay.ts";
+import type { AcceptedHandle } from "../../src/env/sockets/socket-link.ts";
+import { withTls } from "../../src/env/sockets/tls-link.ts";
+import { type Certificate, makeCertificate } from "../support/certificate.ts";
+import { expectsRing, needs } from "../support/environment.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
+
+export type Kind = {
+  readonly base: "libuv" | "io_uring" | "portable";
+  readonly isUnix?: true;
+  readonly above?: "TLS" | "relay";
+};
+
+export const KINDS: readonly Kind[] = [
+  { base: "libuv" },
+  { base: "libuv", isUnix: true },
+  { base: "libuv", above: "TLS" },
+  { base: "io_uring" },
+  { base: "io_uring", isUnix: true },
+  { base: "io_uring", above: "TLS" },
+  { base: "portable" },
+  { base: "portable", above: "relay" },
+];
+
+export function nameOf({ above, base, isUnix }: Kind): string {
+  return `${above ? `${above} over ` : ""}${base}${isUnix ? ", unix" : ""}`;
+}
+
+export function needsOf({ above, base }: Kind): { skip?: string } {
+  if (base === "io_uring" && !expectsRing && clientPath().name !== "io_uring")
+    return { skip: clientPath().reason };
+  return above === "TLS" ? needs("openssl") : {};
+}
+
+/** Keeps what a link reports. */
+export class Recorder implements LinkHandler {
+  readonly chunks: Buffer[] = [];
+  bytes = 0;
+  drains = 0;
+  ends = 0;
+  closes = 0;
+  afterData: (chunk: Buffer) => void = () => {};
+
+  onData(chunk: Uint8Array, length: number): void {
+    const copy = Buffer.from(chunk.subarray(0, length));
+    this.chunks.push(copy);
+    this.bytes += length;
+    this.afterData(copy);
+  }
+
+  onDrain(): void {
+    this.drains++;
+  }
+
+  onEnd(): void {
+    this.ends++;
+  }
+
+  onClose(): void {
+    this.closes++;
+  }
+
+  get data(): Buffer {
+    return Buffer.concat(this.chunks);
+  }
+}
+
+export type Pair = {
+  readonly link: Link;
+  readonly seen: Recorder;
+  /** It is paused. Once it is resumed, `heard` gets what it reads. */
+  readonly peer: net.Socket;
+  readonly heard: Recorder;
+  /** Ends the connection as a crash of the peer's process would. */
+  reset(): void;
+};
+
+const folder = temporaryFolder();
+after(() => removeFolder(folder));
+let certificate: Certificate | undefined;
+let sockets = 0;
+
+async function connect(kind: Kind): Promise<[StartableLink, net.Socket]> {
+  let accept: (handle: AcceptedHandle) => void = () => {};
+  const accepted = new Promise<AcceptedHandle>((resolve) => (accept = resolve));
+  const path = kind.isUnix ? join(folder, `${sockets++}`) : null;
+  const host = "127.0.0.1";
+  let listener: { close(): unknown };
+  let address: net.NetConnectOpts;
+  if (kind.base === "portable") {
+    const server = await listenNet({ host, port: 0 }, accept);
+    [listener, address] = [server, { host, port: (server.address() as net.AddressInfo).port }];
+  } else if (path === null) {
+    const bound = listenAt({ host, port: 0, backlog: 1, ipv6Only: false }, accept);
+    [listener, address] = [bound, { host, port: bound.port }];
+  } else {
+    [listener, address] = [
+      await listenUnix({ path, backlog: 1, permissions: 0 }, accept),
+      { path },
+    ];
+  }
+  const socket = net.connect({ ...address, allowHalfOpen: true, noDelay: true });
+  const [handle] = await Promise.all([accepted, once(socket, "connect")]);
+  listener.close();
+  if (kind.base !== "io_uring") return [linkOf(handle, path, 0), socket];
+  if (clientPath().name !== "io_uring") throw new Error(clientPath().reason);
+  return [clientLink(handle, path, 0), socket];
+}
+
+export async function openPair(t: TestContext, kind: Kind): Promise<Pair> {
+  const [base, socket] = await connect(kind);
+  const [seen, heard] = [new Recorder(), new Recorder()];
+  let link: Link = base;
+  let peer = socket.on("error", () => {});
+  if (kind.above === "TLS") {
+    certificate ??= makeCertificate(folder);
+    const cert = readFileSync(certificate["tls-cert-file"]);
+    const context = tls.createSecureContext({
+      cert,
+      key: readFileSync(certificate["tls-key-file"]),
+    });
+    base.handler = withTls(base, { context, clientCertificate: "no", failed() {} }, (secure) => {
+      link = secure;
+      return seen;
+    });
+    base.start();
+    peer = tls.connect({ socket, ca: cert, host: "127.0.0.1" }).on("error", () => {});
+    await once(peer, "secureConnect");
+  } else if (kind.above === "relay") {
+    const { port1, port2 } = new MessageChannel();
+    base.handler = relayFrom(base, port1, () => base.destroy());
+    const relayed = new RelayedLink(port2, base.remote, base.local);
+    relayed.handler = seen;
+    relayed.start();
+    link = relayed;
+  } else {
+    base.handler = seen;
+    base.start();
+  }
+  peer.pause();
+  peer.on("data", (chunk: Buffer) => heard.onData(chunk, chunk.length));
+  peer.on("end", () => heard.onEnd()).on("close", () => heard.onClose());
+  t.after(() => {
+    link.destroy();
+    peer.destroy();
+  });
+  const reset = (): void => void (kind.isUnix ? socket.destroy() : socket.resetAndDestroy());
+  return { link, seen, peer, heard, reset };
+}
+
+/** Lets the event loop turn until `isDone`, or for a number of turns. */
+export async function until(isDone: (() => boolean) | number): Promise<void> {
+  const limit = Date.now() + 60_000;
+  for (let turns = 0; typeof isDone === "number" ? turns < isDone : !isDone(); turns++) {
+    if (Date.now() > limit) throw new Error(`never came true: ${isDone}`);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}
