@@ -7,8 +7,8 @@
  * byte. Replies are checked: the first batch of a connection byte for byte where its reply is
  * known, every later one by its first byte and its length, so an error or a miss ends the run.
  */
-import { connect, type Socket } from "node:net";
 import type { GeneratorPlan, GeneratorResult } from "./generator.ts";
+import { type Connection, openSocket, openSpinning } from "./generator-connection.ts";
 import { Histogram } from "./histogram.ts";
 import { msUntilTurn } from "./turns.ts";
 import {
@@ -21,7 +21,6 @@ import {
   writeDigits,
 } from "./workload.ts";
 
-const READ_BUFFER_BYTES = 1 << 17;
 const STALL_MS = 10_000;
 const LF = 10;
 /** Turns `performance.now()` into the clock that all processes share. */
@@ -63,7 +62,7 @@ function batchDone(run: Run, sentAt: number): boolean {
   return now >= run.endAt || run.answered >= run.plan.requestsMax;
 }
 
-function send(socket: Socket, batch: Batch, picker: KeyPicker, digits: number): number {
+function send(socket: Connection, batch: Batch, picker: KeyPicker, digits: number): number {
   const { buffer, digitOffsets } = batch;
   for (let i = 0; i < digitOffsets.length; i++) {
     writeDigits(buffer, digitOffsets[i]!, digits, picker.next());
@@ -97,6 +96,7 @@ function runConnection(run: Run, number: number, own: Uint32Array | undefined): 
   const { bytes, lines, text } = batch.expected;
   const firstByte = text === undefined ? ":".charCodeAt(0) : text.charCodeAt(0);
   return new Promise((resolve) => {
+    let socket: Connection;
     let got = 0;
     let sentAt = 0;
     let first: string | undefined = "";
@@ -115,8 +115,8 @@ function runConnection(run: Run, number: number, own: Uint32Array | undefined): 
     const sendNext = (): void => {
       sentAt = send(socket, batch, picker, digits);
     };
-    const onRead = (count: number, chunk: Uint8Array): boolean => {
-      if (!complete(count, chunk)) return true;
+    const read = (count: number, chunk: Uint8Array): void => {
+      if (!complete(count, chunk)) return;
       if (first !== undefined && text !== undefined && first !== text) {
         fail(`${plan.command}: first reply differs: ${JSON.stringify(first.slice(0, 200))}`);
       }
@@ -127,18 +127,13 @@ function runConnection(run: Run, number: number, own: Uint32Array | undefined): 
         run.open--;
         resolve();
       } else sendInTurn(run, sendNext);
-      return true;
     };
-    const port = plan.ports[number % plan.ports.length]!;
-    const socket = connect({
-      port,
-      host: "127.0.0.1",
-      noDelay: true,
-      onread: { buffer: Buffer.alloc(READ_BUFFER_BYTES), callback: onRead },
-    });
-    socket.on("error", (error) => fail(`connection to ${port}: ${error.message}`));
-    socket.on("end", () => fail(`port ${port} closed a connection`));
-    socket.once("connect", sendNext);
+    const opened = (connection: Connection): void => {
+      socket = connection;
+      sendNext();
+    };
+    const open = plan.spins ? openSpinning : openSocket;
+    open(plan.ports[number % plan.ports.length]!, { opened, read, failed: fail });
   });
 }
 

@@ -28,6 +28,8 @@ export interface GeneratorPlan {
   readonly seed: number;
   /** With turns, both durations and the rate count only this generator's share of the time. */
   readonly turn?: Turn | undefined;
+  /** It takes a whole core, so that the server is the limit. */
+  readonly spins?: true;
 }
 
 export interface GeneratorResult {

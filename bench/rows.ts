@@ -18,6 +18,7 @@ import { owners } from "./rows/owners.ts";
 import { populations } from "./rows/populations.ts";
 import { replay } from "./rows/replay.ts";
 import { rest } from "./rows/rest.ts";
+import { saturated } from "./rows/saturated.ts";
 import { scripts } from "./rows/scripts.ts";
 import { search } from "./rows/search.ts";
 import { sessions } from "./rows/sessions.ts";
@@ -29,6 +30,7 @@ import { vectors } from "./rows/vectors.ts";
 export const ROWS: readonly Row[] = [
   cpu,
   commands,
+  saturated,
   sweep,
   populations,
   json,
