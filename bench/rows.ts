@@ -19,6 +19,7 @@ import { populations } from "./rows/populations.ts";
 import { replay } from "./rows/replay.ts";
 import { rest } from "./rows/rest.ts";
 import { saturated } from "./rows/saturated.ts";
+import { scaling } from "./rows/scaling.ts";
 import { scripts } from "./rows/scripts.ts";
 import { search } from "./rows/search.ts";
 import { sessions } from "./rows/sessions.ts";
@@ -37,6 +38,7 @@ export const ROWS: readonly Row[] = [
   search,
   vectors,
   scripts,
+  scaling,
   sessions,
   bullmq,
   fresh,

@@ -57,7 +57,11 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
       ...["test/smoke", "test/chaos/chaos", "test/differential/commands"],
       ...["test/differential/blocked", "test/differential/pubsub", "test/differential/tracking"],
     ],
-    environment: { ...onMachine({ processors: 16 }), ZEROHOP_TEST_THREADS: "auto" },
+    environment: {
+      ...onMachine({ processors: 16 }),
+      ZEROHOP_TEST_THREADS: "auto",
+      ZEROHOP_SHUFFLE: "1",
+    },
     cores: 2,
   },
   // The long forms that guard a promise of durability.

@@ -37,11 +37,13 @@ export class Users implements UsersHost {
   private readonly log: UsersLog;
   private readonly keys: KeyList = new KeyList();
 
-  constructor(catalog: CommandCatalog, config: Config, log: UsersLog) {
+  /** Without `readsConfig` there is only the default user, until the control log brings more. */
+  constructor(catalog: CommandCatalog, config: Config, log: UsersLog, readsConfig = true) {
     this.catalog = catalog;
     this.config = config;
     this.log = log;
     this.initial = this.apply(DEFAULT_USER, FREE);
+    if (!readsConfig) return;
     const password = config.text("requirepass");
     if (password !== "") this.setDefaultPassword(password);
     const users = config.text("aclfile") === "" ? this.readDirective() : this.readFile();

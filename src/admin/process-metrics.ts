@@ -1,4 +1,5 @@
 /** Metrics of the process, its settings and its memory. */
+
 import { openFilesMax } from "../env/process/process-limits.ts";
 import { SPAN_BYTES } from "../limits.ts";
 import {
@@ -8,6 +9,7 @@ import {
   H_SPANS_PEAK,
   H_SPANS_USED,
 } from "../memory/layout.ts";
+import { ThreadLoads } from "../observe/thread-loads.ts";
 import { type Metric, many, single } from "./metric.ts";
 
 export const PROCESS_ROWS: readonly Metric[] = [
@@ -60,8 +62,11 @@ export const PROCESS_ROWS: readonly Metric[] = [
   single("gauge", "zerohop_uptime_in_seconds", "Seconds since the start.", ({ source }) =>
     Math.floor((source.clock.unixMs - source.startedMs) / 1000),
   ),
-  single("gauge", "zerohop_threads", "Threads that run commands.", ({ source }) => {
+  single("gauge", "zerohop_threads", "Threads that may run commands.", ({ source }) => {
     return source.shared.threads;
+  }),
+  single("gauge", "zerohop_threads_running", "Of those, the ones that run now.", ({ source }) => {
+    return new ThreadLoads(source.shared.loads).running;
   }),
   single("gauge", "zerohop_shards", "Locks over ranges of slots.", ({ shards }) => shards.length),
   single("gauge", "zerohop_shard_owners", "Owners' ports.", ({ owners }) => owners.length),

@@ -194,6 +194,7 @@ export type Server = {
   readonly thread: number;
   /** As many as there may be. */
   readonly threads: number;
+  readonly loads: { readonly running: number };
   readonly shards: number;
   readonly status: ServerStatus;
   /** The plain port, 0 if there is none. */

@@ -5,6 +5,7 @@
 
 import { existsSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { Random } from "../base/random.ts";
 import { COMMAND_NAMES } from "../commands/names.ts";
 import { CommandNames } from "../commands/renames.ts";
 import type { Config } from "../config/config.ts";
@@ -15,8 +16,9 @@ import { applyOomScore } from "../config/oom-score.ts";
 import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
+import { watchBundles } from "../env/process/bundle-watch.ts";
 import { systemOomScore } from "../env/process/oom-score.ts";
-import { isChecked, processInfo } from "../env/process/process-info.ts";
+import { isChecked, processInfo, shuffleSeed } from "../env/process/process-info.ts";
 import { addressSpaceLeft, openFilesMax } from "../env/process/process-limits.ts";
 import { shareWithThreads } from "../env/process/process-wide.ts";
 import { exitDespiteLookups } from "../env/process/prompt-exit.ts";
@@ -48,8 +50,15 @@ import { type Bootstrapped, bootstrap, lockFiles, StartError } from "../node/boo
 import { planMember } from "../node/member.ts";
 import { BindError } from "../server/threads/listeners.ts";
 import { logo } from "../server/threads/logo.ts";
+import { SAMPLE_MS, Scaler } from "../server/threads/scaler.ts";
 import { type Chunks, firstChunk, type SharedState } from "../server/threads/shared-state.ts";
-import { type AdminPort, type AdminView, Supervisor } from "../server/threads/supervisor.ts";
+import { SHUFFLE_MS, Shuffler } from "../server/threads/shuffler.ts";
+import {
+  type AdminPort,
+  type AdminView,
+  type Plan,
+  Supervisor,
+} from "../server/threads/supervisor.ts";
 import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
 import { COMMANDS_VERSION, REDIS_VERSION, VERSION } from "../version.ts";
 
@@ -175,6 +184,17 @@ function logWildcards(config: Config): void {
 
 function threadsOf(config: Config): number {
   return hasFastPath() ? config.threads : 1;
+}
+
+/** Null if all threads start at once. */
+function scalingOf(config: Config): Plan["scaling"] {
+  const most = threadsOf(config);
+  // Under `ulimit -v`, V8 would end the process if the heap had taken a late thread's addresses.
+  const isFixed = most === 1 || config.owners > 0 || Number.isFinite(addressSpaceLeft());
+  if (isFixed || config.text("threads") !== "auto") return null;
+  const seed = shuffleSeed();
+  if (seed === null) return { policy: new Scaler(most), ms: SAMPLE_MS };
+  return { policy: new Shuffler(most, new Random(seed)), ms: SHUFFLE_MS };
 }
 
 /** Locks the node's files, and allocates the memory that threads share beside the heap. */
@@ -397,6 +417,8 @@ export async function main(bundles: Bundles): Promise<void> {
     shared,
     chunks,
     threadUrl: bundles.url("thread.cjs"),
+    scaling: scalingOf(config),
+    isReplaced: watchBundles(["thread.cjs", "engine.cjs"].map(bundles.url)),
     renames: names.renames(),
     spareDescriptors: places.most - config.maxclients,
     isPortable: !hasFastPath(),

@@ -15,12 +15,14 @@
  *   856 text: name of the user
  *   992 8 i32: see `ClientCounts`   1024 3 f64: see `ClientTotals`
  *   1048 i32 index in TRACKING      1052 u32 id and i32 row of its redirect target; id 0 none
+ *   1060 5 i32 of `client-moves.ts`, which also marks a moving client in the first word
  *
  * A reader may see a row in the middle of a change; it checks the id before and after.
  */
 
 import { cString, latin1, writeLatin1 } from "../base/bytes.ts";
 import { FLAG_BLOCKED, FLAG_CLOSING, FLAG_NO_EVICT, FLAG_UNBLOCKED } from "./client-flags.ts";
+import { ClientMoves, THREAD_BITS } from "./client-moves.ts";
 
 export const ROW_BYTES = 1088;
 /** Bytes that a client takes at rest: its row, and what `npm run bench -- rest` finds beside it. */
@@ -67,6 +69,7 @@ const COUNTS = 8;
 const TOTALS_AT = 1024;
 const TOTALS = 3;
 const TRACKING_AT = 1048;
+const MOVE_AT = 1060;
 /** What a client tracks: nothing, the keys it reads, those except for its own changes, prefixes. */
 const TRACKING = [null, "keys", "noloop", "prefixes"] as const;
 /** What counts more than this is shown as this. */
@@ -143,6 +146,7 @@ export function clientTableBytes(rows: number): number {
 
 export class ClientTable {
   readonly rows: number;
+  readonly moves: ClientMoves;
   private readonly i32: Int32Array;
   private readonly f64: Float64Array;
   private readonly u8: Uint8Array;
@@ -154,6 +158,7 @@ export class ClientTable {
     this.i32 = new Int32Array(buffer);
     this.f64 = new Float64Array(buffer);
     this.u8 = new Uint8Array(buffer);
+    this.moves = new ClientMoves(this.i32, (row) => this.word(row), MOVE_AT >> 2);
     this.hint = Math.floor((this.rows / threads) * thread);
   }
 
@@ -201,6 +206,7 @@ export class ClientTable {
       this.i32[at + 1] = ~0;
       this.i32[at + (EVICTED_AT >> 2)] = 0;
       this.i32[at + (BLOCK_AT >> 2)] = 0;
+      this.moves.unpin(row);
       return row;
     }
     return -1;
@@ -236,7 +242,7 @@ export class ClientTable {
     this.f64[(base + 16) >> 3] = client.createdMs;
     this.i32[(base + 56) >> 2] = client.owner;
     this.i32[(base + DESCRIPTOR_AT) >> 2] = client.descriptor;
-    this.u8.fill(0, base + COUNTS_AT, base + ROW_BYTES);
+    this.u8.fill(0, base + COUNTS_AT, base + MOVE_AT);
     this.setState(client);
     this.setUse(client.row, client.createdMs, client.command, 0, 0, 0, 0);
     Atomics.store(this.i32, (base >> 2) + 1, ~client.id);
@@ -331,7 +337,17 @@ export class ClientTable {
 
   /** -1 for a free row. */
   threadOf(row: number): number {
-    return this.i32[this.word(row)]! - 1;
+    return (this.i32[this.word(row)]! & THREAD_BITS) - 1;
+  }
+
+  /** True if this client is on that thread, and not moving. */
+  isOn(thread: number, { id, row }: { readonly id: number; readonly row: number }): boolean {
+    const at = this.word(row);
+    return this.i32[at] === thread + 1 && this.f64[(at >> 1) + 1] === id;
+  }
+
+  setDescriptor(row: number, descriptor: number): void {
+    this.i32[this.word(row) + (DESCRIPTOR_AT >> 2)] = descriptor;
   }
 
   /** A view of the row's totals. */
@@ -365,7 +381,7 @@ export class ClientTable {
     if (this.i32[at] === 0 || id === 0) return null;
     const client: ClientRow = {
       row,
-      thread: this.i32[at]! - 1,
+      thread: this.threadOf(row),
       id,
       createdMs: this.f64[(base + 16) >> 3]!,
       lastMs: this.f64[(base + 24) >> 3]!,
@@ -429,7 +445,7 @@ export class ClientTable {
       sizes.push({
         row,
         id,
-        thread: this.i32[at]! - 1,
+        thread: this.threadOf(row),
         bytes:
           this.i32[at + 12]! +
           this.i32[at + 13]! +
@@ -540,7 +556,7 @@ export class ClientTable {
     for (let row = 0; row < this.rows; row++) {
       const at = this.word(row);
       if (this.f64[(at >> 1) + 1] !== id) continue;
-      const thread = this.i32[at]! - 1;
+      const thread = this.threadOf(row);
       const word = at + (BLOCK_AT >> 2);
       const blocked = Atomics.load(this.i32, word);
       // Another client may have come to this row meanwhile.

@@ -209,6 +209,11 @@ const TABLE = {
   eventloop_commands_max: {},
   eventloop_cycles_per_sec: { kind: "state" },
   eventloop_usec_per_sec: { kind: "state" },
+  moved_clients: {
+    counter: "moved_clients_total",
+    help: "Clients that the thread has taken from another.",
+    perThread: true,
+  },
   connections_current: {
     gauge: "connected_clients",
     help: "Clients connected now.",

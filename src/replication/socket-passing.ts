@@ -3,18 +3,16 @@
  * on first use, and the replica's details go by mail. Either may arrive first.
  */
 import type { ReplicaOptions, WantedPart } from "../commands/server/replication-host.ts";
+import { errorText } from "../env/config-host.ts";
 import {
+  connectToHub,
   HandleHub,
-  type HandleSender,
+  type HandlePipe,
   PASS_CONNECTION,
-  receiveHandles,
   type Ticket,
 } from "../env/sockets/handle-pipe.ts";
 import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
 import type { RpcClient, RpcServer, Topic } from "../server/threads/rpc.ts";
-
-/** The range of connection numbers that a pipe can carry. */
-const NUMBERS = 1 << 15;
 
 export type NewReplica = {
   readonly wanted: WantedPart | null;
@@ -25,15 +23,15 @@ export type NewReplica = {
 
 type Numbered = NewReplica & { readonly number: number };
 
-const PIPE: Topic<Ticket, null> = { name: "replica-pipe" };
+const PIPE: Topic<null, Ticket | null> = { name: "replica-pipe" };
 const REPLICA: Topic<Numbered, null> = { name: "replica" };
 
 /** The sending end, on any thread except the journal's. */
 export class SocketSender {
   private readonly journal: RpcClient;
-  private sender: HandleSender | null = null;
-  private hub: HandleHub | null = null;
-  private readonly early: (() => void)[] = [];
+  private pipe: HandlePipe | null = null;
+  /** Sends that wait for the pipe, which is being opened while there are any. */
+  private readonly early: ((pipe: HandlePipe | null) => void)[] = [];
   private sent = 0;
 
   constructor(journal: RpcClient) {
@@ -42,21 +40,28 @@ export class SocketSender {
 
   /** Calls `done` once the handle may be closed here. */
   send(handle: AcceptedHandle, replica: NewReplica, done: () => void): void {
-    const number = ++this.sent % NUMBERS;
-    const send = (): void => this.sender!.send(PASS_CONNECTION, number, handle, done);
-    if (this.hub === null) this.open();
-    this.journal.ask(REPLICA, { ...replica, number }, () => {});
-    if (this.sender === null) this.early.push(send);
-    else send();
+    const number = ++this.sent;
+    const send = (pipe: HandlePipe | null): void => {
+      if (pipe === null) {
+        done();
+        return;
+      }
+      this.journal.ask(REPLICA, { ...replica, number }, () => {});
+      pipe.send(PASS_CONNECTION, number, handle, done);
+    };
+    if (this.pipe !== null) send(this.pipe);
+    else if (this.early.push(send) === 1) this.open();
   }
 
   private open(): void {
-    this.hub = new HandleHub((sender) => {
-      this.sender = sender;
-      for (const send of this.early.splice(0)) send();
+    const opened = (pipe: HandlePipe | null): void => {
+      this.pipe = pipe;
+      for (const send of this.early.splice(0)) send(pipe);
+    };
+    this.journal.ask(PIPE, null, (ticket) => {
+      if (ticket === null) opened(null);
+      else connectToHub(ticket, opened, () => opened(null));
     });
-    const { path, token } = this.hub.ticket;
-    this.journal.ask(PIPE, { path, token }, () => {});
   }
 }
 
@@ -77,13 +82,18 @@ export function receiveReplicas(
     if (handle === null) failed("too many open files");
     else received(handle, replica);
   };
-  rpcServer.on(PIPE, (ticket, answer, thread) => {
+  rpcServer.on(PIPE, (_, answer, thread) => {
     const arrived = (_kind: number, number: number, handle: AcceptedHandle | null): void => {
       handles.set(`${thread} ${number}`, handle);
       match(`${thread} ${number}`);
     };
-    receiveHandles(ticket, arrived, failed);
-    answer(null);
+    try {
+      const { path, token } = new HandleHub((pipe) => (pipe.onHandle = arrived)).ticket;
+      answer({ path, token });
+    } catch (error) {
+      failed(errorText(error));
+      answer(null);
+    }
   });
   rpcServer.on(REPLICA, (replica, answer, thread) => {
     replicas.set(`${thread} ${replica.number}`, replica);

@@ -23,6 +23,7 @@ import { keepingEvents, type NoteRing } from "../observe/note-ring.ts";
 import type { ReplicationStatus } from "../observe/replication-status.ts";
 import { portRow, threadOfRow } from "../observe/rows.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
+import type { ThreadLoads } from "../observe/thread-loads.ts";
 import { Reply } from "../protocol/reply.ts";
 import { ClusterMap } from "../topology/cluster-map.ts";
 import { GroupMap } from "../topology/group-map.ts";
@@ -37,6 +38,7 @@ import type { ControlLog } from "./threads/control-log.ts";
 export type ContextParts = {
   readonly thread: number;
   readonly threads: number;
+  readonly loads: ThreadLoads;
   readonly store: Store;
   readonly commands: CommandTable;
   readonly config: Config;
@@ -67,6 +69,7 @@ export type ContextParts = {
 export class ThreadContext implements Server {
   readonly thread: number;
   readonly threads: number;
+  readonly loads: ThreadLoads;
   readonly shards: number;
   readonly store: Store;
   readonly commands: CommandTable;
@@ -124,6 +127,7 @@ export class ThreadContext implements Server {
   constructor(parts: ContextParts) {
     this.thread = parts.thread;
     this.threads = parts.threads;
+    this.loads = parts.loads;
     this.shards = parts.store.shards;
     this.store = parts.store;
     this.commands = parts.commands;

@@ -58,7 +58,7 @@ export function serverHosting(loop: EventLoop): Hosting {
       loop.after(ms, again);
       return true;
     },
-    helpers: ({ threads }) => threads - 1,
+    helpers: ({ loads }) => loads.running - 1,
     parkWriters({ gate }, settings, isOn) {
       gate.hold(JOURNAL_FULL, isOn);
       settings.updateSlowPath();

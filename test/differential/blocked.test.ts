@@ -222,7 +222,7 @@ async function untilAlone(server: Server): Promise<void> {
   client.close();
 }
 
-for (const threads of [1, 4]) {
+for (const threads of [1, 4, "shuffled"]) {
   describe(`blocked clients with ${threads} threads are Redis's`, needs("redis-8"), () => {
     let oracle: Server;
     let subject: Server;

@@ -23,7 +23,7 @@ const SETTINGS = [
   ["CONFIG", "SET", "rdbcompression", "no"],
 ];
 
-for (const threads of [1, 4]) {
+for (const threads of [1, 4, "shuffled"]) {
   describe(`random commands with ${threads} threads`, needs("redis-8"), () => {
     let oracle: Server;
     let subject: Server;

@@ -10,7 +10,7 @@ import { converse, converseInParts, encodeCommand, type RespClient } from "../su
 import { type Server, startReference, startZeroHop } from "../support/servers.ts";
 import { CUT_CONVERSATIONS, ODD_CONVERSATIONS } from "./corpus/protocol.ts";
 
-for (const threads of [1, 4]) {
+for (const threads of [1, 4, "shuffled"]) {
   describe(`the wire with ${threads} threads is Redis's`, needs("redis-8"), () => {
     let oracle: Server;
     let subject: Server;

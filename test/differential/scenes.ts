@@ -59,7 +59,7 @@ export function testScenes(
   scenes: readonly Scene[],
   protocols: readonly number[] = [2, 3],
 ): void {
-  for (const threads of [1, 4]) {
+  for (const threads of [1, 4, "shuffled"]) {
     describe(`${about} with ${threads} threads`, needs("redis-8"), () => {
       let oracle: Server;
       let subject: Server;

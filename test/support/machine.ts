@@ -1,5 +1,7 @@
 /** Models of the machines that users have. `machine-preload.ts` makes Node see them. */
 import path from "node:path";
+import { testThreads } from "./environment.ts";
+import { testSeed } from "./random.ts";
 
 export type Machine = {
   readonly processors?: number;
@@ -18,6 +20,20 @@ export function onMachine(machine: Machine): NodeJS.ProcessEnv {
     NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} --require ${preload}`,
     ZEROHOP_TEST_MACHINE: JSON.stringify(machine),
   };
+}
+
+/**
+ * The `threads` directive and the environment for a test that asks for these threads. With
+ * "shuffled", threads start and end and sessions move between them at random.
+ */
+export function threading<Asked>(
+  asked: Asked,
+  seed: number = testSeed(1),
+): { threads: Asked | string; environment: NodeJS.ProcessEnv } {
+  const threads = testThreads(asked);
+  if (threads !== "shuffled") return { threads, environment: {} };
+  const environment = { ...onMachine({ processors: 4 }), ZEROHOP_SHUFFLE: String(seed) };
+  return { threads: "auto", environment };
 }
 
 /** As from `docker run -m`: a memory limit, and all processors of the host. */

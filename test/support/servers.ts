@@ -13,7 +13,8 @@ import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { launch as launchServer } from "../../src/env/process/launch.ts";
 import { executable } from "./build.ts";
-import { expectsRing, requireTool, subjectRedis, testThreads } from "./environment.ts";
+import { expectsRing, requireTool, subjectRedis } from "./environment.ts";
+import { threading } from "./machine.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";
 import { type Address, deferred, RespClient, within } from "./resp.ts";
 
@@ -183,15 +184,15 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
   const node = launch.node ?? process.execPath;
   const command = program === undefined ? [] : [...before, node];
   // With `auto`, a small machine may serve all of a test's clients on one thread.
-  const threads = testThreads(options["threads"] ?? availableParallelism());
+  const { threads, environment } = threading(options["threads"] ?? availableParallelism());
   const started = await startProcess(
     program ?? node,
     [...command, main, ...(launch.configFile === undefined ? [] : [launch.configFile])],
     launch.configFile === undefined ? { ...withPort, threads } : withPort,
     // Earlier releases know fewer values.
     launch.entry !== undefined && process.env["ZEROHOP_IO"] === "libuv"
-      ? { ...launch.environment, ZEROHOP_IO: "auto" }
-      : launch.environment,
+      ? { ...environment, ...launch.environment, ZEROHOP_IO: "auto" }
+      : { ...environment, ...launch.environment },
   );
   if (Object.keys(launch).length === 0) assertIoPath(started);
   return new Server(started, addressOf(started, options));

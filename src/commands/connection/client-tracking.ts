@@ -51,6 +51,8 @@ function readRedirect(session: Session, args: Args, i: number, options: Options)
   if (id === null) return NOT_AN_INTEGER;
   const [client] = session.server.clients.list([id]);
   if (client === undefined) return "ERR The client ID you want redirect to does not exist";
+  // Invalidations are queued for the target's thread.
+  session.server.clients.moves.pin(client.row);
   options.redirect = { id, thread: client.thread, row: client.row };
   return null;
 }

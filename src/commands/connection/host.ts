@@ -54,7 +54,7 @@ export type ClientsHost = {
   pauseClients(ms: number, isAll: boolean): void;
   unpauseClients(): void;
   /** Has the client closed by its thread. It is killed in the table of clients. */
-  closeKilled(client: ClientPlace): void;
+  closeKilled(client: { readonly id: number; readonly row: number }): void;
   /** Has the client answered by its thread. That is asked for in the table of clients. */
   endBlock(client: ClientPlace): void;
   /** Sends a blocked client its finished reply, at `position` among the pending events. */

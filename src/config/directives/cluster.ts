@@ -184,7 +184,7 @@ export const CORES: readonly DirectiveSpec[] = [
     default: "auto",
     set: "fixed",
     summary:
-      "Threads that serve clients, of which at most 127 run; auto is one for each usable processor, as far as a memory limit allows.",
+      "Threads that serve clients, of which at most 127 run; auto starts them as the load grows, up to one for each usable processor and as far as a memory limit allows.",
   },
   {
     name: "shards",

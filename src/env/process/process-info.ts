@@ -21,3 +21,14 @@ export function processInfo(): ProcessInfo {
 export function isChecked(): boolean {
   return process.env["ZEROHOP_CHECK"] === "1";
 }
+
+/** The seed in `ZEROHOP_SHUFFLE`, or null; see server/threads/shuffler.ts. */
+export function shuffleSeed(): string | null {
+  return process.env["ZEROHOP_SHUFFLE"] || null;
+}
+
+/** CPU time of all threads so far. */
+export function cpuMs(): number {
+  const { system, user } = process.cpuUsage();
+  return (system + user) / 1000;
+}

@@ -10,7 +10,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
-import { HandleHub, type HandleSender, PASS_CONNECTION, receiveHandles } from "./handle-pipe.ts";
+import { connectToHub, HandleHub, type HandlePipe, PASS_CONNECTION } from "./handle-pipe.ts";
 import { listenTcp } from "./listen.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
 
@@ -21,12 +21,13 @@ const TEXT = { encoding: "utf8" } as const;
 type Arrival = { kind: number; owner: number; handle: AcceptedHandle | null };
 
 /** Both ends of a pipe, here in one thread. */
-function makePipe(arrived: (arrival: Arrival) => void): Promise<HandleSender> {
+function makePipe(arrived: (arrival: Arrival) => void): Promise<HandlePipe> {
   return new Promise((resolve, reject) => {
     const hub = new HandleHub(resolve);
     const received = (kind: number, owner: number, handle: AcceptedHandle | null): void =>
       arrived({ kind, owner, handle });
-    receiveHandles(hub.ticket, received, (reason) => reject(new Error(reason)));
+    const connected = (pipe: HandlePipe): void => void (pipe.onHandle = received);
+    connectToHub(hub.ticket, connected, (reason) => reject(new Error(reason)));
   });
 }
 
@@ -78,9 +79,7 @@ test("a pipe has a name of its own and leaves nothing on disk", () => {
 test("a receiver whose hub is gone is told, and throws nothing", async () => {
   const hub = new HandleHub(() => {});
   hub.close();
-  const reason = await new Promise<string>((failed) =>
-    receiveHandles(hub.ticket, () => {}, failed),
-  );
+  const reason = await new Promise<string>((failed) => connectToHub(hub.ticket, () => {}, failed));
   assert.match(reason, /^cannot connect to the acceptor: E[A-Z]+$/);
 });
 
@@ -170,7 +169,7 @@ test("a peer without the token gets nothing, and does not take the thread's plac
   assert.equal(senders, 0);
   await new Promise<void>((resolve) => {
     connected = resolve;
-    receiveHandles(hub.ticket, () => {}, assert.fail);
+    connectToHub(hub.ticket, () => {}, assert.fail);
   });
   await silentClosed;
   assert.equal(senders, 1);

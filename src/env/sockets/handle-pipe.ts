@@ -3,10 +3,11 @@
  * processes: the receiver gets a descriptor of its own, so no two threads ever hold the same one.
  * Node offers this only between processes; its internal pipe handles do it within one as well.
  *
- * A message is 3 bytes with one handle: kind, and owner + 1 (u16, 0 for the plain port). Its
- * receipt is one byte. Until then the sender keeps its handle: some versions of macOS close the
- * connection otherwise, and it can be recalled from a thread that has stopped reading. A shared
- * count of the messages that either end has claimed decides who has it.
+ * Both ends send. A message is 7 bytes with one handle: its kind, and a tag (i48) such as the owner
+ * of the port. Its receipt is a message of kind 0. Until then the sender keeps its handle: some
+ * versions of macOS close the connection otherwise, and the hub's end can recall it from a thread
+ * that has stopped reading. A shared count of the messages that either end has claimed decides who
+ * has it.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,14 +17,18 @@ import { type ListeningHandle, listenPath } from "./listen.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
 import { binding, lastRead, lastWriteWasAsync, newWriteRequest } from "./stream-binding.ts";
 
+const RECEIPT = 0;
 export const PASS_CONNECTION = 1;
 export const PASS_UNIX_CONNECTION = 2;
 export const PASS_LISTENER = 3;
 export const PASS_TLS_CONNECTION = 4;
 export const PASS_HTTP_CONNECTION = 5;
 export const PASS_HTTPS_CONNECTION = 6;
+/** The tag is the ticket of a move: see `observe/client-moves.ts`. */
+export const PASS_SESSION = 7;
 
-const MESSAGE_BYTES = 3;
+const TAG_BYTES = 6;
+const MESSAGE_BYTES: number = 1 + TAG_BYTES;
 const TOKEN_BYTES = 16;
 const TOKEN_CHARS = 2 * TOKEN_BYTES;
 const BACKLOG = 128;
@@ -36,7 +41,7 @@ type PipeHandle = AcceptedHandle & {
   readStop(): number;
   unref(): void;
   pendingHandle: AcceptedHandle | null;
-  onread: (this: PipeHandle, data: ArrayBuffer | undefined) => void;
+  onread: () => void;
   writeLatin1String(request: object, text: string, handle?: AcceptedHandle): number;
 };
 
@@ -56,46 +61,93 @@ export type Ticket = {
 /** Gets the sender's handle back: to be closed, unless it was recalled. */
 export type Returned = (wasRecalled: boolean) => void;
 
+/** Gets null for a handle that the system had no descriptor for. */
+export type Received = (kind: number, tag: number, handle: AcceptedHandle | null) => void;
+
 type Send = {
   readonly kind: number;
-  readonly owner: number;
+  readonly tag: number;
   readonly handle: AcceptedHandle;
   readonly returned: Returned;
 };
 
-/** The sending end, one per receiving thread. */
-export class HandleSender {
+function messageText(kind: number, tag: number): string {
+  const bytes = Buffer.alloc(MESSAGE_BYTES, kind);
+  bytes.writeIntLE(tag, 1, TAG_BYTES);
+  return bytes.toString("latin1");
+}
+
+const RECEIPT_TEXT: string = messageText(RECEIPT, 0);
+
+/** One end of a pipe between two threads. */
+export class HandlePipe {
   /** Most handles in the pipe at once: each has a descriptor at both ends until its receipt. */
   window: number = Number.POSITIVE_INFINITY;
   /** Called when a handle leaves the queue, before the other end can have it. */
   onDequeue: () => void = () => {};
+  onHandle: Received = (_kind, _tag, handle) => handle?.close();
+  /** The other end has closed, and this one with it. */
+  onEnd: () => void = () => {};
   private queue: Send[] = [];
-  private readonly pipe: PipeHandle;
-  /** Keeps the descriptor that the pipe was opened on. */
-  private readonly accepted: AcceptedHandle;
+  private pipe: PipeHandle | null;
+  /** Of the messages that this end sends, and of those that it receives. */
   private readonly claims: Int32Array;
+  private readonly peerClaims: Int32Array;
   /** Sends that wait for their receipts, oldest first; null for one that was recalled. */
   private readonly unconfirmed: (Returned | null)[] = [];
-  /** Counts of messages, which wrap as `claims` does. */
+  /** Counts of messages, which wrap as the claims do. */
   private confirmed = 0;
   private written = 0;
+  private received = 0;
 
-  constructor(accepted: AcceptedHandle, claims: Int32Array) {
-    const { Pipe, constants } = binding("pipe_wrap") as PipeBinding;
-    this.accepted = accepted;
+  /** `pipe` is connected. */
+  constructor(pipe: PipeHandle, claims: Int32Array, peerClaims: Int32Array) {
+    this.pipe = pipe;
     this.claims = claims;
-    this.pipe = new Pipe(constants.IPC);
-    const status = this.pipe.open(accepted.fd ?? -1);
-    if (status !== 0) throw new Error(`cannot open the pipe to a thread: ${status}`);
-    this.pipe.onread = (data) => {
-      // After the end of the pipe no receipt will come.
-      const received = this.unconfirmed.splice(0, data?.byteLength ?? Infinity);
-      this.confirmed = (this.confirmed + received.length) | 0;
-      for (const returned of received) returned?.(false);
-      this.fillWindow();
+    this.peerClaims = peerClaims;
+    // libuv goes on reading only while reads fill the buffer. With a larger one, a busy thread
+    // would take one connection in each turn of its event loop.
+    const bytes = Buffer.alloc(MESSAGE_BYTES);
+    pipe.useUserBuffer(bytes);
+    pipe.onread = () => {
+      const handle = pipe.pendingHandle ?? null;
+      pipe.pendingHandle = null;
+      const length = lastRead();
+      if (length < 0) this.close();
+      else if (length > 0) this.take(bytes[0]!, bytes.readIntLE(1, TAG_BYTES), handle);
     };
-    this.pipe.readStart();
-    this.pipe.unref();
+    pipe.readStart();
+    pipe.unref();
+  }
+
+  private take(kind: number, tag: number, handle: AcceptedHandle | null): void {
+    if (kind === RECEIPT) {
+      this.confirmed = (this.confirmed + 1) | 0;
+      this.unconfirmed.shift()?.(false);
+      this.fillWindow();
+      return;
+    }
+    const before = this.received;
+    this.received = (before + 1) | 0;
+    const isClaimed = Atomics.compareExchange(this.peerClaims, 0, before, this.received) === before;
+    writeText(this.pipe!, RECEIPT_TEXT);
+    if (isClaimed || kind === PASS_LISTENER) this.onHandle(kind, tag, handle);
+    else handle?.close();
+  }
+
+  /** No receipt will come any more. */
+  close(): void {
+    if (this.pipe === null) return;
+    this.pipe.close();
+    this.pipe = null;
+    for (const returned of this.unconfirmed.splice(0)) returned?.(false);
+    this.fillWindow();
+    this.onEnd();
+  }
+
+  /** A handle that is sent now need not wait. */
+  get hasRoom(): boolean {
+    return this.unconfirmed.length < this.window;
   }
 
   get isIdle(): boolean {
@@ -107,27 +159,26 @@ export class HandleSender {
     return this.queue.length;
   }
 
-  send(kind: number, owner: number, handle: AcceptedHandle, returned: Returned): void {
-    this.queue.push({ kind, owner, handle, returned });
+  send(kind: number, tag: number, handle: AcceptedHandle, returned: Returned): void {
+    this.queue.push({ kind, tag, handle, returned });
     this.fillWindow();
   }
 
   private fillWindow(): void {
-    while (this.queue.length > 0 && this.unconfirmed.length < this.window) {
+    while (this.queue.length > 0 && this.hasRoom) {
       const send = this.queue.shift()!;
       this.onDequeue();
       this.write(send);
     }
   }
 
-  private write({ kind, owner, handle, returned }: Send): void {
+  private write({ kind, tag, handle, returned }: Send): void {
     const request = newWriteRequest();
     request.oncomplete = () => {
       this.written = (this.written + 1) | 0;
     };
     request.handle = this.pipe;
-    const text = String.fromCharCode(kind, (owner + 1) & 0xff, (owner + 1) >> 8);
-    if (this.pipe.writeLatin1String(request, text, handle) !== 0) {
+    if (this.pipe?.writeLatin1String(request, messageText(kind, tag), handle) !== 0) {
       returned(false);
       return;
     }
@@ -156,16 +207,14 @@ export class HandleSender {
     unconfirmed.fill(null, from, to);
     return recalled;
   }
-
-  /** The descriptor of `accepted` ends with the process. */
-  get descriptor(): number {
-    return this.accepted.fd ?? -1;
-  }
 }
 
 /**
- * Where one thread connects its receiving end. On Linux the name is in the abstract space, where
+ * Where one thread connects its end. On Linux the name is in the abstract space, where
  * any local user can connect, so a peer must first send a token that never leaves the process.
+ *
+ * The hub's thread must last as long as the process. Its end has two handles on one descriptor,
+ * since an accepted handle cannot pass others, and a thread that ends would close both.
  */
 export class HandleHub {
   readonly path: string;
@@ -175,14 +224,14 @@ export class HandleHub {
   private readonly strangers = new Set<PipeHandle>();
 
   /** Calls `connected` once. Throws the system's error. */
-  constructor(connected: (sender: HandleSender) => void) {
+  constructor(connected: (pipe: HandlePipe) => void) {
     const token = randomHex(TOKEN_BYTES);
     this.path = hubPath(`zerohop-${process.pid}-${randomHex(6)}`);
     this.ticket = { token, path: this.path, claims: new Int32Array(new SharedArrayBuffer(4)) };
     this.listener = listenPath(this.path, BACKLOG, (handle) =>
       this.authenticate(handle as PipeHandle, token, () => {
         this.close();
-        connected(new HandleSender(handle, this.ticket.claims));
+        connected(new HandlePipe(reopen(handle), this.ticket.claims, new Int32Array(1)));
       }),
     );
   }
@@ -190,9 +239,13 @@ export class HandleHub {
   private authenticate(peer: PipeHandle, token: string, passed: () => void): void {
     let given = "";
     this.strangers.add(peer);
-    peer.onread = (data) => {
-      if (data !== undefined) given += Buffer.from(data).toString("latin1");
-      if (data !== undefined && given.length < TOKEN_CHARS) return;
+    // A message may follow the token, and a read that ran into it would lose its handle.
+    const bytes = Buffer.alloc(TOKEN_CHARS);
+    peer.useUserBuffer(bytes);
+    peer.onread = () => {
+      const length = lastRead();
+      given += bytes.toString("latin1", 0, Math.max(0, length));
+      if (length >= 0 && given.length < TOKEN_CHARS) return;
       peer.readStop();
       this.strangers.delete(peer);
       if (given === token) passed();
@@ -208,6 +261,14 @@ export class HandleHub {
   }
 }
 
+function reopen(accepted: AcceptedHandle): PipeHandle {
+  const { Pipe, constants } = binding("pipe_wrap") as PipeBinding;
+  const pipe = new Pipe(constants.IPC);
+  const status = pipe.open(accepted.fd ?? -1);
+  if (status !== 0) throw new Error(`cannot open the pipe to a thread: ${status}`);
+  return pipe;
+}
+
 function writeText(pipe: PipeHandle, text: string): void {
   const request = newWriteRequest();
   request.oncomplete = () => {};
@@ -221,48 +282,28 @@ function hubPath(name: string): string {
 }
 
 /**
- * The receiving end: connects to the hub and calls `received` with each handle, or with null for
- * one that the system had no descriptor for. Calls `failed` if it cannot connect: the hub is gone
- * where the start has failed meanwhile.
+ * Connects to a hub. Calls `failed` if it cannot: the hub is gone where the start has failed
+ * meanwhile.
  */
-export function receiveHandles(
+export function connectToHub(
   { claims = new Int32Array(1), path, token }: Ticket,
-  received: (kind: number, owner: number, handle: AcceptedHandle | null) => void,
+  connected: (pipe: HandlePipe) => void,
   failed: (reason: string) => void,
 ): void {
   const { Pipe, PipeConnectWrap, constants } = binding("pipe_wrap") as PipeBinding;
   const pipe = new Pipe(constants.IPC);
   const request = new PipeConnectWrap();
-  // libuv goes on reading only while reads fill the buffer. With a larger one, a busy thread would
-  // take one connection in each turn of its event loop.
-  const bytes = new Uint8Array(MESSAGE_BYTES);
-  pipe.useUserBuffer(bytes);
-  let count = 0;
-  pipe.onread = function () {
-    const handle = this.pendingHandle;
-    this.pendingHandle = null;
-    if (lastRead() <= 0) return;
-    const owner = ((bytes[1] ?? 0) | ((bytes[2] ?? 0) << 8)) - 1;
-    const kind = bytes[0] ?? 0;
-    const before = count;
-    count = (count + 1) | 0;
-    const isClaimed = Atomics.compareExchange(claims, 0, before, count) === before;
-    writeText(pipe, "+");
-    if (isClaimed || kind === PASS_LISTENER) received(kind, owner, handle);
-    else handle?.close();
-  };
-  const connected = (status: number): void => {
+  request.oncomplete = (status) => {
     if (status !== 0) {
+      pipe.close();
       failed(`cannot connect to the acceptor: ${getSystemErrorName(status)}`);
       return;
     }
     writeText(pipe, token);
-    pipe.readStart();
-    pipe.unref();
+    connected(new HandlePipe(pipe, new Int32Array(1), claims));
   };
-  request.oncomplete = connected;
   const status = pipe.connect(request, path);
-  if (status !== 0) connected(status);
+  if (status !== 0) request.oncomplete(status);
 }
 
 /**

@@ -3,6 +3,7 @@
  */
 import { RdbFileReader } from "../../rdb/file.ts";
 import type { Locked } from "../../server/dispatch/barrier.ts";
+import type { SharedLoad } from "../../server/threads/control-entry.ts";
 import { atOnce, type JournalDeps } from "../log/journal-deps.ts";
 import { KeyDelay } from "../snapshot/key-delay.ts";
 import { BatchLoader } from "./batch-loader.ts";
@@ -34,13 +35,15 @@ export class RdbConsumer implements FileConsumer {
   private readonly delay: KeyDelay;
   private mayShare: boolean;
   private batches: BatchLoader | null = null;
+  /** The shared load, and how many threads ran when it was last announced. */
+  private announced: { readonly load: SharedLoad; readonly threads: number } | null = null;
 
   constructor(parts: JournalDeps, loader: RdbLoader, locked: Locked) {
     this.loader = loader;
     this.locked = locked;
     this.parts = parts;
     this.delay = new KeyDelay(parts, "key-load-delay");
-    this.mayShare = parts.hosting.helpers(parts.context) > 0 && locked !== atOnce;
+    this.mayShare = locked !== atOnce;
   }
 
   get isDone(): boolean {
@@ -67,7 +70,8 @@ export class RdbConsumer implements FileConsumer {
     };
     const run = (): void => {
       const size = Math.max(this.taken, files.get("loading_bytes"));
-      loader.stopsAtKey = this.mayShare && size >= SHARED_FROM_BYTES;
+      const hasHelpers = this.parts.hosting.helpers(this.parts.context) > 0;
+      loader.stopsAtKey = this.mayShare && hasHelpers && size >= SHARED_FROM_BYTES;
       if (this.batches === null) this.locked(load, loaded);
       else this.loadShared(this.batches, load, loaded);
     };
@@ -83,8 +87,8 @@ export class RdbConsumer implements FileConsumer {
   }
 
   private share(): void {
-    const { context, locks, settings } = this.parts;
-    const { store, threads } = context;
+    const { context, locks } = this.parts;
+    const { store } = context;
     this.mayShare = false;
     const buffer = store.heap.pool.makeBuffer(QUEUE_BYTES);
     if (buffer === null) return;
@@ -92,6 +96,13 @@ export class RdbConsumer implements FileConsumer {
     const load = { buffer, isStaged, keepsExpired: this.keepsExpired || store.isApplying };
     this.batches = new BatchLoader(store, locks, load);
     this.loader.share(this.batches.queue, locks);
+    this.announce(load);
+  }
+
+  private announce(load: SharedLoad): void {
+    const { context, settings } = this.parts;
+    const threads = context.loads.running;
+    this.announced = { load, threads };
     settings.shareLoad(load, context.thread);
     context.log("verbose", `The load goes on in ${threads} threads`);
   }
@@ -100,8 +111,10 @@ export class RdbConsumer implements FileConsumer {
   private loadShared(batches: BatchLoader, load: () => void, loaded: () => void): void {
     const { after, context, wake, soon } = this.parts;
     const again = (): void => this.loadShared(batches, load, loaded);
+    const { running } = context.loads;
+    if (running > this.announced!.threads) this.announce(this.announced!.load);
     load();
-    for (let other = 0; other < context.threads; other++) if (other !== context.thread) wake(other);
+    for (let other = 0; other < running; other++) if (other !== context.thread) wake(other);
     if (!this.loader.isWaiting) loaded();
     else if (batches.turn()) soon(again);
     else after(LOCKED_MS, again);

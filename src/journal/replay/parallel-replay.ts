@@ -112,8 +112,8 @@ export class ParallelReplay {
 
   private sort(batch: ReplayBatch, chunk: Uint8Array, start: number, end: number): number {
     const { args, wordsMax, written } = this;
-    const { commands, shards, store, threads } = this.parts.context;
-    const rangesPerShard = Math.min(GROUPS_MAX, GROUPS_PER_THREAD * threads) / shards;
+    const { commands, loads, shards, store } = this.parts.context;
+    const rangesPerShard = Math.min(GROUPS_MAX, GROUPS_PER_THREAD * loads.running) / shards;
     written.fill(0);
     args.buffer = chunk;
     let at = start;
@@ -138,7 +138,7 @@ export class ParallelReplay {
     const { batch } = runner;
     const bytes = batch.offsetOf(batch.requests);
     const shares = Math.floor((batch.requests + bytes / BYTES_PER_REQUEST) / REQUESTS_PER_THREAD);
-    const helpers = Math.min(shares, batch.groups, context.threads) - 1;
+    const helpers = Math.min(shares, batch.groups, context.loads.running) - 1;
     if (helpers <= 0) return false;
     copyLong(batch.bytes, 0, chunk, start, bytes);
     if (!this.lock(bytes)) return false;
@@ -192,8 +192,9 @@ export class ParallelReplay {
   /** The threads take turns, since some may be busy. */
   private wake(helpers: number): void {
     const { context, wake } = this.parts;
-    const { thread, threads } = context;
-    for (let n = 0; n < helpers; n++) {
+    const { thread } = context;
+    const threads = context.loads.running;
+    for (let n = 0; n < Math.min(helpers, threads - 1); n++) {
       this.lastWoken = (this.lastWoken + 1) % (threads - 1);
       wake((thread + 1 + this.lastWoken) % threads);
     }

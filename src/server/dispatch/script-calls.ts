@@ -193,6 +193,8 @@ export class ScriptCalls implements ScriptCaller {
       reply.error(refusal);
       return;
     }
+    // The variables of a library belong to this thread.
+    if (script.isFunction && !session.isApplying) context.clients.moves.pin(session.row);
     this.session = session;
     this.isReadOnly = isReadCommand || flags?.has("no-writes") === true;
     this.hasWritten = false;

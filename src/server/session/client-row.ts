@@ -84,6 +84,16 @@ export class SessionRow {
     server.clients.setState({ row, db, flags, kind, proto, name, libName, libVersion, user });
   }
 
+  /** Before a move. False if the row cannot hold one of the texts exactly. */
+  publishWhole(): boolean {
+    const { session } = this;
+    this.publish();
+    this.publishUse();
+    const shown = session.server.clients.read(session.row)!;
+    const texts = ["name", "libName", "libVersion", "remote", "local"] as const;
+    return shown.user === session.user.name && texts.every((text) => shown[text] === session[text]);
+  }
+
   publishFlags(): void {
     const { session } = this;
     if (session.phase !== "closed") session.server.clients.setFlags(session.row, this.flags);

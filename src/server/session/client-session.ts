@@ -22,6 +22,12 @@ import { quote } from "../../config/quoting.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import {
+  FLAG_NO_EVICT,
+  FLAG_NO_TOUCH,
+  FLAG_READONLY,
+  FLAG_REDIRECTS,
+} from "../../observe/client-flags.ts";
+import {
   CLASS_NORMAL,
   CLASS_PUBSUB,
   CLASS_REPLICA,
@@ -150,10 +156,11 @@ export class ClientSession
     const sentinelPort = context.groups === null ? 0 : context.config.number("sentinel-port");
     this.isSentinel = sentinelPort !== 0 && link.local.endsWith(`:${sentinelPort}`);
     this.mayHaveCertificate = this.isSecure;
-    this.remote = link.remote;
-    this.local = link.local;
-    this.isLocal = start.isUnix || isLoopback(link.remote);
-    this.createdMs = context.store.clock.unixMs;
+    const { moved } = start;
+    this.remote = (moved?.shown ?? link).remote;
+    this.local = (moved?.shown ?? link).local;
+    this.isLocal = start.isUnix || isLoopback(this.remote);
+    this.createdMs = moved?.shown.createdMs ?? context.store.clock.unixMs;
     const { initial } = context.services.users;
     this.user = initial;
     this.isAuthenticated = initial.isOpen;
@@ -163,9 +170,66 @@ export class ClientSession
     this.host = host;
     this.output = new SessionOutput(this, link, host.held);
     this.shown = new SessionRow(this, clientMemory, link);
-    this.shown.publishAll();
+    if (moved === undefined) this.shown.publishAll();
+    else this.restore(moved);
     this.updateSlowPath();
     this.shown.publishUse();
+  }
+
+  /** Takes over the state that the client had on another thread. */
+  private restore(moved: NonNullable<SessionStart["moved"]>): void {
+    const { shown } = moved;
+    this.user = moved.user;
+    this.isAuthenticated = moved.isAuthenticated;
+    this.failedLogins = moved.failedLogins;
+    this.db = shown.db;
+    this.proto = shown.proto;
+    this.name = shown.name;
+    this.libName = shown.libName;
+    this.libVersion = shown.libVersion;
+    this.lastUseMs = shown.lastMs;
+    this.lastCommand = shown.command;
+    this.readonlyMode = (shown.flags & FLAG_READONLY) !== 0;
+    this.noTouch = (shown.flags & FLAG_NO_TOUCH) !== 0;
+    this.noEvict = (shown.flags & FLAG_NO_EVICT) !== 0;
+    this.takesRedirects = (shown.flags & FLAG_REDIRECTS) !== 0;
+    this.server.clients.setDescriptor(this.row, this.link.descriptor);
+  }
+
+  /** False if this thread has more of the client than its row shows, and may have for long. */
+  get mayMove(): boolean {
+    return (
+      this.phase === "open" &&
+      this.link.detach !== undefined &&
+      !this.isListening &&
+      !this.isStream &&
+      this.replica === null &&
+      !this.server.clients.moves.isPinned(this.row)
+    );
+  }
+
+  /** No request of the client is under way, and none has left anything for the next. */
+  get mayMoveNow(): boolean {
+    const { pushes, transaction } = this;
+    return (
+      this.mayMove &&
+      this.isBetweenRequests &&
+      !this.hasWork &&
+      !this.isReadingPaused &&
+      !this.isAsking &&
+      !transaction.isOpen &&
+      transaction.watches.length === 0 &&
+      pushes.isEmpty &&
+      this.output.isSettled &&
+      !this.output.isPaused
+    );
+  }
+
+  /** Another thread has the client and its row. */
+  movedAway(): void {
+    this.advance("closed");
+    this.input.release();
+    this.link.destroy();
   }
 
   track(options: TrackingOptions | null): void {
@@ -194,6 +258,7 @@ export class ClientSession
     host.dispatcher.readClock();
     this.lastUseMs = server.store.clock.unixMs;
     if (this.phase !== "open") return;
+    assert(server.clients.isOn(server.thread, this), "a thread reads for a client of another");
     if (server.clients.isKilled(this.row, this.id)) {
       // Killed by another thread, whose bell may ring after this.
       this.closeKilled();
@@ -468,6 +533,7 @@ export class ClientSession
 
   /** Ends the session and releases its resources. */
   private finish(): void {
+    assert(this.server.clients.isOn(this.server.thread, this), "a moving session ends");
     this.advance("closed");
     this.input.release();
     this.server.countFor(this.ownerPort);

@@ -29,6 +29,10 @@ export class Pushes {
   /** Messages are missing, so the client gets no later ones and is closed. */
   isLost = false;
 
+  get isEmpty(): boolean {
+    return this.messages.length === 0 && this.served === null && !this.isLost;
+  }
+
   serve(reply: Uint8Array): void {
     this.served = { reply, earlier: this.messages.splice(0) };
   }

@@ -31,10 +31,12 @@ import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
 import { HeldReplies } from "./held-replies.ts";
 import type { Monitors } from "./monitors.ts";
+import { SessionMoves, type SessionPipe } from "./moves.ts";
 import type { Pause } from "./pause.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "./protected-mode.ts";
 import { RequestRunner } from "./requests.ts";
-import type { SessionHost } from "./session-host.ts";
+import type { SessionHost, SessionStart } from "./session-host.ts";
+import { Shedding } from "./shedding.ts";
 import { Unclaimed } from "./unclaimed.ts";
 
 const RECEIVED = statIndex("connections_received");
@@ -62,6 +64,8 @@ export type RegistryHost = {
   soon(run: () => void): void;
   /** Makes another thread look at the control log. */
   wake(thread: number): void;
+  /** Without it, sessions stay on their threads. */
+  readonly sessionPipe?: SessionPipe;
 };
 
 export type RegistryParts = {
@@ -86,8 +90,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   readonly blocked: BlockedSessions;
   readonly held: HeldReplies;
   readonly pause: Pause;
+  readonly moves: SessionMoves;
+  readonly shedding: Shedding;
   private readonly host: RegistryHost;
-  /** By id. */
+  /** By id, without those that are offered to another thread. */
   readonly sessions: Map<number, ClientSession> = new Map();
   isInTurn = false;
   hasTurnHooks = false;
@@ -123,7 +129,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       clients,
       log: context.log,
       closeKilled: (client) => {
-        if (client.thread === thread) this.sessions.get(client.id)?.closeKilled();
+        if (client.thread === thread) this.find(client.id)?.closeKilled();
         else this.closeKilled(client);
       },
     });
@@ -144,7 +150,59 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       soon: (run) => host.soon(run),
       connect: (link) => this.connect(link, -1, false, true),
     });
+    this.moves = this.openMoves();
+    this.shedding = this.openShedding();
     this.receiveMail();
+  }
+
+  private openMoves(): SessionMoves {
+    const { host } = this;
+    return new SessionMoves(this.context, {
+      sessions: this.sessions,
+      isEnding: () => this.isEnding,
+      open: (link, start) => this.open(link, start),
+      forget: (session) => this.forget(session),
+      after: (ms, run) => host.after(ms, run),
+      wake: (thread) => host.wake(thread),
+    });
+  }
+
+  private openShedding(): Shedding {
+    const { host, moves } = this;
+    return new Shedding({
+      clock: this.context.store.clock,
+      sessions: () => this.sessions.values(),
+      timingChanged: () => this.updateTurnHooks(),
+      offer: (session, to) => moves.offer(session, to, host.sessionPipe!),
+      after: (ms, run) => host.after(ms, run),
+    });
+  }
+
+  updateTurnHooks(): void {
+    this.hasTurnHooks = this.clientMemory.isLimited || this.shedding.isTiming;
+  }
+
+  /** A session of this thread, even one that was about to move. */
+  find(id: number): ClientSession | undefined {
+    if (!this.sessions.has(id)) this.moves.callOffAll();
+    return this.sessions.get(id);
+  }
+
+  private open(link: Link, start: SessionStart): ClientSession {
+    const session = new ClientSession(this, link, start);
+    this.sessions.set(session.id, session);
+    this.context.stats.add(CURRENT, 1);
+    return session;
+  }
+
+  /** Stops counting a session. */
+  private forget(session: ClientSession): void {
+    const { context } = this;
+    this.clientMemory.forget(session);
+    context.keepingRows(() => {
+      context.countFor(session.ownerPort);
+      context.stats.add(CURRENT, -1);
+    });
   }
 
   /** Takes a new connection; its handler, or null when it was refused. */
@@ -179,10 +237,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       return null;
     }
     store.clock.refresh();
-    const session = new ClientSession(this, link, { id: clients.nextId(), row, ownerPort, isUnix });
-    this.sessions.set(session.id, session);
+    const session = this.open(link, { id: clients.nextId(), row, ownerPort, isUnix });
     // Keep these two together: the acceptor adds up current and in-transit connections.
-    context.stats.add(CURRENT, 1);
     context.stats.add(ARRIVED, 1);
     if (context.isTalkative) context.log("verbose", acceptedLine(link, isUnix));
     return session;
@@ -207,9 +263,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     context.countFor(session.ownerPort);
     this.sessions.delete(session.id);
     this.pause.forget(session);
-    this.clientMemory.forget(session);
     context.clients.free(session.row);
-    context.stats.add(CURRENT, -1);
+    this.forget(session);
   }
 
   parked(session: ClientSession): void {
@@ -238,8 +293,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     for (let t = 0; t < threads; t++) if (t !== thread) this.host.wake(t);
   }
 
-  closeKilled({ thread, id }: ClientPlace): void {
-    this.mailboxes.post(thread, MAIL_KILL, bytesOf(id), ID_BYTES);
+  closeKilled({ id, row }: { readonly id: number; readonly row: number }): void {
+    // Read after the kill: a thread that takes the client later sees the kill by itself.
+    const thread = this.context.clients.threadOf(row);
+    if (thread >= 0) this.mailboxes.post(thread, MAIL_KILL, bytesOf(id), ID_BYTES);
   }
 
   endBlock({ thread, id }: ClientPlace): void {
@@ -280,7 +337,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private receiveMail(): void {
     const { mailboxes, sessions } = this;
     mailboxes.register(MAIL_KILL, {
-      message: (_, bytes) => sessions.get(idIn(bytes))?.closeKilled(),
+      message: (_, bytes) => this.find(idIn(bytes))?.closeKilled(),
     });
     mailboxes.register(MAIL_UNBLOCK, {
       message: (_, bytes) => {
@@ -353,6 +410,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   /** Called while this thread's script is overdue. */
   serveWhileBusy(busy: string): void {
+    this.moves.callOffAll();
     if (this.responder === null) {
       this.responder = new BusyResponder();
       this.host.soon(() => {
@@ -366,9 +424,11 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   beforeTurn(session: ClientSession): void {
     this.clientMemory.evict();
     this.context.countFor(session.ownerPort);
+    if (this.shedding.isTiming) this.shedding.turnBegins(session);
   }
 
   afterTurn(): void {
+    if (this.shedding.isTiming) this.shedding.turnEnded();
     this.clientMemory.evict();
   }
 
@@ -432,6 +492,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   /** Answers the requests already received and closes all sessions. */
   end(): void {
     this.isEnding = true;
+    this.moves.callOffAll();
     // The mail may hold the only copy of what was popped for a client.
     this.deliverMail();
     for (const session of this.sessions.values()) session.end();

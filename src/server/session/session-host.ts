@@ -1,4 +1,7 @@
 /** What a session is created with: its thread's services and its connection's details. */
+import type { SessionUser } from "../../commands/server/host.ts";
+import type { MoveState } from "../../observe/client-moves.ts";
+import type { ClientRow } from "../../observe/client-table.ts";
 import type { ParserLimits } from "../../protocol/parser.ts";
 import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
@@ -22,7 +25,7 @@ export type SessionHost<S> = {
   readonly blocked: BlockedSessions;
   /** A turn of some session is under way. */
   isInTurn: boolean;
-  /** `beforeTurn` and `afterTurn` must be called, to enforce maxmemory-clients. */
+  /** `beforeTurn` and `afterTurn` must be called, to enforce maxmemory-clients or time turns. */
   readonly hasTurnHooks: boolean;
   /** A session is about to run what it has received; it may be closed instead. */
   beforeTurn(session: S): void;
@@ -51,4 +54,6 @@ export type SessionStart = {
   readonly row: number;
   readonly ownerPort: number;
   readonly isUnix: boolean;
+  /** Set if the client comes from another thread. */
+  readonly moved?: MoveState & { readonly shown: ClientRow; readonly user: SessionUser };
 };

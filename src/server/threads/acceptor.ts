@@ -5,6 +5,9 @@
  * A listener that belongs to one thread (an owner's port, or the only thread's) is given to that
  * thread as well, as a descriptor of its own. Main goes on accepting there, so that a client can
  * still connect while the thread is stuck in a script.
+ *
+ * It also forwards the descriptors of sessions that move, since threads have no pipes to each
+ * other.
  */
 
 import { latin1Bytes } from "../../base/bytes.ts";
@@ -12,16 +15,18 @@ import type { ListenEndpoint, ListenError } from "../../commands/server/host.ts"
 import type { Config } from "../../config/config.ts";
 import { writeLog } from "../../env/log.ts";
 import {
-  type HandleSender,
+  type HandlePipe,
   PASS_CONNECTION,
   PASS_HTTP_CONNECTION,
   PASS_HTTPS_CONNECTION,
   PASS_LISTENER,
+  PASS_SESSION,
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
 } from "../../env/sockets/handle-pipe.ts";
 import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
 import { systemTimers } from "../../env/system.ts";
+import { destinationOf } from "../../observe/client-moves.ts";
 import { Stats, statIndex } from "../../observe/counters.ts";
 import { allRows } from "../../observe/rows.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
@@ -42,6 +47,8 @@ import type { SharedState } from "./shared-state.ts";
 
 /** How many 1 ms waits for a script a connection makes before the thread counts as stuck. */
 const SCRIPT_WAITS_MAX = 50;
+/** A connection that waits for a new thread looks for it this often. */
+const THREAD_WAIT_MS = 5;
 /** Bounds on the connections in a thread's pipe. The minimum fits in `DESCRIPTORS_PER_THREAD`. */
 export const WINDOW_MIN = 4;
 const WINDOW_MAX = 256;
@@ -61,6 +68,15 @@ export type Adoption = {
   readonly descriptor: number;
 };
 
+/** Where connections may go while the number of threads follows the load. */
+export type Placement = {
+  /** The threads below this number take new connections, unless they are stuck. */
+  readonly open: number;
+  isStuck(thread: number): boolean;
+  /** Asks for one more thread. False if none will come. */
+  addThread(): boolean;
+};
+
 export type AcceptorParts = {
   readonly config: Config;
   readonly shared: SharedState;
@@ -69,8 +85,10 @@ export type AcceptorParts = {
   adopt(thread: number, adoption: Adoption): void;
   /** On the portable I/O path, takes every connection in place of the pipes. */
   readonly relay: Connected | null;
-  /** Has all threads close their listeners of the plain port. */
-  closePlainOfThreads(): Promise<void>;
+  /** Null with a fixed number of threads. */
+  readonly placement: Placement | null;
+  /** Has the first thread close its listeners of the plain port. No other has any. */
+  closePlainOfThread(): Promise<void>;
 };
 
 export class Acceptor {
@@ -84,14 +102,16 @@ export class Acceptor {
   private readonly control: Int32Array;
   private bound: Bound[] = [];
   private isOpen = false;
-  private senders: readonly HandleSender[] = [];
+  private senders: readonly HandlePipe[] = [];
+  /** Of each pipe, in both directions. */
+  readonly window: number;
   /** Connections passed to each thread. */
   private readonly passed: number[];
-  /** Threads that may have connections in their pipes. */
-  private readonly watched: Set<number> = new Set();
+  /** Pipes that may have connections in them. */
+  private readonly watched: Set<HandlePipe> = new Set();
   /** Connections that came before the threads could take them. */
   private readonly early: [Purpose, AcceptedHandle][] = [];
-  /** Connections waiting for a script to end. */
+  /** Connections waiting for a script to end, or for a new thread. */
   private delayed = 0;
   /** Connections that there are descriptors for, besides those in the pipes. */
   private connectionsMax: number;
@@ -102,7 +122,11 @@ export class Acceptor {
     this.parts = parts;
     // Uses the journal's row, where nothing else counts connections.
     this.stats = new Stats(stats, allRows(threads, owners), threads);
-    this.connectionsMax = parts.config.maxclients + parts.spareDescriptors;
+    const spare = Math.floor(parts.spareDescriptors / threads);
+    // A connection in a pipe takes two descriptors.
+    const more = Math.min(Math.floor(spare / 2), WINDOW_MAX - WINDOW_MIN);
+    this.window = WINDOW_MIN + more;
+    this.connectionsMax = parts.config.maxclients + parts.spareDescriptors - 2 * more * threads;
     this.control = new Int32Array(control);
     this.passed = new Array(threads).fill(0);
   }
@@ -121,20 +145,37 @@ export class Acceptor {
     return ports;
   }
 
-  /** Called once the pipes to all threads are connected. */
-  open(senders: readonly HandleSender[]): void {
-    const spare = Math.floor(this.parts.spareDescriptors / senders.length);
-    // A connection in a pipe takes two descriptors.
-    const more = Math.min(Math.floor(spare / 2), WINDOW_MAX - WINDOW_MIN);
-    for (const sender of senders) {
-      sender.window = WINDOW_MIN + more;
-      sender.onDequeue = () => this.reservePlaces();
-    }
-    this.connectionsMax -= 2 * more * senders.length;
-    this.senders = senders;
+  /** Called once the pipes to the first threads are connected. */
+  open(senders: readonly HandlePipe[]): void {
+    this.setPipes(senders);
     this.isOpen = true;
     for (const [purpose, handle] of this.early.splice(0)) this.pass(purpose, handle);
     this.share(this.bound);
+  }
+
+  /** The pipes to the running threads. */
+  setPipes(senders: readonly HandlePipe[]): void {
+    const wasSingle = this.senders.length === 1;
+    for (const sender of senders) {
+      sender.window = this.window;
+      sender.onDequeue = () => this.reservePlaces();
+      sender.onHandle = (_kind, ticket, handle) => this.forward(ticket, handle);
+    }
+    this.senders = senders;
+    if (!this.isOpen || wasSingle === (senders.length === 1)) return;
+    // A thread that accepts by itself would take more than its share.
+    this.moves = this.moves.then(async () => {
+      await this.parts.closePlainOfThread();
+      this.share(this.bound);
+    });
+  }
+
+  /** If the descriptor is dropped here, the session goes on where it was. */
+  private forward(ticket: number, handle: AcceptedHandle | null): void {
+    const sender = this.senders[destinationOf(ticket)];
+    if (handle !== null && sender?.hasRoom)
+      sender.send(PASS_SESSION, ticket, handle, () => handle.close());
+    else handle?.close();
   }
 
   close(): void {
@@ -200,13 +241,15 @@ export class Acceptor {
       return;
     }
     const { owner } = purpose;
-    const isStuck = waits === SCRIPT_WAITS_MAX;
+    const isStuck = waits >= SCRIPT_WAITS_MAX;
     const thread = owner >= 0 ? owner % senders.length : this.choose(isStuck);
     const run = scriptRunOn(control, thread);
     const isInScript = run !== 0 && (waits === 0 || run === lastRun);
-    if (isInScript && !isStuck) {
+    const { placement } = this.parts;
+    const isHopeless = isStuck && (isInScript || placement?.isStuck(thread) === true);
+    if ((isInScript && !isStuck) || (isHopeless && placement?.addThread() === true)) {
       this.delayed++;
-      systemTimers.after(1, () => {
+      systemTimers.after(isStuck ? THREAD_WAIT_MS : 1, () => {
         this.delayed--;
         this.pass(purpose, handle, run, waits + 1);
       });
@@ -228,28 +271,40 @@ export class Acceptor {
       if (owner < 0) this.passed[thread]!--;
       this.pass(purpose, handle, scriptRunOn(control, thread), SCRIPT_WAITS_MAX);
     });
-    if (!this.watched.has(thread)) this.watchPipe(thread);
+    if (!this.watched.has(senders[thread]!)) this.watchPipe(thread, senders[thread]!);
   }
 
-  /** The thread may begin an endless script before it reads its pipe. */
-  private watchPipe(thread: number): void {
-    const sender = this.senders[thread]!;
+  /** The thread may begin an endless script or a long command before it reads its pipe. */
+  private watchPipe(thread: number, sender: HandlePipe): void {
     const run = scriptRunOn(this.control, thread);
-    this.watched.add(thread);
+    this.watched.add(sender);
     systemTimers.after(SCRIPT_WAITS_MAX, () => {
-      if (run !== 0 && run === scriptRunOn(this.control, thread)) sender.recall();
-      if (sender.isIdle) this.watched.delete(thread);
-      else this.watchPipe(thread);
+      const isInScript = run !== 0 && run === scriptRunOn(this.control, thread);
+      if (!sender.isIdle && (isInScript || this.hasBetterThan(thread))) sender.recall();
+      if (sender.isIdle) this.watched.delete(sender);
+      else this.watchPipe(thread, sender);
     });
   }
 
+  /** The thread is stuck, and another is free or on its way. */
+  private hasBetterThan(thread: number): boolean {
+    const { placement } = this.parts;
+    if (placement?.isStuck(thread) !== true) return false;
+    return this.senders.some((_, other) => !placement.isStuck(other)) || placement.addThread();
+  }
+
+  /** The thread with the fewest connections among the free and open ones, else the free, else all. */
   private choose(avoidsScript: boolean): number {
-    const loads = this.senders.map((_, thread) =>
-      avoidsScript && scriptRunOn(this.control, thread) !== 0
-        ? Number.POSITIVE_INFINITY
-        : this.loadOf(thread),
+    const { placement } = this.parts;
+    const all = this.senders.map((_, thread) => thread);
+    const free = all.filter(
+      (thread) =>
+        !(avoidsScript && scriptRunOn(this.control, thread) !== 0) && !placement?.isStuck(thread),
     );
-    return loads.indexOf(Math.min(...loads));
+    const open = free.filter((thread) => placement === null || thread < placement.open);
+    const choices = [open, free, all].find(({ length }) => length > 0)!;
+    const loads = choices.map((thread) => this.loadOf(thread));
+    return choices[loads.indexOf(Math.min(...loads))]!;
   }
 
   /** Connections of a thread, those on their way to it included. */
@@ -358,7 +413,7 @@ export class Acceptor {
 
   private closePlain(): Promise<void> {
     this.closeWhere(isPlain);
-    return this.parts.closePlainOfThreads();
+    return this.parts.closePlainOfThread();
   }
 
   private closeWhere(isMeant: (bound: Bound) => boolean): void {

@@ -8,7 +8,9 @@ import type { ControlEntry } from "./control-entry.ts";
 
 export type BusMessage =
   | { to: "chunks"; message: ChunkMessage }
-  | { to: "control"; entry: ControlEntry };
+  | { to: "control"; entry: ControlEntry }
+  /** The main thread sends this worker the state that all earlier entries have led to. */
+  | { to: "joiner"; worker: number };
 
 /** A broadcast channel that can be read without waiting. */
 export type Channel = {
@@ -22,8 +24,11 @@ export class Bus {
   private readonly chunks: ChunkMessage[] = [];
   private readonly control: ControlEntry[] = [];
 
-  constructor(channel: Channel) {
+  private readonly worker: number;
+
+  constructor(channel: Channel, worker = -1) {
     this.channel = channel;
+    this.worker = worker;
   }
 
   postChunk(message: ChunkMessage): void {
@@ -37,7 +42,8 @@ export class Bus {
   /** A message that arrived by an event. */
   accept(message: BusMessage): void {
     if (message.to === "chunks") this.chunks.push(message.message);
-    else this.control.push(message.entry);
+    else if (message.to === "control") this.control.push(message.entry);
+    else if (message.worker === this.worker) this.control.length = 0;
   }
 
   /** Takes what has arrived. */

@@ -23,11 +23,22 @@ export class ControlLog<Entry> {
   private readonly apply: (entry: Entry) => void;
   /** Starts at 0: a thread that starts late finds the entries it missed in its channel. */
   serial = 0;
+  /** The number of entries applied. `serial` may lag behind it. */
+  applied = 0;
 
   constructor(control: Int32Array, channel: ControlChannel<Entry>, apply: (entry: Entry) => void) {
     this.control = control;
     this.channel = channel;
-    this.apply = apply;
+    this.apply = (entry) => {
+      this.applied = (this.applied + 1) | 0;
+      apply(entry);
+    };
+  }
+
+  /** For a thread that has got the state after `serial` entries in another way. */
+  skipTo(serial: number): void {
+    this.serial = serial;
+    this.applied = serial;
   }
 
   isBehind(): boolean {

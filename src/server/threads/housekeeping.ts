@@ -39,6 +39,7 @@ export class Housekeeping {
   /** This thread maintains every `shareStep`th shard, starting at `shareFirst`. */
   private shareFirst: number;
   private shareStep: number;
+  private followsThreads = true;
   private peakSpans = 0;
 
   constructor(context: ThreadContext, dispatcher: Dispatcher) {
@@ -54,8 +55,19 @@ export class Housekeeping {
     this.shareStep = context.threads;
   }
 
+  /** Divides the shards among the threads that run now. A joining thread has none yet. */
+  updateShare(): void {
+    const { loads, shards, thread } = this.context;
+    const { running } = loads;
+    if (!this.followsThreads || running === this.shareStep) return;
+    this.shareFirst = thread < running ? thread : shards;
+    this.shareStep = running;
+    this.expiryShard = thread;
+  }
+
   /** From now on this thread looks after all shards, or after none. */
   keepAll(isKeeper: boolean): void {
+    this.followsThreads = false;
     this.shareFirst = isKeeper ? 0 : this.context.shards;
     this.shareStep = 1;
     this.expiryShard = 0;

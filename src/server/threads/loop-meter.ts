@@ -14,12 +14,13 @@ const COMMANDS_MAX = statIndex("eventloop_commands_max");
 export class LoopMeter {
   readonly #stats: Stats;
   #before: LoopUse;
-  #commandsBefore = 0;
+  #commandsBefore: number;
 
   /** `stats` are those of the thread's own row. */
   constructor(stats: Stats, now: LoopUse) {
     this.#stats = stats;
     this.#before = now;
+    this.#commandsBefore = stats.of(stats.row, "commands_processed");
   }
 
   /** Called by the housekeeping, which took `cronMs`. */

@@ -28,10 +28,11 @@ export function openChannels(
 }
 
 export function openTracking(
-  { context, dispatcher, events, sessions }: SessionRegistry,
+  registry: SessionRegistry,
   tables: SideTables,
   host: { soon(run: () => void): void },
 ): Tracking {
+  const { context, dispatcher, events, sessions } = registry;
   const { clients, config, stats, store, thread, threads } = context;
   const tracking = new Tracking({
     thread,
@@ -57,7 +58,7 @@ export function openTracking(
   });
   events.register(EVENT_REDIRECTED, {
     receive(bytes, id) {
-      const session = sessions.get(id);
+      const session = registry.find(id);
       if (session?.proto === 3) session.queuePush(bytes);
       // In RESP2 only a subscriber expects unsolicited messages.
       else if (session?.subscriptions.isEmpty === false)

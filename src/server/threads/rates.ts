@@ -19,8 +19,16 @@ export class Rates {
 
   constructor(rows: readonly Stats[], nowMs: number) {
     this.#rows = rows;
-    this.#before = new Float64Array(rows.length * RATES.length);
+    // An earlier thread may have counted in these rows.
+    this.#before = Float64Array.from(
+      rows.flatMap((row) => RATES.map(([total]) => row.of(row.row, total))),
+    );
     this.#lastMs = nowMs;
+  }
+
+  /** The thread ends. */
+  clear(): void {
+    for (const row of this.#rows) for (const [, rate] of RATES) row.set(statIndex(rate), 0);
   }
 
   /** Called about once a second, with a clock that never goes back. */

@@ -41,6 +41,10 @@ export class RpcClient {
     this.send = send;
   }
 
+  get isWaiting(): boolean {
+    return this.waiting.size > 0;
+  }
+
   ask<Q, A>(topic: Topic<Q, A>, question: Q, done: (answer: A) => void): void {
     const number = ++this.last;
     this.waiting.set(number, done as (answer: unknown) => void);

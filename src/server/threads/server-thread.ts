@@ -4,7 +4,7 @@
  * what is behind `ThreadHost` differs.
  */
 
-import { Users } from "../../acl/users.ts";
+import { Users, type UsersLog } from "../../acl/users.ts";
 import { CHANNEL, SHARD_CHANNEL } from "../../commands/pubsub/host.ts";
 import { readContent } from "../../commands/search/record-content.ts";
 import type { Services } from "../../commands/services.ts";
@@ -35,6 +35,7 @@ import { Monitors } from "../session/monitors.ts";
 import { Pause } from "../session/pause.ts";
 import { SessionRegistry } from "../session/registry.ts";
 import { CLUSTER, HAND_OVER, IS_ENDING, JOB, QUORUM, SPREAD, type Spread } from "./cluster-rpc.ts";
+import type { ControlEntry } from "./control-entry.ts";
 import { ControlLog } from "./control-log.ts";
 import { Housekeeper } from "./housekeeper.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -86,7 +87,7 @@ export class ServerThread {
     this.hosting = host.hosting ?? serverHosting(host);
     const context = new ThreadContext({
       ...parts,
-      controlLog: new ControlLog(parts.store.control, host, (entry) => this.settings.apply(entry)),
+      controlLog: new ControlLog(parts.store.control, host, (entry) => this.apply(entry)),
       log: (level, text) => host.log(level, text),
     });
     this.context = context;
@@ -119,7 +120,7 @@ export class ServerThread {
     const channels = openChannels(context, events, tables);
     this.openJobs(channels, locks);
     const tracking = openTracking(registry, tables, host);
-    const users = this.openUsers();
+    const users = this.openUsers(parts.isLate === true);
     this.settings = new ThreadSettings({
       users,
       context,
@@ -149,6 +150,11 @@ export class ServerThread {
     this.housekeeper = this.openHousekeeper();
     this.loopMeter = new LoopMeter(context.stats, host.loopUse());
     context.stats.set(HEAP_USED, host.heapUsed());
+  }
+
+  private apply(entry: ControlEntry): void {
+    this.registry.moves.callOffAll();
+    this.settings.apply(entry);
   }
 
   private openMailboxes({ mailboxes, thread, threads, waiting, counters }: ThreadParts): Mailboxes {
@@ -259,9 +265,9 @@ export class ServerThread {
     });
   }
 
-  private openUsers(): Users {
+  private openUsers(isLate: boolean): Users {
     const { commands, config } = this.context;
-    return new Users(commands, config, {
+    const log: UsersLog = {
       publishUser: (name, rules) => {
         this.settings.publishUser(name, rules);
         this.wakeOthers();
@@ -270,7 +276,8 @@ export class ServerThread {
         this.settings.publishUserGone(name);
         this.wakeOthers();
       },
-    });
+    };
+    return new Users(commands, config, log, !isLate);
   }
 
   private openIndexes(): Indexes {
@@ -388,6 +395,39 @@ export class ServerThread {
     this.host.soon(() => this.persistence.load(loaded, () => this.replication.begin()));
   }
 
+  /** Starts to serve beside threads that have applied `serial` entries, which led to `state`. */
+  join(state: readonly ControlEntry[], serial: number): void {
+    for (const entry of state) this.settings.apply(entry);
+    this.context.controlLog.skipTo(serial);
+  }
+
+  /** The users, for threads that join later: a file of users may have changed by then. */
+  get users(): ControlEntry[] {
+    return this.settings.state().filter(({ kind }) => kind === "user");
+  }
+
+  /** Prepares this thread's end. False if it has a client, or work that nobody would finish. */
+  retire(hostIsBusy: () => boolean): boolean {
+    const { context, registry } = this;
+    const { files, stats } = context;
+    this.woken();
+    const isBusy =
+      hostIsBusy() ||
+      registry.sessions.size > 0 ||
+      registry.moves.hasOffers ||
+      this.main.isWaiting ||
+      this.journal.isWaiting ||
+      this.mailboxes.isWaiting ||
+      this.persistence.isFlushing ||
+      context.leftOvers.length > 0 ||
+      files.get("saving_since") + files.get("rewriting_since") + files.get("loading_since") !== 0;
+    if (isBusy) return false;
+    for (const gauge of [HEAP_USED, ACTIVE_CLIENTS, RECENT_INPUT, RECENT_OUTPUT])
+      stats.set(gauge, 0);
+    this.rates.clear();
+    return true;
+  }
+
   /** Takes a new connection; its handler, or null when it was refused. */
   connect(link: Link, ownerPort: number, isUnix: boolean): ClientSession | null {
     return this.registry.connect(link, ownerPort, isUnix);
@@ -412,6 +452,7 @@ export class ServerThread {
   woken(): void {
     const { controlLog } = this.context;
     if (controlLog.isBehind()) controlLog.take();
+    this.registry.moves.settle();
     this.settings.lookAtScript();
     this.replication.woken();
     // Before the parked sessions: they wait for the locks of a batch only once it needs no help.
@@ -457,6 +498,7 @@ export class ServerThread {
     if (this.context.leftOvers.length > 0) runLeftOvers(this.context);
     this.replication.tick();
     if (!this.keepsHouse) return false;
+    this.house.updateShare();
     if (this.keepsFiles) this.persistence.tick();
     this.context.services.tracking.evictExcess();
     dispatcher.memory.tick();

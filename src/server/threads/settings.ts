@@ -306,7 +306,7 @@ export class ThreadSettings implements SettingsHost {
     this.findReasons();
     this.persistence?.updateSlowPath();
     const { context, dispatcher, hosting, registry } = this.parts;
-    const { clientMemory, pause } = registry;
+    const { pause } = registry;
     const isReplica = context.replication.primary !== null;
     const isRefusing =
       context.gate.reasons !== 0 ||
@@ -325,7 +325,7 @@ export class ThreadSettings implements SettingsHost {
       pause.isFailingOver ||
       isLoading ||
       (isReplica && context.config.flag("replica-ignore-maxmemory"));
-    registry.hasTurnHooks = clientMemory.isLimited;
+    registry.updateTurnHooks();
   }
 
   /** Sets the gate reasons that follow from the configuration and the replication state. */

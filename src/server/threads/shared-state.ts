@@ -35,6 +35,7 @@ import { EVENT_RING, KEY_SAMPLE_RING, NoteRing, noteRingBytes } from "../../obse
 import { REPLICATION_STATUS_BYTES, ReplicationStatus } from "../../observe/replication-status.ts";
 import { allRows, threadRows } from "../../observe/rows.ts";
 import { SlowLog, slowLogBytes } from "../../observe/slow-log.ts";
+import { makeThreadLoads, ThreadLoads } from "../../observe/thread-loads.ts";
 import { eventQueueBytes } from "../../pubsub/event-queues.ts";
 import { clientMemoryBytes } from "../session/client-memory.ts";
 
@@ -64,6 +65,8 @@ export type SharedState = {
   replication: SharedArrayBuffer;
   slots: SharedArrayBuffer;
   bells: SharedArrayBuffer;
+  loads: SharedArrayBuffer;
+  /** As many as there may be. */
   threads: number;
   owners: number;
   commands: number;
@@ -123,6 +126,7 @@ export function makeSharedState(options: SharedOptions): SharedState {
     replication: new SharedArrayBuffer(REPLICATION_STATUS_BYTES),
     slots: new SharedArrayBuffer(SLOTS * 4),
     bells: new SharedArrayBuffer(threads * BELL_WORDS * 4),
+    loads: makeThreadLoads(options.threads),
     threads: options.threads,
     owners: options.owners,
     commands: options.commands,
@@ -181,6 +185,7 @@ export type ThreadView = {
   files: FileStatus;
   replicationStatus: ReplicationStatus;
   slots: Int32Array;
+  loads: ThreadLoads;
 };
 
 /** What a thread sees of the shared state. */
@@ -225,6 +230,7 @@ export function viewShared(
     files: new FileStatus(shared.files),
     replicationStatus: new ReplicationStatus(shared.replication),
     slots: new Int32Array(shared.slots),
+    loads: new ThreadLoads(shared.loads),
   };
 }
 

@@ -4,7 +4,6 @@
  */
 
 import type { Server } from "node:net";
-import { Worker } from "node:worker_threads";
 import type { Renames } from "../../commands/renames.ts";
 import type { ServerStatus } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
@@ -12,25 +11,29 @@ import { openChannel, openPorts, type ThreadChannel, type ThreadPort } from "../
 import { errorText } from "../../env/config-host.ts";
 import { writeLog } from "../../env/log.ts";
 import { abortProcess } from "../../env/process/abort.ts";
+import { cpuMs } from "../../env/process/process-info.ts";
 import { publishReady } from "../../env/process/service-manager.ts";
-import { HandleHub, type HandleSender } from "../../env/sockets/handle-pipe.ts";
 import {
   collectGarbage,
+  SystemClock,
   setProcessTitle,
   soon,
   systemTimers,
   systemWaiting,
 } from "../../env/system.ts";
-import { THREAD_CODE_MB, THREAD_STACK_MB, THREAD_YOUNG_MB } from "../../limits.ts";
 import { wakeThread } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK, H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
+import { ThreadLoads } from "../../observe/thread-loads.ts";
 import type { TopologyNode } from "../../topology/slot-map.ts";
+import { LOADING } from "../dispatch/gate.ts";
 import { isScriptLate, killLateReads, scriptRunOn } from "../dispatch/running-script.ts";
 import { Acceptor } from "./acceptor.ts";
+import { Balancer } from "./balancer.ts";
 import type { BusMessage } from "./bus.ts";
 import type { ControlEntry } from "./control-entry.ts";
+import { ControlHistory } from "./control-history.ts";
 import { Coordinator, type MemberPlan } from "./coordinator.ts";
 import { EndSignals } from "./end-signals.ts";
 import type { Connected } from "./listeners.ts";
@@ -39,9 +42,11 @@ import { processTitle } from "./process-title.ts";
 import { relayClient } from "./relayed-clients.ts";
 import { Standing } from "./role-view.ts";
 import { LISTEN } from "./rpc.ts";
-import { newLockCounters, type SharedState } from "./shared-state.ts";
+import type { ScalingPolicy } from "./scaler.ts";
+import { type Chunks, newLockCounters, type SharedState } from "./shared-state.ts";
 import { WATCH_MS, Watchdog } from "./watchdog.ts";
-import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker.ts";
+import type { ThreadOrder, ThreadServe, ToSupervisor } from "./worker-messages.ts";
+import { Workers, type WorkersHost } from "./workers.ts";
 
 /** How long a shutdown waits for replies under way. */
 const DRAIN_MS = 5000;
@@ -65,8 +70,12 @@ export type AdminView = {
 export type Plan = {
   config: Config;
   shared: SharedState;
-  chunks: { version: number; chunks: ChunkMessage[] };
+  chunks: Chunks;
   threadUrl: URL;
+  /** With `threads auto`, what decides every `ms` how many threads run. Otherwise all do. */
+  scaling: { readonly policy: ScalingPolicy; readonly ms: number } | null;
+  /** The files that a new thread would load are not those of the running ones. */
+  isReplaced(): boolean;
   renames: Renames;
   /** Descriptors available beyond `maxclients`. */
   spareDescriptors: number;
@@ -91,25 +100,24 @@ export class Supervisor {
   private readonly coordinator: Coordinator;
   private readonly plan: Plan;
   private readonly config: Config;
-  private readonly threads: Worker[] = [];
+  private readonly workers: Workers;
+  private readonly balancer: Balancer | null;
+  private readonly history: ControlHistory = new ControlHistory();
+  /** The heap's chunks by number, for threads that start. */
+  private readonly chunks: Map<number, ChunkMessage>;
+  private readonly clock: SystemClock = new SystemClock();
+  /** What all threads are told when they begin to serve. */
+  private serveMessage!: Omit<ThreadServe, "chunks" | "thread">;
   private readonly acceptor: Acceptor;
-  private readonly channelName: string;
   private readonly channel: ThreadChannel<BusMessage>;
-  /** On the portable I/O path, the ends of the channels to the one thread. */
-  private readonly ports: { bus: ThreadPort; clients: ThreadPort } | null = null;
   private readonly signals: EndSignals;
   private readonly watchdog: Watchdog;
   private readonly standing: Standing = new Standing();
   private isEnding = false;
   private isCollecting = false;
-  private ended = 0;
-  private serving = 0;
-  private allServe: () => void = () => {};
   /** Null, or why the dataset cannot be loaded. */
   private loaded: (problem: string | null) => void = () => {};
-  private readonly hubs: HandleHub[] = [];
-  private closed = 0;
-  private allClosed: () => void = () => {};
+  private plainClosed: () => void = () => {};
   private admin: AdminPort | null = null;
   private adminPort = 0;
   private adminHost = "";
@@ -122,12 +130,14 @@ export class Supervisor {
   constructor(plan: Plan) {
     this.plan = plan;
     this.config = plan.config;
-    this.channelName = `zerohop ${process.pid} ${plan.status(0, [], "").runId}`;
-    let channel: string | ThreadPort = this.channelName;
+    this.chunks = new Map(plan.chunks.chunks.map((message) => [message.chunk, message]));
+    const channelName = `zerohop ${process.pid} ${plan.status(0, [], "").runId}`;
+    let channel: string | ThreadPort = channelName;
+    let ports: WorkersHost["ports"] = null;
     let relay: Connected | null = null;
     if (plan.isPortable) {
       const [[ownBus, bus], [ownClients, clients]] = [openPorts(), openPorts()];
-      this.ports = { bus, clients };
+      ports = { bus, clients };
       channel = ownBus;
       relay = (purpose, handle) => {
         // The connection must see the TLS settings of every CONFIG SET that has been answered.
@@ -136,16 +146,27 @@ export class Supervisor {
       };
     }
     this.channel = openChannel(channel, (message) => this.busMessage(message));
+    const workers = (this.workers = this.openWorkers(ports?.bus ?? channelName, ports));
+    this.balancer =
+      plan.scaling &&
+      new Balancer({
+        shared: plan.shared,
+        policy: plan.scaling.policy,
+        workers,
+        clock: this.clock,
+        cpuMs,
+        isReplica: () => this.standing.replication.primary !== null,
+      });
     this.acceptor = new Acceptor({
       ...plan,
       relay,
-      adopt: (thread, adoption) =>
-        this.order(this.threads[thread]!, { kind: "adopt", ...adoption }),
-      closePlainOfThreads: () => this.closePlainOfThreads(),
+      placement: this.balancer,
+      adopt: (thread, adoption) => workers.order(thread, { kind: "adopt", ...adoption }),
+      closePlainOfThread: () => this.closePlainOfThread(),
     });
     this.coordinator = new Coordinator(plan.shared, {
       publish: (entry) => this.publish(entry),
-      askFirst: (question) => this.order(this.threads[0]!, { kind: "question", question }),
+      askFirst: (question) => workers.order(0, { kind: "question", question }),
     });
     this.signals = new EndSignals(this.config, (done) => this.coordinator.handOver(done));
     this.coordinator.rpcServer.on(LISTEN, (endpoint, done) => this.acceptor.move(endpoint, done));
@@ -154,14 +175,33 @@ export class Supervisor {
     );
   }
 
+  private openWorkers(channel: string | ThreadPort, ports: WorkersHost["ports"]): Workers {
+    const { config, isReplaced, renames, scaling, shared, threadUrl } = this.plan;
+    const loads = new ThreadLoads(shared.loads);
+    if (scaling !== null) loads.running = 1;
+    const settings = { config: config.changes(), configFile: config.file, renames };
+    return new Workers({
+      loads,
+      start: { url: threadUrl.href, shared, channel, ...settings },
+      ports,
+      nowMs: () => this.clock.monotonicMs(),
+      obstacle: () => (isReplaced() ? "the package was replaced, which needs a restart" : null),
+      joining: (worker, thread) => this.joining(worker, thread),
+      changed: (pipes) => this.acceptor.setPipes(pipes),
+      message: (thread, message, reply) => this.message(thread, message, reply),
+      failed: (thread, text) => this.threadFailed(thread, text),
+      log: (level, text) => this.log(level, text),
+    });
+  }
+
   /** Binds and starts. Rejects with a BindError when something cannot be bound. */
   async start(): Promise<void> {
-    const connected = this.startWorkers();
+    this.startWorkers();
     try {
       await this.bindAll();
     } catch (error) {
       this.isEnding = true;
-      for (const hub of this.hubs) hub.close();
+      this.workers.abandon();
       throw error;
     }
     this.plan.bound();
@@ -169,8 +209,6 @@ export class Supervisor {
     const loaded = new Promise<string | null>((resolve) => {
       this.loaded = resolve;
     });
-    // A connected thread has joined the channel. Before that it would miss what the others publish.
-    const pipes = await connected;
     await this.orderServing(isLoading);
     this.plan.threadsServe();
     this.coordinator.open(this.plan.member, {
@@ -178,7 +216,9 @@ export class Supervisor {
       busPort: this.busPort,
     });
     // Not sooner: only the member tells the threads which node this is.
-    this.acceptor.open(pipes);
+    this.acceptor.open(this.workers.pipes);
+    const { balancer, plan } = this;
+    if (balancer !== null) systemTimers.every(plan.scaling!.ms, () => balancer.step());
     const addresses = this.addresses(this.acceptor.ownerPorts());
     const problem = isLoading ? await loaded : null;
     // As in Redis: a server that cannot read its dataset must not begin with an empty one.
@@ -206,80 +246,77 @@ export class Supervisor {
     this.busPort = bound.busPort;
   }
 
-  private publish(entry: ControlEntry): void {
-    this.standing.note(entry);
-    const control = new Int32Array(this.plan.shared.control);
+  /** Runs something after all entries of the control log so far, and before any other. */
+  private ordered<Result>(run: (control: Int32Array) => Result): Result {
+    const { control: buffer, threads } = this.plan.shared;
+    const control = new Int32Array(buffer);
     const counters = newLockCounters();
-    while (!acquire(control, H_CONTROL_LOCK, this.threads.length, systemWaiting, 1, counters));
-    this.channel.post({ to: "control", entry });
-    Atomics.add(control, H_CONTROL_SERIAL, 1);
+    while (!acquire(control, H_CONTROL_LOCK, threads, systemWaiting, 1, counters));
+    this.drainChannel();
+    const result = run(control);
     release(control, H_CONTROL_LOCK);
+    return result;
+  }
+
+  private publish(entry: ControlEntry): void {
+    const { bells: buffer, threads } = this.plan.shared;
+    this.ordered((control) => {
+      this.note(entry);
+      this.channel.post({ to: "control", entry });
+      Atomics.add(control, H_CONTROL_SERIAL, 1);
+    });
     // Clients may be waiting for the entry, and an idle thread would see it only at its next tick.
-    const bells = new Int32Array(this.plan.shared.bells);
-    for (let thread = 0; thread < this.threads.length; thread++) wakeThread(bells, thread);
+    const bells = new Int32Array(buffer);
+    for (let thread = 0; thread < threads; thread++) wakeThread(bells, thread);
   }
 
-  private startWorkers(): Promise<HandleSender[]> {
-    const { shared, chunks, threadUrl, config } = this.plan;
-    const connections: Promise<HandleSender>[] = [];
-    for (let thread = 0; thread < shared.threads; thread++) {
-      const { ports } = this;
-      if (ports === null) connections.push(new Promise((resolve) => this.openHub(thread, resolve)));
-      const start: ThreadStart = {
-        url: threadUrl.href,
-        shared,
-        chunks,
-        channel: ports?.bus ?? this.channelName,
-        thread,
-        config: config.changes(),
-        configFile: config.file,
-        clients: ports?.clients ?? this.hubs[thread]!.ticket,
-        renames: this.plan.renames,
-      };
-      const resourceLimits = {
-        codeRangeSizeMb: THREAD_CODE_MB,
-        maxYoungGenerationSizeMb: THREAD_YOUNG_MB,
-        stackSizeMb: THREAD_STACK_MB,
-      };
-      const transferList = Object.values(ports ?? {});
-      // A thread that dies must not close the append-only file, which the others write to.
-      const options = { resourceLimits, transferList, trackUnmanagedFds: false };
-      const worker = new Worker(threadUrl, { workerData: start, ...options });
-      this.threads.push(worker);
-      this.watchWorker(worker, thread);
-    }
-    return Promise.all(connections);
+  private note(entry: ControlEntry): void {
+    this.standing.note(entry);
+    if (this.balancer !== null) this.history.note(entry);
   }
 
-  private openHub(thread: number, connected: (sender: HandleSender) => void): void {
+  private startWorkers(): void {
     try {
-      this.hubs.push(new HandleHub(connected));
+      this.workers.start(this.balancer === null ? this.plan.shared.threads : 1);
     } catch (error) {
-      this.logFailure(`pipe to thread ${thread}: ${errorText(error)}`);
+      this.logFailure(`cannot start a thread: ${errorText(error)}`);
       process.exit(1);
     }
   }
 
-  private watchWorker(worker: Worker, thread: number): void {
-    worker.on("message", (message: ToSupervisor) => {
-      if (message.kind === "serving" && ++this.serving === this.threads.length) this.allServe();
-      if (message.kind === "failed" && !this.isEnding) this.threadFailed(thread, message.reason);
-      if (message.kind === "refused") this.refuseStart(message.reason);
-      if (message.kind === "loaded") this.loaded(message.problem);
-      if (message.kind === "shutdown") this.end("User requested shutdown...");
-      if (message.kind === "closed" && ++this.closed === this.threads.length) this.allClosed();
-      if (message.kind === "ended" && ++this.ended === this.threads.length)
-        this.coordinator.whenSaved(() => this.exit());
-      if (message.kind === "answer") this.coordinator.first.answered(message.answer);
-      if (message.kind === "question") {
-        this.coordinator.asked(thread, message.question, (answer) =>
-          this.order(worker, { kind: "answer", answer }),
-        );
-      }
-    });
-    worker.on("error", (error) => this.threadFailed(thread, errorText(error)));
-    worker.on("exit", (status) => {
-      if (!this.isEnding || status !== 0) this.threadFailed(thread, "it ended unexpectedly");
+  private message(
+    thread: number,
+    message: ToSupervisor,
+    reply: (order: ThreadOrder) => void,
+  ): void {
+    if (message.kind === "serving") for (const user of message.users) this.note(user);
+    if (message.kind === "refused") this.refuseStart(message.reason);
+    if (message.kind === "loaded") this.loaded(message.problem);
+    if (message.kind === "shutdown") this.end("User requested shutdown...");
+    if (message.kind === "closed") this.plainClosed();
+    if (message.kind === "answer") this.coordinator.first.answered(message.answer);
+    if (message.kind === "question")
+      this.coordinator.asked(thread, message.question, (answer) =>
+        reply({ kind: "answer", answer }),
+      );
+  }
+
+  private serving(thread: number): ThreadServe {
+    // With version 0, the thread also takes the messages that it has got by itself.
+    return {
+      ...this.serveMessage,
+      thread,
+      chunks: { version: 0, chunks: [...this.chunks.values()] },
+    };
+  }
+
+  private joining(worker: number, thread: number): ThreadServe {
+    const { history, serveMessage } = this;
+    return this.ordered((control) => {
+      this.channel.post({ to: "joiner", worker });
+      const late = { state: history.entries(), serial: control[H_CONTROL_SERIAL]! };
+      const config = [...serveMessage.config, ...history.config()];
+      return { ...this.serving(thread), config, late };
     });
   }
 
@@ -288,7 +325,7 @@ export class Supervisor {
     const { plan } = this;
     const ownerPorts = this.acceptor.ownerPorts();
     const plain = this.acceptor.plain.port;
-    const several = this.threads.length > 1;
+    const several = plan.shared.threads > 1;
     const fastMode = several ? "acceptor" : "single";
     const acceptMode = plan.isPortable ? "portable" : fastMode;
     const changes: Change[] = plain === 0 ? [] : shownPort("port", plain);
@@ -297,8 +334,11 @@ export class Supervisor {
     if (this.acceptor.httpPort > 0) changes.push(...shownPort("http-port", this.acceptor.httpPort));
     if (this.adminPort > 0) changes.push(...shownPort("admin-port", this.adminPort));
     this.nodes = plan.nodes(ownerPorts);
-    const message: ThreadServe = {
+    if (isLoading) this.history.note({ kind: "reason", reason: LOADING, on: true, text: "" });
+    this.serveMessage = {
       kind: "serve",
+      window: this.acceptor.window,
+      late: null,
       config: changes,
       status: plan.status(plain, ownerPorts, acceptMode),
       isLoading,
@@ -307,11 +347,7 @@ export class Supervisor {
       unixPath: this.config.unixsocket,
     };
     this.config.apply(changes);
-    const done = new Promise<void>((resolve) => {
-      this.allServe = resolve;
-    });
-    for (const worker of this.threads) worker.postMessage(message);
-    return done;
+    return new Promise((resolve) => this.workers.serve((thread) => this.serving(thread), resolve));
   }
 
   private showTitle(): void {
@@ -341,17 +377,11 @@ export class Supervisor {
     return parts.join(" ");
   }
 
-  private order(worker: Worker, order: ThreadOrder): void {
-    worker.postMessage(order);
-  }
-
-  private closePlainOfThreads(): Promise<void> {
-    const done = new Promise<void>((resolve) => {
-      this.allClosed = resolve;
+  private closePlainOfThread(): Promise<void> {
+    this.workers.order(0, { kind: "close-plain" });
+    return new Promise((resolve) => {
+      this.plainClosed = resolve;
     });
-    this.closed = 0;
-    for (const worker of this.threads) this.order(worker, { kind: "close-plain" });
-    return done;
   }
 
   private adminView(): AdminView {
@@ -380,16 +410,21 @@ export class Supervisor {
 
   private take(message: BusMessage): void {
     if (message.to === "control") {
-      this.standing.note(message.entry);
+      this.note(message.entry);
       if (message.entry.kind === "config") {
         this.config.apply(message.entry.changes);
         this.showTitle();
       }
       return;
     }
+    if (message.to !== "chunks") return;
     if (this.plan.openAdmin !== null) this.chunkMessages.push(message.message);
     const { buffer, chunk } = message.message;
-    if (buffer !== null) return;
+    if (buffer !== null) {
+      this.chunks.set(chunk, message.message);
+      return;
+    }
+    this.chunks.delete(chunk);
     // The plan references the first chunk; the others are referenced by their announcements.
     if (chunk === 0) this.plan.chunks.chunks.length = 0;
     this.collectSoon();
@@ -413,14 +448,13 @@ export class Supervisor {
   /** Handles a shutdown signal: the first thread saves if needed, then requests the shutdown. */
   prepareEnd(signal: string): void {
     this.log("warning", `Received ${signal} scheduling shutdown...`);
-    const first = this.threads[0];
-    if (!this.isReady || first === undefined) {
+    if (!this.isReady) {
       this.end(`Received ${signal} before it was ready`);
       return;
     }
     if (this.standing.replication.primary !== null || this.plan.member !== null) this.freeFirst();
     this.signals.received(signal, (options) =>
-      this.order(first, { kind: "prepare-end", options, reason: `Received ${signal}` }),
+      this.workers.order(0, { kind: "prepare-end", options, reason: `Received ${signal}` }),
     );
   }
 
@@ -443,7 +477,7 @@ export class Supervisor {
     this.isEnding = true;
     this.log("warning", reason);
     this.acceptor.close();
-    for (const worker of this.threads) this.order(worker, { kind: "end" });
+    this.workers.end(() => this.coordinator.whenSaved(() => this.exit()));
     // A thread that is stuck in a script never answers.
     const isStuck = isScriptLate(new Int32Array(this.plan.shared.control));
     systemTimers.after(isStuck ? 0 : DRAIN_MS, () => this.exit());

@@ -8,6 +8,7 @@ import type { Hosting } from "../hosting.ts";
 import type { MakePersistence, MakeStoreReader, PersistenceParts } from "../persistence.ts";
 import type { MakeReplication } from "../replication.ts";
 import type { MakeScripts } from "../scripts.ts";
+import type { SessionPipe } from "../session/moves.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { ControlChannel } from "./control-log.ts";
 import type { Question } from "./rpc.ts";
@@ -39,6 +40,7 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     flushClients?(): void;
     /** By default, the event loop belongs to an application. */
     readonly ioPath?: IoPath;
+    readonly sessionPipe?: SessionPipe;
     log(level: string, text: string): void;
     heapUsed(): number;
     loopUse(): LoopUse;
@@ -60,6 +62,8 @@ export type HttpAcceptor = (link: Link) => LinkHandler;
 export type ThreadParts = Subsystems &
   Omit<ContextParts, "controlLog" | "log"> & {
     readonly host: ThreadHost;
+    /** It joins a running server, and takes the users from the control log. */
+    readonly isLate?: boolean;
     readonly clientMemory: SharedArrayBuffer;
     readonly mailboxes: SharedArrayBuffer;
     readonly eventQueues: SharedArrayBuffer;

@@ -18,11 +18,10 @@ import { forgetScratchRanges } from "../../base/byte-range.ts";
 import type { Renames } from "../../commands/renames.ts";
 import type { EndOptions } from "../../commands/server/host.ts";
 import { isUnsafe } from "../../commands/server/shutdown.ts";
-import type { ServerStatus } from "../../commands/session.ts";
 import type { CommandTable } from "../../commands/table.ts";
-import { type Change, Config } from "../../config/config.ts";
+import { Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
-import { openChannel, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
+import { openChannel, type ThreadChannel } from "../../env/channel.ts";
 import { errorText, systemConfigHost } from "../../env/config-host.ts";
 import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
@@ -38,16 +37,18 @@ import {
 } from "../../env/sockets/client-link.ts";
 import {
   adoptHandle,
+  connectToHub,
+  type HandlePipe,
   PASS_CONNECTION,
   PASS_HTTP_CONNECTION,
   PASS_HTTPS_CONNECTION,
   PASS_LISTENER,
+  PASS_SESSION,
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
-  receiveHandles,
-  type Ticket,
 } from "../../env/sockets/handle-pipe.ts";
 import { type ListeningHandle, takeConnections } from "../../env/sockets/listen.ts";
+import type { StartableLink } from "../../env/sockets/net-link.ts";
 import { RelayedLink } from "../../env/sockets/relay.ts";
 import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
 import {
@@ -68,70 +69,24 @@ import { BELL_WORDS, takeBellBack, wakeThread } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
-import { Topology, type TopologyNode } from "../../topology/slot-map.ts";
-import type { Adoption } from "./acceptor.ts";
+import { Topology } from "../../topology/slot-map.ts";
+import type { SessionPipe } from "../session/moves.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { flightRecord } from "./flight-recorder.ts";
+import { LoadReport } from "./load-report.ts";
 import type { RelayedClient } from "./relayed-clients.ts";
-import type { Answer, Question } from "./rpc.ts";
+import type { Question } from "./rpc.ts";
 import { ServerThread } from "./server-thread.ts";
-import { newLockCounters, type SharedState, viewShared } from "./shared-state.ts";
+import { newLockCounters, viewShared } from "./shared-state.ts";
 import { type ReaderStart, runStoreReader, startStoreReader } from "./store-reader.ts";
 import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
+import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker-messages.ts";
 
 const LEAVE_MS = 5;
-
-export type ThreadStart = {
-  /** The URL of this thread's bundle. */
-  url: string;
-  shared: SharedState;
-  chunks: { version: number; chunks: ChunkMessage[] };
-  channel: string | ThreadPort;
-  thread: number;
-  config: Change[];
-  configFile: string;
-  /** Where connections come from: the ticket of a hub, or a port on the portable I/O path. */
-  clients: Ticket | ThreadPort;
-  renames: Renames;
-};
-
-/** A thread's second message, with the details known only once all ports are bound. */
-export type ThreadServe = {
-  kind: "serve";
-  config: Change[];
-  status: ServerStatus;
-  /** There may be a dataset to load: clients are answered -LOADING until that is done. */
-  isLoading: boolean;
-  nodes: TopologyNode[] | null;
-  boundAddress: string;
-  unixPath: string;
-};
-
-/** Messages to a thread once it serves. */
-export type ThreadOrder =
-  | { kind: "end" }
-  | ({ kind: "adopt" } & Adoption)
-  /** To the first thread: saves if needed, and answers "shutdown". */
-  | { kind: "prepare-end"; options: EndOptions; reason: string }
-  | { kind: "question"; question: Question }
-  /** Closes its listeners of the plain port and answers "closed". */
-  | { kind: "close-plain" }
-  | { kind: "answer"; answer: Answer };
-
-export type ToSupervisor =
-  /** The thread cannot serve, and has not touched any shared state. */
-  | { kind: "failed"; reason: string }
-  /** The configuration is wrong in a way that only a thread can see. */
-  | { kind: "refused"; reason: string }
-  | { kind: "serving" }
-  /** Loading has finished; `problem` says why if it failed. */
-  | { kind: "loaded"; problem: string | null }
-  | { kind: "shutdown" }
-  /** Its last reply is out. The thread itself may linger, while a name lookup is in flight. */
-  | { kind: "ended" }
-  | { kind: "question"; question: Question }
-  | { kind: "answer"; answer: Answer }
-  | { kind: "closed" };
+/** A report of the load may wait this long for a tick, which saves a wake-up. */
+const SLACK_MS = 20;
+/** More descriptors than this might not fit the pipe, and their handles could close meanwhile. */
+const MOVING_MAX = 64;
 
 type OwnListener = { listener: ListeningHandle; isPlain: boolean };
 
@@ -158,9 +113,15 @@ export function runThread(
       worker.handleOrder(message);
       return;
     }
-    worker.serve(message);
-    if (start.thread === 0) saveCache();
-    port.postMessage({ kind: "serving" } satisfies ToSupervisor);
+    const server = worker.serve(message);
+    const isFirst = message.thread === 0;
+    if (isFirst) saveCache();
+    port.postMessage({
+      kind: "serving",
+      users: isFirst ? server.users : [],
+    } satisfies ToSupervisor);
+    // V8's flags have changed since the start, and with them the name of the cache.
+    if (message.late !== null) saveCache();
   });
 }
 
@@ -186,6 +147,10 @@ class WorkerThread implements ThreadHost {
   private server: ServerThread | null = null;
   private http: HttpAcceptor | null = null;
   private unixPath = "";
+  private thread = -1;
+  private pipe: HandlePipe | null = null;
+  /** Timers, and connections that may have no session: the thread cannot retire with any. */
+  private obligations = 0;
 
   constructor(
     start: ThreadStart,
@@ -205,23 +170,25 @@ class WorkerThread implements ThreadHost {
     this.config.file = start.configFile;
     // An idle thread receives messages as events, so the bus must keep them until they are needed.
     this.channel = openChannel(start.channel, (message) => this.bus.accept(message));
-    this.bus = new Bus(this.channel);
+    this.bus = new Bus(this.channel, start.worker);
     if ("token" in start.clients) {
-      receiveHandles(
-        start.clients,
-        (kind, owner, handle) => this.received(kind, owner, handle),
-        (reason) => this.post({ kind: "failed", reason }),
-      );
+      const connected = (pipe: HandlePipe): void => {
+        this.pipe = pipe;
+        pipe.onHandle = (kind, tag, handle) => this.received(kind, tag, handle);
+      };
+      connectToHub(start.clients, connected, (reason) => this.post({ kind: "failed", reason }));
     } else {
       this.relayed = openChannel(start.clients, (client) => this.connectRelayed(client));
     }
   }
 
-  serve(message: ThreadServe): void {
-    const { start } = this;
+  serve(message: ThreadServe): ServerThread {
+    const { late, thread } = message;
+    this.thread = thread;
+    if (this.pipe !== null) this.pipe.window = Math.min(message.window, MOVING_MAX);
     const random = systemRandom();
     const pool = {
-      thread: start.thread,
+      thread,
       waiting: systemWaiting,
       counters: this.counters,
       publish: (chunk: ChunkMessage) => this.bus.postChunk(chunk),
@@ -233,10 +200,11 @@ class WorkerThread implements ThreadHost {
     this.config.apply(message.config);
     this.unixPath = message.unixPath;
     const world = { clock: new SystemClock(), random, pool };
-    const { shared, thread } = start;
-    const view = viewShared(shared, thread, this.config.databases, world, start.chunks);
-    // The worker's data lives as long as the thread, and the first chunk may not.
-    start.chunks.chunks.length = 0;
+    const { shared } = this.start;
+    const view = viewShared(shared, thread, this.config.databases, world, message.chunks);
+    // Closures keep the message, and the chunks may not last as long.
+    message.chunks.chunks.length = 0;
+    view.store.heap.pool.sync();
     this.config.clientsMax = view.clients.rows;
     const topology =
       message.nodes === null
@@ -250,7 +218,8 @@ class WorkerThread implements ThreadHost {
       topology,
       random,
       status: message.status,
-      thread: start.thread,
+      isLate: late !== null,
+      thread,
       threads: shared.threads,
       waiting: systemWaiting,
       counters: this.counters,
@@ -258,10 +227,12 @@ class WorkerThread implements ThreadHost {
     });
     const { ioPath, server } = this;
     if (thread === 0) this.log("notice", `Using the ${ioPath.name} I/O path: ${ioPath.reason}.`);
-    server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
+    if (late !== null) server.join(late.state, late.serial);
+    else server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
     this.keepHouse(server);
     this.listenForBell();
     for (const connect of this.early.splice(0)) connect();
+    return server;
   }
 
   private chunkDropped(): void {
@@ -275,8 +246,19 @@ class WorkerThread implements ThreadHost {
     });
   }
 
-  private keepHouse({ housekeeper }: ServerThread): void {
-    const turn = (): void => void systemTimers.after(housekeeper.turn(), turn);
+  private keepHouse({ context, housekeeper }: ServerThread): void {
+    const { clock } = context.store;
+    const report = new LoadReport(
+      context.loads,
+      this.thread,
+      clock.monotonicMs(),
+      this.loopUse().activeMs,
+    );
+    const turn = (): void => {
+      const ms = housekeeper.turn();
+      const reportMs = report.update(clock.monotonicMs(), this.loopUse().activeMs);
+      systemTimers.after(ms < reportMs + SLACK_MS ? ms : reportMs, turn);
+    };
     turn();
   }
 
@@ -288,6 +270,10 @@ class WorkerThread implements ThreadHost {
     const { server } = this;
     if (server === null) {
       this.early.push(() => this.received(kind, owner, handle));
+      return;
+    }
+    if (kind === PASS_SESSION) {
+      this.arrived(server, owner, handle);
       return;
     }
     if (handle === null) {
@@ -302,6 +288,27 @@ class WorkerThread implements ThreadHost {
       return;
     }
     this.connected(handle, owner, kind);
+  }
+
+  private arrived({ registry }: ServerThread, ticket: number, handle: AcceptedHandle | null): void {
+    let link: StartableLink | undefined;
+    const open = (isUnix: boolean): Link =>
+      (link = clientLink(handle!, isUnix ? this.unixPath : null, 0));
+    const session = registry.moves.arrive(ticket, handle === null ? null : open);
+    if (link === undefined) {
+      handle?.close();
+      return;
+    }
+    link.handler = session;
+    link.start();
+  }
+
+  get sessionPipe(): SessionPipe {
+    const pipe = this.pipe!;
+    return {
+      hasRoom: pipe.hasRoom,
+      send: (ticket, handle) => pipe.send(PASS_SESSION, ticket, handle, () => {}),
+    };
   }
 
   private accepted(
@@ -345,7 +352,23 @@ class WorkerThread implements ThreadHost {
     } else {
       link.handler = offer(link);
     }
-    if (link.handler !== null) link.start();
+    if (link.handler === null) return;
+    if (kind !== PASS_CONNECTION && !isUnix) link.handler = this.counted(link.handler);
+    link.start();
+  }
+
+  /** Counts a connection among the obligations until it closes. */
+  private counted(handler: LinkHandler): LinkHandler {
+    this.obligations++;
+    return {
+      onData: (chunk, length) => handler.onData(chunk, length),
+      onDrain: () => handler.onDrain(),
+      onEnd: () => handler.onEnd(),
+      onClose: () => {
+        this.obligations--;
+        handler.onClose();
+      },
+    };
   }
 
   private connectHttp(server: ServerThread, link: Link): LinkHandler {
@@ -384,7 +407,7 @@ class WorkerThread implements ThreadHost {
 
   /** Waits for the doorbell without keeping the event loop busy. */
   private listenForBell(): void {
-    const { thread } = this.start;
+    const { thread } = this;
     takeBellBack(this.bells, thread);
     this.server?.woken();
     whenWoken(this.bells, thread * BELL_WORDS, () => this.listenForBell());
@@ -399,7 +422,20 @@ class WorkerThread implements ThreadHost {
   }
 
   after(ms: number, run: () => void): () => void {
-    return systemTimers.after(ms, run);
+    let isPending = true;
+    const settle = (): void => {
+      if (isPending) this.obligations--;
+      isPending = false;
+    };
+    this.obligations++;
+    const cancel = systemTimers.after(ms, () => {
+      settle();
+      run();
+    });
+    return () => {
+      settle();
+      cancel();
+    };
   }
 
   sleep(ms: number): void {
@@ -408,7 +444,7 @@ class WorkerThread implements ThreadHost {
   }
 
   ordered(run: () => void): void {
-    const { thread } = this.start;
+    const { thread } = this;
     while (!acquire(this.control, H_CONTROL_LOCK, thread, systemWaiting, 1000, this.counters)) {
       // The lock is held for microseconds only, so its holder must be waiting for a core.
     }
@@ -436,6 +472,13 @@ class WorkerThread implements ThreadHost {
     switch (order.kind) {
       case "end":
         this.end();
+        return;
+      case "retire":
+        // By then the links of the last sessions have closed.
+        systemTimers.after(LEAVE_MS, () => this.retire());
+        return;
+      case "shed":
+        this.server?.registry.shedding.shed(order);
         return;
       case "adopt": {
         const { descriptor, owner, passed } = order;
@@ -512,21 +555,27 @@ class WorkerThread implements ThreadHost {
     else persistence.prepareEnd(options, (error) => (error === null ? this.shutdown() : refuse()));
   }
 
+  private retire(): void {
+    if (this.server?.retire(() => this.obligations > 0) === true) this.exit();
+    this.post({ kind: "staying" });
+  }
+
+  private exit(): never {
+    this.post({ kind: "ended" });
+    process.exit(0);
+  }
+
   /** Closes everything; the worker ends by itself when the last reply is out. */
   private end(): void {
     for (const { listener } of this.listeners) listener.close();
     const { server } = this;
-    const exit: () => never = () => {
-      this.post({ kind: "ended" });
-      process.exit(0);
-    };
-    if (server === null) exit();
+    if (server === null) this.exit();
     server.end();
     const leave = (): void => {
       // The first thread may have left without taking a replica that was passed to it.
       for (const session of server.registry.sessions.values()) if (!session.isGivenAway) return;
       this.channel.close();
-      exit();
+      this.exit();
     };
     systemTimers.every(LEAVE_MS, leave);
     leave();
@@ -538,10 +587,15 @@ class WorkerThread implements ThreadHost {
       return;
     }
     const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    // It has taken no lock and no client, and the main thread decides whether that is fatal.
+    if (this.server === null) {
+      this.post({ kind: "failed", reason: stack });
+      return;
+    }
     const lines = [
-      `=== ZEROHOP BUG REPORT: thread ${this.start.thread} failed ===`,
+      `=== ZEROHOP BUG REPORT: thread ${this.thread} failed ===`,
       stack,
-      ...flightRecord(this.control, this.start.thread, this.commands),
+      ...flightRecord(this.control, this.thread, this.commands),
       "=== end of report ===",
     ];
     if (this.config.flag("crash-log-enabled")) writeSync(2, `${lines.join("\n")}\n`);

@@ -141,7 +141,15 @@ export const THREADS: Section = {
   inDefault: true,
   about: "What proves that no command takes a second hop and no lock is held for long. Ours.",
   entries: [
-    field("threads", "Threads that run commands.", (view) => threadsOf(view).length),
+    field(
+      "threads",
+      "Threads that may run commands; with `threads auto`, the most that start.",
+      (view) => threadsOf(view).length,
+    ),
+    field("threads_running", "Of those, the ones that run now.", (view) =>
+      Math.min(view.server.loads.running, threadsOf(view).length),
+    ),
+    total("moved_clients", "Times that a client has moved to another thread."),
     field("shards", "Locks over ranges of slots.", ({ server }) => server.shards),
     field(
       "accept_mode",

@@ -1,0 +1,121 @@
+/**
+ * Decides which thread has a client that is moving. The first word of the client's row holds its
+ * thread + 1 and, during a move, an offer above that: the destination and a count of the row's
+ * offers. One compare-and-swap ends an offer: the destination takes it, or any thread calls it off.
+ *
+ * A ticket names the row and the offer. It travels with the descriptor, and is worthless once the
+ * offer has ended.
+ */
+
+export const THREAD_BITS = 0xff;
+const OFFER_SHIFT = 8;
+const COUNT_SHIFT = 7;
+const DESTINATION_BITS = 0x7f;
+const COUNTS = 0xffff;
+const OFFERS: number = 2 ** 23;
+
+/** Words from `MOVE_WORD` on. The count outlives the row's clients. */
+const COUNT = 0;
+const PINNED = 1;
+const ENTRIES = 2;
+const FAILED_LOGINS = 3;
+const AUTHENTICATED = 4;
+
+/** What a moving session has besides the fields that CLIENT LIST shows. */
+export type MoveState = {
+  /** How many entries of the control log its thread had applied. */
+  readonly entries: number;
+  readonly failedLogins: number;
+  readonly isAuthenticated: boolean;
+};
+
+export function rowOfTicket(ticket: number): number {
+  return Math.floor(ticket / OFFERS);
+}
+
+export function destinationOf(ticket: number): number {
+  return (ticket % OFFERS) & DESTINATION_BITS;
+}
+
+export class ClientMoves {
+  private readonly i32: Int32Array;
+  private readonly wordOf: (row: number) => number;
+  private readonly moveWord: number;
+
+  /** `moveWord` is where a row has five words for this class. */
+  constructor(i32: Int32Array, wordOf: (row: number) => number, moveWord: number) {
+    this.i32 = i32;
+    this.wordOf = wordOf;
+    this.moveWord = moveWord;
+  }
+
+  /** The row has a new client. */
+  unpin(row: number): void {
+    this.i32[this.wordOf(row) + this.moveWord + PINNED] = 0;
+  }
+
+  /** From now on the client stays on its thread. Any thread may call this. */
+  pin(row: number): void {
+    const at = this.wordOf(row);
+    Atomics.store(this.i32, at + this.moveWord + PINNED, 1);
+    const word = Atomics.load(this.i32, at);
+    Atomics.compareExchange(this.i32, at, word, word & THREAD_BITS);
+  }
+
+  isPinned(row: number): boolean {
+    return Atomics.load(this.i32, this.wordOf(row) + this.moveWord + PINNED) !== 0;
+  }
+
+  /** On the client's thread, which must leave the row alone until the offer has ended. */
+  offer(row: number, destination: number, state: MoveState): number {
+    const { i32 } = this;
+    const at = this.wordOf(row);
+    const own = at + this.moveWord;
+    const count = (i32[own + COUNT]! % COUNTS) + 1;
+    i32[own + COUNT] = count;
+    i32[own + ENTRIES] = state.entries;
+    i32[own + FAILED_LOGINS] = state.failedLogins;
+    i32[own + AUTHENTICATED] = Number(state.isAuthenticated);
+    const offer = (count << COUNT_SHIFT) | destination;
+    Atomics.or(i32, at, offer << OFFER_SHIFT);
+    const ticket = row * OFFERS + offer;
+    // `pin` writes and reads in the other order, so one of the two sees the other.
+    if (this.isPinned(row)) this.callOff(ticket);
+    return ticket;
+  }
+
+  /** The thread that has made this offer; -1 once it has ended. */
+  sourceOf(ticket: number): number {
+    const word = Atomics.load(this.i32, this.wordOf(rowOfTicket(ticket)));
+    return word >>> OFFER_SHIFT === ticket % OFFERS ? (word & THREAD_BITS) - 1 : -1;
+  }
+
+  /** Valid if `take` succeeds afterwards. */
+  stateOf(ticket: number): MoveState {
+    const { i32 } = this;
+    const own = this.wordOf(rowOfTicket(ticket)) + this.moveWord;
+    return {
+      entries: i32[own + ENTRIES]!,
+      failedLogins: i32[own + FAILED_LOGINS]!,
+      isAuthenticated: i32[own + AUTHENTICATED] !== 0,
+    };
+  }
+
+  /** Gives the client to the destination. False if the offer has ended. */
+  take(ticket: number): boolean {
+    return this.end(ticket, destinationOf(ticket));
+  }
+
+  /** Leaves the client with its thread, unless the offer has ended. */
+  callOff(ticket: number): void {
+    this.end(ticket, this.sourceOf(ticket));
+  }
+
+  private end(ticket: number, thread: number): boolean {
+    const source = this.sourceOf(ticket);
+    if (source < 0) return false;
+    const word = ((ticket % OFFERS) << OFFER_SHIFT) | (source + 1);
+    const at = this.wordOf(rowOfTicket(ticket));
+    return Atomics.compareExchange(this.i32, at, word, thread + 1) === word;
+  }
+}

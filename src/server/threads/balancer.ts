@@ -1,0 +1,85 @@
+/**
+ * On the main thread: samples the threads of `threads auto`, and carries out a policy's decisions.
+ */
+import type { Clock } from "../../env/env.ts";
+import { Stats } from "../../observe/counters.ts";
+import { FileStatus } from "../../observe/file-status.ts";
+import { allRows } from "../../observe/rows.ts";
+import { ThreadLoads } from "../../observe/thread-loads.ts";
+import type { Placement } from "./acceptor.ts";
+import type { Sample, ScalingPolicy } from "./scaler.ts";
+import type { SharedState } from "./shared-state.ts";
+import type { Workers } from "./workers.ts";
+
+export type BalancerParts = {
+  readonly shared: SharedState;
+  readonly policy: ScalingPolicy;
+  readonly workers: Pick<Workers, "growTo" | "mayGrow" | "order" | "retireLast">;
+  readonly clock: Pick<Clock, "monotonicMs">;
+  /** Milliseconds of CPU time that the process has used. */
+  cpuMs(): number;
+  isReplica(): boolean;
+};
+
+export class Balancer implements Placement {
+  open = 1;
+  private readonly parts: BalancerParts;
+  private readonly loads: ThreadLoads;
+  private readonly stats: Stats;
+  private readonly files: FileStatus;
+  private before: { readonly atMs: number; readonly cpuMs: number; readonly commands: number };
+
+  constructor(parts: BalancerParts) {
+    const { files, loads, owners, stats, threads } = parts.shared;
+    this.parts = parts;
+    this.loads = new ThreadLoads(loads);
+    this.stats = new Stats(stats, allRows(threads, owners), threads);
+    this.files = new FileStatus(files);
+    this.before = this.totals();
+  }
+
+  isStuck(thread: number): boolean {
+    return this.loads.isStuck(thread, this.parts.clock.monotonicMs());
+  }
+
+  addThread(): boolean {
+    const { workers } = this.parts;
+    workers.growTo(this.loads.running + 1);
+    return workers.mayGrow;
+  }
+
+  step(): void {
+    const { policy, workers } = this.parts;
+    const { open, sheds, wanted } = policy.step(this.sample());
+    this.open = open;
+    for (const { from, ...order } of sheds) workers.order(from, { kind: "shed", ...order });
+    if (wanted < this.loads.running) workers.retireLast();
+    else workers.growTo(wanted);
+  }
+
+  private totals(): Balancer["before"] {
+    const { clock, cpuMs } = this.parts;
+    const commands = this.stats.sum("commands_processed");
+    return { atMs: clock.monotonicMs(), cpuMs: cpuMs(), commands };
+  }
+
+  private sample(): Sample {
+    const { before, files, loads, stats } = this;
+    const now = this.totals();
+    const ms = Math.max(1, now.atMs - before.atMs);
+    this.before = now;
+    const isLoading = files.get("loading_since") !== 0;
+    return {
+      threads: Array.from({ length: loads.running }, (_, thread) => ({
+        load: loads.of(thread, now.atMs),
+        isStuck: loads.isStuck(thread, now.atMs),
+        clients: stats.of(thread, "connections_current"),
+      })),
+      cpu: (now.cpuMs - before.cpuMs) / ms,
+      // The total goes back to 0 at CONFIG RESETSTAT.
+      rate: (Math.max(0, now.commands - before.commands) * 1000) / ms,
+      loadingBytes: isLoading ? Math.max(files.get("loading_bytes"), files.get("loaded_bytes")) : 0,
+      isReplica: this.parts.isReplica(),
+    };
+  }
+}

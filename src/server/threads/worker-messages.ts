@@ -1,0 +1,79 @@
+/** What the main thread and a worker tell each other over the worker's port. */
+import type { Renames } from "../../commands/renames.ts";
+import type { EndOptions } from "../../commands/server/host.ts";
+import type { ServerStatus } from "../../commands/session.ts";
+import type { Change } from "../../config/config.ts";
+import type { ThreadPort } from "../../env/channel.ts";
+import type { Ticket } from "../../env/sockets/handle-pipe.ts";
+import type { TopologyNode } from "../../topology/slot-map.ts";
+import type { ShedOrder } from "../session/shedding.ts";
+import type { Adoption } from "./acceptor.ts";
+import type { ControlEntry } from "./control-entry.ts";
+import type { Answer, Question } from "./rpc.ts";
+import type { Chunks, SharedState } from "./shared-state.ts";
+
+export type ThreadStart = {
+  /** The URL of this thread's bundle. */
+  url: string;
+  shared: SharedState;
+  channel: string | ThreadPort;
+  /** Tells workers apart, since a thread's number may be used again. */
+  worker: number;
+  /** As it was when the server started. */
+  config: Change[];
+  configFile: string;
+  /** Where connections come from: the ticket of a hub, or a port on the portable I/O path. */
+  clients: Ticket | ThreadPort;
+  renames: Renames;
+};
+
+/** A thread's second message, with the details known only once all ports are bound. */
+export type ThreadServe = {
+  kind: "serve";
+  thread: number;
+  chunks: Chunks;
+  /** Most descriptors of moving sessions on their way at once. */
+  window: number;
+  /**
+   * For a thread that joins a running server: the state after `serial` entries of the control log.
+   */
+  late: { state: ControlEntry[]; serial: number } | null;
+  config: Change[];
+  status: ServerStatus;
+  /** There may be a dataset to load: clients are answered -LOADING until that is done. */
+  isLoading: boolean;
+  nodes: TopologyNode[] | null;
+  boundAddress: string;
+  unixPath: string;
+};
+
+/** Messages to a thread once it serves. */
+export type ThreadOrder =
+  | { kind: "end" }
+  /** Ends the thread if it is idle. Otherwise it answers "staying". */
+  | { kind: "retire" }
+  | ({ kind: "shed" } & ShedOrder)
+  | ({ kind: "adopt" } & Adoption)
+  /** To the first thread: saves if needed, and answers "shutdown". */
+  | { kind: "prepare-end"; options: EndOptions; reason: string }
+  | { kind: "question"; question: Question }
+  /** Closes its listeners of the plain port and answers "closed". */
+  | { kind: "close-plain" }
+  | { kind: "answer"; answer: Answer };
+
+export type ToSupervisor =
+  /** The thread cannot serve, and has not touched any shared state. */
+  | { kind: "failed"; reason: string }
+  /** The configuration is wrong in a way that only a thread can see. */
+  | { kind: "refused"; reason: string }
+  /** The first thread adds the users. */
+  | { kind: "serving"; users: ControlEntry[] }
+  | { kind: "staying" }
+  /** Loading has finished; `problem` says why if it failed. */
+  | { kind: "loaded"; problem: string | null }
+  | { kind: "shutdown" }
+  /** Its last reply is out. The thread itself may linger, while a name lookup is in flight. */
+  | { kind: "ended" }
+  | { kind: "question"; question: Question }
+  | { kind: "answer"; answer: Answer }
+  | { kind: "closed" };

@@ -1,0 +1,180 @@
+/** `threads auto` on a machine of 16 processors: threads come with the work, and go after it. */
+import assert from "node:assert/strict";
+import { appendFileSync, cpSync, readdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { executable } from "../support/build.ts";
+import { needs, needsOurs, toolPath } from "../support/environment.ts";
+import { onMachine } from "../support/machine.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { Random, seedText, testSeed } from "../support/random.ts";
+import type { RespClient } from "../support/resp.ts";
+import { type Launch, type Options, runProgram, startZeroHop } from "../support/servers.ts";
+import { checkCall, firstCall, newRun, nextCalls } from "./calls.ts";
+import { figure, say, text, threadOf, until } from "./support.ts";
+
+const COMPUTE =
+  "local s = 0 for i = 1, 1e6 do s = s + i % 7 end return redis.call('INCR', KEYS[1])";
+
+function start(options: Options = {}, launch: Launch = {}) {
+  const environment = { ...onMachine({ processors: 16 }), ZEROHOP_SHUFFLE: "" };
+  const all = { threads: "auto", "enable-debug-command": "yes", save: "", ...options };
+  return startZeroHop(all, { environment, ...launch });
+}
+
+/** Keeps the client's thread in a script until the returned function kills that. */
+async function occupy(client: RespClient) {
+  await client.call("CONFIG", "SET", "busy-reply-threshold", 1);
+  const ended = say(client, "EVAL", "while true do end", 0);
+  return async (other: RespClient): Promise<void> => {
+    await until("the kill", async () => (await say(other, "SCRIPT", "KILL")) === "+OK");
+    assert.match(await ended, /killed/);
+  };
+}
+
+const seed = testSeed(7);
+
+test(
+  `threads grow and shrink under a checked workload; ${seedText(seed)}`,
+  needsOurs(),
+  async () => {
+    const server = await start({ appendonly: "yes" });
+    const watcher = await server.connect();
+    await watcher.call(...firstCall());
+    const pool = await Promise.all(Array.from({ length: 12 }, () => server.connect()));
+    assert.equal(await figure(watcher, "threads"), 16);
+    const run = newRun();
+    const scripts = pool.map(() => 0);
+    const random = new Random(seed);
+    const round = async (client: RespClient, i: number, isHeavy: boolean): Promise<void> => {
+      const calls = nextCalls(random, run);
+      const frames = await client.pipeline(calls.map(({ words }) => words));
+      for (const [n, { reply }] of frames.entries()) checkCall(calls[n]!, reply);
+      if (isHeavy)
+        assert.equal(
+          await say(client, "EVAL", COMPUTE, 1, `{script${"s".repeat(i)}}`),
+          `:${++scripts[i]!}`,
+        );
+    };
+    let commands = 0;
+    const threadsInUse = async (): Promise<number> => {
+      const info = await text(watcher, "INFO", "threads");
+      const rows = [...info.matchAll(/,connections=(\d+),commands=(\d+)/g)];
+      const total = rows.reduce((sum, row) => sum + Number(row[2]), 0);
+      assert.ok(rows.length === 16 && total >= commands, "a counter has fallen");
+      commands = total;
+      return rows.filter((row) => Number(row[1]) >= 2).length;
+    };
+    const grow = async (): Promise<void> => {
+      let isHeavy = true;
+      const load = pool.map(async (client, i) => {
+        while (isHeavy) await round(client, i, true);
+      });
+      const spread = until("a spread", async () => (await threadsInUse()) > 1, 50);
+      await Promise.all([...load, spread.finally(() => (isHeavy = false))]);
+    };
+    await grow();
+    const tasks = readdirSync(`/proc/${server.pid}/task`).length;
+    const isAlone = async (): Promise<boolean> => {
+      await Promise.all(pool.map((client, i) => round(client, i, false)));
+      return (await threadsInUse()) === 1 && (await figure(watcher, "threads_running")) === 1;
+    };
+    await until("one thread", isAlone, 200);
+    await until("its end", async () => readdirSync(`/proc/${server.pid}/task`).length < tasks);
+    await grow();
+    for (const [i, seen] of run.counted.entries())
+      assert.equal(await text(watcher, "GET", `{count:${i}}`), String(seen.size));
+    assert.equal(await say(watcher, "DEBUG", "HEAP-CHECK"), "+OK");
+    await server.stop();
+  },
+);
+
+test("a thread that starts beside a stuck one has all its settings", needsOurs(), async () => {
+  const dir = temporaryFolder();
+  const aclfile = path.join(dir, "users.acl");
+  writeFileSync(aclfile, "user ann on >a ~* +@all\nuser gone on >g +@all\n");
+  const server = await start({ dir, aclfile, "memory-chunk": "4mb", timeout: 100 });
+  const first = await server.connect();
+  await first.call("ACL", "DELUSER", "gone");
+  await first.call("ACL", "SETUSER", "bob", "on", ">b", "~b*", "+get");
+  await first.call("CONFIG", "SET", "timeout", 0, "appendonly", "yes", "requirepass", "pw");
+  await first.call("CONFIG", "SET", "acl-pubsub-default", "allchannels");
+  for (let i = 0; i < 6; i++) await first.call("SETRANGE", `big${i}`, 2 << 20, i);
+  const users = await say(first, "ACL", "LIST");
+  writeFileSync(aclfile, "not a user");
+  await first.call("CLIENT", "PAUSE", 600_000, "WRITE");
+  first.sendRaw("DEBUG SLEEP 600\r\n");
+  // A connection may get to the thread before that command does.
+  let late = await server.connect();
+  late.timeoutMs = 5000;
+  if ((await say(late, "PING").catch(() => null)) === null) late = await server.connect();
+  assert.match(await say(late, "PING"), /NOAUTH/);
+  await late.call("AUTH", "pw");
+  assert.equal(await threadOf(late), 1);
+  assert.equal(await say(late, "ACL", "LIST"), users);
+  assert.match(await say(late, "CONFIG", "GET", "timeout"), /"0"/);
+  assert.match(await text(late, "INFO", "server"), new RegExp(`tcp_port:${server.port}`));
+  for (let i = 0; i < 6; i++) assert.equal(await text(late, "GETRANGE", `big${i}`, -1, -1), `${i}`);
+  const writer = await server.connect();
+  await writer.call("AUTH", "pw");
+  writer.sendRaw("SET k v\r\n");
+  await until("a pause", async () => /blocked_clients:1/.test(await text(late, "INFO")));
+  await server.end("SIGKILL");
+  removeFolder(dir);
+});
+
+test("a large file is loaded by more threads, and a small one by one", needsOurs(), async () => {
+  const dir = temporaryFolder();
+  for (const keys of [1000, 50_000]) {
+    const writer = await start({ dir, threads: 1, rdbcompression: "no" });
+    const client = await writer.connect();
+    await client.call("DEBUG", "POPULATE", keys, "key", 1000);
+    const digest = await say(client, "DEBUG", "DIGEST");
+    await client.call("SAVE");
+    await writer.stop();
+    const server = await start({ dir, loglevel: "verbose", "key-load-delay": 50 });
+    assert.equal(await say(await server.connect(), "DEBUG", "DIGEST"), digest);
+    assert.equal(/The load goes on in \d+ threads/.test(server.output()), keys > 1000);
+    await server.stop();
+  }
+  removeFolder(dir);
+});
+
+async function servesAlone(
+  server: Awaited<ReturnType<typeof start>>,
+  other: RespClient,
+  why: RegExp,
+) {
+  const kill = await occupy(await server.connect());
+  await until("a warning", async () => why.test(server.output()));
+  await kill(other);
+  assert.equal(await say(await server.connect(), "SET", "k", "v"), "+OK");
+  assert.equal(await figure(other, "threads_running"), 1);
+  await server.stop();
+}
+
+test("no thread starts from a package that was replaced", needsOurs(), async () => {
+  const copy = temporaryFolder();
+  cpSync(path.dirname(await executable()), copy, { recursive: true });
+  writeFileSync(path.join(copy, "package.json"), '{ "type": "module" }');
+  const server = await start({}, { entry: path.join(copy, "main.js") });
+  const other = await server.connect();
+  appendFileSync(path.join(copy, "engine.cjs"), "\n");
+  await servesAlone(server, other, /no more can start: the package was replaced/);
+  removeFolder(copy);
+});
+
+test("a thread that has no descriptors costs no client anything", needs("prlimit"), async () => {
+  const server = await start();
+  const [other, busy] = [await server.connect(), await server.connect()];
+  await Promise.all([other.call("PING"), busy.call("PING")]);
+  const limit = (files: number) =>
+    runProgram(toolPath("prlimit")!, ["--pid", String(server.pid), `--nofile=${files}:`]);
+  await limit(readdirSync(`/proc/${server.pid}/fd`).length + 2);
+  const kill = await occupy(busy);
+  await until("a warning", async () => /no more can start/.test(server.output()));
+  await kill(other);
+  await limit(1024);
+  assert.equal(await say(await server.connect(), "SET", "k", "v"), "+OK");
+  await server.stop();
+});
