@@ -39,7 +39,9 @@ test("beyond ulimit -d, commands get errors", { ...needsOurs(), ...needs("prlimi
   await server.stop();
 });
 
-test("with few addresses left, chunks are plain buffers", needsOurs(), async (t) => {
+const canTransfer = "transfer" in ArrayBuffer.prototype ? needsOurs() : { skip: "needs Node 22" };
+
+test("with few addresses left, chunks are plain buffers", canTransfer, async (t) => {
   const environment = preloading(
     t,
     () => `if (require("node:worker_threads").isMainThread) {
@@ -48,7 +50,7 @@ test("with few addresses left, chunks are plain buffers", needsOurs(), async (t)
       globalThis.taken = [];
       for (let bytes = 2 ** 46; bytes >= 2 ** 33; )
         try { taken.push(reserve(bytes)); } catch { bytes /= 2; }
-      structuredClone(spared, { transfer: [spared] }).transfer?.(0);
+      spared.transfer(0);
     }`,
   );
   const server = await startZeroHop({ threads: 1, "memory-chunk": "8mb" }, { environment });

@@ -18,12 +18,18 @@ const HUGE_PER_SERVER = 7;
 
 const seed = testSeed(codeHash());
 
-/** For each value, all of its cells. */
-const TABLE: readonly Cell[][] = Object.entries(TYPES).flatMap(([type, { values }]) =>
+/** For each value, all of its cells. Index builds must pass over the types without an index. */
+const TABLE: readonly Cell[][] = Object.entries(TYPES).flatMap(([type, { index, values }]) =>
   values.map((value) =>
     NAME_BYTES.flatMap((nameBytes) =>
       [false, true].flatMap((expires) =>
-        [false, true].map((isCovered) => ({ type, value, nameBytes, expires, isCovered })),
+        (index === undefined ? [true] : [false, true]).map((isCovered) => ({
+          type,
+          value,
+          nameBytes,
+          expires,
+          isCovered,
+        })),
       ),
     ),
   ),

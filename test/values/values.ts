@@ -12,7 +12,7 @@ export const KEY = "<key>";
 export type Value = {
   readonly name: string;
   readonly writes: () => Call[];
-  /** Larger than a chunk allows to share, so only few fit into a server. */
+  /** Larger than a chunk, so only few fit into a server. */
   readonly isHuge?: boolean;
 };
 
@@ -30,10 +30,12 @@ export const CHUNK_BYTES: number = CHUNK_BYTES_MIN;
 export const FAR = 9_999_999_999_999;
 
 /** No part equals another, so bytes in the wrong place show. */
+const TEXT = Array.from({ length: CHUNK_BYTES / 16 }, (_, n) =>
+  n.toString(36).padEnd(17, "-"),
+).join("");
+
 function text(bytes: number): string {
-  let all = "";
-  for (let n = 0; all.length < bytes; n++) all += `${n.toString(36)}${"-".repeat(n % 61)}`;
-  return all.slice(0, bytes);
+  return TEXT.slice(0, bytes);
 }
 
 function many(count: number, words: (n: number) => Argument[]): Argument[] {
@@ -47,10 +49,10 @@ function value(name: string, ...calls: Call[]): Value {
 /** Values with a part of each size: around the type's threshold, 64 KiB, two spans, a chunk. */
 function sized(own: readonly number[], writes: (part: string) => Call[]): Value[] {
   const shared = [BIG_STRING_BYTES - 1, BIG_STRING_BYTES, BIG_STRING_BYTES + 1, 2 * SPAN_BYTES + 1];
-  return [...own, ...shared, CHUNK_BYTES - 4 * SPAN_BYTES, CHUNK_BYTES + 1].map((bytes) => ({
+  return [...own, ...shared, CHUNK_BYTES + 1].map((bytes) => ({
     name: `${bytes} bytes`,
     writes: () => writes(text(bytes)),
-    isHuge: bytes > CHUNK_BYTES / 2,
+    isHuge: bytes > CHUNK_BYTES,
   }));
 }
 

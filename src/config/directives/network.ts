@@ -70,7 +70,8 @@ export const NETWORK: readonly DirectiveSpec[] = [
     name: "tcp-keepalive",
     type: integer(0, INT_MAX),
     default: "300",
-    summary: "Seconds of silence before TCP asks whether the client is there; 0 never asks.",
+    summary:
+      "Seconds of silence before TCP asks whether the client is there; 0 never asks. Three unanswered probes in as many seconds again close the connection (on Node 20, ten in ten seconds).",
   },
   {
     name: "timeout",
