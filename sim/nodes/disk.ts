@@ -1,7 +1,7 @@
 /**
  * A disk that promises only what was synced. A power cut keeps any part of the rest: a file ends at
  * any byte, a later sector may be there without an earlier one, and each name is the old or the
- * new.
+ * new. As on Linux, a failed sync drops its pages, and the next one succeeds without them.
  */
 import type { Random } from "../../src/base/random.ts";
 import type { Disk } from "../../src/env/files/disk.ts";
@@ -12,7 +12,8 @@ const SECTOR_BYTES = 64;
 const REFUSED = "Too many open files";
 
 export class FaultyDisk extends MemoryDisk {
-  state: "sound" | "slow" | "full" = "sound";
+  /** "failing": every sync of a file fails. "hung": no background call returns. */
+  state: "sound" | "slow" | "full" | "failing" | "hung" = "sound";
   /** As set by `ulimit -f`. */
   fileBytesMax: number = Number.POSITIVE_INFINITY;
   /** Files in which a power cut has left a sector of zeros. */
@@ -60,7 +61,11 @@ export class FaultyDisk extends MemoryDisk {
   /** As on ext4 and XFS, the sync of a new file keeps its name too. */
   protected override sync(file: MemoryFile, size: number): string | null {
     for (const [path, named] of this.files) if (named === file) this.durable.set(path, file);
-    return super.sync(file, size);
+    const { synced } = file;
+    super.sync(file, size);
+    if (this.state !== "failing") return null;
+    if (file.synced > synced) file.lost.push([synced, file.synced]);
+    return "Input/output error";
   }
 
   protected override syncName(path: string): string | null {
@@ -112,6 +117,10 @@ export class FaultyDisk extends MemoryDisk {
       if (room > 0 && random.chance(0.7)) {
         const at = file.synced + random.below(room);
         file.bytes.fill(0, at, at + SECTOR_BYTES);
+        this.holed.add(file);
+      }
+      for (const [at, end] of file.lost.splice(0)) {
+        file.bytes.fill(0, at, end);
         this.holed.add(file);
       }
       file.synced = file.size;

@@ -26,6 +26,7 @@ export const PORT = 6379;
 export const STALL = "stall";
 /** A read that stalls with the locks of its keys. */
 export const SLOW_READ: string = `redis.log(redis.LOG_WARNING, '${STALL}')`;
+const HUNG_POLL_MS = 50;
 const START_UNIX_MS = 1_800_000_000_000;
 const COMMANDS = serverCommands();
 const DEL = COMMANDS.list.find(({ name }) => name === "del")!.id;
@@ -174,12 +175,20 @@ export class SimServer {
       random,
       timers: time.timers,
       network: network.of(this),
-      disk: this.disk.view((run) => time.after(this.disk.delayMs(), run)),
+      disk: this.disk.view((run) => this.afterDisk(run)),
       lockedDisk: this.disk.view((run) => run()),
       descriptors: network.descriptors!,
       // A turn takes time, or a task that polls would stop the world.
       soon: (run) => time.after(0.02, run),
     };
+  }
+
+  private afterDisk(run: () => void, ms: number = this.disk.delayMs()): void {
+    const { starts } = this;
+    this.stage.time.after(ms, () => {
+      if (this.disk.state !== "hung") run();
+      else if (this.starts === starts) this.afterDisk(run, HUNG_POLL_MS);
+    });
   }
 
   start(): void {

@@ -1,6 +1,6 @@
 /**
- * One server with an append-only file, which is rewritten again and again while the disk fills up
- * and the power goes. No acknowledged write is lost, except that a power cut may take the last
+ * One server with an append-only file, which is rewritten again and again while the disk fills up,
+ * fails or hangs, and the power goes. No acknowledged write is lost, except that a power cut may take the last
  * second's with `everysec`; every start succeeds, or names the hole.
  */
 import assert from "node:assert/strict";
@@ -37,13 +37,21 @@ export function journalWorld(stage: Stage): void {
   for (let round = random.pick([1, 1, 1, 2]); round > 0; round--) {
     time.run(random.float() * (isAlways ? 300 : 1600));
     const soundUntilMs = time.nowMs;
-    if (random.chance(0.4)) {
-      server.disk.state = random.pick(["slow", "full"] as const);
+    if (random.chance(0.6)) {
+      server.disk.state = random.pick(["slow", "full", "failing", "hung"] as const);
       stage.note(`=== the disk is ${server.disk.state}`);
       stage.count(`${server.disk.state} disk`);
       time.run(random.float() * 600);
       server.disk.state = "sound";
-      if (random.chance(0.5)) stage.until(serves);
+      // The next process finds pages in the kernel's cache that the disk lacks.
+      if (random.chance(0.2)) {
+        server.kill();
+        server.start();
+      }
+      if (random.chance(0.5)) {
+        stage.until(serves);
+        time.run(random.float() * 200);
+      }
     }
     const fault = random.pick(["kill", "power cut"]);
     stage.note(`=== ${fault}`);

@@ -22,7 +22,7 @@ import { assertFound } from "./seeds.ts";
 
 test("planted: a reply that does not wait for the disk", async (t) => {
   t.mock.getter(Journal.prototype as unknown as { needsSync: boolean }, "needsSync", () => false);
-  await assertFound(t, "journal", 15, /is lost/);
+  await assertFound(t, "journal", 1, /is lost/);
 });
 
 test("planted: a shutdown that does not wait for the disk", async (t) => {
@@ -34,7 +34,7 @@ test("planted: a rewrite whose new part is not in the manifest", async (t) => {
   t.mock.method(LogFiles.prototype, "addPart", (_part: unknown, done: (error: null) => void) =>
     done(null),
   );
-  await assertFound(t, "journal", 10, /is lost/);
+  await assertFound(t, "journal", 67, /is lost/);
 });
 
 /** Replaces a method for one test. A mock would keep a record of every call. */
@@ -47,6 +47,11 @@ function plant(t: TestContext, prototype: object, name: string, method: unknown)
 test("planted: a reply that does not wait for the file", async (t) => {
   plant(t, RingWriter.prototype, "isCommitted", () => true);
   await assertFound(t, "journal", 2, /is lost/);
+});
+
+test("planted: a failed sync that is tried again", async (t) => {
+  plant(t, AppendFile.prototype, "failSync", AppendFile.prototype.repair);
+  await assertFound(t, "journal", 9, /is lost/);
 });
 
 test("planted: an expiry that is logged in front of its transaction", async (t) => {

@@ -17,7 +17,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   journal: {
     fixed: 920,
     fresh: 150,
-    least: { writes: 15, "power cut": 0.5, "full disk": 0.1, repairs: 0.01 },
+    least: { writes: 15, "power cut": 0.5, "full disk": 0.1, "failing disk": 0.1, repairs: 0.01 },
   },
   replication: {
     fixed: 40,

@@ -160,6 +160,7 @@ export class FilePersistence implements Persistence {
       afterInFlightWrites,
       wakeAll: (mask) => wakeEach(mask, context.threads, wake),
       failed: (error) => this.appendOnly.failed(error),
+      damaged: (path) => this.appendOnly.damaged(path),
     });
     if (this.isMember) {
       journal.notes = new PositionNotes(journal, this.restored, (notes) =>

@@ -110,7 +110,7 @@ export class Shutdown {
         done("the shutdown was aborted");
         return;
       }
-      const lacksBase = config.flag("appendonly") && !this.appendOnly.isComplete && this.hasData;
+      const lacksBase = config.flag("appendonly") && files.needsLogBase && this.hasData;
       const again = (): void => end(files.get("rewrite_failures") > failures ? NO_BASE : null);
       if (error === null && !forces && lacksBase && hosting.retryAfter(POLL_MS, again)) return;
       if (error !== null && !forces) {

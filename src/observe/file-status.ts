@@ -44,6 +44,8 @@ const NAMES = [
   "log_restarts",
   /** 1 while that cannot be written. */
   "log_failed",
+  /** 1 from a failed sync until a rewrite has replaced that file. */
+  "log_damaged",
   /** Not 0 while a thread waits until all that was logged is on the disk. */
   "flush_asked",
   /** Bytes of its files, and what they were after the last rewrite or at the start. */
@@ -82,6 +84,11 @@ export class FileStatus {
   /** The files of the append-only log hold the dataset. */
   get isLogWhole(): boolean {
     return this.get("log_whole") !== 0 && this.get("log_restarts") === 0;
+  }
+
+  /** Only a rewrite can put the dataset into the files of the log. */
+  get needsLogBase(): boolean {
+    return !this.isLogWhole || this.get("log_damaged") !== 0;
   }
 
   set(name: FileFact, value: number): void {

@@ -339,7 +339,7 @@ export class StoreNode {
 
   private get lacksBase(): boolean {
     const { files } = this.handle.server.context;
-    return !files.isLogWhole && files.get("emptied") === 0;
+    return files.needsLogBase && files.get("emptied") === 0;
   }
 
   /** A log that was just switched on would begin only at the next tick. */

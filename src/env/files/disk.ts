@@ -46,7 +46,10 @@ export type OutputFile = {
   close(): void;
 };
 
-/** An `OutputFile` on a disk. Its blocking calls may overlap a `sync`. */
+/**
+ * An `OutputFile` on a disk. Its blocking calls may overlap a `sync`, and a failure to write the
+ * file's pages is then reported to both. Later syncs may succeed without those pages.
+ */
 export type DiskFile = OutputFile &
   Lendable & {
     /** Like `append`, but blocks until the kernel has the bytes. Returns the error, or null. */
@@ -142,16 +145,21 @@ function errorOf(run: () => void): string | null {
 
 export const FAST_SYNC_MS = 2;
 
+type OpenedAtEnd = { readonly file: number; readonly twin: number; readonly size: number };
+
 class SystemOutput implements DiskFile {
   readonly size: number;
   private lastSyncMs: number = Number.POSITIVE_INFINITY;
   private recall: (() => void) | null = null;
   private isOpen = true;
   private readonly file: number;
+  /** For `sync`. Linux reports a lost page once for each descriptor. */
+  private readonly twin: number;
   private readonly calls: Calls;
 
-  constructor(file: number, size: number, calls: Calls) {
+  constructor({ file, size, twin }: OpenedAtEnd, calls: Calls) {
     this.file = file;
+    this.twin = twin;
     this.size = size;
     this.calls = calls;
   }
@@ -167,7 +175,7 @@ class SystemOutput implements DiskFile {
 
   sync(done: Done): void {
     const beganMs = performance.now();
-    this.calls.sync(this.file, (error) => {
+    this.calls.sync(this.twin, (error) => {
       this.lastSyncMs = performance.now() - beganMs;
       done(error === null ? null : errorText(error));
     });
@@ -198,6 +206,7 @@ class SystemOutput implements DiskFile {
     this.recall?.();
     this.isOpen = false;
     this.calls.close(this.file);
+    this.calls.close(this.twin);
   }
 }
 
@@ -234,28 +243,24 @@ function opened<File>(open: () => File): Opened<File> {
 }
 
 /** Opens the file twice, since Windows cannot truncate one that is open for appending. */
-function openAtEnd(path: string, kept: number): { file: number; size: number } {
-  const cut = openSync(toPath(path), constants.O_WRONLY | constants.O_CREAT, FILE_MODE);
-  let size: number;
+function openAtEnd(path: string, kept: number): OpenedAtEnd {
+  const twin = openSync(toPath(path), constants.O_WRONLY | constants.O_CREAT, FILE_MODE);
   try {
-    const found = fstatSync(cut).size;
-    size = Math.min(found, kept);
-    if (size < found) ftruncateSync(cut, size);
-  } finally {
-    closeSync(cut);
+    const found = fstatSync(twin).size;
+    const size = Math.min(found, kept);
+    if (size < found) ftruncateSync(twin, size);
+    return { file: openSync(toPath(path), constants.O_WRONLY | constants.O_APPEND), twin, size };
+  } catch (error) {
+    closeSync(twin);
+    throw error;
   }
-  return { file: openSync(toPath(path), constants.O_WRONLY | constants.O_APPEND), size };
 }
 
 function systemDisk(calls: Calls): Disk {
   return {
     readText: (path) => opened(() => readFileSync(toPath(path), "latin1")),
     openInput: (path) => opened(() => new SystemInput(openSync(toPath(path), "r"), calls)),
-    openOutput: (path, kept) =>
-      opened(() => {
-        const { file, size } = openAtEnd(path, kept);
-        return new SystemOutput(file, size, calls);
-      }),
+    openOutput: (path, kept) => opened(() => new SystemOutput(openAtEnd(path, kept), calls)),
     rename(from, to, done) {
       const error = errorOf(() => renameSync(toPath(from), toPath(to)));
       if (error !== null) {

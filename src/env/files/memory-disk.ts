@@ -11,6 +11,10 @@ export class MemoryFile {
   size = 0;
   /** The first so many bytes would outlive a power cut. */
   synced = 0;
+  /** The errors of its syncs so far. */
+  readonly syncErrors: string[] = [];
+  /** Ranges that a failed sync has dropped. Reads still find them, but the disk has zeros. */
+  lost: (readonly [number, number])[] = [];
   private buffer = Buffer.alloc(0);
 
   get bytes(): Buffer {
@@ -27,6 +31,7 @@ export class MemoryFile {
   truncate(size: number): void {
     this.size = Math.min(this.size, size);
     this.synced = Math.min(this.synced, size);
+    this.lost = this.lost.filter(([at]) => at < size).map(([at, end]) => [at, Math.min(end, size)]);
   }
 }
 
@@ -100,16 +105,17 @@ export class MemoryDisk {
     // A call of a killed node must not reach the file after the next node has opened it.
     const slow = (work: () => string | null, done: (error: string | null) => void): void =>
       later(() => done(isOpen ? work() : CLOSED));
+    const [syncInBackground, syncBlocking] = [this.syncer(file), this.syncer(file)];
     const output: DiskFile = {
       size: file.size,
       append: (bytes, done) => slow(() => this.append(file, bytes), done),
       sync: (done) => {
         // Only what was appended before the call is promised.
         const { size } = file;
-        slow(() => this.sync(file, size), done);
+        slow(() => syncInBackground(size), done);
       },
       appendNow: (bytes) => (isOpen ? this.append(file, bytes) : CLOSED),
-      syncNow: () => (isOpen ? this.sync(file, file.size) : CLOSED),
+      syncNow: () => (isOpen ? syncBlocking(file.size) : CLOSED),
       syncsFast: () => this.syncsFast(file),
       lend: (given) => {
         recall = given;
@@ -124,6 +130,19 @@ export class MemoryDisk {
       },
     };
     return output;
+  }
+
+  /** Syncs through one descriptor, which reports each error of the file once. */
+  private syncer(file: MemoryFile): (size: number) => string | null {
+    const { syncErrors } = file;
+    let seen = syncErrors.length;
+    return (size) => {
+      const error = this.sync(file, size);
+      if (error !== null) syncErrors.push(error);
+      const unseen = syncErrors[seen] ?? null;
+      seen = syncErrors.length;
+      return unseen;
+    };
   }
 
   private move(from: string, to: string): string | null {

@@ -22,6 +22,7 @@ for (const end of ["tick", "close"] as const) {
         wake: () => {},
         advanced: () => {},
         failed: (error) => told.push(error),
+        damaged: assert.fail,
       },
     );
     file.turnOverAt({

@@ -8,6 +8,9 @@
  * later the file is truncated to its last good size and writing resumes. If a rewrite has finished
  * its base by then, the base replaces the file, which may never have room again.
  *
+ * A failed sync is final. The kernel may have dropped the pages that it could not write, and the
+ * next sync succeeds without them. So the file is never opened again, and only a base replaces it.
+ *
  * `take` and `syncNow` do I/O and nothing else, so they may run within a script. Everything that
  * calls back happens in `advance`.
  */
@@ -31,6 +34,8 @@ export type AppendHost = {
   advanced(): void;
   /** Reports why the file cannot be written, or null once it has recovered. */
   failed(error: string | null): void;
+  /** A sync of this file has failed. It may be called within a script. */
+  damaged(path: string): void;
 };
 
 /** A switch to another file at a given log offset. */
@@ -72,6 +77,8 @@ export class AppendFile implements LogReader {
   private file: DiskFile | null = null;
   private state: "idle" | "syncing" | "turningOver" | "closed" = "idle";
   private error: string | null = null;
+  /** The error of a sync of the current file, which may lack anything after `syncedOffset`. */
+  private syncError: string | null = null;
   /** The last error that the host was told of. */
   private reported: string | null = null;
   private triedMs = 0;
@@ -113,7 +120,19 @@ export class AppendFile implements LogReader {
   private fail(error: string): void {
     this.triedMs = this.host.nowMs();
     this.letGoOfFile();
-    this.error = error;
+    this.error = this.syncError ?? error;
+  }
+
+  /** A sync of the current file has failed, in this process or in an earlier one. */
+  failSync(error: string): void {
+    if (this.syncError === null) this.host.damaged(this.path);
+    this.syncError ??= error;
+    this.fail(error);
+  }
+
+  /** Only a rewrite lets the log continue. */
+  get isDamaged(): boolean {
+    return this.syncError !== null;
   }
 
   /** A call that runs in the background closes the file itself, when it comes back. */
@@ -134,7 +153,7 @@ export class AppendFile implements LogReader {
   advance(): void {
     if (this.state === "closed") return;
     this.writeAll();
-    if (!this.isDirty) this.syncedOffset = this.offset;
+    if (!this.isDirty && !this.isDamaged) this.syncedOffset = this.offset;
     else if (this.mayBlock) this.syncNow();
     const { file } = this;
     if (this.state === "idle" && file !== null) {
@@ -189,7 +208,7 @@ export class AppendFile implements LogReader {
     this.wasSlow = tookMs > FAST_SYNC_MS;
   }
 
-  /** Another thread's call has failed; without an error, the thread has ended within it. */
+  /** Another thread's write has failed; without an error, the thread has ended within a call. */
   repair(error: string | null): void {
     if (error !== null) this.fail(error);
     else if (this.file !== null) {
@@ -322,7 +341,7 @@ export class AppendFile implements LogReader {
     if (this.file === null) return;
     const error = this.isDirty ? this.file.syncNow() : null;
     if (error === null) this.synced(this.offset, this.writes, this.writtenNotes);
-    else this.fail(error);
+    else this.failSync(error);
   }
 
   private synced(offset: number, writes: number, notes: number): void {
@@ -351,7 +370,8 @@ export class AppendFile implements LogReader {
         return;
       }
       this.state = "idle";
-      if (error !== null) this.fail(error);
+      if (error !== null && state === "syncing") this.failSync(error);
+      else if (error !== null) this.fail(error);
       else if (this.file === file) after();
       this.advance();
     });
@@ -394,6 +414,7 @@ export class AppendFile implements LogReader {
       this.notes.splice(0, this.turnoverNotes - this.writtenNotes);
       this.writtenNotes = this.turnoverNotes;
       this.offset = offset;
+      this.syncError = null;
       this.synced(offset, this.writes, this.writtenNotes);
     });
   }
@@ -403,7 +424,7 @@ export class AppendFile implements LogReader {
     if (this.file === null && this.state === "idle") {
       if (this.host.nowMs() - this.triedMs < RETRY_MS) return;
       if (this.turnover?.mayReplace()) this.skipTo(this.turnover);
-      else this.open();
+      else if (!this.isDamaged) this.open();
     }
     this.advance();
   }

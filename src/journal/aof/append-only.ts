@@ -34,6 +34,7 @@ const GARBLED = " (Bad file format reading the append only file)";
 const CUT_SHORT = " (Unexpected end of file reading the append only file)";
 /** Pause after a rewrite that has failed. */
 const RETRY_SECONDS = 5;
+const EARLIER_SYNC = "a sync failed before the restart";
 
 type Fallback = Pick<Turnover, "mayReplace" | "replace">;
 
@@ -192,15 +193,28 @@ export class AppendOnly {
     journal.openFile(this.parts.disk, this.files.pathOf(last.name), this.lastBytes);
     this.countBytes(journal);
     this.parts.context.files.set("log_base_bytes", this.earlierBytes + this.lastBytes);
-    // A process that was killed may have left the end of the part unsynced, and clients will see
-    // it.
-    this.files.secure(last, journal.file!.size, done);
+    if (this.files.hasDamagedPart) {
+      journal.exclusively(() => journal.file!.failSync(EARLIER_SYNC));
+      this.failed(EARLIER_SYNC);
+      done(null);
+    } else {
+      // A killed process may have left the end of the part unsynced, and clients will see it.
+      this.files.secure(last, journal.file!.size, done);
+    }
+  }
+
+  damaged(path: string): void {
+    const { files, log } = this.parts.context;
+    files.set("log_damaged", 1);
+    log("warning", `A sync of ${path} has failed: writes are refused until a rewrite replaces it`);
+    this.files.markDamaged(path);
   }
 
   /** Reports why the append-only file cannot be written, or null once it has recovered. */
   failed(error: string | null): void {
     const { context, settings } = this.parts;
     context.files.set("log_failed", error === null ? 0 : 1);
+    if (error === null) context.files.set("log_damaged", 0);
     if (error !== null) context.log("warning", `Error writing to the AOF file: ${error}`);
     settings.setReason(LOG_FAILS, error !== null, MISCONF + (error ?? ""));
   }
@@ -238,17 +252,18 @@ export class AppendOnly {
     const { context, unixSeconds } = this.parts;
     const { config, files, log } = context;
     this.countBytes(journal);
-    if (files.get("rewriting_since") !== 0 || (context.isFrozen && this.isComplete)) return;
-    // A shutdown waits for the first base.
-    const hasFailed = files.get("rewrite_failures") > 0 && !context.isFrozen;
-    if (hasFailed && unixSeconds() - this.triedAt <= RETRY_SECONDS) return;
+    if (files.get("rewriting_since") !== 0 || (context.isFrozen && !files.needsLogBase)) return;
+    // A shutdown waits for a base that is needed, and after a failed sync so do all writes.
+    const failures = context.isFrozen ? 0 : files.get("rewrite_failures");
+    const pause = journal.file?.isDamaged ? Math.min(failures - 1, RETRY_SECONDS) : RETRY_SECONDS;
+    if (failures > 0 && unixSeconds() - this.triedAt <= pause) return;
     const bytes = files.get("log_bytes");
     const base = Math.max(files.get("log_base_bytes"), 1);
     const growth = Math.floor((100 * (bytes - base)) / base);
     const percentage = config.number("auto-aof-rewrite-percentage");
     const isGrown = percentage > 0 && growth >= percentage;
     const isDue = isGrown && bytes > config.number("auto-aof-rewrite-min-size");
-    if (this.isComplete && !isDue && files.get("rewrite_asked") === 0) return;
+    if (!files.needsLogBase && !isDue && files.get("rewrite_asked") === 0) return;
     if (isDue) log("notice", `Starting automatic rewriting of AOF on ${growth}% growth`);
     this.rewrite(journal, () => {});
   }
@@ -308,7 +323,8 @@ export class AppendOnly {
         });
       });
     const saved: Done = (error) => (hasBegun ? half(error) : end(error));
-    const isWanted = (): boolean => !stopped() && !(context.isFrozen && this.isComplete);
+    const isWanted = (): boolean =>
+      !stopped() && !(context.isFrozen && !context.files.needsLogBase);
     saveSnapshot(this.parts, {
       path,
       isBase: true,
@@ -375,6 +391,7 @@ export class AppendOnly {
     this.stops++;
     // The file that failed is given up, so it will never report that it works again.
     if (this.parts.context.files.get("log_failed") !== 0) this.failed(null);
+    this.parts.context.files.set("log_damaged", 0);
     this.parts.context.files.set("log_whole", 0);
     this.parts.context.files.set("log_on", 0);
   }

@@ -3,6 +3,9 @@
  *
  * The manifest always lists a complete log: a file is listed after it is created and before it is
  * written to, and is removed only when no manifest lists it.
+ *
+ * After a failed sync, a restart reads from the kernel's cache what the disk may lack, and its own
+ * sync succeeds. An empty file beside the part tells it so. That file need not outlive the cache.
  */
 import type { Config } from "../../config/config.ts";
 import type { Disk, Done } from "../../env/files/disk.ts";
@@ -19,6 +22,8 @@ import {
   readManifest,
   writeManifest,
 } from "./manifest.ts";
+
+const DAMAGE_MARK = ".sync-failed";
 
 function partsOf({ base, increments }: Manifest): readonly LogPart[] {
   return base === null ? increments : [base, ...increments];
@@ -175,8 +180,25 @@ export class LogFiles {
     }
     opened.file.sync((error) => {
       opened.file.close();
+      if (error !== null && size > 0) this.markDamaged(this.pathOf(part.name));
       done(error);
     });
+  }
+
+  markDamaged(path: string): void {
+    const opened = this.disk.openOutput(path + DAMAGE_MARK, 0);
+    if (opened.ok) opened.file.close();
+  }
+
+  /** A sync of one of the parts has failed. */
+  get hasDamagedPart(): boolean {
+    const names = this.disk.list(this.folder);
+    return this.parts.some(({ name }) => names.includes(name + DAMAGE_MARK));
+  }
+
+  private remove(name: string): void {
+    this.disk.remove(this.pathOf(name));
+    this.disk.remove(this.pathOf(name) + DAMAGE_MARK);
   }
 
   /** Installs a new base and removes the parts it covers: those before `first`, or all if null. */
@@ -193,7 +215,7 @@ export class LogFiles {
         done(error);
         return;
       }
-      for (const { name } of history) this.disk.remove(this.pathOf(name));
+      for (const { name } of history) this.remove(name);
       this.write({ base, increments, history: [] }, done);
     });
   }
@@ -210,7 +232,7 @@ export class LogFiles {
   removeUnnamed(made: readonly LogPart[]): void {
     for (const { name } of made) {
       if (this.perhapsNamed.has(name)) continue;
-      if (!this.parts.some((part) => part.name === name)) this.disk.remove(this.pathOf(name));
+      if (!this.parts.some((part) => part.name === name)) this.remove(name);
     }
   }
 

@@ -35,6 +35,7 @@ import {
   SENT,
   SharedLog,
   SOCKETS,
+  SYNC_FAILED,
   SYNC_TOOK_MS,
   SYNCED,
   SYNCED_AT_MS,
@@ -245,7 +246,9 @@ export class Committer {
     if (fields[SYNCED] === fields[FILED]) return true;
     const beganMs = this.nowMs;
     fields[IN_DOUBT] = fields[FILE]!;
-    if (!this.settle(descriptors.sync(fields[FILE]!))) return false;
+    const error = descriptors.sync(fields[FILE]!);
+    fields[SYNC_FAILED] = Number(error !== null);
+    if (!this.settle(error)) return false;
     fields[SYNCED] = fields[FILED]!;
     fields[SYNCED_AT_MS] = this.nowMs;
     fields[SYNC_TOOK_MS] = fields[SYNCED_AT_MS] - beganMs;

@@ -47,6 +47,7 @@ import {
   SKIPS_ASIDES,
   SOCKETS,
   SOCKETS_MAX,
+  SYNC_FAILED,
   SYNC_TOOK_MS,
   SYNCED,
   SYNCED_AT_MS,
@@ -224,7 +225,8 @@ export class Delegation {
   private adoptFile(file: AppendFile): void {
     const { fields } = this.shared;
     file.adoptWrites(fields[FILED]!, fields[FILED_BYTES]!);
-    if (fields[IN_DOUBT] === fields[FILE]) file.repair(this.shared.error);
+    if (fields[SYNC_FAILED] !== 0) file.failSync(this.shared.error ?? "a sync has failed");
+    else if (fields[IN_DOUBT] === fields[FILE]) file.repair(this.shared.error);
     else if (fields[SYNCED] === fields[FILED]) file.adoptSync(fields[SYNC_TOOK_MS]!);
   }
 

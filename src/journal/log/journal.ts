@@ -43,6 +43,8 @@ export type JournalHost = DelegationHost & {
   afterInFlightWrites(next: () => void): void;
   /** Reports why the append-only file cannot be written, or null once it has recovered. */
   failed(error: string | null): void;
+  /** A sync of this part of the file has failed. */
+  damaged(path: string): void;
   /** More of the log may be in the append-only file, or on the disk. */
   filed(): void;
   /** The log may have grown. Called before any of that is committed. */
@@ -436,6 +438,10 @@ export class Journal implements Interleaving {
         this.commit();
       },
       failed,
+      damaged: (part) => {
+        if (!this.reader.isAllCommitted || !this.reader.isEmpty) this.closeWaiting();
+        this.host.damaged(part);
+      },
     });
     this.log.add(this.file);
     this.beginPart();

@@ -47,7 +47,9 @@ export const IN_DOUBT = 17;
 export const COMMITS = 18;
 /** The number of asides, none of which ends before FILED. */
 export const ASIDES = 19;
-const ERROR_LENGTH = 20;
+/** 1 if the call that has failed was a sync. */
+export const SYNC_FAILED = 20;
+const ERROR_LENGTH = 21;
 
 // The row of a socket.
 export const DESCRIPTOR = 0;
@@ -58,7 +60,7 @@ export const INODE = 4;
 const SOCKET_FIELDS = 5;
 
 export const SOCKETS_MAX: number = REPLICAS_MAX;
-const SOCKETS_AT = 21;
+const SOCKETS_AT = 22;
 const ASIDES_AT: number = SOCKETS_AT + SOCKET_FIELDS * SOCKETS_MAX;
 const ASIDES_MAX = 256;
 const FIELDS: number = ASIDES_AT + 2 * ASIDES_MAX;
@@ -122,6 +124,7 @@ export class SharedLog {
     fields[IN_DOUBT] = -1;
     fields[COMMITS] = 0;
     fields[ASIDES] = 0;
+    fields[SYNC_FAILED] = 0;
     fields[ERROR_LENGTH] = 0;
   }
 
