@@ -20,6 +20,8 @@ export class FaultyDisk extends MemoryDisk {
   readonly holed: Set<MemoryFile> = new Set();
   /** Single calls that fail, as when the process is out of descriptors. */
   refuses: (call: "open" | "link" | "sync name", path: string) => boolean = () => false;
+  /** Runs within each write, which lasts until it returns. */
+  duringWrite: () => void = () => {};
   private readonly random: Random;
   private durable: Map<string, MemoryFile> = new Map();
 
@@ -44,6 +46,7 @@ export class FaultyDisk extends MemoryDisk {
   }
 
   protected override append(file: MemoryFile, bytes: Uint8Array): string | null {
+    this.duringWrite();
     if (file.size + bytes.length > this.fileBytesMax) {
       file.append(bytes.subarray(0, Math.max(0, this.fileBytesMax - file.size)));
       return "File too large";

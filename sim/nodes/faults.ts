@@ -2,7 +2,8 @@
 import type { Machine } from "../../src/testing/machine/memory-network.ts";
 import { writersOf } from "./checks.ts";
 import type { SimClient } from "./client.ts";
-import type { SimServer } from "./server.ts";
+import type { FaultyDisk } from "./disk.ts";
+import { PORT, type SimServer } from "./server.ts";
 import { withinReads } from "./slow-reads.ts";
 import type { Stage } from "./stage.ts";
 
@@ -11,7 +12,7 @@ export type Faults = Readonly<Record<string, Fault>>;
 
 export function nothing(): void {}
 
-function diskIs(state: "slow" | "full"): Fault {
+function diskIs(state: FaultyDisk["state"]): Fault {
   return ({ disk }) => {
     disk.state = state;
     return () => (disk.state = "sound");
@@ -86,6 +87,18 @@ export function firewall({ network }: Stage, one: Machine, other: Machine): () =
   return () => {
     if (network.isRefused === isBetween) network.isRefused = () => false;
   };
+}
+
+/**
+ * Breaks the replication links and feeds from the other servers to this one, while heartbeats and
+ * clients still get through. Returns the function that mends them.
+ */
+export function breakStreams({ network }: Stage, server: SimServer): () => void {
+  const isStream = (from: Machine, address: string): boolean =>
+    from === server && address.endsWith(`:${PORT}`);
+  network.resetAfterConnect.add(isStream);
+  for (const link of network.links) if (isStream(link.machine, link.remote)) link.reset();
+  return () => void network.resetAfterConnect.delete(isStream);
 }
 
 /** For servers that elect each other. */

@@ -130,6 +130,8 @@ export class SimServer {
   private onStall: () => void = () => {};
   /** The node whose last thread stands within a script. */
   private stalled: InlineNode | null = null;
+  /** Its first thread stands within a write to the log. */
+  isBlocked = false;
 
   constructor(
     stage: Stage,
@@ -292,8 +294,9 @@ export class SimServer {
   open(wanted: number): Console {
     const node = this.node!;
     const isStalled = (thread: number): boolean =>
-      this.stalled === node && thread === this.threads - 1;
-    const thread = isStalled(wanted) ? 0 : wanted;
+      (this.stalled === node && thread === this.threads - 1) || (this.isBlocked && thread === 0);
+    const other = wanted === 0 ? this.threads - 1 : 0;
+    const thread = isStalled(wanted) ? other : wanted;
     const line = new Console();
     line.session = node.servers[thread]!.connect(line, -1, false);
     line.onThread = (run) => (isStalled(thread) ? node.lives[thread]!.world.soon(run) : run());
@@ -338,6 +341,33 @@ export class SimServer {
     const life = this.node!.lives[0]!;
     life.pause();
     return () => life.resume();
+  }
+
+  /**
+   * The first thread's next write to the log blocks while `meanwhile` runs, which must not end the
+   * process. False if there was no such write within `withinMs`.
+   */
+  blockInWrite(withinMs: number, meanwhile: () => void): boolean {
+    const { disk, node, stage } = this;
+    const { commitPoint, files } = node!.servers[0]!.context;
+    let hasRun = false;
+    disk.duringWrite = () => {
+      // A write that a client waits for, and none of those that hold the shards' locks.
+      if (files.blockedCall(0) === 0 || commitPoint?.isCommitted(commitPoint.tail) !== false)
+        return;
+      disk.duringWrite = () => {};
+      hasRun = true;
+      const resume = this.occupyFirstThread();
+      this.isBlocked = true;
+      this.console = null;
+      meanwhile();
+      this.isBlocked = false;
+      this.console = null;
+      stage.time.after(0, resume);
+    };
+    for (let ms = 0; ms < withinMs && !hasRun; ms += 5) stage.time.run(5);
+    disk.duringWrite = () => {};
+    return hasRun;
   }
 
   /** The next request uses a new connection. */

@@ -1,7 +1,7 @@
 /**
  * One server with an append-only file, which is rewritten again and again while the disk fills up,
- * fails or hangs, and the power goes. No acknowledged write is lost, except that a power cut may take the last
- * second's with `everysec`; every start succeeds, or names the hole.
+ * fails or hangs, and the power goes. No acknowledged write is lost, except that a power cut may
+ * take the last second's with `everysec`; every start succeeds, or names the hole.
  */
 import assert from "node:assert/strict";
 import { checkHeaps } from "../nodes/checks.ts";

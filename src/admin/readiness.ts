@@ -42,6 +42,15 @@ export class Readiness {
     return isReplica && replication.primary === null ? "syncing" : null;
   }
 
+  /** Why the server has been unable to serve for a timeout, or null. */
+  stall(): string | null {
+    const { replicationStatus, source } = this.figures;
+    const { stall } = replicationStatus;
+    // A replica without a snapshot still follows its primary.
+    const isHarmless = stall === "rdb-error" && source.standing.replication.primary !== null;
+    return stall === "none" || isHarmless ? null : `stalled: ${stall}`;
+  }
+
   /** For a server that follows no primary. */
   private lacksQuorum(): string | null {
     const { config, standing } = this.figures.source;

@@ -51,6 +51,11 @@ export const STANDING_ROWS: readonly Metric[] = [
     (_, { files }) => files.get("log_failed") === 0,
   ),
   gauge(
+    "writes_stalled",
+    "1 once writes have hung, or been refused for a local reason, for a timeout.",
+    (_, { replicationStatus }) => replicationStatus.stall !== "none",
+  ),
+  gauge(
     "master_link_up",
     "On a replica: 1 while its primary's changes arrive.",
     ({ replication: { primary } }) => primary && primary.state === "connected",
@@ -109,6 +114,11 @@ export const STANDING_ROWS: readonly Metric[] = [
     "quorum_alive",
     "Members that this one hears, including itself.",
     ({ groups }) => groups?.election.alive ?? null,
+  ),
+  gauge(
+    "quorum_lagging",
+    "Members that lack what the primary, or the owner of a scope, had two timeouts ago.",
+    ({ groups }) => groups?.election.lagging.length ?? null,
   ),
   gauge(
     "quorum_epoch",

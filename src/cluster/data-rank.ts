@@ -12,6 +12,8 @@ const LATEST_MS: number = 2 ** 52;
 export class DataRank {
   /** Changes of role that the journal's thread has not made yet. */
   roleChanges = 0;
+  /** While the commit lease is suspended, the later writes will never be acknowledged. */
+  offsetMax: number = Number.POSITIVE_INFINITY;
   /** What the files held at startup; null while they are loading. */
   restored: Restored | null = null;
   /**
@@ -31,7 +33,7 @@ export class DataRank {
   get rank(): ReportedRank {
     const { status } = this;
     const { myself } = this.view;
-    const offset = this.restored === null ? 0 : status.rankedOffset();
+    const offset = this.restored === null ? 0 : Math.min(status.rankedOffset(), this.offsetMax);
     const shard = status.get("generation_shard");
     // A replica's data may belong to its previous shard.
     const isFromPrimary = this.roleChanges === 0 && status.get("has_primary_data") !== 0;

@@ -3,7 +3,7 @@
  * replica MFSTART, which nodes of Redis and of earlier releases ignore in this direction.
  */
 import type { Timers } from "../env/env.ts";
-import { MESSAGE_FINAL, MESSAGE_LOADING } from "./bus/packet.ts";
+import { MESSAGE_FINAL, MESSAGE_LOADING, MESSAGE_UNFIT } from "./bus/packet.ts";
 import type { ClusterState } from "./state/cluster-state.ts";
 import type { ClusterNode } from "./state/node.ts";
 import type { View } from "./state/view.ts";
@@ -13,7 +13,7 @@ const POLL_MS = 5;
 /** A replica that has not begun by then has declined. An election that takes longer is repeated. */
 const ANSWER_MS = 1000;
 
-function isReachable(node: ClusterNode): boolean {
+export function isReachable(node: ClusterNode): boolean {
   return node.outbound !== null && node.isWorking;
 }
 
@@ -25,7 +25,7 @@ function candidates(view: View): ClusterNode[] {
   const isBehind = (node: ClusterNode): number =>
     Number(node.says(MESSAGE_FINAL | MESSAGE_LOADING) || members?.includes(node.id) === false);
   return view.myself.replicas
-    .filter((node) => node.isContender && node.isZeroHop)
+    .filter((node) => node.isContender && node.isZeroHop && !node.says(MESSAGE_UNFIT))
     .sort((a, b) => isBehind(a) - isBehind(b) || compare(b, a));
 }
 
@@ -70,7 +70,8 @@ export function handOver(
 export function takeOver(state: ClusterState, primary: ClusterNode): void {
   const { host, myself, settings } = state.view;
   const isFit = host.isReplicating() && host.dataState() !== "loading" && !host.data?.isFlushed;
-  if (!isFit || settings.replicaNoFailover || myself.primary !== primary) return;
+  if (!isFit || host.service?.isFit === false) return;
+  if (settings.replicaNoFailover || myself.primary !== primary) return;
   host.log("notice", "The primary asks this node to take over");
   state.order(
     (operations) => {

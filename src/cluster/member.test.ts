@@ -22,10 +22,11 @@ function stage() {
     ask() {},
     leases: new Float64Array(3 * LEASE_DOUBLES),
     killLateReads() {},
-    commitLease: { countLoss() {}, setEnd() {} },
+    commitLease: { countLoss() {}, countForfeit() {}, setEnd() {}, setSuspended() {} },
   };
   const member = new ClusterMember({
     ...{ status: idle, disk: idle, network: idle, saved: null, unfinished: null, threads },
+    service: { isHung: false, isFit: true },
     config: new Config(systemConfigHost()),
     endpoint: { port: 1, busPort: 2 },
     clock: new SystemClock(),

@@ -27,6 +27,7 @@ import {
 import { clientPort } from "../topology/cluster-map.ts";
 import { CommitLease } from "../topology/commit-lease.ts";
 import { type LeaseEnd, NO_LEASE, SERVING_LEASE, storeLease } from "../topology/lease.ts";
+import type { Service } from "../topology/service.ts";
 import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
 import { DataRank } from "./data-rank.ts";
@@ -34,6 +35,7 @@ import { handOver, takeOver } from "./hand-over.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { NodesFile } from "./nodes-file.ts";
 import { settingsOf } from "./settings.ts";
+import { ShardLeader } from "./shard-leader.ts";
 import { SlotRows } from "./slot-rows.ts";
 import { findSlotsWithKeys } from "./slots-with-keys.ts";
 import { ClusterState } from "./state/cluster-state.ts";
@@ -49,6 +51,7 @@ import { WritePause } from "./write-pause.ts";
 export type MemberParts = MigrationParts & {
   readonly endpoint: ClusterEndpoint;
   readonly status: ReplicationStatus;
+  readonly service: Service;
   /** What nodes.conf says; null for a new node. */
   readonly saved: SavedCluster | null;
   readonly clock: Clock;
@@ -81,6 +84,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   readonly sync: SyncHost;
   readonly state: ClusterState;
   readonly bus: ClusterBus;
+  readonly service: Service;
+  readonly leader: ShardLeader;
   private readonly parts: MemberParts;
   private readonly file: NodesFile;
   private readonly view: View;
@@ -102,6 +107,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   /** The claim has changed to agree with the record, and the threads may not know yet. */
   private isRestoringClaim = false;
   private readonly pause: WritePause;
+  /** Ends the suspension that stands in for the pause of a manual failover; null for none. */
+  private endSuspension: (() => void) | null = null;
   private streamWaits = 0;
   /** The shard status last sent to the journal's thread. */
   private toldShard = "";
@@ -112,6 +119,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.settings = settingsOf(parts.config, parts.endpoint);
     this.clock = parts.clock;
     this.random = parts.random;
+    this.service = parts.service;
     this.commitLease = new CommitLease(parts.threads.commitLease, parts.clock);
     this.sync = threadHost({
       ...parts,
@@ -125,6 +133,13 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.pause = new WritePause(parts.threads, parts.timers, this.rows);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
+    this.leader = new ShardLeader({
+      ...{ state: this.state, bus: this.bus, data: this.data, commitLease: this.commitLease },
+      service: parts.service,
+      timers: parts.timers,
+      changed: () => this.serve(),
+      whenRerouted: (then) => this.pause.whenRerouted(then),
+    });
     const isNew = this.view.nodes.all.length === 1 && this.view.myself.slotCount === 0;
     parts.threads.ask(RESTORED, null, (restored) => {
       this.data.restored = restored;
@@ -418,7 +433,13 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     if (!myself.isVoter) commitLease.end(this, true);
     else if (isOk || commitLease.holds(this)) commitLease.renew(this, lease);
     commitLease.tick();
-    storeLease(this.parts.threads.leases, SERVING_LEASE, isOk ? lease : NO_LEASE);
+    const serves = isOk && !this.isSuspended;
+    storeLease(this.parts.threads.leases, SERVING_LEASE, serves ? lease : NO_LEASE);
+  }
+
+  /** The state calls this host before there is a `leader`. */
+  private get isSuspended(): boolean {
+    return this.migrations !== null && this.leader.isSuspended;
   }
 
   drop(slots: readonly number[]): void {
@@ -433,17 +454,32 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   pauseWrites(forMs: number, paused: () => void): void {
     const { threads } = this.parts;
+    if (this.service.isHung) {
+      this.endSuspension = this.leader.suspend();
+      paused();
+      return;
+    }
     this.pause.beginFailover(this.clock.monotonicMs() + forMs);
     // By the time `paused` runs, all earlier changes are in the log.
     threads.run({ kind: "visit" }, () => threads.ask(OFFSET, null, paused));
   }
 
   resumeWrites(): void {
-    this.pause.endFailover();
+    const { endSuspension } = this;
+    this.endSuspension = null;
+    if (endSuspension === null) this.pause.endFailover();
+    else endSuspension();
   }
 
   losesSlots(isDeposed: boolean): void {
     const { parts, pause, commitLease } = this;
+    // A pause would last as long as the threads hang. Errors send the clients elsewhere.
+    if (this.service.isHung) {
+      const resume = this.leader.suspend();
+      commitLease.forfeit();
+      pause.whenRerouted(resume);
+      return;
+    }
     const cancel = isDeposed
       ? parts.timers.after(DEPOSED_MS, () => commitLease.abandonWrites())
       : null;

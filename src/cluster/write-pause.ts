@@ -53,7 +53,7 @@ export class WritePause {
     return () => this.threads.ask(FOLLOWED, FOLLOWER_MS, resume);
   }
 
-  private whenRerouted(then: () => void): void {
+  whenRerouted(then: () => void): void {
     // A step updates the rows at its end.
     this.timers.after(0, () => this.rows.whenInForce(then));
   }

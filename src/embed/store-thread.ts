@@ -389,6 +389,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     const { server } = this;
     server.context.clients.freeAllOf(row);
     server.events.forget(row);
+    server.context.files.setBlockedCall(row, 0);
     for (const gauge of SESSION_GAUGES) server.context.stats.clear(row, statIndex(gauge));
     Atomics.sub(this.control, H_RESERVED_UNITS, this.members.takeReserved(row));
     const { heap } = server.context.store;

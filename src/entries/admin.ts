@@ -62,7 +62,7 @@ export function openAdmin(world: AdminWorld): AdminPort {
     console: (request: HttpRequest) =>
       askConsole({ request, ...wayIn(config), mayWrite: config.text("admin-console") === "write" }),
     notReady: () => world.notReady() ?? readiness.lacksFirstSync(),
-    lacksData: () => readiness.lacksData(),
+    lacksData: () => readiness.stall() ?? readiness.lacksData(),
     async metrics(format: Format): Promise<{ contentType: string; text: string }> {
       const page = pageOf(format);
       return { contentType: page.contentType, text: await page.text() };

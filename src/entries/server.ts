@@ -47,7 +47,7 @@ import {
   THREAD_ADDRESS_BYTES_22,
 } from "../limits.ts";
 import { type Bootstrapped, bootstrap, lockFiles, StartError } from "../node/bootstrap.ts";
-import { planMember } from "../node/member.ts";
+import { planMember, watchAlone } from "../node/member.ts";
 import { BindError } from "../server/threads/listeners.ts";
 import { logo } from "../server/threads/logo.ts";
 import { SAMPLE_MS, Scaler } from "../server/threads/scaler.ts";
@@ -408,7 +408,8 @@ export async function main(bundles: Bundles): Promise<void> {
   const clientRows = Math.min(Math.max(config.maxclients, CLIENT_ROWS), places.most);
   const { status, nodeId, shared } = await startNode(config, clientRows);
   const log = (level: string, text: string): void => writeLog(config, level, text);
-  const member = planMember(config, systemWorld(0, log), log);
+  const world = systemWorld(0, log);
+  const member = planMember(config, world, log);
   if (typeof member === "string") failStarting(config, member);
   const chunks = firstChunks(config, shared);
   const oomScoreBefore = startOomScore(config);
@@ -450,4 +451,5 @@ export async function main(bundles: Bundles): Promise<void> {
   if (hasDefaultSave) supervisor.log("notice", defaultSaveNotice(config));
   await serve(supervisor, config);
   exitDespiteLookups();
+  if (member === null) watchAlone(config, world, shared, log);
 }

@@ -320,8 +320,11 @@ export class FilePersistence implements Persistence {
   }
 
   tick(): void {
-    this.journals.current?.leaseCheck.poll();
-    if (this.parts.context.files.get("emptied") !== 0) return;
+    const { context, diskWatch } = this.parts;
+    const journal = this.journals.current;
+    journal?.leaseCheck.poll();
+    diskWatch.tick(journal?.awaitsDisk === true, context.store.clock.monotonicMs());
+    if (context.files.get("emptied") !== 0) return;
     this.snapshot.tick(() => this.save(() => {}));
     this.tickLog();
   }

@@ -95,8 +95,9 @@ export const H_CLOSING = 139;
 
 /** Six doubles: see `topology/lease.ts`. */
 export const H_LEASES = 192;
-/** See `topology/commit-lease.ts`. Each commit writes it: only one word shares its cache line. */
+/** See `topology/commit-lease.ts`. Each commit writes them: only one word shares their line. */
 export const H_LOST_LEASES = 224;
+export const H_LEASE_SUSPENSION = 226;
 /** See `journal/log/journal-lock.ts`. */
 export const H_JOURNAL_LOCK = 225;
 /** Raised after every change of the rows of slots. */

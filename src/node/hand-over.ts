@@ -2,52 +2,51 @@
 import type { Config } from "../config/config.ts";
 import type { Timers } from "../env/env.ts";
 import { CLUSTER_MANUAL_FAILOVER_MS } from "../limits.ts";
-import type { FileStatus } from "../observe/file-status.ts";
-import type { Transfers } from "../quorum/transfers.ts";
+import { type ServiceWatch, STALL_TEXTS } from "./service-watch.ts";
+
+type HandedOver = (failure: string | null) => void;
 
 export type Primary = {
   readonly isPrimary: boolean;
-  handOver(limitMs: number, done: (failure: string | null) => void): void;
+  handOver(limitMs: number, done: HandedOver): void;
+};
+
+/** A member, as the primary of a shard or as the owner of any election groups. */
+export type Leader = {
+  readonly isLeader: boolean;
+  /** Another node is in step, and may be elected. */
+  readonly hasSuccessor: boolean;
+  /** Gives up all that it leads, if a healthy copy is in step. */
+  stepAside(done: HandedOver): void;
 };
 
 /** After a hand-over, clients get this long to be sent to the new primary. */
 const REDIRECT_MS = 200;
-const DISK_POLL_MS = 500;
-/** The log tries again every second, so a disk that is full for a moment causes no failover. */
-const FAILING_MS = 2000;
+const RETRY_MS = 1000;
 
-/** A member of a quorum as the primary of its scopes. */
-export function ownerOfScopes(transfers: Transfers): Primary {
-  return {
-    get isPrimary(): boolean {
-      return transfers.ownScopes.length > 0;
-    },
-    handOver: (limitMs, done) => transfers.relieve(limitMs, done),
-  };
-}
-
-/** From now on, a primary that cannot write its append-only file hands over. */
-export function handOverOnLogFailure(
-  member: Primary,
-  files: FileStatus,
-  timers: Timers,
-  log: (level: string, text: string) => void,
+/** From now on, the member keeps its role only while it serves, or while no other node could. */
+export function stepAsideWhenStalled(
+  member: Leader,
+  watch: ServiceWatch,
+  host: { timers: Timers; killLateReads(): void; log(level: string, text: string): void },
 ): void {
-  const poll = (failingMs: number, lastFailure: string | null): void => {
-    const again = (ms: number, failure: string | null): void => {
-      timers.after(DISK_POLL_MS, () => poll(ms, failure));
-    };
-    if (files.get("log_failed") === 0 || !member.isPrimary) again(0, null);
-    else if (failingMs < FAILING_MS) again(failingMs + DISK_POLL_MS, lastFailure);
-    else
-      member.handOver(CLUSTER_MANUAL_FAILOVER_MS, (failure) => {
-        const outcome = failure === null ? "a replica has taken over" : `no hand-over: ${failure}`;
-        if (failure === null || failure !== lastFailure)
-          log("warning", `This primary cannot write its append-only file; ${outcome}`);
-        again(0, failure);
-      });
+  let isBusy = false;
+  let lastFailure: string | null = null;
+  watch.onStall = (stall) => {
+    if (isBusy || !member.isLeader) return;
+    if (stall === "read-script") {
+      if (member.hasSuccessor) host.killLateReads();
+      return;
+    }
+    isBusy = true;
+    member.stepAside((failure) => {
+      const outcome = failure === null ? "A replica has taken over" : `No hand-over (${failure})`;
+      if (failure === null || failure !== lastFailure)
+        host.log("warning", `${outcome} from this primary: ${STALL_TEXTS[stall]}`);
+      lastFailure = failure;
+      host.timers.after(RETRY_MS, () => (isBusy = false));
+    });
   };
-  poll(0, null);
 }
 
 /** Calls `done` when the shutdown may go on, whether or not a replica has taken over. */

@@ -12,14 +12,15 @@ import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
 import { secured, type TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
-import { FileStatus } from "../observe/file-status.ts";
 import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
 import { ReplicationStatus } from "../observe/replication-status.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
 import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-rpc.ts";
 import type { MemberPlan } from "../server/threads/coordinator.ts";
-import { handOverBeforeShutdown, handOverOnLogFailure, ownerOfScopes } from "./hand-over.ts";
+import type { SharedState } from "../server/threads/shared-state.ts";
+import { handOverBeforeShutdown, stepAsideWhenStalled } from "./hand-over.ts";
+import { ServiceWatch } from "./service-watch.ts";
 
 type Log = (level: string, text: string) => void;
 
@@ -46,6 +47,11 @@ export function planMember(
     : planQuorum(config, under("tls-quorum"), log, isEmbedded);
 }
 
+/** A server on its own has no role to give up, but its probes and INFO report a stall too. */
+export function watchAlone(config: Config, world: World, shared: SharedState, log: Log): void {
+  new ServiceWatch({ ...world, config, shared, log });
+}
+
 function planQuorum(
   config: Config,
   world: World,
@@ -61,8 +67,10 @@ function planQuorum(
     bind: bind === "" ? config.bind : bind.split(" "),
     open({ rpcServer, shared, threads }) {
       const newId = (): string => newHistoryId(world.random);
+      const service = new ServiceWatch({ ...world, config, shared, log });
       const member = new QuorumMember({
         ...world,
+        service,
         config,
         threads,
         files,
@@ -73,9 +81,7 @@ function planQuorum(
       rpcServer.on(HAND_OVER, (_, done) =>
         handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
       );
-      // The calls of an embedded store cannot be redirected to another member.
-      for (const primary of isEmbedded ? [] : [member, ownerOfScopes(member.transfers)])
-        handOverOnLogFailure(primary, new FileStatus(shared.files), world.timers, log);
+      stepAsideWhenStalled(member, service, { ...threads, timers: world.timers, log });
       rpcServer.on(QUORUM, (order, done) => member.ask(order, done));
       return member;
     },
@@ -112,8 +118,10 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
     network: world.network,
     ...CLUSTER_BUS,
     open({ rpcServer, endpoint, shared, threads }) {
+      const service = new ServiceWatch({ ...world, config, shared, log });
       const member = new ClusterMember({
         ...world,
+        service,
         config,
         endpoint,
         threads,
@@ -126,7 +134,7 @@ function planCluster(config: Config, world: World, log: Log): MemberPlan | strin
       rpcServer.on(HAND_OVER, (_, done) =>
         handOverBeforeShutdown(member, config, world.timers, log, () => done(null)),
       );
-      handOverOnLogFailure(member, new FileStatus(shared.files), world.timers, log);
+      stepAsideWhenStalled(member.leader, service, { ...threads, timers: world.timers, log });
       rpcServer.on(CLUSTER, (order, done) => member.ask(order, done));
       rpcServer.on(SPREAD, (messages, done) => {
         member.publish(messages);

@@ -1,7 +1,9 @@
 /**
  * What INFO and LASTSAVE say of the dataset's files: one row of doubles in shared memory, written
- * by the thread that loads or saves, of which there is one at a time.
+ * by the thread that loads or saves, of which there is one at a time. Each thread
+ * has one more double, for the call on the disk that blocks it.
  */
+import { THREADS_MAX } from "../limits.ts";
 
 const NAMES = [
   /** Unix seconds since when a file is loaded, 0 if none is. */
@@ -19,6 +21,8 @@ const NAMES = [
   "saved_at",
   /** Not 0 if the last snapshot was abandoned or could not be written. */
   "save_failed",
+  /** 1 while writes are refused for that reason. */
+  "save_refusing",
   /** Snapshots that could not be written since the last good one. */
   "save_failures",
   /** Unix seconds of the last try. */
@@ -46,6 +50,8 @@ const NAMES = [
   "log_failed",
   /** 1 from a failed sync until a rewrite has replaced that file. */
   "log_damaged",
+  /** For how long the log has waited for the disk, while no background call has returned. */
+  "log_wait_ms",
   /** Not 0 while a thread waits until all that was logged is on the disk. */
   "flush_asked",
   /** Bytes of its files, and what they were after the last rewrite or at the start. */
@@ -68,7 +74,7 @@ export type FileFact = (typeof NAMES)[number];
 
 const INDEX = new Map<FileFact, number>(NAMES.map((name, i) => [name, i]));
 
-export const FILE_STATUS_BYTES: number = NAMES.length * 8;
+export const FILE_STATUS_BYTES: number = (NAMES.length + THREADS_MAX) * 8;
 
 export class FileStatus {
   private readonly values: Float64Array;
@@ -89,6 +95,15 @@ export class FileStatus {
   /** Only a rewrite can put the dataset into the files of the log. */
   get needsLogBase(): boolean {
     return !this.isLogWhole || this.get("log_damaged") !== 0;
+  }
+
+  /** A number that tells this call from the thread's others; 0 if none blocks the thread. */
+  blockedCall(thread: number): number {
+    return this.values[NAMES.length + thread]!;
+  }
+
+  setBlockedCall(thread: number, call: number): void {
+    this.values[NAMES.length + thread] = call;
   }
 
   set(name: FileFact, value: number): void {

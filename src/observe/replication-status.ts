@@ -13,6 +13,8 @@ const NAMES = [
    * After the last change in the log, committed ones included. It is kept without a backlog too.
    */
   "log_changed",
+  /** No write after this offset has been acknowledged. It rises before the lease is checked. */
+  "log_committed",
   /** See `rankedOffset`; -1 once the log is part of a primary's history again. */
   "frozen_offset",
   /** On a replica: the sum of `dirty`, less the writes of its own clients. */
@@ -67,7 +69,14 @@ const NAMES = [
   "sync_term_start",
   /** An index into `COMMIT_LIMITS`. */
   "commit_held_by",
+  /** An index into `STALLS`. The main thread writes it. */
+  "stall",
 ] as const;
+
+/** Why a node has been unable to serve writes for a timeout: see `node/service-watch.ts`. */
+const STALLS = ["none", "disk", "script", "aof-error", "rdb-error", "read-script"] as const;
+
+export type Stall = (typeof STALLS)[number];
 
 /** What replies can wait for: see `journal/log/commit.ts`. */
 const COMMIT_LIMITS = [
@@ -122,6 +131,14 @@ export class ReplicationStatus {
 
   set commitHeldBy(limit: CommitLimit) {
     this.set("commit_held_by", COMMIT_LIMITS.indexOf(limit));
+  }
+
+  get stall(): Stall {
+    return STALLS[this.get("stall")]!;
+  }
+
+  set stall(stall: Stall) {
+    this.set("stall", STALLS.indexOf(stall));
   }
 
   /**

@@ -9,6 +9,8 @@ export type Candidacy = {
   readonly loading: readonly string[];
   /** Members that have not reported a rank lately. */
   readonly missing: readonly string[];
+  /** The last primary, if the candidate has long been behind it: see `primary-trail.ts`. */
+  readonly farAhead?: string | undefined;
   /** The group has had an owner, so some member may have data. */
   readonly wasOwned: boolean;
   /** With `min-sync-replicas`, the voters vouch for the data themselves. */
@@ -24,12 +26,14 @@ export type AwaitedMembers = {
 
 /** Null if the candidate may stand, and may get this member's vote. */
 export function awaitedMembers(candidacy: Candidacy): AwaitedMembers | null {
-  const { acceptsLoss, isSync, loading, missing, rank, rivals, wasOwned } = candidacy;
+  const { acceptsLoss, farAhead, isSync, loading, missing, rank, rivals, wasOwned } = candidacy;
   if (!acceptsLoss) {
     if (!isSync && loading.length > 0) return { reason: "loading", ids: loading };
     // A member that never had a copy does not replace an owner that may return with the data.
     const lacksCopy = wasOwned && rank.generation <= 0;
     if (lacksCopy && missing.length > 0) return { reason: "missing", ids: missing };
+    if (!isSync && farAhead !== undefined && missing.includes(farAhead))
+      return { reason: "missing", ids: [farAhead] };
   }
   const ids = rivals.filter((rival) => compareRanks(rival.rank, rank) > 0).map(({ id }) => id);
   return ids.length > 0 ? { reason: "better", ids } : null;

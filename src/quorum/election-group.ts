@@ -14,11 +14,13 @@ import { NOTHING, type Rank } from "../replication/rank.ts";
 import type { CommitLease } from "../topology/commit-lease.ts";
 import type { GroupRow } from "../topology/group-map.ts";
 import { type LeaseEnd, storeLease } from "../topology/lease.ts";
+import type { Service } from "../topology/service.ts";
 import type { Assignment } from "./assignment.ts";
 import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
 import type { GroupFile } from "./group-file.ts";
 import { LoadingMembers } from "./loading-members.ts";
 import type { GroupMessage, Position } from "./message.ts";
+import type { Landmark } from "./primary-trail.ts";
 import { formatParts, parseParts, ScopeChange } from "./scope-change.ts";
 import { type Transfer, VOIDED } from "./transfer.ts";
 
@@ -30,6 +32,8 @@ export type SavedGroup = Vote & {
   readonly wasOwned?: boolean;
   /** This member's files have had position notes, so a file without them has a foreign offset. */
   readonly hadNotes?: boolean;
+  /** `PrimaryTrail.floor`, while this member's data is below it. */
+  readonly floor?: Landmark | null;
 };
 
 export type GroupParts = {
@@ -43,6 +47,7 @@ export type GroupParts = {
   /** The same array, starting at the members' promises for this group. */
   readonly promises: Float64Array;
   readonly commitLease: CommitLease;
+  readonly service: Service;
   readonly clock: Clock;
   readonly random: RandomSource;
   /** False with `replica-priority 0`. */
@@ -70,6 +75,8 @@ export type GroupParts = {
 const LINK_MS = 1000;
 /** A write pause for the same purpose is shorter, as it holds up the member's other groups too. */
 const PAUSE_MS = 500;
+/** A floor that keeps rising is saved once in so many timeouts. */
+const FLOOR_TIMEOUTS = 10;
 const NEW_GROUP: SavedGroup = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
 type Stage = "closed" | "promoting" | "linking" | "promoted" | "open";
@@ -113,6 +120,9 @@ export class ElectionGroup implements ElectionHost {
   private scopeChange: ScopeChange | null = null;
   /** The members that the election waits for, and how to end that; empty for none. */
   waitText = "";
+  /** See `Election.laggingMembers`. */
+  lagging: readonly string[] = [];
+  private floorKeptMs = 0;
   /** A generation from before the prefix was removed and added again; 0 for none. */
   private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
@@ -129,7 +139,7 @@ export class ElectionGroup implements ElectionHost {
     this.random = parts.random;
     this.saved = parts.votes.get(parts.listed.prefix) ?? NEW_GROUP;
     this.loading = new LoadingMembers(parts.clock, parts.settings.downAfterMs);
-    this.election = new Election(parts.settings, this, this.saved);
+    this.election = new Election(parts.settings, this, this.saved, this.saved.floor);
   }
 
   /** This member owns the group, and no other can. */
@@ -167,8 +177,7 @@ export class ElectionGroup implements ElectionHost {
   tick(): void {
     this.spreadMove();
     if (this.isRanked || this.election.phase !== "follower") this.election.tick();
-    else if (this.data === "loading" || this.delayMs < this.parts.delayLimitMs())
-      this.broadcast(this.loading.heartbeat(this.election.epoch));
+    else if (this.isWorthAwaiting) this.broadcast(this.loading.heartbeat(this.election.epoch));
     // The election is waiting for the data, which may be waiting for a script.
     if (!this.isRanked && !this.election.hasPrimary) this.parts.killLateReads();
     this.delayMs += this.parts.settings.heartbeatMs;
@@ -177,6 +186,8 @@ export class ElectionGroup implements ElectionHost {
     if (scopeChange !== null)
       this.broadcast({ verb: "EARLIER", parts: formatParts(scopeChange.own), asks: true });
     this.logWait();
+    this.logLag();
+    this.keepFloor();
     if (this.isLooking) return;
     this.isLooking = true;
     const fetch = this.isPrimaryGroup ? scopeChange?.nextFetch(this.parts.votes.prefixes) : null;
@@ -192,6 +203,17 @@ export class ElectionGroup implements ElectionHost {
     const hasCopy = this.known.generation > 0 || this.followed > 0;
     const isCurrent = this.delayMs < this.parts.settings.downAfterMs / 2;
     return this.data === "ready" && (isCurrent || !hasCopy);
+  }
+
+  /** For a member whose data is not ranked: it can be expected to be soon. */
+  private get isWorthAwaiting(): boolean {
+    const { delayLimitMs, service } = this.parts;
+    return this.data === "loading" || (this.delayMs < delayLimitMs() && !service.isHung);
+  }
+
+  /** Gives up an election that this member has won, if its threads hang before the group opens. */
+  resignUnopened(): boolean {
+    return this.stage !== "open" && this.parts.service.isHung && this.election.resign();
   }
 
   private get isPrimaryGroup(): boolean {
@@ -225,6 +247,26 @@ export class ElectionGroup implements ElectionHost {
     const text = this.describeWait();
     if (text !== "" && text !== this.waitText) this.parts.log(text);
     this.waitText = text;
+  }
+
+  private logLag(): void {
+    const ids = this.election.laggingMembers.filter((id) => !this.lagging.includes(id));
+    if (ids.length > 0 && this.election.hasPrimary)
+      this.parts.log(`${ids.join(", ")} cannot keep up with the owner: check the replication link`);
+    this.lagging = this.election.laggingMembers;
+  }
+
+  /** A restart must not lift the bound on what an election gives up. */
+  private keepFloor(): void {
+    const { trail } = this.election;
+    const floor = trail.isBelowFloor(this.known) ? trail.floor : null;
+    const kept = this.saved.floor ?? null;
+    const nowMs = this.clock.monotonicMs();
+    const isDue = nowMs - this.floorKeptMs >= this.parts.settings.downAfterMs * FLOOR_TIMEOUTS;
+    const hasMoved = JSON.stringify(floor) !== JSON.stringify(kept);
+    if (!this.isRanked || !hasMoved || (floor !== null && kept !== null && !isDue)) return;
+    this.floorKeptMs = nowMs;
+    this.keep({ floor }, () => {});
   }
 
   private broadcast(message: GroupMessage): void {
@@ -360,11 +402,13 @@ export class ElectionGroup implements ElectionHost {
     return this.saved.wasOwned === true || this.saved.generation > 0;
   }
 
-  /** Lets an empty member be elected. False if this one is not waiting for a copy. */
+  /** Lets an empty or outdated member be elected. False if this one is not waiting for a copy. */
   acceptLoss(): boolean {
     const isSync = Boolean(this.parts.settings.syncReplicas);
     const mayLackData =
-      (this.wasOwned && this.known.generation === 0) || this.loadingIds.length > 0;
+      (this.wasOwned && this.known.generation === 0) ||
+      this.loadingIds.length > 0 ||
+      this.election.trail.isBelowFloor(this.known);
     const isWaiting = (mayLackData && !this.acceptsLoss) || isSync || this.isGathering;
     if (!isWaiting || this.election.hasPrimary) return false;
     if (isSync) this.parts.log(VOIDED);
@@ -374,7 +418,7 @@ export class ElectionGroup implements ElectionHost {
   }
 
   mayStandIn(): boolean {
-    return !this.isTorn;
+    return !this.isTorn && !this.parts.service.isHung;
   }
 
   isNamed(id: string): boolean {
@@ -388,7 +432,7 @@ export class ElectionGroup implements ElectionHost {
 
   /** A partial copy must never replace the complete one on a member that is down. */
   isEligible(): boolean {
-    return this.isCandidate() && !this.isTorn;
+    return this.isCandidate() && this.mayStandIn();
   }
 
   private isCandidate(): boolean {
@@ -513,7 +557,8 @@ export class ElectionGroup implements ElectionHost {
       // The owner resigns based on this report, so it must cover only durable data.
       this.parts.order({ kind: "secure" }, ({ isUnsafe }) => {
         const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };
-        this.send(to, { verb: "HAS", rank: isUnsafe ? NOTHING : known, keys, bytes, ...about });
+        const rank = isUnsafe || !this.parts.service.isFit ? NOTHING : known;
+        this.send(to, { verb: "HAS", rank, keys, bytes, ...about });
       });
     });
   }

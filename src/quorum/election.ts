@@ -11,6 +11,7 @@
  * What keeps the best copy: no member stands with, or votes for, less data than it has itself or
  * than any member heard within `downAfterMs` has. If the member with the best copy must not be the
  * primary, it is elected as a stand-in, which takes no writes and hands its data over.
+ * A missing primary is not replaced by a member that has long been behind it (`primary-trail.ts`).
  *
  * With `min-sync-replicas` N, an acknowledged write is on N + 1 members. So a candidate also needs
  * votes from intact members, at least the member count minus N, or else from every member.
@@ -28,7 +29,8 @@ import { compareRanks, type Rank } from "../replication/rank.ts";
 import type { LeaseEnd } from "../topology/lease.ts";
 import { type AwaitedMembers, awaitedMembers } from "./awaited-members.ts";
 import { Lease, type LeaseTimes } from "./lease.ts";
-import { type ElectionMessage, NO_ANSWER, WOULD_STAND_IN } from "./message.ts";
+import { type ElectionMessage, LOSS_ACCEPTED, NO_ANSWER, WOULD_STAND_IN } from "./message.ts";
+import { type Landmark, PrimaryTrail } from "./primary-trail.ts";
 
 /** What must outlive the process: the last epoch this member voted in, and for whom. */
 export type Vote = { readonly epoch: number; readonly votedFor: string };
@@ -104,6 +106,7 @@ export class Election {
   private missingWitnesses: readonly string[] = [];
   readonly peers: Map<string, Peer> = new Map();
   readonly lease: Lease;
+  readonly trail: PrimaryTrail;
   private readonly settings: ElectionSettings;
   private readonly host: ElectionHost;
   private readonly majority: number;
@@ -122,7 +125,13 @@ export class Election {
   /** The highest epoch seen from any member. A candidate must exceed it. */
   private highestEpoch: number;
 
-  constructor(settings: ElectionSettings, host: ElectionHost, vote: Vote) {
+  constructor(
+    settings: ElectionSettings,
+    host: ElectionHost,
+    vote: Vote,
+    floor: Landmark | null = null,
+  ) {
+    this.trail = new PrimaryTrail(settings.downAfterMs, floor);
     this.settings = settings;
     this.host = host;
     this.epoch = vote.epoch;
@@ -142,6 +151,7 @@ export class Election {
       this.announce();
       return;
     }
+    if (this.host.acceptsLoss) this.broadcast(this.heartbeat(LOSS_ACCEPTED));
     this.broadcast(this.heartbeat(this.host.mayStandIn() ? WOULD_STAND_IN : NO_ANSWER));
     if (this.isSaving) return;
     if (this.phase === "follower") {
@@ -231,6 +241,19 @@ export class Election {
     return alive;
   }
 
+  /** The live members that could be elected, but have lagged behind the primary for long. */
+  get laggingMembers(): string[] {
+    const { host, settings, trail } = this;
+    const now = host.clock.monotonicMs();
+    const own = { isEligible: host.isEligible(), rank: host.rank() };
+    return [[settings.id, own] as const, ...this.livePeers(now)]
+      .filter(
+        ([id, { isEligible, rank }]) =>
+          id !== this.primary && isEligible && trail.isLagging(rank, now),
+      )
+      .map(([id]) => id);
+  }
+
   isAlive(id: string): boolean {
     return this.livePeers(this.host.clock.monotonicMs()).some(([one]) => one === id);
   }
@@ -244,6 +267,7 @@ export class Election {
       isEligible,
       mayStand: isEligible || answers === WOULD_STAND_IN,
     });
+    if (answers === LOSS_ACCEPTED && !this.hasPrimary) this.trail.clear();
     if (this.phase !== "leader") return;
     if (epoch > this.epoch) {
       if (!this.lease.holds()) this.yieldTo(null);
@@ -275,6 +299,7 @@ export class Election {
       this.votedFor = "";
     }
     this.primaryHeardMs = now;
+    this.trail.note(from, message.rank, now);
     this.patience = 1;
     this.missingWitnesses = [];
     if (this.primary !== from || this.phase !== "follower") this.yieldTo(from);
@@ -352,6 +377,7 @@ export class Election {
         .map(([id, peer]) => ({ id, rank: peer.rank })),
       loading: loadingIds,
       missing: others.filter((id) => !live.some(([liveId]) => liveId === id)),
+      farAhead: this.trail.isBelowFloor(rank) ? this.trail.floor!.id : undefined,
       wasOwned,
       isSync: Boolean(syncReplicas),
       acceptsLoss,
@@ -453,6 +479,7 @@ export class Election {
   private announce(): void {
     const { epoch } = this;
     this.lease.beat();
+    this.trail.note(this.settings.id, this.host.rank(), this.host.clock.monotonicMs());
     const sentMs = Math.floor(this.host.clock.monotonicMs());
     this.host.leaseUntil(this.lease.end);
     this.broadcast({ verb: "ANNOUNCE", epoch, sentMs, rank: this.host.rank() });

@@ -1,4 +1,4 @@
-/** A primary that cannot go on runs FAILOVER to a member that is in step. */
+/** A primary that shuts down runs FAILOVER to a member that is in step. */
 
 import { compareRanks } from "../replication/rank.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";

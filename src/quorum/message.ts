@@ -17,6 +17,8 @@ export const SENTINEL_CLIENT = -3;
 export const LOADING = -4;
 /** A client asks the receiver to hand over. Older members read this as `NO_ANSWER`. */
 export const SENTINEL_FAILOVER = -5;
+/** An operator has given up the missing primary's data. Older members read this as `NO_ANSWER`. */
+export const LOSS_ACCEPTED = -6;
 
 export type ElectionMessage =
   /** From all members except the primary: each heartbeat interval, and in answer to an ANNOUNCE. */

@@ -16,6 +16,7 @@ import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
 import { CommitLease } from "../topology/commit-lease.ts";
 import { type ElectionStatus, PRIMARY_GROUP } from "../topology/group-map.ts";
 import { LEASE_DOUBLES } from "../topology/lease.ts";
+import type { Service } from "../topology/service.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
 import type { ElectionSettings } from "./election.ts";
 import { ElectionGroup, type SavedGroup } from "./election-group.ts";
@@ -24,6 +25,7 @@ import { handOver } from "./hand-over.ts";
 import { LoadProbe } from "./load-probe.ts";
 import { Mesh } from "./mesh.ts";
 import { admitsToQuorum } from "./protected-port.ts";
+import { Relief } from "./relief.ts";
 import { Sentinel } from "./sentinel.ts";
 import { electionSettingsOf, sharedSettingsOf } from "./settings.ts";
 import { Transfers } from "./transfers.ts";
@@ -41,6 +43,7 @@ export type QuorumParts = {
   >;
   readonly files: QuorumFiles;
   readonly isEmbedded: boolean;
+  readonly service: Service;
   readonly network: Network;
   readonly timers: Timers;
   readonly clock: Clock;
@@ -91,6 +94,7 @@ export class QuorumMember {
   private readonly mesh: Mesh;
   private readonly probes: Map<string, LoadProbe> = new Map();
   private readonly sentinel: Sentinel;
+  private readonly relief: Relief;
   private readonly pauses: WritePauses;
   private readonly leases: Float64Array;
   private readonly commitLease: CommitLease;
@@ -144,6 +148,7 @@ export class QuorumMember {
         threads.publish({ kind: "replication", changes: { failover } });
       },
     });
+    this.relief = new Relief(this.groups, this.transfers, absence);
     for (const warning of warningsOf(roster, secret, config.number("min-sync-replicas")))
       log("warning", `Quorum: ${warning}`);
     this.stopTicks = timers.every(this.settings.heartbeatMs, () => this.tick());
@@ -192,6 +197,18 @@ export class QuorumMember {
     );
   }
 
+  get isLeader(): boolean {
+    return this.groups.some(({ election }) => election.phase === "leader");
+  }
+
+  get hasSuccessor(): boolean {
+    return this.groups.some((group) => this.relief.successorsOf(group).length > 0);
+  }
+
+  stepAside(done: (failure: string | null) => void): void {
+    this.relief.begin(done);
+  }
+
   /** Leaves the quorum: no more writes here, and the others see this member fall silent. */
   stop(): void {
     this.isStopped = true;
@@ -233,6 +250,7 @@ export class QuorumMember {
       lease: this.leases.subarray(group * LEASE_DOUBLES, (group + 1) * LEASE_DOUBLES),
       promises: this.leases.subarray(groups.length * LEASE_DOUBLES + group * members.length),
       commitLease: this.commitLease,
+      service: this.parts.service,
       clock,
       random,
       mayBePrimary: () => config.number("replica-priority") > 0,
@@ -294,6 +312,7 @@ export class QuorumMember {
       alive: election.countAlive(),
       lastElectionMs: Math.ceil(election.lastElectionMs),
       wait: this.groups.find(({ waitText }) => waitText !== "")?.waitText ?? "",
+      lagging: [...new Set(this.groups.flatMap(({ lagging }) => lagging))].sort(),
       lastReason:
         diskError === undefined ? (problem ?? election.lastReason) : `elect.meta: ${diskError}`,
     };

@@ -1,6 +1,6 @@
 /**
  * The planned hand-over of a group, on its owner: FAILOVER, MOVE-SCOPE, a fallback returning a
- * scope to its writer, and the relief of a stand-in or of an owner that cannot write its log.
+ * scope to its writer, and the relief of a stand-in or of an owner that cannot serve.
  *
  *   copying     the target catches up
  *   quiescing   writes have stopped; the target gets the last ones
@@ -8,11 +8,16 @@
  *   resigned    the owner has given up its lease; the target is elected in the next epoch
  *
  * The owner stops before the target starts. If either dies, an ordinary election fills the group.
+ *
+ * An owner whose threads hang cannot wait for its last writes. It suspends its commit lease, and
+ * the target needs only the writes that were acknowledged.
  */
 import { assert } from "../base/assert.ts";
 import type { Timers } from "../env/env.ts";
 import type { Holding } from "../replication/groups/group-data.ts";
-import { compareRanks } from "../replication/rank.ts";
+import { compareRanks, type Rank } from "../replication/rank.ts";
+import type { CommitLease } from "../topology/commit-lease.ts";
+import type { Service } from "../topology/service.ts";
 import type { Assignment } from "./assignment.ts";
 import type { Election, ElectionSettings } from "./election.ts";
 import type { GroupMessage, Position, Progress } from "./message.ts";
@@ -23,6 +28,8 @@ export type TransferState = (typeof STATES)[number];
 /** While copying, the target counts as caught up if it lags by at most this interval. */
 const COPYING_POLL_MS = 10;
 const QUIESCED_POLL_MS = 1;
+/** In a resignation: the owner may have written more than the target has. */
+const UNKNOWN_END: Position = { generation: 0, offset: 0 };
 
 export const VOIDED =
   "FAILOVER FORCE voids the promise of min-sync-replicas: acknowledged writes may be lost";
@@ -45,9 +52,12 @@ export type TransferredGroup = {
   readonly parts: {
     readonly assignment: Assignment;
     readonly settings: ElectionSettings;
+    readonly commitLease: CommitLease;
+    readonly service: Service;
     show(): void;
     log(text: string): void;
   };
+  rank(): Rank;
   order(order: { kind: "look" | "settle" }, done: (holding: Holding) => void): void;
   send(to: string, message: GroupMessage): void;
   spreadMove(): void;
@@ -74,6 +84,8 @@ export class Transfer {
   /** See `Holding.confirmed`. Writes after it would cost their clients the connection. */
   private confirmed = 0;
   private resignation: GroupMessage | null = null;
+  /** Ends the suspension of the commit lease; null if there is none. */
+  private resumeCommits: (() => void) | null = null;
   private cancelPoll: () => void = () => {};
 
   constructor(group: TransferredGroup, timers: Timers, plan: TransferPlan) {
@@ -114,7 +126,8 @@ export class Transfer {
     const isLevel = goal !== null && compareRanks(progress.rank, goal) >= 0;
     if (state === "resigned" && progress.isOpen) this.advance("committed");
     else if (state === "quiescing" && isLevel) {
-      if (this.confirmed >= goal.offset) this.commit();
+      if (this.resumeCommits !== null) this.resign(UNKNOWN_END);
+      else if (this.confirmed >= goal.offset) this.commit();
       else this.ask("look", () => {});
     } else if (state === "copying") {
       if (plan.kind === "return" && !progress.isWriter) this.abort(`${from} names another writer`);
@@ -150,7 +163,7 @@ export class Transfer {
     if (!group.isHeld) this.abort("this member lost quorum");
     else if (nowMs - this.startedMs > plan.timeoutMs) {
       if (plan.isForced && group.parts.settings.syncReplicas) group.parts.log(VOIDED);
-      if (plan.isForced) this.resign({ generation: 0, offset: 0 });
+      if (plan.isForced) this.resign(UNKNOWN_END);
       else this.abort("timeout");
     } else if (state === "quiescing" && nowMs - this.quiescedMs > plan.quiesceMs) {
       this.abort("scope-quiesce-ms has passed");
@@ -166,7 +179,13 @@ export class Transfer {
   }
 
   private findGoal(kind: "look" | "settle"): void {
-    const { state } = this;
+    const { group, plan, state } = this;
+    const { commitLease, service } = group.parts;
+    if (service.isHung && plan.kind === "relief") {
+      if (kind === "settle") this.resumeCommits = commitLease.suspend();
+      this.goal = { generation: group.rank().generation, offset: service.committedOffset };
+      return;
+    }
     this.ask(kind, ({ generation, offset }) => {
       if (this.state === state) this.goal = { generation, offset };
     });
@@ -212,11 +231,19 @@ export class Transfer {
     this.poll();
   }
 
+  private endSuspension(): void {
+    if (this.resumeCommits === null) return;
+    if (this.state === "resigned") this.group.parts.commitLease.forfeit();
+    this.resumeCommits();
+    this.resumeCommits = null;
+  }
+
   private advance(state: TransferState): void {
     const { plan, group } = this;
     const isForward = this.isRunning && STATES.indexOf(state) > STATES.indexOf(this.state);
     assert(isForward, `a hand-over went from ${this.state} to ${state}`);
     this.state = state;
+    if (state !== "quiescing") this.endSuspension();
     if (this.quiescedMs > 0) this.silenceMs = group.clock.monotonicMs() - this.quiescedMs;
     group.parts.show();
     if (!this.isRunning) {

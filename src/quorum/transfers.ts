@@ -2,7 +2,6 @@
  * Begins and lists hand-overs: those that operators order, and returns of scopes to their writers.
  */
 
-import { assert } from "../base/assert.ts";
 import type { MoveOrder, QuorumAnswer, Shown } from "../commands/quorum/host.ts";
 import { FAILOVER_ERRORS } from "../commands/server/failover.ts";
 import type { FailoverOrder, FailoverState } from "../commands/server/replication-host.ts";
@@ -80,35 +79,6 @@ export class Transfers {
     return ids.find(
       (id) => this.parts.absence(id) === null && peers.get(id)?.rank.generation === generation,
     );
-  }
-
-  /** The scopes that this member owns, and is not handing over. */
-  get ownScopes(): ElectionGroup[] {
-    return this.parts.groups.filter(
-      (group) => group.parts.listed.writer !== "" && group.isHeld && !group.isMoving,
-    );
-  }
-
-  /**
-   * Hands this member's scopes to their fallbacks. `done` gets the first failure, or null.
-   * A scope returns once this member can make its copy durable.
-   */
-  relieve(timeoutMs: number, done: (failure: string | null) => void): void {
-    const scopes = this.ownScopes;
-    assert(scopes.length > 0, "no scope to hand over");
-    const errors: string[] = [];
-    for (const group of scopes) {
-      const ended = (error: string): void => {
-        errors.push(error && `scope '${group.parts.listed.prefix}': ${error}`);
-        if (errors.length === scopes.length) done(errors.find((one) => one !== "") ?? null);
-      };
-      const changed = ({ error, isRunning }: Transfer): void => {
-        if (!isRunning) ended(error);
-      };
-      const to = this.firstReady(group, eligiblePeers(group));
-      if (to === undefined) ended("no fallback is ready");
-      else this.begin(group, { kind: "relief", to, timeoutMs, changed });
-    }
   }
 
   list(): Shown[] {
@@ -253,7 +223,7 @@ export class Transfers {
   }
 
   /** Returns the id of the job. */
-  private begin(group: ElectionGroup, plan: Omit<TransferPlan, "quiesceMs" | "isForced">): string {
+  begin(group: ElectionGroup, plan: Omit<TransferPlan, "quiesceMs" | "isForced">): string {
     const { clock, config, roster, timers } = this.parts;
     const { jobs } = this;
     const quiesceMs = config.number("scope-quiesce-ms");

@@ -5,9 +5,14 @@
  *
  * A lease that has run out may still be renewed. One that is not counts as lost, and the replies
  * that have waited for it are never sent.
+ *
+ * A primary whose threads hang cannot wait for its last writes. It suspends the lease instead,
+ * which stops all commits, and hands over what it has acknowledged. Then it forfeits the other
+ * writes.
  */
+import { assert } from "../base/assert.ts";
 import type { Clock } from "../env/env.ts";
-import { H_LOST_LEASES } from "../memory/layout.ts";
+import { H_LEASE_SUSPENSION, H_LOST_LEASES } from "../memory/layout.ts";
 import {
   COMMIT_LEASE,
   hasEnded,
@@ -23,6 +28,15 @@ import {
 const RENEWAL_MS = 2000;
 /** The journal sees a loss at its next tick, and threads close waiting clients for two more. */
 const CLOSING_MS = 500;
+
+/** The lowest bit of its word. The others count forfeits. */
+const SUSPENDED = 1;
+
+/** The main thread's access to the shared words. */
+export type CommitLeaseWriter = Pick<
+  SharedCommitLease,
+  "countLoss" | "countForfeit" | "setEnd" | "setSuspended"
+>;
 
 /** The words in shared memory. */
 export class SharedCommitLease {
@@ -53,6 +67,28 @@ export class SharedCommitLease {
     Atomics.add(this.control, H_LOST_LEASES, 1);
   }
 
+  /**
+   * A commit raises `log_committed` and then reads this; the main thread sets this and then reads
+   * that offset. Both write to the word, so at least one of them sees what the other has done.
+   */
+  get isSuspended(): boolean {
+    return (Atomics.add(this.control, H_LEASE_SUSPENSION, 0) & SUSPENDED) !== 0;
+  }
+
+  setSuspended(isOn: boolean): void {
+    if (isOn) Atomics.or(this.control, H_LEASE_SUSPENSION, SUSPENDED);
+    else Atomics.and(this.control, H_LEASE_SUSPENSION, ~SUSPENDED);
+  }
+
+  /** Unlike other losses, these count with `min-sync-replicas` too. */
+  get forfeits(): number {
+    return Atomics.load(this.control, H_LEASE_SUSPENSION) >>> 1;
+  }
+
+  countForfeit(): void {
+    Atomics.add(this.control, H_LEASE_SUSPENSION, 2);
+  }
+
   /** With `NO_LEASE` there is none to wait for. */
   setEnd(end: LeaseEnd): void {
     storeLease(this.leases, COMMIT_LEASE, end);
@@ -65,12 +101,13 @@ type Held = LeaseEnd & { lapseSeenMs: number | null };
  * The main thread's side. Each lease is named by its holder: an election group, or a cluster node.
  */
 export class CommitLease {
-  private readonly shared: Pick<SharedCommitLease, "countLoss" | "setEnd">;
+  private readonly shared: CommitLeaseWriter;
   private readonly clock: Clock;
   private readonly leases: Map<object, Held> = new Map();
   private lostMs: number = Number.NEGATIVE_INFINITY;
+  private suspensions = 0;
 
-  constructor(shared: Pick<SharedCommitLease, "countLoss" | "setEnd">, clock: Clock) {
+  constructor(shared: CommitLeaseWriter, clock: Clock) {
     this.shared = shared;
     this.clock = clock;
   }
@@ -104,6 +141,21 @@ export class CommitLease {
   abandonWrites(): void {
     this.shared.countLoss();
     this.lostMs = this.clock.monotonicMs();
+  }
+
+  /** No write is acknowledged until the returned function is called, which must happen once. */
+  suspend(): () => void {
+    if (this.suspensions++ === 0) this.shared.setSuspended(true);
+    return () => {
+      if (--this.suspensions === 0) this.shared.setSuspended(false);
+    };
+  }
+
+  /** Like `abandonWrites`, whatever the replicas have confirmed. */
+  forfeit(): void {
+    assert(this.suspensions > 0, "writes are forfeited while they may be acknowledged");
+    this.shared.countForfeit();
+    this.abandonWrites();
   }
 
   /** Many times a second. */

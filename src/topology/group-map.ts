@@ -36,6 +36,8 @@ export type ElectionStatus = {
   readonly lastElectionMs: number;
   readonly lastReason: string;
   readonly wait: string;
+  /** The members that could be elected, but have lagged behind an owner for two timeouts. */
+  readonly lagging: readonly string[];
 };
 
 export type GroupsView = {
@@ -80,6 +82,7 @@ export class GroupMap {
         lastElectionMs: 0,
         lastReason: "",
         wait: "",
+        lagging: [],
       },
       leases: new Float64Array(roster.groups.length * LEASE_DOUBLES),
     };

@@ -1,12 +1,13 @@
-/** A 3+3 cluster under ioredis is resharded, and then loses one primary after another. */
+/** A 3+3 cluster under ioredis is resharded, and then loses primaries and a disk. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster } from "ioredis";
 import { until } from "../replication/support.ts";
-import { needsLong } from "../support/environment.ts";
+import { isLong, needsLong } from "../support/environment.ts";
+import { faultyDisk } from "../support/faulty-disk.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
-import { type Options, runZeroHop } from "../support/servers.ts";
+import { type Options, runZeroHop, type Server } from "../support/servers.ts";
 import { agreed, ask, joinCluster, replicate, startNode, untilLinked } from "./nodes.ts";
 
 const WRITERS = 12;
@@ -40,14 +41,28 @@ function startWriting(client: Cluster) {
   };
 }
 
-test("a reshard and twenty kills lose no acknowledged write", needsLong(), async (t) => {
+async function lostOf(client: Cluster, acknowledged: readonly string[]): Promise<string[]> {
+  const lost: string[] = [];
+  for (let at = 0; at < acknowledged.length; at += 1000) {
+    const keys = acknowledged.slice(at, at + 1000);
+    const values = await Promise.all(keys.map((key) => client.get(key)));
+    lost.push(...keys.filter((key, i) => values[i] !== key));
+  }
+  return lost;
+}
+
+async function planNodes(t: TestContext, options: Options, count = 6): Promise<Options[]> {
   const plans: Options[] = [];
-  for (let i = 0; i < 6; i++) {
+  for (let i = 0; i < count; i++) {
     const dir = temporaryFolder();
     t.after(() => removeFolder(dir));
-    plans.push({ ...NODE, dir, port: await freePort(HIGHEST_WITH_BUS) });
+    plans.push({ ...options, dir, port: await freePort(HIGHEST_WITH_BUS) });
   }
-  const nodes = await Promise.all(plans.map((plan) => startNode("ours", plan)));
+  return plans;
+}
+
+/** Node i + 3 becomes the replica of node i. The writes go on until the test ends. */
+async function reshardUnderWrites(t: TestContext, nodes: Server[]) {
   await joinCluster(nodes, ["0 5460", "5461 10922", "10923 16383"]);
   for (const i of [0, 1, 2]) await replicate(nodes[i + 3]!, nodes[i]!, nodes);
   const seeds = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
@@ -59,6 +74,13 @@ test("a reshard and twenty kills lose no acknowledged write", needsLong(), async
   const moved = await runZeroHop(move.split(" "));
   assert.equal(moved.code, 0, moved.stdout + moved.stderr);
   await agreed(nodes);
+  return { client, writing };
+}
+
+test("a reshard and twenty kills lose no acknowledged write", needsLong(), async (t) => {
+  const plans = await planNodes(t, NODE);
+  const nodes = await Promise.all(plans.map((plan) => startNode("ours", plan)));
+  const { client, writing } = await reshardUnderWrites(t, nodes);
 
   const failovers: number[] = [];
   for (let round = 0; round < KILLS; round++) {
@@ -76,12 +98,56 @@ test("a reshard and twenty kills lose no acknowledged write", needsLong(), async
   await writing.stop();
   const { acknowledged } = writing;
   t.diagnostic(`${acknowledged.length} writes; the failovers took ${failovers.join(", ")} ms`);
-  const lost: string[] = [];
-  for (let at = 0; at < acknowledged.length; at += 1000) {
-    const keys = acknowledged.slice(at, at + 1000);
-    const values = await Promise.all(keys.map((key) => client.get(key)));
-    lost.push(...keys.filter((key, i) => values[i] !== key));
-  }
-  assert.deepEqual(lost, []);
+  assert.deepEqual(await lostOf(client, acknowledged), []);
+  for (const node of nodes) await node.end("SIGKILL");
+});
+
+test("with synchronous replicas, a reshard, a kill and hung disks lose no write", async (t) => {
+  const timeoutMs = 3000;
+  const durable = { appendonly: "yes", appendfsync: "always", "min-sync-replicas": 1 };
+  const plans = await planNodes(t, { ...durable, "cluster-node-timeout": timeoutMs }, 7);
+  const disks = plans.map(() => faultyDisk(t));
+  const start = (i: number) => startNode("ours", plans[i], disks[i]!.launch);
+  const nodes = await Promise.all([0, 1, 2, 3, 4, 5].map(start));
+  const { client, writing } = await reshardUnderWrites(t, nodes);
+  const outages: number[] = [];
+  /** Times a fault until ioredis gets a write into its shard acknowledged again. */
+  const survive = async (shard: number, fault: () => unknown, repair = (): unknown => null) => {
+    const beganMs = performance.now();
+    await fault();
+    const successor = () => ask(nodes[shard + 3]!, "INFO replication");
+    await until("a successor", async () => (await successor()).includes("role:master"));
+    await repair();
+    const write = () => client.set(PROBES[shard]!, 1).catch(() => null);
+    await until("writes are back", async () => (await write()) === "OK");
+    outages.push(Math.round(performance.now() - beganMs));
+    await writing.more();
+  };
+
+  // With one replica, a successor takes writes only once the old primary can follow it.
+  const restart = async () => (nodes[0] = await start(0));
+  await survive(0, () => nodes[0]!.end("SIGKILL"), restart);
+  await agreed(nodes);
+  await survive(1, disks[1]!.hang, disks[1]!.heal);
+  await agreed(nodes);
+
+  // With a second replica, the disk need not come back.
+  nodes.push(await start(6));
+  await ask(nodes[6]!, `CLUSTER MEET 127.0.0.1 ${nodes[2]!.port}`);
+  await agreed(nodes);
+  await ask(nodes[6]!, "CONFIG SET cluster-replica-no-failover yes");
+  await replicate(nodes[6]!, nodes[2]!, nodes);
+  await survive(2, disks[2]!.hang, () =>
+    ask(nodes[6]!, "CONFIG SET cluster-replica-no-failover no"),
+  );
+  const checked = await runZeroHop(["cluster", "check", String(nodes[3]!.port)]);
+  assert.equal(checked.code, 1);
+  assert.match(checked.stdout, /cannot serve writes/);
+
+  await writing.stop();
+  t.diagnostic(`${writing.acknowledged.length} writes; back after ${outages.join(", ")} ms`);
+  assert.deepEqual(await lostOf(client, writing.acknowledged), []);
+  // The simulator bounds these times in every run; a busy machine cannot.
+  if (isLong) assert.ok(Math.max(...outages) < 3 * timeoutMs);
   for (const node of nodes) await node.end("SIGKILL");
 });

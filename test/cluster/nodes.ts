@@ -5,6 +5,7 @@ import { requireTool } from "../support/environment.ts";
 import { freePort, HIGHEST_WITH_BUS } from "../support/ports.ts";
 import { textOf } from "../support/resp-parser.ts";
 import {
+  type Launch,
   type Options,
   runProgram,
   type Server,
@@ -19,7 +20,11 @@ const COLON = 58;
 
 export type Kind = "ours" | "theirs";
 
-export async function startNode(kind: Kind, options: Options = {}): Promise<Server> {
+export async function startNode(
+  kind: Kind,
+  options: Options = {},
+  launch: Launch = {},
+): Promise<Server> {
   const all: Options = {
     port: await freePort(HIGHEST_WITH_BUS),
     "cluster-enabled": "yes",
@@ -30,7 +35,7 @@ export async function startNode(kind: Kind, options: Options = {}): Promise<Serv
     save: "",
     ...options,
   };
-  return kind === "ours" ? startZeroHop({ threads: 2, ...all }) : startRedis(all);
+  return kind === "ours" ? startZeroHop({ threads: 2, ...all }, launch) : startRedis(all);
 }
 
 /** Runs `redis-cli --cluster` and returns what it says. It must be content. */

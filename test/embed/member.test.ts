@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { mkdirSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { open, type Store, StoreError, type StoreOptions } from "../../src/entries/index.ts";
 import { type Member, planTrio } from "../quorum/members.ts";
@@ -171,3 +172,20 @@ for (const [mode, options] of Object.entries({ quorum: {}, scopes: { scopes: "bi
     await b.untilSays("GET billing:n", "1");
   });
 }
+
+test("an owner that refuses writes gives its scope to the fallback until it can save", async (t) => {
+  const stores: Store[] = [];
+  t.after(() => Promise.all(stores.map((store) => store.close())));
+  const [billing, fallback, third] = await planTrio(t, { scopes: "billing:=a|b" });
+  await Promise.all([fallback.start(), third.start()]);
+  const writer = open({ ...optionsOf(billing), dbfilename: "dump.rdb", save: "3600 1" });
+  stores.push(writer);
+  await untilGives(() => writer.incr("billing:n"), 1);
+  const obstacle = `${billing.dir}/dump.rdb`;
+  rmSync(obstacle, { force: true });
+  mkdirSync(obstacle);
+  writer.call("BGSAVE");
+  await fallback.untilSays("INCR billing:n", ":2");
+  rmSync(obstacle, { recursive: true });
+  await untilGives(() => writer.incr("billing:n"), 3);
+});

@@ -116,3 +116,30 @@ test("writes pass a long command on the first thread", needs, async (t) => {
   assert.equal(logIn(dirs[0]).match(/INCR/g)?.length, 61);
   await until("the replica has them", async () => (await say(reader, "GET", "n")).includes("60"));
 });
+
+test("a kill during a long command loses no write that the socket has taken", needs, async (t) => {
+  const [count, value] = [500, "v".repeat(1000)];
+  const dirs = [temporaryFolder(), temporaryFolder()] as const;
+  const primary = await start(dirs[0], { threads: 2, "repl-diskless-sync-delay": 0 });
+  const replica = await start(dirs[1], { threads: 1 });
+  t.after(async () => {
+    await Promise.all([primary.end("SIGKILL"), replica.end("SIGKILL")]);
+    for (const dir of dirs) removeFolder(dir);
+  });
+  const [first, second] = [await primary.connect(), await primary.connect()];
+  const reader = await replica.connect();
+  await follow(reader, primary);
+  await say(second, "SET", "k", 1);
+  assert.equal(await say(second, "WAIT", 1, 0), ":1");
+  say(first, "DEBUG", "SLEEP", 60).catch(() => {});
+  // The replica acknowledges once a second, and the first thread reads none of that.
+  await say(reader, "XREAD", "BLOCK", 2200, "STREAMS", "nothing", "$");
+  replica.child.kill("SIGSTOP");
+  const keys = Array.from({ length: count }, (_, n) => `k${n}`);
+  const replies = await Promise.all(keys.map((key) => say(second, "SET", key, value)));
+  await primary.end("SIGKILL");
+  replica.child.kill("SIGCONT");
+  assert.deepEqual(new Set(replies), new Set(["+OK"]));
+  await until("the link ends", async () => (await figure(reader, "master_link_status")) === "down");
+  assert.equal(await say(reader, "EXISTS", ...keys), `:${count}`);
+});

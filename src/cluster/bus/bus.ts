@@ -39,6 +39,7 @@ export class ClusterBus implements ConnectionListener {
   readonly #stopTicks: () => void;
   #isClosed = false;
   #isHurrying = false;
+  #isSilent = false;
 
   constructor(state: ClusterState, network: Network, timers: Timers) {
     this.#state = state;
@@ -49,7 +50,15 @@ export class ClusterBus implements ConnectionListener {
 
   /** Called by `Network.listen` when another node connects. */
   accept(link: Link): LinkHandler {
-    return this.#add(link, true);
+    const connection = this.#add(link, true);
+    if (this.#isSilent) connection.close();
+    return connection;
+  }
+
+  /** While it is silent, this node is cut off from all others. Its port still accepts. */
+  setSilent(isSilent: boolean): void {
+    this.#isSilent = isSilent;
+    if (isSilent) for (const connection of this.#connections) connection.close();
   }
 
   close(): void {
@@ -121,7 +130,7 @@ export class ClusterBus implements ConnectionListener {
       this.overflows++;
       connection.close();
     }
-    for (const node of nodes.all) {
+    for (const node of this.#isSilent ? [] : nodes.all) {
       if (node !== nodes.myself && node.outbound === null && node.ip !== "") this.#connect(node);
     }
     this.#state.tick();
@@ -152,7 +161,7 @@ export class ClusterBus implements ConnectionListener {
       attempt.giveUp = null;
       const isWanted = !this.#isClosed && view.nodes.all.includes(node) && node.outbound === null;
       if (isRefused && isWanted) this.#suspect(node);
-      if (link === null || !isWanted) return null;
+      if (link === null || !isWanted || this.#isSilent) return null;
       this.#attempts.delete(node);
       const connection = this.#add(link, false);
       this.#state.opened(node, connection);

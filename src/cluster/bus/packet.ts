@@ -36,6 +36,8 @@ export const MESSAGE_FINAL: number = 8 << 16;
 export const MESSAGE_RECENT: number = 16 << 16;
 /** The sender is a primary that has lost data in a restart, and wants to be replaced. */
 export const MESSAGE_YIELDING: number = 32 << 16;
+/** The same bit from a replica: it could not serve as a primary, for a reason of its own. */
+export const MESSAGE_UNFIT: number = 32 << 16;
 /** In a ping or pong: the receiver counts as failed, so the sender may vote for its replica. */
 export const MESSAGE_NO_LEASE: number = 64 << 16;
 /** In a ping or pong: the sender voted for a replica of the receiver that has since been silent. */

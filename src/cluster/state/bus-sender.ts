@@ -17,6 +17,7 @@ import {
   MESSAGE_OPEN_VOTE,
   MESSAGE_PAUSED,
   MESSAGE_RECENT,
+  MESSAGE_UNFIT,
   MESSAGE_YIELDING,
   MESSAGE_ZEROHOP,
   NO_EXTENSIONS,
@@ -163,7 +164,8 @@ function messageFlagsOf({ hasRecentData, host, isPaused, myself, recovery }: Vie
   if (host.dataState() === "loading") return flags | MESSAGE_LOADING;
   if (myself.isPrimary) return flags | (recovery === "yielding" ? MESSAGE_YIELDING : 0);
   const age = hasRecentData ? MESSAGE_RECENT : 0;
-  return flags | age | (host.isReplicating() ? 0 : MESSAGE_FINAL);
+  const fitness = host.service?.isFit === false ? MESSAGE_UNFIT : 0;
+  return flags | age | fitness | (host.isReplicating() ? 0 : MESSAGE_FINAL);
 }
 
 /** A replica speaks for its primary. */

@@ -1,6 +1,7 @@
 /** The interface between the cluster rules and the process that hosts them. */
 import type { Clock, RandomSource } from "../../env/env.ts";
 import type { Recovered } from "../../replication/generation.ts";
+import type { Service } from "../../topology/service.ts";
 import type { SyncHost } from "../sync/host.ts";
 import type { ClusterNode } from "./node.ts";
 import type { ReportedRank } from "./reported-rank.ts";
@@ -46,6 +47,8 @@ export type ClusterHost = {
   readonly random: RandomSource;
   /** A host without it takes no part in `min-sync-replicas`. */
   readonly sync?: SyncHost;
+  /** A host without it always serves. */
+  readonly service?: Service;
   /** See `DataRank`. Without it, all data is of one generation. */
   readonly data?: {
     readonly rank: ReportedRank;
@@ -108,7 +111,7 @@ export type ClusterHost = {
    * over without waiting for the last writes.
    */
   losesSlots?(isDeposed: boolean): void;
-  /** This node's primary is about to shut down, or cannot write its log. */
+  /** This node's primary is about to shut down, or cannot serve. */
   askedToTakeOver?(primary: ClusterNode): void;
   /** A message that was published on another node. The views are valid during the call. */
   deliver(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void;

@@ -39,6 +39,11 @@ const LINES: readonly Line[] = [
     ({ view }) => view.election.wait,
   ],
   [
+    "quorum_lagging",
+    "The members that lack what the primary, or the owner of a scope, had two timeouts ago.",
+    ({ view }) => view.election.lagging.join(),
+  ],
+  [
     "quorum_last_reason",
     "Why this member cannot vote, why it leaves another out, or else why it last stood.",
     ({ view }) => view.election.lastReason,

@@ -104,7 +104,7 @@ function subcommands({ about, names, summary, unknown, write }: Query): CommandS
   }));
 }
 
-const CKQUORUM = "Checks that this member reaches enough others to elect a primary.";
+const CKQUORUM = "Checks that this member reaches enough others to elect a current replica.";
 const FAILOVER = "Has the primary hand over to the replica with the most data.";
 const askFailover = askMember(() => ({ kind: "sentinel-failover" }));
 const MYID = "Returns the id under which the others list this member.";
@@ -129,9 +129,12 @@ export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
     tips: ["nondeterministic_output"],
     locks: "none",
     run: inQuorum((groups, reply, args, { server }) => {
-      const usable = `OK ${groups.view.election.alive} usable Sentinels.`;
+      const { alive, lagging } = groups.view.election;
+      const usable = `OK ${alive} usable Sentinels.`;
       if (args.text(2) !== server.config.text("quorum-name")) noSuchName(reply);
       else if (!hasMajority(groups)) reply.error(noQuorum(groups));
+      else if (lagging.length > 0 && lagging.length >= alive - 1)
+        reply.error(`NOGOODSLAVE No replica keeps up with the primary: ${lagging.join(", ")}`);
       else reply.simple(`${usable} Quorum and failover authorization can be reached`);
     }),
   },

@@ -1,5 +1,5 @@
 /** Writes to files and sockets of another thread: descriptors belong to the process. */
-import { fdatasyncSync, fstatSync, writeSync } from "node:fs";
+import { fdatasyncSync, fstatSync, readSync, writeSync } from "node:fs";
 import { errorText } from "../config-host.ts";
 
 /** A file or link whose descriptor other threads can write to. */
@@ -16,6 +16,8 @@ export type Descriptors = {
   inode(descriptor: number): number;
   /** Gives a socket as many of the bytes as it takes at once. Returns the count: 0 on an error. */
   send(socket: number, source: Uint8Array, start: number, end: number): number;
+  /** Takes the bytes that a socket has, without waiting. Returns the count: 0 on an error. */
+  receive(socket: number, into: Uint8Array): number;
   /** Blocks until the kernel has the bytes. Returns the error, or null. */
   append(file: number, source: Uint8Array, start: number, end: number): string | null;
   /** Blocks until the disk has them. Returns the error, or null. */
@@ -33,6 +35,13 @@ export const systemDescriptors: Descriptors = {
   send(socket, source, start, end) {
     try {
       return writeSync(socket, source, start, end - start);
+    } catch {
+      return 0;
+    }
+  },
+  receive(socket, into) {
+    try {
+      return readSync(socket, into, 0, into.length, null);
     } catch {
       return 0;
     }

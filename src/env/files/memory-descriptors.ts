@@ -30,6 +30,11 @@ export class MemoryDescriptors implements Descriptors {
     return target.writeNow(source, start, end);
   }
 
+  /** A simulated link delivers its input at once, even to a thread that is busy. */
+  receive(): number {
+    return 0;
+  }
+
   append(file: number, source: Uint8Array, start: number, end: number): string | null {
     return this.fileOf(file).appendNow(source.subarray(start, end));
   }

@@ -18,6 +18,7 @@ for (const end of ["tick", "close"] as const) {
       0,
       {
         policy: "everysec",
+        awaitsReplicas: false,
         nowMs: () => nowMs,
         wake: () => {},
         advanced: () => {},

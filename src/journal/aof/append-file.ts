@@ -4,9 +4,11 @@
  *
  * Writes block until the kernel has the bytes, as in Redis. Syncs run in the background, one at a
  * time, while writes continue. With `always` a sync blocks instead while the disk is fast, which
- * saves two thread switches per commit. If a write fails, the log keeps the missing bytes; a second
- * later the file is truncated to its last good size and writing resumes. If a rewrite has finished
- * its base by then, the base replaces the file, which may never have room again.
+ * saves two thread switches per commit, except with `min-sync-replicas`.
+ *
+ * If a write fails, the log keeps the missing bytes; a second later the file is truncated to its
+ * last good size and writing resumes. If a rewrite has finished its base by then, the base replaces
+ * the file, which may never have room again.
  *
  * A failed sync is final. The kernel may have dropped the pages that it could not write, and the
  * next sync succeeds without them. So the file is never opened again, and only a base replaces it.
@@ -27,6 +29,8 @@ export type SyncPolicy = "always" | "everysec" | "no";
 
 export type AppendHost = {
   readonly policy: SyncPolicy;
+  /** Replies wait for replicas too, whose acknowledgements this thread can read during a sync. */
+  readonly awaitsReplicas: boolean;
   nowMs(): number;
   /** `advance` must be called soon. */
   wake(): void;
@@ -181,7 +185,8 @@ export class AppendFile implements LogReader {
   }
 
   private get mayBlock(): boolean {
-    return this.state === "idle" && this.host.policy === "always" && this.syncsFast;
+    const { awaitsReplicas, policy } = this.host;
+    return this.state === "idle" && policy === "always" && !awaitsReplicas && this.syncsFast;
   }
 
   get syncsFast(): boolean {

@@ -71,6 +71,8 @@ export class CommitLimits {
       this.lower("sockets", log.unsentFrom);
       if (file !== null) this.lower("aof", needsSync ? file.syncedOffset : file.offset);
     }
+    const { replicationStatus: status } = context;
+    if (this.offset > status.get("log_committed")) status.set("log_committed", this.offset);
     // Checked last, since the process may stall at any earlier point.
     if (leaseCheck.allowsCommit(this.offset)) return;
     this.offset = -1;

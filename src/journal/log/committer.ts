@@ -41,6 +41,7 @@ import {
   SYNCED_AT_MS,
   socketRow,
 } from "./shared-log.ts";
+import { readAcks } from "./socket-input.ts";
 
 /** With more bytes than this in the shared log, the owner is asked to take them. */
 const ADOPTED_FROM: number = 1 << 20;
@@ -48,6 +49,10 @@ const ADOPTED_FROM: number = 1 << 20;
 const COUNT_VALID_MS = 1000;
 /** A thread that runs out of heap first stalls for longer than this, to collect all its garbage. */
 const OWNER_ALIVE_MS = 20;
+/** Commits read the sockets of an owner that has not run for that long, at most this often. */
+const READ_EVERY_MS = 5;
+/** Without commits, ticks do so. An owner that is only idle runs more often than this. */
+const OWNER_BUSY_MS = 250;
 
 export type CommitterHost = {
   readonly context: ThreadContext;
@@ -65,7 +70,9 @@ export class Committer {
   private readonly merge: PieceMerge;
   private readonly lock: JournalLock;
   private readonly commitLease: SharedCommitLease;
+  private seenForfeits: number;
   private lockedAtMs = 0;
+  private readAtMs = 0;
   /** The threads to wake once the lock is released. */
   private waiting = 0;
 
@@ -77,6 +84,7 @@ export class Committer {
     this.merge = new PieceMerge(this.reader, this.log);
     this.lock = new JournalLock(store.control, thread);
     this.commitLease = new SharedCommitLease(store.control);
+    this.seenForfeits = this.commitLease.forfeits;
   }
 
   private get nowMs(): number {
@@ -119,8 +127,21 @@ export class Committer {
     return countsReplicas && this.lockedAtMs - fields[OPENED_AT_MS]! > COUNT_VALID_MS;
   }
 
-  /** Keeps the promise of `appendfsync everysec` for the last writes, while the owner is busy. */
+  /** Does the timed work of an owner that is busy, or hangs. */
   tick(): void {
+    const { forfeits } = this.commitLease;
+    if (forfeits !== this.seenForfeits) this.reader.abandon();
+    this.seenForfeits = forfeits;
+    this.syncIfOverdue();
+    const { fields } = this.log;
+    const isBusy = fields[SOCKETS]! > 0 && this.nowMs - fields[OPENED_AT_MS]! > OWNER_BUSY_MS;
+    if (!isBusy || !this.acquire()) return;
+    this.readSockets();
+    this.release();
+  }
+
+  /** Keeps the promise of `appendfsync everysec` for the last writes. */
+  private syncIfOverdue(): void {
     if (!this.isSyncOverdue(this.nowMs) || !this.acquire()) return;
     if (this.log.fields[IN_DOUBT]! < 0 && this.isSyncOverdue(this.lockedAtMs)) this.syncFile();
     this.release();
@@ -161,6 +182,7 @@ export class Committer {
     if (!this.writeFile()) return false;
     while (reader.isBefore(until) && this.take(until)) if (!this.writeFile()) return false;
     const isSent = this.writeSockets();
+    this.readSockets();
     if ((needsSync || this.isSyncOverdue(this.lockedAtMs)) && !this.syncFile()) return false;
     // The lease is checked last, since the process may stall at any earlier point.
     if (!isSent || !this.holdsLease()) return false;
@@ -288,6 +310,18 @@ export class Committer {
     return isSent;
   }
 
+  private readSockets(): void {
+    const { host, lockedAtMs } = this;
+    const { fields } = this.log;
+    if (lockedAtMs - fields[OPENED_AT_MS]! < OWNER_ALIVE_MS) return;
+    if (lockedAtMs - this.readAtMs < READ_EVERY_MS) return;
+    this.readAtMs = lockedAtMs;
+    for (let socket = 0; socket < fields[SOCKETS]!; socket++) {
+      const row = socketRow(socket);
+      if (this.isStillLent(row) && readAcks(host.descriptors, fields, row)) host.wakeOwner();
+    }
+  }
+
   /** The process outlives a dead owner for a moment, in which a new client may get its descriptor. */
   private isStillLent(row: number): boolean {
     const { fields } = this.log;
@@ -297,8 +331,9 @@ export class Committer {
 
   private holdsLease(): boolean {
     const { host, log, commitLease } = this;
-    return (
-      !commitLease.hasLapsed(host.context.store.clock) && commitLease.losses === log.fields[LOSSES]
-    );
+    const { replicationStatus, store } = host.context;
+    replicationStatus.set("log_committed", log.fields[END]!);
+    if (commitLease.isSuspended || commitLease.hasLapsed(store.clock)) return false;
+    return commitLease.losses === log.fields[LOSSES];
   }
 }

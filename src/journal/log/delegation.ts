@@ -23,6 +23,8 @@ import { JournalLock } from "./journal-lock.ts";
 import type { Merge } from "./merge.ts";
 import type { RingReader } from "./ring.ts";
 import {
+  ACK_APPLIED,
+  ACK_SYNCED,
   ASIDES,
   asideRow,
   BACKLOG,
@@ -53,6 +55,7 @@ import {
   SYNCED_AT_MS,
   socketRow,
 } from "./shared-log.ts";
+import { NO_ACK, UNREADABLE } from "./socket-input.ts";
 import type { LogReader, StreamLog } from "./stream-log.ts";
 
 export const FOREVER: number = Number.POSITIVE_INFINITY;
@@ -70,6 +73,8 @@ export type DelegationHost = CommitOptions & {
   hasBacklog(): boolean;
   /** Threads of this mask (modulo 32) must look at the ring again. */
   wakeAll(mask: number): void;
+  /** Runs a callback on this thread after the current turn. */
+  soon(run: () => void): void;
 };
 
 type Parts = {
@@ -150,6 +155,7 @@ export class Delegation {
       const row = socketRow(count);
       fields[row + DESCRIPTOR] = descriptor;
       fields[row + SENT] = log.end;
+      fields[row + ACK_APPLIED] = NO_ACK;
       fields[row + CLIENT_ROW] = socket.row;
       fields[row + CLIENT_ID] = socket.id;
       if (followers[count] !== reader)
@@ -211,6 +217,7 @@ export class Delegation {
     const { fields } = this.shared;
     assert(this.state === "recalled" && log.end === this.openedAt, "the log has two ends");
     this.state = "owned";
+    this.adoptAcks();
     if (fields[END] === this.openedAt && fields[IN_DOUBT]! < 0) return 0;
     reader.rejoin();
     merge.pieces.database = fields[DATABASE]! | 0;
@@ -220,6 +227,23 @@ export class Delegation {
     this.adoptBytes();
     this.host.context.keepingRows(() => this.adoptSockets());
     return Math.max(1, fields[COMMITS]!);
+  }
+
+  private adoptAcks(): void {
+    const { followers } = this;
+    const { fields } = this.shared;
+    for (let index = 0; index < followers.length; index++) {
+      const row = socketRow(index);
+      if (fields[row + ACK_APPLIED] !== NO_ACK)
+        this.hear(followers[index]!, fields[row + ACK_APPLIED]!, fields[row + ACK_SYNCED]!);
+    }
+  }
+
+  private hear({ socket }: LogReader, applied: number, synced: number): void {
+    const { context, soon } = this.host;
+    if (socket === undefined) return;
+    if (applied === UNREADABLE) soon(() => socket.destroy());
+    else soon(() => context.services.replication.acknowledged(socket.id, applied, synced));
   }
 
   private adoptFile(file: AppendFile): void {

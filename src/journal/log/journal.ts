@@ -37,8 +37,6 @@ const LOCK_WAIT_MS = 20;
 export const NO_BASE = "the append-only file has no base";
 
 export type JournalHost = DelegationHost & {
-  /** Runs a callback on this thread after the current turn (`soon`) or a delay (`after`). */
-  soon(run: () => void): void;
   after(ms: number, run: () => void): void;
   afterInFlightWrites(next: () => void): void;
   /** Reports why the append-only file cannot be written, or null once it has recovered. */
@@ -362,6 +360,12 @@ export class Journal implements Interleaving {
     return files.isLogWhole ? (this.file?.offset ?? -1) : -1;
   }
 
+  /** Replies wait for the file or its base, or on a replica acknowledgements do. */
+  get awaitsDisk(): boolean {
+    const limit = this.host.context.replicationStatus.commitHeldBy;
+    return limit === "aof" || limit === "aof-base" || (this.needsSync && !!this.file?.isDirty);
+  }
+
   /** Moves the commit point as far as the limits allow. */
   commit(): void {
     if (!this.enter(0)) return;
@@ -372,7 +376,10 @@ export class Journal implements Interleaving {
   private commitTurns(): void {
     const { limits, noteCounts, offsets, places } = this;
     this.host.logged();
-    if (places.length === 0) return;
+    if (places.length === 0) {
+      this.host.context.replicationStatus.set("log_committed", this.log.end);
+      return;
+    }
     limits.update(this.file, this.needsSync);
     if (limits.heldBy === "lease") {
       // Nothing wakes the journal when the lease is renewed or lost.
@@ -430,6 +437,9 @@ export class Journal implements Interleaving {
     this.file = new AppendFile(disk, this.log, path, size, {
       get policy() {
         return context.config.text("appendfsync") as SyncPolicy;
+      },
+      get awaitsReplicas() {
+        return context.syncGuard.needed > 0;
       },
       nowMs: () => this.nowMs,
       wake: () => this.wake(),

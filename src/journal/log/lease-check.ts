@@ -20,6 +20,7 @@ export class LeaseCheck {
   private readonly host: LeaseCheckHost;
   private readonly commitLease: SharedCommitLease;
   private seenLosses: number;
+  private seenForfeits: number;
   /** Losses after which a script that began under the lease may still be running. */
   private openLosses = 0;
 
@@ -28,6 +29,7 @@ export class LeaseCheck {
     this.host = host;
     this.commitLease = new SharedCommitLease(context.store.control);
     this.seenLosses = this.commitLease.losses;
+    this.seenForfeits = this.commitLease.forfeits;
   }
 
   /** The count of lost leases, none of which concerns a later write; -1 while one may. */
@@ -38,10 +40,12 @@ export class LeaseCheck {
   /** False while replies must wait. Closes the clients whose replies must never be sent. */
   allowsCommit(sentOffset: number): boolean {
     const { store, syncGuard } = this.context;
+    if (this.commitLease.isSuspended) return false;
     // With `min-sync-replicas` the replicas vouch for each write.
-    if (syncGuard.needed > 0) return true;
-    if (this.commitLease.hasLapsed(store.clock)) return false;
-    this.leasedOffset = sentOffset;
+    if (syncGuard.needed === 0) {
+      if (this.commitLease.hasLapsed(store.clock)) return false;
+      this.leasedOffset = sentOffset;
+    }
     this.poll();
     if (this.openLosses > 0) this.host.closeWaiting();
     return true;
@@ -49,10 +53,12 @@ export class LeaseCheck {
 
   /** Also many times a second, so that an old loss does not count against writes of a new lease. */
   poll(): void {
-    const { losses } = this.commitLease;
-    if (losses === this.seenLosses) return;
+    const { losses, forfeits } = this.commitLease;
+    const isLost = losses !== this.seenLosses && this.context.syncGuard.needed === 0;
+    const isForfeited = forfeits !== this.seenForfeits;
     this.seenLosses = losses;
-    if (this.context.syncGuard.needed > 0) return;
+    this.seenForfeits = forfeits;
+    if (!isLost && !isForfeited) return;
     this.openLosses++;
     this.host.afterRunning(() => {
       this.openLosses--;

@@ -57,7 +57,10 @@ export const SENT = 1;
 export const CLIENT_ROW = 2;
 export const CLIENT_ID = 3;
 export const INODE = 4;
-const SOCKET_FIELDS = 5;
+/** The last acknowledgement that another thread has read: see `socket-input.ts`. */
+export const ACK_APPLIED = 5;
+export const ACK_SYNCED = 6;
+const SOCKET_FIELDS = 7;
 
 export const SOCKETS_MAX: number = REPLICAS_MAX;
 const SOCKETS_AT = 22;

@@ -276,6 +276,7 @@ export class SnapshotFile {
       config.text("save") !== "" &&
       config.flag("stop-writes-on-bgsave-error");
     if (isBad === this.isRefusing) return;
+    files.set("save_refusing", Number(isBad));
     settings.setReason(SNAPSHOT_FAILS, isBad, MISCONF);
   }
 

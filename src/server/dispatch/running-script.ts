@@ -33,6 +33,13 @@ export function scriptRunOn(control: Int32Array, thread: number): number {
   return state === 0 ? 0 : (state >>> RUN_SHIFT) + 1;
 }
 
+/** Like `scriptRunOn`, for an overdue script that has written, or for one that has not. */
+export function lateRunOn(control: Int32Array, thread: number, hasWritten: boolean): number {
+  const state = Atomics.load(control, stateWord(thread));
+  const wanted = hasWritten ? IS_LATE | HAS_WRITTEN : IS_LATE;
+  return (state & (IS_LATE | HAS_WRITTEN)) === wanted ? (state >>> RUN_SHIFT) + 1 : 0;
+}
+
 /** Kills the overdue scripts that have not written. False if there are none. */
 export function killLateReads(control: Int32Array, threads: number): boolean {
   let hasKilled = false;

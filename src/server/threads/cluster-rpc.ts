@@ -3,7 +3,7 @@
 import type { ClusterAnswer, ClusterOrder } from "../../commands/cluster/host.ts";
 import type { QuorumAnswer, QuorumOrder } from "../../commands/quorum/host.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
-import type { SharedCommitLease } from "../../topology/commit-lease.ts";
+import type { CommitLeaseWriter } from "../../topology/commit-lease.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Topic } from "./rpc.ts";
 import type { ShardJob } from "./shard-jobs.ts";
@@ -55,7 +55,7 @@ export type ClusterThreads = {
   /** See `nodeLeases`. */
   readonly leases: Float64Array;
   /** The deadline for acknowledging writes. */
-  readonly commitLease: Pick<SharedCommitLease, "countLoss" | "setEnd">;
+  readonly commitLease: CommitLeaseWriter;
 };
 
 /** The node's bound ports. */

@@ -30,6 +30,8 @@ export class MemoryNetwork {
   readBytes: (waiting: number) => number = (waiting) => waiting;
   /** A firewall that rejects new connections, as a port does on which nobody listens. */
   isRefused: (from: Machine, to: Machine) => boolean = () => false;
+  /** Connections that open and then break at once, as when a login is refused. */
+  readonly resetAfterConnect: Set<(from: Machine, address: string) => boolean> = new Set();
   private isCut: (from: Machine, to: Machine) => boolean = () => false;
   /** Every endpoint that was ever listened on. */
   private readonly ports: Map<string, Port> = new Map();
@@ -104,6 +106,7 @@ export class MemoryNetwork {
       far.peer = near;
       far.start(accepted(far));
       near.start(opened(near, false));
+      if ([...this.resetAfterConnect].some((breaks) => breaks(from, address))) near.reset();
     };
     this.carry(from, to, () => this.carry(to, from, answered));
     return () => {

@@ -34,6 +34,12 @@ const DISK_FIELDS = [
   "aof_last_write_status",
   "cluster_config_save_status",
 ];
+/** The values of `writes_stalled_by` that `DISK_FIELDS` do not show. */
+const STALLS: ReadonlyMap<string | undefined, string> = new Map([
+  ["disk", "Its disk does not answer."],
+  ["script", "A script that has written does not end. Only SHUTDOWN NOSAVE stops it."],
+  ["read-script", "A read-only script does not end. Stop it with SCRIPT KILL or FUNCTION KILL."],
+]);
 const NEARLY_FULL = 0.9;
 const LAG_SECONDS_MAX = 10;
 /** INFO has whole seconds, and a primary's links do not all end in the same instant. */
@@ -129,6 +135,8 @@ export function trailing(view: View, replica: Member): string | null {
 export function stateOf(view: View, node: Member): string {
   if (isLoading(node)) return "loading its data";
   if (!isUp(node)) return "does not answer";
+  if ((node.info["writes_stalled_by"] ?? "none") !== "none")
+    return `${isPrimary(node) ? "primary" : "replica"}, stalled`;
   if (isPrimary(node)) return `primary${syncState(node)}`;
   const lag = trailing(view, node);
   if (lag !== null) return `replica, ${lag.replace(/^(is|has) /, "")}`;
@@ -190,7 +198,10 @@ export function* nodeFindings(view: View, node: Member): Generator<Finding> {
       `It holds ${size(used)}, and refuses writes at ${size(most)}.`,
     );
   }
-  if (DISK_FIELDS.some((field) => info[field] === "err")) {
+  const stall = STALLS.get(info["writes_stalled_by"]);
+  if (stall !== undefined) {
+    yield problem(`${name} cannot serve writes.`, stall);
+  } else if (DISK_FIELDS.some((field) => info[field] === "err")) {
     yield problem(`${name} cannot write to its disk.`, "Its log says why.");
   }
   yield* syncFindings(view, node);

@@ -121,6 +121,12 @@ export const REPLICATION: Section = {
       ({ server }) => server.replicationStatus.commitHeldBy,
     ),
     field(
+      "writes_stalled_by",
+      "Why writes have hung or been refused for a timeout: `none`, `disk` (a call does not " +
+        "return), `aof-error`, `rdb-error`, `script` or `read-script`. A primary then steps aside.",
+      ({ server }) => server.replicationStatus.stall,
+    ),
+    field(
       "journal_lock_usec",
       "With several threads, the microseconds for which one has had the journal to itself. " +
         "Writes stop scaling as this nears a million a second.",

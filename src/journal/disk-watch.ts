@@ -1,0 +1,115 @@
+/**
+ * Shows the main thread whether this thread's calls on the disk return. A blocking call has a
+ * number in shared memory for as long as it lasts. Background calls are judged here instead: while
+ * this thread runs a long command, a call that has returned looks like one that hangs.
+ */
+import type { Descriptors } from "../env/files/descriptors.ts";
+import { type Disk, type DiskFile, type Done, mapOpened } from "../env/files/disk.ts";
+import type { FileStatus } from "../observe/file-status.ts";
+
+export class DiskWatch {
+  private readonly files: FileStatus;
+  private readonly thread: number;
+  private calls = 0;
+  /** Background calls that have not returned. */
+  private pending = 0;
+  /** The first and the last tick of the current wait; -1 if there is none. */
+  private waitingSinceMs = -1;
+  private tickedMs = -1;
+
+  constructor(files: FileStatus, thread: number) {
+    this.files = files;
+    this.thread = thread;
+  }
+
+  /** On the journal's thread. `isAwaited`: the log cannot go on without the disk. */
+  tick(isAwaited: boolean, nowMs: number): void {
+    const isWaiting = isAwaited && this.pending > 0;
+    // Only up to the last tick: the event loop has polled since then.
+    const waitedMs =
+      isWaiting && this.waitingSinceMs >= 0 ? this.tickedMs - this.waitingSinceMs : 0;
+    this.files.set("log_wait_ms", waitedMs);
+    if (!isWaiting) this.waitingSinceMs = -1;
+    else if (this.waitingSinceMs < 0) this.waitingSinceMs = nowMs;
+    this.tickedMs = nowMs;
+  }
+
+  disk(disk: Disk): Disk {
+    const { blocking } = this;
+    return {
+      readText: blocking((path) => disk.readText(path)),
+      openInput: blocking((path) => disk.openInput(path)),
+      openOutput: blocking((path, kept) =>
+        mapOpened(disk.openOutput(path, kept), (file) => this.file(file)),
+      ),
+      rename: blocking((from, to, done) => disk.rename(from, to, this.awaiting(done))),
+      sizeOf: blocking((path) => disk.sizeOf(path)),
+      move: blocking((from, to) => disk.move(from, to)),
+      link: blocking((from, to) => disk.link(from, to)),
+      remove: blocking((path) => disk.remove(path)),
+      list: blocking((folder) => disk.list(folder)),
+      makeFolder: blocking((path) => disk.makeFolder(path)),
+    };
+  }
+
+  descriptors(descriptors: Descriptors): Descriptors {
+    return {
+      inode: (descriptor) => descriptors.inode(descriptor),
+      send: (socket, source, start, end) => descriptors.send(socket, source, start, end),
+      receive: (socket, into) => descriptors.receive(socket, into),
+      append: (file, source, start, end) => {
+        this.begin();
+        return this.end(descriptors.append(file, source, start, end));
+      },
+      sync: (file) => {
+        this.begin();
+        return this.end(descriptors.sync(file));
+      },
+    };
+  }
+
+  private file(file: DiskFile): DiskFile {
+    return {
+      size: file.size,
+      append: this.blocking((bytes, done) => file.append(bytes, this.awaiting(done))),
+      sync: this.blocking((done) => file.sync(this.awaiting(done))),
+      appendNow: (bytes) => {
+        this.begin();
+        return this.end(file.appendNow(bytes));
+      },
+      syncNow: () => {
+        this.begin();
+        return this.end(file.syncNow());
+      },
+      syncsFast: () => file.syncsFast(),
+      lend: (recall) => file.lend(recall),
+      close: () => file.close(),
+    };
+  }
+
+  private begin(): void {
+    this.files.setBlockedCall(this.thread, ++this.calls);
+  }
+
+  private end<Result>(result: Result): Result {
+    this.files.setBlockedCall(this.thread, 0);
+    return result;
+  }
+
+  private readonly blocking =
+    <Args extends unknown[], Result>(call: (...args: Args) => Result) =>
+    (...args: Args): Result => {
+      this.begin();
+      return this.end(call(...args));
+    };
+
+  /** Some disks call back before they return, and `done` may then run for long. */
+  private awaiting(done: Done): Done {
+    this.pending++;
+    return (error) => {
+      this.pending--;
+      this.waitingSinceMs = -1;
+      done(this.end(error));
+    };
+  }
+}

@@ -1,0 +1,27 @@
+/** Loaded before a server: makes its syncs hang or fail. See `faulty-disk.ts`. */
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import path from "node:path";
+
+const POLL_MS = 20;
+const switches = process.env["ZEROHOP_TEST_DISK"]!;
+const cell = new Int32Array(new SharedArrayBuffer(4));
+const { fdatasync, fdatasyncSync } = fs;
+
+const isOn = (fault: string): boolean => fs.existsSync(path.join(switches, fault));
+const failure = (): Error =>
+  Object.assign(new Error("EIO: i/o error, fdatasync"), { code: "EIO", errno: -5 });
+
+fs.fdatasyncSync = (file) => {
+  while (isOn("hung")) Atomics.wait(cell, 0, 0, POLL_MS);
+  if (isOn("failing")) throw failure();
+  fdatasyncSync(file);
+};
+
+fs.fdatasync = ((file, done) => {
+  if (isOn("hung")) setTimeout(fs.fdatasync, POLL_MS, file, done);
+  else if (isOn("failing")) setImmediate(done, failure());
+  else fdatasync(file, done);
+}) as typeof fdatasync;
+
+syncBuiltinESMExports();
