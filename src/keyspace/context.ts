@@ -196,6 +196,8 @@ export class StoreContext {
   /** For what is done to a key that no request names. */
   readonly keyArgs: KeyArgs = new KeyArgs();
   private readonly times: Float64Array;
+  /** A test's clock has one reader, and every step back of it is meant. */
+  private readonly setBackMs: number;
 
   constructor(options: StoreOptions) {
     this.heap = options.heap;
@@ -220,6 +222,7 @@ export class StoreContext {
     this.baseSeconds = this.control[H_BASE_SECONDS]! >>> 0;
     this.thread = options.thread;
     this.clock = options.clock;
+    this.setBackMs = options.clock.hasFakeWallClock ? 0 : SET_BACK_MS;
     this.random = options.random;
     this.below = (n) => this.random.below(n);
     this.stats = options.stats;
@@ -270,7 +273,7 @@ export class StoreContext {
     this.isTimeless = false;
     this.clock.refresh();
     const ahead = this.now - this.clock.unixMs;
-    if (ahead < 0 || ahead > SET_BACK_MS) this.setTime(this.clock.unixMs);
+    if (ahead < 0 || ahead > this.setBackMs) this.setTime(this.clock.unixMs);
   }
 
   setTime(unixMs: number): void {
@@ -324,10 +327,10 @@ export class StoreContext {
 
   /** True if a time that some thread has seen is one that the system's clock has not come to. */
   private isSetBack(seenMs: number): boolean {
-    if (seenMs - this.clock.unixMs <= SET_BACK_MS) return false;
+    if (seenMs - this.clock.unixMs <= this.setBackMs) return false;
     // A thread that was long in a command may only be behind.
     this.clock.refresh();
-    return seenMs - this.clock.unixMs > SET_BACK_MS;
+    return seenMs - this.clock.unixMs > this.setBackMs;
   }
 
   /** Time of the latest command in a shard. */
