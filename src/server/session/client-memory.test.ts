@@ -297,3 +297,16 @@ test("watched keys count for their client", () => {
   client.say("UNWATCH");
   assert.ok(memory(observer, client) < before + 50 * KB);
 });
+
+test("watches evict no keys", () => {
+  const server = new TestServer();
+  const client = server.connect();
+  const keys = Array.from({ length: 4000 }, (_, n) => `k${n}`);
+  client.call("MSET", ...keys.flatMap((key) => [key, "v"]));
+  const used = Number(/used_memory:(\d+)/.exec(client.say("INFO memory"))![1]);
+  client.say(`CONFIG SET maxmemory-policy allkeys-lru maxmemory ${used + 2000 * KB}`);
+  client.call("WATCH", ...keys);
+  for (const words of ["MULTI", "SET another v"]) client.say(words);
+  assert.match(client.say("EXEC"), /OK/);
+  assert.match(client.say("DBSIZE"), /4001/);
+});

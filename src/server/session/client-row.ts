@@ -185,6 +185,8 @@ export class SessionRow {
       argumentBytes,
     );
     const bytes = queryBytes + free + argumentBytes + outputBytes + held;
-    this.memory.update(session, bytes, parser.buffered + held);
+    // Watches are left out of `maxmemory`: they would evict the keys that they are about.
+    const requests = parser.buffered + session.transaction.queueSize + session.subscriptions.bytes;
+    this.memory.update(session, bytes, requests);
   }
 }
