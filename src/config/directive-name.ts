@@ -105,6 +105,8 @@ export type DirectiveName =
   | "hash-seed"
   | "hide-user-data-from-log"
   | "hll-sparse-max-bytes"
+  | "http-allow-origin"
+  | "http-page-token"
   | "http-port"
   | "http-tls-port"
   | "hz"

@@ -1,7 +1,7 @@
 /**
  * Who may use the HTTP port. Every request logs in, so a changed password holds at once. Without a
  * password only the place of the caller protects the data, and a browser on this machine is in
- * that place too.
+ * that place too: a web page needs an origin that the operator has named, or a secret.
  */
 
 import type { User } from "../acl/user.ts";
@@ -11,9 +11,13 @@ import type { HttpHeaders } from "../env/sockets/link-http.ts";
 import { isLocalHost } from "../env/sockets/local-host.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import { isLocalAddress } from "../server/session/protected-mode.ts";
+import { standingOf } from "./origins.ts";
 import { Refusal } from "./refusal.ts";
 
-const FROM_A_PAGE = new Refusal(403, "DENIED Web pages may not use this port");
+export const FROM_A_PAGE: Refusal = new Refusal(
+  403,
+  "DENIED Web pages may not use this port: see http-allow-origin",
+);
 const FOREIGN_HOST = new Refusal(
   403,
   "DENIED Without a password, the header Host must be localhost or an address",
@@ -37,12 +41,13 @@ export class Access {
 
   /** Logs the session in as the user of the request. `queryToken` is the parameter `_token`. */
   admit(session: ClientSession, headers: HttpHeaders, queryToken: string | null): Refusal | null {
-    const { controlLog, services } = session.server;
+    const { config, controlLog, services } = session.server;
     if (controlLog.isBehind()) controlLog.take();
     const { users } = services;
     const { authorization, host = "", origin } = headers;
     const site = headers["sec-fetch-site"] ?? "none";
-    if (origin !== undefined || site !== "none") return FROM_A_PAGE;
+    const page = origin !== undefined || site !== "none" ? standingOf(config, origin) : null;
+    if (page === "none") return FROM_A_PAGE;
     const token = authorization === undefined ? queryToken : bearerOf(authorization);
     if (token === null && !users.initial.isOpen) return NO_TOKEN;
     const { name, user } = this.login(users, token ?? "", controlLog.serial);
@@ -50,12 +55,14 @@ export class Access {
       services.clients.loginFailed(session.id, name);
       return WRONG_TOKEN;
     }
+    if (page === "any" && user.isOpen && !isSecret(config.text("http-page-token"), token ?? ""))
+      return FROM_A_PAGE;
     if (user.isOpen || users.initial.isOpen) {
       if (!isLocalAddress(session.remote)) return NOT_LOOPBACK;
       if (!isLocalHost(host)) return FOREIGN_HOST;
       // An image or a link sends no Origin, and Sec-Fetch-Site only to some addresses.
       const isBrowser = headers["user-agent"]?.startsWith("Mozilla/") === true;
-      if (isBrowser && authorization === undefined) return FROM_A_PAGE;
+      if (isBrowser && page === null && authorization === undefined) return FROM_A_PAGE;
     }
     if (session.user !== user || !session.isAuthenticated) session.login(user);
     return null;
@@ -66,6 +73,14 @@ export class Access {
       this.last = { token, serial, login: userOf(users, token) };
     return this.last.login;
   }
+}
+
+/** Takes the same time wherever the two differ. An empty secret matches nothing. */
+function isSecret(secret: string, token: string): boolean {
+  let difference = secret.length ^ token.length;
+  for (let at = 0; at < secret.length; at++)
+    difference |= secret.charCodeAt(at) ^ token.charCodeAt(at);
+  return secret !== "" && difference === 0;
 }
 
 function bearerOf(authorization: string): string | null {

@@ -1,14 +1,16 @@
 /** One HTTP connection: its requests run one after another on one session. */
 
 import type { CommandCatalog } from "../commands/catalog.ts";
+import type { Config } from "../config/config.ts";
 import type { Link } from "../env/env.ts";
 import type { HttpConnection, HttpResponse, HttpStream } from "../env/sockets/link-http.ts";
 import { REST_BODY_BYTES_MAX, REST_PIPELINED_MAX } from "../limits.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
-import { Access } from "./access.ts";
-import { Exchange, refuse } from "./exchange.ts";
+import { Access, FROM_A_PAGE } from "./access.ts";
+import { Exchange, formatOf, refuse } from "./exchange.ts";
+import { allowOrigin, answerPreflight } from "./origins.ts";
 import { Refusal } from "./refusal.ts";
-import { jobOf, type Target, targetOf } from "./request.ts";
+import { type Job, jobOf, type Target, targetOf } from "./request.ts";
 import { RestSession, type SessionEvents } from "./session.ts";
 
 const METHODS: readonly (string | undefined)[] = ["GET", "HEAD", "POST", "PUT"];
@@ -18,6 +20,7 @@ const TOO_LONG = new Refusal(413, `ERR The body is longer than ${REST_BODY_BYTES
 export class RestConnection implements HttpConnection, SessionEvents {
   private readonly stream: HttpStream;
   private readonly commands: CommandCatalog;
+  private readonly config: Config;
   private readonly session: RestSession;
   private readonly access: Access = new Access();
   /** The first is being answered. */
@@ -27,6 +30,7 @@ export class RestConnection implements HttpConnection, SessionEvents {
   constructor(server: ServerThread, link: Link, stream: HttpStream) {
     this.stream = stream;
     this.commands = server.context.commands;
+    this.config = server.context.config;
     this.session = new RestSession(server, link, this);
   }
 
@@ -63,8 +67,10 @@ export class RestConnection implements HttpConnection, SessionEvents {
     const request = response.req;
     const { headers, method, url = "/" } = request;
     response.on("finish", this.finished);
+    if (session.ending === null && answerPreflight(this.config, response)) return;
     const target = targetOf(url);
     let refusal = session.ending ?? this.access.admit(session.client!, headers, target.token);
+    if (refusal !== FROM_A_PAGE) allowOrigin(this.config, response);
     if (!METHODS.includes(method)) {
       response.setHeader("Allow", METHODS.join(", "));
       refusal ??= WRONG_METHOD;
@@ -81,11 +87,12 @@ export class RestConnection implements HttpConnection, SessionEvents {
     const takes = (name: string, count: number): boolean =>
       !hasBody || (this.commands.named(name.toLowerCase())?.takes(count) ?? true);
     const job = this.session.ending ?? (body === null ? TOO_LONG : jobOf(target, body, takes));
-    if (job instanceof Refusal) {
-      this.refuse(response, job);
+    const format = job instanceof Refusal ? job : formatOf(job, response.req.headers);
+    if (format instanceof Refusal) {
+      this.refuse(response, format);
       return;
     }
-    this.exchange = new Exchange(this.session, job, response.req.headers, response);
+    this.exchange = new Exchange(this.session, job as Job, format, response);
     this.exchange.start();
   }
 

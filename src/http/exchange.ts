@@ -1,11 +1,12 @@
 /** One request whose commands run: gathers their replies, and writes the response. */
 
 import type { HttpHeaders, HttpResponse } from "../env/sockets/link-http.ts";
+import { REST_HEARTBEAT_MS } from "../limits.ts";
 import { errorJson, eventText, PIECE_BYTES, resultJson, resultsJson } from "./encoding.ts";
 import { LongBody } from "./long-body.ts";
-import type { Refusal } from "./refusal.ts";
+import { Refusal } from "./refusal.ts";
 import { ARRAY, ERROR, itemsOf } from "./replies.ts";
-import type { Job, Words } from "./request.ts";
+import { HAS_NULL, type Job, type Words } from "./request.ts";
 import type { RestSession } from "./session.ts";
 
 /** Commands whose effect would outlast the request, and reach the next one on its connection. */
@@ -17,8 +18,28 @@ const NEED_A_CONNECTION: ReadonlySet<string> = new Set([
   ...["client|reply", "client|tracking", "client|caching", "client|no-evict", "client|no-touch"],
 ]);
 const JSON_TYPE = "application/json; charset=utf-8";
+const EVENT_HEADERS = {
+  "Content-Type": "text/event-stream; charset=utf-8",
+  "Cache-Control": "no-store",
+  Connection: "close",
+};
+const NULL_ARGUMENT: Buffer = Buffer.from("-ERR An argument is null\r\n");
+const UNKNOWN_FORMAT = new Refusal(400, "ERR Upstash-Response-Format must be json or resp2");
+const ENCODED_RESP = new Refusal(400, "ERR Upstash-Encoding: base64 is only for JSON");
+
+type Format = "json" | "base64" | "resp2";
 
 let responses = 0;
+
+/** The format that a request asks for. A transaction always gets JSON, as from Upstash. */
+export function formatOf(job: Job, headers: HttpHeaders): Format | Refusal {
+  const header = (name: string): string => String(headers[name] ?? "").toLowerCase();
+  const json = header("upstash-encoding") === "base64" ? "base64" : "json";
+  const format = header("upstash-response-format") || "json";
+  if (format === "json" || job.kind === "transaction") return json;
+  if (format !== "resp2") return UNKNOWN_FORMAT;
+  return json === "base64" ? ENCODED_RESP : format;
+}
 
 export function refuse(response: HttpResponse, { error, status }: Refusal): void {
   if (status === 401) response.setHeader("WWW-Authenticate", "Bearer");
@@ -53,25 +74,23 @@ export class Exchange {
   private readonly session: RestSession;
   private readonly job: Job;
   private readonly response: HttpResponse;
-  private readonly format: "json" | "base64" | "resp2";
+  private readonly format: Format;
   /** For each command, why it is not sent, or null. */
   private refusals: (Buffer | null)[] = [];
   private readonly replies: Buffer[] = [];
 
-  constructor(session: RestSession, job: Job, headers: HttpHeaders, response: HttpResponse) {
-    const says = (name: string, value: string): boolean =>
-      (headers[name] as string | undefined)?.toLowerCase() === value;
+  constructor(session: RestSession, job: Job, format: Format, response: HttpResponse) {
     this.session = session;
     this.job = job;
     this.response = response;
-    const json = says("upstash-encoding", "base64") ? "base64" : "json";
-    this.format = says("upstash-response-format", "resp2") ? "resp2" : json;
+    this.format = format;
   }
 
   start(): void {
     const { job, session } = this;
     if (job.kind === "events") {
-      session.send(job.commands, true);
+      if (this.response.req.method === "HEAD") this.response.writeHead(200, EVENT_HEADERS).end();
+      else session.send(job.commands, true);
       return;
     }
     const refusals = job.commands.map((words) => this.refusalOf(words));
@@ -92,6 +111,7 @@ export class Exchange {
   }
 
   private refusalOf(words: Words): Buffer | null {
+    if (words === HAS_NULL) return NULL_ARGUMENT;
     const name = this.session.commandName(words);
     if (!NEED_A_CONNECTION.has(name)) return null;
     const shown = name.replace("|", " ").toUpperCase();
@@ -138,14 +158,22 @@ export class Exchange {
         this.answerOne(reply);
         return;
       }
-      response.writeHead(200, {
-        "Content-Type": "text/event-stream; charset=utf-8",
-        "Cache-Control": "no-store",
-        Connection: "close",
-      });
+      response.writeHead(200, EVENT_HEADERS);
       response.on("drain", () => this.session.client!.onDrain());
+      this.keepAlive();
     }
     response.write(eventText(reply));
+  }
+
+  /** Clients ignore a comment, and without one they take a quiet stream for dead. */
+  private keepAlive(): void {
+    const { response, session } = this;
+    const beat = (): void => {
+      if (!response.writableEnded && response.writableLength === 0) response.write(":\n\n");
+      cancel = session.after(REST_HEARTBEAT_MS, beat);
+    };
+    let cancel = session.after(REST_HEARTBEAT_MS, beat);
+    response.on("close", () => cancel());
   }
 
   private answerOne(reply: Buffer): void {

@@ -17,6 +17,9 @@ export type Job = {
   readonly commands: readonly Words[];
 };
 
+/** Stands for a command with a null among its words, which fails alone. */
+export const HAS_NULL: Words = [];
+
 const TOO_MANY = new Refusal(413, `ERR The body has more than ${REST_VALUES_MAX} values`);
 const ROOT: Target = { segments: [], parameters: [], token: null };
 const BATCHES: ReadonlyMap<string, Job["kind"]> = new Map([
@@ -27,8 +30,10 @@ const EVENTS = /^(?:p?subscribe|monitor)$/i;
 const COMMAND_SHAPE = 'a command is a JSON array that is not empty, like ["GET", "key"]';
 const BATCH_SHAPE = 'the body must be a JSON array of commands, like [["GET", "key"]]';
 
-export function targetOf(url: string): Target {
-  if (url === "/") return ROOT;
+export function targetOf(requested: string): Target {
+  if (requested === "/") return ROOT;
+  // A client that takes this port for a proxy sends the whole URL.
+  const url = requested.replace(/^https?:\/\/[^/?]*/i, "");
   const question = url.indexOf("?");
   const segments = (question < 0 ? url : url.slice(0, question)).split("/").slice(1);
   if (segments.at(-1) === "") segments.pop();
@@ -100,10 +105,10 @@ function commandsOf(body: Buffer, isBatch: boolean): Words[] | string {
   if (!Array.isArray(commands) || commands.length === 0) return `No commands: ${BATCH_SHAPE}`;
   const isAscii = text.length === body.length && !text.includes("\\u");
   let literals: Iterator<string> | null = null;
-  for (const words of commands) {
+  for (const [index, words] of commands.entries()) {
     if (!Array.isArray(words) || words.length === 0) return `Not a command: ${COMMAND_SHAPE}`;
     for (let i = 0; i < words.length; i++) {
-      if (words[i] === null) return "An argument is null";
+      if (words[i] === null) commands[index] = HAS_NULL;
       if (typeof words[i] !== "string") {
         literals ??= literalsOf(text, isBatch ? 2 : 1);
         words[i] = literals.next().value;

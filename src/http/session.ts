@@ -48,6 +48,8 @@ export class RestSession implements Link {
   readonly client: ClientSession | null;
   /** Why it takes no more requests; null while it does. */
   ending: Refusal | null = null;
+  /** Returns a function that cancels the call. */
+  readonly after: (ms: number, run: () => void) => () => void;
   private readonly events: SessionEvents;
   private readonly replies: ReplySplitter = new ReplySplitter();
   /** Bytes that the replies to the current request may still have. */
@@ -61,6 +63,7 @@ export class RestSession implements Link {
     this.descriptor = link.descriptor;
     if (link.isSecure) this.isSecure = true;
     this.events = events;
+    this.after = (ms, run) => server.host.after(ms, run);
     this.client = server.connect(this, -1, false);
     this.isDeliveryDue = false;
     if (this.client === null) {

@@ -12,6 +12,7 @@ import { dataErrorAbout } from "../protocol/data-errors.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Library, LibraryFunction, Registration } from "./registration.ts";
+import { KEY_LOCKING } from "./shebang.ts";
 
 const libraryExists = dataErrorAbout("ERR Library ", " already exists");
 const functionExists = dataErrorAbout("ERR Function ", " already exists");
@@ -93,9 +94,15 @@ export class Libraries implements FunctionsHost {
   }
 
   /** Adds a library. Its name, or the error. */
-  load(text: string, replaces: boolean): { readonly name: string } | { readonly error: string } {
+  load(
+    text: string,
+    replaces: boolean,
+    isRedisOnly = false,
+  ): { readonly name: string } | { readonly error: string } {
     const read = this.read(text);
     if ("error" in read) return read;
+    if (isRedisOnly && read.functions.some(({ flags }) => flags.has(KEY_LOCKING)))
+      return { error: "ERR Error registering functions: ERR unknown flag given" };
     if (!replaces && this.all().has(read.name)) {
       return { error: libraryExists(`'${read.name}'`) };
     }

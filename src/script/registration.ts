@@ -14,13 +14,14 @@ import type { Script } from "../server/scripts.ts";
 import { isConfined } from "./confinement.ts";
 import { parseLibraryHead, problemOfName } from "./library-head.ts";
 import { errorText, globalsOf, logFunction, type RedisCalls, raise } from "./redis-library.ts";
-import { FLAGS } from "./shebang.ts";
+import { FLAGS, KEY_LOCKING } from "./shebang.ts";
 
 const DEPTH_MAX = 2000;
 /** As in Redis. */
 const LOADING_MAX_MS = 500;
 /** A library from a file or a primary has met that limit once, perhaps on a faster machine. */
 const RELOADING_MAX_MS = 60_000;
+const FUNCTION_FLAGS: readonly string[] = [...FLAGS, KEY_LOCKING];
 const SOURCE = "@user_function";
 /** An unknown field is an error while a library loads, which would stop the load of its file. */
 const VALKEY_CONSTANTS: Readonly<Record<string, LuaValue>> = {
@@ -198,8 +199,8 @@ function flagsOf(value: LuaValue): ReadonlySet<string> {
   const named = new Set<LuaValue>();
   for (let i = 1; value.get(i) !== undefined; i++) {
     const flag = value.get(i);
-    if (!FLAGS.some((known) => known === flag)) raise("unknown flag given");
+    if (!FUNCTION_FLAGS.some((known) => known === flag)) raise("unknown flag given");
     named.add(flag);
   }
-  return new Set(FLAGS.filter((flag) => named.has(flag)));
+  return new Set(FUNCTION_FLAGS.filter((flag) => named.has(flag)));
 }

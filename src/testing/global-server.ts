@@ -106,7 +106,12 @@ async function hasClients({ origin: { runner } }: Started): Promise<boolean> {
 }
 
 function variablesOf({ origin, server }: Started): Record<string, string> {
-  const redis = { REDIS_URL: server.url, REDIS_HOST: server.host, REDIS_PORT: String(server.port) };
+  const redis = {
+    REDIS_URL: server.url,
+    REDIS_HOST: server.host,
+    REDIS_PORT: String(server.port),
+    ...(server.password && { REDIS_PASSWORD: server.password }),
+  };
   if (origin.runner.httpPort === 0) return redis;
   const { token, url } = server.http;
   return {

@@ -19,7 +19,7 @@ export type Moment = {
 };
 
 /** These say which server it is, and a snapshot may go to another one. */
-const OF_ONE_SERVER = /^(port|bind|replicaof|(cluster|replica)-announce-.*)$/;
+const OF_ONE_SERVER = /^(port|bind|http-page-token|replicaof|(cluster|replica)-announce-.*)$/;
 
 const moments = new WeakMap<Snapshot, Moment>();
 

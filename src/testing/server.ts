@@ -3,6 +3,7 @@ import { StoreError } from "../api/errors.ts";
 import { ioredisOptions } from "../embed/ioredis.ts";
 import { directiveOf, textOf } from "../embed/options.ts";
 import type { IoredisOptions } from "../embed/types.ts";
+import { randomHex } from "../env/entropy.ts";
 import { realTime } from "../env/real-time.ts";
 import { type Dataset, datasetOf, readDataset, writeDataset } from "./dataset.ts";
 import { LocalSite } from "./local-site.ts";
@@ -33,7 +34,12 @@ export function siteOf(options: ServerOptions, program: string): { site: Site; w
   const { process: isApart, http, port: _port, data: _data, dir: _dir, ...directives } = options;
   if (http !== undefined && typeof http !== "boolean")
     throw new StoreError("OPTION http: true or false");
-  if (http) directives["httpPort"] ??= "auto";
+  if (http) {
+    directives["httpPort"] ??= "auto";
+    // A DOM environment sends an Origin, and so does every page in the developer's browser.
+    directives["httpAllowOrigin"] ??= "*";
+    directives["httpPageToken"] ??= randomHex(16);
+  }
   const site = isApart === true ? processSite(program) : new LocalSite();
   const words = [...DEFAULTS, ...site.defaults];
   for (const [option, value] of Object.entries(directives)) {
@@ -71,12 +77,19 @@ export class Server implements TestServer {
   readonly host: string = HOST;
   readonly port: number;
   readonly url: string;
+  declare readonly password?: string;
   readonly #origin: Origin;
 
   constructor(origin: Origin) {
     this.#origin = origin;
     this.port = origin.runner.port;
-    this.url = `redis://${HOST}:${this.port}`;
+    const password = Buffer.from(
+      origin.settings.directives.get("requirepass")!,
+      "latin1",
+    ).toString();
+    const login = password && `default:${encodeURIComponent(password)}@`;
+    this.url = `redis://${login}${HOST}:${this.port}`;
+    if (password !== "") this.password = password;
   }
 
   get store(): TestStore | null {
@@ -89,7 +102,10 @@ export class Server implements TestServer {
       throw new StoreError("OPTION http: start the server with http: true");
     return {
       url: `http://${HOST}:${runner.httpPort}`,
-      token: settings.directives.get("requirepass") || ANY_TOKEN,
+      token:
+        settings.directives.get("requirepass") ||
+        settings.directives.get("http-page-token") ||
+        ANY_TOKEN,
     };
   }
 
@@ -99,7 +115,8 @@ export class Server implements TestServer {
       throw new StoreError(
         "OPTION process: ioredisOptions() needs a server in the test's own process",
       );
-    return ioredisOptions((link) => runner.accept!(link));
+    const { password } = this;
+    return { ...ioredisOptions((link) => runner.accept!(link)), ...(password && { password }) };
   }
 
   async snapshot(): Promise<Snapshot> {

@@ -11,8 +11,10 @@ import type { IoredisOptions, OptionValue, StoreOptions } from "../embed/types.t
 export interface Address {
   readonly host: string;
   readonly port: number;
-  /** redis://host:port */
+  /** redis://host:port; with `requirepass`, redis://default:password@host:port */
   readonly url: string;
+  /** Only with `requirepass`. */
+  readonly password?: string;
 }
 
 /** What `@upstash/redis` and `@vercel/kv` connect with. */

@@ -283,3 +283,50 @@ test("in a cluster, a key of another node gets an error that names the node", as
   assert.match(await said(`${other.http.url}/multi-exec`, [["GET", "k"]]), moved);
   assert.equal(await said(owner.http.url, ["GET", "k"]), '200 {"result":null}');
 });
+
+test("a quiet stream of events gets a comment now and then", async () => {
+  const stream = await events("/subscribe/quiet");
+  await server.advance(31_000);
+  await until(() => stream.text().endsWith(":\n\n"));
+  assert.match(stream.text(), /^data: subscribe,quiet,1\n\n(:\n\n)+$/);
+  stream.response.destroy();
+  assert.equal(await said(`${url}/subscribe/quiet`, undefined, { method: "HEAD" }), "200 ");
+});
+
+test("odd formats are refused, and a whole URL is a path", async () => {
+  const as = (format: string, more = {}) => ({
+    headers: { "upstash-response-format": format, ...more },
+  });
+  assert.match(await said(url, ["PING"], as("xml")), /^400 /);
+  assert.match(await said(url, ["PING"], as("resp2", { "upstash-encoding": "base64" })), /^400 /);
+  assert.equal(await said(`${url}/multi-exec`, [["PING"]], as("resp2")), '200 [{"result":"PONG"}]');
+  assert.equal(await said(url, undefined, { path: `${url}/echo/a` }), '200 {"result":"a"}');
+});
+
+test("a page needs a named origin, or * and a secret", async () => {
+  const origin = "http://localhost:3000";
+  const tried = async (token: string, method = "POST"): Promise<unknown[]> => {
+    const headers = { origin, authorization: `Bearer ${token}` };
+    const answer = await ask(url, method === "POST" ? ["PING"] : undefined, { headers, method });
+    return [answer.status, answer.headers["access-control-allow-origin"]];
+  };
+  const set = (...words: string[]): unknown => store.call("CONFIG", "SET", ...words);
+  const [allowed, denied] = [
+    [200, origin],
+    [403, undefined],
+  ];
+  assert.deepEqual(await tried("", "OPTIONS"), [204, origin]);
+  assert.deepEqual([await tried(server.http.token), await tried("zerohop")], [allowed, denied]);
+  assert.equal(await said(url, ["PING"], bearer("zerohop")), '200 {"result":"PONG"}');
+  set("http-page-token", "");
+  assert.deepEqual(await tried(""), denied);
+  set("http-allow-origin", `https://example.com ${origin}`, "http-page-token", server.http.token);
+  assert.deepEqual(await tried("any"), allowed);
+  set("http-allow-origin", "https://example.com");
+  assert.deepEqual(await tried(server.http.token), denied);
+  set("http-allow-origin", "*", "requirepass", "secret");
+  assert.deepEqual(await tried("secret"), allowed);
+  assert.deepEqual(await tried(server.http.token), [401, origin]);
+  set("http-allow-origin", "");
+  assert.deepEqual([await tried("secret"), await tried("", "OPTIONS")], [denied, denied]);
+});

@@ -61,3 +61,35 @@ for (const [prefix, limiter] of Object.entries({
     assert.equal(await passes(), true);
   });
 }
+
+test("an undefined argument fails only its own call", async () => {
+  const calls = [redis.set("a", 1), redis.hset("h", { f: undefined }), redis.incrby("a", 2)];
+  const [good, bad, later] = await Promise.allSettled(calls);
+  assert.deepEqual(
+    [good, later],
+    ["OK", 3].map((value) => ({ status: "fulfilled", value })),
+  );
+  assert.match(String((bad as PromiseRejectedResult).reason), /null/);
+  await assert.rejects(redis.multi().incr("a").hset("h", { f: undefined }).exec(), /null/);
+  assert.equal(await redis.get("a"), 3);
+});
+
+test("Upstash's extensions work over HTTP, and only there", async () => {
+  await server.restore();
+  await redis.pipeline().set("t:s", "v").sadd("t:m", "v").set("other", "v").exec();
+  const [, found] = await redis.scan(0, { withType: true, match: "t:*", count: 1000 });
+  assert.deepEqual(found.map(({ key, type }) => `${key} ${type}`).sort(), [
+    "t:m set",
+    "t:s string",
+  ]);
+  assert.throws(() => server.store.call("SCAN", 0, "WITHTYPE"), /syntax error/);
+  const code = `#!lua name=lib
+    redis.register_function{function_name='run', flags={'allow-key-locking'},
+      callback=function(keys, args) return redis.call(args[1], keys[1]) end}`;
+  assert.throws(() => server.store.call("FUNCTION", "LOAD", code), /unknown flag given/);
+  assert.equal(await redis.functions.load({ code }), "lib");
+  await server.restore(await server.snapshot());
+  assert.equal(await redis.functions.callRo("run", ["t:s"], ["GET"]), "v");
+  await assert.rejects(redis.functions.callRo("run", ["t:s"], ["DEL"]), /Write commands/);
+  assert.throws(() => server.store.call("FCALL_RO", "run", 1, "t:s", "GET"), /write flag/);
+});

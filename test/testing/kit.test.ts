@@ -43,6 +43,21 @@ describe("startServer", needsOurs(), () => {
     });
   }
 
+  test("with a password, each way to connect logs in", async (t) => {
+    const server = await kit.startGlobalServer({ requirepass: "p@ss:/wörd%" });
+    t.after(() => server.stop());
+    const { REDIS_PASSWORD: password, REDIS_URL: url } = process.env;
+    const ways = [server, url, server.ioredisOptions(), { port: server.port, password }];
+    for (const way of ways) {
+      const redis = new Redis(way as never);
+      assert.equal(await redis.set("k", "v"), "OK");
+      redis.disconnect();
+    }
+    const other = await createClient(server).connect();
+    assert.equal(await other.get("k"), "v");
+    await other.close();
+  });
+
   test("options are directives", async () => {
     const near = await kit.startServer({ databases: 2 });
     const redis = new Redis(near);

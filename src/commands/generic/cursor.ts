@@ -47,12 +47,19 @@ export type ScanOptions = {
   hasNoValues: boolean;
   /** CLUSTERSCAN only. */
   slot?: number;
+  /** Upstash's WITHTYPE: each key is followed by its type. */
+  hasTypes?: true;
 };
 
 export type ScanCommand = "SCAN" | "HSCAN" | "SSCAN" | "ZSCAN" | "CLUSTERSCAN";
 
 /** The options from argument `from` on, or the text of the error. */
-export function scanOptions(args: Args, from: number, command: ScanCommand): ScanOptions | string {
+export function scanOptions(
+  args: Args,
+  from: number,
+  command: ScanCommand,
+  isHttp = false,
+): ScanOptions | string {
   const options: ScanOptions = { count: COUNT_DEFAULT, glob: null, type: null, hasNoValues: false };
   for (let i = from; i < args.count; i++) {
     const hasValue = i + 1 < args.count;
@@ -73,6 +80,8 @@ export function scanOptions(args: Args, from: number, command: ScanCommand): Sca
     } else if (hasValue && command === "CLUSTERSCAN" && args.is(i, "SLOT")) {
       options.slot = args.integer(++i) ?? -1;
       if (options.slot < 0 || options.slot >= SLOTS) return INVALID_SLOT;
+    } else if (isHttp && args.is(i, "WITHTYPE")) {
+      options.hasTypes = true;
     } else if (args.is(i, "NOVALUES")) {
       if (command !== "HSCAN") return "ERR NOVALUES option can only be used in HSCAN";
       options.hasNoValues = true;

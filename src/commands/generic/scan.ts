@@ -12,6 +12,7 @@
  */
 
 import type { Args } from "../../base/args.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
 import { Glob } from "../../base/glob.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { firstSlotOf, isExpired, lastSlotOf, shownRoot } from "../../keyspace/walk.ts";
@@ -74,12 +75,15 @@ export class Page {
   }
 
   private add(db: Database, p: number): void {
-    const { glob, type } = this.options;
+    const { glob, hasTypes, type } = this.options;
     if (type !== null && typeName(db, p).toLowerCase() !== type) return;
     const at = db.keyAt(p);
     const end = at + db.keyLength(p);
-    if (glob === null || glob.matches(db.bytesOf(p), at, end))
-      this.found.add(db.bytesOf(p), at, end);
+    if (glob !== null && !glob.matches(db.bytesOf(p), at, end)) return;
+    this.found.add(db.bytesOf(p), at, end);
+    if (!hasTypes) return;
+    const name = latin1Bytes(typeName(db, p));
+    this.found.add(name, 0, name.length);
   }
 }
 
@@ -90,10 +94,10 @@ function replyPage(reply: Reply, cursor: number, found: CopiedKeys): void {
 }
 
 /** The page that a call asks for, or the text of the error. */
-function pageOf(db: Database, args: Args): Page | string {
+function pageOf(db: Database, args: Args, isHttp: boolean): Page | string {
   const cursor = cursorOf(args, 1);
   if (cursor < 0) return INVALID_CURSOR;
-  const options = scanOptions(args, 2, "SCAN");
+  const options = scanOptions(args, 2, "SCAN", isHttp);
   if (typeof options === "string") return options;
   const only = options.glob === null ? -1 : options.glob.slot;
   const slot = Math.floor(cursor / HASH_END);
@@ -121,7 +125,7 @@ export const SCAN: CommandSpec = {
     "One call looks at 4,096 places at most, so that a page may hold fewer keys than COUNT, or " +
     "none, before the end.",
   locks: "each",
-  begin: (db, args): Page | string => pageOf(db, args),
+  begin: (db, args, session): Page | string => pageOf(db, args, session.isHttp === true),
   firstShard(db, state) {
     const slot = typeof state === "string" ? db.scopeFirst : (state as Page).slot;
     return db.store.shardOf(Math.min(slot, db.scopeLast));

@@ -59,7 +59,8 @@ const FUNCTION_LOAD: CommandSpec = {
       reply.error(`ERR Unknown option given: ${args.text(i)}`);
       return;
     }
-    const loaded = session.server.services.functions.load(args.text(last), last > 2);
+    const isRedisOnly = !session.isHttp && !session.isApplying;
+    const loaded = session.server.services.functions.load(args.text(last), last > 2, isRedisOnly);
     if ("error" in loaded) {
       reply.error(loaded.error);
       return;

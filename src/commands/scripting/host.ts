@@ -34,8 +34,12 @@ export type LibraryInfo = {
 /** Libraries of functions. Whoever changes them has all shards locked. */
 export type FunctionsHost = {
   libraries(): readonly LibraryInfo[];
-  /** The library's name, or the error. */
-  load(text: string, replaces: boolean): { readonly name: string } | { readonly error: string };
+  /** The library's name, or the error. `isRedisOnly` refuses Upstash's own flag. */
+  load(
+    text: string,
+    replaces: boolean,
+    isRedisOnly?: boolean,
+  ): { readonly name: string } | { readonly error: string };
   /** Adds several, or none of them; with `isOnly` all others go. Null, or the error. */
   restore(texts: readonly string[], replaces: boolean, isOnly: boolean): string | null;
   /** False if there is none. */

@@ -160,6 +160,21 @@ export const NETWORK: readonly DirectiveSpec[] = [
 
 export const TLS: readonly DirectiveSpec[] = [
   {
+    name: "http-allow-origin",
+    type: optionalText,
+    default: "",
+    set: "live",
+    summary: "Origins whose web pages may use http-port, separated by spaces; * is any.",
+  },
+  {
+    name: "http-page-token",
+    type: optionalText,
+    default: "",
+    set: "live",
+    sensitive: true,
+    summary: "Token that a page of an unnamed origin must send while there is no password.",
+  },
+  {
     name: "http-tls-port",
     type: integer(0, PORT_MAX),
     default: "0",

@@ -187,7 +187,9 @@ export class ScriptCalls implements ScriptCaller {
     const { context, engine, host, nested, running } = this.parts;
     const { flags } = script;
     const isReadCommand = (command.flagBits & FLAG_READONLY) !== 0;
-    const refusal = this.refusalOf(flags, isReadCommand, isOutOfMemory);
+    // Upstash lets FCALL_RO call any function, and refuses only its writes.
+    const needsFlag = isReadCommand && !(session.isHttp && script.isFunction);
+    const refusal = this.refusalOf(flags, needsFlag, isOutOfMemory);
     host.show(session, command, args);
     if (refusal !== null) {
       reply.error(refusal);
@@ -226,7 +228,7 @@ export class ScriptCalls implements ScriptCaller {
   /** Why a script may not run at all. A script without flags is checked command by command. */
   private refusalOf(
     flags: ReadonlySet<string> | null,
-    isReadCommand: boolean,
+    needsNoWrites: boolean,
     isOutOfMemory: boolean,
   ): string | null {
     if (flags === null) return null;
@@ -235,7 +237,7 @@ export class ScriptCalls implements ScriptCaller {
       return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
     }
     if (flags.has("no-writes")) return null;
-    if (isReadCommand) return "ERR Can not execute a script with write flag using *_ro command.";
+    if (needsNoWrites) return "ERR Can not execute a script with write flag using *_ro command.";
     return isOutOfMemory && !flags.has("allow-oom") ? OOM : null;
   }
 

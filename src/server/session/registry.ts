@@ -54,7 +54,7 @@ const LOGIN_DELAY_MS = 100;
 const HTTP_WARNING =
   "Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands to " +
   "Redis. This is likely due to an attacker attempting to use Cross Protocol Scripting to " +
-  "compromise your Redis instance.";
+  "compromise your Redis instance. A client of Upstash's REST protocol needs http-port.";
 const HTTP_WARNING_EVERY_MS = 60_000;
 
 export type RegistryHost = {

@@ -73,7 +73,7 @@ export class ServerThread {
   private readonly sideTables: SideTables;
   /** Messages on their way to other nodes of a cluster. */
   private readonly published: Spread[] = [];
-  private readonly host: ThreadHost;
+  readonly host: ThreadHost;
   private readonly hosting: Hosting;
   private readonly mailboxes: Mailboxes;
   private readonly house: Housekeeping;
