@@ -31,15 +31,13 @@ export function parseMemory(text: string): bigint | undefined {
 
 /** A whole number of bytes as "512B", "1.50K", "12.00M", "3.10G", "1.00T" or "1.00P". */
 export function humanBytes(bytes: number): string {
-  if (bytes < 1024 || bytes >= 1024 ** 6) return `${BigInt(bytes)}B`;
+  if (bytes < 1024) return `${bytes}B`;
+  if (bytes >= 1024 ** 6) return `${BigInt(bytes)}B`;
   let exponent = 1;
-  while (bytes >= 1024 ** (exponent + 1)) exponent++;
-  // In hundredths and exact: printf rounds a half to the even neighbour, `toFixed` upwards.
-  const scaled = BigInt(bytes) * 100n;
-  const unit = 1024n ** BigInt(exponent);
-  let hundredths = scaled / unit;
-  const twice = (scaled % unit) * 2n;
-  if (twice > unit || (twice === unit && hundredths % 2n === 1n)) hundredths++;
-  const cents = String(hundredths % 100n).padStart(2, "0");
-  return `${hundredths / 100n}.${cents}${"KMGTP"[exponent - 1]}`;
+  let amount = bytes / 1024;
+  for (; amount >= 1024; amount /= 1024) exponent++;
+  // Halves are exact only in odd eighths. printf rounds them to the even neighbour, `toFixed`
+  // upwards.
+  const roundsDown = (amount * 8) % 4 === 1;
+  return `${(roundsDown ? amount - 0.001 : amount).toFixed(2)}${"KMGTP"[exponent - 1]}`;
 }

@@ -8,6 +8,7 @@
 
 import type { Args } from "../base/args.ts";
 import type { Database } from "../keyspace/database.ts";
+import type { ShardLocks } from "../keyspace/flush.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { CommandDescription } from "./catalog.ts";
 import type { ClusterOrder } from "./cluster/host.ts";
@@ -28,6 +29,19 @@ export type CommandMeta = CommandDescription & {
   findKeys?: KeyFinder;
   /** Arguments that are secrets: the slow log and MONITOR show "(redacted)" in their places. */
   hidden?(args: Args): readonly number[];
+  /**
+   * For a read of all shards: tries to answer without their locks, and changes nothing. After
+   * false, its reply is dropped and the command runs as usual.
+   */
+  shortcut?(db: Database, reply: Reply, host: ShortcutHost): boolean;
+};
+
+export type ShortcutHost = {
+  /** No other thread has changed a key during this call. */
+  readonly isOnlyWriter: boolean;
+  readonly brief: ShardLocks;
+  /** Reads a count under the shard's lock; -1 if that is busy. */
+  peek(shard: number, read: (shard: number) => number): number;
 };
 
 export type SessionCommand = CommandMeta & {
@@ -87,6 +101,8 @@ export type EachCommand = CommandMeta & {
    * says "stop": a shard, or UNLOCKED or PAUSE of search/traversal.ts.
    */
   wantedShard?(state: unknown): number;
+  /** It has nothing to do in a shard without keys of the database, and may get no part there. */
+  skipsEmpty?: true;
   /** Called before every part with no lock held: the place to allocate what it will fill. */
   prepare?(state: unknown): void;
   part(db: Database, shard: number, state: unknown): AfterPart;

@@ -30,9 +30,16 @@ import { statIndex } from "../observe/counters.ts";
 import { dismantle } from "../structures/table-walks.ts";
 import type { StoreContext } from "./context.ts";
 import type { Database } from "./database.ts";
-import { C_GARBAGE_SLOT, C_NEXT_GARBAGE, freeRoots, makeRoots, ROOT_COUNTERS_AT } from "./roots.ts";
+import {
+  C_GARBAGE_SLOT,
+  C_NEXT_GARBAGE,
+  freeRoots,
+  makeRoots,
+  nextMarked,
+  ROOT_COUNTERS_AT,
+} from "./roots.ts";
 import type { Store } from "./store.ts";
-import { keysOfShard } from "./walk.ts";
+import { keysOfShard, seesAllKeys } from "./walk.ts";
 
 const FREED = statIndex("lazyfreed_objects");
 const NEXT_AT: number = ROOT_COUNTERS_AT + C_NEXT_GARBAGE;
@@ -79,6 +86,7 @@ export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MA
 /** Keys within the database's scope, expired ones that nobody met included. */
 export function keysInScope(db: Database): number {
   const { store } = db;
+  if (seesAllKeys(db)) return db.tables.keysOfShards(0, store.shards - 1);
   let keys = 0;
   const last = store.shardOf(db.scopeLast);
   for (let shard = store.shardOf(db.scopeFirst); shard <= last; shard++) {
@@ -119,9 +127,9 @@ function freeSlots(db: Database): void {
 function freeNow(db: Database, pointer: number): void {
   const { store } = db;
   const { cells, base } = rootsAt(store, pointer);
-  for (let slot = 0; slot < SLOTS; slot++) {
-    if (cells[base + slot] === 0) continue;
-    freeSlot(db, slot, cells, base + slot, Number.POSITIVE_INFINITY);
+  let slot = nextMarked(cells, base, 0, SLOTS - 1);
+  for (; slot < SLOTS; slot = nextMarked(cells, base, slot + 1, SLOTS - 1)) {
+    if (cells[base + slot] !== 0) freeSlot(db, slot, cells, base + slot, Number.POSITIVE_INFINITY);
   }
   freeRoots(store.heap, pointer);
 }

@@ -159,6 +159,7 @@ export class RecordWriter {
       return 0;
     }
     this.db.changes.notifyOf("new", args, i);
+    this.tables.mark(slot);
     this.tables.count(shard, 1, expiry > 0 ? 1 : 0);
     if (expiry > 0) this.store.expiresAt(shard, expiry, this.tables.shardExpires(shard));
     this.tables.addUnits(slot, blockSize(units));

@@ -4,9 +4,11 @@
  *
  *   u32 root[16384]      the slot's table
  *   u32 units[16384]     units of all records of the slot, the blocks of big strings included
+ *   a bit for each slot  set with the slot's first key, and cleared only in a shard found empty
  *   per shard: u32 keys, u32 keys with an expiry,
  *              u32 low, u32 high of their average milliseconds to live, as the expiry walk found,
- *              u32 whether elements of values expire: a state below
+ *              u32 whether elements of values expire: a state below,
+ *              u32 units of all its records
  *
  * A flushed block hangs in the garbage list until its tables are taken apart, slot by slot; what
  * was shard 0's average then holds
@@ -26,19 +28,32 @@ import {
 } from "../memory/layout.ts";
 
 export const ROOT_UNITS_AT: number = SLOTS;
-export const ROOT_COUNTERS_AT: number = 2 * SLOTS;
-export const COUNTER_WORDS = 5;
+export const ROOT_MARKS_AT: number = 2 * SLOTS;
+export const ROOT_COUNTERS_AT: number = ROOT_MARKS_AT + SLOTS / 32;
+export const COUNTER_WORDS = 6;
 export const C_KEYS = 0;
 export const C_EXPIRES = 1;
 export const C_TTL_LOW = 2;
 export const C_TTL_HIGH = 3;
 export const C_ELEMENTS = 4;
+export const C_UNITS = 5;
 /** No element of a value expires; none that the walk has met since its last start; some may. */
 export const NONE_EXPIRE = 0;
 export const NONE_MET = 1;
 export const SOME_EXPIRE = 2;
 export const C_NEXT_GARBAGE = 2;
 export const C_GARBAGE_SLOT = 3;
+
+/** The first marked slot from `first` to `last`, else `last + 1`. The roots begin at `base`. */
+export function nextMarked(cells: Int32Array, base: number, first: number, last: number): number {
+  const marks = base + ROOT_MARKS_AT;
+  let mask = -1 << (first & 31);
+  for (let word = first >> 5; word <= last >> 5; word++, mask = -1) {
+    const bits = cells[marks + word]! & mask;
+    if (bits !== 0) return Math.min((word << 5) + 31 - Math.clz32(bits & -bits), last + 1);
+  }
+  return last + 1;
+}
 
 /** A block of empty roots, 0 when memory is out. */
 export function makeRoots(heap: Heap, shards: number): number {

@@ -9,15 +9,19 @@ import {
   DB_ROOTS,
   UNIT_MASK,
 } from "../memory/layout.ts";
+import { eachRecord } from "../structures/table-walks.ts";
 import type { StoreContext } from "./context.ts";
 import {
   C_ELEMENTS,
   C_EXPIRES,
   C_KEYS,
+  C_UNITS,
   COUNTER_WORDS,
   freeRoots,
   makeRoots,
+  nextMarked,
   ROOT_COUNTERS_AT,
+  ROOT_MARKS_AT,
   ROOT_UNITS_AT,
 } from "./roots.ts";
 
@@ -81,13 +85,50 @@ export class SlotTables {
   nextSlot(first: number, last: number): number {
     if (!this.attach()) return last + 1;
     const { base, cells } = this;
-    const end = base + last;
-    let at = base + first;
-    if (at <= end && cells[at] !== 0) return first;
-    while (at + 3 <= end && (cells[at]! | cells[at + 1]! | cells[at + 2]! | cells[at + 3]!) === 0)
-      at += 4;
-    while (at <= end && cells[at] === 0) at++;
-    return at - base;
+    let slot = nextMarked(cells, base, first, last);
+    while (slot <= last && cells[base + slot] === 0) slot = nextMarked(cells, base, slot + 1, last);
+    return slot;
+  }
+
+  /** Calls `visit` with every record of the slots from `first` to `last`. It must change nothing. */
+  eachRecord(first: number, last: number, visit: (p: number) => void): void {
+    if (!this.attach()) return;
+    const { base, cells } = this;
+    const { table } = this.store;
+    let slot = nextMarked(cells, base, first, last);
+    for (; slot <= last; slot = nextMarked(cells, base, slot + 1, last))
+      eachRecord(table, cells[base + slot]!, visit);
+  }
+
+  /** The slot has got a key. Small shards share a word of marks. */
+  mark(slot: number): void {
+    const at = this.base + ROOT_MARKS_AT + (slot >> 5);
+    const bit = 1 << (slot & 31);
+    if ((this.cells[at]! & bit) === 0) Atomics.or(this.cells, at, bit);
+  }
+
+  /**
+   * The first shard from `first` to `last` that may have keys, else `last + 1`. Needs no lock: a shard
+   * that a running transaction has emptied keeps its marks.
+   */
+  nextShard(first: number, last: number): number {
+    if (first > last || !this.attach()) return last + 1;
+    const { store } = this;
+    const end = store.firstSlot(last + 1);
+    const slot = nextMarked(this.cells, this.base, store.firstSlot(first), end - 1);
+    return slot === end ? last + 1 : store.shardOf(slot);
+  }
+
+  /** Lets `nextShard` pass over a shard if it is empty. Not within a transaction or a script. */
+  unmarkIfEmpty(shard: number): void {
+    if (!this.attach() || this.shardKeys(shard) > 0) return;
+    const { base, cells, store } = this;
+    const last = store.firstSlot(shard + 1) - 1;
+    let slot = nextMarked(cells, base, store.firstSlot(shard), last);
+    for (; slot <= last; slot = nextMarked(cells, base, slot + 1, last)) {
+      if (cells[base + slot] === 0)
+        Atomics.and(cells, base + ROOT_MARKS_AT + (slot >> 5), ~(1 << (slot & 31)));
+    }
   }
 
   /** As `rootOf` for several slots; a slot of -1 has none. */
@@ -111,6 +152,8 @@ export class SlotTables {
     if (units === 0) return;
     const at = this.base + ROOT_UNITS_AT + slot;
     this.cells[at] = this.cells[at]! + units;
+    const sum = this.base + ROOT_COUNTERS_AT + this.store.shardOf(slot) * COUNTER_WORDS + C_UNITS;
+    this.cells[sum] = this.cells[sum]! + units;
   }
 
   /** Keys of a shard, expired ones that nobody met included. */
@@ -121,10 +164,17 @@ export class SlotTables {
 
   hasKeys(): boolean {
     if (!this.attach()) return false;
-    for (let shard = 0; shard < this.store.shards; shard++) {
-      if (this.shardKeys(shard) > 0) return true;
-    }
-    return false;
+    return this.keysOfShards(0, this.store.shards - 1) > 0;
+  }
+
+  /** The sum of `shardKeys` from `first` to `last`. */
+  keysOfShards(first: number, last: number): number {
+    if (!this.attach()) return 0;
+    const { cells } = this;
+    const at = this.base + ROOT_COUNTERS_AT + C_KEYS;
+    let keys = 0;
+    for (let shard = first; shard <= last; shard++) keys += cells[at + shard * COUNTER_WORDS]!;
+    return keys;
   }
 
   shardExpires(shard: number): number {
@@ -155,10 +205,14 @@ export class SlotTables {
     const at = this.base + ROOT_UNITS_AT;
     let units = 0;
     for (let shard = store.shardOf(first); shard <= store.shardOf(last); shard++) {
-      if (cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_KEYS] === 0) continue;
-      const end = Math.min(last + 1, store.firstSlot(shard + 1));
-      for (let slot = Math.max(first, store.firstSlot(shard)); slot < end; slot++)
-        units += cells[at + slot]! >>> 0;
+      const ofShard = cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_UNITS]! >>> 0;
+      if (ofShard === 0) continue;
+      const begin = store.firstSlot(shard);
+      const end = store.firstSlot(shard + 1);
+      if (first <= begin && last >= end - 1) units += ofShard;
+      else
+        for (let slot = Math.max(first, begin); slot < Math.min(last + 1, end); slot++)
+          units += cells[at + slot]! >>> 0;
     }
     return units * 8;
   }
@@ -196,7 +250,7 @@ export class SlotTables {
     const { table } = this.store;
     this.count(this.store.shardOf(slot), -table.count(root), -table.expires(root));
     this.cells[this.base + slot] = 0;
-    this.cells[this.base + ROOT_UNITS_AT + slot] = 0;
+    this.addUnits(slot, -this.cells[this.base + ROOT_UNITS_AT + slot]!);
     return root;
   }
 }

@@ -2,6 +2,7 @@
  * Walks over the keys of a database that a session may see: the slots of one shard, as far as they
  * are within the database's scope. The caller holds that shard's lock.
  */
+import { SLOTS } from "../limits.ts";
 import type { Database } from "./database.ts";
 
 /** First slot of the shard within the scope; beyond `lastSlotOf` if there is none. */
@@ -11,6 +12,11 @@ export function firstSlotOf(db: Database, shard: number): number {
 
 export function lastSlotOf(db: Database, shard: number): number {
   return Math.min(db.store.firstSlot(shard + 1) - 1, db.scopeLast);
+}
+
+/** No slot is hidden, so the counts of the shards are those of the session. */
+export function seesAllKeys(db: Database): boolean {
+  return db.scopeFirst === 0 && db.scopeLast === SLOTS - 1 && db.store.isArriving === null;
 }
 
 /** Root of a slot's table as clients see it. */

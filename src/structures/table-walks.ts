@@ -179,7 +179,10 @@ function eachOfChain(segments: Segments, first: number, visit: (segment: number)
 
 /** Calls `visit` with every record. */
 export function eachRecord(table: Table, root: number, visit: (p: number) => void): void {
-  eachSegment(table, root, (segment) => eachOfSegment(table, segment, visit));
+  if (root === 0) return;
+  const head = table.segments.headOf(root);
+  if (head >= 0 && (head & OVERFLOW) === 0) eachOfSegment(table, root, visit);
+  else eachSegment(table, root, (segment) => eachOfSegment(table, segment, visit));
 }
 
 /** Calls `visit` with every record of one segment. */

@@ -23,9 +23,20 @@ class Piece {
   }
 }
 
+/** The last reply's largest piece. Making one costs more than a short walk. */
+let kept: Piece | null = null;
+
+function firstPiece(): Piece {
+  const piece = kept ?? new Piece(PIECE_BYTES_MIN, PIECE_BYTES_MIN / KEY_BYTES);
+  kept = null;
+  piece.count = 0;
+  piece.length = 0;
+  return piece;
+}
+
 export class CopiedKeys {
   private count = 0;
-  private last: Piece = new Piece(PIECE_BYTES_MIN, PIECE_BYTES_MIN / KEY_BYTES);
+  private last: Piece = firstPiece();
   private spare: Piece | null = null;
   private readonly pieces: Piece[] = [this.last];
 
@@ -62,6 +73,7 @@ export class CopiedKeys {
     return new Piece(Math.max(bytes, length), bytes / KEY_BYTES);
   }
 
+  /** The last call on this object. */
   reply(reply: Reply): void {
     reply.array(this.count);
     for (const { bytes, ends, count } of this.pieces) {
@@ -71,5 +83,7 @@ export class CopiedKeys {
         start = end;
       }
     }
+    const largest = this.spare ?? this.last;
+    if (largest.bytes.length <= PIECE_BYTES_MAX) kept = largest;
   }
 }

@@ -6,9 +6,11 @@ import {
   keysOfShard,
   keysOfSlot,
   lastSlotOf,
+  seesAllKeys,
 } from "../../keyspace/walk.ts";
+import type { Reply } from "../../protocol/reply.ts";
 import { randomRecord } from "../../structures/table-samples.ts";
-import type { CommandSpec } from "../spec.ts";
+import type { CommandSpec, ShortcutHost } from "../spec.ts";
 
 /** Slot of a key drawn with equal chances, -1 if there are none. All shards are locked. */
 function randomSlot(db: Database): number {
@@ -21,12 +23,51 @@ function randomSlot(db: Database): number {
   let n = store.random.below(keys);
   let shard = firstShard;
   for (; n >= keysOfShard(db, shard); shard++) n -= keysOfShard(db, shard);
+  return slotOfNth(db, shard, n);
+}
+
+/** The slot of a shard's key number `place`. */
+function slotOfNth(db: Database, shard: number, place: number): number {
+  let n = place;
   const last = lastSlotOf(db, shard);
   let slot = db.tables.nextSlot(firstSlotOf(db, shard), last);
-  for (; slot < last && n >= keysOfSlot(db, slot); slot = db.tables.nextSlot(slot + 1, last)) {
+  for (; slot < last; slot = db.tables.nextSlot(slot + 1, last)) {
     n -= keysOfSlot(db, slot);
+    if (n < 0) break;
   }
   return slot;
+}
+
+/** Draws a shard by its count, and locks only that. False if that gives no living key. */
+function drawInOneShard(db: Database, reply: Reply, host: ShortcutHost): boolean {
+  const { store, tables } = db;
+  const { random, shards, table } = store;
+  if (!seesAllKeys(db)) return false;
+  const keys = tables.keysOfShards(0, shards - 1);
+  if (!(keys > 0)) {
+    reply.nil();
+    return host.isOnlyWriter;
+  }
+  let n = random.below(keys);
+  let shard = 0;
+  for (; shard < shards - 1; shard++) {
+    const count = tables.shardKeys(shard);
+    if (n < count) break;
+    n -= count;
+  }
+  let isFound = false;
+  host.brief.tryShard(shard, () => {
+    if (n >= tables.shardKeys(shard) || store.hasStaleSettings) return;
+    const p = randomRecord(table, tables.rootOf(slotOfNth(db, shard, n)), (m) => random.below(m));
+    isFound = !isExpired(db, p);
+    if (isFound) replyKey(db, p, reply);
+  });
+  return isFound;
+}
+
+function replyKey(db: Database, p: number, reply: Reply): void {
+  const at = db.keyAt(p);
+  reply.bulk(db.bytesOf(p), at, at + db.keyLength(p));
 }
 
 /** Keys past their time that RANDOMKEY draws, while they are hidden, before it takes one. */
@@ -40,6 +81,7 @@ export const RANDOMKEY: CommandSpec = {
   flags: ["readonly", "touches_arbitrary_keys"],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   locks: "all",
+  shortcut: drawInOneShard,
   run(db, _args, reply) {
     const { random, table } = db.store;
     let hidden = 0;
@@ -49,8 +91,7 @@ export const RANDOMKEY: CommandSpec = {
       if (db.expireIfDue(p, slot)) continue;
       // While none is removed, there may be no other.
       if (isExpired(db, p) && ++hidden < HIDDEN_DRAWS_MAX) continue;
-      const at = db.keyAt(p);
-      reply.bulk(db.bytesOf(p), at, at + db.keyLength(p));
+      replyKey(db, p, reply);
       return;
     }
     reply.nil();

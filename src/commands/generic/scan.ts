@@ -48,6 +48,13 @@ export class Page {
     return this.count <= 0 || this.visits <= 0;
   }
 
+  /** The slots before this one are empty. */
+  skipTo(slot: number): void {
+    if (slot <= this.slot) return;
+    this.slot = slot;
+    this.hash = 0;
+  }
+
   /** Goes on until enough was looked at, but not beyond slot `last`, whose shard is locked. */
   walk(db: Database, last: number): void {
     while (this.slot <= last && !this.isFull) {
@@ -125,6 +132,7 @@ export const SCAN: CommandSpec = {
     "One call looks at 4,096 places at most, so that a page may hold fewer keys than COUNT, or " +
     "none, before the end.",
   locks: "each",
+  skipsEmpty: true,
   begin: (db, args, session): Page | string => pageOf(db, args, session.isHttp === true),
   firstShard(db, state) {
     const slot = typeof state === "string" ? db.scopeFirst : (state as Page).slot;
@@ -135,13 +143,8 @@ export const SCAN: CommandSpec = {
     const page = state as Page;
     if (page.slot > db.scopeLast) return "stop";
     const only = page.options.glob?.slot ?? -1;
-    const last = lastSlotOf(db, shard);
-    if (db.tables.shardKeys(shard) === 0) {
-      page.slot = last + 1;
-      page.hash = 0;
-    } else {
-      page.walk(db, only >= 0 ? only : last);
-    }
+    page.skipTo(firstSlotOf(db, shard));
+    page.walk(db, only >= 0 ? only : lastSlotOf(db, shard));
     if (only >= 0 && page.slot > only) page.slot = db.scopeLast + 1;
     return page.isFull ? "stop" : "next";
   },
@@ -150,8 +153,8 @@ export const SCAN: CommandSpec = {
       reply.error(state);
       return;
     }
-    const { slot, hash, found } = state as Page;
-    replyPage(reply, slot > db.scopeLast ? 0 : slot * HASH_END + hash, found);
+    const { slot, hash, found, isFull } = state as Page;
+    replyPage(reply, slot > db.scopeLast || !isFull ? 0 : slot * HASH_END + hash, found);
   },
 };
 
@@ -172,7 +175,14 @@ class Matches {
     const { table } = db.store;
     const visit = (p: number): void => this.visit(db, p);
     let unseen = db.tables.shardKeys(shard);
+    // Another client may have emptied the slot in which the last part stopped.
+    if (first > this.slot) this.hash = 0;
     this.slot = Math.max(this.slot, first);
+    if (unseen <= KEYS_VISITS_MAX && this.hash === 0 && db.store.isArriving === null) {
+      db.tables.eachRecord(this.slot, last, visit);
+      table.work.visited(unseen);
+      return false;
+    }
     for (let left = KEYS_VISITS_MAX; this.slot <= last; ) {
       const root = shownRoot(db, this.slot);
       const count = root === 0 ? 0 : table.count(root);
@@ -216,6 +226,7 @@ export const KEYS: CommandSpec = {
     "Slots are looked at one after another: of a command that changes several keys at once " +
     "meanwhile, a part may be seen.",
   locks: "each",
+  skipsEmpty: true,
   begin: (_db, args): Matches => new Matches(new Glob(args.take(1))),
   prepare: (state) => (state as Matches).keys.prepare(),
   part(db, shard, state) {

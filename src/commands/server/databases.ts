@@ -3,14 +3,14 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { emptyDatabase, FREED_AT_ONCE_MAX, keysInScope } from "../../keyspace/flush.ts";
 import { ALL_KEYS } from "../../keyspace/key-choice.ts";
-import { keysOfShard } from "../../keyspace/walk.ts";
+import { keysOfShard, seesAllKeys } from "../../keyspace/walk.ts";
 import { SLOTS } from "../../limits.ts";
 import { DB_OUT_OF_RANGE, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int32OrReply } from "../generic/integer-arguments.ts";
 import type { Argument } from "../grammar.ts";
 import { int, oneOf, opt, since, token } from "../grammar.ts";
-import type { CommandSpec } from "../spec.ts";
+import type { CommandSpec, ShortcutHost } from "../spec.ts";
 import { flushChosen, swapChosen } from "./chosen-keys.ts";
 import { propagateFlush, propagateFlushAll } from "./propagate-databases.ts";
 
@@ -24,6 +24,26 @@ const FLUSH_DIFFERS =
 
 type Sum = { keys: number };
 
+function countQuickly(db: Database, reply: Reply, host: ShortcutHost): boolean {
+  if (!seesAllKeys(db)) return false;
+  if (host.isOnlyWriter) {
+    reply.integer(keysInScope(db));
+    return host.isOnlyWriter;
+  }
+  const { tables } = db;
+  const last = db.store.shards - 1;
+  const read = (shard: number): number => tables.shardKeys(shard);
+  let keys = 0;
+  for (let shard = 0; shard <= last; shard++) {
+    if (tables.shardKeys(shard) === 0) shard = tables.nextShard(shard, last);
+    const count = shard > last ? 0 : host.peek(shard, read);
+    if (count < 0) return false;
+    keys += count;
+  }
+  reply.integer(keys);
+  return true;
+}
+
 export const DBSIZE: CommandSpec = {
   name: "DBSIZE",
   since: "1.0.0",
@@ -34,6 +54,8 @@ export const DBSIZE: CommandSpec = {
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
   differs: "A sum over shards that are looked at one after another, while others are written to.",
   locks: "each",
+  skipsEmpty: true,
+  shortcut: countQuickly,
   begin: (): Sum => ({ keys: 0 }),
   part(db, shard, state) {
     (state as Sum).keys += keysOfShard(db, shard);

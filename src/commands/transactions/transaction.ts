@@ -6,6 +6,7 @@
 
 import { Args, type BigArgument } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
+import { copyLong } from "../../base/bytes.ts";
 import type { Heap } from "../../memory/heap.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { LateReplies } from "./late-replies.ts";
@@ -106,7 +107,7 @@ export class Transaction {
         all.end[first + i] = end;
         continue;
       }
-      this.bytes.set(args.source(i).subarray(start, end), this.length);
+      copyLong(this.bytes, this.length, args.source(i), start, end - start);
       all.start[first + i] = this.length;
       this.length += end - start;
       all.end[first + i] = this.length;

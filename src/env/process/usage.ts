@@ -35,20 +35,25 @@ function readMainThread(): CpuTime | null {
   }
 }
 
-let lastRead: { readonly atMs: number; readonly time: CpuTime | null } | null = null;
+/** Each read of a file in /proc costs more than all the rest of INFO. Redis samples as often. */
+const SAMPLE_MS = 100;
 
-/** The file is read at most once a tick, since it says nothing new in between. */
-function mainThread(): CpuTime | null {
-  const atMs = 1000 * process.uptime();
-  if (lastRead === null || atMs - lastRead.atMs >= 1000 / TICKS_PER_SECOND)
-    lastRead = { atMs, time: readMainThread() };
-  return lastRead.time;
+function sampled<Value>(read: () => Value): () => Value {
+  let last: { readonly atMs: number; readonly value: Value } | null = null;
+  return () => {
+    const atMs = 1000 * process.uptime();
+    if (last === null || atMs - last.atMs >= SAMPLE_MS) last = { atMs, value: read() };
+    return last.value;
+  };
 }
+
+const mainThread = sampled(readMainThread);
+const sampledResident = sampled(readResident);
 
 let residentBytes = 0;
 
 /** Reading it takes a descriptor; without one, what was read last or its peak is the answer. */
-function resident(): number {
+function readResident(): number {
   try {
     residentBytes = process.memoryUsage.rss();
   } catch {
@@ -63,9 +68,14 @@ let machineBytes = 0;
 
 /** What is asked for is read when it is asked for, and once: each part is a call of the system. */
 class SystemUsage implements Usage {
+  readonly #resident: () => number;
   #processor: CpuTime | null = null;
   #residentBytes = -1;
   #mainThread: CpuTime | null | undefined;
+
+  constructor(resident: () => number) {
+    this.#resident = resident;
+  }
 
   get userSeconds(): number {
     return this.#cpuTime().userSeconds;
@@ -76,7 +86,7 @@ class SystemUsage implements Usage {
   }
 
   get residentBytes(): number {
-    if (this.#residentBytes < 0) this.#residentBytes = resident();
+    if (this.#residentBytes < 0) this.#residentBytes = this.#resident();
     return this.#residentBytes;
   }
 
@@ -101,7 +111,12 @@ class SystemUsage implements Usage {
 
 /** Usage from now on: of a moment, ask for all parts at once. */
 export function systemUsage(): Usage {
-  return new SystemUsage();
+  return new SystemUsage(readResident);
+}
+
+/** Like `systemUsage`, for frequent calls: the resident memory may be `SAMPLE_MS` old. */
+export function sampledUsage(): Usage {
+  return new SystemUsage(sampledResident);
 }
 
 /** Files and sockets that the process has open; 0 where that is not known. */

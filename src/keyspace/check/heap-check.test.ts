@@ -25,6 +25,7 @@ import {
 import { eachRecord, eachSegment, segmentInfo } from "../../structures/table-walks.ts";
 import { BIG_BLOCK_LOOSE, makeBigBlock } from "../big-string.ts";
 import { freeGarbageSlice } from "../flush.ts";
+import { C_UNITS, ROOT_COUNTERS_AT, ROOT_MARKS_AT } from "../roots.ts";
 import { checkHeap } from "./heap-check.ts";
 
 const SEED = Number(process.env["ZEROHOP_TEST_SEED"] ?? 20261130);
@@ -213,11 +214,15 @@ describe("damage", () => {
     m[at + SLOTS]! += 1;
     found(t, /^db 0 slot 0 bytes: 8 counted, 0 found$/);
     m[at + SLOTS]! -= 1;
-    m[at + 2 * SLOTS]! += 1;
+    m[at + ROOT_COUNTERS_AT]! += 1;
     found(t, /^db 0 shard 0 keys: \d+ counted, \d+ found$/);
-    m[at + 2 * SLOTS]! -= 1;
-    m[at + 2 * SLOTS + 1]! -= 1;
+    m[at + ROOT_COUNTERS_AT]! -= 1;
+    m[at + ROOT_COUNTERS_AT + 1]! -= 1;
     found(t, /^db 0 shard 0 expires: \d+ counted, \d+ found$/);
+    m[at + ROOT_COUNTERS_AT + C_UNITS]! += 1;
+    found(t, /^db 0 shard 0 bytes: \d+ counted, \d+ found$/);
+    m.fill(0, at + ROOT_MARKS_AT, at + ROOT_COUNTERS_AT);
+    found(t, /^db 0 slot \d+ mark: /);
   });
 
   test("an expiry before its segment's earliest", () => {

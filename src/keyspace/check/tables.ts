@@ -96,6 +96,10 @@ export function checkDatabase(check: HeapCheck, db: Database): void {
     const what = `db ${db.index} shard ${shard}`;
     expect(check, `${what} keys`, db.tables.shardKeys(shard), keys[shard]!);
     expect(check, `${what} expires`, db.tables.shardExpires(shard), expires[shard]!);
+    const [first, last] = [store.firstSlot(shard), store.firstSlot(shard + 1) - 1];
+    let bytes = 0;
+    for (let slot = first; slot <= last; slot++) bytes += db.tables.slotBytes(slot);
+    expect(check, `${what} bytes`, db.tables.slotRangeBytes(first, last), bytes);
   }
 }
 
@@ -111,6 +115,7 @@ function checkSlot(check: HeapCheck, db: Database, slot: number, what: string): 
     return { keys: 0, expires: 0, units: 0 };
   }
   const found = walk(check, db, root, what);
+  expect(check, `${what} mark`, db.tables.nextSlot(slot, slot), slot);
   expect(check, `${what} keys`, table.count(root), found.keys);
   expect(check, `${what} expires`, table.expires(root), found.expires);
   expect(check, `${what} bytes`, db.tables.slotBytes(slot), found.units * 8);

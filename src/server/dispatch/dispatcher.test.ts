@@ -271,9 +271,10 @@ describe("the flight recorder", () => {
     const client = server.connect();
     const { store, commands } = firstThread(server).context;
     const other = server.host.servers.length;
-    for (const line of ["MSET a 1 b 2", "KEYS *", "DBSIZE", "FLUSHALL"]) {
+    // A walk passes over empty shards.
+    for (let key = 0; key < 20 * store.shards; key++) client.say(`SET ${key} v`);
+    for (const line of ["KEYS *", "SCAN 0 COUNT 4000", "FLUSHALL"]) {
       client.say(line);
-      if (line.startsWith("MSET")) continue;
       for (let shard = 0; shard < store.shards; shard++) {
         const release = server.holdShard(shard);
         const newest = flightRecord(store.control, other, commands)[1];

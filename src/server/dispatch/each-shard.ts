@@ -18,7 +18,7 @@ import { NOT_QUIET, runWhenQuiet } from "./await-writes.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 const LAST_SLOT = SLOTS - 1;
-const FEW_KEYS = 16;
+const FEW_KEYS = 128;
 
 /** A command's progress, and its run time so far. */
 export type EachProgress = { state: unknown; shard: number; spentMs: number };
@@ -51,6 +51,7 @@ export class EachShard {
     let after = "stop" as AfterPart;
     const part = (): void => {
       after = each.part(db, progress.shard, state);
+      if (each.skipsEmpty && !session.isNested) db.tables.unmarkIfEmpty(progress.shard);
     };
     const recorded = (): void => {
       locks.record(shardRow(progress.shard), command.id, -1);
@@ -59,7 +60,9 @@ export class EachShard {
     const isFast = (command.flagBits & FLAG_FAST) !== 0;
     const isRead = (command.flagBits & FLAG_READONLY) !== 0;
     setScope(context, session, db);
-    while (progress.shard <= last) {
+    for (;;) {
+      if (each.skipsEmpty) progress.shard = db.tables.nextShard(progress.shard, last);
+      if (progress.shard > last) break;
       const { shard } = progress;
       // Timing such a part would cost more than running it.
       const isBrief =

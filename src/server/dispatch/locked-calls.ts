@@ -264,6 +264,7 @@ export class LockedCalls {
       return DONE;
     }
     setScope(this.context, session, db);
+    if (command.spec.shortcut !== undefined && this.takeShortcut(command, db, reply)) return DONE;
     if (lockSet === LOCKS_EACH) {
       const failed = this.each.run(session, command, db, args, reply);
       if (failed === NOT_QUIET) return PARKED;
@@ -301,6 +302,14 @@ export class LockedCalls {
     }
     const outcome = this.runLocked(session, command, db, args, reply, lockSet);
     return this.copy.isDue ? this.runWithCopy(session, command, args, reply) : outcome;
+  }
+
+  private takeShortcut(command: Command, db: Database, reply: Reply): boolean {
+    if (this.host.isSlowPath) return false;
+    const mark = reply.length;
+    if (command.spec.shortcut!(db, reply, this.locks)) return true;
+    reply.truncate(mark);
+    return false;
   }
 
   /** Takes the locks that are wanted, and runs a command that was admitted. */

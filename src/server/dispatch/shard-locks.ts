@@ -108,6 +108,10 @@ export class DispatchLocks implements ShardLocks {
     this.isAlone = this.context.threads === 1 && this.sharers === 0;
   }
 
+  get isOnlyWriter(): boolean {
+    return this.context.loads.running === 1;
+  }
+
   /** Clears the wanted locks for the next command. */
   wantNone(): void {
     const { list, marks } = this;
@@ -304,6 +308,14 @@ export class DispatchLocks implements ShardLocks {
     if (!tryAcquire(this.control, shardRow(shard), this.context.thread)) return false;
     this.runHolding(shard, run);
     return true;
+  }
+
+  peek(shard: number, read: (shard: number) => number): number {
+    if (!tryAcquire(this.control, shardRow(shard), this.context.thread)) return -1;
+    const count = read(shard);
+    this.releaseOne(shard);
+    this.taken++;
+    return count;
   }
 
   private tryBriefly(shard: number, run: () => void): boolean {

@@ -2,12 +2,15 @@
  * What INFO is made of: sections of entries, each an entry with the sentence that the reference has
  * about it. An entry is one field, or a family of lines whose names depend on what there is.
  */
+import { latin1Bytes, writeLatin1 } from "../../../base/bytes.ts";
 import type { InfoView } from "./view.ts";
 
 export type Field = {
   name: string;
   about: string;
   value(view: InfoView): string | number;
+  /** Set if the value never changes. */
+  constant?: string | number;
 };
 
 export type Family = {
@@ -42,18 +45,65 @@ export function family(name: string, about: string, lines: Family["lines"]): Fam
 
 /** Fields of what does not exist here, with the value that Redis has when nothing of it happens. */
 export function idle(about: string, fields: Readonly<Record<string, string | number>>): Field[] {
-  return Object.entries(fields).map(([name, value]) => field(name, about, () => value));
+  return Object.entries(fields).map(([name, value]) => ({
+    ...field(name, about, () => value),
+    constant: value,
+  }));
 }
 
 export function ratio(part: number, whole: number): string {
   return (whole === 0 ? 0 : part / whole).toFixed(2);
 }
 
-export function writeSection(section: Section, view: InfoView): string {
-  let text = `# ${section.title}\r\n`;
-  for (const entry of section.entries) {
-    if ("lines" in entry) for (const line of entry.lines(view)) text += `${line}\r\n`;
-    else text += `${entry.name}:${entry.value(view)}\r\n`;
+/** Writes one section. It keeps its last bytes, and formats only the values that have changed. */
+export class SectionWriter {
+  private readonly readers: Field["value"][] = [];
+  private readonly values: (string | number)[] = [];
+  /** Constant text, and the text of each reader's value between. */
+  private readonly parts: string[];
+  /** The parts in a row, and where each begins. */
+  private bytes: Uint8Array | null = null;
+  private readonly starts: number[] = [];
+
+  constructor({ entries, title }: Section) {
+    const parts = (this.parts = [`# ${title}\r\n`]);
+    for (const entry of entries) {
+      if ("lines" in entry) {
+        this.readers.push((view) => entry.lines(view).reduce((all, one) => `${all}${one}\r\n`, ""));
+        parts.push("", "");
+      } else if (entry.constant === undefined) {
+        this.readers.push(entry.value);
+        parts.push(`${parts.pop()}${entry.name}:`, "", "\r\n");
+      } else {
+        parts.push(`${parts.pop()}${entry.name}:${entry.constant}\r\n`);
+      }
+    }
   }
-  return text;
+
+  /** The bytes are good until the next call. */
+  write(view: InfoView): Uint8Array {
+    const { readers, values } = this;
+    for (let i = 0; i < readers.length; i++) {
+      const value = readers[i]!(view);
+      if (value === values[i]) continue;
+      values[i] = value;
+      this.setPart(2 * i + 1, String(value));
+    }
+    return this.bytes ?? this.join();
+  }
+
+  private setPart(index: number, text: string): void {
+    const { bytes, parts } = this;
+    if (bytes !== null && text.length === parts[index]!.length)
+      writeLatin1(bytes, this.starts[index]!, text);
+    else this.bytes = null;
+    parts[index] = text;
+  }
+
+  private join(): Uint8Array {
+    const { parts, starts } = this;
+    for (let i = 0, at = 0; i < parts.length; at += parts[i++]!.length) starts[i] = at;
+    this.bytes = latin1Bytes(parts.join(""));
+    return this.bytes;
+  }
 }

@@ -1,11 +1,12 @@
 /** All sections of INFO in the order in which they are shown, and which of them a call asks for. */
 
+import { latin1, writeLatin1 } from "../../../base/bytes.ts";
 import { QUORUM_SECTION } from "../../quorum/quorum.ts";
 import { CLIENTS } from "./clients.ts";
 import { MEMORY } from "./memory.ts";
 import { PERSISTENCE } from "./persistence.ts";
 import { REPLICATION } from "./replication.ts";
-import { type Section, writeSection } from "./section.ts";
+import { type Section, SectionWriter } from "./section.ts";
 import { SENTINEL_SECTION } from "./sentinel-section.ts";
 import { SERVER } from "./server.ts";
 import { CLUSTER, CPU, DEBUG, KEYSPACE, MODULE_LIST } from "./small-sections.ts";
@@ -37,9 +38,10 @@ const OF_SENTINEL: ReadonlySet<string> = new Set(["Server", "Clients", "Stats", 
 
 /** Sections by the words of a call in lower case, in the order of the table, none twice. */
 function sectionsFor(words: readonly string[]): Section[] {
+  if (words.length === 0) return SECTIONS.filter(({ inDefault }) => inDefault);
   const wanted = new Set(words);
   const isAll = wanted.has("all") || wanted.has("everything");
-  const isDefault = words.length === 0 || wanted.has("default");
+  const isDefault = wanted.has("default");
   return SECTIONS.filter(
     ({ names, inDefault, inAll }) =>
       (isAll && inAll !== false) ||
@@ -48,10 +50,30 @@ function sectionsFor(words: readonly string[]): Section[] {
   );
 }
 
+const writers = new Map<Section, SectionWriter>();
+
+function writerOf(section: Section): SectionWriter {
+  if (!writers.has(section)) writers.set(section, new SectionWriter(section));
+  return writers.get(section)!;
+}
+
+let whole = new Uint8Array(0);
+
 export function writeInfo(view: InfoView, words: readonly string[]): string {
-  return sectionsFor(words)
-    .filter((section) => !view.isSentinel || OF_SENTINEL.has(section.title))
-    .filter((section) => section.isShown?.(view) ?? true)
-    .map((section) => writeSection(section, view))
-    .join("\r\n");
+  let length = 0;
+  for (const section of sectionsFor(words)) {
+    if (view.isSentinel && !OF_SENTINEL.has(section.title)) continue;
+    if (section.isShown?.(view) === false) continue;
+    const bytes = writerOf(section).write(view);
+    const end = length + 2 + bytes.length;
+    if (end > whole.length) {
+      const larger = new Uint8Array(2 * end);
+      larger.set(whole);
+      whole = larger;
+    }
+    if (length > 0) length = writeLatin1(whole, length, "\r\n");
+    whole.set(bytes, length);
+    length += bytes.length;
+  }
+  return latin1(whole, 0, length);
 }

@@ -2,7 +2,7 @@
 
 import { SPAN_BYTES } from "../../../limits.ts";
 import { H_FREE_SPANS, H_SPANS_USED } from "../../../memory/layout.ts";
-import { ERROR_CODES, errorStat, NAMED_ERRORS } from "../../../observe/counters.ts";
+import { ERROR_CODES, errorStat, NAMED_ERRORS, type StatName } from "../../../observe/counters.ts";
 import { valueAtPercentile } from "../../../observe/latency-histogram.ts";
 import { type Field, family, field, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
@@ -36,10 +36,16 @@ export const COMMANDSTATS: Section = {
   ],
 };
 
+const ERROR_STATS: readonly StatName[] = ERROR_CODES.map(errorStat);
+
 function errorLines(view: InfoView): string[] {
-  const counts = new Map<string, number>(
-    ERROR_CODES.map((code) => [code, view.stat(errorStat(code))]),
-  );
+  const lines = (counts: [string, number][]): string[] =>
+    counts
+      .filter(([, count]) => count > 0)
+      .map(([code, count]) => `errorstat_${code}:count=${count}`);
+  const known = ERROR_CODES.map((code, i): [string, number] => [code, view.stat(ERROR_STATS[i]!)]);
+  if (view.server.stats.errorNames.nameOf(0) === "") return lines(known);
+  const counts = new Map(known);
   for (const [cell, stat] of NAMED_ERRORS.entries()) {
     const name = view.server.stats.errorNames.nameOf(cell);
     if (name === "") continue;
@@ -49,10 +55,7 @@ function errorLines(view: InfoView): string[] {
     counts.set(code, (counts.get(code) ?? 0) + count);
     counts.set("OTHER", counts.get("OTHER")! - count);
   }
-  return [...counts]
-    .filter(([, count]) => count > 0)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([code, count]) => `errorstat_${code}:count=${count}`);
+  return lines([...counts].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 export const ERRORSTATS: Section = {
@@ -120,8 +123,10 @@ const BOUNDED = ", but for commands that are not documented as O(1)";
 
 /** Numbers of the threads that there are: handles of an embedded store come and go. */
 function threadsOf({ server }: InfoView): number[] {
-  const all = Array.from({ length: server.threads }, (_, thread) => thread);
-  return all.filter((thread) => server.services.process.isThread(thread));
+  const threads: number[] = [];
+  for (let thread = 0; thread < server.threads; thread++)
+    if (server.services.process.isThread(thread)) threads.push(thread);
+  return threads;
 }
 
 function threadLines(view: InfoView): string[] {

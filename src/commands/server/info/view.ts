@@ -17,7 +17,7 @@ import { firstSlotOf, keysOfSlot, lastSlotOf } from "../../../keyspace/walk.ts";
 import { SLOTS, UNIT_BYTES } from "../../../limits.ts";
 import type { CommandUse } from "../../../observe/command-stats.ts";
 import type { StatName } from "../../../observe/counters.ts";
-import { ownerRow, threadOfRow } from "../../../observe/rows.ts";
+import { ownerRow } from "../../../observe/rows.ts";
 import type { Server, Session } from "../../session.ts";
 
 export type Keyspace = {
@@ -74,10 +74,9 @@ export class InfoView {
   /** A counter of one thread: its own row and those of the owner ports that it serves. */
   threadStat(thread: number, name: StatName): number {
     const { stats, threads } = this.server;
-    let sum = 0;
-    for (let row = 0; row < stats.rows; row++) {
-      if (threadOfRow(threads, row) === thread) sum += stats.of(row, name);
-    }
+    let sum = stats.of(thread, name);
+    for (let row = ownerRow(threads, thread); row < stats.rows; row += threads)
+      sum += stats.of(row, name);
     return sum;
   }
 
@@ -137,7 +136,8 @@ export class InfoView {
     db.scopeLast = this.lastSlot;
     const found: Keyspace = { index: db.index, keys: 0, expires: 0, averageMs: 0, timedHashes: 0 };
     const last = db.store.shardOf(this.lastSlot);
-    for (let shard = db.store.shardOf(this.firstSlot); shard <= last; shard++) {
+    let shard = db.tables.nextShard(db.store.shardOf(this.firstSlot), last);
+    for (; shard <= last; shard = db.tables.nextShard(shard + 1, last)) {
       this.#addShard(db, shard, found);
       if (db.tables.elementExpiry(shard) === NONE_EXPIRE) continue;
       this.server.services.shards.withShard(shard, () => {
