@@ -7,6 +7,7 @@
 const ROW = 16;
 const LOAD = 0;
 const DUE_MS = 1;
+const DOZING = 2;
 /** A thread whose report is this late has not returned to its event loop. */
 const STUCK_MS = 100;
 
@@ -34,10 +35,21 @@ export class ThreadLoads {
   }
 
   /** `load` is the busy share of the time since the last report. The next one is due at `dueMs`. */
-  report(thread: number, load: number, dueMs: number): void {
+  report(thread: number, load: number, dueMs: number, isDozing: boolean): void {
     const at = (1 + thread) * ROW;
     this.f64[at + LOAD] = load;
     this.f64[at + DUE_MS] = dueMs;
+    this.f64[at + DOZING] = Number(isDozing);
+  }
+
+  /** See `server/threads/pacer.ts`. */
+  isDozing(thread: number): boolean {
+    return this.f64[(1 + thread) * ROW + DOZING] !== 0;
+  }
+
+  get areAllDozing(): boolean {
+    for (let thread = 0; thread < this.running; thread++) if (!this.isDozing(thread)) return false;
+    return true;
   }
 
   isStuck(thread: number, nowMs: number): boolean {

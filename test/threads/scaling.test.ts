@@ -9,6 +9,7 @@ import { onMachine } from "../support/machine.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
+import { show } from "../support/resp-parser.ts";
 import { type Launch, type Options, runProgram, startZeroHop } from "../support/servers.ts";
 import { checkCall, firstCall, newRun, nextCalls } from "./calls.ts";
 import { figure, say, text, threadOf, until } from "./support.ts";
@@ -93,7 +94,7 @@ test("a thread that starts beside a stuck one has all its settings", needsOurs()
   const dir = temporaryFolder();
   const aclfile = path.join(dir, "users.acl");
   writeFileSync(aclfile, "user ann on >a ~* +@all\nuser gone on >g +@all\n");
-  const server = await start({ dir, aclfile, "memory-chunk": "4mb", timeout: 100 });
+  const server = await start({ dir, aclfile, "memory-chunk": "4mb", timeout: 100, loglevel: "verbose" });
   const first = await server.connect();
   await first.call("ACL", "DELUSER", "gone");
   await first.call("ACL", "SETUSER", "bob", "on", ">b", "~b*", "+get");
@@ -104,10 +105,8 @@ test("a thread that starts beside a stuck one has all its settings", needsOurs()
   writeFileSync(aclfile, "not a user");
   await first.call("CLIENT", "PAUSE", 600_000, "WRITE");
   first.sendRaw("DEBUG SLEEP 600\r\n");
-  // A connection may get to the thread before that command does.
-  let late = await server.connect();
-  late.timeoutMs = 5000;
-  if ((await say(late, "PING").catch(() => null)) === null) late = await server.connect();
+  await until("a sibling", async () => /Thread 1 has started/.test(server.output()));
+  const late = await server.connect();
   assert.match(await say(late, "PING"), /NOAUTH/);
   await late.call("AUTH", "pw");
   assert.equal(await threadOf(late), 1);
@@ -176,5 +175,19 @@ test("a thread that has no descriptors costs no client anything", needs("prlimit
   await kill(other);
   await limit(1024);
   assert.equal(await say(await server.connect(), "SET", "k", "v"), "+OK");
+  await server.stop();
+});
+
+test("a server that has dozed expires keys, and gets a sibling in time", needsOurs(), async () => {
+  const server = await start({ "notify-keyspace-events": "Ex" });
+  const [listener, client] = [await server.connect(), await server.connect()];
+  await listener.call("SUBSCRIBE", "__keyevent@0__:expired");
+  await client.call("SET", "k", "v", "PX", 5000);
+  assert.match(show((await listener.next()).reply), /"k"/);
+  const kill = await occupy(client);
+  await until("a late script", async () => /Slow script/.test(server.output()));
+  const other = await server.connect();
+  assert.equal(await threadOf(other), 1);
+  await kill(other);
   await server.stop();
 });

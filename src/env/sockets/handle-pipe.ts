@@ -26,6 +26,8 @@ export const PASS_HTTP_CONNECTION = 5;
 export const PASS_HTTPS_CONNECTION = 6;
 /** The tag is the ticket of a move: see `observe/client-moves.ts`. */
 export const PASS_SESSION = 7;
+/** The receiver sends the handle back, which gives the sender a copy. */
+export const PASS_ECHO = 8;
 
 const TAG_BYTES = 6;
 const MESSAGE_BYTES: number = 1 + TAG_BYTES;

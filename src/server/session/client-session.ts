@@ -208,8 +208,12 @@ export class ClientSession
     );
   }
 
-  /** No request of the client is under way, and none has left anything for the next. */
   get mayMoveNow(): boolean {
+    return this.hasOnlyOutput && this.output.isSettled;
+  }
+
+  /** No request is under way, and none has left anything for the next. Replies may be unsent. */
+  get hasOnlyOutput(): boolean {
     const { pushes, transaction } = this;
     return (
       this.mayMove &&
@@ -220,7 +224,6 @@ export class ClientSession
       !transaction.isOpen &&
       transaction.watches.length === 0 &&
       pushes.isEmpty &&
-      this.output.isSettled &&
       !this.output.isPaused
     );
   }

@@ -104,6 +104,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private readonly unclaimed: Unclaimed;
   private responder: BusyResponder | null = null;
   private isSending = false;
+  private turnListener: (() => void) | null = null;
   private readonly mailboxes: Mailboxes;
   isEnding = false;
   private warnedOfHttpMs = 0;
@@ -172,14 +173,27 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return new Shedding({
       clock: this.context.store.clock,
       sessions: () => this.sessions.values(),
-      timingChanged: () => this.updateTurnHooks(),
+      activityChanged: () => this.updateTurnHooks(),
       offer: (session, to) => moves.offer(session, to, host.sessionPipe!),
+      soon: (run) => host.soon(run),
       after: (ms, run) => host.after(ms, run),
     });
   }
 
   updateTurnHooks(): void {
-    this.hasTurnHooks = this.clientMemory.isLimited || this.shedding.isTiming;
+    this.hasTurnHooks =
+      this.clientMemory.isLimited || this.shedding.isActive || this.turnListener !== null;
+  }
+
+  /** Sets or clears a function to call before each turn. */
+  onTurn(run: (() => void) | null): void {
+    this.turnListener = run;
+    this.updateTurnHooks();
+  }
+
+  /** Some session waits for something that a tick may have to notice. */
+  get hasWaiting(): boolean {
+    return this.parkedSessions.length > 0 || this.pause.isOn || this.pause.hasWaiting;
   }
 
   /** A session of this thread, even one that was about to move. */
@@ -422,13 +436,14 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   beforeTurn(session: ClientSession): void {
+    this.turnListener?.();
     this.clientMemory.evict();
     this.context.countFor(session.ownerPort);
-    if (this.shedding.isTiming) this.shedding.turnBegins(session);
+    if (this.shedding.isActive) this.shedding.turnBegins(session);
   }
 
   afterTurn(): void {
-    if (this.shedding.isTiming) this.shedding.turnEnded();
+    if (this.shedding.isActive) this.shedding.turnEnded();
     this.clientMemory.evict();
   }
 

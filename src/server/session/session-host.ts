@@ -25,7 +25,7 @@ export type SessionHost<S> = {
   readonly blocked: BlockedSessions;
   /** A turn of some session is under way. */
   isInTurn: boolean;
-  /** `beforeTurn` and `afterTurn` must be called, to enforce maxmemory-clients or time turns. */
+  /** `beforeTurn` and `afterTurn` must be called, to enforce maxmemory-clients or shed load. */
   readonly hasTurnHooks: boolean;
   /** A session is about to run what it has received; it may be closed instead. */
   beforeTurn(session: S): void;

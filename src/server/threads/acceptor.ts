@@ -4,7 +4,7 @@
  *
  * A listener that belongs to one thread (an owner's port, or the only thread's) is given to that
  * thread as well, as a descriptor of its own. Main goes on accepting there, so that a client can
- * still connect while the thread is stuck in a script.
+ * still connect while the thread is stuck in a script; with `threads auto` only then (`standby.ts`).
  *
  * It also forwards the descriptors of sessions that move, since threads have no pipes to each
  * other.
@@ -17,6 +17,7 @@ import { writeLog } from "../../env/log.ts";
 import {
   type HandlePipe,
   PASS_CONNECTION,
+  PASS_ECHO,
   PASS_HTTP_CONNECTION,
   PASS_HTTPS_CONNECTION,
   PASS_LISTENER,
@@ -44,6 +45,7 @@ import {
   type Purpose,
 } from "./listeners.ts";
 import type { SharedState } from "./shared-state.ts";
+import { StandbyListener } from "./standby.ts";
 
 /** How many 1 ms waits for a script a connection makes before the thread counts as stuck. */
 const SCRIPT_WAITS_MAX = 50;
@@ -115,7 +117,10 @@ export class Acceptor {
   private delayed = 0;
   /** Connections that there are descriptors for, besides those in the pipes. */
   private connectionsMax: number;
-  private moves: Promise<void> = Promise.resolve();
+  private lastChange: Promise<void> = Promise.resolve();
+  /** Changes of the listeners that have not ended. */
+  private changes = 0;
+  private standbys = 0;
 
   constructor(parts: AcceptorParts) {
     const { control, owners, stats, threads } = parts.shared;
@@ -132,9 +137,40 @@ export class Acceptor {
   }
 
   take(bound: Bound[]): void {
-    this.bound = bound;
+    this.bound = this.withStandby(bound);
     this.plain = { port: bound.find(isPlain)?.listener.port ?? 0, bind: this.parts.config.bind };
     this.httpPort = bound.find(({ isHttp, isTls }) => isHttp && !isTls)?.listener.port ?? 0;
+  }
+
+  private withStandby(bound: readonly Bound[]): Bound[] {
+    const { config, placement } = this.parts;
+    return bound.map((one) => {
+      if (placement === null || !isPlain(one)) return one;
+      const accepted = (handle: AcceptedHandle): void => this.connected(one, handle);
+      const listener = new StandbyListener(
+        one.listener,
+        accepted,
+        config.tcpBacklog,
+        ++this.standbys,
+      );
+      return { ...one, listener };
+    });
+  }
+
+  private get standby(): StandbyListener[] {
+    return this.bound.flatMap(({ listener }) =>
+      listener instanceof StandbyListener ? listener : [],
+    );
+  }
+
+  /** Leaves accepting to the only thread, unless it is stuck. Called many times a second. */
+  poll(): void {
+    const { senders } = this;
+    const isNeeded = senders.length > 1 || this.changes > 0 || this.parts.placement!.isStuck(0);
+    for (const listener of this.standby) {
+      if (isNeeded) listener.listen();
+      else listener.rest(senders[0]!);
+    }
   }
 
   /** The owners' plain ports, or their TLS ports if there are none. */
@@ -159,15 +195,25 @@ export class Acceptor {
     for (const sender of senders) {
       sender.window = this.window;
       sender.onDequeue = () => this.reservePlaces();
-      sender.onHandle = (_kind, ticket, handle) => this.forward(ticket, handle);
+      sender.onHandle = (kind, tag, handle) => {
+        if (kind !== PASS_ECHO) this.forward(tag, handle);
+        else if (handle && !this.standby.some((one) => one.takeCopy(tag, handle))) handle.close();
+      };
     }
     this.senders = senders;
     if (!this.isOpen || wasSingle === (senders.length === 1)) return;
     // A thread that accepts by itself would take more than its share.
-    this.moves = this.moves.then(async () => {
+    this.change(async () => {
       await this.parts.closePlainOfThread();
       this.share(this.bound);
     });
+  }
+
+  /** Changes the listeners, one change at a time. Meanwhile the main thread accepts. */
+  private change(run: () => Promise<void>): void {
+    this.changes++;
+    for (const listener of this.standby) listener.listen();
+    this.lastChange = this.lastChange.then(run).then(() => void this.changes--);
   }
 
   /** If the descriptor is dropped here, the session goes on where it was. */
@@ -322,7 +368,7 @@ export class Acceptor {
 
   /** Applies CONFIG SET of `port`, `tls-port` or `bind`, one change at a time. */
   move(endpoint: ListenEndpoint, done: (error: ListenError | null) => void): void {
-    this.moves = this.moves.then(() => this.moveBoth(endpoint)).then(done);
+    this.change(() => this.moveBoth(endpoint).then(done));
   }
 
   private async moveBoth(endpoint: ListenEndpoint): Promise<ListenError | null> {
@@ -367,7 +413,7 @@ export class Acceptor {
     return this.attempt(async () => {
       const fresh = port !== 0 && bind.length > 0 ? await bindPlain(plan, port) : [];
       await this.closePlain();
-      this.bound.push(...fresh);
+      this.bound.push(...this.withStandby(fresh));
       this.share(fresh);
       this.plain = { port, bind };
     });

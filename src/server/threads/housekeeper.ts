@@ -48,6 +48,10 @@ export class Housekeeper {
     return Math.max(0, Math.min(this.tickAt, this.slowAt, this.catchUpAt) - house.nowMs());
   }
 
+  get isBehind(): boolean {
+    return this.catchUpAt !== Number.POSITIVE_INFINITY;
+  }
+
   private noteBehind(isBehind: boolean): void {
     this.catchUpAt = isBehind ? this.house.nowMs() + CATCH_UP_MS : Number.POSITIVE_INFINITY;
   }

@@ -109,6 +109,15 @@ export class Housekeeping {
     return isBehind;
   }
 
+  /** No key of this thread's shards expires within `ms`, and nothing waits to be freed. */
+  isFreeFor(ms: number): boolean {
+    const { shards, store } = this.context;
+    const endMs = store.clock.unixMs + ms;
+    for (let shard = this.shareFirst; shard < shards; shard += this.shareStep)
+      if (isExpiryDue(store, shard) || store.expiryDue(shard) <= endMs) return false;
+    return !hasGarbage(store);
+  }
+
   /** Removes a slice of a shard's expired keys, relocking as needed. True if more may be due. */
   private expireOf(shard: number): boolean {
     const { dispatcher } = this;

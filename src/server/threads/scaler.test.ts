@@ -93,6 +93,7 @@ test("threads that only share a core give way to one, until the load changes", (
   const shared = { demand: 3, cores: 1.1, efficiency: 0.6 };
   assert.ok(model.run(60, shared) > 0.96);
   assert.equal(model.inUse, 1);
+  assert.equal(model.decision.open, 2, "a new client gets the spare thread");
   model.run(1, { demand: 0.1, cores: 2 });
   model.run(1, { demand: 3, cores: 2 });
   assert.equal(model.rate, 2);
@@ -109,11 +110,18 @@ test("threads that get no cores are not doubled again", () => {
   assert.ok(model.shares.length <= 4);
 });
 
-test("one client is not passed around", () => {
+test("a thread that the compiler is still speeding up gets two seconds", () => {
+  const model = new Model(2);
+  model.run(1.9, { demand: 3, cores: 2 }, { cpu: 1.6 });
+  assert.equal(model.shares.length, 1);
+  model.run(0.1, { demand: 3, cores: 2 }, { cpu: 1.6 });
+  assert.equal(model.shares.length, 2);
+});
+
+test("one client needs one thread", () => {
   const model = new Model(16);
   model.run(60, { demand: 1, cores: 16, clients: 1 });
-  assert.deepEqual(model.shares, [1, 0]);
-  assert.equal(model.decision.open, 2, "a new client gets the spare thread");
+  assert.deepEqual(model.shares, [1]);
 });
 
 test("stuck threads get a sibling, and a load gets threads by its size", () => {

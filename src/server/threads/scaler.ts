@@ -21,6 +21,8 @@ const IDLE = 0.05;
 const PLANNED_CPU = 0.7;
 /** One thread has no traffic between cores, so it may do what takes several this much CPU. */
 const ALONE_CPU = 1.35;
+/** CPU beyond the threads' own that shows the compiler at work. */
+const COMPILER_CPU = 0.25;
 /** Fewer threads suffice if they reach this share of the throughput. */
 const SUFFICIENT = 0.97;
 /** Throughput that differs by this factor belongs to another load. */
@@ -30,6 +32,7 @@ const LOAD_BYTES_PER_THREAD: number = 16 << 20;
 
 // In samples.
 const GROW_AFTER = 3;
+const GROW_COLD_AFTER = 20;
 const SETTLE = 3;
 const WINDOW = 5;
 const TRY_FEWER_AFTER = 10;
@@ -140,9 +143,18 @@ export class Scaler implements ScalingPolicy {
     const { active } = this;
     // Threads that wait for cores, locks or the disk gain nothing from more threads.
     const getsCores = active === 1 || this.average("cpu", GROW_AFTER) >= PLANNED_CPU * active;
-    if (active < this.most && this.isSaturated(GROW_AFTER) && getsCores && this.allows("more"))
+    const clients = this.recent.at(-1)!.threads.reduce((sum, thread) => sum + thread.clients, 0);
+    const hasRoom = active < Math.min(this.most, clients) && getsCores && this.allows("more");
+    if (hasRoom && this.isSaturated(this.isWarmingUp ? GROW_COLD_AFTER : GROW_AFTER))
       this.setActive(Math.min(2 * active, this.most));
     else if (!this.includePinned()) this.shrink();
+  }
+
+  /** V8's compiler is at work, so the threads are about to get faster. A new one would start cold. */
+  private get isWarmingUp(): boolean {
+    const beside = ({ cpu, threads }: Sample): number =>
+      threads.reduce((rest, { load }) => rest - load, cpu);
+    return mean(this.recent.slice(-GROW_AFTER).map(beside)) > COMPILER_CPU;
   }
 
   private setActive(active: number): void {

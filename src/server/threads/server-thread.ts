@@ -409,23 +409,34 @@ export class ServerThread {
   /** Prepares this thread's end. False if it has a client, or work that nobody would finish. */
   retire(hostIsBusy: () => boolean): boolean {
     const { context, registry } = this;
-    const { files, stats } = context;
     this.woken();
-    const isBusy =
-      hostIsBusy() ||
-      registry.sessions.size > 0 ||
-      registry.moves.hasOffers ||
+    if (hostIsBusy() || registry.sessions.size > 0 || this.hasUnfinished) return false;
+    for (const gauge of [HEAP_USED, ACTIVE_CLIENTS, RECENT_INPUT, RECENT_OUTPUT])
+      context.stats.set(gauge, 0);
+    this.rates.clear();
+    return true;
+  }
+
+  /** No tick is needed within `ms`, unless a command runs. Ticks drive replication all the time. */
+  isFreeFor(ms: number): boolean {
+    const { cluster, gate, groups, replication } = this.context;
+    const isAlone = cluster === null && groups === null && replication.primary === null;
+    if (!isAlone || replication.replicas.length > 0 || gate.reasons !== 0) return false;
+    if (this.hasUnfinished || this.housekeeper.isBehind || this.registry.hasWaiting) return false;
+    return this.registry.held.awaitedPlace === null && this.house.isFreeFor(ms);
+  }
+
+  private get hasUnfinished(): boolean {
+    const { files, leftOvers } = this.context;
+    return (
+      this.registry.moves.hasOffers ||
       this.main.isWaiting ||
       this.journal.isWaiting ||
       this.mailboxes.isWaiting ||
       this.persistence.isFlushing ||
-      context.leftOvers.length > 0 ||
-      files.get("saving_since") + files.get("rewriting_since") + files.get("loading_since") !== 0;
-    if (isBusy) return false;
-    for (const gauge of [HEAP_USED, ACTIVE_CLIENTS, RECENT_INPUT, RECENT_OUTPUT])
-      stats.set(gauge, 0);
-    this.rates.clear();
-    return true;
+      leftOvers.length > 0 ||
+      files.get("saving_since") + files.get("rewriting_since") + files.get("loading_since") !== 0
+    );
   }
 
   /** Takes a new connection; its handler, or null when it was refused. */

@@ -113,6 +113,8 @@ export class Supervisor {
   private readonly signals: EndSignals;
   private readonly watchdog: Watchdog;
   private readonly standing: Standing = new Standing();
+  private readonly loads: ThreadLoads;
+  private isWatching = false;
   private isEnding = false;
   private isCollecting = false;
   /** Null, or why the dataset cannot be loaded. */
@@ -130,6 +132,7 @@ export class Supervisor {
   constructor(plan: Plan) {
     this.plan = plan;
     this.config = plan.config;
+    this.loads = new ThreadLoads(plan.shared.loads);
     this.chunks = new Map(plan.chunks.chunks.map((message) => [message.chunk, message]));
     const channelName = `zerohop ${process.pid} ${plan.status(0, [], "").runId}`;
     let channel: string | ThreadPort = channelName;
@@ -177,7 +180,7 @@ export class Supervisor {
 
   private openWorkers(channel: string | ThreadPort, ports: WorkersHost["ports"]): Workers {
     const { config, isReplaced, renames, scaling, shared, threadUrl } = this.plan;
-    const loads = new ThreadLoads(shared.loads);
+    const { loads } = this;
     if (scaling !== null) loads.running = 1;
     const settings = { config: config.changes(), configFile: config.file, renames };
     return new Workers({
@@ -217,8 +220,7 @@ export class Supervisor {
     });
     // Not sooner: only the member tells the threads which node this is.
     this.acceptor.open(this.workers.pipes);
-    const { balancer, plan } = this;
-    if (balancer !== null) systemTimers.every(plan.scaling!.ms, () => balancer.step());
+    this.watchThreads();
     const addresses = this.addresses(this.acceptor.ownerPorts());
     const problem = isLoading ? await loaded : null;
     // As in Redis: a server that cannot read its dataset must not begin with an empty one.
@@ -228,7 +230,24 @@ export class Supervisor {
     this.showTitle();
     this.log("notice", `Ready to accept connections ${addresses}`);
     publishReady(addresses);
-    systemTimers.every(WATCH_MS, () => this.watchdog.poll());
+  }
+
+  /** Polls the threads until nothing can happen before one of them says that it is roused. */
+  private watchThreads(): void {
+    if (this.isWatching) return;
+    this.isWatching = true;
+    const { balancer, loads } = this;
+    const ms = this.plan.scaling?.ms ?? WATCH_MS;
+    let sinceWatchdogMs = 0;
+    const stop = systemTimers.every(ms, () => {
+      balancer?.step();
+      if (balancer !== null) this.acceptor.poll();
+      sinceWatchdogMs = (sinceWatchdogMs + ms) % WATCH_MS;
+      if (sinceWatchdogMs === 0 && this.isReady) this.watchdog.poll();
+      // Spare threads are still to be ended.
+      this.isWatching = (balancer !== null && loads.running > 1) || !loads.areAllDozing;
+      if (!this.isWatching) stop();
+    });
   }
 
   private async bindAll(): Promise<void> {
@@ -293,6 +312,7 @@ export class Supervisor {
     if (message.kind === "refused") this.refuseStart(message.reason);
     if (message.kind === "loaded") this.loaded(message.problem);
     if (message.kind === "shutdown") this.end("User requested shutdown...");
+    if (message.kind === "roused") this.watchThreads();
     if (message.kind === "closed") this.plainClosed();
     if (message.kind === "answer") this.coordinator.first.answered(message.answer);
     if (message.kind === "question")

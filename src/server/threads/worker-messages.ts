@@ -69,6 +69,8 @@ export type ToSupervisor =
   /** The first thread adds the users. */
   | { kind: "serving"; users: ControlEntry[] }
   | { kind: "staying" }
+  /** It has stopped dozing. */
+  | { kind: "roused" }
   /** Loading has finished; `problem` says why if it failed. */
   | { kind: "loaded"; problem: string | null }
   | { kind: "shutdown" }

@@ -27,7 +27,7 @@ import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
 import { abortProcess } from "../../env/process/abort.ts";
 import { type OomScoreFile, systemOomScore } from "../../env/process/oom-score.ts";
-import { systemUsage, type Usage } from "../../env/process/usage.ts";
+import { sampledUsage, type Usage } from "../../env/process/usage.ts";
 import type { SideThread } from "../../env/side-thread.ts";
 import {
   clientLink,
@@ -40,6 +40,7 @@ import {
   connectToHub,
   type HandlePipe,
   PASS_CONNECTION,
+  PASS_ECHO,
   PASS_HTTP_CONNECTION,
   PASS_HTTPS_CONNECTION,
   PASS_LISTENER,
@@ -73,7 +74,7 @@ import { Topology } from "../../topology/slot-map.ts";
 import type { SessionPipe } from "../session/moves.ts";
 import { Bus, type BusMessage } from "./bus.ts";
 import { flightRecord } from "./flight-recorder.ts";
-import { LoadReport } from "./load-report.ts";
+import { Pacer } from "./pacer.ts";
 import type { RelayedClient } from "./relayed-clients.ts";
 import type { Question } from "./rpc.ts";
 import { ServerThread } from "./server-thread.ts";
@@ -83,8 +84,6 @@ import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
 import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker-messages.ts";
 
 const LEAVE_MS = 5;
-/** A report of the load may wait this long for a tick, which saves a wake-up. */
-const SLACK_MS = 20;
 /** More descriptors than this might not fit the pipe, and their handles could close meanwhile. */
 const MOVING_MAX = 64;
 
@@ -143,11 +142,13 @@ class WorkerThread implements ThreadHost {
   private readonly counters = newLockCounters();
   private readonly early: (() => void)[] = [];
   private listeners: OwnListener[] = [];
+  private hasLostListener = false;
   private isCollecting = false;
   private server: ServerThread | null = null;
   private http: HttpAcceptor | null = null;
   private unixPath = "";
   private thread = -1;
+  private pacer: Pacer | null = null;
   private pipe: HandlePipe | null = null;
   /** Timers, and connections that may have no session: the thread cannot retire with any. */
   private obligations = 0;
@@ -246,20 +247,24 @@ class WorkerThread implements ThreadHost {
     });
   }
 
-  private keepHouse({ context, housekeeper }: ServerThread): void {
-    const { clock } = context.store;
-    const report = new LoadReport(
-      context.loads,
-      this.thread,
-      clock.monotonicMs(),
-      this.loopUse().activeMs,
-    );
-    const turn = (): void => {
-      const ms = housekeeper.turn();
-      const reportMs = report.update(clock.monotonicMs(), this.loopUse().activeMs);
-      systemTimers.after(ms < reportMs + SLACK_MS ? ms : reportMs, turn);
-    };
-    turn();
+  private keepHouse(server: ServerThread): void {
+    const { context, housekeeper, registry } = server;
+    const pacer = new Pacer({
+      thread: this.thread,
+      loads: context.loads,
+      clock: context.store.clock,
+      timers: systemTimers,
+      turn: () => housekeeper.turn(),
+      activeMs: () => this.loopUse().activeMs,
+      commands: () => context.stats.sum("commands_processed"),
+      isFreeFor: (ms) => server.isFreeFor(ms),
+      dozing: (isOn) => {
+        registry.onTurn(isOn ? () => pacer.rouse() : null);
+        if (!isOn) this.post({ kind: "roused" });
+      },
+      wake: (other) => this.wake(other),
+    });
+    this.pacer = pacer;
   }
 
   private post(message: ToSupervisor): void {
@@ -270,6 +275,14 @@ class WorkerThread implements ThreadHost {
     const { server } = this;
     if (server === null) {
       this.early.push(() => this.received(kind, owner, handle));
+      return;
+    }
+    if (kind === PASS_ECHO) {
+      // A thread that has lost its listener must not relieve the main thread.
+      const isListening = this.listeners.length > 0 && !this.hasLostListener;
+      if (handle !== null && isListening)
+        this.pipe!.send(kind, owner, handle, () => handle.close());
+      else handle?.close();
       return;
     }
     if (kind === PASS_SESSION) {
@@ -330,6 +343,7 @@ class WorkerThread implements ThreadHost {
   /** A passed handle was lost because no descriptor was available. */
   private lost(server: ServerThread, kind: number, owner: number): void {
     if (kind === PASS_LISTENER) {
+      this.hasLostListener = true;
       this.log("warning", "A listener was lost: too many open files");
     } else {
       server.registry.lost(owner);
@@ -409,6 +423,7 @@ class WorkerThread implements ThreadHost {
   private listenForBell(): void {
     const { thread } = this;
     takeBellBack(this.bells, thread);
+    this.pacer?.rouse();
     this.server?.woken();
     whenWoken(this.bells, thread * BELL_WORDS, () => this.listenForBell());
   }
@@ -469,6 +484,7 @@ class WorkerThread implements ThreadHost {
   }
 
   handleOrder(order: ThreadOrder): void {
+    this.pacer?.rouse();
     switch (order.kind) {
       case "end":
         this.end();
@@ -541,7 +557,7 @@ class WorkerThread implements ThreadHost {
   }
 
   usage(): Usage {
-    return systemUsage();
+    return sampledUsage();
   }
 
   private prepareEnd(options: EndOptions, reason: string): void {
