@@ -52,6 +52,18 @@ export type ClusterRow = {
   readonly offset: number;
 };
 
+/** The caller holds the lock of these slots' shard. */
+export function setSlotRows(
+  slots: Int32Array,
+  control: Int32Array,
+  first: number,
+  end: number,
+  row: number,
+): void {
+  slots.fill(row, first, end);
+  Atomics.add(control, H_SLOT_ROWS, 1);
+}
+
 export class ClusterMap implements Router {
   readonly slots: Int32Array;
   /** This process first. Replaced as a whole. */
@@ -90,10 +102,8 @@ export class ClusterMap implements Router {
     this.#nodeChanges++;
   }
 
-  /** The caller holds the lock of these slots' shard. */
   setRows(first: number, end: number, row: number): void {
-    this.slots.fill(row, first, end);
-    Atomics.add(this.#control, H_SLOT_ROWS, 1);
+    setSlotRows(this.slots, this.#control, first, end, row);
   }
 
   /** Changes whenever the map that clients get may have changed. */

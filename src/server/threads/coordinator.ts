@@ -20,6 +20,7 @@ import {
 } from "./cluster-rpc.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import { type Answer, type Question, RpcClient, RpcServer } from "./rpc.ts";
+import type { ShardJob } from "./shard-jobs.ts";
 import type { SharedState } from "./shared-state.ts";
 
 export type Member = {
@@ -50,6 +51,8 @@ export type CoordinatorHost = {
   publish(entry: ControlEntry): void;
   /** Passes a question to the first thread, whose answer goes to `Coordinator.first`. */
   askFirst(question: Question): void;
+  /** Runs a job without the first thread, if that has seen all questions. `done` is called later. */
+  runDirectly?(job: ShardJob, done: () => void): boolean;
 };
 
 export class Coordinator {
@@ -58,6 +61,8 @@ export class Coordinator {
   readonly first: RpcClient;
   private readonly shared: SharedState;
   private readonly host: CoordinatorHost;
+  /** Jobs whose callbacks are still to come. */
+  private jobs = 0;
   private member: Member | null = null;
   /** Questions of threads that serve before the member exists; null once it does. */
   private early: (() => void)[] | null = [];
@@ -90,13 +95,22 @@ export class Coordinator {
     else this.member.whenSaved(then);
   }
 
+  private run(job: ShardJob, done: (keys: number) => void): void {
+    const ended = (keys = 0): void => {
+      this.jobs--;
+      done(keys);
+    };
+    if (this.jobs++ > 0 || this.host.runDirectly?.(job, ended) !== true)
+      this.first.ask(JOB, job, ended);
+  }
+
   /** All ports are bound and all threads serve. */
   open(plan: MemberPlan | null, endpoint: ClusterEndpoint): void {
     const { rpcServer, early, first, host, shared } = this;
     const control = new Int32Array(shared.control);
     const threads: ClusterThreads = {
       publish: (entry) => host.publish(entry),
-      run: (job, done) => first.ask(JOB, job, done),
+      run: (job, done) => this.run(job, done),
       ask: (topic, question, done) => first.ask(topic, question, done),
       deliver: (message) => first.ask(SPREAD, [message], () => {}),
       killLateReads: () => killLateReads(control, THREADS_MAX),

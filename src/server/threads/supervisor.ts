@@ -21,7 +21,7 @@ import {
   systemTimers,
   systemWaiting,
 } from "../../env/system.ts";
-import { wakeThread } from "../../memory/doorbell.ts";
+import { wakeEach, wakeThread } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK, H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
@@ -35,6 +35,7 @@ import type { BusMessage } from "./bus.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import { ControlHistory } from "./control-history.ts";
 import { Coordinator, type MemberPlan } from "./coordinator.ts";
+import { setRowsDirectly } from "./direct-rows.ts";
 import { EndSignals } from "./end-signals.ts";
 import type { Connected } from "./listeners.ts";
 import { bindAll } from "./listeners.ts";
@@ -43,6 +44,7 @@ import { relayClient } from "./relayed-clients.ts";
 import { Standing } from "./role-view.ts";
 import { LISTEN } from "./rpc.ts";
 import type { ScalingPolicy } from "./scaler.ts";
+import type { ShardJob } from "./shard-jobs.ts";
 import { type Chunks, newLockCounters, type SharedState } from "./shared-state.ts";
 import { WATCH_MS, Watchdog } from "./watchdog.ts";
 import type { ThreadOrder, ThreadServe, ToSupervisor } from "./worker-messages.ts";
@@ -114,6 +116,9 @@ export class Supervisor {
   private readonly watchdog: Watchdog;
   private readonly standing: Standing = new Standing();
   private readonly loads: ThreadLoads;
+  private readonly bells: Int32Array;
+  /** See `ThreadStart`. */
+  private readonly unseenQuestions: Int32Array = new Int32Array(new SharedArrayBuffer(4));
   private isWatching = false;
   private isEnding = false;
   private isCollecting = false;
@@ -132,6 +137,7 @@ export class Supervisor {
   constructor(plan: Plan) {
     this.plan = plan;
     this.config = plan.config;
+    this.bells = new Int32Array(plan.shared.bells);
     this.loads = new ThreadLoads(plan.shared.loads);
     this.chunks = new Map(plan.chunks.chunks.map((message) => [message.chunk, message]));
     const channelName = `zerohop ${process.pid} ${plan.status(0, [], "").runId}`;
@@ -169,7 +175,11 @@ export class Supervisor {
     });
     this.coordinator = new Coordinator(plan.shared, {
       publish: (entry) => this.publish(entry),
-      askFirst: (question) => workers.order(0, { kind: "question", question }),
+      askFirst: (question) => {
+        Atomics.add(this.unseenQuestions, 0, 1);
+        workers.order(0, { kind: "question", question });
+      },
+      runDirectly: (job, done) => this.runDirectly(job, done),
     });
     this.signals = new EndSignals(this.config, (done) => this.coordinator.handOver(done));
     this.coordinator.rpcServer.on(LISTEN, (endpoint, done) => this.acceptor.move(endpoint, done));
@@ -185,7 +195,13 @@ export class Supervisor {
     const settings = { config: config.changes(), configFile: config.file, renames };
     return new Workers({
       loads,
-      start: { url: threadUrl.href, shared, channel, ...settings },
+      start: {
+        url: threadUrl.href,
+        shared,
+        channel,
+        unseenQuestions: this.unseenQuestions,
+        ...settings,
+      },
       ports,
       nowMs: () => this.clock.monotonicMs(),
       obstacle: () => (isReplaced() ? "the package was replaced, which needs a restart" : null),
@@ -278,15 +294,22 @@ export class Supervisor {
   }
 
   private publish(entry: ControlEntry): void {
-    const { bells: buffer, threads } = this.plan.shared;
     this.ordered((control) => {
       this.note(entry);
       this.channel.post({ to: "control", entry });
       Atomics.add(control, H_CONTROL_SERIAL, 1);
     });
     // Clients may be waiting for the entry, and an idle thread would see it only at its next tick.
-    const bells = new Int32Array(buffer);
-    for (let thread = 0; thread < threads; thread++) wakeThread(bells, thread);
+    wakeEach(-1, this.plan.shared.threads, (thread) => wakeThread(this.bells, thread));
+  }
+
+  private runDirectly(job: ShardJob, done: () => void): boolean {
+    if (Atomics.load(this.unseenQuestions, 0) !== 0) return false;
+    const isDone = setRowsDirectly(this.plan.shared, job, (thread) =>
+      wakeThread(this.bells, thread),
+    );
+    if (isDone) soon(done);
+    return isDone;
   }
 
   private note(entry: ControlEntry): void {

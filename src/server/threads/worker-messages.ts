@@ -25,6 +25,8 @@ export type ThreadStart = {
   /** Where connections come from: the ticket of a hub, or a port on the portable I/O path. */
   clients: Ticket | ThreadPort;
   renames: Renames;
+  /** Counts the main thread's questions on their way to the first thread. */
+  unseenQuestions: Int32Array;
 };
 
 /** A thread's second message, with the details known only once all ports are bound. */

@@ -508,6 +508,7 @@ class WorkerThread implements ThreadHost {
         this.server?.rpcServer.asked(-1, order.question, (answer) =>
           this.post({ kind: "answer", answer }),
         );
+        Atomics.sub(this.start.unseenQuestions, 0, 1);
         return;
       case "close-plain":
         for (const { listener, isPlain } of this.listeners) if (isPlain) listener.close();
