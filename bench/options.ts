@@ -51,6 +51,8 @@ export interface Options {
   /** Wanted length of one measurement; the number of requests follows from it. */
   readonly seconds: number;
   readonly pin: boolean;
+  /** Our server runs with `threads auto`, whatever `threads` says. */
+  readonly isAuto: boolean;
   readonly generator: Generator;
   readonly smoke: boolean;
   /** Where to write an SVG chart of the ratios. */
@@ -76,6 +78,7 @@ export const DEFAULTS: Options = {
   pairs: 5,
   seconds: 2,
   pin: false,
+  isAuto: false,
   generator: "redis-benchmark",
   smoke: false,
   chart: undefined,
@@ -167,6 +170,7 @@ const VALUE_NAMES = Object.keys(READERS).map((name) => name.slice(2));
 const FLAGS: Readonly<Record<string, Change>> = {
   "--pin": { pin: true },
   "--no-pin": { pin: false },
+  "--auto": { isAuto: true },
 };
 
 export const OPTION_HELP: readonly string[] = [
@@ -175,6 +179,7 @@ export const OPTION_HELP: readonly string[] = [
   "--pipelines 1,16,64  --values 3  --keys 100k  --threads 1  --connections 50",
   "--pairs 5  --seconds 2  --pin | --no-pin  --generator redis-benchmark | own",
   "--peers redis-server,valkey-server   for commands, scripts, sessions, bullmq and bulk",
+  "--auto   threads auto in place of --threads, for fresh, bullmq, bulk, rest and start",
   "--base COMMIT   for start",
   "--json-module /PATH/rejson.so   for json",
   "--search-module /PATH/FILE.so   for search",
@@ -232,4 +237,9 @@ export function pinPlan(cores: readonly number[], threads: number, pin: boolean)
     };
   }
   return { server: server.join(","), generator: rest.join(","), note: "pinned" };
+}
+
+/** The threads of our server, for a title. */
+export function threadsText({ isAuto, threads }: Options): string {
+  return isAuto ? "auto" : String(threads[0]);
 }

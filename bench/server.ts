@@ -72,7 +72,8 @@ export function planServer(
   if (kind === "zerohop" && !existsSync(entry)) {
     throw new UsageError(`${entry} is missing: npm run build, or --subject redis-server`);
   }
-  return { kind, threads, cores, node: options.node, entry, extra: () => [], morePorts: 0 };
+  const { isAuto, node } = options;
+  return { kind, threads, isAuto, cores, node, entry, extra: () => [], morePorts: 0 };
 }
 
 function serverCommand(plan: ServerPlan, port: number, folder: string): string[] {

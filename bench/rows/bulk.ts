@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { Cluster } from "ioredis";
 import { type Control, info } from "../control.ts";
 import { assertFits, type Target, withTargets } from "../measure.ts";
-import type { Options, Subject } from "../options.ts";
+import { type Options, type Subject, threadsText } from "../options.ts";
 import { kindsOf, peerCells, peerColumns } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer, type ServerPlan } from "../server.ts";
@@ -118,7 +118,7 @@ export const bulk: Row = {
       ...peerCells(runs.map((some) => some.map((run) => run[name]!))),
     ]);
     return {
-      title: `bulk: ${formatCount(keys)} keys of ${bytes} bytes, threads ${threadsOf(options)}`,
+      title: `bulk: ${formatCount(keys)} keys of ${bytes} bytes, threads ${threadsText(options)}`,
       columns: ["ms", ...peerColumns(options)],
       rows,
       notes: [

@@ -1,6 +1,8 @@
 /** Row `bullmq`: a queue's jobs on a fresh server, and once V8 has compiled their paths. */
+
 import { info, infoNumber } from "../control.ts";
 import { cpuUsOf, type Target } from "../measure.ts";
+import { threadsText } from "../options.ts";
 import { besidePeers, peerCells, peerColumns } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
 import { inTurns } from "../stats.ts";
@@ -63,7 +65,7 @@ export const bullmq: Row = {
       await run(warmUp - 1);
       const warm = await run(options.pairs);
       return {
-        title: `bullmq: rounds of ${count} jobs, threads ${threads}`,
+        title: `bullmq: rounds of ${count} jobs, threads ${threadsText(options)}`,
         columns: ["server", "figure", ...peerColumns(options)],
         rows: [...rowsOf("fresh", fresh), ...rowsOf("warm", warm)],
         notes: [`Fresh is the first round. Warm is after ${warmUp * count} jobs.`],

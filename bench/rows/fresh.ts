@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster } from "ioredis";
 import { type Target, withTargets } from "../measure.ts";
-import type { Options, Subject } from "../options.ts";
+import { type Options, type Subject, threadsText } from "../options.ts";
 import { kindsOf, peerCells, peerColumns } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer, withServers } from "../server.ts";
@@ -76,7 +76,7 @@ export const fresh: Row = {
         return [suite, ...(await clusterP99s(options, kind))];
       });
       return {
-        title: `fresh: servers that have just started, threads ${options.threads[0]}`,
+        title: `fresh: servers that have just started, threads ${threadsText(options)}`,
         columns: ["ms", ...peerColumns(options)],
         rows: ["a test suite", "p99 in a cluster", "p99 while a slot moves"].map((name, i) => [
           name,

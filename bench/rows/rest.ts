@@ -4,7 +4,7 @@
  */
 import { Control } from "../control.ts";
 import { type Target, withTargets } from "../measure.ts";
-import type { Options, Subject } from "../options.ts";
+import { type Options, type Subject, threadsText } from "../options.ts";
 import { residentBytes } from "../process-stats.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer } from "../server.ts";
@@ -64,7 +64,7 @@ export const rest: Row = {
       ]);
     }
     return {
-      title: `rest: ${options.threads[0]} threads, ${options.connections} connections`,
+      title: `rest: ${threadsText(options)} threads, ${options.connections} connections`,
       columns: ["server", "RSS at rest MiB", "KiB per connection"],
       rows,
       notes: [],

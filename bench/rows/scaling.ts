@@ -44,6 +44,7 @@ const LOADS: readonly Load[] = [
 function plansOf(options: Options, directives: readonly string[] = []): ServerPlan[] {
   const plan = (threads: number): ServerPlan => ({
     ...planServer(options, options.subject, threads, undefined),
+    isAuto: false,
     extra: () => directives,
   });
   return [{ ...plan(1), isAuto: true }, plan(1), plan(options.threads[0]!)];

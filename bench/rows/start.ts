@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { withBase } from "../gate-base.ts";
-import { type Options, UsageError } from "../options.ts";
+import { type Options, threadsText, UsageError } from "../options.ts";
 import { peerCells } from "../peers.ts";
 import { residentBytes } from "../process-stats.ts";
 import { progress, type Row } from "../row.ts";
@@ -62,7 +62,7 @@ async function compare(options: Options, baseEntry?: string): Promise<Table> {
   }
   rows.push(["RSS at rest, MiB", ...cells(await restingMib(builds, options.smoke ? 0 : REST_MS))]);
   return {
-    title: `start: threads ${options.threads[0]}`,
+    title: `start: threads ${threadsText(options)}`,
     columns: ["figure", "zerohop", ...(options.base === undefined ? [] : [options.base, "ratio"])],
     rows,
     notes: [],

@@ -79,7 +79,7 @@ export class Balancer implements Placement {
       // The total goes back to 0 at CONFIG RESETSTAT.
       rate: (Math.max(0, now.commands - before.commands) * 1000) / ms,
       loadingBytes: isLoading ? Math.max(files.get("loading_bytes"), files.get("loaded_bytes")) : 0,
-      isReplica: this.parts.isReplica(),
+      readsLog: isLoading || this.parts.isReplica(),
     };
   }
 }

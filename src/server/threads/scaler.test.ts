@@ -47,7 +47,7 @@ class Model {
       isStuck: false,
       clients: Math.ceil(shares[i]! * clients),
     }));
-    const sample = { threads, cpu, rate: this.rate, loadingBytes: 0, isReplica: false, ...more };
+    const sample = { threads, cpu, rate: this.rate, loadingBytes: 0, readsLog: false, ...more };
     this.decision = this.scaler.step(sample);
     for (const { from, share, to } of this.decision.sheds) {
       const moved = shares[from]! * share;
@@ -125,7 +125,7 @@ test("one client needs one thread", () => {
 });
 
 test("stuck threads get a sibling, and a load gets threads by its size", () => {
-  const sample = { cpu: 0, rate: 0, loadingBytes: 0, isReplica: false };
+  const sample = { cpu: 0, rate: 0, loadingBytes: 0, readsLog: false };
   const wanted = (isStuck: boolean, loadingBytes: number): number => {
     const scaler = new Scaler(8);
     const threads = [{ load: 0.5, isStuck, clients: 1 }];
@@ -134,5 +134,18 @@ test("stuck threads get a sibling, and a load gets threads by its size", () => {
   assert.deepEqual(
     [wanted(true, 0), wanted(false, 16 << 20), wanted(false, 17 << 20), wanted(false, 1 << 30)],
     [2, 1, 2, 8],
+  );
+});
+
+test("a log gets more threads for as long as they all have work", () => {
+  const scaler = new Scaler(16);
+  const wanted = (...loads: number[]): number => {
+    const threads = loads.map((load) => ({ load, isStuck: false, clients: 0 }));
+    const sample = { threads, cpu: 1, rate: 1, loadingBytes: 0, readsLog: true };
+    return [1, 2, 3].map(() => scaler.step(sample).wanted).at(-1)!;
+  };
+  assert.deepEqual(
+    [wanted(0.5), wanted(1), wanted(1, 0.4), wanted(1, 0.2, 0.2, 0.2)],
+    [1, 2, 4, 4],
   );
 });

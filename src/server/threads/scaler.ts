@@ -56,8 +56,8 @@ export type Sample = {
   readonly rate: number;
   /** The size of the dataset that is being loaded, or 0. */
   readonly loadingBytes: number;
-  /** All threads can help the first with a primary's stream. */
-  readonly isReplica: boolean;
+  /** The first thread reads a log, from a file or a primary, and all threads can help it. */
+  readonly readsLog: boolean;
 };
 
 export type Decision = {
@@ -222,7 +222,7 @@ export class Scaler implements ScalingPolicy {
   }
 
   /** Threads for other work than the clients' load. */
-  private helpers({ isReplica, loadingBytes, threads }: Sample): number {
+  private helpers({ loadingBytes, readsLog, threads }: Sample): number {
     const count = threads.length;
     // A new connection must find a thread that answers. One that comes sooner asks for it.
     this.stuckFor = threads.every(({ isStuck }) => isStuck) ? this.stuckFor + 1 : 0;
@@ -230,8 +230,8 @@ export class Scaler implements ScalingPolicy {
     const isReplaying = (sample: Sample): boolean =>
       sample.threads.length === count &&
       sample.threads.every(({ load }, thread) => load >= (thread === 0 ? SATURATED : GAP));
-    if (isReplica && this.heldFor(GROW_AFTER, isReplaying)) return 2 * count;
-    return Math.ceil(loadingBytes / LOAD_BYTES_PER_THREAD);
+    const forLog = readsLog && this.heldFor(GROW_AFTER, isReplaying) ? 2 * count : 1;
+    return Math.max(forLog, Math.ceil(loadingBytes / LOAD_BYTES_PER_THREAD));
   }
 
   /** The number of threads without the last ones that have long been idle. */
