@@ -214,6 +214,8 @@ const TABLE = {
     help: "Clients that the thread has taken from another.",
     perThread: true,
   },
+  // Over TLS or HTTP, with or without a session.
+  connections_staying: { kind: "state" },
   connections_current: {
     gauge: "connected_clients",
     help: "Clients connected now.",

@@ -1,6 +1,8 @@
 /** `threads auto` on a machine of 16 processors: threads come with the work, and go after it. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { appendFileSync, cpSync, readdirSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import path from "node:path";
 import { test } from "node:test";
 import { executable } from "../support/build.ts";
@@ -94,7 +96,13 @@ test("a thread that starts beside a stuck one has all its settings", needsOurs()
   const dir = temporaryFolder();
   const aclfile = path.join(dir, "users.acl");
   writeFileSync(aclfile, "user ann on >a ~* +@all\nuser gone on >g +@all\n");
-  const server = await start({ dir, aclfile, "memory-chunk": "4mb", timeout: 100, loglevel: "verbose" });
+  const server = await start({
+    dir,
+    aclfile,
+    "memory-chunk": "4mb",
+    timeout: 100,
+    loglevel: "verbose",
+  });
   const first = await server.connect();
   await first.call("ACL", "DELUSER", "gone");
   await first.call("ACL", "SETUSER", "bob", "on", ">b", "~b*", "+get");
@@ -175,6 +183,30 @@ test("a thread that has no descriptors costs no client anything", needs("prlimit
   await kill(other);
   await limit(1024);
   assert.equal(await say(await server.connect(), "SET", "k", "v"), "+OK");
+  await server.stop();
+});
+
+test("an idle pool that cannot move is spread at once", needsOurs(), async () => {
+  const server = await start({ "http-port": "auto", bind: "127.0.0.1" });
+  const watcher = await server.connect();
+  const port = Number(server.listeners.get("http")!.split(":")[1]);
+  const open = async (): Promise<number> => {
+    const socket = connect(port, "127.0.0.1");
+    socket.write("GET /client/info HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    const [answer] = await once(socket, "data");
+    socket.on("error", () => {}).unref();
+    return Number(/io-thread=(\d+)/.exec(String(answer))![1]);
+  };
+  const inTurn = async (): Promise<number[]> => [
+    await open(),
+    await open(),
+    await open(),
+    await open(),
+  ];
+  assert.deepEqual(new Set(await inTurn()), new Set([0]));
+  await open();
+  await until("a second thread", async () => (await figure(watcher, "threads_running")) > 1);
+  assert.ok((await inTurn()).every((thread) => thread > 0));
   await server.stop();
 });
 

@@ -50,7 +50,9 @@ import { StandbyListener } from "./standby.ts";
 /** How many 1 ms waits for a script a connection makes before the thread counts as stuck. */
 const SCRIPT_WAITS_MAX = 50;
 /** A connection that waits for a new thread looks for it this often. */
-const THREAD_WAIT_MS = 5;
+const THREAD_WAIT_MS = 20;
+/** Connections that cannot move get a thread for so many, since their load may come at any time. */
+const STAYING_PER_THREAD = 4;
 /** Bounds on the connections in a thread's pipe. The minimum fits in `DESCRIPTORS_PER_THREAD`. */
 export const WINDOW_MIN = 4;
 const WINDOW_MAX = 256;
@@ -75,8 +77,8 @@ export type Placement = {
   /** The threads below this number take new connections, unless they are stuck. */
   readonly open: number;
   isStuck(thread: number): boolean;
-  /** Asks for one more thread. False if none will come. */
-  addThread(): boolean;
+  /** Asks for so many threads, which is more than run. False if no more will come. */
+  growTo(threads: number): boolean;
 };
 
 export type AcceptorParts = {
@@ -109,6 +111,8 @@ export class Acceptor {
   readonly window: number;
   /** Connections passed to each thread. */
   private readonly passed: number[];
+  /** Of those in each pipe, the ones over TLS or HTTP. */
+  private readonly stayingInPipe: number[];
   /** Pipes that may have connections in them. */
   private readonly watched: Set<HandlePipe> = new Set();
   /** Connections that came before the threads could take them. */
@@ -134,6 +138,7 @@ export class Acceptor {
     this.connectionsMax = parts.config.maxclients + parts.spareDescriptors - 2 * more * threads;
     this.control = new Int32Array(control);
     this.passed = new Array(threads).fill(0);
+    this.stayingInPipe = new Array(threads).fill(0);
   }
 
   take(bound: Bound[]): void {
@@ -288,14 +293,17 @@ export class Acceptor {
     }
     const { owner } = purpose;
     const isStuck = waits >= SCRIPT_WAITS_MAX;
-    const thread = owner >= 0 ? owner % senders.length : this.choose(isStuck);
+    const { placement } = this.parts;
+    const stays = placement !== null && (purpose.isTls || purpose.isHttp);
+    const thread = owner >= 0 ? owner % senders.length : this.choose(isStuck, stays);
     const run = scriptRunOn(control, thread);
     const isInScript = run !== 0 && (waits === 0 || run === lastRun);
-    const { placement } = this.parts;
-    const isHopeless = isStuck && (isInScript || placement?.isStuck(thread) === true);
-    if ((isInScript && !isStuck) || (isHopeless && placement?.addThread() === true)) {
+    const awaitsThread = isStuck
+      ? (isInScript || placement?.isStuck(thread)) && placement?.growTo(senders.length + 1)
+      : stays && this.makeRoom(thread);
+    if (awaitsThread || (isInScript && !isStuck)) {
       this.delayed++;
-      systemTimers.after(isStuck ? THREAD_WAIT_MS : 1, () => {
+      systemTimers.after(awaitsThread ? THREAD_WAIT_MS : 1, () => {
         this.delayed--;
         this.pass(purpose, handle, run, waits + 1);
       });
@@ -309,7 +317,9 @@ export class Acceptor {
       this.parts.adopt(thread, { passed, owner, descriptor });
       return;
     }
+    if (stays) this.stayingInPipe[thread]!++;
     senders[thread]!.send(passed, owner, handle, (wasRecalled) => {
+      if (stays) this.stayingInPipe[thread]!--;
       if (!wasRecalled) {
         handle.close();
         return;
@@ -336,21 +346,36 @@ export class Acceptor {
   private hasBetterThan(thread: number): boolean {
     const { placement } = this.parts;
     if (placement?.isStuck(thread) !== true) return false;
-    return this.senders.some((_, other) => !placement.isStuck(other)) || placement.addThread();
+    return (
+      this.senders.some((_, other) => !placement.isStuck(other)) ||
+      placement.growTo(this.senders.length + 1)
+    );
   }
 
   /** The thread with the fewest connections among the free and open ones, else the free, else all. */
-  private choose(avoidsScript: boolean): number {
+  private choose(avoidsScript: boolean, stays: boolean): number {
     const { placement } = this.parts;
     const all = this.senders.map((_, thread) => thread);
     const free = all.filter(
       (thread) =>
         !(avoidsScript && scriptRunOn(this.control, thread) !== 0) && !placement?.isStuck(thread),
     );
-    const open = free.filter((thread) => placement === null || thread < placement.open);
+    const open = free.filter((thread) => placement === null || stays || thread < placement.open);
     const choices = [open, free, all].find(({ length }) => length > 0)!;
-    const loads = choices.map((thread) => this.loadOf(thread));
+    const loads = choices.map((thread) => (stays ? this.stayingOn(thread) : this.loadOf(thread)));
     return choices[loads.indexOf(Math.min(...loads))]!;
+  }
+
+  /** True if a connection that cannot move should wait for a new thread, as this one has enough. */
+  private makeRoom(thread: number): boolean {
+    if (this.stayingOn(thread) < STAYING_PER_THREAD) return false;
+    const all = this.senders.reduce((sum, _, each) => sum + this.stayingOn(each), this.delayed + 1);
+    const wanted = Math.ceil(all / STAYING_PER_THREAD);
+    return wanted > this.senders.length && this.parts.placement!.growTo(wanted);
+  }
+
+  private stayingOn(thread: number): number {
+    return this.stats.of(thread, "connections_staying") + this.stayingInPipe[thread]!;
   }
 
   /** Connections of a thread, those on their way to it included. */

@@ -42,9 +42,9 @@ export class Balancer implements Placement {
     return this.loads.isStuck(thread, this.parts.clock.monotonicMs());
   }
 
-  addThread(): boolean {
+  growTo(threads: number): boolean {
     const { workers } = this.parts;
-    workers.growTo(this.loads.running + 1);
+    workers.growTo(threads);
     return workers.mayGrow;
   }
 

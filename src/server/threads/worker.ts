@@ -70,6 +70,7 @@ import { BELL_WORDS, takeBellBack, wakeThread } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
+import { statIndex } from "../../observe/counters.ts";
 import { Topology } from "../../topology/slot-map.ts";
 import type { SessionPipe } from "../session/moves.ts";
 import { Bus, type BusMessage } from "./bus.ts";
@@ -83,6 +84,7 @@ import { type ReaderStart, runStoreReader, startStoreReader } from "./store-read
 import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
 import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker-messages.ts";
 
+const STAYING = statIndex("connections_staying");
 const LEAVE_MS = 5;
 /** More descriptors than this might not fit the pipe, and their handles could close meanwhile. */
 const MOVING_MAX = 64;
@@ -150,8 +152,8 @@ class WorkerThread implements ThreadHost {
   private thread = -1;
   private pacer: Pacer | null = null;
   private pipe: HandlePipe | null = null;
-  /** Timers, and connections that may have no session: the thread cannot retire with any. */
-  private obligations = 0;
+  /** The thread cannot retire while one is pending. */
+  private timers = 0;
 
   constructor(
     start: ThreadStart,
@@ -367,19 +369,20 @@ class WorkerThread implements ThreadHost {
       link.handler = offer(link);
     }
     if (link.handler === null) return;
-    if (kind !== PASS_CONNECTION && !isUnix) link.handler = this.counted(link.handler);
+    if (kind !== PASS_CONNECTION && !isUnix) link.handler = this.counted(server, link.handler);
     link.start();
   }
 
-  /** Counts a connection among the obligations until it closes. */
-  private counted(handler: LinkHandler): LinkHandler {
-    this.obligations++;
+  /** Counts a connection that cannot move, until it closes. It may have no session. */
+  private counted({ context }: ServerThread, handler: LinkHandler): LinkHandler {
+    const stats = context.ownRows().stats[0]!;
+    stats.add(STAYING, 1);
     return {
       onData: (chunk, length) => handler.onData(chunk, length),
       onDrain: () => handler.onDrain(),
       onEnd: () => handler.onEnd(),
       onClose: () => {
-        this.obligations--;
+        stats.add(STAYING, -1);
         handler.onClose();
       },
     };
@@ -439,10 +442,10 @@ class WorkerThread implements ThreadHost {
   after(ms: number, run: () => void): () => void {
     let isPending = true;
     const settle = (): void => {
-      if (isPending) this.obligations--;
+      if (isPending) this.timers--;
       isPending = false;
     };
-    this.obligations++;
+    this.timers++;
     const cancel = systemTimers.after(ms, () => {
       settle();
       run();
@@ -573,7 +576,10 @@ class WorkerThread implements ThreadHost {
   }
 
   private retire(): void {
-    if (this.server?.retire(() => this.obligations > 0) === true) this.exit();
+    const server = this.server!;
+    const isBusy = (): boolean =>
+      this.timers > 0 || server.context.stats.of(this.thread, "connections_staying") > 0;
+    if (server.retire(isBusy)) this.exit();
     this.post({ kind: "staying" });
   }
 
