@@ -3,7 +3,13 @@ import { test } from "node:test";
 import { type Decision, type Sample, Scaler } from "./scaler.ts";
 
 /** `demand` is in cores. Several threads do `efficiency` of one thread's work for the same CPU. */
-type World = { demand: number; cores: number; efficiency?: number; clients?: number };
+type World = {
+  demand: number;
+  cores: number;
+  efficiency?: number;
+  speed?: number;
+  clients?: number;
+};
 
 /** A server whose threads start at once, and whose load moves as it is told. */
 class Model {
@@ -32,7 +38,7 @@ class Model {
   }
 
   private step(
-    { clients = 50, cores, demand, efficiency = 1 }: World,
+    { clients = 50, cores, demand, efficiency = 1, speed = 1 }: World,
     more: Partial<Sample>,
   ): void {
     const { shares } = this;
@@ -41,7 +47,7 @@ class Model {
       cores,
       loads.reduce((a, b) => a + b),
     );
-    this.rate = cpu * (this.inUse > 1 ? efficiency : 1);
+    this.rate = speed * cpu * (this.inUse > 1 ? efficiency : 1);
     const threads = loads.map((load, i) => ({
       load,
       isStuck: false,
@@ -95,8 +101,9 @@ test("threads that only share a core give way to one, until the load changes", (
   assert.equal(model.inUse, 1);
   assert.equal(model.decision.open, 2, "a new client gets the spare thread");
   model.run(1, { demand: 0.1, cores: 2 });
-  model.run(1, { demand: 3, cores: 2 });
-  assert.equal(model.rate, 2);
+  assert.equal(model.run(3, shared), 1, "the same load after a pause needs no new trial");
+  model.run(1, { demand: 3, cores: 2, speed: 0.1 });
+  assert.equal(model.inUse, 2);
 });
 
 test("a second thread that adds a little is kept", () => {

@@ -212,13 +212,14 @@ export class Scaler implements ScalingPolicy {
     return this.hold?.step !== step || this.now - this.heldAt >= this.hold.length;
   }
 
-  /** A trial says nothing about another load. */
+  /** A trial says nothing about another load. After a mere pause, the same one may return. */
   private reviewHold(): void {
     if (this.hold === null) return;
-    const { rate } = this.hold;
+    const { rate, step } = this.hold;
     const isOther = (sample: Sample): boolean =>
       sample.rate > rate * OTHER_LOAD || sample.rate < rate / OTHER_LOAD;
-    if (this.heldFor(WINDOW, isOther)) this.hold = null;
+    const isPause = step === "more" && !this.isSaturated(GROW_AFTER);
+    if (!isPause && this.heldFor(GROW_AFTER, isOther)) this.hold = null;
   }
 
   /** Threads for other work than the clients' load. */
