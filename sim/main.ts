@@ -5,9 +5,11 @@
  *   npm run sim -- --world cluster --seed 7          whole servers: prints every event
  *   npm run sim -- --world journal --seeds 5000      prints the seeds that fail
  *   npm run sim -- --minutes 60 --seed 1000000       shares that CPU time among the election worlds
+ *   npm run sim -- --minutes 5 --worlds a,b          or among these
  *
  * A fault ends the run with exit code 1 and names the seed and the step.
  */
+import { EXCUSES, excusedBy } from "./nodes/excuses.ts";
 import { World } from "./world.ts";
 import { runWorld, WORLDS, WORLDS_WITH_ELECTIONS } from "./worlds/all.ts";
 
@@ -43,11 +45,19 @@ function cpuSeconds(): number {
   return (system + user) / 1e6;
 }
 
+function chosenWorlds(): readonly string[] {
+  const at = process.argv.indexOf("--worlds");
+  const names = at < 0 ? WORLDS_WITH_ELECTIONS : (process.argv[at + 1] ?? "").split(",");
+  if (names.every((name) => name in WORLDS)) return names;
+  throw new Error(`--worlds takes some of ${Object.keys(WORLDS).join(",")}`);
+}
+
 /** Always runs the world that has had the least processor time. */
 async function runElections(): Promise<void> {
   const first = option("seed", Date.now() % 1e9);
   const endSeconds = cpuSeconds() + 60 * option("minutes", 0);
-  const rows = WORLDS_WITH_ELECTIONS.map((world) => ({
+  const excuses = new Map(EXCUSES.map((excuse) => [excuse, { writes: 0, seeds: 0, example: "" }]));
+  const rows = chosenWorlds().map((world) => ({
     world,
     seconds: 0,
     seeds: 0,
@@ -66,6 +76,13 @@ async function runElections(): Promise<void> {
     row.seconds += cpuSeconds() - before;
     row.judged += counts.get("judged writes") ?? 0;
     row.excused += counts.get("excused losses") ?? 0;
+    for (const [excuse, total] of excuses) {
+      const writes = counts.get(excusedBy(excuse)) ?? 0;
+      if (writes === 0) continue;
+      total.writes += writes;
+      total.seeds++;
+      total.example = `${row.world} ${seed}`;
+    }
     // Lets a signal arrive.
     await new Promise(setImmediate);
     if (failure === null) continue;
@@ -76,6 +93,7 @@ async function runElections(): Promise<void> {
   const sum = (name: "seeds" | "failed" | "judged" | "excused"): number =>
     rows.reduce((total, row) => total + row[name], 0);
   console.table(rows.map((row) => ({ ...row, seconds: Math.round(row.seconds) })));
+  console.table(Object.fromEntries(excuses));
   console.log(`${sum("failed")} of ${sum("seeds")} seeds have failed`);
   console.log(`${sum("excused")} of ${sum("judged")} acknowledged writes were lost and excused`);
 }

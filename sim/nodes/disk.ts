@@ -12,8 +12,11 @@ const SECTOR_BYTES = 64;
 const REFUSED = "Too many open files";
 
 export class FaultyDisk extends MemoryDisk {
-  /** "failing": every sync of a file fails. "hung": no background call returns. */
-  state: "sound" | "slow" | "full" | "failing" | "hung" = "sound";
+  /**
+   * "failing": every sync of a file fails. "hung": no background call returns. "refusing": some
+   * opens, links, renames, deletions and syncs of folders fail.
+   */
+  state: "sound" | "slow" | "full" | "failing" | "hung" | "refusing" = "sound";
   /** As set by `ulimit -f`. */
   fileBytesMax: number = Number.POSITIVE_INFINITY;
   /** Files in which a power cut has left a sector of zeros. */
@@ -35,10 +38,19 @@ export class FaultyDisk extends MemoryDisk {
     const refused = { ok: false, isMissing: false, error: REFUSED } as const;
     return {
       ...disk,
-      link: (from, to) => (this.refuses("link", from) ? REFUSED : disk.link(from, to)),
+      link: (from, to) =>
+        this.refuses("link", from) || this.refusesAny() ? REFUSED : disk.link(from, to),
       openOutput: (path, kept) =>
-        this.refuses("open", path) ? refused : disk.openOutput(path, kept),
+        this.refuses("open", path) || this.refusesAny() ? refused : disk.openOutput(path, kept),
+      move: (from, to) => (this.refusesAny() ? REFUSED : disk.move(from, to)),
+      remove: (path) => (this.refusesAny() ? REFUSED : disk.remove(path)),
+      rename: (from, to, done) =>
+        this.refusesAny() ? later(() => done(REFUSED)) : disk.rename(from, to, done),
     };
+  }
+
+  private refusesAny(): boolean {
+    return this.state === "refusing" && this.random.chance(0.3);
   }
 
   delayMs(): number {
@@ -72,7 +84,7 @@ export class FaultyDisk extends MemoryDisk {
   }
 
   protected override syncName(path: string): string | null {
-    if (this.refuses("sync name", path)) return REFUSED;
+    if (this.refuses("sync name", path) || this.refusesAny()) return REFUSED;
     this.settleNames((other) => folderOf(other) === folderOf(path));
     return null;
   }

@@ -1,5 +1,5 @@
 /** What can go wrong with a machine. Each fault begins at once and returns what ends it. */
-import type { Machine } from "../../src/testing/machine/memory-network.ts";
+import type { LinkFault, Machine, MemoryLink } from "../../src/testing/machine/memory-network.ts";
 import { writersOf } from "./checks.ts";
 import type { SimClient } from "./client.ts";
 import type { FaultyDisk } from "./disk.ts";
@@ -93,12 +93,30 @@ export function firewall({ network }: Stage, one: Machine, other: Machine): () =
  * Breaks the replication links and feeds from the other servers to this one, while heartbeats and
  * clients still get through. Returns the function that mends them.
  */
-export function breakStreams({ network }: Stage, server: SimServer): () => void {
-  const isStream = (from: Machine, address: string): boolean =>
-    from === server && address.endsWith(`:${PORT}`);
-  network.resetAfterConnect.add(isStream);
-  for (const link of network.links) if (isStream(link.machine, link.remote)) link.reset();
-  return () => void network.resetAfterConnect.delete(isStream);
+export function breakStreams(
+  { network }: Stage,
+  server: SimServer,
+  effect: LinkFault["effect"] = "reset",
+): () => void {
+  const strikes = ({ machine, remote }: MemoryLink): boolean =>
+    machine === server && remote.endsWith(`:${PORT}`);
+  return network.addFault({ effect, strikes });
+}
+
+/** The reverse: only the cluster bus, or the links of a quorum, between this server and others. */
+function breakHeartbeats(effect: LinkFault["effect"]): Fault {
+  return (server, stage, servers) => {
+    const isMembers = (a: Machine, b: Machine): boolean =>
+      a === server && servers.includes(b as SimServer);
+    const strikes = ({ local, machine, peer, remote }: MemoryLink): boolean =>
+      isMembers(machine, peer.machine) && ![local, remote].some((end) => end.endsWith(`:${PORT}`));
+    const mend = stage.network.addFault({ effect, strikes });
+    stage.unheard.add(isMembers);
+    return () => {
+      stage.unheard.delete(isMembers);
+      mend();
+    };
+  };
 }
 
 /** For servers that elect each other. */
@@ -141,6 +159,22 @@ export const OF_MEMBERS: Faults = {
   },
 };
 
+/** Calls to the outside that fail or do not return, while the others go on. */
+export const OF_CALLS: Faults = {
+  "failing disk": diskIs("failing"),
+  "refusing disk": diskIs("refusing"),
+  "hung disk": diskIs("hung"),
+  "blocked write"(server, { random, time }) {
+    const ms = random.float() * 4000;
+    if (!server.isStalled) server.blockInWrite(400, () => time.run(ms));
+    return nothing;
+  },
+  "broken streams": (server, stage) => breakStreams(stage, server),
+  "silent streams": (server, stage) => breakStreams(stage, server, "silence"),
+  "broken heartbeats": breakHeartbeats("reset"),
+  "silent heartbeats": breakHeartbeats("silence"),
+};
+
 /** One at a time, these lose no acknowledged write at all. */
 export const OF_PROCESSES: Faults = {
   kill: OF_MACHINES["kill"]!,
@@ -164,13 +198,19 @@ export type Weather = {
   beforeFault?(): void;
 };
 
+/** The names of so many faults and, if the stage has them, of as many from `OF_CALLS`. */
+export function drawKinds(stage: Stage, faults: Faults, length: number): string[] {
+  return (stage.hasFaultyCalls ? [faults, OF_CALLS] : [faults]).flatMap((kinds) =>
+    Array.from({ length }, () => stage.random.pick(Object.keys(kinds))),
+  );
+}
+
 /** Draws faults, from a few kinds only so that rare combinations run pure, and ends them all. */
 export function inflict(stage: Stage, servers: readonly SimServer[], weather: Weather): void {
   const { random, time } = stage;
   const { clients = [], victims = servers } = weather;
-  const names = Array.from({ length: 2 + random.below(5) }, () =>
-    random.pick(Object.keys(weather.faults)),
-  );
+  const names = drawKinds(stage, weather.faults, 2 + random.below(5));
+  const faults = { ...weather.faults, ...OF_CALLS };
   const ends = new Map<SimServer, () => void>();
   const end = (server: SimServer): void => {
     if (!ends.has(server)) return;
@@ -187,7 +227,7 @@ export function inflict(stage: Stage, servers: readonly SimServer[], weather: We
       weather.beforeFault?.();
       stage.note(`=== ${server.name}: ${name}`);
       stage.count(name);
-      ends.set(server, weather.faults[name]!(server, stage, servers));
+      ends.set(server, faults[name]!(server, stage, servers));
       const longestMs = isStalled ? STALL_MS : weather.longestMs;
       time.run(random.float() * random.pick([30, longestMs, longestMs]));
       // A script cannot go on in a process that is stopped.

@@ -215,6 +215,7 @@ export class SimServer {
       hasMainThread: true,
       checked: this.machine?.checked ?? true,
       log: (_level, text) => (text === STALL ? this.onStall() : stage.note(`${name}: ${text}`)),
+      elected: (event) => stage.elections.push({ ...event, server: this, atMs: stage.time.nowMs }),
       sleep: (ms) => this.duringSleep(ms),
       ready: (problem) => this.loaded(problem),
       ended: () => {

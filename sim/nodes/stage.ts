@@ -2,19 +2,27 @@
 import { Random } from "../../src/base/random.ts";
 import { type Machine, MemoryNetwork } from "../../src/testing/machine/memory-network.ts";
 import { Scheduler } from "../../src/testing/machine/scheduler.ts";
+import type { ElectionEvent } from "../../src/topology/election-event.ts";
 
 const POLL_MS = 100;
 const GIVE_UP_MS = 120_000;
+
+export type Election = ElectionEvent & { readonly server: Machine; readonly atMs: number };
 
 export class Stage {
   readonly random: Random;
   readonly time: Scheduler = new Scheduler();
   readonly network: MemoryNetwork = new MemoryNetwork(this.time);
   readonly events: string[] = [];
+  readonly elections: Election[] = [];
+  /** The world draws `OF_CALLS` beside its own faults. */
+  hasFaultyCalls = false;
   /** How often each thing has happened, so that a test can tell a run in which nothing did. */
   readonly counts: Map<string, number> = new Map();
   /** Drawn apart from `random`: a seed without slow reads runs the same whatever they draw. */
   readonly hasSlowReads: boolean;
+  /** Pairs whose heartbeats do not get through, although their other links work. */
+  readonly unheard: Set<(from: Machine, to: Machine) => boolean> = new Set();
   private readonly cuts: Set<(from: Machine, to: Machine) => boolean> = new Set();
   private readonly beganMs = this.time.nowMs;
 
@@ -43,9 +51,9 @@ export class Stage {
     return [...this.cuts].some((cut) => cut(from, to));
   }
 
-  /** True if a cut or a firewall is between the two, in either direction. */
+  /** True if the heartbeats between the two are stopped, in either direction. */
   areApart(a: Machine, b: Machine): boolean {
-    const rules = [...this.cuts, this.network.isRefused];
+    const rules = [...this.cuts, ...this.unheard, this.network.isRefused];
     return a !== b && rules.some((rule) => rule(a, b) || rule(b, a));
   }
 

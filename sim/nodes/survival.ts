@@ -1,7 +1,7 @@
 /**
  * The rule for elections: an acknowledged write may vanish only if faults destroyed every copy of
  * it, or kept every copy out of the election for a whole timeout: without a break, and counted from
- * its last heartbeat.
+ * its last heartbeat (`excuses.ts`). A hand-over loses none, and no election loses an old one.
  *
  * It records which servers hold which writes by reading them as a client would, which servers the
  * faults keep apart, and what each new writer began with.
@@ -9,14 +9,18 @@
 import assert from "node:assert/strict";
 import { writersOf } from "./checks.ts";
 import type { Acknowledged, SimClient } from "./client.ts";
+import {
+  EXCUSES,
+  type Excuse,
+  excusedBy,
+  excuseOf,
+  type HolderState,
+  mostDoubtful,
+  POLL_MS,
+} from "./excuses.ts";
 import type { SimServer } from "./server.ts";
-import type { Stage } from "./stage.ts";
+import type { Election, Stage } from "./stage.ts";
 
-const POLL_MS = 25;
-/** Timeouts count from the last heartbeat, which precedes the fault by up to this share of one. */
-const HEARTBEAT_SHARE = 0.3;
-/** A server that returns while the votes are cast, or its links are rebuilt, comes too late. */
-const ELECTION_MS = 2500;
 /** What a killed server has sent may still be under way for this long. */
 const IN_FLIGHT_MS = 50;
 
@@ -24,9 +28,24 @@ export type SurvivalRules = {
   readonly timeoutMs: number;
   /** A cluster does not wait for a process that has provably ended. */
   readonly skipsDead: boolean;
+  /** The longest that a lost write was on a primary which the others heard. */
+  readonly lossMsMax: number;
+  /** In a quorum of three, a write that WAIT has confirmed outlives any one member. */
+  readonly keepsConfirmed: boolean;
   /** The faults are such that nothing excuses a loss. */
   readonly isLossless: boolean;
 };
+
+/** With `cluster-replica-validity-factor 10`, which adds a timeout and the period of pings. */
+export function clusterRules(timeoutMs: number, isLossless = false): SurvivalRules {
+  const lossMsMax = 12 * timeoutMs + 1000;
+  return { timeoutMs, skipsDead: true, lossMsMax, keepsConfirmed: false, isLossless };
+}
+
+export function quorumRules(timeoutMs: number, members: number, isLossless = false): SurvivalRules {
+  const keepsConfirmed = members === 3;
+  return { timeoutMs, skipsDead: false, lossMsMax: 11 * timeoutMs, keepsConfirmed, isLossless };
+}
 
 type Copy = {
   readonly atMs: number;
@@ -39,8 +58,10 @@ type Moment = {
   readonly atMs: number;
   readonly dead: readonly SimServer[];
   readonly starts: ReadonlyMap<SimServer, number>;
-  /** Not running, or unable to write a vote. */
-  readonly absent: readonly SimServer[];
+  /** Not running. */
+  readonly away: readonly SimServer[];
+  /** Unable to write a vote. */
+  readonly broken: readonly SimServer[];
   readonly cut: readonly (readonly [SimServer, SimServer])[];
   /** Those of `cut` in which nothing gets from the first to the second. */
   readonly blocked: readonly (readonly [SimServer, SimServer])[];
@@ -50,8 +71,7 @@ type Takeover = {
   readonly writer: SimServer;
   readonly previous: SimServer | null;
   readonly own: Copy;
-  /** When the votes were counted; see `electionsOf`. */
-  readonly elections: readonly number[];
+  readonly elections: readonly Election[];
   /** What each server held when it was last read before. */
   readonly copies: ReadonlyMap<SimServer, Copy>;
 };
@@ -106,13 +126,7 @@ export class Survival {
         assert(!this.rules.isLossless, `${what}, though processes only ended, one at a time`);
         const takeover = takeovers.find((one) => loses(one, number, write));
         assert(takeover !== undefined, `${what} without a change of the writer`);
-        const holder = this.servers.find((one) =>
-          takeover.elections.every((atMs) =>
-            this.isIgnored(one, { ...takeover, electedMs: atMs }, number, write),
-          ),
-        );
-        const atMs = this.stage.elapsed(takeover.own.atMs);
-        assert(!holder, `${what}: ${takeover.writer.name} won at ${atMs}, ${holder?.name} had it`);
+        this.stage.count(excusedBy(this.judge(takeover, client, number, write)));
         client.kept.delete(number);
         this.stage.count("excused losses");
       }
@@ -129,7 +143,8 @@ export class Survival {
       atMs: stage.time.nowMs,
       dead: servers.filter(({ phase }) => phase === "down"),
       starts: new Map(servers.map((one) => [one, one.starts])),
-      absent: servers.filter(({ disk, phase }) => phase !== "running" || disk.state !== "sound"),
+      away: servers.filter(({ phase }) => phase !== "running"),
+      broken: servers.filter(({ disk, isBlocked }) => isBlocked || !/sound|slow/.test(disk.state)),
       cut,
       blocked: cut.filter(([from, to]) => stage.isCut(from, to)),
     });
@@ -152,42 +167,24 @@ export class Survival {
     if (own === null) return;
     const previous = takeovers.at(-1)?.writer ?? null;
     watched.term = term;
-    const elections = this.electionsOf(writer, takeovers.at(-1)?.own.atMs ?? 0);
+    const elections = this.electionsOf(writer, prefix, takeovers.at(-1)?.own.atMs ?? 0);
     takeovers.push({ writer, previous, own, elections, copies: new Map(copies) });
     if (previous === writer) return;
     if (previous !== null) this.stage.count("new writers");
     this.stage.note(`--- ${writer.name} writes ${prefix}`);
   }
 
-  /**
-   * A crash, or in a quorum a slow read, can keep a winner from writing for seconds. A server that
-   * returns meanwhile is too late for that election. Otherwise the first write, which is now, dates
-   * the election well enough.
-   */
-  private electionsOf(writer: SimServer, sinceMs: number): number[] {
-    const { moments, stage } = this;
-    const { nowMs } = stage.time;
-    const startMs = nowMs - Number(stage.elapsed(nowMs));
-    const timesOf = (text: string): number[] =>
-      stage.events
-        .filter((one) => one.includes(` ${writer.name}: ${text}`))
-        .map((one) => startMs + Number.parseFloat(one));
-    const lastOf = (text: string, untilMs: number): number =>
-      timesOf(text).findLast((atMs) => atMs <= untilMs) ?? 0;
-    const quorumWins = timesOf("Quorum: elected");
-    const wasHeldUp = (wonMs: number): boolean => {
-      const stalledMs = quorumWins.includes(wonMs) ? lastOf("a read stalls", wonMs) : 0;
-      return stalledMs > 0 && stalledMs >= lastOf("the read has ended", wonMs);
-    };
-    const hasCrashedSince = (wonMs: number): boolean =>
-      moments.some(
-        ({ atMs, starts }) => atMs > wonMs - POLL_MS && starts.get(writer)! < writer.starts,
-      );
-    const wins = [...quorumWins, ...timesOf("This node has taken over")].filter(
-      (ms) => ms > sinceMs,
+  /** Those that may have made this server the writer. A quorum may first elect a stand-in. */
+  private electionsOf(writer: SimServer, prefix: string, sinceMs: number): Election[] {
+    const { elections, time } = this.stage;
+    const isCluster = writer.directives["cluster-enabled"] === "yes";
+    const group = elections.some((one) => one.group === prefix) ? prefix : "";
+    const found = elections.filter(
+      (one) => one.atMs > sinceMs && one.group === group && (!isCluster || one.server === writer),
     );
-    if (wins.length === 0) return [nowMs];
-    return wins.map((wonMs) => (hasCrashedSince(wonMs) || wasHeldUp(wonMs) ? wonMs : nowMs));
+    // A primary that gets a slot, or its lease back, needs no election.
+    const none = { group, cause: "restart", tookMs: 0, server: writer, atMs: time.nowMs } as const;
+    return found.length > 0 ? found : [none];
   }
 
   private readAll({ client, copies }: Watched): void {
@@ -224,38 +221,90 @@ export class Survival {
     return { atMs: this.stage.time.nowMs, starts, numbers: new Set(list.map(Number)) };
   }
 
-  /** True if this server had the write and the election could have known. */
-  private isIgnored(
-    holder: SimServer,
-    { copies, electedMs, own, previous, writer }: Takeover & { electedMs: number },
+  /** Throws if nothing excuses the loss. */
+  private judge(
+    takeover: Takeover,
+    { plan, kept }: SimClient,
     number: number,
     write: Acknowledged,
-  ): boolean {
-    const copy = copies.get(holder);
-    const isRead = copy !== undefined && copy.atMs >= write.atMs;
-    const hasIt = copy?.numbers.has(number) || (!isRead && holder === write.server);
-    if (holder === writer || !hasIt) return false;
-    const { skipsDead, timeoutMs } = this.rules;
-    const endMs = write.atMs < electedMs ? electedMs : own.atMs;
-    const moments = this.moments.filter(
-      ({ atMs }) => atMs <= endMs && atMs > endMs - timeoutMs - ELECTION_MS,
+  ): Excuse {
+    const { copies, elections, own, previous, writer } = takeover;
+    const { rules, servers, stage } = this;
+    const what = `write ${number} of ${plan.prefix} on ${write.server.name} is lost: ${writer.name} won at ${stage.elapsed(own.atMs)}`;
+    const holders = servers.filter((one) => {
+      const copy = copies.get(one);
+      const isRead = copy !== undefined && copy.atMs >= write.atMs;
+      return copy?.numbers.has(number) || (!isRead && one === write.server);
+    });
+    const since = this.moments.filter(
+      ({ atMs }) => atMs >= write.sentMs - POLL_MS && atMs <= own.atMs,
     );
+    const restarted = servers.filter((one) =>
+      since.some((at) => at.dead.includes(one) || at.starts.get(one) !== since[0]!.starts.get(one)),
+    );
+    const isHandOver =
+      elections.every(({ cause }) => cause === "hand-over") && previous === write.server;
+    assert(!isHandOver || restarted.length > 0, `${what}, by a hand-over`);
+    const witnesses = new Set([...holders, ...restarted]).size;
+    const isConfirmed = rules.keepsConfirmed && kept.has(number);
+    assert(!isConfirmed || witnesses > 1, `${what}, though WAIT has confirmed it`);
+    if (holders.includes(write.server)) this.assertBounded(what, write, since, restarted);
+    return mostDoubtful(
+      holders.map((holder) => {
+        if (holder === writer) return "dropped by the winner";
+        const excuses = elections.flatMap((one) => this.excuse(holder, takeover, one, write) ?? []);
+        return (
+          EXCUSES.find((one) => excuses.includes(one)) ??
+          assert.fail(`${what}, ${holder.name} had it`)
+        );
+      }),
+    );
+  }
+
+  /** The others must not give up a write that they have long known themselves to lack. */
+  private assertBounded(
+    what: string,
+    { server }: Acknowledged,
+    since: readonly Moment[],
+    restarted: readonly SimServer[],
+  ): void {
+    if (restarted.some((one) => one !== server)) return;
+    const end = since.findIndex(({ away, cut }) => away.length > 0 || cut.length > 0);
+    const knownMs = POLL_MS * (end < 0 ? since.length : end);
+    assert(knownMs <= this.rules.lossMsMax, `${what}, ${knownMs} ms behind its primary`);
+  }
+
+  private excuse(
+    holder: SimServer,
+    { own, previous }: Takeover,
+    { atMs, server: winner, tookMs }: Election,
+    write: Acknowledged,
+  ): Excuse | null {
+    const { moments, rules } = this;
     const underWay = write.server === previous ? this.whileUnderWay(write, holder) : [];
     // A process that lives through a single poll has had no time for a heartbeat.
     const isBetweenDeaths = (i: number): boolean =>
       [i - 1, i + 1].every((at) => moments[at]?.dead.includes(holder));
-    const isKeptOut = ({ absent, atMs, cut, dead }: Moment, i: number): boolean =>
-      absent.includes(holder) ||
-      isBetweenDeaths(i) ||
-      underWay.includes(atMs) ||
-      cut.some(([a, b]) => a === holder && (b === writer || (b !== previous && !dead.includes(b))));
-    if (longestRun(moments.map(isKeptOut)) * POLL_MS >= timeoutMs * (1 - HEARTBEAT_SHARE))
-      return false;
-    if (!skipsDead || !moments.some(({ dead }) => dead.includes(holder))) return true;
+    const history = moments.map(({ atMs: polledMs, away, broken, cut, dead }, i): HolderState => {
+      const others = cut.filter(([one]) => one === holder).map(([, other]) => other);
+      const isApart = others.some((one) => one === winner) || underWay.includes(polledMs);
+      return {
+        atMs: polledMs,
+        isDead: dead.includes(holder),
+        isAway: away.includes(holder) || isBetweenDeaths(i) || isApart,
+        isDiskBroken: broken.includes(holder),
+        isCutFromOthers: others.some((one) => one !== previous && !dead.includes(one)),
+      };
+    });
     // A dead primary must have passed on all but its last moment.
-    const hasDied = ({ atMs, dead }: Moment): boolean =>
-      dead.includes(holder) && atMs >= write.sentMs && atMs < write.atMs + IN_FLIGHT_MS + POLL_MS;
-    return holder === write.server && !moments.some(hasDied);
+    const hasJustDied = history.some(
+      (one) =>
+        one.isDead && one.atMs >= write.sentMs && one.atMs < write.atMs + IN_FLIGHT_MS + POLL_MS,
+    );
+    const skipsDead = rules.skipsDead && (holder !== write.server || hasJustDied);
+    // A write that came after the votes was lost when the winner began to write.
+    const [askedMs, wonMs] = write.atMs < atMs ? [atMs - tookMs, atMs] : [own.atMs, own.atMs];
+    return excuseOf(history, { askedMs, wonMs, timeoutMs: rules.timeoutMs, skipsDead });
   }
 
   /** The moments of the cut behind which a write was made, and waited on its way to `holder`. */
@@ -275,14 +324,4 @@ export class Survival {
 function loses({ own, writer }: Takeover, number: number, write: Acknowledged): boolean {
   const sinceMs = writer === write.server ? write.atMs : write.sentMs;
   return own.atMs > sinceMs && !own.numbers.has(number);
-}
-
-/** The most polls in a row that were true. */
-function longestRun(polls: readonly boolean[]): number {
-  let [longest, run] = [0, 0];
-  for (const isTrue of polls) {
-    run = isTrue ? run + 1 : 0;
-    longest = Math.max(longest, run);
-  }
-  return longest;
 }

@@ -7,6 +7,7 @@ import { failoversWorld } from "./failovers.ts";
 import { journalWorld } from "./journal.ts";
 import { lostMemberWorld } from "./lost-member.ts";
 import { operatorWorld } from "./operator.ts";
+import { outageStormWorld, outagesWorld } from "./outages.ts";
 import { quorumWorld, scopesWorld } from "./quorum.ts";
 import { replicationWorld } from "./replication.ts";
 import { OF_RESTARTS } from "./restarts.ts";
@@ -24,6 +25,8 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<vo
   "quorum-storm": quorumStormWorld,
   "cluster-restarts": (stage) => clusterStormWorld(stage, OF_RESTARTS),
   "quorum-restarts": (stage) => quorumStormWorld(stage, OF_RESTARTS),
+  outages: outagesWorld,
+  "outage-storm": outageStormWorld,
   "sync-replication": (stage) => syncReplicationWorld(stage, { isOn: true }),
   "sync-cluster": (stage) => clusterWorld(stage, { isOn: true }),
   "sync-quorum": (stage) => quorumWorld(stage, { isOn: true }),

@@ -22,7 +22,7 @@ import { PORT, SimServer } from "../nodes/server.ts";
 import { threadsFor } from "../nodes/slow-reads.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { StrictSurvival, type SyncMode, sparing } from "../nodes/strict-survival.ts";
-import { Survival } from "../nodes/survival.ts";
+import { clusterRules, Survival } from "../nodes/survival.ts";
 import { writeEverywhere } from "../nodes/table-writer.ts";
 
 /** One in the slots of each primary. */
@@ -98,7 +98,7 @@ export function clusterWorld(stage: Stage, sync?: SyncMode): void {
   const isCalm = isLossless || random.chance(0.15);
   const survival = sync
     ? new StrictSurvival(stage, clients)
-    : new Survival(stage, clients, { timeoutMs: TIMEOUT_MS, skipsDead: true, isLossless });
+    : new Survival(stage, clients, clusterRules(TIMEOUT_MS, isLossless));
   const stopWriting = random.chance(0.3) ? writeEverywhere(stage, servers, PREFIXES) : nothing;
   // Faults that meet in one shard are the ones that leave stale copies at an election.
   const shard = servers.filter((_, index) => index % 3 === 0);

@@ -12,6 +12,9 @@ import type { Stage } from "../nodes/stage.ts";
 /** A second, the tick that notices its end, and the sync itself. */
 const EVERYSEC_LOSS_MS = 1120;
 
+/** A reply that a killed process has sent arrives within this time. */
+const REPLY_MS = 50;
+
 export function journalWorld(stage: Stage): void {
   const { random, time } = stage;
   const isAlways = random.chance(0.6);
@@ -38,7 +41,7 @@ export function journalWorld(stage: Stage): void {
     time.run(random.float() * (isAlways ? 300 : 1600));
     const soundUntilMs = time.nowMs;
     if (random.chance(0.6)) {
-      server.disk.state = random.pick(["slow", "full", "failing", "hung"] as const);
+      server.disk.state = random.pick(["slow", "full", "failing", "hung", "refusing"] as const);
       stage.note(`=== the disk is ${server.disk.state}`);
       stage.count(`${server.disk.state} disk`);
       time.run(random.float() * 600);
@@ -46,6 +49,7 @@ export function journalWorld(stage: Stage): void {
       // The next process finds pages in the kernel's cache that the disk lacks.
       if (random.chance(0.2)) {
         server.kill();
+        time.run(REPLY_MS);
         server.start();
       }
       if (random.chance(0.5)) {

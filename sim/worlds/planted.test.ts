@@ -6,6 +6,7 @@ import { Command } from "../../src/commands/command.ts";
 import { KEY_RO } from "../../src/commands/key-specs.ts";
 import { AppendFile } from "../../src/journal/aof/append-file.ts";
 import { LogFiles } from "../../src/journal/aof/log-files.ts";
+import { DiskWatch } from "../../src/journal/disk-watch.ts";
 import { Journal } from "../../src/journal/log/journal.ts";
 import { JournalWriter } from "../../src/journal/log/journal-writer.ts";
 import { LeaseCheck } from "../../src/journal/log/lease-check.ts";
@@ -13,6 +14,7 @@ import { RingWriter } from "../../src/journal/log/ring.ts";
 import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/kept-values.ts";
 import { ReplicationStatus } from "../../src/observe/replication-status.ts";
 import { ElectionGroup } from "../../src/quorum/election-group.ts";
+import { PrimaryTrail } from "../../src/quorum/primary-trail.ts";
 import { Primary } from "../../src/replication/primary.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
@@ -51,7 +53,17 @@ test("planted: a reply that does not wait for the file", async (t) => {
 
 test("planted: a failed sync that is tried again", async (t) => {
   plant(t, AppendFile.prototype, "failSync", AppendFile.prototype.repair);
-  await assertFound(t, "journal", 9, /is lost/);
+  await assertFound(t, "journal", 15, /is lost/);
+});
+
+test("planted: a primary that keeps its role with a hung disk", async (t) => {
+  plant(t, DiskWatch.prototype, "tick", () => {});
+  await assertFound(t, "outages", 5, /no write while/);
+});
+
+test("planted: an election that gives up any amount", async (t) => {
+  plant(t, PrimaryTrail.prototype, "isBelowFloor", () => false);
+  await assertFound(t, "outages", 56, /behind its primary/);
 });
 
 test("planted: an expiry that is logged in front of its transaction", async (t) => {

@@ -18,7 +18,7 @@ import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { threadsFor } from "../nodes/slow-reads.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { StrictSurvival, type SyncMode, sparing } from "../nodes/strict-survival.ts";
-import { Survival } from "../nodes/survival.ts";
+import { quorumRules, Survival } from "../nodes/survival.ts";
 import { writeEverywhere } from "../nodes/table-writer.ts";
 
 const NUMBERS = [1, 2, 3];
@@ -114,7 +114,7 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: S
   const isCalm = isLossless || random.chance(0.15);
   const survival = sync
     ? new StrictSurvival(stage, clients)
-    : new Survival(stage, clients, { timeoutMs: TIMEOUT_MS, skipsDead: false, isLossless });
+    : new Survival(stage, clients, quorumRules(TIMEOUT_MS, numbers.length, isLossless));
   const stopWriting =
     isCalm || random.chance(0.5) ? nothing : writeEverywhere(stage, servers, prefixes);
   stage.time.run(1000);

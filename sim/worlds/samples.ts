@@ -1,4 +1,8 @@
 /** Which seeds of each world the tests run, and what they expect of them. */
+import type { Excuse } from "../nodes/excuses.ts";
+
+/** By reason, the share of seeds that may need an excuse. A reason that is missing has none. */
+export type ExcuseRates = Readonly<Partial<Record<Excuse, number>>>;
 
 export type Sample = {
   /** Seeds 1 to this are a fixed sample, which `least` and `excusedMax` describe. */
@@ -11,7 +15,22 @@ export type Sample = {
   readonly least: Readonly<Record<string, number>>;
   /** The share of acknowledged writes whose loss `Survival` may excuse; none by default. */
   readonly excusedMax?: number;
+  readonly excuses?: ExcuseRates;
 };
+
+/** The fixed seeds need none of these, and fresh ones seldom do. */
+const RARE = 0.001;
+const CALM: ExcuseRates = {
+  "no copy left": 0.05,
+  "holder away": 0.1,
+  "holder crashed": 0.01,
+  "holder's disk": RARE,
+  "holder cut from others": RARE,
+  "holder just back": RARE,
+  "dropped by the winner": RARE,
+};
+/** Storms kill several copies at a time, also on servers without files. */
+const STORMY: ExcuseRates = { ...CALM, "no copy left": 0.35, "holder away": 0.15 };
 
 export const SAMPLES: Readonly<Record<string, Sample>> = {
   journal: {
@@ -37,6 +56,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     regressions: [9443007, 108000025],
     least: { writes: 80, "new writers": 0.2, "slow reads": 1 },
     excusedMax: 0.02,
+    excuses: CALM,
   },
   quorum: {
     fixed: 10,
@@ -44,6 +64,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     regressions: [400038],
     least: { writes: 20, "new writers": 0.2, "slow reads": 0.5 },
     excusedMax: 0.02,
+    excuses: CALM,
   },
   scopes: {
     fixed: 5,
@@ -51,6 +72,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     regressions: [8622005, 18000002, 4263662888],
     least: { writes: 60, "new writers": 0.2, "slow reads": 0.5 },
     excusedMax: 0.03,
+    excuses: CALM,
   },
   "cluster-storm": {
     fixed: 12,
@@ -58,6 +80,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     regressions: [5020, 38000210],
     least: { writes: 20, "new writers": 0.3 },
     excusedMax: 0.2,
+    excuses: STORMY,
   },
   "quorum-storm": {
     fixed: 8,
@@ -65,6 +88,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     regressions: [168000159, 10394],
     least: { writes: 10, "new writers": 0.3 },
     excusedMax: 0.05,
+    excuses: STORMY,
   },
   "cluster-restarts": {
     fixed: 7,
@@ -72,6 +96,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     regressions: [118000105],
     least: { writes: 20, sleep: 0.5 },
     excusedMax: 0.3,
+    excuses: STORMY,
   },
   "quorum-restarts": {
     fixed: 6,
@@ -79,6 +104,21 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     regressions: [48000304],
     least: { writes: 10, "busy start": 0.5 },
     excusedMax: 0.3,
+    excuses: STORMY,
+  },
+  outages: {
+    fixed: 10,
+    fresh: 8,
+    least: { writes: 30, recoveries: 1, "new writers": 0.5 },
+    excusedMax: 0.03,
+    excuses: { "holder away": 0.2, "holder crashed": 0.05 },
+  },
+  "outage-storm": {
+    fixed: 12,
+    fresh: 10,
+    least: { writes: 20, "hung disk": 0.1, "failing disk": 0.1, "broken streams": 0.1 },
+    excusedMax: 0.1,
+    excuses: { ...STORMY, "holder's disk": 0.02 },
   },
   "sync-slow-bases": { fixed: 2, fresh: 10, least: { writes: 10, reads: 10 } },
   "sync-operator": {

@@ -1,9 +1,19 @@
 /** Runs many seeds of a world, for a test. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
+import { EXCUSES, excusedBy } from "../nodes/excuses.ts";
 import { runWorld } from "./all.ts";
+import { SAMPLES } from "./samples.ts";
 
-export type Totals = { readonly excusedShare: number; count(what: string): number };
+export type Totals = {
+  readonly excusedShare: number;
+  count(what: string): number;
+  /** The number of seeds in which it has happened. */
+  seedsWith(what: string): number;
+};
+
+/** A sample of fresh seeds exceeds a bound that holds for all of them at most this often. */
+const BY_CHANCE = 1e-4;
 
 export function seedsFrom(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => first + i);
@@ -17,18 +27,44 @@ export async function runSeeds(
 ): Promise<Totals> {
   const sums = new Map<string, number>();
   const count = (what: string): number => sums.get(what) ?? 0;
+  const hits = new Map<string, number>();
+  const seedsWith = (what: string): number => hits.get(what) ?? 0;
   for (const seed of seeds) {
     const { counts, events, failure } = await runWorld(world, seed);
     if (failure !== null) {
       const command = `npm run sim -- --world ${world} --seed ${seed}`;
       assert.fail([command, ...events.slice(-50), failure.stack].join("\n"));
     }
-    for (const [what, more] of counts) sums.set(what, count(what) + more);
+    for (const [what, more] of counts) {
+      sums.set(what, count(what) + more);
+      hits.set(what, seedsWith(what) + 1);
+    }
   }
   const [excused, judged] = [count("excused losses"), count("judged writes")];
   const range = `${world}: ${seeds.length} seeds from ${seeds[0]}`;
   t.diagnostic(judged === 0 ? range : `${range}; ${excused} of ${judged} writes lost and excused`);
-  return { count, excusedShare: judged === 0 ? 0 : excused / judged };
+  for (const key of EXCUSES.map(excusedBy).filter(seedsWith))
+    t.diagnostic(`${key}: ${count(key)} writes in ${seedsWith(key)} seeds`);
+  return { count, seedsWith, excusedShare: judged === 0 ? 0 : excused / judged };
+}
+
+/** Fails if more of so many seeds have needed an excuse than its rate explains. */
+export function assertFewExcuses(world: string, seeds: number, { seedsWith }: Totals): void {
+  for (const excuse of EXCUSES) {
+    const found = seedsWith(excusedBy(excuse));
+    const most = binomialBound(seeds, SAMPLES[world]!.excuses?.[excuse] ?? 0);
+    assert.ok(found <= most, `${found} of ${seeds} seeds need the excuse "${excuse}"`);
+  }
+}
+
+function binomialBound(trials: number, rate: number): number {
+  let chance = (1 - rate) ** trials;
+  let most = 0;
+  for (let beyond = 1 - chance; beyond > BY_CHANCE && most < trials; beyond -= chance) {
+    chance *= ((trials - most) / (most + 1)) * (rate / (1 - rate));
+    most++;
+  }
+  return most;
 }
 
 const SEARCHED_SEEDS = 200;

@@ -4,10 +4,18 @@
  */
 import { checkHeaps, difference, unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
-import { type Faults, nothing, OF_MACHINES, OF_MEMBERS, OF_NETWORKS } from "../nodes/faults.ts";
+import {
+  drawKinds,
+  type Faults,
+  nothing,
+  OF_CALLS,
+  OF_MACHINES,
+  OF_MEMBERS,
+  OF_NETWORKS,
+} from "../nodes/faults.ts";
 import { type Directives, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
-import { Survival } from "../nodes/survival.ts";
+import { clusterRules, quorumRules, Survival, type SurvivalRules } from "../nodes/survival.ts";
 import { discord, found } from "./cluster.ts";
 import { peersOf, DIRECTIVES as QUORUM } from "./quorum.ts";
 
@@ -23,7 +31,7 @@ const FILES: readonly Directives[] = [
 ];
 /** The default. It bounds the wait for a busy or loading copy, which `Survival` does not excuse. */
 const PATIENT: Directives = { "repl-timeout": 60 };
-const FAULTS: Faults = {
+export const FAULTS: Faults = {
   ...OF_MACHINES,
   ...OF_NETWORKS,
   ...OF_MEMBERS,
@@ -43,8 +51,7 @@ type Storm = {
   /** Those that hold the dataset. */
   readonly victims: readonly SimServer[];
   readonly faults: Faults;
-  readonly timeoutMs: number;
-  readonly skipsDead: boolean;
+  readonly rules: SurvivalRules;
   /** Null once the servers are at rest. */
   unrest(): string | null;
 };
@@ -74,8 +81,7 @@ export function clusterStormWorld(stage: Stage, faults: Faults = FAULTS): void {
     servers,
     victims: [servers[0]!, ...servers.slice(3)],
     faults: { ...faults, failover },
-    timeoutMs,
-    skipsDead: true,
+    rules: { ...clusterRules(timeoutMs), lossMsMax: Number.POSITIVE_INFINITY },
     unrest: () => unlinked(servers) ?? unequalReplica(servers) ?? discord(servers),
   });
 }
@@ -96,8 +102,7 @@ export function quorumStormWorld(stage: Stage, faults: Faults = FAULTS): void {
     servers,
     victims: servers,
     faults,
-    timeoutMs: Number(QUORUM["quorum-down-after-ms"]),
-    skipsDead: false,
+    rules: quorumRules(Number(QUORUM["quorum-down-after-ms"]), numbers.length),
     unrest: () =>
       unlinked(servers) ??
       others.map((other) => difference(first!, other)).find((one) => one !== null) ??
@@ -107,12 +112,13 @@ export function quorumStormWorld(stage: Stage, faults: Faults = FAULTS): void {
 
 function run(stage: Stage, storm: Storm): void {
   const { random } = stage;
-  const { faults, servers, skipsDead, timeoutMs, unrest, victims } = storm;
+  const { rules, servers, unrest, victims } = storm;
+  const faults = { ...storm.faults, ...OF_CALLS };
   stage.until(unrest);
   const plan = { servers: victims, prefix: PREFIX, db: 0, replicas: 1, pauseMs: 150 };
   const client = new SimClient(stage, plan);
-  const survival = new Survival(stage, [client], { timeoutMs, skipsDead, isLossless: false });
-  const names = Array.from({ length: 2 + random.below(4) }, () => random.pick(Object.keys(faults)));
+  const survival = new Survival(stage, [client], rules);
+  const names = drawKinds(stage, storm.faults, 2 + random.below(4));
   const ends = new Map<SimServer, () => void>();
   const end = (server: SimServer): void => {
     if (!ends.has(server)) return;
@@ -121,7 +127,7 @@ function run(stage: Stage, storm: Storm): void {
     ends.delete(server);
   };
   for (let round = 0; round < ROUNDS; round++) {
-    awaitSteps(stage, timeoutMs);
+    awaitSteps(stage, rules.timeoutMs);
     const [writer] = random.chance(0.4) ? writersOf(victims, PREFIX) : [];
     const server = writer ?? random.pick(victims);
     if (ends.has(server)) end(server);

@@ -26,6 +26,7 @@ import {
 } from "../server/threads/cluster-rpc.ts";
 import { clientPort } from "../topology/cluster-map.ts";
 import { CommitLease } from "../topology/commit-lease.ts";
+import type { ElectionEvent } from "../topology/election-event.ts";
 import { type LeaseEnd, NO_LEASE, SERVING_LEASE, storeLease } from "../topology/lease.ts";
 import type { Service } from "../topology/service.ts";
 import { answerTo } from "./answers.ts";
@@ -58,6 +59,7 @@ export type MemberParts = MigrationParts & {
   readonly random: RandomSource;
   soon(run: () => void): void;
   newId(): string;
+  elected?(event: ElectionEvent): void;
   log(level: string, text: string): void;
 };
 
@@ -259,6 +261,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.parts.threads.ask(IS_ENDING, null, (isEnding) => {
       if (!isEnding) takeOver(this.state, primary);
     });
+  }
+
+  elected(event: ElectionEvent): void {
+    this.parts.elected?.(event);
   }
 
   newId(): string {

@@ -22,6 +22,7 @@ import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";
 import { ThreadGroup } from "../server/threads/thread-group.ts";
 import type { HttpAcceptor } from "../server/threads/thread-parts.ts";
+import type { ElectionEvent } from "../topology/election-event.ts";
 import type { TopologyNode } from "../topology/slot-map.ts";
 import type { Bootstrapped } from "./bootstrap.ts";
 import { bootstrap } from "./bootstrap.ts";
@@ -44,6 +45,7 @@ export type NodeOptions = {
     readonly owners: readonly TopologyNode[] | null;
   };
   log(level: string, text: string): void;
+  elected?(event: ElectionEvent): void;
   /** Times calls. Without it they take no time, as the simulator needs. */
   stopwatchMs?(): number;
   /** DEBUG SLEEP. */
@@ -82,7 +84,11 @@ export class InlineNode {
     const random = new Random(newHistoryId(world.random));
     const node = this.bootstrap(random);
     this.shared = node.shared;
-    const plan = planMember(config, world, log);
+    const plan = planMember(
+      config,
+      { ...world, elected: (event) => options.elected?.(event) },
+      log,
+    );
     if (typeof plan === "string") throw new Error(plan);
     this.endpoint = this.bind(plan, (link) => coordinator.accept(link));
     config.apply([{ name: "port", text: String(this.endpoint.port), shownOnly: true }]);

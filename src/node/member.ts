@@ -19,10 +19,12 @@ import { newHistoryId } from "../replication/history.ts";
 import { CLUSTER, HAND_OVER, QUORUM, SPREAD } from "../server/threads/cluster-rpc.ts";
 import type { MemberPlan } from "../server/threads/coordinator.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";
+import type { ElectionEvent } from "../topology/election-event.ts";
 import { handOverBeforeShutdown, stepAsideWhenStalled } from "./hand-over.ts";
 import { ServiceWatch } from "./service-watch.ts";
 
 type Log = (level: string, text: string) => void;
+type MemberWorld = World & { elected?(event: ElectionEvent): void };
 
 /** Null for a server on its own. */
 export function busOf(config: Config): BusPort | null {
@@ -33,11 +35,11 @@ export function busOf(config: Config): BusPort | null {
 /** Reads the member's files. Returns null for a server on its own, or why it must not start. */
 export function planMember(
   config: Config,
-  world: World,
+  world: MemberWorld,
   log: Log,
   isEmbedded = false,
 ): MemberPlan | string | null {
-  const under = (directive: TlsSwitch): World => ({
+  const under = (directive: TlsSwitch): MemberWorld => ({
     ...world,
     network: secured(world.network, config, directive, log),
   });
@@ -54,7 +56,7 @@ export function watchAlone(config: Config, world: World, shared: SharedState, lo
 
 function planQuorum(
   config: Config,
-  world: World,
+  world: MemberWorld,
   log: Log,
   isEmbedded: boolean,
 ): MemberPlan | string {
@@ -97,7 +99,7 @@ function hasData(config: Config, { disk }: World): boolean {
   return hasFile || disk.list(pathOf("appenddirname")).length > 0;
 }
 
-function planCluster(config: Config, world: World, log: Log): MemberPlan | string {
+function planCluster(config: Config, world: MemberWorld, log: Log): MemberPlan | string {
   const name = config.text("cluster-config-file");
   const read = readNodesFile(world.disk, config.host.resolvePath(config.dir, name));
   if (!read.ok && !read.isMissing) return `cluster-config-file ${name}: ${read.error}`;

@@ -12,6 +12,7 @@ import { OUTSIDE, type Parts } from "../replication/groups/earlier-scopes.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/groups/group-data.ts";
 import { NOTHING, type Rank } from "../replication/rank.ts";
 import type { CommitLease } from "../topology/commit-lease.ts";
+import type { ElectionEvent } from "../topology/election-event.ts";
 import type { GroupRow } from "../topology/group-map.ts";
 import { type LeaseEnd, storeLease } from "../topology/lease.ts";
 import type { Service } from "../topology/service.ts";
@@ -69,6 +70,7 @@ export type GroupParts = {
   /** Tells every thread of the group's row at once, if it has changed. */
   show(): void;
   log(text: string): void;
+  elected(event: ElectionEvent): void;
 };
 
 /** The longest that a group stays closed while it waits for its first follower. */
@@ -449,6 +451,11 @@ export class ElectionGroup implements ElectionHost {
     // must outrank any member elected in between.
     if (this.stage !== "closed" && !this.parts.settings.syncReplicas) return;
     const promotion = ++this.promotions;
+    this.parts.elected({
+      group: this.parts.listed.prefix,
+      cause: isHandOver ? "hand-over" : "failure",
+      tookMs: this.election.lastElectionMs,
+    });
     this.advance("promoting");
     this.hasOwned = true;
     this.wasElectedToStandIn = !this.isCandidate();

@@ -14,6 +14,7 @@ import { NOTHING, wireOffset } from "../replication/rank.ts";
 import { WritePauses } from "../replication/write-pauses.ts";
 import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
 import { CommitLease } from "../topology/commit-lease.ts";
+import type { ElectionEvent } from "../topology/election-event.ts";
 import { type ElectionStatus, PRIMARY_GROUP } from "../topology/group-map.ts";
 import { LEASE_DOUBLES } from "../topology/lease.ts";
 import type { Service } from "../topology/service.ts";
@@ -49,6 +50,7 @@ export type QuorumParts = {
   readonly clock: Clock;
   readonly random: RandomSource;
   newId(): string;
+  elected?(event: ElectionEvent): void;
   log(level: string, text: string): void;
 };
 
@@ -270,6 +272,7 @@ export class QuorumMember {
         ? null
         : (limitMs) => this.pauses.add(clock.monotonicMs() + limitMs),
       show: () => this.show(group),
+      elected: (event) => this.parts.elected?.(event),
       log: (text) => log("notice", `${name}: ${text}`),
     });
   }

@@ -188,6 +188,8 @@ export class Election {
     else if (nowMs > this.#staleMs) this.#askAgain();
     else {
       host.log("notice", `This node has won the election of epoch ${this.#epoch}`);
+      const cause = this.#cause === "operator" ? "hand-over" : "failure";
+      host.elected?.({ group: "", cause, tookMs: nowMs - (this.#staleMs - this.#freshMs) });
       this.obstacle = "none";
       this.#startMs = Number.NEGATIVE_INFINITY;
       this.#role.takeOver(this.#epoch);

@@ -1,6 +1,7 @@
 /** The interface between the cluster rules and the process that hosts them. */
 import type { Clock, RandomSource } from "../../env/env.ts";
 import type { Recovered } from "../../replication/generation.ts";
+import type { ElectionEvent } from "../../topology/election-event.ts";
 import type { Service } from "../../topology/service.ts";
 import type { SyncHost } from "../sync/host.ts";
 import type { ClusterNode } from "./node.ts";
@@ -58,6 +59,8 @@ export type ClusterHost = {
   /** 40 random hexadecimal digits that no other node ever gets. */
   newId(): string;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;
+
+  elected?(event: ElectionEvent): void;
 
   /** "unranked": the files have keys but record no offset. */
   dataState(): "loading" | "unranked" | "ready";

@@ -154,6 +154,7 @@ export class Recovery {
     const { host, myself, shardPeers } = this.#view;
     this.#view.recovery = "done";
     this.#view.recoveryAwaits = [];
+    if (myself.isVoter) host.elected?.({ group: "", cause: "restart", tookMs: 0 });
     if (myself.isReplica) host.recovered("replica");
     else host.recovered(shardPeers.length === 0 ? "alone" : generation);
   }

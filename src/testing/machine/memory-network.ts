@@ -16,6 +16,13 @@ const FIRST_PORT = 32_768;
 /** Cuts go by the identity of these objects, so machines may share an address. */
 export type Machine = { readonly host: string };
 
+/** A fault of some connections only. They still open, as when a login fails or gets no answer. */
+export type LinkFault = {
+  readonly effect: "reset" | "silence";
+  /** It is asked about both ends of a connection. */
+  strikes(link: MemoryLink): boolean;
+};
+
 type Port = { readonly machine: Machine; accepted: ((link: Link) => LinkHandler | null) | null };
 type Segment = Uint8Array | "fin" | "reset";
 
@@ -30,12 +37,11 @@ export class MemoryNetwork {
   readBytes: (waiting: number) => number = (waiting) => waiting;
   /** A firewall that rejects new connections, as a port does on which nobody listens. */
   isRefused: (from: Machine, to: Machine) => boolean = () => false;
-  /** Connections that open and then break at once, as when a login is refused. */
-  readonly resetAfterConnect: Set<(from: Machine, address: string) => boolean> = new Set();
   private isCut: (from: Machine, to: Machine) => boolean = () => false;
   /** Every endpoint that was ever listened on. */
   private readonly ports: Map<string, Port> = new Map();
   private readonly stalled: Set<() => void> = new Set();
+  private readonly faults: Set<LinkFault> = new Set();
   private lastPort = 0;
 
   constructor(scheduler: Scheduler) {
@@ -49,10 +55,27 @@ export class MemoryNetwork {
     this.stalled.clear();
   }
 
+  /** Returns the function that ends the fault. */
+  addFault(fault: LinkFault): () => void {
+    this.faults.add(fault);
+    for (const link of this.links) if (this.suffers(link, "reset")) link.reset();
+    return () => {
+      this.faults.delete(fault);
+      this.cut(this.isCut);
+    };
+  }
+
+  private suffers(link: MemoryLink | undefined, effect: LinkFault["effect"]): boolean {
+    if (link === undefined || this.faults.size === 0) return false;
+    return [...this.faults].some(
+      (fault) => fault.effect === effect && (fault.strikes(link) || fault.strikes(link.peer)),
+    );
+  }
+
   /** Calls `arrived` when a packet has made its way. */
-  carry(from: Machine, to: Machine, arrived: () => void): void {
+  carry(from: Machine, to: Machine, arrived: () => void, link?: MemoryLink): void {
     const attempt = (): void => {
-      if (this.isCut(from, to)) this.stalled.add(attempt);
+      if (this.isCut(from, to) || this.suffers(link, "silence")) this.stalled.add(attempt);
       else arrived();
     };
     this.scheduler.after(this.delayMs(), attempt);
@@ -106,7 +129,7 @@ export class MemoryNetwork {
       far.peer = near;
       far.start(accepted(far));
       near.start(opened(near, false));
-      if ([...this.resetAfterConnect].some((breaks) => breaks(from, address))) near.reset();
+      if (this.suffers(near, "reset")) for (const end of [near, far]) end.reset();
     };
     this.carry(from, to, () => this.carry(to, from, answered));
     return () => {
@@ -235,13 +258,14 @@ export class MemoryLink implements Link {
   private carry(): void {
     if (this.isCarrying || this.segments.length === 0) return;
     this.isCarrying = true;
-    this.network.carry(this.machine, this.peer.machine, () => {
+    const arrived = (): void => {
       const wasPending = this.pending() > 0;
       while (this.peer.phase !== "paused" && this.deliver());
       this.isCarrying = false;
       if (wasPending && this.pending() === 0 && this.phase !== "closed") this.handler?.onDrain();
       if (this.peer.phase !== "paused") this.carry();
-    });
+    };
+    this.network.carry(this.machine, this.peer.machine, arrived, this);
   }
 
   /** One read of the peer. True if the next segment arrives with this one. */
