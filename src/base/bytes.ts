@@ -129,12 +129,14 @@ const BYTE_COPY_MAX = 80;
 
 const bufferMethods = Buffer.prototype as unknown as {
   fill(this: Uint8Array, pattern: Uint8Array, start: number, end: number): void;
+  copy(this: Uint8Array, to: Uint8Array, at: number, start: number, end: number): void;
 };
+const HAS_NATIVE_COPY: boolean = Number.parseInt(process.versions.node, 10) >= 24;
 
 /**
  * Copies `length` bytes; the ranges must not overlap. In shared memory `set` copies byte by byte
- * unless both ends are aligned alike, and so does `Buffer.copy` on Node 20. `Buffer.fill` with a
- * pattern as long as its range is a plain `memcpy` on every version.
+ * unless both ends are aligned alike, and so does `Buffer.copy` on older versions of Node. There,
+ * `Buffer.fill` with a pattern as long as its range is a plain `memcpy`, but needs a view.
  */
 export function copyLong(
   to: Uint8Array,
@@ -144,6 +146,7 @@ export function copyLong(
   length: number,
 ): void {
   if (length <= BYTE_COPY_MAX) copyShort(to, at, from, start, start + length);
+  else if (HAS_NATIVE_COPY) bufferMethods.copy.call(from, to, at, start, start + length);
   else bufferMethods.fill.call(to, from.subarray(start, start + length), at, at + length);
 }
 
