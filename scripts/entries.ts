@@ -44,6 +44,7 @@ const ENTRIES: readonly Entry[] = [
   { name: "console", source: "src/entries/console.ts" },
   { name: "console-page", source: "src/console/page/app.tsx", bundles: true, browser: true },
   { name: "engine", bundles: true, source: "src/entries/engine.ts", commonJs: "whole" },
+  { name: "stemmers", bundles: true, source: "src/entries/stemmers.ts", commonJs: "whole" },
   { name: "thread", source: "src/entries/thread.ts", commonJs: "whole" },
   { name: "admin", source: "src/entries/admin.ts", bundles: true },
   { name: "index", source: "src/entries/index.ts", commonJs: "door", subpath: "." },

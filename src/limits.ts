@@ -262,6 +262,8 @@ export const EPOCH_MAX: number = 2 ** 52;
 export const ERROR_NAMES_MAX = 128;
 export const ERROR_CODE_BYTES_MAX = 31;
 
+/** Open cursors of one search index. */
+export const INDEX_CURSORS_MAX = 128;
 /** Search indexes of a server, and the bytes of all their definitions. */
 export const INDEXES_MAX = 1024;
 export const INDEX_CATALOG_BYTES_MAX: number = 4 << 20;

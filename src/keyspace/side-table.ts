@@ -24,9 +24,10 @@ export const SIDE_RUNNING = 5;
 /** Scripts that only EVAL has brought, which may be evicted. */
 export const SIDE_EVAL_SCRIPTS = 6;
 export const SIDE_INDEXES = 7;
+export const SIDE_CURSORS = 8;
 
 /** How many tables there are. */
-export const SIDE_TABLES = 8;
+export const SIDE_TABLES = 9;
 
 const PATIENCE_MS = 1000;
 /** In front of a text. */

@@ -100,6 +100,8 @@ export const H_LOST_LEASES = 224;
 export const H_LEASE_SUSPENSION = 226;
 /** See `journal/log/journal-lock.ts`. */
 export const H_JOURNAL_LOCK = 225;
+/** Two words, low first: counts the writes that search indexes have seen. */
+export const H_INDEXED_WRITES = 252;
 /** Raised after every change of the rows of slots. */
 export const H_SLOT_ROWS = 142;
 /** Clients that subscribe to something, in all threads. */

@@ -1,22 +1,29 @@
-/** The pipeline of FT.AGGREGATE. Rows stream through it; only GROUPBY and SORTBY hold any back. */
+/**
+ * The pipeline of FT.AGGREGATE. Rows stream through it; GROUPBY, SORTBY and LIMIT hold some
+ * back. Shards deliver them in no order, so each row carries the rank of its document.
+ */
 import { lowerText } from "../base/bytes.ts";
 import { INDEX_FIELDS_MAX, SEARCH_DEPTH_MAX } from "../limits.ts";
 import { BestItems } from "./best-items.ts";
 import { type Columns, readRenamings, withoutAt } from "./columns.ts";
+import { compareRanks, type Document, type Rank } from "./document.ts";
 import { parseExpression, type Scope } from "./expression.ts";
 import { isTrue } from "./expression-functions.ts";
 import { findPage, inOrder } from "./hits.ts";
 import { type Accumulator, parseReducer, readDirection } from "./reducers.ts";
 import { Allowance, identityOf, type Row, sortOrder, type Value } from "./row-values.ts";
+import type { ScoreOptions } from "./scorers.ts";
 import { PAUSE, type Steps, type Traversal, UNLOCKED } from "./traversal.ts";
 import { badArgument, refuse, WordReader } from "./word-reader.ts";
 
 type Stage = {
   /** False if the row goes no further now. */
-  accept(row: Row): boolean;
+  accept(row: Row, rank: Rank): boolean;
   /** The rows that it has held back. */
   drain?(): Steps<Row[]>;
 };
+
+type Ranked = readonly [row: Row, rank: Rank];
 
 type Reduction = {
   readonly name: string;
@@ -98,7 +105,7 @@ export class Aggregation implements Scope {
   private readonly allowance: Allowance = new Allowance();
   private readonly stages: Stage[] = [];
   private readonly computed: Set<string> = new Set();
-  private readonly rows: Row[] = [];
+  private readonly rows: Ranked[] = [];
   private isGrouped = false;
   /** The rows that have reached the SORTBY or LIMIT after the last GROUPBY. */
   private arranged: { rows: number } | null = null;
@@ -149,23 +156,23 @@ export class Aggregation implements Scope {
     const { allowance, traversal } = this;
     const seen = { rows: 0 };
     this.arranged = seen;
-    if (keys.length === 0)
-      return { accept: () => ++seen.rows > offset && seen.rows <= offset + (count ?? Infinity) };
     const order: { name: string; direction: number }[] = [];
     for (const reader = new WordReader(keys); reader.hasMore; ) {
       const name = this.property(reader.text("SORTBY"));
       order.push({ name, direction: readDirection(reader) });
     }
-    const best = new BestItems<[Row, number]>(offset + (count ?? SORTED_DEFAULT), (a, b) => {
+    const ofTies = order.at(-1)?.direction ?? 1;
+    const best = new BestItems<Ranked>(offset + (count ?? SORTED_DEFAULT), (a, b) => {
       for (const { direction, name } of order) {
         const result = sortOrder(a[0].get(name) ?? null, b[0].get(name) ?? null, direction);
         if (result !== 0) return result;
       }
-      return a[1] - b[1];
+      return ofTies * compareRanks(a[1], b[1]);
     });
     return {
-      accept(row) {
-        const dropped = best.add([allowance.take(row), seen.rows++]);
+      accept(row, rank) {
+        seen.rows++;
+        const dropped = best.add([allowance.take(row), rank]);
         if (dropped !== undefined) allowance.release(dropped[0]);
         return false;
       },
@@ -190,7 +197,7 @@ export class Aggregation implements Scope {
     for (const name of names) computed.add(name);
     const groups = new Map<string, { values: Value[]; states: Accumulator[] }>();
     return {
-      accept(row) {
+      accept(row, rank) {
         for (const values of combinations(row, keys)) {
           const identity = identityOf(values);
           let group = groups.get(identity);
@@ -199,7 +206,7 @@ export class Aggregation implements Scope {
             group = { values, states: makers.map((make) => make()) };
             groups.set(identity, group);
           }
-          for (const state of group.states) state.add(row);
+          for (const state of group.states) state.add(row, rank);
           traversal.spend(names.length);
         }
         return false;
@@ -216,44 +223,44 @@ export class Aggregation implements Scope {
     };
   }
 
-  private push(row: Row, first: number): void {
+  private push(row: Row, rank: Rank, first: number): void {
     const { stages } = this;
     this.traversal.spend(2 + stages.length);
-    for (let n = first; n < stages.length; n++) if (!stages[n]!.accept(row)) return;
-    this.rows.push(this.allowance.take(row));
+    for (let n = first; n < stages.length; n++) if (!stages[n]!.accept(row, rank)) return;
+    this.rows.push([this.allowance.take(row), rank]);
   }
 
-  *run(isScored: boolean): Steps<{ total: number; rows: readonly Row[] }> {
+  *run(scoring: ScoreOptions | null): Steps<{ total: number; rows: readonly Row[] }> {
     const { columns, rows, traversal } = this;
     const load = columns.load.bind(columns);
     if (traversal.query.nearest === null) {
-      yield* traversal.run(
-        { visit: (document, score) => this.push(load(document, score), 0), reach: () => Infinity },
-        isScored,
-      );
+      const visit = (document: Document, score: number): void =>
+        this.push(load(document, score), document.rank, 0);
+      yield* traversal.run({ visit, reach: () => Infinity }, scoring);
     } else {
       const page = yield* findPage(traversal, {
         offset: 0,
         count: Infinity,
-        isScored,
+        scoring,
         keys: null,
         sort: null,
         load,
       });
-      for (const { row } of page.hits) {
+      for (const [rank, { row }] of page.hits.entries()) {
         if (traversal.spend(1)) yield PAUSE;
-        this.push(row!, 0);
+        this.push(row!, rank, 0);
       }
     }
     yield UNLOCKED;
     for (const [n, stage] of this.stages.entries()) {
-      for (const row of stage.drain === undefined ? [] : yield* stage.drain()) {
+      for (const [rank, row] of (stage.drain === undefined ? [] : yield* stage.drain()).entries()) {
         if (traversal.spend(1)) yield PAUSE;
         this.allowance.release(row);
-        this.push(row, n + 1);
+        this.push(row, rank, n + 1);
       }
     }
-    return { total: this.arranged?.rows ?? rows.length, rows };
+    rows.sort((a, b) => compareRanks(a[1], b[1]));
+    return { total: this.arranged?.rows ?? rows.length, rows: rows.map(([row]) => row) };
   }
 }
 

@@ -1,5 +1,6 @@
 /** What RETURN, LOAD and SORTBY read from a document. */
 import { INDEX_FIELDS_MAX } from "../limits.ts";
+import { hasColumn } from "./analysis.ts";
 import { type Definition, type Field, fieldNamed, locatorOf } from "./definition.ts";
 import type { Document } from "./document.ts";
 import type { Probe, Query } from "./query-tree.ts";
@@ -30,21 +31,38 @@ export function withoutAt(name: string): string {
 function distanceReading(probe: Probe): Reading {
   return (document) => {
     const distance = document.distance(probe);
-    return Number.isNaN(distance) ? undefined : distance;
+    return distance <= probe.radius ? distance : undefined;
+  };
+}
+
+/** Takes a field's value from the index, and leaves what is not there to `fromContent`. */
+function columnReading(
+  field: Field,
+  fromContent: Reading,
+  shown = (text: string) => text,
+): Reading {
+  if (!hasColumn(field)) return fromContent;
+  return (document, score) => {
+    const column = document.column(field);
+    if (column === null) return fromContent(document, score);
+    if (column !== undefined) return shown(column);
+    return field.type === "NUMERIC" ? document.numbers(field)[0] : undefined;
   };
 }
 
 /** A field's first value; of a SORTABLE text in lower case, as Redis keeps it. */
-export function sortKeyReading(field: Field): Reading {
+function firstValueReading(field: Field): Reading {
   const { flags, type } = field;
   const isFolded = flags.has("SORTABLE") && !flags.has("UNF") && !flags.has("CASESENSITIVE");
-  return (document) => {
+  const shown = (text: string): string => (isFolded ? foldCase(text) : text);
+  const fromContent: Reading = (document) => {
     const number = type === "NUMERIC" ? document.numbers(field)[0] : undefined;
     if (number !== undefined) return number;
     const value = document.content.values(field).flat()[0];
-    if (typeof value === "string") return isFolded ? foldCase(value) : value;
+    if (typeof value === "string") return shown(value);
     return typeof value === "number" || typeof value === "boolean" ? Number(value) : undefined;
   };
+  return columnReading(field, fromContent, shown);
 }
 
 export class Columns {
@@ -64,7 +82,10 @@ export class Columns {
   /** Of a distance or a field of the schema; else null. */
   sortKey(name: string): Reading | null {
     const field = fieldNamed(this.definition, name);
-    return this.distance(name) ?? (field === undefined ? null : sortKeyReading(field));
+    const distance = this.distance(name);
+    if (distance !== null || field === undefined) return distance;
+    const isLoaded = this.definition.isJson && !field.flags.has("SORTABLE");
+    return isLoaded ? this.stored(name) : firstValueReading(field);
   }
 
   private distance(name: string): Reading | null {
@@ -87,8 +108,10 @@ export class Columns {
     const field = fieldNamed(definition, source);
     if (field === undefined && definition.isJson && !source.startsWith("$")) return () => undefined;
     const locator = field ?? locatorOf(definition, source);
-    if (field?.type === "NUMERIC" && !definition.isJson) return sortKeyReading(field);
-    return ({ content }) => content.shown(locator, asArrays);
+    if (field?.type === "NUMERIC" && !definition.isJson) return firstValueReading(field);
+    const fromContent: Reading = ({ content }) => content.shown(locator, asArrays);
+    const isPlain = field !== undefined && !(asArrays && definition.isJson);
+    return isPlain ? columnReading(field, fromContent) : fromContent;
   }
 
   load(document: Document, score: number): Row {
@@ -98,7 +121,11 @@ export class Columns {
       const value = read(document, score);
       if (value !== undefined) row.set(name, allowance.take(value));
     }
-    if (this.hasAll) document.content.showAll(row, this.asArrays);
+    if (!this.hasAll) return row;
+    document.content.showAll(row, this.asArrays);
+    const { languageField, payloadField, scoreField } = this.definition;
+    for (const hidden of [languageField, payloadField, scoreField])
+      if (hidden && !this.readings.has(hidden.identifier)) row.delete(hidden.identifier);
     return row;
   }
 }

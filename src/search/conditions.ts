@@ -2,23 +2,27 @@
 import { lowerText } from "../base/bytes.ts";
 import { globMatchText } from "../base/glob.ts";
 import { SEARCH_CONDITIONS_MAX, SEARCH_PATTERN_BYTES_MAX } from "../limits.ts";
-import { isOnEarth } from "./analysis.ts";
 import type { Field } from "./definition.ts";
+import type { Language } from "./languages.ts";
+import { isOnEarth } from "./points.ts";
 import {
+  allOf,
   anyOf,
   type Bound,
+  type Pattern,
   type Probe,
   type Query,
   type QueryNode,
   type Term,
 } from "./query-tree.ts";
-import { foldCase, fuzzyTest, SOUND, STEM, soundOf, stemOf, TAG, termOf, WORD } from "./terms.ts";
+import { decoded, foldCase, fuzzyTest, SOUND, STEM, soundOf, TAG, termOf, WORD } from "./terms.ts";
 import { blobBytes, vectorOfBlob } from "./vectors.ts";
 import { numberOf, refuse } from "./word-reader.ts";
 
 /** How a word or tag is compared. A number is a count of edits. */
 export type Form = "exact" | "prefix" | "suffix" | "infix" | "wildcard" | number;
 
+const NOT_ASCII = /[^\0-\x7f]/gu;
 const METRES: Readonly<Record<string, number>> = { m: 1, km: 1000, mi: 1609.34, ft: 0.3048 };
 
 export function countCondition(query: Query): void {
@@ -30,6 +34,10 @@ export function termNode(query: Query, name: string, mask: number, isText: boole
   const term: Term = { kind: "term", name, mask, isText, number: query.terms.length };
   countCondition(query);
   query.terms.push(term);
+  query.hasWeights = true;
+  const same = query.termsByName.get(name);
+  if (same === undefined) query.termsByName.set(name, [term]);
+  else same.push(term);
   return term;
 }
 
@@ -41,7 +49,14 @@ function testOf(text: string, form: Form): (other: string) => boolean {
   if (form === "suffix") return (other) => other.endsWith(text);
   if (form === "infix") return (other) => other.includes(text);
   const glob = text.replace(/\\.|\[/gs, (found) => (found === "[" ? "\\[" : found));
-  return (other) => globMatchText(glob, other, false);
+  if (!glob.includes("?")) return (other) => globMatchText(glob, other, false);
+  // "?" stands for a character, so each gets one byte: its own if the pattern has it.
+  const known = [...new Set(decoded(glob).match(NOT_ASCII))];
+  const narrow = (bytes: string): string =>
+    decoded(bytes).replace(NOT_ASCII, (one) => String.fromCharCode(0x81 + known.indexOf(one)));
+  const isNarrow = known.length < 0x7f && !known.includes("\ufffd");
+  const pattern = isNarrow ? narrow(glob) : glob;
+  return (other) => globMatchText(pattern, isNarrow ? narrow(other) : other, false);
 }
 
 type Space = { readonly name: string; readonly mask: number; readonly isText: boolean };
@@ -52,7 +67,18 @@ function leaf(query: Query, { isText, mask, name }: Space, text: string, form: F
   let prefix = name;
   if (form === "prefix") prefix += text;
   if (form === "wildcard") prefix += /^[^*?\\]*/.exec(text)![0];
-  return { kind: "pattern", prefix, mask, isText, test: testOf(text, form) };
+  const literal = form === "suffix" || form === "infix" ? text : "";
+  const pattern: Pattern = {
+    kind: "pattern",
+    prefix,
+    literal,
+    mask,
+    isText,
+    test: testOf(text, form),
+  };
+  query.patterns.push(pattern);
+  query.hasWeights = true;
+  return pattern;
 }
 
 function spacesOf(kind: number, fields: readonly Field[]): Space[] {
@@ -80,17 +106,24 @@ export function wordNode(
   form: Form,
 ): QueryNode {
   checkEmpty(fields, word, form);
-  query.hasText = true;
   return anyOf(spacesOf(WORD, fields).map((space) => leaf(query, space, word, form)));
 }
 
-/** The word, or another with its stem or its sound. */
-export function expandedNode(query: Query, fields: readonly Field[], word: string): QueryNode {
+/** The word, or another with its stem or its sound, or all the words that it splits into. */
+export function expandedNode(
+  query: Query,
+  fields: readonly Field[],
+  word: string,
+  language: Language,
+): QueryNode {
   const parts = [wordNode(query, fields, word, "exact")];
+  const pieces = language.split?.(word).map((span) => word.slice(...span)) ?? [word];
+  if (pieces.length > 0 && pieces[0] !== word)
+    parts.push(allOf(pieces.map((piece) => wordNode(query, fields, piece, "exact"))));
   const add = (kind: number, some: readonly Field[], text: string): void => {
     for (const space of spacesOf(kind, some)) parts.push(leaf(query, space, text, "exact"));
   };
-  const stem = stemOf(word);
+  const stem = language.stem(word);
   const stemmed = fields.filter(({ flags }) => !flags.has("NOSTEM"));
   const phonetic = fields.filter(({ flags }) => flags.has("PHONETIC"));
   add(STEM, stemmed, stem);
@@ -118,7 +151,12 @@ export function circleNode(field: Field, words: readonly string[]): QueryNode {
 
 const PROBES_MAX = 64;
 
-export function probeOf(query: Query, field: Field, blob: string, alias: string): Probe {
+export function probeOf(
+  query: Query,
+  field: Field,
+  blob: string,
+  { alias, radius }: Pick<Probe, "alias" | "radius">,
+): Probe {
   const bytes = blobBytes(field.shape!);
   const problem = "Error parsing vector similarity query: query vector";
   if (blob.length !== bytes)
@@ -126,7 +164,7 @@ export function probeOf(query: Query, field: Field, blob: string, alias: string)
       `${problem} blob size (${blob.length}) does not match index's expected size (${bytes}).`,
     );
   const vector = vectorOfBlob(field.shape!, blob) ?? refuse(`${problem} is not finite`);
-  const probe = { field, vector: new Uint8Array(vector.buffer), alias };
+  const probe = { field, vector: new Uint8Array(vector.buffer), alias, radius };
   if (query.probes.push(probe) > PROBES_MAX)
     refuse(`ERR a query is limited to ${PROBES_MAX} vectors`);
   return probe;

@@ -4,6 +4,8 @@ import { keySlot } from "../base/crc16.ts";
 import { type Path, parsePath } from "../json/path.ts";
 import { INDEX_FIELDS_MAX, VECTOR_DIMENSIONS_MAX } from "../limits.ts";
 import { dataErrorAbout } from "../protocol/data-errors.ts";
+import { type Expression, parseExpression } from "./expression.ts";
+import { ENGLISH, type Language, languageNamed, loadStemmers } from "./languages.ts";
 import { DEFAULT_STOPWORDS, foldCase, GROUP_FIELDS } from "./terms.ts";
 import { ELEMENT_TYPES, type VectorShape } from "./vectors.ts";
 import { badArgument, refuse, unsupported, WordReader } from "./word-reader.ts";
@@ -40,13 +42,29 @@ export type Definition = {
   hasOwnStopwords: boolean;
   score: number;
   scoreField: Locator | null;
+  language: Language;
+  languageField: Locator | null;
+  payloadField: Locator | null;
+  filter: Filter | null;
+  /** False with NOOFFSETS, NOFREQS and NOFIELDS. */
+  hasPositions: boolean;
+  hasFrequencies: boolean;
+  hasFieldMasks: boolean;
+};
+
+/** Decides which keys are documents. `reads` has what the expression needs, by name. */
+export type Filter = {
+  readonly text: string;
+  readonly test: Expression;
+  readonly reads: ReadonlyMap<string, Locator>;
 };
 
 const duplicateField = dataErrorAbout("Duplicate field in schema - ", "");
 
-/** They save memory in Redis, and change nothing here. */
-const HINTS = ["NOOFFSETS", "NOHL", "NOFIELDS", "NOFREQS", "MAXTEXTFIELDS"];
-const UNSUPPORTED = ["FILTER", "LANGUAGE_FIELD", "PAYLOAD_FIELD", "TEMPORARY", "SKIPINITIALSCAN"];
+const FLAGS = ["NOOFFSETS", "NOHL", "NOFIELDS", "NOFREQS", "MAXTEXTFIELDS"];
+/** Their values can be read only once the schema is known. */
+const LATE_OPTIONS = ["SCORE_FIELD", "LANGUAGE_FIELD", "PAYLOAD_FIELD", "FILTER"];
+const UNSUPPORTED = ["TEMPORARY", "SKIPINITIALSCAN"];
 const VECTOR_HINTS = ["INITIAL_CAP", "BLOCK_SIZE", "EPSILON"];
 
 /** In the order of FT.INFO. */
@@ -80,14 +98,24 @@ export function parseDefinition(words: readonly string[]): Definition {
     hasOwnStopwords: false,
     score: 1,
     scoreField: null,
+    language: ENGLISH,
+    languageField: null,
+    payloadField: null,
+    filter: null,
+    hasPositions: true,
+    hasFrequencies: true,
+    hasFieldMasks: true,
   };
-  let scoreField: string | null = null;
+  const late = new Map<string, string>();
   while (!reader.take("SCHEMA")) {
     if (!reader.hasMore) refuse("No schema found");
-    if (reader.take("SCORE_FIELD")) scoreField = reader.text("SCORE_FIELD");
+    const option = reader.peek();
+    if (LATE_OPTIONS.includes(option)) late.set(reader.keyword(option), reader.text(option));
     else readOption(reader, definition);
   }
-  if (scoreField !== null) definition.scoreField = locatorOf(definition, scoreField);
+  definition.hasPositions = !definition.options.includes("NOOFFSETS");
+  definition.hasFrequencies = !definition.options.includes("NOFREQS");
+  definition.hasFieldMasks = !definition.options.includes("NOFIELDS");
   if (definition.prefixes.length === 0) definition.prefixes = [""];
   const slots = definition.prefixes.map(taggedSlot);
   if (slots.every((slot) => slot === slots[0])) definition.slot = slots[0]!;
@@ -98,7 +126,25 @@ export function parseDefinition(words: readonly string[]): Definition {
     if (definition.fields.push(field) > INDEX_FIELDS_MAX)
       refuse(`Schema is limited to ${INDEX_FIELDS_MAX} fields`);
   }
+  const locatorFor = (option: string): Locator | null =>
+    late.has(option) ? locatorOf(definition, late.get(option)!) : null;
+  definition.scoreField = locatorFor("SCORE_FIELD");
+  definition.languageField = locatorFor("LANGUAGE_FIELD");
+  definition.payloadField = locatorFor("PAYLOAD_FIELD");
+  // An update of the index could not refuse.
+  if (definition.languageField !== null) loadStemmers();
+  if (late.has("FILTER")) definition.filter = parseFilter(definition, late.get("FILTER")!);
   return definition;
+}
+
+function parseFilter(definition: Definition, text: string): Filter {
+  const reads = new Map<string, Locator>();
+  const need = (name: string): void => {
+    const field = fieldNamed(definition, name);
+    if (name !== "__key" && (field !== undefined || !definition.isJson))
+      reads.set(name, field ?? locatorOf(definition, name));
+  };
+  return { text, reads, test: parseExpression(text, { need, parameters: new Map() }) };
 }
 
 function readOption(reader: WordReader, definition: Definition): void {
@@ -112,14 +158,16 @@ function readOption(reader: WordReader, definition: Definition): void {
     definition.hasOwnStopwords = true;
   } else if (option === "PREFIX") definition.prefixes = reader.list(option);
   else if (option === "SCORE") definition.score = reader.number(option, 0, 1);
-  else if (option === "LANGUAGE") readLanguage(reader);
-  else if (HINTS.includes(option)) definition.options.push(option);
+  else if (option === "LANGUAGE")
+    definition.language = languageNamed(reader.text(option), "Invalid language");
+  else if (FLAGS.includes(option)) definition.options.push(option);
   else if (UNSUPPORTED.includes(option)) unsupported(`${option} of FT.CREATE`);
   else refuse(`Unknown argument \`${word}\``);
 }
 
-export function readLanguage(reader: WordReader): void {
-  if (!reader.take("ENGLISH")) unsupported(`LANGUAGE ${reader.text("LANGUAGE")}`);
+/** Whether an update of the index reads the field. */
+export function isAnalyzed({ flags }: Field): boolean {
+  return !flags.has("NOINDEX") || flags.has("SORTABLE");
 }
 
 /** Reads a field that would be the next one of the definition. */

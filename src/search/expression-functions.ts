@@ -3,8 +3,8 @@ import { upperText } from "../base/bytes.ts";
 import { distance } from "../base/haversine.ts";
 import { strip } from "../base/text.ts";
 import { INDEXED_BYTES_MAX } from "../limits.ts";
-import { pointOf } from "./analysis.ts";
-import { asNumber, asText, type Value } from "./row-values.ts";
+import { pointOf } from "./points.ts";
+import { asNumber, asText, plain, type Value } from "./row-values.ts";
 import { foldCase } from "./terms.ts";
 import { refuse, unsupported } from "./word-reader.ts";
 
@@ -15,7 +15,8 @@ const DAY = 86_400;
 const TIME_MAX = 253_402_300_799;
 const SPLIT_PARTS_MAX = 65_536;
 
-export function isTrue(value: Value): boolean {
+export function isTrue(given: Value): boolean {
+  const value = plain(given);
   return typeof value === "number" ? value !== 0 : value !== null && value.length > 0;
 }
 
@@ -71,25 +72,45 @@ function filled(template: string, textOf: (letter: string) => string): string {
   });
 }
 
+const WEEKDAYS = "Sunday Monday Tuesday Wednesday Thursday Friday Saturday".split(" ");
+const MONTHS =
+  "January February March April May June July August September October November December".split(
+    " ",
+  );
+/** The letters of strftime that stand for other letters. */
+const COMPOUNDS: Readonly<Record<string, string>> = {
+  c: "%a %b %e %T %Y",
+  D: "%m/%d/%y",
+  F: "%Y-%m-%d",
+  h: "%b",
+  r: "%I:%M:%S %p",
+  R: "%H:%M",
+  T: "%H:%M:%S",
+  x: "%D",
+  X: "%T",
+};
+
 function formatTime(time: string, template = "%FT%TZ"): string | null {
   const seconds = secondsOf(time);
   if (seconds === null) return null;
-  const { day, month, year } = dateOf(seconds);
-  const parts = [
-    year,
-    year % 100,
-    month + 1,
-    day + 1,
-    (seconds / 3600) % 24,
-    (seconds / 60) % 60,
-    seconds % 60,
-  ];
-  return filled(template, (letter) => {
-    if (letter === "F" || letter === "T")
-      return formatTime(time, letter === "F" ? "%Y-%m-%d" : "%H:%M:%S")!;
-    const part = parts[[..."YymdHMS"].indexOf(letter)] ?? unsupported(`%${letter} of timefmt`);
-    return String(Math.floor(part)).padStart(2, "0");
-  });
+  const { day, month, year, yearDay } = dateOf(seconds);
+  const hour = Math.floor(seconds / 3600) % 24;
+  const weekday = (Math.floor(seconds / DAY) + 4) % 7;
+  const padded = (n: number, width = 2, fill = "0"): string =>
+    String(Math.floor(n)).padStart(width, fill);
+  const texts: Readonly<Record<string, string>> = {
+    ...{ Y: `${year}`, y: padded(year % 100), C: padded(year / 100), j: padded(yearDay + 1, 3) },
+    ...{ m: padded(month + 1), B: MONTHS[month]!, b: MONTHS[month]!.slice(0, 3) },
+    ...{ d: padded(day + 1), e: padded(day + 1, 2, " "), u: `${weekday || 7}`, w: `${weekday}` },
+    ...{ A: WEEKDAYS[weekday]!, a: WEEKDAYS[weekday]!.slice(0, 3), p: hour < 12 ? "AM" : "PM" },
+    ...{ H: padded(hour), I: padded(hour % 12 || 12), M: padded((seconds / 60) % 60) },
+    ...{ S: padded(seconds % 60), s: `${seconds}`, z: "+0000", Z: "GMT", n: "\n", t: "\t" },
+  };
+  return filled(template, (letter) =>
+    letter in COMPOUNDS
+      ? formatTime(time, COMPOUNDS[letter])!
+      : (texts[letter] ?? unsupported(`%${letter} of timefmt`)),
+  );
 }
 
 function format([template, ...values]: Value[]): string {
@@ -165,6 +186,7 @@ export function builtinNamed(name: string): Builtin {
     monthofyear: ofTime((time) => dateOf(time).month),
     year: ofTime((time) => dateOf(time).year),
   };
+  if (name === "parsetime" || name === "matched_terms") unsupported(`the function ${name}`);
   return Object.hasOwn(builtins, name)
     ? builtins[name]!
     : refuse(`Unknown function name '${name}'`);

@@ -2,7 +2,7 @@
 import { lowerText } from "../base/bytes.ts";
 import { SEARCH_DEPTH_MAX, SEARCH_TEXT_BYTES_MAX } from "../limits.ts";
 import { builtinNamed, isTrue } from "./expression-functions.ts";
-import { Allowance, asNumber, compareValues, type Row, type Value } from "./row-values.ts";
+import { Allowance, asNumber, compareValues, plain, type Row, type Value } from "./row-values.ts";
 import { unescaped } from "./terms.ts";
 import { numberOf, refuse } from "./word-reader.ts";
 
@@ -26,10 +26,11 @@ function operandOf(value: Value): number {
   return number;
 }
 
-function apply(operator: string, a: Value, right: Expression, row: Row): Value {
+function apply(operator: string, left: Value, right: Expression, row: Row): Value {
+  const a = plain(left);
   if (operator === "||") return Number(isTrue(a) || isTrue(right(row)));
   if (operator === "&&") return Number(isTrue(a) && isTrue(right(row)));
-  const b = right(row);
+  const b = plain(right(row));
   if (operator === "==" || operator === "!=") {
     const isEqual = a === null || b === null ? a === b : compareValues(a, b) === 0;
     return Number(isEqual === (operator === "=="));
@@ -154,7 +155,7 @@ class ExpressionParser {
       refuse(`Invalid arguments for function '${name}'`);
     return (row) => {
       const allowance = new Allowance();
-      return call(parts.map((part) => allowance.take(part(row))));
+      return call(parts.map((part) => allowance.take(plain(part(row)))));
     };
   }
 }

@@ -4,24 +4,26 @@
  * that the content in a reply always matches the query.
  */
 import { BestItems } from "./best-items.ts";
-import type { Document } from "./document.ts";
+import { compareRanks, type Document, type Rank } from "./document.ts";
 import { Allowance, type Row, sortOrder, type Value } from "./row-values.ts";
+import type { ScoreOptions } from "./scorers.ts";
 import { PAUSE, type Steps, type Traversal, UNLOCKED } from "./traversal.ts";
 
-export type Hit = {
+/** What orders the hits. */
+type Standing = { rank: Rank; score: number; distance: number; sortKey: Value };
+
+export type Hit = Readonly<Standing> & {
   readonly key: string;
   readonly shard: number;
   readonly stamp: number;
-  readonly score: number;
-  readonly distance: number;
-  readonly sortKey: Value;
   row: Row | null;
 };
 
 export type Selection = {
   readonly offset: number;
   readonly count: number;
-  readonly isScored: boolean;
+  /** Null if the scores are not needed. */
+  readonly scoring: ScoreOptions | null;
   readonly keys: ReadonlySet<string> | null;
   readonly sort: { readonly direction: number; keyOf(document: Document): Value } | null;
   readonly load: ((document: Document, score: number) => Row) | null;
@@ -47,9 +49,15 @@ export function* findPage(traversal: Traversal, selection: Selection): Steps<Pag
   return page;
 }
 
-const byKey = (a: Hit, b: Hit): number => (a.key < b.key ? -1 : 1);
-const byDistance = (a: Hit, b: Hit): number => a.distance - b.distance || byKey(a, b);
-const byScore = (a: Hit, b: Hit): number => b.score - a.score || byKey(a, b);
+type Order = (a: Standing, b: Standing) => number;
+
+const byDistance: Order = (a, b) => a.distance - b.distance || compareRanks(a.rank, b.rank);
+const byScore: Order = (a, b) => b.score - a.score || compareRanks(a.rank, b.rank);
+
+function bySortKey(direction: number): Order {
+  return (a, b) =>
+    sortOrder(a.sortKey, b.sortKey, direction) || direction * compareRanks(a.rank, b.rank);
+}
 
 function* collect(
   traversal: Traversal,
@@ -57,26 +65,41 @@ function* collect(
   allowance: Allowance,
   loadsAtOnce: boolean,
 ): Steps<Page> {
-  const { count, isScored, keys, load, offset, sort } = selection;
+  const { count, keys, load, offset, scoring, sort } = selection;
   const { nearest } = traversal.query;
-  const bySortKey =
-    sort &&
-    ((a: Hit, b: Hit): number => sortOrder(a.sortKey, b.sortKey, sort.direction) || byKey(a, b));
-  const best =
-    nearest === null
-      ? new BestItems(offset + count, bySortKey ?? byScore)
-      : new BestItems(nearest.count, byDistance);
+  const sorted = sort && bySortKey(sort.direction);
+  const order = nearest === null ? (sorted ?? byScore) : byDistance;
+  const best = new BestItems<Hit>(nearest?.count ?? offset + count, order);
+  // Most matches lose, and need no object of their own.
+  const standing: Standing = { rank: 0, score: 0, distance: 0, sortKey: null };
   const reach = (): number => best.threshold?.distance ?? Infinity;
   let total = 0;
   const visit = (document: Document, score: number): void => {
     if (keys !== null && !keys.has(document.key)) return;
     total++;
     if (nearest === null && count === 0) return;
+    const { threshold } = best;
     const distance = nearest === null ? 0 : document.distance(nearest.probe);
-    if (!(distance <= reach())) return;
-    const { key, stamp } = document;
+    if (!(distance <= reach()) || (order === byScore && score < (threshold?.score ?? -Infinity)))
+      return;
+    const { rank } = document;
     const sortKey = sort === null ? null : sort.keyOf(document);
-    const hit: Hit = { key, shard: traversal.shard, stamp, score, distance, sortKey, row: null };
+    standing.rank = rank;
+    standing.score = score;
+    standing.distance = distance;
+    standing.sortKey = sortKey;
+    if (threshold !== undefined && order(standing, threshold) >= 0) return;
+    const { key, stamp } = document;
+    const hit: Hit = {
+      rank,
+      score,
+      distance,
+      sortKey,
+      key,
+      shard: traversal.shard,
+      stamp,
+      row: null,
+    };
     const dropped = best.add(hit);
     if (dropped === hit) return;
     if (load !== null && (loadsAtOnce || stamp === 0)) hit.row = load(document, score);
@@ -86,10 +109,10 @@ function* collect(
     allowance.release(dropped.sortKey);
     allowance.release(dropped.row);
   };
-  yield* traversal.run({ visit, reach }, isScored);
+  yield* traversal.run({ visit, reach }, scoring);
   yield UNLOCKED;
   const hits = yield* inOrder(traversal, best);
-  if (nearest !== null && bySortKey !== null) hits.sort(bySortKey);
+  if (nearest !== null && sorted !== null) hits.sort(sorted);
   return {
     total: nearest === null ? total : hits.length,
     hits: hits.slice(offset, offset + count),

@@ -5,6 +5,7 @@ import type { Analysis } from "./analysis.ts";
 import type { Definition, Field } from "./definition.ts";
 import {
   D_ENTRIES,
+  D_TOKENS,
   E_POSTING,
   firstWord,
   T_COUNT,
@@ -77,7 +78,7 @@ class ShardCheck {
       this.expect(`the number of values of ${field.name}`, found, items);
     }
     const terms = memory.word(head, X_TERMS);
-    const planner = new Planner(this.reader);
+    const planner = new Planner(this.reader, 1);
     this.expect(
       "the number of terms",
       memory.termTree.total(memory.word(head, X_TERM_TREE)),
@@ -97,15 +98,14 @@ class ShardCheck {
     const { definition, indexes, reader, sums } = this;
     const { head, memory } = reader;
     const p = indexes.recordOf(key);
-    const content = indexes.contentOf(definition, p, 0);
-    if (content === null) return;
-    const analysis = indexes.analyze(definition, content);
+    const analysis = indexes.analyzeKey(definition, key, 0)?.analysis;
+    if (analysis === undefined) return;
     const document = memory.find(memory.word(head, X_DOCUMENTS), key);
     this.expect(`the presence of ${key}`, document !== 0, true);
     reader.moveTo(document);
-    this.expect(`the failure of ${key}`, reader.stamp === 0, analysis === null);
+    this.expect(`the failure of ${key}`, reader.stamp === 0, typeof analysis === "string");
     sums.keys++;
-    if (analysis === null) {
+    if (typeof analysis === "string") {
       sums.failures++;
       return;
     }
@@ -124,6 +124,17 @@ class ShardCheck {
       this.expect(`a posting of ${key}`, entry && cells[entry + E_POSTING], posting);
     }
     for (const field of definition.fields) this.checkValues(document, field, analysis);
+    this.checkTail(document, analysis);
+  }
+
+  private checkTail(document: number, { columns, maxFrequency, tokens }: Analysis): void {
+    const { definition, reader } = this;
+    const { key, memory } = reader;
+    this.expect(`the greatest frequency of ${key}`, reader.maxFrequency, maxFrequency);
+    const count = memory.cells(document)[memory.headerOf(document) + D_TOKENS];
+    this.expect(`the number of tokens of ${key}`, count, tokens.length);
+    for (const field of definition.fields)
+      this.expect(`a column of ${key}`, reader.column(field), columns.get(field.number));
   }
 
   private checkValues(document: number, field: Field, analysis: Analysis): void {

@@ -10,6 +10,7 @@
  *   entries    term, previous document, next document, posting; sorted by the term's pointer
  *   values     field, link, f64: a number, or the byte offset of a vector in the chunk
  *   vectors    float32
+ *   tail       the order of its words, and its columns: see document-tail.ts
  *
  * A *term* is an element with a count and its first document. So the entries are both the inverted
  * lists and the document's own terms: a write allocates one block, and a query follows its shortest
@@ -41,6 +42,8 @@ export const X_LENGTH = 8;
 export const X_FAILURES = 10;
 export const X_UNITS = 11;
 export const X_FIELD_COUNT = 12;
+/** The document of the last key that could not be indexed, while it is there. */
+export const X_LAST_FAILURE = 13;
 const X_FIELDS = 14;
 
 export function treeWord(field: number): number {
@@ -55,11 +58,18 @@ export const D_ENTRIES = 0;
 export const D_VALUES = 1;
 /** Odd, and new with each write of the key. 0 for a key that could not be indexed. */
 export const D_STAMP = 2;
-/** Three f64. The first is the earliest expiry of the key or a field. */
-export const D_DUE = 4;
-export const D_LENGTH = 6;
-export const D_SCORE = 8;
-export const D_WORDS = 10;
+/** Bytes from the header to the tail, and the tokens in it. */
+export const D_TAIL = 3;
+export const D_TOKENS = 4;
+export const D_LENGTH = 5;
+export const D_MAX_FREQUENCY = 6;
+/** Two words: see source-digest.ts. */
+export const D_DIGEST = 7;
+/** Three f64: the earliest expiry of the key or a field, its score, and its write's number or 0. */
+export const D_DUE = 10;
+export const D_SCORE = 12;
+export const D_WRITE = 14;
+export const D_WORDS = 16;
 
 /** Of an entry and of a value. */
 export const ITEM_WORDS = 4;

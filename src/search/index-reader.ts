@@ -1,14 +1,19 @@
 /** One query's view of a shard's index. It stands for one document at a time. */
+import { S_INDEX_STAMP, shardRow } from "../memory/layout.ts";
 import type { Content } from "./analysis.ts";
 import type { Definition, Field } from "./definition.ts";
-import { type Document, fitsPattern, isInFields, NO_MATCH } from "./document.ts";
+import { byNumber, type Document, fitsPattern, isInFields, type Rank } from "./document.ts";
+import { addEntryPositions, readColumn } from "./document-tail.ts";
 import {
   D_DUE,
+  D_ENTRIES,
   D_LENGTH,
+  D_MAX_FREQUENCY,
   D_SCORE,
   D_STAMP,
   D_VALUES,
   D_WORDS,
+  D_WRITE,
   E_POSTING,
   type IndexMemory,
   ITEM_WORDS,
@@ -17,69 +22,83 @@ import {
 } from "./index-memory.ts";
 import type { Indexes } from "./indexes.ts";
 import type { Pattern, Probe, Query, Term } from "./query-tree.ts";
+import { ShardTerms, TermNames } from "./shard-terms.ts";
 import { prefetchOf, type TermPrefetch } from "./term-prefetch.ts";
-import { FREQUENCY_MASK } from "./terms.ts";
 import { vectorDistance } from "./vectors.ts";
 
 const PREFETCHED_MAX = 16;
+/** A search among a document's entries costs as much as reading so many of them. */
+const SEARCH_COST = 4;
 
 export class IndexReader implements Document {
   readonly memory: IndexMemory;
   head = 0;
-  /** The terms of the shard that fit a pattern, where the planner has listed them. */
-  readonly expansions: Map<Pattern, Set<number>> = new Map();
+  /** Of the open shard, unless that is stale. */
+  terms!: ShardTerms;
   private readonly indexes: Indexes;
   private readonly definition: Definition;
-  /** The names of the query's terms, one after another. */
-  private readonly names: DataView;
-  private readonly lookups: { start: number; end: number; hash: number; row: number }[];
+  private readonly query: Query;
+  private readonly names: TermNames;
+  /** By the number of the term; 0 if no document of the shard has it. */
+  private readonly rows: Int32Array;
+  private readonly byShard: (ShardTerms | undefined)[] = [];
   private readonly prefetch: TermPrefetch;
   private document = 0;
   private header = 0;
+  private ownTerms: Term[] | null = null;
 
-  constructor(indexes: Indexes, definition: Definition, { terms }: Query) {
-    const bytes = Buffer.from(terms.map(({ name }) => name).join(""), "latin1");
+  constructor(indexes: Indexes, definition: Definition, query: Query) {
     this.memory = indexes.memory;
     this.indexes = indexes;
     this.definition = definition;
-    this.names = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    let end = 0;
-    this.lookups = terms.map(({ name }) => {
-      const start = end;
-      end += name.length;
-      return { start, end, hash: this.memory.rows.table.hash(this.names, start, end), row: 0 };
-    });
+    this.query = query;
+    this.names = new TermNames(this.memory, query);
+    this.rows = new Int32Array(query.terms.length);
     this.prefetch = prefetchOf(definition, indexes.store.shards);
     if (definition.slot < 0)
-      for (const { hash } of this.lookups.slice(0, PREFETCHED_MAX))
+      for (const { hash } of this.names.places.slice(0, PREFETCHED_MAX))
         this.prefetch.warm(this.memory.rows.table, hash);
   }
 
-  /** A lock was taken, so all earlier pointers are void. `head` is 0 for a stale shard. */
+  /** A lock was taken, so pointers may be void. `head` is 0 for a stale shard. */
   open(shard: number, head: number): void {
-    const { expansions, lookups, memory, names } = this;
+    const { memory, rows } = this;
     this.head = head;
-    if (expansions.size > 0) expansions.clear();
     if (head === 0) return;
-    const root = memory.word(head, X_TERMS);
-    this.prefetch.roots[shard] = root;
-    for (const one of lookups)
-      one.row = memory.rows.table.find(root, one.hash, names, one.start, one.end);
-    this.indexes.work += lookups.length;
+    const stamp = memory.heap.control[shardRow(shard) + S_INDEX_STAMP]!;
+    let terms = this.byShard[shard];
+    if (terms?.head !== head || terms.stamp !== stamp) {
+      terms = this.byShard[shard] = new ShardTerms(memory, head, stamp);
+      terms.lookUp(this.query, this.names);
+      this.prefetch.roots[shard] = memory.word(head, X_TERMS);
+    }
+    if (terms === this.terms) return;
+    for (const { number } of this.terms?.terms ?? []) rows[number] = 0;
+    for (let n = 0; n < terms.rows.length; n++) rows[terms.terms[n]!.number] = terms.rows[n]!;
+    this.terms = terms;
   }
 
   /** 0 if no document of the shard has the term. */
   rowOf({ number }: Term): number {
-    return this.lookups[number]!.row;
+    return this.rows[number]!;
   }
 
   moveTo(document: number): void {
     this.document = document;
     this.header = this.memory.headerOf(document);
+    this.ownTerms = null;
+  }
+
+  private word(word: number): number {
+    return this.memory.cells(this.document)[this.header + word]!;
   }
 
   get key(): string {
     return this.memory.nameOf(this.document);
+  }
+
+  get rank(): Rank {
+    return this.memory.double(this.document, this.header + D_WRITE) || this.key;
   }
 
   get content(): Content {
@@ -87,7 +106,7 @@ export class IndexReader implements Document {
   }
 
   get stamp(): number {
-    return this.memory.cells(this.document)[this.header + D_STAMP]!;
+    return this.word(D_STAMP);
   }
 
   get dueMs(): number {
@@ -95,34 +114,92 @@ export class IndexReader implements Document {
   }
 
   get length(): number {
-    return this.memory.double(this.document, this.header + D_LENGTH);
+    return this.word(D_LENGTH);
+  }
+
+  get maxFrequency(): number {
+    return this.word(D_MAX_FREQUENCY);
   }
 
   get score(): number {
     return this.memory.double(this.document, this.header + D_SCORE);
   }
 
-  posting(term: Term): number {
-    const { document, header, memory } = this;
+  private entryOf(term: Term): number {
     const row = this.rowOf(term);
-    const entry = row === 0 ? 0 : memory.entryOf(document, row, header);
-    return entry === 0 ? 0 : memory.cells(document)[entry + E_POSTING]!;
+    return row === 0 ? 0 : this.memory.entryOf(this.document, row, this.header);
   }
 
-  frequency(pattern: Pattern): number {
+  private postingAt(entry: number): number {
+    return entry === 0 ? 0 : this.memory.cells(this.document)[entry + E_POSTING]!;
+  }
+
+  posting(term: Term): number {
+    return this.postingAt(this.entryOf(term));
+  }
+
+  /** Visits the entries for some rows, by the cheaper way. */
+  private eachEntry<T>(rows: ReadonlyMap<number, T>, visit: (of: T, entry: number) => void): void {
     const { document, header, memory } = this;
     const cells = memory.cells(document);
-    const listed = this.expansions.get(pattern);
-    const end = memory.valuesOf(document, header);
-    let sum = NO_MATCH;
-    for (let entry = header + D_WORDS; entry < end; entry += ITEM_WORDS) {
-      const posting = cells[entry + E_POSTING]!;
-      if (!isInFields(posting, pattern)) continue;
-      if (listed?.has(cells[entry]!) ?? fitsPattern(pattern, memory.nameOf(cells[entry]!)))
-        sum = Math.max(sum, 0) + (posting & FREQUENCY_MASK);
+    const entries = cells[header + D_ENTRIES]!;
+    this.indexes.work += Math.min(SEARCH_COST * rows.size, entries) >> 3;
+    if (SEARCH_COST * rows.size < entries) {
+      for (const row of rows.keys()) {
+        const entry = memory.entryOf(document, row, header);
+        if (entry !== 0) visit(rows.get(row)!, entry);
+      }
+      return;
     }
-    this.indexes.work += (end - header) >> (listed === undefined ? 2 : 5);
-    return sum;
+    for (let n = 0, entry = header + D_WORDS; n < entries; n++, entry += ITEM_WORDS) {
+      const of = rows.get(cells[entry]!);
+      if (of !== undefined) visit(of, entry);
+    }
+  }
+
+  queryTerms(): readonly Term[] {
+    if (this.ownTerms !== null) return this.ownTerms;
+    const own: Term[] = [];
+    this.eachEntry(this.terms.byRow, (terms) => {
+      for (const term of terms) own.push(term);
+    });
+    return (this.ownTerms = own.length > 1 ? own.sort(byNumber) : own);
+  }
+
+  private eachFittingEntry(pattern: Pattern, visit: (name: string, entry: number) => void): void {
+    const expansion = this.terms.expansionOf(pattern);
+    if (expansion !== null) {
+      this.eachEntry(expansion, visit);
+      return;
+    }
+    const { document, header, memory } = this;
+    const cells = memory.cells(document);
+    const end = memory.valuesOf(document, header);
+    for (let entry = header + D_WORDS; entry < end; entry += ITEM_WORDS) {
+      const name = memory.nameOf(cells[entry]!);
+      if (fitsPattern(pattern, name)) visit(name, entry);
+    }
+    this.indexes.work += cells[header + D_ENTRIES]!;
+  }
+
+  eachFitting(pattern: Pattern, visit: (name: string, posting: number) => void): void {
+    this.eachFittingEntry(pattern, (name, entry) => visit(name, this.postingAt(entry)));
+  }
+
+  addPositions(leaf: Term | Pattern, to: number[]): void {
+    if (leaf.kind === "term") this.addPositionsAt(this.entryOf(leaf), leaf, to);
+    else this.eachFittingEntry(leaf, (_, entry) => this.addPositionsAt(entry, leaf, to));
+  }
+
+  private addPositionsAt(entry: number, leaf: Term | Pattern, to: number[]): void {
+    const { document, header, memory } = this;
+    if (!isInFields(this.postingAt(entry), leaf)) return;
+    const number = (entry - header - D_WORDS) / ITEM_WORDS;
+    this.indexes.work += addEntryPositions(memory, document, header, number, to) >> 6;
+  }
+
+  column({ number }: Field): string | null | undefined {
+    return readColumn(this.memory, this.document, this.header, number);
   }
 
   /** Of a vector field: the byte offsets of the vectors. */

@@ -5,14 +5,20 @@ import { MEMBER } from "../structures/record.ts";
 import { depthOf, dismantle, eachOfSegment, eachSegment } from "../structures/table-walks.ts";
 import type { Analysis } from "./analysis.ts";
 import type { Field } from "./definition.ts";
+import { tailBytes, writeTail } from "./document-tail.ts";
 import {
+  D_DIGEST,
   D_DUE,
   D_ENTRIES,
   D_LENGTH,
+  D_MAX_FREQUENCY,
   D_SCORE,
   D_STAMP,
+  D_TAIL,
+  D_TOKENS,
   D_VALUES,
   D_WORDS,
+  D_WRITE,
   E_NEXT,
   E_POSTING,
   E_PREVIOUS,
@@ -31,11 +37,16 @@ import {
   X_DOCUMENTS,
   X_FAILURES,
   X_FIELD_COUNT,
+  X_LAST_FAILURE,
   X_LENGTH,
   X_TERM_TREE,
   X_TERMS,
 } from "./index-memory.ts";
 import { addSketch, removeSketch } from "./sketches.ts";
+import type { Digest } from "./source-digest.ts";
+
+/** What a document's header says about the write that made it. */
+export type Version = { readonly digest: Digest; readonly dueMs: number; readonly write: number };
 
 export class IndexWriter {
   private readonly memory: IndexMemory;
@@ -49,9 +60,9 @@ export class IndexWriter {
   }
 
   /** The key must be absent. False when memory is out: the index is then only good for `free`. */
-  add(fields: readonly Field[], key: string, analysis: Analysis | null, dueMs: number): boolean {
+  add(fields: readonly Field[], key: string, analysis: Analysis | null, version: Version): boolean {
     const { head, memory, shard } = this;
-    const { heap, rows } = memory;
+    const { rows } = memory;
     let values = 0;
     let floats = 0;
     for (const numbers of analysis?.numbers ?? []) values += numbers.length;
@@ -60,7 +71,8 @@ export class IndexWriter {
       floats += vectors.length * (vectors[0]?.length ?? 0);
     }
     const entries = analysis?.terms.size ?? 0;
-    const bytes = 4 * (D_WORDS + ITEM_WORDS * (entries + values) + floats) + 7;
+    const tail = 4 * (D_WORDS + ITEM_WORDS * (entries + values) + floats);
+    const bytes = tail + (analysis === null ? 0 : tailBytes(analysis)) + 7;
     memory.find(0, key);
     const document = rows.add(
       shard,
@@ -74,17 +86,51 @@ export class IndexWriter {
     const header = memory.headerOf(document);
     cells[header + D_ENTRIES] = entries;
     cells[header + D_VALUES] = values;
-    cells[header + D_STAMP] =
-      analysis === null ? 0 : (heap.control[shardRow(shard) + S_INDEX_STAMP]! += 2) | 1;
+    cells[header + D_STAMP] = analysis === null ? 0 : 1;
+    cells.set(version.digest, header + D_DIGEST);
+    this.stamp(document, version);
     if (analysis === null) {
       memory.addToWord(head, X_FAILURES, 1);
+      memory.setWord(head, X_LAST_FAILURE, document);
       return true;
     }
-    memory.setDouble(document, header + D_DUE, dueMs);
-    memory.setDouble(document, header + D_LENGTH, analysis.length);
+    cells[header + D_TAIL] = tail;
+    cells[header + D_TOKENS] = analysis.tokens.length;
+    cells[header + D_LENGTH] = analysis.length;
+    cells[header + D_MAX_FREQUENCY] = analysis.maxFrequency;
     memory.setDouble(document, header + D_SCORE, analysis.score);
     this.addLength(analysis.length);
     return this.addEntries(document, analysis) && this.addValues(document, fields, analysis);
+  }
+
+  /** True if the key's document has the same digest, so that only its header had to change. */
+  refresh(key: string, { digest, dueMs, write }: Version): boolean {
+    const { head, memory } = this;
+    const document = memory.find(memory.word(head, X_DOCUMENTS), key);
+    if (document === 0) return false;
+    const cells = memory.cells(document);
+    const header = memory.headerOf(document);
+    if (digest.some((word, i) => cells[header + D_DIGEST + i] !== word)) return false;
+    // As in Redis, a new expiry does not change the order of documents.
+    const isExpiry = memory.double(document, header + D_DUE) !== dueMs;
+    const last = memory.double(document, header + D_WRITE);
+    this.stamp(document, { digest, dueMs, write: isExpiry ? last : write });
+    return true;
+  }
+
+  private stamp(document: number, { dueMs, write }: Version): void {
+    const { memory } = this;
+    const cells = memory.cells(document);
+    const header = memory.headerOf(document);
+    const stamp = this.countChange();
+    if (cells[header + D_STAMP] !== 0) cells[header + D_STAMP] = stamp;
+    memory.setDouble(document, header + D_DUE, dueMs);
+    memory.setDouble(document, header + D_WRITE, write);
+  }
+
+  /** Returns an odd number. Queries drop their pointers into the shard when it changes. */
+  private countChange(): number {
+    return (this.memory.heap.control[shardRow(this.shard) + S_INDEX_STAMP]! += 2) | 1;
   }
 
   private addLength(change: number): void {
@@ -93,29 +139,34 @@ export class IndexWriter {
     memory.setDouble(head, cell, memory.double(head, cell) + change);
   }
 
-  private addEntries(document: number, { terms }: Analysis): boolean {
+  private addEntries(document: number, analysis: Analysis): boolean {
     const { memory } = this;
-    const postings = new Map<number, number>();
+    const { terms } = analysis;
+    const names = new Map<number, string>();
     const sorted = new Int32Array(terms.size);
-    for (const [name, posting] of terms) {
+    for (const name of terms.keys()) {
       const term = this.needTerm(name);
       if (term === 0) return false;
-      sorted[postings.size] = term;
-      postings.set(term, posting);
+      sorted[names.size] = term;
+      names.set(term, name);
     }
     const cells = memory.cells(document);
+    const numbers = new Map<string, number>();
     let entry = memory.headerOf(document) + D_WORDS;
     for (const term of sorted.sort()) {
+      const name = names.get(term)!;
+      numbers.set(name, numbers.size);
       const next = memory.termWord(term, T_FIRST);
       cells[entry] = term;
       cells[entry + E_PREVIOUS] = 0;
       cells[entry + E_NEXT] = next;
-      cells[entry + E_POSTING] = postings.get(term)!;
+      cells[entry + E_POSTING] = terms.get(name)!;
       if (next !== 0) this.link(next, term, E_PREVIOUS, document);
       memory.setTermWord(term, T_FIRST, document);
       memory.setTermWord(term, T_COUNT, memory.termWord(term, T_COUNT) + 1);
       entry += ITEM_WORDS;
     }
+    writeTail(memory, document, analysis, numbers);
     return true;
   }
 
@@ -198,7 +249,9 @@ export class IndexWriter {
     const cells = memory.cells(document);
     const header = memory.headerOf(document);
     if (cells[header + D_STAMP] === 0) memory.addToWord(head, X_FAILURES, -1);
-    else this.addLength(-memory.double(document, header + D_LENGTH));
+    else this.addLength(-cells[header + D_LENGTH]!);
+    if (memory.word(head, X_LAST_FAILURE) === document) memory.setWord(head, X_LAST_FAILURE, 0);
+    this.countChange();
     let item = header + D_WORDS;
     for (let n = cells[header + D_ENTRIES]!; n > 0; n--, item += ITEM_WORDS)
       this.unlink(cells[item]!, cells[item + E_PREVIOUS]!, cells[item + E_NEXT]!);

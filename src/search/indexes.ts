@@ -19,13 +19,24 @@ import { usedBytes } from "../keyspace/roots.ts";
 import type { SideTables } from "../keyspace/side-table.ts";
 import type { Store } from "../keyspace/store.ts";
 import { INDEXED_BYTES_MAX } from "../limits.ts";
-import { S_INDEX_EPOCH, S_INDEXES, S_INDEXES_DUE, S_INTEREST, shardRow } from "../memory/layout.ts";
+import {
+  H_INDEXED_WRITES,
+  S_INDEX_EPOCH,
+  S_INDEXES,
+  S_INDEXES_DUE,
+  S_INTEREST,
+  shardRow,
+} from "../memory/layout.ts";
 import { HASH_END, scanTable } from "../structures/table-walks.ts";
-import { type Analysis, analyze, type Content } from "./analysis.ts";
+import { type Analysis, analyze, type Content, type Source, sourceOf } from "./analysis.ts";
+import { Cursors } from "./cursors.ts";
 import type { Definition } from "./definition.ts";
+import type { Rank } from "./document.ts";
+import { isTrue } from "./expression-functions.ts";
 import { decodeIndexes, type Index, IndexCatalog, type NamedIndex } from "./index-catalog.ts";
 import {
   BUILT,
+  D_WRITE,
   firstWord,
   IndexMemory,
   treeWord,
@@ -39,6 +50,8 @@ import {
   X_UNITS,
 } from "./index-memory.ts";
 import { IndexWriter } from "./index-writer.ts";
+import type { Row } from "./row-values.ts";
+import { digestOf } from "./source-digest.ts";
 import { attempt, Refusal } from "./word-reader.ts";
 
 /** Reads a record; null if it has another type. Fields that expire before `nowMs` are left out. */
@@ -49,6 +62,9 @@ export type ContentReader = (
   isJson: boolean,
   nowMs: number,
 ) => Content | null;
+
+/** A key that belongs to an index. A string says why it cannot be indexed. */
+export type Analyzed = { readonly content: Content; readonly analysis: Analysis | string };
 
 export type KeyCursor = { slot: number; hash: number };
 
@@ -61,6 +77,7 @@ const RETRY_MS = 10_000;
 
 export class Indexes implements IndexHooks {
   readonly catalog: IndexCatalog;
+  readonly cursors: Cursors;
   readonly store: Store;
   readonly db: Database;
   /** Done in the slice under way. */
@@ -77,6 +94,11 @@ export class Indexes implements IndexHooks {
     read: ContentReader,
   ) {
     this.catalog = new IndexCatalog(store.control, tables);
+    this.cursors = new Cursors(tables, {
+      nowMs: () => store.clock.monotonicMs(),
+      newId: () => 1 + store.random.below(0x7fffffff),
+      hasRoom: (bytes) => this.hasRoom(bytes),
+    });
     this.store = store;
     this.db = store.databases[0]!;
     this.config = config;
@@ -119,7 +141,7 @@ export class Indexes implements IndexHooks {
   }
 
   /** The shard's index, complete or not; 0 if there is none. */
-  private headOf(shard: number, { id }: Index): number {
+  headOf(shard: number, { id }: Index): number {
     const { memory, store } = this;
     const epoch = store.control[shardRow(shard) + S_INDEX_EPOCH];
     let head = store.control[shardRow(shard) + S_INDEXES]!;
@@ -166,10 +188,54 @@ export class Indexes implements IndexHooks {
     return this.read(this.db, this.memory, p, isJson, nowMs);
   }
 
-  analyze(definition: Definition, content: Content): Analysis | null {
-    const analysis = analyze(definition, content);
-    this.work += 32 + 8 * (analysis?.terms.size ?? 0);
+  /** Null if the key is no document of the index: it has another type, or FILTER rejects it. */
+  private documentOf(
+    definition: Definition,
+    key: string,
+    p: number,
+    nowMs: number,
+  ): Content | null {
+    const content = this.contentOf(definition, p, nowMs);
+    const { filter } = definition;
+    if (content === null || filter === null) return content;
+    const passes = attempt(() => {
+      const row: Row = new Map([["__key", key]]);
+      for (const [name, locator] of filter.reads)
+        row.set(name, content.shown(locator, false) ?? null);
+      return isTrue(filter.test(row));
+    });
+    return passes === true ? content : null;
+  }
+
+  /** Null as for `documentOf`. Fields that expire before `nowMs` are left out. */
+  analyzeKey(definition: Definition, key: string, nowMs: number): Analyzed | null {
+    const content = this.documentOf(definition, key, this.recordOf(key), nowMs);
+    return (
+      content && { content, analysis: this.analyze(definition, sourceOf(definition, content)) }
+    );
+  }
+
+  private analyze(definition: Definition, source: Source): Analysis | string {
+    const analysis = analyze(definition, source);
+    this.work += 32 + 8 * (typeof analysis === "string" ? 0 : analysis.terms.size);
     return analysis;
+  }
+
+  /** The rank that the key has in the shard's index, or would get from a build. */
+  rankOf(shard: number, index: Index, key: string): Rank {
+    const { memory } = this;
+    const head = this.headOf(shard, index);
+    const document = head && memory.find(memory.word(head, X_DOCUMENTS), key);
+    return (document && memory.double(document, memory.headerOf(document) + D_WRITE)) || key;
+  }
+
+  /** Numbers the indexed writes of all threads. One that races with a carry gets a low number. */
+  private nextWrite(): number {
+    const { control } = this.store;
+    const low = (Atomics.add(control, H_INDEXED_WRITES, 1) >>> 0) + 1;
+    const high = control[H_INDEXED_WRITES + 1]!;
+    if (low === 2 ** 32) control[H_INDEXED_WRITES + 1] = high + 1;
+    return high * 2 ** 32 + low;
   }
 
   /** The earliest expiry of a record or one of its fields. */
@@ -181,7 +247,8 @@ export class Indexes implements IndexHooks {
     for (const index of this.catalog.all) {
       if (!hasPrefix(index.definition, source, start, end)) continue;
       const head = this.headOf(shard, index);
-      if (head !== 0) this.update(shard, head, index, latin1(source, start, end), isGone);
+      if (head !== 0)
+        this.update(shard, head, index, latin1(source, start, end), isGone ? "removal" : "write");
     }
   }
 
@@ -191,18 +258,31 @@ export class Indexes implements IndexHooks {
     head: number,
     { definition }: Index,
     key: string,
-    isGone: boolean,
+    cause: "write" | "removal" | "build",
   ): boolean {
     const { memory } = this;
     const { heap } = memory;
     const { balance } = heap;
     const writer = new IndexWriter(memory, shard, head);
-    writer.remove(definition.fields, key);
-    const p = isGone ? 0 : this.recordOf(key);
-    const content = this.contentOf(definition, p, 0);
-    const isDone =
-      content === null ||
-      writer.add(definition.fields, key, this.analyze(definition, content), this.dueOf(p));
+    const p = cause === "removal" ? 0 : this.recordOf(key);
+    const content = this.documentOf(definition, key, p, 0);
+    let isDone = true;
+    if (content === null) {
+      writer.remove(definition.fields, key);
+    } else {
+      const source = sourceOf(definition, content);
+      const write = cause === "build" ? 0 : this.nextWrite();
+      const version = { digest: digestOf(source), dueMs: this.dueOf(p), write };
+      if (writer.refresh(key, version)) return true;
+      writer.remove(definition.fields, key);
+      const analysis = this.analyze(definition, source);
+      isDone = writer.add(
+        definition.fields,
+        key,
+        typeof analysis === "string" ? null : analysis,
+        version,
+      );
+    }
     memory.addToWord(head, X_UNITS, heap.balance - balance);
     // The running command must not count these blocks as its value's.
     heap.balance = balance;
@@ -250,10 +330,9 @@ export class Indexes implements IndexHooks {
 
   /** Goes on with the first pass over a shard, until the slice is used up. */
   build(shard: number, index: Index): "built" | "more" | "no-memory" {
-    const { config, memory, store } = this;
+    const { memory, store } = this;
     if (this.builtHead(shard, index) !== 0) return "built";
-    const isFull = config.maxmemory > 0 && usedBytes(store.heap) > config.maxmemory;
-    if (isFull || store.clock.monotonicMs() < this.retryAtMs) return "no-memory";
+    if (!this.hasRoom(0) || store.clock.monotonicMs() < this.retryAtMs) return "no-memory";
     const head = this.headOf(shard, index) || this.addHead(shard, index);
     if (head === 0) return "no-memory";
     const cursor = { slot: memory.word(head, X_SLOT), hash: memory.word(head, X_HASH) >>> 0 };
@@ -264,10 +343,15 @@ export class Indexes implements IndexHooks {
       if (keys === null) return "built";
       for (const key of keys) {
         const isKnown = memory.find(memory.word(head, X_DOCUMENTS), key) !== 0;
-        if (!isKnown && !this.update(shard, head, index, key, false)) return "no-memory";
+        if (!isKnown && !this.update(shard, head, index, key, "build")) return "no-memory";
       }
     }
     return "more";
+  }
+
+  private hasRoom(bytes: number): boolean {
+    const { maxmemory } = this.config;
+    return maxmemory === 0 || usedBytes(this.store.heap) + bytes <= maxmemory;
   }
 
   private addHead(shard: number, { definition, id }: Index): number {
@@ -338,6 +422,7 @@ export class Indexes implements IndexHooks {
 
   /** Housekeeping: one slice in a shard that is not locked yet. True if there is more to do. */
   maintain(shard: number, locks: ShardLocks): boolean {
+    if (shard === 0) this.cursors.sweep(false);
     if (this.store.control[shardRow(shard) + S_INDEXES_DUE] === 0) return false;
     let hasMore = false;
     this.work = 0;

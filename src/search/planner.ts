@@ -1,13 +1,14 @@
 /** Finds the cheapest lists of a shard's index that hold every match of a query. */
 import { degreesUp } from "../base/haversine.ts";
-import { AFTER, BEFORE, PROBE } from "../structures/order-tree.ts";
+import { AFTER, BEFORE } from "../structures/order-tree.ts";
 import type { Field } from "./definition.ts";
-import { E_NEXT, orderOf, T_COUNT, T_FIRST, treeWord, X_TERM_TREE } from "./index-memory.ts";
+import { E_NEXT, T_COUNT, T_FIRST, treeWord } from "./index-memory.ts";
 import type { IndexReader } from "./index-reader.ts";
-import type { Pattern, QueryNode } from "./query-tree.ts";
-import { SPACE_BYTES } from "./terms.ts";
+import type { Probe, Query, QueryNode, Term } from "./query-tree.ts";
+import { SketchQuery, sketchCount } from "./sketches.ts";
+import { candidateParts } from "./union-lookup.ts";
 
-/** `count` bounds the number of documents. */
+/** `count` bounds the number of documents; of sketches, it is their cost in documents. */
 export type Plan = { readonly count: number } & (
   | { readonly kind: "list"; readonly term: number }
   | {
@@ -16,31 +17,55 @@ export type Plan = { readonly count: number } & (
       readonly first: number;
       readonly mayRepeat: boolean;
     }
+  | { readonly kind: "sketches"; readonly probe: Probe; readonly effort: number; reach(): number }
   | { readonly kind: "union"; readonly parts: readonly Plan[] }
 );
 
 /** Every document must be tested. */
 const UNBOUNDED: Plan = { count: Infinity, kind: "union", parts: [] };
 const EMPTY: Plan = { count: 0, kind: "union", parts: [] };
-/** Beyond so many terms, patterns are tested on each document instead, which can be paused. */
-const TERMS_VISITED_MAX = 32_768;
+/** Smaller fields are searched exactly. */
+const APPROXIMATE_FROM = 10_000;
+/** Sketches that cost as much as one exact distance. */
+const SKETCHES_PER_VECTOR = 32;
+/** A range allows its estimates three standard deviations. */
+const RANGE_EFFORT = 10_000;
 /** So few documents cost less than another search of a tree. */
 const FEW = 8;
 
 export class Planner {
-  termsVisited = 0;
   private readonly reader: IndexReader;
+  private readonly shards: number;
+  private readonly sketchQueries: Map<Probe, SketchQuery> = new Map();
 
-  constructor(reader: IndexReader) {
+  /** The index has keys in so many shards. */
+  constructor(reader: IndexReader, shards: number) {
     this.reader = reader;
+    this.shards = shards;
   }
 
-  plan(node: QueryNode): Plan {
+  /** For `candidateParts`: those that the shard has. */
+  queryTerms(): readonly Term[] {
+    return this.reader.terms.terms;
+  }
+
+  /** `reach` is the distance beyond which KNN needs no more documents. */
+  planQuery({ nearest, root }: Query, reach: () => number): Plan {
+    const plan = this.plan(root);
+    const near = nearest === null ? UNBOUNDED : this.sketches(nearest.probe, nearest.effort, reach);
+    return near.count < plan.count ? near : plan;
+  }
+
+  private plan(node: QueryNode): Plan {
     switch (node.kind) {
       case "term":
         return this.list(this.reader.rowOf(node));
-      case "pattern":
-        return this.expand(node);
+      case "pattern": {
+        const rows = this.reader.terms.expand(node)?.keys();
+        return rows === undefined ? UNBOUNDED : unionOf([...rows].map((row) => this.list(row)));
+      }
+      case "ball":
+        return this.sketches(node.probe, RANGE_EFFORT, () => node.probe.radius);
       case "range":
         return this.run(node.field, node.low.value, node.high.value);
       case "circle": {
@@ -50,7 +75,7 @@ export class Planner {
       case "weight":
         return this.plan(node.part);
       case "or":
-        return unionOf(node.parts.map((part) => this.plan(part)));
+        return unionOf(candidateParts(node, this).map((part) => this.plan(part)));
       case "and": {
         let best = UNBOUNDED;
         for (const part of node.parts) {
@@ -63,7 +88,6 @@ export class Planner {
       case "all":
       case "not":
       case "optional":
-      case "ball":
         return UNBOUNDED;
     }
   }
@@ -71,7 +95,7 @@ export class Planner {
   /** Judges by the terms alone, which costs no lookup. */
   mayMatch(node: QueryNode): boolean {
     if (node.kind === "term") return this.reader.rowOf(node) !== 0;
-    if (node.kind === "or") return node.parts.some((part) => this.mayMatch(part));
+    if (node.kind === "or") return candidateParts(node, this).some((part) => this.mayMatch(part));
     return node.kind !== "and" || node.parts.every((part) => this.mayMatch(part));
   }
 
@@ -103,34 +127,37 @@ export class Planner {
     };
   }
 
-  private expand(pattern: Pattern): Plan {
-    const { expansions, head, memory } = this.reader;
-    const { termTree } = memory;
-    const { prefix } = pattern;
-    const terms = new Set<number>();
-    memory.find(0, prefix);
-    let term = termTree.find(memory.word(head, X_TERM_TREE), orderOf(prefix), PROBE);
-    if (term === 0 || memory.nameOf(term) !== prefix) term = termTree.next();
-    for (; term !== 0; term = termTree.next()) {
-      const name = memory.nameOf(term);
-      if (!name.startsWith(prefix)) break;
-      if (++this.termsVisited > TERMS_VISITED_MAX) return UNBOUNDED;
-      if (pattern.test(name.slice(SPACE_BYTES))) terms.add(term);
-    }
-    expansions.set(pattern, terms);
-    return unionOf([...terms].map((one) => this.list(one)));
+  private sketches(probe: Probe, effort: number, reach: () => number): Plan {
+    const count = sketchCount(this.reader.memory, this.reader.head, probe.field);
+    if (count * this.shards < APPROXIMATE_FROM) return UNBOUNDED;
+    return {
+      count: Math.ceil(count / SKETCHES_PER_VECTOR),
+      kind: "sketches",
+      probe,
+      effort,
+      reach,
+    };
   }
 
   /** Offers each document of a bounded plan once. */
   follow(plan: Plan, offer: (document: number) => void): void {
-    const mayRepeat = plan.kind === "union" || (plan.kind === "run" && plan.mayRepeat);
-    this.walk(plan, mayRepeat && plan.count > 1 ? once(offer) : offer);
+    const mayRepeat =
+      plan.kind === "sketches"
+        ? plan.probe.field.path !== null
+        : plan.count > 1 && (plan.kind === "union" || (plan.kind === "run" && plan.mayRepeat));
+    this.walk(plan, mayRepeat ? once(offer) : offer);
   }
 
   private walk(plan: Plan, offer: (document: number) => void): void {
-    const { memory } = this.reader;
+    const { head, memory, terms } = this.reader;
     if (plan.kind === "union") {
       for (const part of plan.parts) this.walk(part, offer);
+    } else if (plan.kind === "sketches") {
+      const { effort, probe, reach } = plan;
+      if (!this.sketchQueries.has(probe))
+        this.sketchQueries.set(probe, new SketchQuery(probe, effort));
+      this.sketchQueries.get(probe)!.scan(memory, head, reach, offer);
+      terms.work += 2 * plan.count;
     } else if (plan.kind === "run") {
       memory.numberTree.seek(plan.root, plan.first);
       offer(memory.numberTree.item());
@@ -151,7 +178,7 @@ function unionOf(parts: readonly Plan[]): Plan {
   return { count, kind: "union", parts };
 }
 
-export function once(offer: (document: number) => void): (document: number) => void {
+function once(offer: (document: number) => void): (document: number) => void {
   const seen = new Set<number>();
   return (document) => {
     if (seen.size < seen.add(document).size) offer(document);

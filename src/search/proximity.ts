@@ -1,47 +1,7 @@
-/**
- * Phrases, SLOP and INORDER. An index keeps no positions: the text of a document that has all the
- * words is split again.
- */
-import { type Content, termsOfWord } from "./analysis.ts";
-import type { Definition } from "./definition.ts";
-import { fitsPattern } from "./document.ts";
-import type { Intersection, QueryNode } from "./query-tree.ts";
-import { wordsOf } from "./terms.ts";
+/** Distances between the words of a query, from an ascending list of positions for each. */
 
-/** Positions between two values, so that no phrase spans them. */
-const VALUE_GAP = 100;
-
-export function areClose(node: Intersection, definition: Definition, content: Content): boolean {
-  const { inOrder, parts, slop } = node;
-  const lists = parts.map((): number[] => []);
-  let position = 0;
-  for (const field of definition.fields) {
-    if (field.type !== "TEXT" || field.flags.has("NOINDEX")) continue;
-    for (const text of content.values(field).flat()) {
-      if (typeof text !== "string") continue;
-      for (const word of wordsOf(text, definition.stopwords)) {
-        const terms = termsOfWord(field, word);
-        for (let i = 0; i < parts.length; i++)
-          if (accepts(parts[i]!, terms, field.bit)) lists[i]!.push(position);
-        position++;
-      }
-      position += VALUE_GAP;
-    }
-  }
-  // Parts without words, such as ranges, have no position.
-  const placed = lists.filter((list) => list.length > 0);
-  return placed.length < 2 || hasWindow(placed, slop + placed.length - 1, inOrder);
-}
-
-function accepts(node: QueryNode, terms: readonly string[], bit: number): boolean {
-  if (node.kind === "term") return (node.mask & bit) !== 0 && terms.includes(node.name);
-  if (node.kind === "pattern") return (node.mask & bit) !== 0 && fitsPattern(node, terms[0]!);
-  if (node.kind === "weight") return accepts(node.part, terms, bit);
-  return "parts" in node && node.parts.some((part) => accepts(part, terms, bit));
-}
-
-/** Whether one position of each ascending list lies within a span. */
-function hasWindow(lists: readonly number[][], span: number, inOrder: boolean): boolean {
+/** Whether one position of each list lies within a span: for phrases, SLOP and INORDER. */
+export function hasWindow(lists: readonly number[][], span: number, inOrder: boolean): boolean {
   const cursors = lists.map(() => 0);
   const at = (i: number): number => lists[i]![cursors[i]!] ?? Infinity;
   for (;;) {
@@ -56,4 +16,21 @@ function hasWindow(lists: readonly number[][], span: number, inOrder: boolean): 
     if (end - at(first) <= span) return true;
     cursors[first]!++;
   }
+}
+
+function leastDistance(a: readonly number[], b: readonly number[]): number {
+  let least = Infinity;
+  for (let i = 0, j = 0; i < a.length && j < b.length && least > 1; ) {
+    least = Math.min(least, Math.abs(a[i]! - b[j]!));
+    if (a[i]! < b[j]!) i++;
+    else j++;
+  }
+  return least;
+}
+
+/** What TFIDF and BM25 divide by: the length of the vector of distances between neighbors. */
+export function slopOf(lists: readonly (readonly number[])[]): number {
+  let sum = 0;
+  for (let i = 1; i < lists.length; i++) sum += leastDistance(lists[i - 1]!, lists[i]!) ** 2;
+  return Math.floor(Math.sqrt(sum));
 }

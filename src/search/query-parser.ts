@@ -20,6 +20,7 @@ import {
   wordNode,
 } from "./conditions.ts";
 import { type Definition, type Field, type FieldType, fieldNamed } from "./definition.ts";
+import type { Language } from "./languages.ts";
 import { type Token, Tokens } from "./query-tokens.ts";
 import {
   allOf,
@@ -30,10 +31,13 @@ import {
   type QueryNode,
   queryOfAll,
 } from "./query-tree.ts";
+import { BM25STD, type ScoreOptions } from "./scorers.ts";
 import { foldCase, PRESENT, termOf, unescaped, wordsOf } from "./terms.ts";
 import { numberOf, refuse, unsupported, WordReader } from "./word-reader.ts";
 
-export type QuerySettings = {
+export type QuerySettings = ScoreOptions & {
+  language: Language;
+  timeoutMs: number;
   dialect: number;
   isVerbatim: boolean;
   /** For intersections without attributes of their own. */
@@ -53,8 +57,18 @@ const COMPARISONS = ["==", "!=", "<", "<=", ">", ">="];
 const VECTOR_HINTS = ["epsilon", "hybrid_policy", "batch_size", "shard_k_ratio"];
 const EDITS_MAX = 3;
 
-export function defaultSettings({ fields, stopwords }: Definition): QuerySettings {
+export function defaultSettings(definition: Definition): QuerySettings {
+  const { fields, language, payloadField, stopwords } = definition;
   return {
+    scorer: BM25STD,
+    tanhFactor: 4,
+    payload: null,
+    payloadOf({ content }) {
+      const payload = payloadField && content.values(payloadField)[0];
+      return typeof payload === "string" ? payload : null;
+    },
+    language,
+    timeoutMs: 0,
     dialect: 1,
     isVerbatim: false,
     slop: Infinity,
@@ -94,7 +108,9 @@ class QueryParser {
 
   parse(): Query {
     const { query, settings, tokens } = this;
-    const fields = settings.fields.filter(({ type }) => type === "TEXT");
+    const { fields: all } = this.definition.hasFieldMasks ? settings : this.definition;
+    const fields = all.filter(({ type }) => type === "TEXT");
+    query.timeoutMs = settings.timeoutMs;
     query.root = (tokens.is("end") ? null : this.expression(fields)) ?? NOTHING;
     tokens.expect("end");
     return query;
@@ -159,6 +175,7 @@ class QueryParser {
     if (tokens.is("%")) return this.fuzzy(fields);
     if (tokens.is("*") && !/[\w$\\\x80-\xff]/.test(tokens.following)) {
       tokens.advance();
+      this.query.hasWeights = true;
       return EVERYTHING;
     }
     if (tokens.following === "(" && tokens.takeKeyword("ISMISSING")) return this.missing();
@@ -202,13 +219,13 @@ class QueryParser {
     if (settings.stopwords.has(word)) return null;
     return settings.isVerbatim || this.isNegated
       ? wordNode(query, fields, word, "exact")
-      : expandedNode(query, fields, word);
+      : expandedNode(query, fields, word, settings.language);
   }
 
   private phrase(fields: Fields): Part {
     const { query, settings, tokens } = this;
     const token = tokens.advance();
-    const all = token.text === "" ? [""] : wordsOf(token.text, new Set());
+    const all = token.text === "" ? [""] : wordsOf(token.text, new Set(), settings.language.split);
     const words = all.filter((word) => !settings.stopwords.has(word));
     // redis-om explains this error to its users.
     if (this.isFirstDialect && words.length < all.length) {
@@ -259,7 +276,7 @@ class QueryParser {
     if (names.length === 1 && tokens.take("{")) return this.tags(this.field(name, "TAG"));
     if (names.length === 1 && tokens.take("[")) return this.bracket(name);
     const named = new Set(names.map((one) => this.field(one, "TEXT")));
-    const fields = outer.filter((field) => named.has(field));
+    const fields = outer.filter((field) => named.has(field) || !this.definition.hasFieldMasks);
     return this.isFirstDialect ? this.union(fields) : this.unary(fields);
   }
 
@@ -310,9 +327,12 @@ class QueryParser {
 
   private ball(name: Token): Part {
     const radius = new WordReader([this.value()]).number("VECTOR_RANGE", 0, Infinity);
-    const probe = probeOf(this.query, this.field(name, "VECTOR")!, this.blob(), "");
+    const probe = probeOf(this.query, this.field(name, "VECTOR")!, this.blob(), {
+      alias: "",
+      radius,
+    });
     this.tokens.expect("]");
-    return { kind: "ball", probe, radius };
+    return { kind: "ball", probe };
   }
 
   /** The KNN clause ends the query, and everything before it is its filter. */
@@ -323,7 +343,10 @@ class QueryParser {
     if (!tokens.takeKeyword("KNN")) tokens.fail();
     const count = new WordReader([this.value()]).integer("KNN", 0, SEARCH_ROWS_MAX);
     const field = this.field(tokens.expect("field"), "VECTOR")!;
-    const probe = probeOf(query, field, this.blob(), `__${field.name}_score`);
+    const probe = probeOf(query, field, this.blob(), {
+      alias: `__${field.name}_score`,
+      radius: Infinity,
+    });
     const nearest = { probe, count, effort: field.shape!.effort };
     const set = (name: string, value: WordReader): void => {
       if (name === "as" || name === "yield_distance_as") probe.alias = value.text(name);

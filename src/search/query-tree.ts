@@ -6,7 +6,7 @@ export type Term = {
   readonly name: string;
   /** The fields of the term's group that count. */
   readonly mask: number;
-  /** Words count for the score and have positions; tags do not. */
+  /** Words have positions; tags do not. */
   readonly isText: boolean;
   /** Its place in `Query.terms`. */
   readonly number: number;
@@ -16,6 +16,8 @@ export type Term = {
 export type Pattern = {
   readonly kind: "pattern";
   readonly prefix: string;
+  /** A text that all of them contain, for a quick first test. */
+  readonly literal: string;
   readonly mask: number;
   readonly isText: boolean;
   test(text: string): boolean;
@@ -38,7 +40,15 @@ export type Circle = {
 };
 
 /** The bytes of a vector to measure distances from. Replies show them as `alias`, if any. */
-export type Probe = { readonly field: Field; readonly vector: Uint8Array; alias: string };
+export type Probe = {
+  readonly field: Field;
+  readonly vector: Uint8Array;
+  /** Infinite for KNN. */
+  readonly radius: number;
+  alias: string;
+};
+
+export type Union = { readonly kind: "or"; readonly parts: readonly QueryNode[] };
 
 export type Intersection = {
   readonly kind: "and";
@@ -55,10 +65,10 @@ export type QueryNode =
   | Circle
   | Intersection
   | { readonly kind: "all" }
-  | { readonly kind: "or"; readonly parts: readonly QueryNode[] }
+  | Union
   | { readonly kind: "not" | "optional"; readonly part: QueryNode }
   | { readonly kind: "weight"; readonly part: QueryNode; readonly weight: number }
-  | { readonly kind: "ball"; readonly probe: Probe; readonly radius: number };
+  | { readonly kind: "ball"; readonly probe: Probe };
 
 export type Nearest = { readonly probe: Probe; readonly count: number; effort: number };
 
@@ -66,8 +76,13 @@ export type Query = {
   root: QueryNode;
   nearest: Nearest | null;
   readonly terms: Term[];
+  readonly termsByName: Map<string, Term[]>;
+  readonly patterns: Pattern[];
   readonly probes: Probe[];
-  hasText: boolean;
+  /** It has a term, a pattern or `*`, which the default scorer counts. */
+  hasWeights: boolean;
+  /** 0 for none. */
+  timeoutMs: number;
   /** The number of its conditions. */
   size: number;
 };
@@ -76,7 +91,17 @@ export const EVERYTHING: QueryNode = { kind: "all" };
 export const NOTHING: QueryNode = { kind: "or", parts: [] };
 
 export function queryOfAll(): Query {
-  return { root: EVERYTHING, nearest: null, terms: [], probes: [], hasText: false, size: 1 };
+  return {
+    root: EVERYTHING,
+    nearest: null,
+    terms: [],
+    termsByName: new Map(),
+    patterns: [],
+    probes: [],
+    hasWeights: false,
+    timeoutMs: 0,
+    size: 1,
+  };
 }
 
 export function allOf(

@@ -1,4 +1,5 @@
 /** The reducers of GROUPBY. All are exact, also where Redis estimates. */
+import { compareRanks, type Rank } from "./document.ts";
 import {
   type Allowance,
   asNumber,
@@ -10,7 +11,7 @@ import {
 import { unsupported, type WordReader } from "./word-reader.ts";
 
 /** The state of one reducer in one group. */
-export type Accumulator = { add(row: Row): void; result(): Value };
+export type Accumulator = { add(row: Row, rank: Rank): void; result(): Value };
 
 /** `property` reads the next argument as the name of a property. */
 export function parseReducer(
@@ -116,10 +117,16 @@ function first(
   allowance: Allowance,
 ): Accumulator {
   let best: [value: Value, key: Value] | null = null;
+  let bestRank: Rank = 0;
   return {
-    add(row) {
+    add(row, rank) {
       const key = by === null ? null : (row.get(by) ?? null);
-      if (best !== null && sortOrder(key, best[1], direction) >= 0) return;
+      if (
+        best !== null &&
+        (sortOrder(key, best[1], direction) || compareRanks(rank, bestRank)) >= 0
+      )
+        return;
+      bestRank = rank;
       if (best !== null) allowance.release(best);
       best = [row.get(property) ?? null, key];
       allowance.take(best);

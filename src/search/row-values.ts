@@ -2,8 +2,32 @@
 import { SEARCH_RESULT_BYTES_MAX } from "../limits.ts";
 import { numberOf, refuse } from "./word-reader.ts";
 
-export type Value = string | number | null | readonly Value[];
+/** In dialects 3 and 4, a reply shows all matches of a path, and a pipeline works on the first. */
+export class Matches {
+  readonly first: string | number | null;
+  readonly json: string;
+
+  constructor(first: string | number | null, json: string) {
+    this.first = first;
+    this.json = json;
+  }
+}
+
+export type Value = string | number | null | Matches | readonly Value[];
 export type Row = Map<string, Value>;
+
+/** What expressions, sorts and reducers see. */
+export function plain(value: Value): Exclude<Value, Matches> {
+  return value instanceof Matches ? value.first : value;
+}
+
+export type Replied = string | null | readonly Replied[];
+
+/** What a reply shows. */
+export function asReply(value: Value): Replied {
+  if (value instanceof Matches) return value.json;
+  return typeof value === "object" ? (value?.map(asReply) ?? null) : asText(value);
+}
 
 /** As Redis shows numbers: integers in full, others as "%.12g". */
 export function numberText(x: number): string {
@@ -14,20 +38,22 @@ export function numberText(x: number): string {
   return rounded.toExponential().replace(/(?<=e.)\d$/, "0$&");
 }
 
-export function asText(value: Value): string {
+export function asText(given: Value): string {
+  const value = plain(given);
   if (typeof value === "number") return numberText(value);
   return typeof value === "string" ? value : (value?.map(asText).join(",") ?? "");
 }
 
 /** NaN if it is none. */
-export function asNumber(value: Value): number {
+export function asNumber(given: Value): number {
+  const value = plain(given);
   if (typeof value === "number") return value;
   return typeof value === "string" ? numberOf(value) : Number.NaN;
 }
 
 /** By number if one is a number and the other can be read as one, else by bytes. */
 export function compareValues(a: Value, b: Value): number {
-  if (typeof a === "number" || typeof b === "number") {
+  if (typeof plain(a) === "number" || typeof plain(b) === "number") {
     const difference = asNumber(a) - asNumber(b);
     if (!Number.isNaN(difference)) return difference;
   }
@@ -38,12 +64,14 @@ export function compareValues(a: Value, b: Value): number {
 
 /** Missing values come last in either direction, which is 1 or -1. */
 export function sortOrder(a: Value, b: Value, direction: number): number {
-  if (a === null || b === null) return Number(a === null) - Number(b === null);
+  const [lacksA, lacksB] = [plain(a) === null, plain(b) === null];
+  if (lacksA || lacksB) return Number(lacksA) - Number(lacksB);
   return direction * compareValues(a, b);
 }
 
 /** Equal only for equal values. */
-export function identityOf(value: Value): string {
+export function identityOf(given: Value): string {
+  const value = plain(given);
   if (typeof value === "string") return `${value.length}:${value}`;
   return Array.isArray(value) ? `[${value.map(identityOf).join("")}]` : `${value};`;
 }
@@ -52,6 +80,7 @@ export function identityOf(value: Value): string {
 export function bytesOfValue(value: Value | Row): number {
   if (typeof value === "string") return 32 + value.length;
   if (typeof value === "number" || value === null) return 32;
+  if (value instanceof Matches) return 64 + 2 * value.json.length;
   let bytes = 128;
   for (const one of value.values()) bytes += bytesOfValue(one);
   return bytes;

@@ -13,7 +13,7 @@ import { BLOCK_BYTES, instanceFor } from "../kernels/instance.ts";
 import { rowsPerCall } from "../kernels/measure-rows.ts";
 import type { Field } from "./definition.ts";
 import { firstWord, type IndexMemory, sketchWord, V_LINK, V_NUMBER } from "./index-memory.ts";
-import type { Nearest } from "./query-tree.ts";
+import type { Probe } from "./query-tree.ts";
 import { rotated, rotatedLength } from "./rotation.ts";
 import { dot } from "./vectors.ts";
 
@@ -192,7 +192,7 @@ export class SketchQuery {
   /** The signs; then, by the number of differing signs, the greatest plausible cosine. */
   private readonly operand: Uint8Array;
 
-  constructor({ effort, probe: { field, vector } }: Nearest) {
+  constructor({ field, vector }: Probe, effort: number) {
     const floats = new Float32Array(vector.buffer);
     const bits = bitsOf(field);
     // The allowance in standard deviations: 0.75 for the default EF_RUNTIME of 10.

@@ -4,7 +4,6 @@
  * posting says which fields of the group have the word.
  */
 import { doubleMetaphone } from "double-metaphone";
-import { stem } from "porter2";
 import { lowerText } from "../base/bytes.ts";
 
 export const WORD = 0;
@@ -16,10 +15,13 @@ export const PRESENT = 4;
 export const SPACE_BYTES = 2;
 export const GROUP_FIELDS = 16;
 
-/** A posting is a mask of fields above a weighted frequency, which is counted in sixteenths. */
+/** A posting is a mask of fields above a weighted frequency. */
 export const MASK_SHIFT = 16;
 export const FREQUENCY_MASK = 0xffff;
-export const ONCE = 16;
+
+/** Among a document's tokens: lies between two values of a field, so that no phrase spans them. */
+export const GAP = "";
+export const GAP_POSITIONS = 99;
 
 /** Longer words are neither stemmed nor matched by sound or spelling. */
 export const NATURAL_WORD_MAX = 64;
@@ -35,9 +37,17 @@ export function termOf(kind: number, number: number, text: string): string {
   return String.fromCharCode((kind << 4) | (number >> 8), number & 0xff) + text;
 }
 
+export function kindOf(term: string): number {
+  return term.charCodeAt(0) >> 4;
+}
+
 /** The characters of UTF-8 text. */
 export function decoded(text: string): string {
   return NOT_ASCII.test(text) ? Buffer.from(text, "latin1").toString("utf8") : text;
+}
+
+export function encoded(characters: string): string {
+  return Buffer.from(characters, "utf8").toString("latin1");
 }
 
 /** Lower case: by Unicode for valid UTF-8, else of ASCII letters only. */
@@ -45,30 +55,54 @@ export function foldCase(text: string): string {
   if (!NOT_ASCII.test(text)) return text.toLowerCase();
   const characters = decoded(text);
   if (characters.includes("\ufffd")) return lowerText(text);
-  return Buffer.from(characters.toLowerCase(), "utf8").toString("latin1");
+  return encoded(characters.toLowerCase());
 }
 
 export function unescaped(text: string): string {
   return text.includes("\\") ? text.replace(/\\([^a-zA-Z0-9\x80-\xff])/g, "$1") : text;
 }
 
+export type Span = readonly [start: number, end: number];
+/** See `Language.split`. */
+type Split = ((run: string) => Span[]) | null;
+
 /** Splits at blanks and punctuation, unless a backslash precedes them. */
-export function wordsOf(text: string, stopwords: ReadonlySet<string>): string[] {
-  const folded = `${foldCase(text)}  `;
-  const words: string[] = [];
+function eachRun(text: string, visit: (run: string, start: number) => void): void {
+  const padded = `${text}  `;
   let start = 0;
   SEPARATORS.lastIndex = 0;
-  for (let found = SEPARATORS.exec(folded); found !== null; found = SEPARATORS.exec(folded)) {
+  for (let found = SEPARATORS.exec(padded); found !== null; found = SEPARATORS.exec(padded)) {
     if (found[0].length > 1) continue;
-    const word = unescaped(folded.slice(start, found.index));
-    if (word !== "" && !stopwords.has(word)) words.push(word);
+    if (found.index > start) visit(padded.slice(start, found.index), start);
     start = found.index + 1;
   }
+}
+
+/** In lower case. */
+export function wordsOf(text: string, stopwords: ReadonlySet<string>, split: Split): string[] {
+  if (split !== null) return spansOf(text, stopwords, split).map(({ word }) => word);
+  const words: string[] = [];
+  eachRun(foldCase(text), (run) => {
+    const word = unescaped(run);
+    if (!stopwords.has(word)) words.push(word);
+  });
   return words;
 }
 
-export function stemOf(word: string): string {
-  return word.length > NATURAL_WORD_MAX ? word : stem(word);
+/** Like `wordsOf`, with the place of each word in the text. */
+export function spansOf(
+  text: string,
+  stopwords: ReadonlySet<string>,
+  split: Split,
+): { word: string; start: number; end: number }[] {
+  const spans: ReturnType<typeof spansOf> = [];
+  eachRun(text, (run, at) => {
+    for (const [start, end] of split?.(run) ?? [[0, run.length]]) {
+      const word = unescaped(foldCase(run.slice(start, end)));
+      if (!stopwords.has(word)) spans.push({ word, start: at + start, end: at + end });
+    }
+  });
+  return spans;
 }
 
 /** Empty for a word without a usable sound. */

@@ -3,19 +3,19 @@
  * meets each key that matches throughout exactly once.
  *
  * Its methods are generators: after `yield shard` the code runs under that shard's lock, until the
- * next yield. No pointer is kept across a yield; keys and hashes are.
+ * next yield. Keys and hashes are kept across a yield; pointers only by `ShardTerms`.
  */
-import { UNIT_BYTES } from "../limits.ts";
 import { HASH_END, scanUnordered } from "../structures/table-walks.ts";
-import { type Document, NO_MATCH, ScannedDocument } from "./document.ts";
+import { type Document, ScannedDocument } from "./document.ts";
 import type { Index } from "./index-catalog.ts";
-import { firstWord, T_COUNT, X_DOCUMENTS, X_FAILURES, X_LENGTH, X_UNITS } from "./index-memory.ts";
+import { X_DOCUMENTS } from "./index-memory.ts";
 import { IndexReader } from "./index-reader.ts";
 import { type Indexes, SLICE_WORK } from "./indexes.ts";
-import { Matcher, type Statistics } from "./matcher.ts";
-import { once, Planner } from "./planner.ts";
+import { Matcher, type Scoring } from "./matcher.ts";
+import { Planner } from "./planner.ts";
 import type { Query } from "./query-tree.ts";
-import { SketchQuery, sketchCount } from "./sketches.ts";
+import { BM25STD, type ScoreOptions } from "./scorers.ts";
+import { Statistics } from "./statistics.ts";
 
 export type Steps<T = void> = Generator<number, T, void>;
 /** In place of a shard: go on without a lock; the same, once other clients have had their turn. */
@@ -24,6 +24,7 @@ export const PAUSE = -2;
 
 /** The shard's index has gone in the middle of a walk, so the query must begin again. */
 export class Interruption {}
+class Timeout {}
 
 /** Whether a stale shard is built first if memory allows, or scanned; or all shards are scanned. */
 export type Strategy = "build" | "as-is" | "scan";
@@ -36,25 +37,23 @@ export type Visitor = {
 
 /** The most documents of a plan, whose lists must be followed under one lock. */
 const PLANNED_MAX = 65_536;
-/** Smaller fields are searched exactly. */
-const APPROXIMATE_FROM = 10_000;
-/** Sketches that cost as much as one exact distance. */
-const SKETCHES_PER_VECTOR = 32;
 
 export class Traversal {
   readonly indexes: Indexes;
+  readonly index: Index;
   readonly query: Query;
+  readonly reader: IndexReader;
+  readonly first: number;
+  readonly last: number;
   /** The shard that was locked last. */
   shard = 0;
-  private readonly index: Index;
+  /** TIMEOUT has ended the walk early. */
+  hasTimedOut = false;
   private readonly strategy: Strategy;
-  private readonly reader: IndexReader;
   private readonly planner: Planner;
-  private readonly first: number;
-  private readonly last: number;
+  private deadlineMs = Infinity;
   /** By shard, from the first: the statistics have found that nothing matches there. */
   private readonly isBarren: boolean[] = [];
-  private sketchQuery: SketchQuery | null = null;
 
   constructor(indexes: Indexes, index: Index, query: Query, strategy: Strategy) {
     this.indexes = indexes;
@@ -62,8 +61,9 @@ export class Traversal {
     this.query = query;
     this.strategy = strategy;
     this.reader = new IndexReader(indexes, index.definition, query);
-    this.planner = new Planner(this.reader);
     [this.first, this.last] = indexes.shardsOf(index.definition);
+    this.planner = new Planner(this.reader, this.last - this.first + 1);
+    if (query.timeoutMs > 0) this.deadlineMs = indexes.store.clock.monotonicMs() + query.timeoutMs;
   }
 
   /** Counts work. True if the slice is used up: the caller must then yield PAUSE. */
@@ -72,32 +72,59 @@ export class Traversal {
   }
 
   /** The shard has just been locked. False if it must be scanned. */
-  private open(shard: number): boolean {
+  open(shard: number): boolean {
+    const head = this.strategy === "scan" ? 0 : this.indexes.builtHead(shard, this.index);
     this.shard = shard;
-    this.reader.open(
-      shard,
-      this.strategy === "scan" ? 0 : this.indexes.builtHead(shard, this.index),
-    );
-    return this.reader.head !== 0;
+    this.reader.open(shard, head);
+    return head !== 0;
+  }
+
+  /** Lets other clients run. Only here is the deadline checked. */
+  private *rest(): Steps {
+    if (this.deadlineMs < Infinity && this.indexes.store.clock.monotonicMs() >= this.deadlineMs)
+      throw new Timeout();
+    yield PAUSE;
   }
 
   private *pause(): Steps {
-    yield PAUSE;
+    yield* this.rest();
     yield this.shard;
     this.open(this.shard);
   }
 
-  /** True if the shard has an index afterwards. */
-  private *build(): Steps<boolean> {
-    const { index, indexes, shard } = this;
-    while (this.strategy === "build" && indexes.build(shard, index) === "more") {
-      yield PAUSE;
+  /**
+   * Helps to build the stale shards, for at most so many slices. They take turns, so that no lock
+   * is taken twice in a row. Returns the shards that only lack more time.
+   */
+  *build(slices: number): Steps<number[]> {
+    const { index, indexes } = this;
+    const stale: number[] = [];
+    if (this.strategy !== "build") return stale;
+    for (let shard = this.first; shard <= this.last; shard++) stale.push(shard);
+    for (let left = slices; left > 0 && stale.length > 0; ) {
+      const shard = stale.shift()!;
+      yield shard;
+      if (indexes.build(shard, index) === "more") stale.push(shard);
+      if (!this.spend(1)) continue;
+      left--;
+      yield* this.rest();
+    }
+    return stale;
+  }
+
+  /** The shard has just been locked, and is stale. True if it has an index afterwards. */
+  private *complete(shard: number): Steps<boolean> {
+    const { index, indexes } = this;
+    if (this.strategy !== "build") return false;
+    if (indexes.build(shard, index) === "more") {
+      yield* this.build(Infinity);
       yield shard;
     }
     return this.open(shard);
   }
 
-  private *eachKey(visit: (key: string) => void): Steps {
+  /** Visits the keys of the locked shard that have a prefix of the index. */
+  *eachKey(visit: (key: string) => void): Steps {
     const { index, indexes, shard } = this;
     const cursor = indexes.firstKeys(shard, index.definition);
     for (;;) {
@@ -115,68 +142,44 @@ export class Traversal {
     }
   }
 
-  /** Keys past their time count until they are removed. */
-  *statistics(): Steps<Statistics> {
-    const { query, reader } = this;
-    const { memory } = reader;
-    const documentFrequencies = query.terms.map(() => 0);
-    const statistics = {
-      documents: 0,
-      failures: 0,
-      length: 0,
-      bytes: 0,
-      stale: 0,
-      documentFrequencies,
+  private *statistics(): Steps<Statistics> {
+    const { index, indexes, query, reader } = this;
+    const statistics = new Statistics(query);
+    const count = (key: string): void => {
+      const analysis = indexes.analyzeKey(index.definition, key, 0)?.analysis;
+      if (typeof analysis === "object") statistics.addDocument(analysis);
+      this.spend(query.patterns.length);
     };
     for (let shard = this.first; shard <= this.last; shard++) {
-      if (this.spend(1)) yield PAUSE;
+      if (this.spend(1)) yield* this.rest();
       yield shard;
-      const isIndexed = this.open(shard) || (yield* this.build());
-      this.isBarren[shard - this.first] = isIndexed && !this.planner.mayMatch(query.root);
-      if (!isIndexed) {
-        statistics.stale++;
-        yield* this.eachKey((key) => this.count(key, statistics));
+      if (!this.open(shard) && !(yield* this.complete(shard))) {
+        yield* this.eachKey(count);
         continue;
       }
-      const { head } = reader;
-      const failures = memory.word(head, X_FAILURES);
-      statistics.documents += memory.documentCount(head) - failures;
-      statistics.failures += failures;
-      statistics.length += memory.double(head, firstWord(head) + X_LENGTH);
-      statistics.bytes += (memory.word(head, X_UNITS) >>> 0) * UNIT_BYTES;
-      for (const term of query.terms) {
-        const row = reader.rowOf(term);
-        if (row !== 0) documentFrequencies[term.number]! += memory.termWord(row, T_COUNT);
-      }
+      statistics.addShard(reader);
+      this.isBarren[shard - this.first] = !this.planner.mayMatch(query.root);
+      this.spendOnTerms();
     }
     return statistics;
   }
 
-  private count(key: string, statistics: Statistics): void {
-    const { index, indexes, query } = this;
-    const content = indexes.contentOf(index.definition, indexes.recordOf(key), 0);
-    if (content === null) return;
-    const analysis = indexes.analyze(index.definition, content);
-    statistics[analysis === null ? "failures" : "documents"]++;
-    statistics.length += analysis?.length ?? 0;
-    for (const { name, number } of query.terms)
-      if (analysis?.terms.has(name)) statistics.documentFrequencies[number]!++;
-    this.spend(query.size >> 2);
+  private spendOnTerms(): void {
+    this.spend(this.reader.terms.work);
+    this.reader.terms.work = 0;
   }
 
   private scanned(key: string): Document | null {
-    const { indexes } = this;
-    const { definition } = this.index;
+    const { index, indexes } = this;
     const { now } = indexes.store;
     const p = indexes.recordOf(key);
-    let content = indexes.contentOf(definition, p, 0);
-    if (content === null || (indexes.db.expiryOf(p) || Infinity) < now) return null;
-    let analysis = indexes.analyze(definition, content);
-    if (analysis !== null && indexes.dueOf(p) < now) {
-      content = indexes.contentOf(definition, p, now);
-      analysis = content && indexes.analyze(definition, content);
-    }
-    return content && analysis && new ScannedDocument(key, content, analysis);
+    if (p === 0 || (indexes.db.expiryOf(p) || Infinity) < now) return null;
+    let found = indexes.analyzeKey(index.definition, key, 0);
+    if (typeof found?.analysis === "object" && indexes.dueOf(p) < now)
+      found = indexes.analyzeKey(index.definition, key, now);
+    if (typeof found?.analysis !== "object") return null;
+    const rank = indexes.rankOf(this.shard, index, key);
+    return new ScannedDocument({ key, rank }, found.content, found.analysis, this.query);
   }
 
   private indexed(document: number): Document | null {
@@ -199,44 +202,56 @@ export class Traversal {
     return this.named(key);
   }
 
-  /** Visits the matches, apart from the KNN clause. Without `isScored` all scores are 0. */
-  *run(visitor: Visitor, isScored: boolean): Steps {
+  /** Visits the matches, apart from the KNN clause. Without `options` all scores are 0. */
+  *run(visitor: Visitor, options: ScoreOptions | null): Steps {
+    const { query } = this;
+    // The default scorer gives ranges nothing.
+    const isScored = options !== null && (query.hasWeights || options.scorer !== BM25STD);
+    try {
+      const scoring = isScored ? { options, statistics: yield* this.statistics() } : null;
+      let best = 0;
+      if (scoring?.options.scorer.isNormalized) {
+        const visit = (_: Document, score: number): void => void (best = Math.max(best, score));
+        yield* this.walk({ visit, reach: () => Infinity }, scoring, 1);
+      }
+      yield* this.walk(visitor, scoring, best || 1);
+    } catch (error) {
+      if (!(error instanceof Timeout)) throw error;
+      this.hasTimedOut = true;
+    }
+  }
+
+  private *walk(visitor: Visitor, scoring: Scoring | null, divisor: number): Steps {
     const { index, query, reader } = this;
-    const matcher = new Matcher(
-      index.definition,
-      isScored && query.hasText ? yield* this.statistics() : null,
-    );
+    const matcher = new Matcher(index.definition, query, scoring);
     const test = (document: Document | null): void => {
       if (document === null) return;
-      const score = matcher.score(query.root, document);
-      if (score !== NO_MATCH) visitor.visit(document, score * document.score || 0);
-      this.spend(query.size >> 2);
+      matcher.work = 0;
+      const score = matcher.match(document);
+      if (!Number.isNaN(score)) visitor.visit(document, score / divisor);
+      this.spend(matcher.work >> 2);
     };
     const testKey = (key: string): void => test(this.named(key));
     const postponed: string[] = [];
+    // A slice may run over, since a postponed document costs a name and a lookup.
     const offer = (document: number): void => {
-      if (this.spend(1)) postponed.push(reader.memory.nameOf(document));
+      if (++this.indexes.work >= 2 * SLICE_WORK) postponed.push(reader.memory.nameOf(document));
       else test(this.indexed(document));
     };
     for (let shard = this.first; shard <= this.last; shard++) {
       if (this.isBarren[shard - this.first] === true) continue;
-      if (this.spend(1)) yield PAUSE;
+      if (this.spend(1)) yield* this.rest();
       yield shard;
-      if (!this.open(shard) && !(yield* this.build())) yield* this.eachKey(testKey);
+      if (!this.open(shard) && !(yield* this.complete(shard))) yield* this.eachKey(testKey);
       else if (this.offerCandidates(visitor, offer)) {
         if (postponed.length > 0) yield* this.eachOf(postponed.splice(0), testKey);
       } else {
         for (let hash = 0; hash < HASH_END; ) {
           const { head, memory } = reader;
           if (head === 0) throw new Interruption();
-          hash = scanUnordered(
-            memory.rows.table,
-            memory.word(head, X_DOCUMENTS),
-            hash,
-            Infinity,
-            offer,
-          );
-          if (postponed.length > 0) yield* this.eachOf(postponed.splice(0), testKey);
+          const root = memory.word(head, X_DOCUMENTS);
+          hash = scanUnordered(memory.rows.table, root, hash, Infinity, offer);
+          if (this.spend(1)) yield* this.eachOf(postponed.splice(0), testKey);
         }
       }
     }
@@ -244,25 +259,11 @@ export class Traversal {
 
   /** False if all documents of the shard must be tested instead. */
   private offerCandidates(visitor: Visitor, offer: (document: number) => void): boolean {
-    const { planner } = this;
-    const { head, memory } = this.reader;
-    const { nearest, root } = this.query;
-    planner.termsVisited = 0;
-    const plan = planner.plan(root);
-    const sketches = nearest === null ? 0 : sketchCount(memory, head, nearest.probe.field);
-    const isLarge = sketches * (this.last - this.first + 1) >= APPROXIMATE_FROM;
-    if (nearest !== null && isLarge && plan.count * SKETCHES_PER_VECTOR > sketches) {
-      this.sketchQuery ??= new SketchQuery(nearest);
-      this.sketchQuery.scan(
-        memory,
-        head,
-        visitor.reach,
-        nearest.probe.field.path === null ? offer : once(offer),
-      );
-      this.spend(sketches >> 4);
-    } else if (plan.count <= PLANNED_MAX) planner.follow(plan, offer);
-    else return false;
-    this.spend(planner.termsVisited);
-    return true;
+    const { planner, query } = this;
+    const plan = planner.planQuery(query, visitor.reach);
+    const isBounded = plan.kind === "sketches" || plan.count <= PLANNED_MAX;
+    if (isBounded) planner.follow(plan, offer);
+    this.spendOnTerms();
+    return isBounded;
   }
 }

@@ -118,8 +118,7 @@ function deleteKeys(
     ) {
       for (const key of keys) {
         const p = indexes.recordOf(key);
-        const content = indexes.contentOf(definition, p, 0);
-        if (content === null || indexes.analyze(definition, content) === null) continue;
+        if (typeof indexes.analyzeKey(definition, key, 0)?.analysis !== "object") continue;
         const slot = keySlot(db.bytesOf(p), db.keyAt(p), db.keyAt(p) + key.length);
         args.setKey(db, p, slot, store.table.hashOf(p));
         store.kept.keep(db.index, args, 1);
@@ -261,6 +260,8 @@ export const DEFINING_COMMANDS: readonly CommandSpec[] = [
       str("index"),
       opt(token("ON", oneOf("type", token("HASH"), token("JSON")))),
       countedList("PREFIX", "prefix"),
+      opt(token("FILTER", str("expression"))),
+      opt(token("LANGUAGE", str("language"))),
       countedList("STOPWORDS", "word"),
       token("SCHEMA"),
       FIELDS,

@@ -1,32 +1,42 @@
 /** FT.AGGREGATE. */
 import { Aggregation, readStep, type Step } from "../../search/aggregation.ts";
 import { Columns } from "../../search/columns.ts";
+import type { CursorOptions } from "../../search/cursors.ts";
 import { defaultSettings, parseQuery } from "../../search/query-parser.ts";
 import type { Steps } from "../../search/traversal.ts";
+import { refuse } from "../../search/word-reader.ts";
 import { block, int, multiple, opt, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
+import { readCursorOptions, replyBatch } from "./ft-cursor.ts";
 import { type Answer, noSuchIndex, queryCommand, type Request } from "./query-command.ts";
 import { countedList, readSharedOption, SHARED_OPTIONS } from "./query-options.ts";
-import { replyResults, replyRow } from "./result-reply.ts";
+import { replyRows } from "./result-reply.ts";
 
 function* aggregate({ index: { definition }, reader, traverse }: Request): Steps<Answer> {
   const text = reader.text("the query");
   const settings = defaultSettings(definition);
   const steps: Step[] = [];
   let isScored = false;
+  let cursor: CursorOptions | null = null;
   while (reader.hasMore) {
     if (reader.take("ADDSCORES")) isScored = true;
+    else if (reader.take("WITHCURSOR")) cursor = readCursorOptions(reader);
+    else if (["HIGHLIGHT", "SUMMARIZE"].includes(reader.peek()))
+      refuse(`${reader.peek()} is not supported on FT.AGGREGATE`);
     else if (!readStep(reader, steps)) readSharedOption(reader, settings);
   }
   const query = parseQuery(definition, text, settings);
   const columns = new Columns(definition, query, settings.dialect);
   columns.addDistances();
   if (isScored) columns.readings.set("__score", (_, score) => score);
-  const aggregation = new Aggregation(traverse(query), columns, settings.parameters);
+  const traversal = traverse(query);
+  const aggregation = new Aggregation(traversal, columns, settings.parameters);
   for (const step of steps) aggregation.add(step);
-  const { rows, total } = yield* aggregation.run(isScored);
-  return (reply) =>
-    replyResults(reply, total, rows, [["extra_attributes", (row) => replyRow(reply, row)]]);
+  const result = yield* aggregation.run(isScored ? settings : null);
+  const { hasTimedOut, indexes } = traversal;
+  if (cursor === null) return (reply) => replyRows(reply, { ...result, hasTimedOut });
+  const batch = indexes.cursors.open(definition.name, result, cursor);
+  return (reply) => replyBatch(reply, { ...batch, hasTimedOut });
 }
 
 export const FT_AGGREGATE: CommandSpec = queryCommand(
@@ -35,7 +45,8 @@ export const FT_AGGREGATE: CommandSpec = queryCommand(
     since: "8.0.0",
     complexity: "O(N) for N matches, and O(N log N) to sort them.",
     summary: "Groups, transforms and sorts the matches of a query.",
-    differs: "There are no cursors. A missing value is null, and does not end the pipeline.",
+    differs:
+      "A cursor holds all of its rows from the start. A missing value is null, and does not end the pipeline.",
     args: [
       str("index"),
       str("query"),
@@ -56,6 +67,14 @@ export const FT_AGGREGATE: CommandSpec = queryCommand(
       opt(multiple(block("apply", token("APPLY", str("expression")), token("AS", str("name"))))),
       opt(token("FILTER", str("expression"))),
       countedList("SORTBY", "property-or-order"),
+      opt(
+        block(
+          "cursor",
+          token("WITHCURSOR"),
+          opt(token("COUNT", int("rows"))),
+          opt(token("MAXIDLE", int("milliseconds"))),
+        ),
+      ),
       ...SHARED_OPTIONS,
     ],
   },

@@ -4,6 +4,8 @@ import { tagsOf } from "../../search/analysis.ts";
 import { type Definition, FIELD_FLAGS, type Field, fieldNamed } from "../../search/definition.ts";
 import type { Document } from "../../search/document.ts";
 import { encodeIndexes } from "../../search/index-catalog.ts";
+import { reportOn } from "../../search/index-report.ts";
+import { ENGLISH } from "../../search/languages.ts";
 import { queryOfAll } from "../../search/query-tree.ts";
 import { Allowance } from "../../search/row-values.ts";
 import type { Steps } from "../../search/traversal.ts";
@@ -71,17 +73,23 @@ function describeField(field: Field): Answer {
     );
 }
 
-function describeKeys({ isJson, prefixes, score, scoreField }: Definition): Fact {
+function describeKeys(definition: Definition): Fact {
+  const { filter, language, languageField, payloadField, scoreField } = definition;
   return {
-    key_type: isJson ? "JSON" : "HASH",
-    prefixes,
-    default_score: double(score),
+    key_type: definition.isJson ? "JSON" : "HASH",
+    prefixes: definition.prefixes,
+    ...(filter && { filter: filter.text }),
+    ...(language !== ENGLISH && { default_language: language.name }),
+    ...(languageField && { language_field: languageField.identifier }),
+    default_score: double(definition.score),
     ...(scoreField && { score_field: scoreField.identifier }),
+    ...(payloadField && { payload_field: payloadField.identifier }),
   };
 }
 
 function* info({ index: { definition }, traverse }: Request): Steps<Answer> {
-  const { bytes, documents, failures, stale } = yield* traverse(queryOfAll()).statistics();
+  const report = yield* reportOn(traverse(queryOfAll()));
+  const { bytes, documents, failures, lastFailure, progress, scannedShards } = report;
   return (reply) =>
     replyFact(reply, {
       index_name: definition.name,
@@ -91,14 +99,18 @@ function* info({ index: { definition }, traverse }: Request): Steps<Answer> {
       num_docs: documents,
       ...zeros(STRUCTURE_FACTS),
       hash_indexing_failures: failures,
-      // Clients poll these until answers are complete, which here they always are.
-      indexing: 0,
-      percent_indexed: double(1),
+      indexing: Number(progress < 1),
+      percent_indexed: double(progress),
       gc_stats: zeros(COLLECTOR_FACTS),
       cursor_stats: zeros(CURSOR_FACTS),
       ...(definition.hasOwnStopwords && { stopwords_list: [...definition.stopwords] }),
       total_index_memory_sz_mb: double(bytes / 2 ** 20),
-      scanned_shards: stale,
+      scanned_shards: scannedShards,
+      "Index Errors": {
+        "indexing failures": failures,
+        "last indexing error": lastFailure?.reason ?? "N/A",
+        "last indexing error key": lastFailure?.key ?? "N/A",
+      },
     });
 }
 
@@ -130,7 +142,7 @@ function* tagValues({ index, reader, traverse }: Request): Steps<Answer> {
       for (const tag of value === null ? [] : tagsOf(field, String(value)))
         if (!tags.has(tag)) tags.add(allowance.take(tag));
   };
-  yield* traverse(queryOfAll()).run({ visit, reach: () => Infinity }, false);
+  yield* traverse(queryOfAll()).run({ visit, reach: () => Infinity }, null);
   return (reply) => replySet(reply, [...tags].sort());
 }
 

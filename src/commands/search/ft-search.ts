@@ -4,6 +4,14 @@ import { SEARCH_ROWS_MAX } from "../../limits.ts";
 import { Columns, type Renaming, readRenamings, withoutAt } from "../../search/columns.ts";
 import { boundOf, circleNode } from "../../search/conditions.ts";
 import { type Definition, fieldNamed } from "../../search/definition.ts";
+import type { Document } from "../../search/document.ts";
+import {
+  type Highlight,
+  Highlighter,
+  readHighlight,
+  readSummary,
+  type Summary,
+} from "../../search/highlighting.ts";
 import { findPage, type Hit, type Page } from "../../search/hits.ts";
 import {
   defaultSettings,
@@ -13,16 +21,18 @@ import {
 } from "../../search/query-parser.ts";
 import { allOf, NOTHING, type QueryNode } from "../../search/query-tree.ts";
 import { readDirection } from "../../search/reducers.ts";
-import { asText, type Value } from "../../search/row-values.ts";
+import { asText, plain, type Row, type Value } from "../../search/row-values.ts";
 import type { Steps } from "../../search/traversal.ts";
-import { refuse, type WordReader } from "../../search/word-reader.ts";
+import { refuse, unsupported, type WordReader } from "../../search/word-reader.ts";
 import { block, int, oneOf, opt, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { type Answer, noSuchIndex, queryCommand, type Request } from "./query-command.ts";
 import { countedList, readSharedOption, SHARED_OPTIONS } from "./query-options.ts";
 import { type ResultPart, replyResults, replyRow, replyValue } from "./result-reply.ts";
 
-const FLAGS = ["NOCONTENT", "WITHSCORES", "WITHSORTKEYS", "INORDER"];
+const FLAGS = ["NOCONTENT", "WITHSCORES", "WITHPAYLOADS", "WITHSORTKEYS", "INORDER"];
+/** The name under which a hit's row carries its payload. No binary string equals it. */
+const PAYLOAD = "\u0100";
 
 type Options = {
   readonly flags: string[];
@@ -33,6 +43,8 @@ type Options = {
   returned: readonly Renaming[] | null;
   sortBy: string | null;
   direction: number;
+  highlight: Highlight | null;
+  summary: Summary | null;
 };
 
 function readOptions(reader: WordReader, definition: Definition, settings: QuerySettings): Options {
@@ -45,6 +57,8 @@ function readOptions(reader: WordReader, definition: Definition, settings: Query
     returned: null,
     sortBy: null,
     direction: 1,
+    highlight: null,
+    summary: null,
   };
   while (reader.hasMore) {
     if (FLAGS.includes(reader.peek())) options.flags.push(reader.keyword("FT.SEARCH"));
@@ -64,6 +78,9 @@ function readOptions(reader: WordReader, definition: Definition, settings: Query
     else if (reader.take("SLOP")) settings.slop = readSlop(reader);
     else if (reader.take("FILTER")) options.filters.push(readFilter(reader, definition, false));
     else if (reader.take("GEOFILTER")) options.filters.push(readFilter(reader, definition, true));
+    else if (reader.take("HIGHLIGHT")) options.highlight = readHighlight(reader, definition);
+    else if (reader.take("SUMMARIZE")) options.summary = readSummary(reader, definition);
+    else if (reader.take("WITHCURSOR")) unsupported("WITHCURSOR of FT.SEARCH");
     else readSharedOption(reader, settings);
   }
   return options;
@@ -99,16 +116,26 @@ export function* search({ index: { definition }, reader, traverse }: Request): S
     if (sortBy !== null && definition.isJson) columns.readings.set(sortBy, sortKey!);
   }
   const hasContent = !flags.includes("NOCONTENT") && returned?.length !== 0;
-  const page = yield* findPage(traverse(query), {
+  const isScored =
+    count > 0 && (flags.includes("WITHSCORES") || (sortKey === null && query.nearest === null));
+  const hasPayloads = flags.includes("WITHPAYLOADS");
+  const highlighter =
+    (options.highlight ?? options.summary) && new Highlighter(definition, query, options);
+  const load = (document: Document, score: number): Row => {
+    const row: Row = hasContent ? columns.load(document, score) : new Map();
+    highlighter?.apply(row, document);
+    return hasPayloads ? row.set(PAYLOAD, settings.payloadOf(document)) : row;
+  };
+  const traversal = traverse(query);
+  const page = yield* findPage(traversal, {
     offset,
     count,
     keys,
-    isScored:
-      count > 0 && (flags.includes("WITHSCORES") || (sortKey === null && query.nearest === null)),
-    sort: sortKey && { direction, keyOf: (document) => sortKey(document, 0) ?? null },
-    load: hasContent ? (document, score) => columns.load(document, score) : null,
+    scoring: isScored ? settings : null,
+    sort: sortKey && { direction, keyOf: (document) => plain(sortKey(document, 0) ?? null) },
+    load: hasContent || hasPayloads ? load : null,
   });
-  return answerOf(page, flags, hasContent);
+  return answerOf({ ...page, hasTimedOut: traversal.hasTimedOut }, flags, hasContent);
 }
 
 function sortKeyText(key: Value): string | null {
@@ -116,14 +143,23 @@ function sortKeyText(key: Value): string | null {
   return typeof key === "number" ? `#${formatPrecise(key)}` : `$${asText(key)}`;
 }
 
-function answerOf({ hits, total }: Page, flags: readonly string[], hasContent: boolean): Answer {
+function answerOf(
+  page: Page & { hasTimedOut: boolean },
+  flags: readonly string[],
+  hasContent: boolean,
+): Answer {
   return (reply) => {
     const parts: ResultPart<Hit>[] = [["id", ({ key }) => reply.text(key)]];
     if (flags.includes("WITHSCORES")) parts.push(["score", ({ score }) => reply.double(score)]);
+    const takePayload = ({ row }: Hit): void => {
+      replyValue(reply, row!.get(PAYLOAD)!);
+      row!.delete(PAYLOAD);
+    };
+    if (flags.includes("WITHPAYLOADS")) parts.push(["payload", takePayload]);
     if (flags.includes("WITHSORTKEYS"))
       parts.push(["sortkey", ({ sortKey }) => replyValue(reply, sortKeyText(sortKey))]);
     if (hasContent) parts.push(["extra_attributes", ({ row }) => replyRow(reply, row!)]);
-    replyResults(reply, total, hits, parts);
+    replyResults(reply, page, page.hits, parts);
   };
 }
 
@@ -133,7 +169,6 @@ export const FT_SEARCH: CommandSpec = queryCommand(
     since: "8.0.0",
     complexity: "O(N) for N documents that meet the most selective condition.",
     summary: "Finds the documents of an index that match a query.",
-    differs: "Only words count for the score, and ties are ordered by key.",
     args: [
       str("index"),
       str("query"),
@@ -141,6 +176,24 @@ export const FT_SEARCH: CommandSpec = queryCommand(
       countedList("RETURN", "field"),
       countedList("INKEYS", "name"),
       countedList("INFIELDS", "field"),
+      opt(
+        block(
+          "summarize",
+          token("SUMMARIZE"),
+          countedList("FIELDS", "field"),
+          opt(token("FRAGS", int("count"))),
+          opt(token("LEN", int("words"))),
+          opt(token("SEPARATOR", str("separator"))),
+        ),
+      ),
+      opt(
+        block(
+          "highlight",
+          token("HIGHLIGHT"),
+          countedList("FIELDS", "field"),
+          opt(block("tags", token("TAGS", str("open")), str("close"))),
+        ),
+      ),
       opt(token("SLOP", int("slop"))),
       opt(
         block(

@@ -1,19 +1,12 @@
 /** The options that FT.SEARCH and FT.AGGREGATE share. */
-import { readLanguage } from "../../search/definition.ts";
+import { upperText } from "../../base/bytes.ts";
+import { languageNamed } from "../../search/languages.ts";
 import type { QuerySettings } from "../../search/query-parser.ts";
+import { scorerNamed } from "../../search/scorers.ts";
 import { refuse, unsupported, type WordReader } from "../../search/word-reader.ts";
 import { type Argument, block, int, multiple, opt, str, token } from "../grammar.ts";
 
-const UNSUPPORTED = [
-  "HIGHLIGHT",
-  "SUMMARIZE",
-  "EXPLAINSCORE",
-  "EXPANDER",
-  "PAYLOAD",
-  "WITHPAYLOADS",
-  "WITHCURSOR",
-  "FORMAT",
-];
+const UNSUPPORTED = ["EXPLAINSCORE", "EXPANDER", "FORMAT"];
 
 export function countedList(name: string, item: string): Argument {
   return opt(block(name.toLowerCase(), token(name, int("count")), multiple(str(item))));
@@ -23,6 +16,9 @@ export const SHARED_OPTIONS: readonly Argument[] = [
   opt(token("VERBATIM")),
   opt(block("limit", token("LIMIT", int("offset")), int("num"))),
   countedList("PARAMS", "name-or-value"),
+  opt(token("LANGUAGE", str("language"))),
+  opt(token("SCORER", str("scorer"))),
+  opt(token("TIMEOUT", int("milliseconds"))),
   opt(token("DIALECT", int("dialect"))),
 ];
 
@@ -35,13 +31,17 @@ export function readSharedOption(reader: WordReader, settings: QuerySettings): v
   else if (option === "PARAMS") readParameters(reader, settings);
   else if (option === "VERBATIM") settings.isVerbatim = true;
   else if (option === "NOSTOPWORDS") settings.stopwords = new Set();
-  else if (option === "LANGUAGE") readLanguage(reader);
-  // A query always runs to its end, and always counts.
-  else if (option === "TIMEOUT") reader.integer(option);
+  else if (option === "LANGUAGE")
+    settings.language = languageNamed(reader.text(option), "No such language");
+  else if (option === "TIMEOUT") settings.timeoutMs = reader.integer(option);
+  // A query always counts.
   else if (option === "WITHCOUNT" || option === "WITHOUTCOUNT") return;
+  else if (option === "BM25STD_TANH_FACTOR")
+    settings.tanhFactor = reader.integer(option, 1, 10_000);
+  else if (option === "PAYLOAD") settings.payload = reader.text(option);
   else if (option === "SCORER") {
-    if (!reader.take("BM25STD") && !reader.take("BM25"))
-      unsupported(`SCORER ${reader.text(option)}`);
+    const name = reader.text(option);
+    settings.scorer = scorerNamed(upperText(name), name);
   } else if (UNSUPPORTED.includes(option)) unsupported(option);
   else refuse(`Unknown argument \`${word}\` at position ${position} for <main>`);
 }

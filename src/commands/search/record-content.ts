@@ -4,7 +4,16 @@
  */
 import type { ByteRange } from "../../base/byte-range.ts";
 import { latin1 } from "../../base/bytes.ts";
-import { childrenAt, numberAt, stringAt, textAt, typeAt, valueEnd } from "../../json/read.ts";
+import {
+  childrenAt,
+  firstChild,
+  NONE,
+  numberAt,
+  stringAt,
+  textAt,
+  typeAt,
+  valueEnd,
+} from "../../json/read.ts";
 import { select } from "../../json/select.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
@@ -13,7 +22,7 @@ import type { Content, Raw } from "../../search/analysis.ts";
 import type { Locator } from "../../search/definition.ts";
 import type { IndexMemory } from "../../search/index-memory.ts";
 import type { ContentReader } from "../../search/indexes.ts";
-import { Allowance, type Row, type Value } from "../../search/row-values.ts";
+import { Allowance, Matches, type Row, type Value } from "../../search/row-values.ts";
 import { refuse } from "../../search/word-reader.ts";
 import { HASH } from "../../structures/record.ts";
 import { liveLength } from "../hash/field-expiry.ts";
@@ -131,9 +140,16 @@ class JsonContent implements Content {
     const allowance = new Allowance();
     const text = (start: number): string =>
       textOf({ source: document.source, start, end: valueEnd(document, start) }, allowance);
-    if (asArray) return `[${matches.map(text).join(",")}]`;
-    const whole = text(matches[0]!);
-    const value = this.scalar(matches[0]!);
+    const [at] = matches as [number];
+    if (!asArray) return this.valueAt(at, text);
+    const first = typeAt(document, at) === "array" ? firstChild(document, at) : at;
+    const json = `[${matches.map(text).join(",")}]`;
+    return new Matches(first === NONE ? null : this.valueAt(first, text), json);
+  }
+
+  private valueAt(at: number, text: (at: number) => string): string | number | null {
+    const whole = text(at);
+    const value = this.scalar(at);
     if (typeof value === "number" || typeof value === "boolean") return Number(value);
     return typeof value === "string" || value === null ? value : whole;
   }

@@ -1,13 +1,13 @@
 /** The replies of FT.SEARCH and FT.AGGREGATE: flat arrays in RESP2, maps in RESP3. */
 import type { Reply } from "../../protocol/reply.ts";
-import { asText, type Row, type Value } from "../../search/row-values.ts";
+import { asReply, type Replied, type Row, type Value } from "../../search/row-values.ts";
 
 /** One part of each result, and its name in RESP3. */
 export type ResultPart<T> = readonly [name: string, write: (result: T) => void];
 
 export function replyResults<T>(
   reply: Reply,
-  total: number,
+  { hasTimedOut, total }: { readonly total: number; readonly hasTimedOut?: boolean },
   results: readonly T[],
   parts: readonly ResultPart<T>[],
 ): void {
@@ -36,7 +36,8 @@ export function replyResults<T>(
     }
     list("values", 0);
   }
-  list("warning", 0);
+  list("warning", hasTimedOut ? 1 : 0);
+  if (hasTimedOut) reply.simple("Timeout limit was reached");
 }
 
 export function replyRow(reply: Reply, row: Row): void {
@@ -48,10 +49,22 @@ export function replyRow(reply: Reply, row: Row): void {
 }
 
 export function replyValue(reply: Reply, value: Value): void {
+  replyShown(reply, asReply(value));
+}
+
+function replyShown(reply: Reply, value: Replied): void {
   if (value === null) reply.nil();
-  else if (typeof value !== "object") reply.text(asText(value));
+  else if (typeof value === "string") reply.text(value);
   else {
     reply.array(value.length);
-    for (const one of value) replyValue(reply, one);
+    for (const one of value) replyShown(reply, one);
   }
+}
+
+/** The rows of an aggregation. */
+export function replyRows(
+  reply: Reply,
+  result: { readonly total: number; readonly rows: readonly Row[]; readonly hasTimedOut?: boolean },
+): void {
+  replyResults(reply, result, result.rows, [["extra_attributes", (row) => replyRow(reply, row)]]);
 }

@@ -1,0 +1,71 @@
+/** FT.CURSOR. */
+import type { Reply } from "../../protocol/reply.ts";
+import type { Batch, CursorOptions } from "../../search/cursors.ts";
+import { attempt, numberOf, Refusal, refuse, WordReader } from "../../search/word-reader.ts";
+import { int, oneOf, opt, str, token } from "../grammar.ts";
+import type { Session } from "../session.ts";
+import type { CommandSpec } from "../spec.ts";
+import { checkPermission, findIndex } from "./index-access.ts";
+import { wordsOfRequest } from "./query-command.ts";
+import { replyRows } from "./result-reply.ts";
+
+const DEFAULT_ROWS = 1000;
+const IDLE_MS_MAX = 300_000;
+
+/** Reads what follows WITHCURSOR. */
+export function readCursorOptions(reader: WordReader): CursorOptions {
+  const options = { count: DEFAULT_ROWS, idleMs: IDLE_MS_MAX };
+  for (;;) {
+    if (reader.take("COUNT")) options.count = reader.integer("COUNT", 1);
+    else if (!reader.take("MAXIDLE")) return options;
+    else options.idleMs = Math.min(reader.integer("MAXIDLE", 1), IDLE_MS_MAX);
+  }
+}
+
+export function replyBatch(reply: Reply, batch: Batch & { hasTimedOut?: boolean }): void {
+  reply.array(2);
+  replyRows(reply, batch);
+  reply.integer(batch.id);
+}
+
+function run(session: Session, reader: WordReader, reply: Reply): void {
+  const { catalog, cursors } = session.server.services.indexes;
+  const verb = reader.keyword("FT.CURSOR");
+  // The name only leads to the right node. A cursor knows its own index.
+  findIndex(session, reader.text("the index"), "read");
+  const id = numberOf(reader.text("the cursor"));
+  if (!Number.isInteger(id)) refuse("Bad cursor ID");
+  if (verb === "GC") {
+    cursors.sweep(true);
+    reply.integer(0);
+    return;
+  }
+  if (verb !== "READ" && verb !== "DEL") refuse("Unknown subcommand");
+  const missing = verb === "READ" ? "Cursor not found" : "Cursor does not exist";
+  const count = verb === "READ" && reader.take("COUNT") ? reader.integer("COUNT") || null : null;
+  const index = catalog.named(cursors.indexOf(id) ?? refuse(missing));
+  if (index !== undefined) checkPermission(session, "ft.cursor", index.definition, "read");
+  if (verb === "DEL" || index === undefined) cursors.delete(id);
+  if (verb === "DEL") reply.ok();
+  else if (index === undefined) refuse("The index was dropped while the cursor was idle");
+  else replyBatch(reply, cursors.read(id, count) ?? refuse(missing));
+}
+
+export const FT_CURSOR: CommandSpec = {
+  name: "FT.CURSOR",
+  since: "8.0.0",
+  complexity: "O(N) for N rows.",
+  summary: "Reads more rows of an aggregation, or deletes its cursor.",
+  flags: ["readonly", "module", "slow_clock"],
+  args: [
+    oneOf("verb", token("READ"), token("DEL"), token("GC")),
+    str("index"),
+    int("cursor"),
+    opt(token("COUNT", int("rows"))),
+  ],
+  locks: "none",
+  run(session, args, reply) {
+    const outcome = attempt(() => run(session, new WordReader(wordsOfRequest(args)), reply));
+    if (outcome instanceof Refusal) reply.error(outcome.text);
+  },
+};

@@ -1,0 +1,65 @@
+/** What FT.INFO says about the state of an index. It does not wait for a long build. */
+import { UNIT_BYTES } from "../limits.ts";
+import { D_WRITE, X_FAILURES, X_LAST_FAILURE, X_UNITS } from "./index-memory.ts";
+import { PAUSE, type Steps, type Traversal } from "./traversal.ts";
+
+/** Enough to finish a small index, so that a test sees its documents at once. */
+const BUILT_SLICES = 16;
+
+export type IndexReport = {
+  documents: number;
+  failures: number;
+  bytes: number;
+  /** Shards that queries must scan, for lack of memory. */
+  scannedShards: number;
+  /** The share of the shards whose build is over. */
+  progress: number;
+  lastFailure: { key: string; reason: string; write: number } | null;
+};
+
+export function* reportOn(traversal: Traversal): Steps<IndexReport> {
+  const { first, index, indexes, last } = traversal;
+  const { memory } = indexes;
+  const report: IndexReport = {
+    documents: 0,
+    failures: 0,
+    bytes: 0,
+    scannedShards: 0,
+    progress: 1,
+    lastFailure: null,
+  };
+  const analysisOf = (key: string): unknown =>
+    indexes.analyzeKey(index.definition, key, 0)?.analysis;
+  const noteFailure = (key: string, reason: unknown, write: number): void => {
+    if (typeof reason === "string" && write >= (report.lastFailure?.write ?? 0))
+      report.lastFailure = { key, reason, write };
+  };
+  const count = (key: string): void => {
+    const analysis = analysisOf(key);
+    if (analysis !== undefined) report[typeof analysis === "string" ? "failures" : "documents"]++;
+    noteFailure(key, analysis, 0);
+  };
+  const building = new Set(yield* traversal.build(BUILT_SLICES));
+  for (let shard = first; shard <= last; shard++) {
+    if (traversal.spend(1)) yield PAUSE;
+    yield shard;
+    if (traversal.open(shard)) building.delete(shard);
+    else if (!building.has(shard)) {
+      report.scannedShards++;
+      yield* traversal.eachKey(count);
+      continue;
+    }
+    const head = indexes.headOf(shard, index);
+    if (head === 0) continue;
+    const failures = memory.word(head, X_FAILURES);
+    report.documents += memory.documentCount(head) - failures;
+    report.failures += failures;
+    report.bytes += (memory.word(head, X_UNITS) >>> 0) * UNIT_BYTES;
+    const failed = memory.word(head, X_LAST_FAILURE);
+    if (failed === 0) continue;
+    const key = memory.nameOf(failed);
+    noteFailure(key, analysisOf(key), memory.double(failed, memory.headerOf(failed) + D_WRITE));
+  }
+  report.progress -= building.size / (last - first + 1);
+  return report;
+}

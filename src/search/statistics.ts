@@ -1,0 +1,65 @@
+/** What a query learns about the whole index before it scores the first document. */
+import type { Analysis } from "./analysis.ts";
+import { fitsPattern } from "./document.ts";
+import { firstWord, T_COUNT, X_FAILURES, X_LENGTH } from "./index-memory.ts";
+import type { IndexReader } from "./index-reader.ts";
+import type { Pattern, Query, Term } from "./query-tree.ts";
+import type { Corpus } from "./scorers.ts";
+
+export class Statistics implements Corpus {
+  documents = 0;
+  private length = 0;
+  private readonly query: Query;
+  /** How many documents have each term of the query, and each term that fits a pattern. */
+  private readonly ofTerms: Float64Array;
+  private readonly ofPatterns: Map<Pattern, Map<string, number>>;
+
+  constructor(query: Query) {
+    this.query = query;
+    this.ofTerms = new Float64Array(query.terms.length);
+    this.ofPatterns = new Map(query.patterns.map((pattern) => [pattern, new Map()]));
+  }
+
+  get averageLength(): number {
+    return this.length / this.documents || 0;
+  }
+
+  /** Keys past their time count until they are removed. */
+  addShard({ head, memory, terms }: IndexReader): void {
+    this.documents += memory.documentCount(head) - memory.word(head, X_FAILURES);
+    this.length += memory.double(head, firstWord(head) + X_LENGTH);
+    for (let n = 0; n < terms.rows.length; n++)
+      this.ofTerms[terms.terms[n]!.number]! += memory.termWord(terms.rows[n]!, T_COUNT);
+    for (const [pattern, counts] of this.ofPatterns) {
+      for (const [row, name] of terms.expand(pattern) ?? [])
+        counts.set(name, (counts.get(name) ?? 0) + memory.termWord(row, T_COUNT));
+    }
+  }
+
+  /** Of a stale shard. */
+  addDocument({ length, terms }: Analysis): void {
+    this.documents++;
+    this.length += length;
+    for (const name of terms.keys()) {
+      for (const { number } of this.query.termsByName.get(name) ?? []) this.ofTerms[number]!++;
+      for (const [pattern, counts] of this.ofPatterns)
+        if (fitsPattern(pattern, name)) counts.set(name, (counts.get(name) ?? 0) + 1);
+    }
+  }
+
+  ofTerm({ number }: Term): number {
+    return this.ofTerms[number]!;
+  }
+
+  /** A term that no shard could list counts as one that every document has. */
+  ofFitting(pattern: Pattern, name: string): number {
+    return this.ofPatterns.get(pattern)!.get(name) ?? this.documents;
+  }
+
+  /** Over all terms that fit. */
+  ofPattern(pattern: Pattern): number {
+    let sum = 0;
+    for (const count of this.ofPatterns.get(pattern)!.values()) sum += count;
+    return sum;
+  }
+}
