@@ -163,7 +163,7 @@ const FOR_BROWSERS = {
 
 /** Large bundles go without layout and comments. Names stay, since bug reports show them. */
 const COMPACT = { lineLimit: 200, minifyWhitespace: true } as const;
-const READABLE_BYTES_MAX = 500_000;
+const READABLE_BYTES_MAX = 400_000;
 
 /** The dead code from which Node's `import` learns the names of a CommonJS module. */
 const EXPORTED_NAMES = /^0 && \(module\.exports = \{[^}]*\}\);$/m;

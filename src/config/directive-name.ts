@@ -182,6 +182,7 @@ export type DirectiveName =
   | "rdb-format"
   | "rdb-key-save-delay"
   | "rdb-save-incremental-fsync"
+  | "rdb-save-redis-indexes"
   | "rdb-version-check"
   | "rdb-write-version"
   | "rdbchecksum"

@@ -45,7 +45,7 @@ export type CachedBundle<Exports> = {
 export function loadCached<Exports>(path: string, purpose = ""): CachedBundle<Exports> {
   const require = createRequire(path);
   if (!isNode) return { exports: require(path) as Exports, save() {} };
-  const bytes = readPadded(path, "(function (module, exports, require) {", "\n})");
+  const bytes = readPadded(path, "(function (module, exports, require, __dirname) {", "\n})");
   const seed = crc32(bytes, crc32(nodeBuild()));
   // Node keeps long Latin-1 strings outside the heap, where they cause no collection.
   const source = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
@@ -57,7 +57,7 @@ export function loadCached<Exports>(path: string, purpose = ""): CachedBundle<Ex
   let savedStage = script.cachedDataRejected === false ? cache![STAGE_AT]! : -1;
   if (cache !== null) release(cache);
   const module = { exports: {} };
-  script.runInThisContext()(module, module.exports, require);
+  script.runInThisContext()(module, module.exports, require, dirname(path));
   return {
     exports: module.exports as Exports,
     save(stage = 0) {

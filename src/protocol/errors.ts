@@ -50,8 +50,14 @@ export function wrongArity(name: string): string {
   return `ERR wrong number of arguments for '${name}' command`;
 }
 
+/** Commands of Redis's search that we lack. A client must not take the module for missing. */
+const UNSUPPORTED_COMMANDS =
+  /^FT\.(?:ADD|CONFIG|DEL|DICT(?:ADD|DEL|DUMP)|DROP|_DROPIFX|EXPLAIN(?:CLI)?|HYBRID|M?GET|PROFILE|SPELLCHECK|SUG(?:ADD|DEL|GET|LEN)|SYN(?:ADD|DUMP|UPDATE))$/;
+
 /** Redis: 128 bytes of the name, then arguments until 128 bytes of them are shown. */
 export function unknownCommand(args: Words): string {
+  const called = args.head(0, TEXT_SHOWN_MAX).toUpperCase();
+  if (UNSUPPORTED_COMMANDS.test(called)) return `ERR ${called} is not supported`;
   let shown = "";
   for (let i = 1; i < args.count && shown.length < TEXT_SHOWN_MAX; i++) {
     shown += `'${cString(args.head(i, TEXT_SHOWN_MAX - shown.length))}' `;

@@ -4,7 +4,8 @@
  *   "REDIS" and 4 digits of the version; Valkey from version 80 on: "VALKEY" and 3
  *   250 name, text         an aux field
  *   245 text               a library of functions
- *   247 id, fields         data of a module that belongs to no key; it is skipped
+ *   247 id, fields         data of a module that belongs to no key; the first field says whether
+ *                          it comes before the keys. All but the search module's are skipped
  *   254 n, 251 n, m        from here on keys of database n; it has n keys, m of which expire
  *   [252 i64 unix ms] [248 idle seconds] [249 u8 frequency] type, key, value
  *   255, u64 check sum     0: none
@@ -16,10 +17,15 @@ import { RDB_VERSION_READ_MAX } from "../limits.ts";
 import { type Crc64, crc64, undoCrc64, writeCrc64 } from "./crc64.ts";
 import {
   JSON_TYPE_NAME,
+  type ModuleField,
   RDB_MODULE_VALUE,
   readJsonFormat,
-  readModuleName,
+  readModuleFields,
+  readModuleId,
+  SEARCH_TYPE_NAME,
   skipModuleFields,
+  writeModuleFields,
+  writeModuleId,
 } from "./module-value.ts";
 import { RdbReader, typeInVersion, VALKEY_VERSION } from "./reader.ts";
 import { RdbWriter } from "./writer.ts";
@@ -37,6 +43,7 @@ export const DATABASE = 254;
 const END = 255;
 
 const OLD_MODULE_VALUE = 6;
+const BEFORE_KEYS = 1;
 const ARRAY = 28;
 const CHECK_SUM_SINCE = 5;
 const HEAD_BYTES = 9;
@@ -126,6 +133,16 @@ export function fileEndWithFact(end: Uint8Array, name: string, value: string): U
 
 /** The name of a fact that the reader adds; its value names a module whose record was skipped. */
 export const SKIPPED_MODULE = "skipped-module";
+/** Likewise: the reader has filled its `searchRecord`. */
+export const SEARCH_RECORD = "search-record";
+
+export type SearchRecord = { readonly version: number; readonly fields: readonly ModuleField[] };
+
+export function writeSearchRecord(to: RdbWriter, { fields, version }: SearchRecord): void {
+  to.byte(MODULE_RECORD);
+  writeModuleId(to, SEARCH_TYPE_NAME, version);
+  writeModuleFields(to, [BEFORE_KEYS, ...fields]);
+}
 
 /** What was found last; "more": the bytes end before the next thing does. */
 export type RdbItem = "fact" | "library" | "database" | "key" | "end" | "more" | "bad";
@@ -156,6 +173,7 @@ export class RdbFileReader {
   name = "";
   value = "";
   library: Uint8Array = new Uint8Array(0);
+  searchRecord: SearchRecord = { version: 0, fields: [] };
   /** The key that was found last is at the start of this buffer, which the next one uses too. */
   keyBuffer: Uint8Array = new Uint8Array(KEY_BYTES);
   keyView: DataView = new DataView(this.keyBuffer.buffer);
@@ -257,7 +275,7 @@ export class RdbFileReader {
         head.frequency = reader.byte();
         return this.found(null);
       case MODULE_RECORD:
-        return this.skipModuleRecord();
+        return this.moduleRecord();
       case END:
         return this.end();
       default:
@@ -280,18 +298,21 @@ export class RdbFileReader {
     if (reader.problem !== "none") return this.found(null);
     reader.rewind(at);
     if (isJson) return this.found("key");
-    this.name = readModuleName(reader);
+    this.name = readModuleId(reader).name;
     const what = this.name === JSON_TYPE_NAME ? "its version" : "that module";
     return this.fail(
       `it has a value of the module type ${this.name}, and ${what} is not supported`,
     );
   }
 
-  private skipModuleRecord(): RdbItem | null {
+  private moduleRecord(): RdbItem | null {
     const { reader } = this;
-    this.name = SKIPPED_MODULE;
-    this.value = readModuleName(reader);
-    skipModuleFields(reader);
+    const { name, version } = readModuleId(reader);
+    const isSearch = name === SEARCH_TYPE_NAME;
+    this.name = isSearch ? SEARCH_RECORD : SKIPPED_MODULE;
+    this.value = name;
+    if (isSearch) this.searchRecord = { version, fields: readModuleFields(reader).slice(1) };
+    else skipModuleFields(reader);
     if (reader.problem !== "bad") return this.found("fact");
     return this.fail(`it has a damaged record of the module type ${this.value}`);
   }

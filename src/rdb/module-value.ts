@@ -5,16 +5,26 @@
  * A JSON document has one string: its text in version 3, which every server with JSON reads, and
  * CBOR in version 4.
  */
-import { int64 } from "../base/int64.ts";
+import { latin1, latin1Bytes } from "../base/bytes.ts";
+import { int64, int64ToNumber } from "../base/int64.ts";
 import type { RdbReader } from "./reader.ts";
 import type { RdbWriter } from "./writer.ts";
 
 export const RDB_MODULE_VALUE = 7;
 export const JSON_TYPE_NAME = "ReJSON-RL";
 
+/** The record of Redis's search module. */
+export const SEARCH_TYPE_NAME = "ft_index0";
+
+/** An integer of 64 bits with a sign, as exact as a number can be; a double; a binary string. */
+export type ModuleField = number | { readonly double: number } | string;
+
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 const FIELD_END = 0;
+const FIELD_UNSIGNED = 2;
+const FIELD_DOUBLE = 4;
 const FIELD_STRING = 5;
+const VERSION_BITS = 10n;
 /** The id of JSON_TYPE_NAME in version 0. */
 const JSON_ID_HIGH = 0x45e25238;
 const JSON_ID_LOW = 0xdf912c00;
@@ -22,11 +32,46 @@ const TEXT_VERSION = 3;
 const CBOR_VERSION = 4;
 
 /** Reads an id. */
-export function readModuleName(from: RdbReader): string {
-  if (!from.uint64()) return "";
+export function readModuleId(from: RdbReader): { name: string; version: number } {
+  if (!from.uint64()) return { name: "", version: 0 };
   const id = (BigInt(int64.hi >>> 0) << 32n) | BigInt(int64.lo >>> 0);
   const letter = (i: number): string => LETTERS[Number((id >> BigInt(58 - 6 * i)) & 63n)]!;
-  return Array.from({ length: 9 }, (_, i) => letter(i)).join("");
+  const name = Array.from({ length: 9 }, (_, i) => letter(i)).join("");
+  return { name, version: Number(BigInt.asUintN(Number(VERSION_BITS), id)) };
+}
+
+export function writeModuleId(to: RdbWriter, name: string, version: number): void {
+  const letters = [...name].reduce((id, one) => (id << 6n) | BigInt(LETTERS.indexOf(one)), 0n);
+  const id = (letters << VERSION_BITS) | BigInt(version);
+  to.uint64(Number(id >> 32n), Number(BigInt.asUintN(32, id)));
+}
+
+/** Reads all fields, and the end. */
+export function readModuleFields(from: RdbReader): ModuleField[] {
+  const fields: ModuleField[] = [];
+  for (let kind = from.count(); kind > FIELD_END; kind = from.count()) {
+    if (kind <= FIELD_UNSIGNED) fields.push(from.uint64() ? int64ToNumber(int64.hi, int64.lo) : 0);
+    else if (kind === FIELD_DOUBLE) fields.push({ double: from.double() });
+    else if (kind !== FIELD_STRING) from.problem = "bad";
+    else if (from.string()) fields.push(latin1(from.source, from.start, from.end));
+  }
+  return fields;
+}
+
+export function writeModuleFields(to: RdbWriter, fields: readonly ModuleField[]): void {
+  for (const field of fields) {
+    if (typeof field === "number") {
+      to.count(FIELD_UNSIGNED);
+      to.uint64(Math.floor(field / 2 ** 32), field >>> 0);
+    } else if (typeof field === "string") {
+      to.count(FIELD_STRING);
+      to.string(latin1Bytes(field), 0, field.length);
+    } else {
+      to.count(FIELD_DOUBLE);
+      to.double(field.double);
+    }
+  }
+  to.count(FIELD_END);
 }
 
 /** Reads an id. Returns null for other modules and other versions. */

@@ -64,6 +64,7 @@ export class SnapshotLoader {
       fact: (name, value) => {
         if (name === "repl-stream-db") this.database = Math.max(0, Number(value));
       },
+      skipped: (what) => parts.context.log("warning", `Skipping ${what}`),
       indexes: (text) => {
         this.indexes = text;
         return null;

@@ -6,7 +6,9 @@ export function unsupportedIn(reason: string): string | null {
   if (moduleType === "vectorset") return "vector sets";
   if (moduleType !== undefined) return `the module type ${moduleType}`;
   if (reason.includes("has an array")) return "arrays";
-  const command = /([\w.-]+): -ERR unknown command/.exec(reason)?.[1]?.toUpperCase();
+  const command = /([\w.-]+): -ERR (?:unknown command|FT\S+ is not supported)/
+    .exec(reason)?.[1]
+    ?.toUpperCase();
   if (command === undefined) return null;
   if (/^AR[A-Z]+$/.test(command)) return `arrays (${command})`;
   if (/^V[A-Z]+$/.test(command)) return `vector sets (${command})`;

@@ -177,7 +177,7 @@ export class Matcher {
     const parts =
       root.kind === "or"
         ? this.matchedParts(root, document)
-        : (this.slopParts ??= root.inOrder ? root.parts : this.rarestFirst(root.parts));
+        : (this.slopParts ??= root.inOrder ? root.parts : this.rarestFirst(flatten(root)));
     if (parts.length < 2) return 1;
     return slopOf(this.positionsOfEach(parts, document)) || parts.length - 1;
   }
@@ -197,6 +197,13 @@ export class Matcher {
     if (node.kind !== "and") return statistics.documents;
     return node.parts.reduce((least, part) => Math.min(least, this.estimate(part)), Infinity);
   }
+}
+
+/** The parts of an intersection, with those of the plain intersections within it. */
+function flatten({ parts }: Intersection): QueryNode[] {
+  return parts.flatMap((part) =>
+    part.kind === "and" && part.slop === Infinity && !part.inOrder ? flatten(part) : part,
+  );
 }
 
 function isInRange({ high, low }: Range, numbers: readonly number[]): boolean {

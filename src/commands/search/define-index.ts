@@ -8,7 +8,8 @@ import type { Database } from "../../keyspace/database.ts";
 import { KeyArgs } from "../../keyspace/key-args.ts";
 import { isAnyMigrating } from "../../keyspace/migrating-keys.ts";
 import { SLOTS } from "../../limits.ts";
-import { dataError } from "../../protocol/data-errors.ts";
+import { dataError, isDataError } from "../../protocol/data-errors.ts";
+import { oneLine } from "../../protocol/errors.ts";
 import {
   type Definition,
   fieldNamed,
@@ -51,15 +52,26 @@ function checkAccess({ command, session }: Change, definition: Definition): void
   if (definition.slot >= 0) checkSlot(session, definition.slot, "define");
 }
 
-/** A full sync from Redis brings no definitions; their changes must not stop the stream. */
+/** An index of Redis may have been skipped, and its changes must not stop the stream. */
 function mayLackIndex({ isLenient, session }: Change): boolean {
   return isLenient || session.isApplying;
+}
+
+/** A definition that only the primary understands must not cost a replica its link. */
+function parseOrSkip({ session, words }: Change, full: readonly string[]): Definition | null {
+  const parsed = attempt(() => parseDefinition(full));
+  if (!(parsed instanceof Refusal)) return parsed;
+  if (!session.isApplying || isDataError(parsed.text)) throw parsed;
+  const what = `Skipping a definition of the search index ${words[0]}: ${parsed.text}`;
+  session.server.log("warning", oneLine(what));
+  return null;
 }
 
 const create: Edit = (change, all) => {
   const { command, db, indexes, isLenient, session, words } = change;
   if (db.index !== 0) refuse("Cannot create index on db != 0");
-  const definition = parseDefinition(words);
+  const definition = parseOrSkip(change, words);
+  if (definition === null) return all;
   checkPermission(session, command, definition, "define");
   checkPlacement(session, definition, "define");
   if (indexes.catalog.named(definition.name) === undefined)
@@ -74,13 +86,16 @@ const alter: Edit = (change, all) => {
   if (index === undefined) return mayLackIndex(change) ? all : refuse(UNKNOWN_INDEX);
   const { aliases, definition } = index;
   checkAccess(change, definition);
-  if (reader.take("SKIPINITIALSCAN")) unsupported("SKIPINITIALSCAN");
+  if (reader.take("SKIPINITIALSCAN") && !session.isApplying) unsupported("SKIPINITIALSCAN");
   if (!reader.take("SCHEMA")) refuse("ALTER must be followed by SCHEMA");
   if (!reader.take("ADD")) refuse("Unknown action passed to ALTER SCHEMA");
   const added = words.slice(reader.at);
-  const { name } = readField(reader, definition);
-  if (isLenient && fieldNamed(definition, name)) return all;
-  const altered = { aliases, definition: parseDefinition([...definition.words, ...added]) };
+  const first = attempt(() => readField(reader, definition));
+  if (first instanceof Refusal && !session.isApplying) throw first;
+  if (isLenient && !(first instanceof Refusal) && fieldNamed(definition, first.name)) return all;
+  const whole = parseOrSkip(change, [...definition.words, ...added]);
+  if (whole === null) return all;
+  const altered = { aliases, definition: whole };
   return all.map((one) => (one === index ? altered : one));
 };
 

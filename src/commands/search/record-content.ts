@@ -143,8 +143,8 @@ class JsonContent implements Content {
     const [at] = matches as [number];
     if (!asArray) return this.valueAt(at, text);
     const first = typeAt(document, at) === "array" ? firstChild(document, at) : at;
-    const json = `[${matches.map(text).join(",")}]`;
-    return new Matches(first === NONE ? null : this.valueAt(first, text), json);
+    if (first === NONE) return undefined;
+    return new Matches(this.valueAt(first, text), `[${matches.map(text).join(",")}]`);
   }
 
   private valueAt(at: number, text: (at: number) => string): string | number | null {

@@ -49,6 +49,14 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     differs: "Ours.",
   },
   {
+    name: "rdb-save-redis-indexes",
+    type: yesNo,
+    default: "no",
+    summary:
+      "Snapshots also have the search indexes as Redis's search module reads them. A server without that module refuses such a snapshot.",
+    differs: "Ours.",
+  },
+  {
     name: "rdbcompression",
     type: yesNo,
     default: "yes",

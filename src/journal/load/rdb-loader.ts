@@ -7,8 +7,11 @@ import { keySlot } from "../../base/crc16.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
 import type { Store } from "../../keyspace/store.ts";
-import { RdbFileReader } from "../../rdb/file.ts";
+import { oneLine } from "../../protocol/errors.ts";
+import { RdbFileReader, SEARCH_RECORD, SKIPPED_MODULE } from "../../rdb/file.ts";
 import { INDEXES_FACT } from "../../rdb/indexes-fact.ts";
+import { encodeIndexes } from "../../search/index-catalog.ts";
+import { readRedisRecord } from "../../search/redis-record.ts";
 import { BatchWriter } from "./batch-writer.ts";
 import { KeyLoader } from "./key-loader.ts";
 import type { LoadQueue } from "./load-queue.ts";
@@ -20,6 +23,8 @@ export type LoadedFile = {
   library(code: Uint8Array): string | null;
   /** Likewise, the definitions of search indexes. */
   indexes(text: string): string | null;
+  /** Names something in the file that is not loaded. */
+  skipped?(what: string): void;
   /** Where the keys go. */
   readonly databases: readonly Database[];
 };
@@ -38,6 +43,8 @@ export class RdbLoader {
   private readonly store: Store;
   private readonly file: RdbFileReader = new RdbFileReader();
   private readonly own: KeyLoader;
+  /** Our own field comes before Redis's record, and can hold more. */
+  private hasOwnIndexes = false;
   private state: State = "item";
   private slot = 0;
   private shared: { readonly batches: BatchWriter; readonly locks: ShardLocks } | null = null;
@@ -112,11 +119,27 @@ export class RdbLoader {
     if (item === "key") this.state = "value";
     else if (item === "end") this.state = "queue";
     else if (item === "bad") this.problem = file.problem;
-    else if (item === "fact" && file.name === INDEXES_FACT)
-      this.problem = about.indexes(file.value) ?? "";
-    else if (item === "fact") about.fact(file.name, file.value);
+    else if (item === "fact") this.readFact();
     else if (item === "library") this.problem = about.library(file.library) ?? "";
     return item !== "more";
+  }
+
+  private readFact(): void {
+    const { about } = this;
+    const { name, searchRecord, value } = this.file;
+    if (name === INDEXES_FACT) {
+      this.hasOwnIndexes = true;
+      this.problem = about.indexes(value) ?? "";
+    } else if (name === SKIPPED_MODULE) {
+      about.skipped?.(`data of the module type ${value}`);
+    } else if (name !== SEARCH_RECORD) {
+      about.fact(name, value);
+    } else if (!this.hasOwnIndexes) {
+      const { indexes, lost } = readRedisRecord(searchRecord.version, searchRecord.fields);
+      const problem = about.indexes(encodeIndexes(indexes));
+      for (const what of problem === null ? lost : [...lost, problem])
+        about.skipped?.(oneLine(what));
+    }
   }
 
   private beginValue(): boolean {

@@ -9,6 +9,13 @@ import { OOM } from "../../protocol/errors.ts";
 
 /** They change no data. Valkey passes CLUSTER SETSLOT on to its replicas. */
 const NO_WRITES: ReadonlySet<string> = new Set(["cluster", "replconf", "publish", "spublish"]);
+/** They change no key, and only parts of Redis's search that we lack. */
+const SEARCH_ONLY: ReadonlySet<string> = new Set([
+  "ft.synupdate",
+  "ft.dictadd",
+  "ft.dictdel",
+  "ft._dropifx",
+]);
 /** Redis before 7 logs a script as it was sent, even if it has failed after a write. */
 const SCRIPTS: ReadonlySet<string> = new Set(["eval", "evalsha"]);
 
@@ -24,7 +31,7 @@ export type ReplayError = "harmless" | "data" | "fatal";
 
 /** `command` is the request's name in lower case. */
 export function replayErrorOf(command: string, error: string): ReplayError {
-  if (NO_WRITES.has(command)) return "harmless";
+  if (NO_WRITES.has(command) || SEARCH_ONLY.has(command)) return "harmless";
   if (SCRIPTS.has(command)) return error.startsWith(OOM) ? "fatal" : "data";
   return isDataError(error) ? "data" : "fatal";
 }

@@ -7,10 +7,18 @@ import { emptyDatabase } from "../../keyspace/flush.ts";
 import { SNAPSHOT_REPLACED } from "../../keyspace/kept-values.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { SLOTS } from "../../limits.ts";
-import { writeAuxField, writeFileEnd, writeFileHead, writeLibrary } from "../../rdb/file.ts";
+import { oneLine } from "../../protocol/errors.ts";
+import {
+  writeAuxField,
+  writeFileEnd,
+  writeFileHead,
+  writeLibrary,
+  writeSearchRecord,
+} from "../../rdb/file.ts";
 import { INDEXES_FACT } from "../../rdb/indexes-fact.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
 import { encodeIndexes } from "../../search/index-catalog.ts";
+import { RECORD_VERSION, redisRecordOf } from "../../search/redis-record.ts";
 import type { ThreadContext } from "../../server/context.ts";
 
 export const NO_MEMORY = "Cannot allocate memory";
@@ -32,6 +40,12 @@ export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean)
   writeAuxField(to, "aof-base", isBase ? "1" : "0");
   const { all } = services.indexes.catalog;
   if (all.length > 0) writeAuxField(to, INDEXES_FACT, encodeIndexes(all));
+  if (all.length > 0 && context.config.flag("rdb-save-redis-indexes")) {
+    const { fields, lost } = redisRecordOf(all);
+    writeSearchRecord(to, { version: RECORD_VERSION, fields });
+    for (const name of lost)
+      context.log("warning", `Redis's record cannot hold the search index ${oneLine(name)}`);
+  }
   for (const { text } of services.functions.libraries()) writeLibrary(to, latin1Bytes(text));
 }
 

@@ -1,6 +1,6 @@
 import type { Position } from "../../commands/server/replication-host.ts";
 import type { Disk, Done, InputFile, Opened } from "../../env/files/disk.ts";
-import { SKIPPED_MODULE, writeAuxField } from "../../rdb/file.ts";
+import { writeAuxField } from "../../rdb/file.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import type { Locked } from "../../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../../server/dispatch/gate.ts";
@@ -65,10 +65,10 @@ export class SnapshotFile {
         if (name === NOTES_FACT) notes.readFact(value);
         // Replicas will go on from this file, so they must be told when a key expires.
         if (name === "repl-id") store.setApplying(true);
-        if (name === SKIPPED_MODULE) log("warning", `Skipping data of the module type ${value}`);
         if (name === "redis-ver") log("notice", `Loading RDB produced by version ${value}`);
         if (name === "ctime") log("notice", `RDB age ${unixSeconds() - Number(value)} seconds`);
       },
+      skipped: (what) => log("warning", `Skipping ${what}`),
       indexes: (text) => context.services.indexes.load(text),
       library: (code) => loadLibrary(context, code),
       databases: store.databases,

@@ -59,3 +59,47 @@ export function generated(): string[][] {
   }
   return requests;
 }
+
+/** Those with Redis's order. The recorded version has another BM25STD than Redis 8. */
+export function ranked(): string[][] {
+  const random = new Random(2);
+  const inputs = new SearchInputs(random);
+  const requests = [["FLUSHALL"], creation("h", "HASH", "h"), creation("j", "JSON", "j")];
+  for (let n = 0; n < 25; n++) {
+    const key = `${random.below(1000)}:${n}`;
+    // Redis scores a document without words as infinite.
+    const worded = (write: () => string[]): string[] => {
+      const words = write();
+      return words.includes("u") || words[3]?.includes('"u"') ? words : worded(write);
+    };
+    requests.push(worded(() => inputs.hash(`h${key}`)), worded(() => inputs.json(`j${key}`)));
+  }
+  // Of the terms that fit a pattern, Redis scores whichever it meets first.
+  const query = (depth: number, leftOut = /[*%]/): string => {
+    const text = inputs.query(depth);
+    return DIFFERENT.test(text) || leftOut.test(text) ? query(depth, leftOut) : text;
+  };
+  // Within an intersection, the recorded version loses parts of a union, such as a word's stem, and
+  // takes distances from tags and circles. DISMAX and DOCSCORE do not depend on either.
+  const summed = (): string => query(0, /[*%]|^(?!")(?!@[gnp]).*(?:run|cit|dog)\w* |^\w+ (?:run|cit|dog)/);
+  const scorers = ["TFIDF", "TFIDF.DOCNORM", "BM25", "DISMAX", "DOCSCORE"];
+  for (let n = 0; n < 150; n++) {
+    const index = random.pick([..."hj"]);
+    const options = `WITHSCORES RETURN 0 LIMIT 0 5 DIALECT 2 SCORER ${scorers[n % 5]}`;
+    const text = n < 5 ? "*" : n % 5 < 3 ? summed() : query(n % 2);
+    requests.push(["FT.SEARCH", index, text, ...options.split(" ")]);
+    if (n % 3 !== 0) continue;
+    const direction = random.pick(["ASC", "DESC"]);
+    const dialect = `DIALECT ${random.pick([2, 3])}`;
+    const lines = [
+      `FT.SEARCH RETURN 0 LIMIT 0 6 ${dialect} SORTBY ${random.pick([..."ng"])} ${direction}`,
+      `FT.SEARCH RETURN 1 u LIMIT 0 2 DIALECT 2 SCORER DOCSCORE HIGHLIGHT`,
+      `FT.AGGREGATE LOAD 2 @__key @u ${dialect} SORTBY 2 @u ${direction} MAX 3`,
+      `FT.AGGREGATE LOAD 1 @__key ${dialect} LIMIT 1 3`,
+      `FT.AGGREGATE LOAD 1 @u ${dialect} GROUPBY 0 REDUCE FIRST_VALUE 1 @u AS f`,
+    ];
+    const [command = "", ...words] = lines[(n / 3) % lines.length]!.split(" ");
+    requests.push([command, index, query(1), ...words]);
+  }
+  return [...requests, ["FLUSHALL"], ...section(4).map((line) => splitWords(line)!)];
+}

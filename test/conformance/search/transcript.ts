@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { repositoryRoot } from "../../support/environment.ts";
 import type { RespClient } from "../../support/resp.ts";
 import { itemsOf, type Reply, show } from "../../support/resp-parser.ts";
-import { generated, scripted } from "./inputs.ts";
+import { generated, ranked, scripted } from "./inputs.ts";
 
 /** From RediSearch 2.10.5 with RedisJSON 2.8.3. */
 export const RECORDING: string = join(repositoryRoot, "test/conformance/search/replies.txt");
@@ -23,7 +23,7 @@ export async function transcriptOf(client: RespClient): Promise<string[]> {
     (words) => !words.includes("NOCONTENT") && words.at(-1) !== "x",
   );
   for (const [proto, requests] of [
-    [2, [...scripted(), ...generated()]],
+    [2, [...scripted(), ...generated(), ...ranked()]],
     [3, forResp3],
   ] as const) {
     await client.pipeline([["HELLO", proto], ["FLUSHALL"]]);
@@ -33,6 +33,13 @@ export async function transcriptOf(client: RespClient): Promise<string[]> {
       // This version has another default scorer than Redis 8, so unsorted keys are a set.
       const isSet = words.includes("NOCONTENT") && "items" in reply;
       let text = isSet ? itemsOf(reply).map(show).sort().join(" ") : shown(reply, false);
+      if (words.includes("WITHCURSOR") && proto === 2 && "items" in reply)
+        text = itemsOf(reply)
+          .map((part) => shown(part, false))
+          .join(" ");
+      // Redis computes a part of a score in single precision.
+      if (words.includes("WITHSCORES"))
+        text = text.replace(/\d+\.\d{6,}/g, (score) => String(Number(Number(score).toPrecision(5))));
       // Redis's count of an aggregation depends on how far it has read.
       if (words[0] === "FT.AGGREGATE") text = text.replace(/(?<=^\*\[|total_results ):\d+/, ":n");
       lines.push(`${JSON.stringify(words.join(" "))} ${text}`);
