@@ -131,6 +131,7 @@ const bufferMethods = Buffer.prototype as unknown as {
   fill(this: Uint8Array, pattern: Uint8Array, start: number, end: number): void;
   copy(this: Uint8Array, to: Uint8Array, at: number, start: number, end: number): void;
 };
+// biome-ignore lint/style/noRestrictedGlobals: it selects between two ways with the same result
 const HAS_NATIVE_COPY: boolean = Number.parseInt(process.versions.node, 10) >= 24;
 
 /**

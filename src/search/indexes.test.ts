@@ -171,6 +171,53 @@ test("an index counts as used memory until it is dropped, and is not built above
   assert.equal(assertSound(client), 1000);
 });
 
+test("FT.INFO reports a long build instead of waiting for it, and a query completes it", () => {
+  const [server, client] = filled("d:", 0);
+  for (let n = 0; n < 6000; n++) client.say(`HSET e:${n} t ${n}x,a,b,c,d,e,f,g,h,i,j,k,l,m,n,o`);
+  client.say("FT.CREATE late PREFIX 1 e: SCHEMA t TEXT");
+  const info = (): string => ask(server, client, "FT.INFO", "late");
+  assert.match(info(), /\nindexing\r\n:1\r\n.*percent_indexed\r\n\$\d+\r\n0/s);
+  assert.equal(ask(server, client, ..."FT.SEARCH late * LIMIT 0 0".split(" ")), "*1\r\n:6000\r\n");
+  assert.match(info(), /\nindexing\r\n:0\r\n.*percent_indexed\r\n\$1\r\n1\r/s);
+});
+
+test("TIMEOUT ends a query with the hits so far", () => {
+  const [server] = filled("{d}", 5000);
+  const count = (timeout: number): number => {
+    const words = ["i", "-@n:[-1 -1] ".repeat(30), "NOCONTENT", "TIMEOUT", `${timeout}`];
+    return Number(/:(\d+)/.exec(answer(server, words, "as-is", () => server.advance(1)))![1]);
+  };
+  const counts = Array.from({ length: 8 }, (_, n) => count(1 + 2 * n));
+  assert.ok(counts.some((hits) => hits > 0 && hits < 5000));
+  assert.ok(counts.every((hits, n) => hits >= (counts[n - 1] ?? 0)));
+  assert.equal(count(0), 5000);
+  assert.equal(count(60_000), 5000);
+});
+
+test("a union matches the same keys, however many alternatives it has", () => {
+  const [server, client] = filled("d:", 0);
+  for (let n = 0; n < 90; n++) client.say(`HSET d:${n} g t${n},all n ${n}`);
+  for (const count of [2, 11, 12, 13, 89]) {
+    const tags = Array.from({ length: count }, (_, n) => `t${n}`).join("|");
+    for (const [query, wanted] of [
+      [`@g:{${tags}}`, count],
+      [`-@g:{${tags}}`, 90 - count],
+      [`@g:{${tags}} | @n:[89 89]`, count + 1],
+    ] as const) {
+      const words = ["FT.SEARCH", "i", query, "NOCONTENT", "DIALECT", "2"];
+      assert.equal(ask(server, client, ...words).split("\r\n")[1], `:${wanted}`, query);
+    }
+  }
+});
+
+test("a write that changes no indexed value still counts for the order of ties", () => {
+  const [server, client] = filled("d:", 3);
+  client.say("HSET d:0 other 1");
+  const keys = ask(server, client, ..."FT.SEARCH i @g:{x} NOCONTENT".split(" ")).match(/d:\d/g);
+  assert.deepEqual(keys, ["d:1", "d:2", "d:0"]);
+  assert.equal(assertSound(client), 3);
+});
+
 test("DEBUG INDEX-CHECK finds a write that the index has missed", () => {
   const [server, client] = filled("d:", 3);
   server.host.servers[0]!.context.services.indexes.changed = () => {};
@@ -213,6 +260,14 @@ test("sketches find 95% of the neighbors, for each metric, off the origin and af
         found += near!.filter((key) => exact!.includes(key)).length;
       }
       assert.ok(found >= 190, `${metric}: ${found} of 200`);
+      if (metric === "IP") continue;
+      const rest = [..."NOCONTENT LIMIT 0 999 DIALECT 2 PARAMS 2 v".split(" "), vector()];
+      const [exact, near] = ["FLAT", "HNSW"].map((kind) => {
+        const query = `@${kind}${metric}:[VECTOR_RANGE ${metric === "L2" ? 1.2 : 0.02} $v]`;
+        return ask(server, client, "FT.SEARCH", "i", query, ...rest).match(/\{d\}\d+/g)!;
+      });
+      assert.ok(near!.every((key) => exact!.includes(key)));
+      assert.ok(near!.length >= 0.95 * exact!.length, `${near!.length} of ${exact!.length}`);
     }
   });
 });

@@ -93,20 +93,21 @@ export class Traversal {
   }
 
   /**
-   * Helps to build the stale shards, for at most so many slices. They take turns, so that no lock
-   * is taken twice in a row. Returns the shards that only lack more time.
+   * Helps to build the stale shards, while the pace promises an end within so many slices. They take
+   * turns, so that no lock is taken twice in a row. Returns the shards that only lack more time.
    */
   *build(slices: number): Steps<number[]> {
     const { index, indexes } = this;
     const stale: number[] = [];
     if (this.strategy !== "build") return stale;
     for (let shard = this.first; shard <= this.last; shard++) stale.push(shard);
-    for (let left = slices; left > 0 && stale.length > 0; ) {
+    const all = stale.length;
+    for (let used = 0; stale.length > 0; ) {
       const shard = stale.shift()!;
       yield shard;
       if (indexes.build(shard, index) === "more") stale.push(shard);
       if (!this.spend(1)) continue;
-      left--;
+      if (used++ / slices > 1 - stale.length / all) break;
       yield* this.rest();
     }
     return stale;

@@ -60,12 +60,12 @@ test("each shard owner answers for all", () => {
 test("what is not supported is refused by name", () => {
   const [client] = start();
   for (const [line, name] of [
-    ["FT.CREATE x FILTER @n>1 SCHEMA n NUMERIC", "FILTER"],
-    ["FT.CREATE x LANGUAGE german SCHEMA t TEXT", "german"],
+    ["FT.CREATE x TEMPORARY 9 SCHEMA n NUMERIC", "TEMPORARY"],
+    ["FT.CREATE x LANGUAGE yiddish SCHEMA t TEXT", "yiddish"],
     ["FT.CREATE x SCHEMA s GEOSHAPE", "GEOSHAPE"],
-    ["FT.SEARCH i red HIGHLIGHT", "HIGHLIGHT"],
-    ["FT.SEARCH i red SCORER DISMAX", "DISMAX"],
-    ["FT.AGGREGATE i * WITHCURSOR", "WITHCURSOR"],
+    ["FT.SEARCH i red WITHSCORES EXPLAINSCORE", "EXPLAINSCORE"],
+    ["FT.SUGADD s red 1", "FT.SUGADD"],
+    ["FT.HYBRID i SEARCH red", "FT.HYBRID"],
     ["FT.AGGREGATE i * GROUPBY 0 REDUCE HLL 1 n", "HLL"],
   ] as const)
     assert.match(client.say(line), new RegExp(`^-ERR .*${name}.* is not supported`));

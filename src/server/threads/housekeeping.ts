@@ -39,6 +39,7 @@ export class Housekeeping {
   /** This thread maintains every `shareStep`th shard, starting at `shareFirst`. */
   private shareFirst: number;
   private shareStep: number;
+  private indexTurn = 0;
   private followsThreads = true;
   private peakSpans = 0;
 
@@ -157,13 +158,19 @@ export class Housekeeping {
     return this.compactor.run(isLong ? LONG_BUDGET_MS : BUDGET_MS);
   }
 
-  /** Builds stale search indexes, and frees dropped ones. True if there is more to do. */
+  /**
+   * Builds stale search indexes, and frees dropped ones. The shards take turns, so that clients get
+   * a lock between two slices. True if there is more to do.
+   */
   tendIndexes(): boolean {
     const { services, shards, store } = this.context;
     if (services.indexes.catalog.serial === 0) return false;
     const began = store.clock.monotonicMs();
-    for (let shard = this.shareFirst; shard < shards; ) {
-      if (!services.indexes.maintain(shard, this.dispatcher.locks)) shard += this.shareStep;
+    const owned = Math.ceil((shards - this.shareFirst) / this.shareStep);
+    for (let idle = 0; idle < owned; ) {
+      this.indexTurn = (this.indexTurn + 1) % owned;
+      const shard = this.shareFirst + this.indexTurn * this.shareStep;
+      idle = services.indexes.maintain(shard, this.dispatcher.locks) ? 0 : idle + 1;
       if (store.clock.monotonicMs() - began > BUDGET_MS) return true;
     }
     return false;

@@ -72,7 +72,10 @@ export function ranked(): string[][] {
       const words = write();
       return words.includes("u") || words[3]?.includes('"u"') ? words : worded(write);
     };
-    requests.push(worded(() => inputs.hash(`h${key}`)), worded(() => inputs.json(`j${key}`)));
+    requests.push(
+      worded(() => inputs.hash(`h${key}`)),
+      worded(() => inputs.json(`j${key}`)),
+    );
   }
   // Of the terms that fit a pattern, Redis scores whichever it meets first.
   const query = (depth: number, leftOut = /[*%]/): string => {
@@ -81,7 +84,8 @@ export function ranked(): string[][] {
   };
   // Within an intersection, the recorded version loses parts of a union, such as a word's stem, and
   // takes distances from tags and circles. DISMAX and DOCSCORE do not depend on either.
-  const summed = (): string => query(0, /[*%]|^(?!")(?!@[gnp]).*(?:run|cit|dog)\w* |^\w+ (?:run|cit|dog)/);
+  const summed = (): string =>
+    query(0, /[*%]|^(?!")(?!@[gnp]).*(?:run|cit|dog)\w* |^\w+ (?:run|cit|dog)/);
   const scorers = ["TFIDF", "TFIDF.DOCNORM", "BM25", "DISMAX", "DOCSCORE"];
   for (let n = 0; n < 150; n++) {
     const index = random.pick([..."hj"]);

@@ -39,7 +39,9 @@ export async function transcriptOf(client: RespClient): Promise<string[]> {
           .join(" ");
       // Redis computes a part of a score in single precision.
       if (words.includes("WITHSCORES"))
-        text = text.replace(/\d+\.\d{6,}/g, (score) => String(Number(Number(score).toPrecision(5))));
+        text = text.replace(/\d+\.\d{6,}/g, (score) =>
+          String(Number(Number(score).toPrecision(5))),
+        );
       // Redis's count of an aggregation depends on how far it has read.
       if (words[0] === "FT.AGGREGATE") text = text.replace(/(?<=^\*\[|total_results ):\d+/, ":n");
       lines.push(`${JSON.stringify(words.join(" "))} ${text}`);
