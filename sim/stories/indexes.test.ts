@@ -10,6 +10,12 @@ import { pair } from "./pair.ts";
 
 const say = (server: SimServer, line: string): string => String(server.ask(...line.split(" ")));
 
+const OPTIONS = "NOCONTENT WITHSCORES LIMIT 0 99".split(" ");
+
+/** Every key with its score. Ties are in the order in which a server indexed its keys. */
+const hitsOf = (server: SimServer, words: string[]): string[] =>
+  [...String(server.ask(...words)).match(/d:\d+,[^,]+/g)!].sort();
+
 for (const load of ["disabled", "swapdb"]) {
   test(`a replica and restarted servers answer alike, with repl-diskless-load ${load}`, () => {
     seeded(1, (random) => {
@@ -24,9 +30,9 @@ for (const load of ["disabled", "swapdb"]) {
         stage.time.run(1500);
         level();
         for (const name of ["alias", "j", "alias", "j"]) {
-          const words = ["FT.SEARCH", name, `~(${inputs.query()})`, "NOCONTENT", "WITHSCORES"];
+          const words = ["FT.SEARCH", name, `~(${inputs.query()})`, ...OPTIONS];
           assert.match(String(primary.ask(...words)), /^\d+,d:/);
-          assert.deepEqual(replica.ask(...words), primary.ask(...words));
+          assert.deepEqual(hitsOf(replica, words), hitsOf(primary, words));
         }
         assert.equal(say(replica, "FT._DUMP"), say(primary, "FT._DUMP"));
         for (const one of [primary, replica]) assert.match(say(one, "DEBUG INDEX-CHECK"), /^[1-9]/);

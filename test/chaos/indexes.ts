@@ -2,7 +2,7 @@
 import { creation, SearchInputs } from "../../src/search/test-inputs.ts";
 import type { Random } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
-import { integerOf, show, textsOf } from "../support/resp-parser.ts";
+import { integerOf, itemsOf, show, textsOf } from "../support/resp-parser.ts";
 
 export function indexCall(random: Random, lane: string): string[] {
   const inputs = new SearchInputs(random);
@@ -19,7 +19,11 @@ export async function checkedIndexes(client: RespClient): Promise<string> {
   const answers = [show((await client.call("FT._DUMP")).reply)];
   for (const name of textsOf((await client.call("FT._LIST")).reply)) {
     // This also completes the index, so that the check covers every shard.
-    answers.push(show((await client.call("FT.SEARCH", name, "~red", "NOCONTENT")).reply));
+    const options = "NOCONTENT WITHSCORES LIMIT 0 999".split(" ");
+    const [, ...hits] = itemsOf((await client.call("FT.SEARCH", name, "~red", ...options)).reply);
+    // Ties are in the order in which a node indexed its keys.
+    const scored = hits.flatMap((hit, i) => (i % 2 === 0 ? show(hit) + show(hits[i + 1]!) : []));
+    answers.push(...scored.sort());
   }
   integerOf((await client.call("DEBUG", "INDEX-CHECK")).reply);
   return answers.join();
