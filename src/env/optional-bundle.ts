@@ -1,7 +1,7 @@
 /** Loads a bundle of the package that most programs never need. */
 import { basename, join } from "node:path";
 
-/** `name` is that of a file in `src/entries/`. Null if a user's bundler has left the file behind. */
+/** `name` is that of a file in `src/entries/`. Null if a bundler has left the file behind. */
 export function loadOptionalBundle(name: string): unknown {
   try {
     const folder = import.meta.dirname;

@@ -176,7 +176,7 @@ function post({ terms }: Analysis, term: string, bit: number, frequency: number)
   return sum;
 }
 
-/** As in Redis, a word counts as often as the whole part of its field's weight, and at least once. */
+/** As in Redis, a word counts as often as its field weighs, rounded down but at least once. */
 function addText(
   analysis: Analysis,
   { hasPositions, stopwords }: Definition,

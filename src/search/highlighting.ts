@@ -1,4 +1,4 @@
-/** HIGHLIGHT and SUMMARIZE: marks the words by which a document has matched, and cuts around them. */
+/** HIGHLIGHT and SUMMARIZE: marks the words that have matched, and cuts around them. */
 import { languageOf, termsOfWord } from "./analysis.ts";
 import { type Definition, type Field, fieldNamed } from "./definition.ts";
 import { type Document, isInFields } from "./document.ts";

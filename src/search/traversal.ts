@@ -93,7 +93,7 @@ export class Traversal {
   }
 
   /**
-   * Helps to build the stale shards, while the pace promises an end within so many slices. They take
+   * Helps to build the stale shards, while the pace promises an end in so many slices. They take
    * turns, so that no lock is taken twice in a row. Returns the shards that only lack more time.
    */
   *build(slices: number): Steps<number[]> {
