@@ -71,12 +71,21 @@ export class Page {
     const { work } = db.store.heap;
     const due: number[] = [];
     const most = Math.min(this.count, Math.max(this.visits, 1));
-    const next = scanTable(db.store.table, root, this.hash, most, (p) => {
+    const visit = (p: number): void => {
       this.count--;
       this.visits--;
       if (isExpired(db, p)) due.push(p);
       else this.add(db, p);
-    });
+    };
+    const { table } = db.store;
+    let next = HASH_END;
+    // Most slots of a small database have one key, which needs no hash to be in order.
+    if (this.hash === 0 && table.count(root) === 1) {
+      eachRecord(table, root, visit);
+      work.visited(2);
+    } else {
+      next = scanTable(table, root, this.hash, most, visit);
+    }
     for (const p of due) if (work.mayRemove) db.expireIfDue(p, slot);
     return next;
   }

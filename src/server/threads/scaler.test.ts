@@ -156,3 +156,13 @@ test("a log gets more threads for as long as they all have work", () => {
     [1, 2, 4, 4],
   );
 });
+
+test("threads that could not start are not asked for once the load has gone", () => {
+  const scaler = new Scaler(4);
+  const wanted = (load: number, samples: number): number => {
+    const threads = [{ load, isStuck: false, clients: 9 }];
+    const sample = { threads, cpu: load, rate: 1, loadingBytes: 0, readsLog: false };
+    return Array.from({ length: samples }, () => scaler.step(sample).wanted).at(-1)!;
+  };
+  assert.deepEqual([wanted(1, 10), wanted(0, 60)], [2, 1]);
+});

@@ -87,6 +87,7 @@ export class Scaler implements ScalingPolicy {
   private trial: { readonly active: number; readonly rate: number } | null = null;
   private hold: Hold | null = null;
   private heldAt = 0;
+  private resizedAt = 0;
   private balancedAt = 0;
   private stuckFor = 0;
   /** By thread: when it last had clients or load. */
@@ -102,6 +103,9 @@ export class Scaler implements ScalingPolicy {
     if (threads.length >= this.active) {
       this.recent = [...this.recent.slice(1 - SHRINK_AFTER), sample];
       this.resize();
+    } else if (this.now - this.resizedAt > SHRINK_AFTER) {
+      // The threads could not start.
+      this.setActive(threads.length);
     }
     const isFull = this.isSaturated(1);
     const wanted = Math.max(this.active, this.helpers(sample), this.inUse(threads, isFull));
@@ -160,6 +164,7 @@ export class Scaler implements ScalingPolicy {
   private setActive(active: number): void {
     this.active = active;
     this.recent = [];
+    this.resizedAt = this.now;
   }
 
   /** Load that has not left a spare thread cannot move, so the thread counts as active. */
