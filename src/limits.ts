@@ -213,6 +213,8 @@ export const GLOB_STARS_MAX = 1000;
 /** Of a document in normal form, and of the text that one command answers with. */
 export const JSON_BYTES_MAX: number = 64 * 1024 * 1024;
 export const JSON_REPLY_BYTES_MAX: number = 256 * 1024 * 1024;
+/** A longer document is kept in pieces from its first write at a path; a big one always is. */
+export const JSON_WHOLE_BYTES_MAX: number = 4 * 1024;
 /** Levels of a document, of the filters of a path, and of the groups of a regular expression. */
 export const JSON_DEPTH_MAX = 127;
 export const JSON_PATH_BYTES_MAX: number = 64 * 1024;

@@ -1,4 +1,7 @@
-/** Row `json`: CPU per command on documents of 1 KB, beside Redis with `--json-module`. */
+/**
+ * Row `json`: CPU per command on documents of 1 KB and on one of 1 MB, beside Redis with `--json-
+ * module`.
+ */
 import { cpuUsOf, withTargets } from "../measure.ts";
 import { pinPlan } from "../options.ts";
 import { peerCells, warmRounds } from "../peers.ts";
@@ -22,6 +25,14 @@ const ORDER = JSON.stringify({
   })),
   views: 0,
 });
+const HISTORY = JSON.stringify({
+  items: Array.from({ length: 10_000 }, (_, id) => ({
+    id,
+    role: "user",
+    text: "words ".repeat(10),
+  })),
+  users: Object.fromEntries(Array.from({ length: 10_000 }, (_, n) => [`u${n}`, n])),
+});
 const REQUESTS_PER_SECOND = 100_000;
 
 const WORKLOADS: Readonly<Record<string, string>> = {
@@ -32,6 +43,10 @@ const WORKLOADS: Readonly<Record<string, string>> = {
   "JSON.GET, a filter": "JSON.GET k# $.items[?(@.price>24)].sku",
   "JSON.SET, a member": "JSON.SET k# $.customer.verified false",
   "JSON.NUMINCRBY, the last member": "JSON.NUMINCRBY k# $.views 1",
+  "1 MB: JSON.SET, in an element": "JSON.SET history $.items[5000].role false",
+  "1 MB: JSON.NUMINCRBY, in a wide object": "JSON.NUMINCRBY history $.users.u5000 1",
+  "1 MB: JSON.GET, the last element": "JSON.GET history $.items[-1]",
+  "1 MB: JSON.ARRAPPEND": "JSON.ARRAPPEND history $.items 1",
 };
 
 export const json: Row = {
@@ -48,6 +63,7 @@ export const json: Row = {
     const requests = smoke ? 800 : Math.ceil(REQUESTS_PER_SECOND * options.seconds);
     const rows: string[][] = [];
     await withTargets(plans, async (targets) => {
+      for (const { control } of targets) await control.call("JSON.SET", "history", "$", HISTORY);
       for (const { control } of targets)
         for (let n = 0; n < keys; n++)
           await control.call("JSON.SET", paddedKey("k", n), "$", ORDER);

@@ -52,6 +52,7 @@ const RULES: readonly Rule[] = [
     ["test/clients/search", "sim/stories/indexes", "test/cluster/indexes"],
   ],
   [/^src\/(keyspace|rdb|search|structures)\//, ["test/values"]],
+  [/^src\/(commands\/)?json\//, ["test/values/json-pieces"]],
   [/^src\/env\/(sockets|uring)\//, ["test/links"], "libuv"],
   [/^src\/testing\//, ["test/docs/busy-thread"]],
   [/^deploy\//, ["test/deploy"]],

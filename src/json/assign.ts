@@ -1,11 +1,11 @@
 /** Sets and merges values at a path. */
 import type { ByteRange } from "../base/byte-range.ts";
 import { LETTER_N, OPEN_OBJECT } from "./characters.ts";
-import { MemberList } from "./member-list.ts";
+import { membersOf, objectText } from "./member-list.ts";
 import { MISMATCH } from "./mismatches.ts";
 import type { Path, Step } from "./path.ts";
 import { isEmpty, memberAt, NONE, valueEnd } from "./read.ts";
-import { orReason } from "./refuse.ts";
+import { orReason, orRefuse, refuse } from "./refuse.ts";
 import { checkDepth, relocate, rewrite } from "./rewrite.ts";
 import { select } from "./select.ts";
 import { spliced } from "./text-buffer.ts";
@@ -26,6 +26,14 @@ function isSingular(step: Step): boolean {
     : step.kind === "indexes" && step.indexes.length === 1;
 }
 
+/** The member that a write adds if it may not replace; null if that exists. Refuses other paths. */
+export function nameToAdd({ steps }: Path, exists: boolean): string | null {
+  if (!steps.every(isSingular)) refuse(MISMATCH.notSingular);
+  if (exists) return null;
+  const last = steps.at(-1)!;
+  return last.kind === "names" ? last.names[0]! : refuse(MISMATCH.noElement);
+}
+
 export function findTargets(
   doc: ByteRange,
   path: Path,
@@ -36,12 +44,12 @@ export function findTargets(
   if (typeof matches === "string") return matches;
   if (condition === "XX" || (condition === "always" && matches.length > 0))
     return { doc, matches, newName: null };
-  if (!path.steps.every(isSingular)) return MISMATCH.notSingular;
-  if (matches.length > 0) return { doc, matches: [], newName: null };
-  const last = path.steps.at(-1)!;
-  if (last.kind !== "names") return MISMATCH.noElement;
-  const parents = select({ steps: path.steps.slice(0, -1) }, doc, budget);
-  return typeof parents === "string" ? parents : { doc, matches: parents, newName: last.names[0]! };
+  return orReason(() => {
+    const newName = nameToAdd(path, matches.length > 0);
+    if (newName === null) return { doc, matches: [], newName };
+    const parents = orRefuse(select({ steps: path.steps.slice(0, -1) }, doc, budget));
+    return { doc, matches: parents, newName };
+  });
 }
 
 function relocated(
@@ -79,14 +87,18 @@ export function assign(
 }
 
 /** RFC 7396. */
-function patched(old: ByteRange | undefined, patch: ByteRange, budget: WorkBudget): ByteRange {
+export function patched(
+  old: ByteRange | undefined,
+  patch: ByteRange,
+  budget: WorkBudget,
+): ByteRange {
   if (patch.source[patch.start] !== OPEN_OBJECT) return patch;
-  const list = new MemberList(old, budget);
-  for (const { name, value } of new MemberList(patch, budget).members) {
+  const list = membersOf(old, budget);
+  for (const { name, value } of membersOf(patch, budget).members) {
     if (value.source[value.start] === LETTER_N) list.remove(name);
     else list.set(name, patched(list.get(name), value, budget));
   }
-  return list.text();
+  return objectText(list);
 }
 
 /** Like `assign`, with a patch. Redis: outer matches go first, and a new member keeps nulls. */

@@ -4,26 +4,17 @@ import { countAt, membersAt, valueAt } from "./read.ts";
 import { TextBuffer } from "./text-buffer.ts";
 import { ITEM_COST, type WorkBudget } from "./work-budget.ts";
 
-type Member = { readonly name: string; value: ByteRange };
-
 /** An object that is being changed. Names are JSON text. */
-export class MemberList {
-  readonly members: Member[] = [];
+export class MemberList<Value> {
+  readonly members: { readonly name: string; value: Value }[] = [];
   readonly #places = new Map<string, number>();
 
-  /** Anything but an object gives an empty list. */
-  constructor(value: ByteRange | undefined, budget: WorkBudget) {
-    if (value === undefined || value.source[value.start] !== OPEN_OBJECT) return;
-    budget.spend(value.end - value.start + 2 * ITEM_COST * countAt(value, value.start));
-    for (const [name, at] of membersAt(value, value.start)) this.set(name, valueAt(value, at));
-  }
-
-  get(name: string): ByteRange | undefined {
+  get(name: string): Value | undefined {
     const place = this.#places.get(name);
     return place === undefined ? undefined : this.members[place]!.value;
   }
 
-  set(name: string, value: ByteRange): void {
+  set(name: string, value: Value): void {
     const place = this.#places.get(name) ?? this.members.length;
     this.members[place] = { name, value };
     this.#places.set(name, place);
@@ -39,15 +30,24 @@ export class MemberList {
     this.members.pop();
     this.#places.delete(name);
   }
+}
 
-  text(): ByteRange {
-    const output = new TextBuffer(16 * this.members.length);
-    output.add("{");
-    for (const { name, value } of this.members) {
-      output.add(`${output.end > 1 ? "," : ""}${name}:`);
-      output.copy(value.source, value.start, value.end);
-    }
-    output.add("}");
-    return output;
+/** Anything but an object gives an empty list. */
+export function membersOf(value: ByteRange | undefined, budget: WorkBudget): MemberList<ByteRange> {
+  const list = new MemberList<ByteRange>();
+  if (value === undefined || value.source[value.start] !== OPEN_OBJECT) return list;
+  budget.spend(value.end - value.start + 2 * ITEM_COST * countAt(value, value.start));
+  for (const [name, at] of membersAt(value, value.start)) list.set(name, valueAt(value, at));
+  return list;
+}
+
+export function objectText({ members }: MemberList<ByteRange>): ByteRange {
+  const output = new TextBuffer(16 * members.length);
+  output.add("{");
+  for (const { name, value } of members) {
+    output.add(`${output.end > 1 ? "," : ""}${name}:`);
+    output.copy(value.source, value.start, value.end);
   }
+  output.add("}");
+  return output;
 }

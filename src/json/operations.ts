@@ -16,15 +16,30 @@ import {
 import { orReason, refuse } from "./refuse.ts";
 import { checkDepth, rewrite } from "./rewrite.ts";
 import { floatText } from "./scalars.ts";
+import { type Splice, withSplices } from "./splices.ts";
 import { joined, spliced } from "./text-buffer.ts";
 import type { WorkBudget } from "./work-budget.ts";
+
+/** An array from `start` to `end`, in a text or in pieces. Elements are named by their offsets. */
+export type ArrayView = {
+  readonly start: number;
+  readonly end: number;
+  readonly count: number;
+  elementAt(index: number): number;
+  endOf(element: number): number;
+  textAt(element: number): string;
+};
+
+type ArrayEdit<Result> = (array: ArrayView) => readonly [readonly Splice[], Result];
 
 export type Operation<Result> = {
   accepts(value: ByteRange): boolean;
   /** The new value, or null to leave it, and the result for the reply. */
   apply(value: ByteRange): readonly [ByteRange | null, Result];
   /** The values that it puts into the document. */
-  readonly added?: ByteRange;
+  readonly added?: ByteRange | undefined;
+  /** For an operation on arrays: the same as `apply`, without a copy of the array. */
+  readonly editArray?: ArrayEdit<Result>;
 };
 
 export type Outcome<Result> = {
@@ -137,6 +152,49 @@ export function calculate(kind: Arithmetic, operand: ByteRange | string): Operat
   };
 }
 
+class TextArray implements ArrayView {
+  readonly start: number;
+  readonly end: number;
+  readonly count: number;
+  readonly #text: ByteRange;
+
+  constructor(text: ByteRange) {
+    this.start = text.start;
+    this.end = text.end;
+    this.count = countAt(text, text.start);
+    this.#text = text;
+  }
+
+  elementAt(index: number): number {
+    return elementAt(this.#text, this.start, index);
+  }
+
+  endOf(element: number): number {
+    return valueEnd(this.#text, element);
+  }
+
+  textAt(element: number): string {
+    return textAt(this.#text, element);
+  }
+}
+
+function arrayOperation<Result>(
+  editArray: ArrayEdit<Result>,
+  added?: ByteRange,
+): Operation<Result> {
+  return {
+    added,
+    accepts: isArray,
+    editArray,
+    apply(array) {
+      const [splices, result] = editArray(new TextArray(array));
+      return [splices.length === 0 ? null : withSplices(array, splices, array.start), result];
+    },
+  };
+}
+
+const without = (from: number, to: number): Splice => ({ from, to, parts: [] });
+
 /** Inserts before `index`, or at the end. The result is the new length. */
 export function insertElements(
   elements: readonly ByteRange[],
@@ -144,48 +202,37 @@ export function insertElements(
 ): Operation<number> | string {
   const added = orReason(() => joined(elements.flatMap((element) => [",", element]).slice(1)));
   if (typeof added === "string") return added;
-  return {
-    added,
-    accepts: isArray,
-    apply(array) {
-      const count = countAt(array, array.start);
-      const place = index === "end" ? count : index < 0 ? count + index : index;
-      if (place < 0 || place > count) refuse(MISMATCH.outOfBounds);
-      const at = place === count ? array.end - 1 : elementAt(array, array.start, place);
-      const parts = place < count ? [added, ","] : count > 0 ? [",", added] : [added];
-      return [spliced(array, at, at, ...parts), count + elements.length];
-    },
-  };
+  return arrayOperation((array) => {
+    const { count } = array;
+    const place = index === "end" ? count : index < 0 ? count + index : index;
+    if (place < 0 || place > count) refuse(MISMATCH.outOfBounds);
+    const at = place === count ? array.end - 1 : array.elementAt(place);
+    const parts = place < count ? [added, ","] : count > 0 ? [",", added] : [added];
+    return [[{ from: at, to: at, parts }], count + elements.length];
+  }, added);
 }
 
 /** The result is the element's text, or null for an empty array. */
 export function popElement(index: number): Operation<string | null> {
-  return {
-    accepts: isArray,
-    apply(array) {
-      const count = countAt(array, array.start);
-      if (count === 0) return [null, null];
-      const place = clampIndex(index, count);
-      const at = elementAt(array, array.start, place);
-      const end = valueEnd(array, at);
-      const shorter =
-        place > 0 ? spliced(array, at - 1, end) : spliced(array, at, count > 1 ? end + 1 : end);
-      return [shorter, textAt(array, at)];
-    },
-  };
+  return arrayOperation((array) => {
+    const { count } = array;
+    if (count === 0) return [[], null];
+    const place = clampIndex(index, count);
+    const at = array.elementAt(place);
+    const end = array.endOf(at);
+    const gap = place > 0 ? without(at - 1, end) : without(at, count > 1 ? end + 1 : end);
+    return [[gap], array.textAt(at)];
+  });
 }
 
 export function trimElements(from: number, to: number): Operation<number> {
-  return {
-    accepts: isArray,
-    apply(array) {
-      const count = countAt(array, array.start);
-      const first = from < 0 ? clampIndex(from, count) : from;
-      const last = clampIndex(to, count);
-      if (count === 0 || first > last) return [joined(["[]"]), 0];
-      const start = elementAt(array, array.start, first);
-      const end = valueEnd(array, elementAt(array, array.start, last));
-      return [joined(["[", { source: array.source, start, end }, "]"]), last - first + 1];
-    },
-  };
+  return arrayOperation((array) => {
+    const { count, start, end } = array;
+    const first = from < 0 ? clampIndex(from, count) : from;
+    const last = clampIndex(to, count);
+    if (count === 0 || first > last) return [[without(start + 1, end - 1)], 0];
+    const before = without(start + 1, array.elementAt(first));
+    const after = without(array.endOf(array.elementAt(last)), end - 1);
+    return [[before, after], last - first + 1];
+  });
 }

@@ -18,6 +18,11 @@ export function reasonOf(thrown: unknown): string {
   throw thrown;
 }
 
+/** The opposite of `orReason`. */
+export function orRefuse<T>(result: T | string): T {
+  return typeof result === "string" ? refuse(result) : result;
+}
+
 export function orReason<T>(work: () => T): T | string {
   try {
     return work();

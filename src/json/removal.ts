@@ -1,6 +1,6 @@
 import type { ByteRange } from "../base/byte-range.ts";
 import { OPEN_OBJECT } from "./characters.ts";
-import { MemberList } from "./member-list.ts";
+import { membersOf, objectText } from "./member-list.ts";
 import { firstChild, NONE, nextChild, valueAt } from "./read.ts";
 import { orReason } from "./refuse.ts";
 import { TextBuffer } from "./text-buffer.ts";
@@ -8,6 +8,12 @@ import type { WorkBudget } from "./work-budget.ts";
 
 /** `doc` is null if the root was removed. `count` leaves out values inside removed ones. */
 export type Removal = { readonly doc: ByteRange | null; readonly count: number };
+
+/** Redis removes in the order of the names, which decides the order of the other members. */
+export function inRemovalOrder(quoted: readonly string[]): string[] {
+  const names = quoted.map((name) => name.slice(1, -1));
+  return names.sort().map((name) => `"${name}"`);
+}
 
 export function removeMatches(
   doc: ByteRange,
@@ -26,16 +32,15 @@ export function removeMatches(
     return null;
   };
   const visitObject = (object: ByteRange): ByteRange => {
-    const list = new MemberList(object, budget);
+    const list = membersOf(object, budget);
     const removed: string[] = [];
     for (const member of list.members) {
       const kept = visit(member.value);
-      if (kept === null) removed.push(member.name.slice(1, -1));
+      if (kept === null) removed.push(member.name);
       else member.value = kept;
     }
-    // Redis removes in the order of the names, which decides the order of the other members.
-    for (const name of removed.sort()) list.remove(`"${name}"`);
-    return list.text();
+    for (const name of inRemovalOrder(removed)) list.remove(name);
+    return objectText(list);
   };
   const visitArray = ({ start, end }: ByteRange): ByteRange => {
     budget.spend(end - start);

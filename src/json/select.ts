@@ -28,6 +28,11 @@ type Value = { readonly doc: ByteRange; readonly at: number };
 /** The cost of applying a step to a value, beside the bytes scanned. */
 const STEP_COST = 8;
 
+export function checkMatchCount(count: number): void {
+  if (count > JSON_MATCHES_MAX)
+    refuse(`ERR the JSON path has more than ${JSON_MATCHES_MAX} matches`);
+}
+
 /** Negative, 0 or positive; NaN for values that have no order. */
 function order(a: Value, b: Value): number {
   const sign = <T>(x: T, y: T): number => (x < y ? -1 : x > y ? 1 : 0);
@@ -74,8 +79,7 @@ class Selector {
 
   #add(at: number, to: number[]): void {
     this.#budget.spend(ITEM_COST);
-    if (to.push(at) > JSON_MATCHES_MAX)
-      refuse(`ERR the JSON path has more than ${JSON_MATCHES_MAX} matches`);
+    checkMatchCount(to.push(at));
   }
 
   /** Pays for the search for a child, and adds the child if it exists. */

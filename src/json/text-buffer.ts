@@ -40,11 +40,17 @@ export class TextBuffer implements ByteRange {
   }
 }
 
-/** Concatenates ranges and binary strings. */
-export function joined(parts: readonly (ByteRange | string)[]): ByteRange {
+/** A range or a binary string. */
+export type Part = ByteRange | string;
+
+export function partBytes(parts: readonly Part[]): number {
   let bytes = 0;
   for (const part of parts) bytes += typeof part === "string" ? part.length : part.end - part.start;
-  const output = new TextBuffer(bytes);
+  return bytes;
+}
+
+export function joined(parts: readonly Part[]): ByteRange {
+  const output = new TextBuffer(partBytes(parts));
   for (const part of parts) {
     if (typeof part === "string") output.add(part);
     else output.copy(part.source, part.start, part.end);
@@ -57,7 +63,7 @@ export function spliced(
   { source, start, end }: ByteRange,
   from: number,
   to: number,
-  ...parts: (ByteRange | string)[]
+  ...parts: Part[]
 ): ByteRange {
   return joined([{ source, start, end: from }, ...parts, { source, start: to, end }]);
 }

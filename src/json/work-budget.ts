@@ -8,6 +8,14 @@ export const ITEM_COST = 128;
 export class WorkBudget {
   #left: number = JSON_WORK_MAX;
 
+  /** Gives back what `work` has spent if it returns null. The caller then repeats that work. */
+  attempt<T>(work: () => T | null): T | null {
+    const before = this.#left;
+    const result = work();
+    if (result === null) this.#left = before;
+    return result;
+  }
+
   spend(steps: number): void {
     this.#left -= steps;
     if (this.#left < 0) refuse("ERR the JSON path takes too many steps on this document");

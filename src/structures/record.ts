@@ -54,6 +54,7 @@ export const ZSET = 15;
 export const STREAM = 16;
 export const JSON_TEXT = 17;
 export const JSON_BIG = 18;
+export const JSON_PIECES = 19;
 /** Kinds from here on are elements: records inside large values, see element.ts. */
 export const ELEMENT_FIRST = 24;
 /** A member of a set: a name without a value. */

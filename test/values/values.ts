@@ -154,6 +154,14 @@ export const TYPES: Readonly<Record<string, Type>> = {
         ["JSON.SET", "$", EMPTY_DOCUMENT],
         ["JSON.STRAPPEND", "$.text", `"${text(BIG_STRING_BYTES)}"`],
       ),
+      ...[1000, 20_000].map((count) =>
+        value(
+          `${count} elements, edited in pieces`,
+          ["JSON.SET", "$", JSON.stringify({ tag: "x", list: Array(count).fill("item") })],
+          ["JSON.ARRINSERT", "$.list", "5", '"inserted"'],
+          ["JSON.ARRINSERT", "$.list", "500", '"inserted"'],
+        ),
+      ),
       // The whole document has the size.
       ...sized([100], (part) => [
         ["JSON.SET", "$", JSON.stringify({ tag: "x", text: part.slice(EMPTY_DOCUMENT.length) })],

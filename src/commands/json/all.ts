@@ -1,8 +1,9 @@
 import { type GroupedCommand, group } from "../spec.ts";
 import { JSON_GET, JSON_MGET } from "./get.ts";
+import { JSON_MSET } from "./mset.ts";
 import { READ_COMMANDS } from "./read.ts";
 import { UPDATE_COMMANDS } from "./update.ts";
-import { JSON_DEL, JSON_FORGET, JSON_MERGE, JSON_MSET, JSON_SET } from "./write.ts";
+import { JSON_DEL, JSON_FORGET, JSON_MERGE, JSON_SET } from "./write.ts";
 
 export const JSON_COMMANDS: readonly GroupedCommand[] = group("json", [
   JSON_GET,

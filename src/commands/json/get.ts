@@ -6,13 +6,14 @@ import { type Layout, layOut, NO_PATH, printMatches } from "../../json/print.ts"
 import { pin, unpin } from "../../keyspace/big-string.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { JSON_PATH_BYTES_MAX, JSON_REPLY_BYTES_MAX } from "../../limits.ts";
+import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { JSON_BIG } from "../../structures/record.ts";
 import { key, multiple, opt, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { type Failure, jsonCommand, NOT_JSON, pathOf } from "./operands.ts";
-import { documentOf, isJson } from "./value.ts";
+import { documentOf, isJson, storedDocument } from "./value.ts";
 
 const NOTHING = new Uint8Array(0);
 const OPEN = Uint8Array.of(0x5b);
@@ -25,16 +26,18 @@ function replyText(reply: Reply, text: ByteRange | string): Failure {
   return undefined;
 }
 
-/** A whole big document stays where it is, pinned until it is written out. */
+/** A whole big document stays where it is, pinned until it is written out, or is copied once. */
 function replyPath(db: Database, p: number, path: Path, reply: Reply): Failure {
+  if (path.steps.length > 0) return replyText(reply, printMatches(storedDocument(db, p), [path]));
   const doc = documentOf(db, p);
-  if (path.steps.length > 0) return replyText(reply, printMatches(doc, [path]));
   if (db.kindOf(p) !== JSON_BIG)
     return replyText(reply, path.isLegacy ? doc : printMatches(doc, [path]));
   const { heap } = db.store;
   const block = db.blockOf(p);
-  pin(heap, block);
-  const body = { ...doc, done: () => unpin(heap, block) };
+  const isInPlace = doc.source === heap.u8[block >>> CHUNK_SHIFT];
+  if (isInPlace) pin(heap, block);
+  const done = isInPlace ? () => unpin(heap, block) : () => {};
+  const body = { source: doc.source, start: doc.start, end: doc.end, done };
   if (path.isLegacy) reply.bulkOf(NOTHING, body, NOTHING);
   else reply.bulkOf(OPEN, body, CLOSE);
   return undefined;
@@ -91,7 +94,7 @@ export const JSON_GET: CommandSpec = jsonCommand({
     if (typeof request === "string") return request;
     const { layout, paths } = request;
     if (layout === null && paths.length === 1) return replyPath(db, p, paths[0]!, reply);
-    const text = printMatches(documentOf(db, p), paths);
+    const text = printMatches(storedDocument(db, p), paths);
     return replyText(
       reply,
       typeof text === "string" || layout === null ? text : layOut(text, layout),

@@ -3,6 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { MISMATCH } from "../../json/mismatches.ts";
 import { LEGACY_ROOT, type Path, parsePath } from "../../json/path.ts";
+import type { Splice } from "../../json/splices.ts";
 import { normalize } from "../../json/text.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { JSON_PATH_BYTES_MAX } from "../../limits.ts";
@@ -10,12 +11,13 @@ import { dataError } from "../../protocol/data-errors.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { CommandMeta, CommandSpec } from "../spec.ts";
-import { storeDocument } from "./value.ts";
+import { storeDocument, storeSplices } from "./value.ts";
 
 export const NOT_JSON: string = dataError("Existing key has wrong Redis type");
 export const NO_KEY: string = dataError(
   "ERR could not perform this operation on a key that doesn't exist",
 );
+export const NOT_AT_ROOT: string = dataError("ERR new objects must be created at the root");
 export const BAD_INTEGER = "Couldn't parse as integer";
 for (const text of Object.values(MISMATCH)) dataError(text);
 
@@ -30,7 +32,8 @@ type JsonCommand = Omit<CommandMeta, "complexity"> & {
 export function jsonCommand({ run, flags, ...meta }: JsonCommand): CommandSpec {
   return {
     ...meta,
-    complexity: "O(N) for a document of N bytes, for each step of the path.",
+    complexity:
+      "O(M) for the M bytes that the path scans or changes, and O(sqrt(N)) for each name or index in a document of N bytes.",
     flags: [...flags, "module"],
     locks: "keys",
     run(db, args, reply) {
@@ -49,15 +52,21 @@ export function jsonOf(args: Args, i: number): ByteRange | string {
   return normalize(args.source(i), args.start[i]!, args.end[i]!);
 }
 
+/** A new document, or splices of the stored one. */
+export type Change = ByteRange | Splice[];
+
 export function commit(
   db: Database,
   args: Args,
   i: number,
   old: number,
-  doc: ByteRange,
+  change: Change,
   event: string,
 ): Failure {
-  if (!storeDocument(db, args, i, old, doc)) return OOM;
+  const isStored = Array.isArray(change)
+    ? storeSplices(db, args, i, old, change)
+    : storeDocument(db, args, i, old, change);
+  if (!isStored) return OOM;
   db.changes.key(event, args, i);
   return undefined;
 }

@@ -1,8 +1,13 @@
 /** Commands that tell something about each match of a path. */
 import type { Args } from "../../base/args.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
+import { OPEN_ARRAY, opens } from "../../json/characters.ts";
+import { findMatches } from "../../json/document.ts";
 import { isSameValue } from "../../json/equality.ts";
 import { clampIndex, exactNumber } from "../../json/operations.ts";
+import { focusOn, type Matches, matchesIn } from "../../json/pieces/focus.ts";
+import { Outline } from "../../json/pieces/outline.ts";
+import { PieceTable } from "../../json/pieces/piece-table.ts";
 import { NO_PATH } from "../../json/print.ts";
 import {
   countAt,
@@ -18,7 +23,6 @@ import {
   valueAt,
 } from "../../json/read.ts";
 import { orReason } from "../../json/refuse.ts";
-import { select } from "../../json/select.ts";
 import { ITEM_COST, WorkBudget } from "../../json/work-budget.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { wrongArity } from "../../protocol/errors.ts";
@@ -36,7 +40,7 @@ import {
   pathOf,
   replyNumber,
 } from "./operands.ts";
-import { documentOf, isJson } from "./value.ts";
+import { isJson, storedDocument } from "./value.ts";
 
 /** Redis's commands differ in how they answer when something is missing: an error, or a reply. */
 type Lack = string | ((reply: Reply) => void);
@@ -50,6 +54,8 @@ type Reading = {
   /** RESP3 has the answer inside another array. */
   readonly isWrapped?: true;
   put(reply: Reply, value: ByteRange, budget: WorkBudget): void;
+  /** The same for an array or object in pieces, if the answer needs less than all of its text. */
+  putOutlined?(reply: Reply, outline: Outline, container: number): void;
 };
 
 const NIL: Lack = (reply) => reply.nil();
@@ -67,23 +73,64 @@ function answer(
   const path = pathOf(args, i + 1);
   if (typeof path === "string") return path;
   if (p === 0) return reading.noKey[path.isLegacy ? 1 : 0];
-  const doc = documentOf(db, p);
+  const doc = storedDocument(db, p);
   const budget = new WorkBudget();
-  const matches = select(path, doc, budget);
-  if (typeof matches === "string") return matches;
-  if (!path.isLegacy) reply.array(matches.length);
-  else if (matches.length === 0) return reading.noMatch;
-  const { only } = reading;
+  const { isLegacy } = path;
   return orReason(() => {
-    for (const at of path.isLegacy ? matches.slice(0, 1) : matches) {
-      const value = valueAt(doc, at);
-      budget.spend(value.end - at);
-      if (only === undefined || typeAt(doc, at) === only[0]) reading.put(reply, value, budget);
-      else if (path.isLegacy) return only[1];
-      else reply.nil();
-    }
+    if (!(doc instanceof PieceTable))
+      return putMatches(reply, reading, findMatches(doc, path, budget), isLegacy, budget);
+    const outline = new Outline(doc, budget);
+    const focus = focusOn(outline, path.steps, "read");
+    if (focus.steps.length > 0)
+      return putMatches(reply, reading, matchesIn(outline, focus), isLegacy, budget);
+    const { places } = focus;
+    if (isLegacy)
+      return places.length === 0
+        ? reading.noMatch
+        : putPlace(reply, reading, outline, places[0]!.at);
+    reply.array(places.length);
+    for (const { at } of places)
+      if (putPlace(reply, reading, outline, at) !== undefined) reply.nil();
     return undefined;
   });
+}
+
+function putMatches(
+  reply: Reply,
+  reading: Reading,
+  found: readonly Matches[],
+  isLegacy: boolean,
+  budget: WorkBudget,
+): Lack | undefined {
+  if (!isLegacy) reply.array(found.reduce((sum, { matches }) => sum + matches.length, 0));
+  for (const { doc, matches } of found) {
+    for (const at of matches) {
+      const failure = putValue(reply, reading, valueAt(doc, at), budget);
+      if (isLegacy) return failure;
+      if (failure !== undefined) reply.nil();
+    }
+  }
+  return isLegacy ? reading.noMatch : undefined;
+}
+
+function putValue(reply: Reply, reading: Reading, value: ByteRange, budget: WorkBudget): Failure {
+  const { only } = reading;
+  budget.spend(value.end - value.start);
+  if (only !== undefined && typeAt(value, value.start) !== only[0]) return only[1];
+  return void reading.put(reply, value, budget);
+}
+
+function putPlace(reply: Reply, reading: Reading, outline: Outline, at: number): Failure {
+  const { only, putOutlined } = reading;
+  if (opens(outline.byteAt(at))) {
+    if (only !== undefined && containerType(outline, at) !== only[0]) return only[1];
+    if (putOutlined !== undefined) return void putOutlined(reply, outline, at);
+  }
+  return putValue(reply, reading, outline.valueAt(at), outline.budget);
+}
+
+function containerType(outline: Outline, at: number): JsonType {
+  return outline.byteAt(at) === OPEN_ARRAY ? "array" : "object";
 }
 
 /** The key is argument `i`, and the path follows it. */
@@ -119,6 +166,24 @@ function putNames(reply: Reply, object: ByteRange, budget: WorkBudget): void {
   reply.array(count);
   for (let at = firstChild(object, start); at !== NONE; at = nextChild(object, start, at))
     reply.text(stringAt(object, nameOf(object, at)));
+}
+
+function putOutlinedCount(reply: Reply, outline: Outline, container: number): void {
+  reply.integer(outline.countOf(container));
+}
+
+function putOutlinedNames(reply: Reply, outline: Outline, object: number): void {
+  const count = outline.countOf(object);
+  outline.budget.spend(ITEM_COST * count);
+  reply.array(count);
+  for (
+    let entry = outline.entryAt(object, 0);
+    entry !== NONE;
+    entry = outline.entryAfter(entry, 1)
+  ) {
+    const name = outline.valueAt(entry);
+    reply.text(stringAt(name, name.start));
+  }
 }
 
 function putResp(reply: Reply, value: ByteRange, budget: WorkBudget): void {
@@ -164,6 +229,7 @@ export const READ_COMMANDS: readonly CommandSpec[] = [
     noMatch: NIL,
     isWrapped: true,
     put: (reply, value) => reply.text(typeAt(value, value.start)),
+    putOutlined: (reply, outline, at) => reply.text(containerType(outline, at)),
   }),
   readCommand("JSON.RESP", "Gives the values at a path as nested replies.", {
     noKey: [NIL, NIL],
@@ -181,18 +247,21 @@ export const READ_COMMANDS: readonly CommandSpec[] = [
     noKey: [NO_KEY, NIL],
     noMatch: NO_PATH,
     put: putCount,
+    putOutlined: putOutlinedCount,
   }),
   readCommand("JSON.OBJLEN", "Counts the members of the objects at a path.", {
     only: ["object", `${EXPECTED} object`],
     noKey: [`${NO_PATH} or not an object`, NIL],
     noMatch: NIL,
     put: putCount,
+    putOutlined: putOutlinedCount,
   }),
   readCommand("JSON.OBJKEYS", "Names the members of the objects at a path.", {
     only: ["object", `${NO_PATH} or not an object`],
     noKey: [NO_KEY, NIL],
     noMatch: NIL,
     put: putNames,
+    putOutlined: putOutlinedNames,
   }),
   jsonCommand({
     name: "JSON.ARRINDEX",
@@ -236,5 +305,6 @@ export const READ_COMMANDS: readonly CommandSpec[] = [
     noKey: [(reply) => reply.array(0), (reply) => reply.integer(0)],
     noMatch: NO_PATH,
     put: (reply, value) => reply.integer(value.end - value.start),
+    putOutlined: (reply, outline, at) => reply.integer(outline.endOf(at) - at),
   }),
 ];

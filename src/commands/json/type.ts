@@ -1,6 +1,7 @@
 import { copyLong } from "../../base/bytes.ts";
 import { decodeCbor } from "../../json/cbor.ts";
 import { normalize } from "../../json/text.ts";
+import { bigCapacity } from "../../keyspace/big-string.ts";
 import { type Database, SAVED, type ValueType } from "../../keyspace/database.ts";
 import {
   LOAD_BAD,
@@ -18,8 +19,8 @@ import {
   writeJsonValue,
 } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
-import { JSON_BIG, JSON_TEXT } from "../../structures/record.ts";
-import { blockWith, documentOf } from "./value.ts";
+import { JSON_BIG, JSON_PIECES, JSON_TEXT } from "../../structures/record.ts";
+import { blockWith, documentOf, textLength } from "./value.ts";
 
 /** Redis's number for the values of modules, as its digests have it. */
 const TYPE_NUMBER = Uint8Array.of(0, 0, 0, 5);
@@ -37,15 +38,17 @@ function loadDocument(db: Database, from: RdbReader, into: LoadedValue): number 
     return LOADED;
   }
   into.kind = JSON_BIG;
-  into.block = blockWith(db, doc);
-  return into.block === 0 ? LOAD_NO_MEMORY : LOADED;
+  into.block = blockWith(db.store.heap, doc);
+  if (into.block === 0) return LOAD_NO_MEMORY;
+  into.length = bigCapacity(db.store.heap, into.block);
+  return LOADED;
 }
 
 export const JSON_TYPE: ValueType = {
   name: JSON_TYPE_NAME,
-  kinds: [JSON_TEXT, JSON_BIG],
+  kinds: [JSON_TEXT, JSON_PIECES, JSON_BIG],
   encoding: () => "raw",
-  length: (db, p) => db.valueLength(p),
+  length: textLength,
   rdbTypes: [RDB_MODULE_VALUE],
   rdbType: () => RDB_MODULE_VALUE,
   save(db, p, to) {

@@ -9,12 +9,16 @@ import {
   exactNumber,
   insertElements,
   type Operation,
+  type Outcome,
   operate,
   popElement,
   TOGGLE,
   trimElements,
 } from "../../json/operations.ts";
 import { LEGACY_ROOT, type Path } from "../../json/path.ts";
+import { Outline } from "../../json/pieces/outline.ts";
+import { operateOnPieces } from "../../json/pieces/path-edits.ts";
+import { PieceTable } from "../../json/pieces/piece-table.ts";
 import { NO_PATH } from "../../json/print.ts";
 import { select } from "../../json/select.ts";
 import { WorkBudget } from "../../json/work-budget.ts";
@@ -34,7 +38,7 @@ import {
   pathOf,
   replyNumber,
 } from "./operands.ts";
-import { documentOf, isJson } from "./value.ts";
+import { editableDocument, isJson } from "./value.ts";
 
 type Answer<Result> = (
   reply: Reply,
@@ -49,6 +53,16 @@ type Update<Result> = Pick<CommandMeta, "name" | "since" | "summary" | "flags"> 
   operation(args: Args): Operation<Result> | string;
   answer: Answer<Result>;
 };
+
+function operateOnText<Result>(
+  doc: ByteRange,
+  path: Path,
+  operation: Operation<Result>,
+  budget: WorkBudget,
+): Outcome<Result> | string {
+  const matches = select(path, doc, budget);
+  return typeof matches === "string" ? matches : operate(doc, matches, operation, budget);
+}
 
 function updateCommand<Result>(update: Update<Result>): CommandSpec {
   const { name, since, summary, flags, rest } = update;
@@ -67,11 +81,12 @@ function updateCommand<Result>(update: Update<Result>): CommandSpec {
       if (!isJson(db, p)) return NOT_JSON;
       const path = update.path?.(args) ?? pathOf(args, 2);
       if (typeof path === "string") return path;
-      const doc = documentOf(db, p);
+      const doc = editableDocument(db, p);
       const budget = new WorkBudget();
-      const matches = select(path, doc, budget);
       const outcome =
-        typeof matches === "string" ? matches : operate(doc, matches, operation, budget);
+        doc instanceof PieceTable
+          ? operateOnPieces(new Outline(doc, budget), path, operation)
+          : operateOnText(doc, path, operation, budget);
       if (typeof outcome === "string") return outcome;
       const failure = outcome.doc === null ? undefined : commit(db, args, 1, p, outcome.doc, event);
       return failure ?? update.answer(reply, outcome.results, path.isLegacy);

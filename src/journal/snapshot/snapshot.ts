@@ -11,6 +11,7 @@
 
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/crc16.ts";
+import { blockText } from "../../commands/json/value.ts";
 import { bigStart, pin, unpin } from "../../keyspace/big-string.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { addGarbage, type ShardLocks } from "../../keyspace/flush.ts";
@@ -344,10 +345,13 @@ export class Snapshot {
     for (const { block, bytes, database, expiryMs, key, rdbType } of this.bigs.splice(0)) {
       this.select(database, to);
       writeKey(to, expiryMs, rdbType, key, 0, key.length);
-      const start = bigStart(block);
-      const source = heap.u8[block >>> CHUNK_SHIFT]!;
-      if (rdbType === RDB_STRING) to.string(source, start, start + bytes);
-      else writeJsonValue(to, source, start, start + bytes);
+      if (rdbType === RDB_STRING) {
+        const start = bigStart(block);
+        to.string(heap.u8[block >>> CHUNK_SHIFT]!, start, start + bytes);
+      } else {
+        const { source, start, end } = blockText(heap, block, bytes);
+        writeJsonValue(to, source, start, end);
+      }
       unpin(heap, block);
     }
   }
