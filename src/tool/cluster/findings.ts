@@ -47,6 +47,10 @@ const SAME_TIME_SECONDS = 2;
 
 export const isAlive = (node: Member): boolean => isUp(node) || isLoading(node);
 
+/** Questions about its keys or scripts may get no answer. */
+export const isStalled = ({ info }: Member): boolean =>
+  (info["writes_stalled_by"] ?? "none") !== "none";
+
 /** "slot 5 is", "slots 5-9 are" */
 export function named(slots: readonly number[], one = "", many = ""): string {
   return (
@@ -135,8 +139,7 @@ export function trailing(view: View, replica: Member): string | null {
 export function stateOf(view: View, node: Member): string {
   if (isLoading(node)) return "loading its data";
   if (!isUp(node)) return "does not answer";
-  if ((node.info["writes_stalled_by"] ?? "none") !== "none")
-    return `${isPrimary(node) ? "primary" : "replica"}, stalled`;
+  if (isStalled(node)) return `${isPrimary(node) ? "primary" : "replica"}, stalled`;
   if (isPrimary(node)) return `primary${syncState(node)}`;
   const lag = trailing(view, node);
   if (lag !== null) return `replica, ${lag.replace(/^(is|has) /, "")}`;

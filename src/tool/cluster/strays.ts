@@ -15,7 +15,7 @@ import { sleep } from "../../env/client-time.ts";
 import { SLOTS } from "../../limits.ts";
 import { counted, sum } from "../wording.ts";
 import { arrivingSlots } from "./atomic-moves.ts";
-import { openSlots } from "./findings.ts";
+import { isStalled, openSlots } from "./findings.ts";
 import type { Context } from "./job.ts";
 import type { Finding } from "./plan.ts";
 import { countKeys } from "./slot-loads.ts";
@@ -55,6 +55,7 @@ export async function straysOf(peers: Peers, view: View, node: Member): Promise<
 async function unexplained(peers: Peers, view: View, node: Member): Promise<Stray[]> {
   // With `min-sync-replicas`, a primary keeps the keys of lost slots until it serves.
   if (figure(node, "min_sync_replicas") > 0 && node.info["sync_state"] !== "ok") return [];
+  if (isStalled(node)) return [];
   try {
     const strays = await straysOf(peers, view, node);
     const arriving = new Set(strays.length > 0 ? await arrivingSlots(peers, node) : []);

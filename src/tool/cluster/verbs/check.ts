@@ -12,7 +12,7 @@ import {
 import { fieldsOf, itemsOf } from "../../../client/reply-values.ts";
 import { calmView } from "../agreement.ts";
 import { failingImports } from "../atomic-moves.ts";
-import { findingsOf, isAlive, stateOf } from "../findings.ts";
+import { findingsOf, isAlive, isStalled, stateOf } from "../findings.ts";
 import type { Context } from "../job.ts";
 import type { Finding } from "../plan.ts";
 import { strayFindings } from "../strays.ts";
@@ -35,7 +35,7 @@ export type NodeRow = {
 export type Checkup = { readonly nodes: readonly NodeRow[]; readonly findings: readonly Finding[] };
 
 async function functionFindings({ peers }: Context, view: View): Promise<Finding[]> {
-  const nodes = livePrimaries(view);
+  const nodes = livePrimaries(view).filter((node) => !isStalled(node));
   const lists = await Promise.all(
     nodes.map(({ address }) => peers.ask(address, "FUNCTION", "LIST", "WITHCODE")),
   );
