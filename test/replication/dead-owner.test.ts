@@ -15,7 +15,7 @@ function preload(folder: string): string {
   const path = (name: string): string => JSON.stringify(join(folder, name));
   const source = `import { existsSync, openSync } from "node:fs";
     import { Worker, workerData } from "node:worker_threads";
-    if (workerData?.thread === 0) setInterval(() => {
+    if (workerData?.worker === 1) setInterval(() => {
       if (!existsSync(${path("die")})) return;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
       process.exit(1);
