@@ -138,19 +138,26 @@ function withBuiltins(source: string): string {
   );
 }
 
-/** Runs before the engine is loaded, so a door that imports it holds it. */
-const PRELOAD = "../env/preload-engine.ts";
+/** Leads every import of a door to the bundle behind it. */
+function through(name: string): Plugin {
+  return {
+    name: "door",
+    setup(builder) {
+      builder.onResolve({ filter: /^\./ }, ({ kind }) =>
+        kind === "entry-point" ? undefined : { path: `./${name}.cjs`, external: true },
+      );
+    },
+  };
+}
 
-/** Leads every other import of a door to the engine. */
-const throughEngine: Plugin = {
-  name: "through-engine",
+/** Keeps the engine out of the kit's bundle, and unloaded until the kit asks for it. */
+const lazyEngine: Plugin = {
+  name: "lazy-engine",
   setup(builder) {
-    const [door] = builder.initialOptions.entryPoints as string[];
-    builder.onResolve({ filter: /^\./ }, ({ importer, path }) =>
-      importer === join(root, door!) && path !== PRELOAD
-        ? { path: "./engine.cjs", external: true }
-        : undefined,
-    );
+    builder.onResolve({ filter: /^\.\/engine\.cjs$/ }, ({ path }) => ({ path, external: true }));
+    builder.onLoad({ filter: /entries.own-engine\.ts$/ }, () => ({
+      contents: 'export const ownEngine = () => require("./engine.cjs");',
+    }));
   },
 };
 
@@ -183,7 +190,9 @@ async function bundle(entry: Entry): Promise<void> {
   const result = await build({
     absWorkingDir: root,
     banner: { js: banner(entry) },
-    footer: isSetup && isCommonJs ? { js: "module.exports = module.exports.setup;" } : {},
+    footer: entry.wholeExport
+      ? { js: `module.exports = module.exports.${entry.wholeExport};` }
+      : {},
     bundle: true,
     // CommonJS has no import.meta.
     define: isCommonJs ? { "import.meta.dirname": "__dirname" } : {},
@@ -199,7 +208,7 @@ async function bundle(entry: Entry): Promise<void> {
     plugins: [
       computedModule(names),
       ...(isCommonJs ? [] : [nodeModules]),
-      ...(entry.commonJs === "door" || isSetup ? [throughEngine] : []),
+      entry.doorTo === undefined ? lazyEngine : through(entry.doorTo),
     ],
     target: "node20.19",
     ...(entry.browser === true && FOR_BROWSERS),

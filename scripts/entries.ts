@@ -17,52 +17,54 @@ export type Entry = {
   readonly source: string;
   /** Name of the executable, when this is one. */
   readonly bin?: string;
-  /**
-   * CommonJS, which also starts faster. A "door" holds only its own source: all that it imports
-   * from the checkout, it takes from the engine.
-   */
-  readonly commonJs?: "whole" | "door";
+  /** CommonJS, which also starts faster. */
+  readonly commonJs?: true;
+  /** Makes it a door, which holds only its own source: all that it imports is in this bundle. */
+  readonly doorTo?: "engine" | "kit";
+  /** The export that is the whole of `module.exports`. */
+  readonly wholeExport?: string;
   /** The packages it imports go into the bundle, so that the published package needs none. */
   readonly bundles?: boolean;
   /** Runs in a browser; the styles that it imports become `dist/<name>.css`. */
   readonly browser?: boolean;
   /** Subpath users import, when this can be imported. */
   readonly subpath?: string;
-  /**
-   * Subpath of a test runner's setup file, which has no types and takes the kit from the engine. As
-   * CommonJS its whole export is its function `setup`.
-   */
+  /** Subpath of a test runner's setup file, which has no types. */
   readonly setupPath?: string;
 };
 
+function kitDoor(name: string, more: Partial<Entry>): Entry {
+  return { name, source: `src/entries/${name}.ts`, doorTo: "kit", ...more };
+}
+
 const ENTRIES: readonly Entry[] = [
   { name: "main", source: "src/entries/main.ts", bin: "zerohop" },
-  { name: "server", bundles: true, source: "src/entries/server.ts", commonJs: "whole" },
+  { name: "server", bundles: true, source: "src/entries/server.ts", commonJs: true },
   { name: "cluster-tool", source: "src/entries/cluster-tool.ts" },
   { name: "cli", source: "src/entries/cli.ts" },
-  { name: "local-cluster", source: "src/entries/local-cluster.ts", commonJs: "door" },
+  {
+    name: "local-cluster",
+    source: "src/entries/local-cluster.ts",
+    commonJs: true,
+    doorTo: "engine",
+  },
   { name: "console", source: "src/entries/console.ts" },
   { name: "console-page", source: "src/console/page/app.tsx", bundles: true, browser: true },
-  { name: "engine", bundles: true, source: "src/entries/engine.ts", commonJs: "whole" },
-  { name: "stemmers", bundles: true, source: "src/entries/stemmers.ts", commonJs: "whole" },
-  { name: "thread", source: "src/entries/thread.ts", commonJs: "whole" },
+  { name: "engine", bundles: true, source: "src/entries/engine.ts", commonJs: true },
+  { name: "stemmers", bundles: true, source: "src/entries/stemmers.ts", commonJs: true },
+  { name: "thread", source: "src/entries/thread.ts", commonJs: true },
   { name: "admin", source: "src/entries/admin.ts", bundles: true },
-  { name: "index", source: "src/entries/index.ts", commonJs: "door", subpath: "." },
-  { name: "client", source: "src/entries/client.ts", commonJs: "whole", subpath: "./client" },
-  { name: "testing", source: "src/entries/testing.ts", commonJs: "door", subpath: "./testing" },
-  { name: "jest", source: "src/entries/jest.ts", commonJs: "door", setupPath: "./jest" },
-  { name: "vitest", source: "src/entries/vitest.ts", setupPath: "./vitest" },
-  {
-    name: "jest-upstash",
-    source: "src/entries/jest-upstash.ts",
-    commonJs: "door",
-    setupPath: "./jest/upstash",
-  },
-  {
-    name: "vitest-upstash",
-    source: "src/entries/vitest-upstash.ts",
-    setupPath: "./vitest/upstash",
-  },
+  { name: "index", source: "src/entries/index.ts", commonJs: true, doorTo: "engine", subpath: "." },
+  { name: "client", source: "src/entries/client.ts", commonJs: true, subpath: "./client" },
+  { name: "kit", source: "src/entries/kit.ts", commonJs: true },
+  kitDoor("testing", { commonJs: true, subpath: "./testing" }),
+  kitDoor("ioredis", { commonJs: true, subpath: "./ioredis", wholeExport: "default" }),
+  kitDoor("ioredis-register", { commonJs: true, setupPath: "./ioredis/register" }),
+  kitDoor("setup", { setupPath: "./setup" }),
+  kitDoor("jest", { commonJs: true, setupPath: "./jest", wholeExport: "setup" }),
+  kitDoor("vitest", { setupPath: "./vitest" }),
+  kitDoor("jest-upstash", { commonJs: true, setupPath: "./jest/upstash", wholeExport: "setup" }),
+  kitDoor("vitest-upstash", { setupPath: "./vitest/upstash" }),
 ];
 
 /** The part of package.json that is looked at here. */

@@ -10,9 +10,13 @@ const DISCONNECT_MS = 2000;
 
 /**
  * `accept` starts the link, or returns false if the server is down: then ioredis tries again, as
- * after a refused connection. If `accept` throws, the client ends with that error.
+ * after a refused connection. If `accept` throws, the client ends with that error. Without
+ * `holds`, an open connection does not keep the process alive.
  */
-export function ioredisOptions(accept: (link: StartableLink) => boolean): IoredisOptions {
+export function ioredisOptions(
+  accept: (link: StartableLink) => boolean,
+  holds = true,
+): IoredisOptions {
   class Connector {
     private socket: MemorySocket | null = null;
     private readonly disconnectMs: number;
@@ -32,6 +36,7 @@ export function ioredisOptions(accept: (link: StartableLink) => boolean): Ioredi
       // ioredis takes this text for the result of a `disconnect`, and reports no error.
       if (attempt !== this.attempts) throw new Error("Connection is closed.");
       const socket = new MemorySocket();
+      if (!holds) socket.unref();
       try {
         // ioredis listens for errors only once it has the stream.
         if (!accept(socket.link)) realTime.wake(0, () => socket.destroy(refused()));

@@ -8,11 +8,13 @@ import { SUBSYSTEMS } from "../node/subsystems.ts";
 import { runThread } from "../server/threads/worker.ts";
 import { startCluster } from "../testing/cluster.ts";
 import { runLocalCluster } from "../testing/cluster-command.ts";
-import { globalServer, startGlobalServer } from "../testing/global-server.ts";
+import { dropInServer } from "../testing/drop-in/servers.ts";
+import { endIdleServers, startGlobalServer, startReserved } from "../testing/global-server.ts";
 import { startServer } from "../testing/server.ts";
 
 export {
-  globalServer,
+  dropInServer,
+  endIdleServers,
   openReplicaStore,
   openStore,
   runLocalCluster,
@@ -23,5 +25,6 @@ export {
   serverCommands,
   startCluster,
   startGlobalServer,
+  startReserved,
   startServer,
 };

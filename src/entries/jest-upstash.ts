@@ -1,6 +1,6 @@
 /** `zerohop/jest/upstash`: like `zerohop/jest`, with the variables of Upstash's clients. */
-import { startGlobalServer } from "../testing/global-server.ts";
+import { kit } from "./kit.ts";
 
 export async function setup(): Promise<void> {
-  await startGlobalServer({ http: true });
+  await kit.beginPreset(true);
 }

@@ -1,6 +1,6 @@
 /** `zerohop/jest`, for `setupFiles`. Jest awaits the function that a setup file exports. */
-import { startGlobalServer } from "../testing/global-server.ts";
+import { kit } from "./kit.ts";
 
 export async function setup(): Promise<void> {
-  await startGlobalServer({});
+  await kit.beginPreset(false);
 }

@@ -1,12 +1,5 @@
 /** `zerohop/testing`: servers and clusters for tests. */
 /// <reference types="node" preserve="true" />
-import { caching, PROGRAM } from "../env/preload-engine.ts";
-import { startCluster as startNodes } from "../testing/cluster.ts";
-import {
-  globalServer as current,
-  startGlobalServer as startGlobal,
-} from "../testing/global-server.ts";
-import { startServer as start } from "../testing/server.ts";
 import type {
   Address,
   ClusterOptions,
@@ -20,6 +13,7 @@ import type {
   TestServer,
   TestStore,
 } from "../testing/types.ts";
+import { kit } from "./kit.ts";
 
 type WithStore = { readonly store: TestStore };
 type InThread = { process?: false | undefined };
@@ -31,7 +25,7 @@ type InThread = { process?: false | undefined };
 export function startServer(options?: ServerOptions & InThread): Promise<TestServer & WithStore>;
 export function startServer(options: ServerOptions | undefined): Promise<TestServer>;
 export function startServer(options: ServerOptions = {}): Promise<TestServer> {
-  return caching("server", start(options, PROGRAM));
+  return kit.startServer(options);
 }
 
 /** Like `startServer`, for a cluster. It resolves when all nodes serve and replicas are in step. */
@@ -40,24 +34,24 @@ export function startCluster(
 ): Promise<TestCluster<TestNode & WithStore>>;
 export function startCluster(options: ClusterOptions | undefined): Promise<TestCluster>;
 export function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  return caching("cluster", startNodes(options, PROGRAM));
+  return kit.startCluster(options);
 }
 
 /**
  * For a test runner's setup file: provides a clean server, and sets `REDIS_URL`, `REDIS_HOST` and
- * `REDIS_PORT`; with `http`, also the variables of Upstash's clients. The presets call it.
+ * `REDIS_PORT`; with `http`, also the variables of Upstash's clients.
  */
 export function startGlobalServer(
   options?: ServerOptions & InThread,
 ): Promise<TestServer & WithStore>;
 export function startGlobalServer(options: ServerOptions | undefined): Promise<TestServer>;
 export function startGlobalServer(options: ServerOptions = {}): Promise<TestServer> {
-  return caching("server", startGlobal(options, PROGRAM));
+  return kit.startGlobalServer(options);
 }
 
 /** The server that the setup file has started for this test file. `process` leaves it no store. */
 export function globalServer(): TestServer & WithStore {
-  return current() as TestServer & WithStore;
+  return kit.globalServer() as TestServer & WithStore;
 }
 
 export type {

@@ -1,4 +1,4 @@
 /** `zerohop/vitest/upstash`: like `zerohop/vitest`, with the variables of Upstash's clients. */
-import { startGlobalServer } from "../testing/global-server.ts";
+import { kit } from "./kit.ts";
 
-await startGlobalServer({ http: true });
+await kit.beginPreset(true);

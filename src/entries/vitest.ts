@@ -1,4 +1,4 @@
-/** `zerohop/vitest`, for `setupFiles`. It also suits `node --import`. */
-import { startGlobalServer } from "../testing/global-server.ts";
+/** `zerohop/vitest`, for `setupFiles`. */
+import { kit } from "./kit.ts";
 
-await startGlobalServer({});
+await kit.beginPreset(false);

@@ -13,7 +13,8 @@ import { Resolver, type ResolverLog } from "./resolver.ts";
 import { isDenied } from "./runtime.ts";
 import { hasFastPath } from "./sockets/io-path.ts";
 import { type Listener, listenAt, listenTcp, type TcpEndpoint } from "./sockets/listen.ts";
-import { connectNet, linkOf, type StartableLink } from "./sockets/net-link.ts";
+import { connectNet, linkOf, NetHandle, type StartableLink } from "./sockets/net-link.ts";
+import type { ReservedPort } from "./sockets/reserved-port.ts";
 import type { AcceptedHandle } from "./sockets/socket-link.ts";
 import { binding } from "./sockets/stream-binding.ts";
 
@@ -72,6 +73,23 @@ const NEXT_ADDRESS_MS = 250;
  */
 export function systemNetwork(keepAliveSeconds: number, holds = true, log?: ResolverLog): Network {
   return (hasFastPath() ? fastNetwork : portableNetwork)(keepAliveSeconds, holds, log);
+}
+
+/** Like `systemNetwork` without `holds`, but the first `listen` on one of these ports takes it. */
+export function networkWith(reserved: readonly ReservedPort[]): Network {
+  const network = systemNetwork(0, false);
+  const start = starter(0, false);
+  const free = new Map(reserved.map((each) => [each.port, each]));
+  return {
+    ...network,
+    listen(endpoint, accepted) {
+      const port = free.get(endpoint.port);
+      if (port === undefined) return network.listen(endpoint, accepted);
+      free.delete(endpoint.port);
+      port.accepted = (socket) => start(new NetHandle(socket), accepted);
+      return port;
+    },
+  };
 }
 
 type Start = (

@@ -1,20 +1,31 @@
 /** Test runners give each file new globals and a new module cache. */
 
+/** The global object of a test file. Under Jest it is not that of the kit's own code. */
+export type Sandbox = typeof globalThis;
+
 /** An object that all files of one worker share: Node's own modules are loaded only once. */
 export const workerShared: object = process.getBuiltinModule("node:vm");
 
-/** Sets variables in the current file's `process.env`. */
-export function setEnvironment(variables: Readonly<Record<string, string>>): void {
-  Object.assign(process.env, variables);
+export function setEnvironment(
+  sandbox: Sandbox,
+  variables: Readonly<Record<string, string>>,
+): void {
+  Object.assign(sandbox.process.env, variables);
+}
+
+/** Bun's default client has read `REDIS_URL` before any script ran, so it is replaced. */
+export function redirectBunClient(sandbox: Sandbox, url: string): void {
+  const { Bun: bun } = sandbox as { Bun?: { RedisClient?: new (url: string) => unknown } };
+  if (bun?.RedisClient !== undefined) Reflect.set(bun, "redis", new bun.RedisClient(url));
 }
 
 /** Jest's jsdom environment removes globals that Redis clients need. */
-export function restoreNodeGlobals(): void {
+export function restoreNodeGlobals(sandbox: Sandbox): void {
   const { clearImmediate, setImmediate } = process.getBuiltinModule("node:timers");
   const { TextDecoder, TextEncoder } = process.getBuiltinModule("node:util");
   const globals = { clearImmediate, setImmediate, TextDecoder, TextEncoder };
   for (const [name, value] of Object.entries(globals)) {
-    if (!(name in globalThis)) Object.assign(globalThis, { [name]: value });
+    if (!(name in sandbox)) Object.assign(sandbox, { [name]: value });
   }
 }
 
@@ -24,10 +35,13 @@ const firstDateNow = Date.now;
  * `Date.now()`, faked or not. A server can outlive its test file. If that file used fake timers,
  * Jest then deletes `Date.now`, or replaces it with a getter that warns.
  */
-export function sandboxUnixMs(): number {
+export function sandboxUnixMs(sandbox: Sandbox): number {
+  const date = sandbox.Date as DateConstructor | undefined;
   const isDeleted =
-    Object.getOwnPropertyDescriptor(Date, "now")?.get !== undefined || Date.now === undefined;
-  return isDeleted ? firstDateNow() : Date.now();
+    date === undefined ||
+    Object.getOwnPropertyDescriptor(date, "now")?.get !== undefined ||
+    date.now === undefined;
+  return isDeleted ? firstDateNow() : date.now();
 }
 
 /** A deep copy. jsdom has no `structuredClone`. What cannot be copied is returned as it is. */

@@ -2,6 +2,7 @@
 
 import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
+import type { Sandbox } from "../env/sandbox.ts";
 import { binary, type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
 import { found, founderOf } from "./founding.ts";
 import { readSettings, takeSnapshot } from "./moments.ts";
@@ -23,7 +24,11 @@ const STAGES: readonly MoveStage[] = ["importing", "migrating", "half", "done"];
 const MIGRATE_MS = 30_000;
 
 /** `program` is the server's executable, for `process: true`. */
-export async function startCluster(options: ClusterOptions = {}, program = ""): Promise<Cluster> {
+export async function startCluster(
+  options: ClusterOptions = {},
+  program = "",
+  sandbox: Sandbox = globalThis,
+): Promise<Cluster> {
   const { data, dir, minSyncReplicas = 0, port, requirepass } = options;
   if (!Number.isInteger(minSyncReplicas) || minSyncReplicas < 0)
     throw new StoreError("OPTION min-sync-replicas: a whole number");
@@ -34,6 +39,7 @@ export async function startCluster(options: ClusterOptions = {}, program = ""): 
   const { site, words } = siteOf(
     { masterauth: requirepass, clusterAnnounceIp: HOST, ...rest, clusterEnabled: true },
     program,
+    sandbox,
   );
   const dataset = await datasetOf(data ?? {});
   const named = words.lastIndexOf("--cluster-config-file");

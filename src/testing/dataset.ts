@@ -23,6 +23,8 @@ export type Dataset = {
   readonly indexes: string;
 };
 
+export const NO_DATA: Dataset = { entries: [], functions: null, indexes: NO_INDEXES };
+
 export function binary(text: Text): string {
   return Buffer.from(text).toString("latin1");
 }
@@ -35,16 +37,10 @@ export async function datasetOf(data: Data): Promise<Dataset> {
   if (data instanceof Uint8Array || ArrayBuffer.isView(data)) {
     return await withScratchServer(data as Snapshot, (runner) => readDataset([runner]));
   }
-  const entries = Object.entries(data).map(([key, value]) => ({
-    db: 0,
-    request: requestFor(key, value),
-  }));
-  // A collection without elements is no key.
-  return {
-    entries: entries.filter(({ request }) => request.length > 2),
-    functions: null,
-    indexes: NO_INDEXES,
-  };
+  const entries = Object.entries(data).flatMap(([key, value]) =>
+    requestsFor(key, value).map((request) => ({ db: 0, request })),
+  );
+  return { ...NO_DATA, entries };
 }
 
 function isText(value: unknown): value is Text {
@@ -55,18 +51,36 @@ function isNumber(value: unknown): boolean {
   return typeof value === "bigint" || Number.isFinite(value);
 }
 
-function requestFor(key: string, value: unknown): Request {
-  const request = (command: string, values: unknown[]): Request => {
+/** The commands that make a key which does not exist yet. */
+export function requestsFor(key: string, value: unknown): Request[] {
+  const requests = (command: string, values: unknown[]): Request[] => {
     const words = values.map((one) => (isNumber(one) ? String(one) : one));
-    if (words.every(isText)) return [command, ...[key, ...words].map(binary)];
-    throw new StoreError(
-      `OPTION data: ${key} must be text or a number, or an array, a Set or an object of those`,
-    );
+    if (!words.every(isText))
+      throw new StoreError(
+        `OPTION data: ${key} must be text or a number, or an array, a Set, a Map or an object of those`,
+      );
+    // A collection without elements is no key.
+    return words.length === 0 ? [] : [[command, ...[key, ...words].map(binary)]];
   };
-  if (isText(value) || typeof value !== "object" || value === null) return request("SET", [value]);
-  if (Array.isArray(value)) return request("RPUSH", value);
-  if (Symbol.iterator in value) return request("SADD", [...(value as Set<unknown>)]);
-  return request("HSET", Object.entries(value).flat());
+  if (isText(value) || typeof value !== "object" || value === null) return requests("SET", [value]);
+  if (Array.isArray(value)) {
+    if (!value.every(isStreamEntry)) return requests("RPUSH", value);
+    return value.flatMap(([id, fields]) => requests("XADD", [id, ...fields]));
+  }
+  // The test's Map may be of another realm.
+  if ((value as Map<unknown, unknown>)[Symbol.toStringTag] === "Map") {
+    const members = [...(value as Map<unknown, { score?: unknown } | null>)];
+    return requests(
+      "ZADD",
+      members.flatMap(([member, rank]) => [rank?.score ?? rank, member]),
+    );
+  }
+  if (Symbol.iterator in value) return requests("SADD", [...(value as Set<unknown>)]);
+  return requests("HSET", Object.entries(value).flat());
+}
+
+function isStreamEntry(item: unknown): item is [id: unknown, fields: unknown[]] {
+  return Array.isArray(item) && Array.isArray(item[1]);
 }
 
 /** Keys keep the time that they have left, not the moment of their end. */

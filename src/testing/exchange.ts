@@ -28,37 +28,48 @@ export function exchange(
   requests: readonly Request[],
 ): Promise<Value[]> {
   if (requests.length === 0) return Promise.resolve([]);
-  return new Promise((resolve, reject) => {
-    const values: Value[] = [];
-    const reader = new ReplyReader();
-    const end = (error: string | null): void => {
-      release();
-      close();
-      if (error === null) resolve(values);
-      else reject(new StoreError(error));
-    };
-    const lost = (): void => end(`CLOSED The server on port ${endpoint.port} does not answer`);
-    const release = realTime.hold(ANSWER_MS, lost);
-    let close = network.connect(endpoint, (link) => {
-      if (link === null) {
-        lost();
-        return null;
+  return new Promise((resolve, reject) =>
+    beginExchange(network, endpoint, requests, (result) =>
+      Array.isArray(result) ? resolve(result) : reject(result),
+    ),
+  );
+}
+
+/** Like `exchange` for one request or more, with a callback. */
+export function beginExchange(
+  network: Network,
+  endpoint: Endpoint,
+  requests: readonly Request[],
+  done: (result: Value[] | StoreError) => void,
+): void {
+  const values: Value[] = [];
+  const reader = new ReplyReader();
+  const end = (error: string | null): void => {
+    release();
+    close();
+    done(error === null ? values : new StoreError(error));
+  };
+  const lost = (): void => end(`CLOSED The server on port ${endpoint.port} does not answer`);
+  const release = realTime.hold(ANSWER_MS, lost);
+  let close = network.connect(endpoint, (link) => {
+    if (link === null) {
+      lost();
+      return null;
+    }
+    close = () => link.destroy();
+    const bytes = encodeRequests(requests);
+    link.write(bytes, 0, bytes.length);
+    const onData = (chunk: Uint8Array, length: number): void => {
+      reader.push(Buffer.from(chunk.subarray(0, length)));
+      for (let reply = reader.next(); reply !== null; reply = reader.next()) {
+        if (reply.mark === "-") end(reply.bytes.toString());
+        else if (values.push(valueOf(reply)) === requests.length) end(null);
       }
-      close = () => link.destroy();
-      const bytes = encodeRequests(requests);
-      link.write(bytes, 0, bytes.length);
-      const onData = (chunk: Uint8Array, length: number): void => {
-        reader.push(Buffer.from(chunk.subarray(0, length)));
-        for (let reply = reader.next(); reply !== null; reply = reader.next()) {
-          if (reply.mark === "-") end(reply.bytes.toString());
-          else if (values.push(valueOf(reply)) === requests.length) end(null);
-        }
-      };
-      const onClose = (): void => {
-        if (values.length < requests.length) lost();
-      };
-      return { onData, onDrain: () => {}, onEnd: onClose, onClose };
-    });
+    };
+    const onClose = (): void => {
+      if (values.length < requests.length) lost();
+    };
+    return { onData, onDrain: () => {}, onEnd: onClose, onClose };
   });
 }
 

@@ -5,19 +5,20 @@
  * the next file uses that client, so it gets the same server, restored. Elsewhere it gets a new
  * one, and the old server runs on for as long as it has clients: some end the process otherwise.
  */
-import { StoreError } from "../api/errors.ts";
+import { networkWith } from "../env/network.ts";
 import {
   copyOf,
   isCopyOf,
   restoreNodeGlobals,
-  setEnvironment,
+  type Sandbox,
   workerShared,
 } from "../env/sandbox.ts";
+import type { ReservedPort } from "../env/sockets/reserved-port.ts";
+import { setGlobalServer, setVariables } from "./current-server.ts";
 import { fieldOf } from "./exchange.ts";
-import { type Origin, Server, startOrigin } from "./server.ts";
+import { type Origin, Server, startOrigin, startOriginNow } from "./server.ts";
 import type { ServerOptions, TestServer } from "./types.ts";
 
-const CURRENT: unique symbol = Symbol.for("zerohop.globalServer");
 const RUNNING: unique symbol = Symbol.for("zerohop.globalServers");
 /** Servers that wait for a next file even without clients: a preset's, and a setup file's own. */
 const KEPT = 2;
@@ -26,38 +27,72 @@ type Started = {
   readonly server: TestServer;
   readonly origin: Origin;
   readonly options: ServerOptions;
+  /** A runner keeps modules for as long as it keeps this. */
+  readonly sandbox: Sandbox;
 };
 
-type Holder = { [CURRENT]?: TestServer | undefined; [RUNNING]?: Set<Started> };
+/** What a preset has promised to its test file. */
+export type Reservation = {
+  readonly options: ServerOptions;
+  readonly redis: ReservedPort;
+  readonly http: ReservedPort | null;
+  readonly token: string;
+};
 
-/** Lives as long as the runner keeps modules. The most recently used is last. */
+const running: Set<Started> = ((workerShared as { [RUNNING]?: Set<Started> })[RUNNING] ??=
+  new Set());
+/** The most recently used is last. */
 let kept: Started[] = [];
+
+export async function startGlobalServer(
+  options: ServerOptions,
+  program = "",
+  sandbox: Sandbox = globalThis,
+): Promise<TestServer> {
+  restoreNodeGlobals(sandbox);
+  setGlobalServer(null);
+  const started =
+    (await reuse(options, sandbox)) ?? (await startAnother(options, program, sandbox));
+  const { origin, server } = started;
+  keep(started);
+  await endIdleServers(sandbox);
+  setGlobalServer(() => server);
+  setVariables(sandbox, server, origin.runner.httpPort === 0 ? null : server.http);
+  return server;
+}
+
+export function startReserved(reservation: Reservation, sandbox: Sandbox): TestServer {
+  const { http, options, redis, token } = reservation;
+  const origin = startOriginNow(
+    { ...options, port: redis.port, ...(http && { httpPort: http.port, httpPageToken: token }) },
+    sandbox,
+    networkWith(http === null ? [redis] : [redis, http]),
+  );
+  const server = new Server(origin);
+  keep({ origin, sandbox, server, options: copyOf(options) });
+  return server;
+}
+
+function keep(started: Started): void {
+  running.add(started);
+  kept = [...kept.filter((other) => other !== started), started].slice(-KEPT);
+}
 
 /**
  * Servers of the worker's earlier files end here and not in an `afterAll`, which could run before
  * the hooks in which a file closes its clients.
  */
-export async function startGlobalServer(options: ServerOptions, program = ""): Promise<TestServer> {
-  const holder = workerShared as Holder;
-  restoreNodeGlobals();
-  holder[CURRENT] = undefined;
-  holder[RUNNING] ??= new Set();
-  const running = holder[RUNNING];
-  const started = (await reuse(options)) ?? (await startAnother(options, program, running));
-  running.add(started);
-  kept = [...kept.filter((other) => other !== started), started].slice(-KEPT);
+export async function endIdleServers(sandbox: Sandbox): Promise<void> {
+  kept = kept.filter((one) => one.sandbox === sandbox);
   for (const other of running) {
     if (kept.includes(other) || (await hasClients(other))) continue;
     running.delete(other);
     await other.server.kill();
   }
-  holder[CURRENT] = started.server;
-  setEnvironment(variablesOf(started));
-  return started.server;
 }
 
-async function reuse(options: ServerOptions): Promise<Started | null> {
-  const started = kept.find((one) => isCopyOf(one.options, options));
+async function reuse(options: ServerOptions, sandbox: Sandbox): Promise<Started | null> {
+  const started = kept.find((one) => one.sandbox === sandbox && isCopyOf(one.options, options));
   // With a `dir`, a server starts with what its files hold.
   if (started === undefined || options.dir !== undefined) return null;
   const { origin, server } = started;
@@ -76,11 +111,11 @@ async function reuse(options: ServerOptions): Promise<Started | null> {
 async function startAnother(
   options: ServerOptions,
   program: string,
-  running: ReadonlySet<Started>,
+  sandbox: Sandbox,
 ): Promise<Started> {
   for (const other of running) await makeRoom(other, options);
-  const origin = await startOrigin(options, program);
-  return { origin, server: new Server(origin), options: copyOf(options) };
+  const origin = await startOrigin(options, program, sandbox);
+  return { origin, sandbox, server: new Server(origin), options: copyOf(options) };
 }
 
 /** Takes from an earlier server what a new one needs: its folder, and its ports. */
@@ -103,30 +138,4 @@ async function hasClients({ origin: { runner } }: Started): Promise<boolean> {
   runner.resume();
   const info = await runner.send([["INFO", "clients"]]).catch(() => []);
   return Number(fieldOf(info[0], "connected_clients")) > 1;
-}
-
-function variablesOf({ origin, server }: Started): Record<string, string> {
-  const redis = {
-    REDIS_URL: server.url,
-    REDIS_HOST: server.host,
-    REDIS_PORT: String(server.port),
-    ...(server.password && { REDIS_PASSWORD: server.password }),
-  };
-  if (origin.runner.httpPort === 0) return redis;
-  const { token, url } = server.http;
-  return {
-    ...redis,
-    UPSTASH_REDIS_REST_URL: url,
-    UPSTASH_REDIS_REST_TOKEN: token,
-    KV_REST_API_URL: url,
-    KV_REST_API_TOKEN: token,
-  };
-}
-
-export function globalServer(): TestServer {
-  const server = (workerShared as Holder)[CURRENT];
-  if (server !== undefined) return server;
-  throw new StoreError(
-    'CLOSED There is no global server: add "zerohop/jest" or "zerohop/vitest" to setupFiles',
-  );
 }

@@ -19,13 +19,14 @@ import { writeLog } from "../env/log.ts";
 import { type Listening, type Network, systemNetwork } from "../env/network.ts";
 import { isChecked, processInfo } from "../env/process/process-info.ts";
 import { realTime } from "../env/real-time.ts";
+import type { Sandbox } from "../env/sandbox.ts";
 import type { StartableLink } from "../env/sockets/net-link.ts";
 import { atExit, block, holdProcess } from "../env/system.ts";
 import type { World } from "../env/world.ts";
 import { LockedError, lockFilesSync } from "../node/bootstrap.ts";
 import { cannotListen, InlineNode, portsOf } from "../node/inline-node.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
-import { exchange, type Request, type Value } from "./exchange.ts";
+import { beginExchange, exchange, type Request, type Value } from "./exchange.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
 import { callHostOf, NodeStore } from "./node-store.ts";
@@ -36,6 +37,7 @@ const BACK_DOOR = "kit";
 /** `advance` runs at least this long tick by tick, at each end. */
 const EDGE_MS = 5000;
 const LATE_MS = 10;
+const PATIENCE_MS = 5000;
 /** Directives that need a process, with the value that turns them off. */
 const NEED_A_PROCESS: Partial<Record<DirectiveName, string>> = {
   "admin-port": "0",
@@ -56,14 +58,26 @@ export class LocalSite implements Site {
     ...["--maxclients", "1000", "--memory-chunk", "64mb"],
   ];
   readonly configHost: SystemConfigHost = systemConfigHost();
-  readonly time: LiveTime = new LiveTime();
-  readonly network: MemoryNetwork = new MemoryNetwork(this.time);
-  readonly wall: { advancedMs: number } = this.time;
+  readonly time: LiveTime;
+  readonly network: MemoryNetwork;
+  readonly wall: { advancedMs: number };
   edgeMs: number = EDGE_MS;
   private readonly runners: LocalRunner[] = [];
 
-  newRunner(dir: string | null, nodesFile: string = NODES_FILE): LocalRunner {
-    const runner = new LocalRunner(this, dir, nodesFile);
+  /** The servers read the `Date` of this sandbox. */
+  constructor(sandbox: Sandbox = globalThis) {
+    this.time = new LiveTime(sandbox);
+    this.network = new MemoryNetwork(this.time);
+    this.wall = this.time;
+  }
+
+  /** `outer` is the network of its clients, and of all that is not on this site. */
+  newRunner(
+    dir: string | null,
+    nodesFile: string = NODES_FILE,
+    outer: Network = systemNetwork(0, false),
+  ): LocalRunner {
+    const runner = new LocalRunner(this, dir, nodesFile, outer);
     this.runners.push(runner);
     return runner;
   }
@@ -73,11 +87,22 @@ export class LocalSite implements Site {
     return new Promise((resolve) => realTime.wake(0, resolve));
   }
 
-  advance(ms: number): void {
+  /** Runs the servers until `result` has one, without a turn of the event loop. */
+  runUntil<T>(result: () => T | undefined): T {
+    for (let ms = 0; ms < PATIENCE_MS; ms++) {
+      this.time.run(Math.min(ms, 1));
+      const value = result();
+      if (value !== undefined) return value;
+    }
+    throw new StoreError("TIMEOUT The server is busy or paused");
+  }
+
+  advance(ms: number, movesWall = true): void {
     // After the jump a cluster is down until its nodes have heard from each other again.
-    this.time.advance(ms, this.edgeMs, () => {
+    const jumped = (): void => {
       for (const runner of this.runners) runner.keepWaiters(true);
-    });
+    };
+    this.time.advance(ms, this.edgeMs, jumped, movesWall);
     for (const runner of this.runners) runner.keepWaiters(false);
   }
 
@@ -95,7 +120,7 @@ export class LocalRunner implements Runner {
   private readonly site: LocalSite;
   private readonly dir: string;
   private readonly world: World;
-  private readonly outer: Network = systemNetwork(0, false);
+  private readonly outer: Network;
   private readonly hasFiles: boolean;
   private readonly ports: Set<Listening> = new Set();
   private unlock: () => void = () => {};
@@ -103,12 +128,13 @@ export class LocalRunner implements Runner {
   private calls: CallHost | null = null;
   private nodeStore: NodeStore | null = null;
 
-  constructor(site: LocalSite, dir: string | null, nodesFile: string) {
+  constructor(site: LocalSite, dir: string | null, nodesFile: string, outer: Network) {
     const { time } = site;
     const soon = (run: () => void): void => void time.after(0, run);
     const lockedDisk: Disk = dir === null ? new MemoryDisk().view((run) => run()) : waitingDisk;
     const host = site.configHost;
     this.site = site;
+    this.outer = outer;
     this.nodesFile = nodesFile;
     this.hasFiles = dir !== null;
     this.dir = host.resolvePath(host.cwd, Buffer.from(dir ?? ".").toString("latin1"));
@@ -159,10 +185,22 @@ export class LocalRunner implements Runner {
     return this.nodeStore;
   }
 
-  async start(words: readonly string[]): Promise<void> {
+  private configure(words: readonly string[]): Config {
     const config = configOf(words, { ...this.site.configHost, cwd: this.dir });
     if (config.flag("cluster-enabled")) this.site.time.lateMsMax = LATE_MS;
     this.site.edgeMs = Math.max(EDGE_MS, 3 * config.number("cluster-node-timeout"));
+    return config;
+  }
+
+  /** Like `start`, for a first start without a `dir` on a network where binding takes no time. */
+  startNow(words: readonly string[]): void {
+    let problem: string | null | undefined;
+    this.boot(this.configure(words), (found) => (problem = found));
+    if (this.site.runUntil(() => problem) !== null) throw new StoreError(`DATA ${problem}`);
+  }
+
+  async start(words: readonly string[]): Promise<void> {
+    const config = this.configure(words);
     if (this.hasFiles) this.lock(config);
     const release = holdProcess();
     const reserved: { close(): void }[] = [];
@@ -229,6 +267,16 @@ export class LocalRunner implements Runner {
   send(requests: readonly Request[]): Promise<Value[]> {
     const { network } = this.site;
     return exchange(network.of(this), { host: BACK_DOOR, port: this.port }, requests);
+  }
+
+  sendNow(requests: readonly Request[]): Value[] {
+    const { site } = this;
+    const door = { host: BACK_DOOR, port: this.port };
+    let answer: Value[] | StoreError | undefined;
+    beginExchange(site.network.of(this), door, requests, (result) => (answer ??= result));
+    const result = site.runUntil(() => answer);
+    if (Array.isArray(result)) return result;
+    throw result;
   }
 
   accept(link: StartableLink): boolean {

@@ -1,7 +1,7 @@
 /** What `snapshot()` notes and `restore()` brings back: data, settings, users and the clock. */
 import { findDirective } from "../config/table.ts";
 import { type Dataset, datasetOf, readDataset, snapshotOf } from "./dataset.ts";
-import type { Request } from "./exchange.ts";
+import type { Request, Value } from "./exchange.ts";
 import type { Runner, Site } from "./runner.ts";
 import type { Snapshot } from "./types.ts";
 
@@ -44,11 +44,17 @@ export async function momentOf(snapshot: Snapshot): Promise<Moment> {
   return moment;
 }
 
+export const ASK_SETTINGS: readonly Request[] = [
+  ["CONFIG", "GET", "*"],
+  ["ACL", "LIST"],
+];
+
 export async function readSettings(runner: Runner): Promise<Settings> {
-  const [pairs, users] = (await runner.send([
-    ["CONFIG", "GET", "*"],
-    ["ACL", "LIST"],
-  ])) as [string[], string[]];
+  return settingsOf(await runner.send(ASK_SETTINGS));
+}
+
+export function settingsOf(replies: Value[]): Settings {
+  const [pairs, users] = replies as [string[], string[]];
   const directives = new Map<string, string>();
   for (let at = 0; at < pairs.length; at += 2) directives.set(pairs[at]!, pairs[at + 1]!);
   return { directives, users };

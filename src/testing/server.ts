@@ -4,12 +4,22 @@ import { ioredisOptions } from "../embed/ioredis.ts";
 import { directiveOf, textOf } from "../embed/options.ts";
 import type { IoredisOptions } from "../embed/types.ts";
 import { randomHex } from "../env/entropy.ts";
+import type { Network } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
-import { type Dataset, datasetOf, readDataset, writeDataset } from "./dataset.ts";
-import { LocalSite } from "./local-site.ts";
-import { momentOf, readSettings, type Settings, takeSnapshot, writeSettings } from "./moments.ts";
+import type { Sandbox } from "../env/sandbox.ts";
+import { type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
+import { type LocalRunner, LocalSite } from "./local-site.ts";
+import {
+  ASK_SETTINGS,
+  momentOf,
+  readSettings,
+  type Settings,
+  settingsOf,
+  takeSnapshot,
+  writeSettings,
+} from "./moments.ts";
 import { processSite } from "./process-site.ts";
-import { HOST, type Runner, type Site } from "./runner.ts";
+import { HOST, NODES_FILE, type Runner, type Site } from "./runner.ts";
 import type { HttpAddress, ServerOptions, Snapshot, TestServer, TestStore } from "./types.ts";
 
 const DEFAULTS = ["--bind", HOST, "--threads", "1", "--repl-diskless-sync-delay", "0"];
@@ -30,7 +40,11 @@ export type Origin = {
 };
 
 /** The site and the command line that the options ask for. `program` is the server's executable. */
-export function siteOf(options: ServerOptions, program: string): { site: Site; words: string[] } {
+export function siteOf(
+  options: ServerOptions,
+  program: string,
+  sandbox: Sandbox,
+): { site: Site; words: string[] } {
   const { process: isApart, http, port: _port, data: _data, dir: _dir, ...directives } = options;
   if (http !== undefined && typeof http !== "boolean")
     throw new StoreError("OPTION http: true or false");
@@ -40,7 +54,7 @@ export function siteOf(options: ServerOptions, program: string): { site: Site; w
     directives["httpAllowOrigin"] ??= "*";
     directives["httpPageToken"] ??= randomHex(16);
   }
-  const site = isApart === true ? processSite(program) : new LocalSite();
+  const site = isApart === true ? processSite(program) : new LocalSite(sandbox);
   const words = [...DEFAULTS, ...site.defaults];
   for (const [option, value] of Object.entries(directives)) {
     if (value === undefined) continue;
@@ -52,13 +66,21 @@ export function siteOf(options: ServerOptions, program: string): { site: Site; w
   return { site, words };
 }
 
-export async function startServer(options: ServerOptions = {}, program = ""): Promise<TestServer> {
-  return new Server(await startOrigin(options, program));
+export async function startServer(
+  options: ServerOptions = {},
+  program = "",
+  sandbox: Sandbox = globalThis,
+): Promise<TestServer> {
+  return new Server(await startOrigin(options, program, sandbox));
 }
 
-export async function startOrigin(options: ServerOptions, program: string): Promise<Origin> {
+export async function startOrigin(
+  options: ServerOptions,
+  program: string,
+  sandbox: Sandbox,
+): Promise<Origin> {
   const { data, dir, port } = options;
-  const { site, words } = siteOf(options, program);
+  const { site, words } = siteOf(options, program, sandbox);
   let dataset = await datasetOf(data ?? {});
   const runner = site.newRunner(dir ?? null);
   try {
@@ -70,6 +92,24 @@ export async function startOrigin(options: ServerOptions, program: string): Prom
     await runner.stop();
     throw error;
   }
+}
+
+/** Starts an empty server in this thread at once. Binding on `outer` must take no time. */
+export function startRunnerNow(
+  options: ServerOptions,
+  sandbox: Sandbox,
+  outer: Network,
+): { site: LocalSite; runner: LocalRunner; words: string[] } {
+  const { site, words } = siteOf(options, "", sandbox) as { site: LocalSite; words: string[] };
+  const runner = site.newRunner(null, NODES_FILE, outer);
+  runner.startNow([...words, "--port", String(options.port ?? "auto")]);
+  return { site, runner, words };
+}
+
+export function startOriginNow(options: ServerOptions, sandbox: Sandbox, outer: Network): Origin {
+  const started = startRunnerNow(options, sandbox, outer);
+  const settings = settingsOf(started.runner.sendNow(ASK_SETTINGS));
+  return { ...started, dataset: NO_DATA, settings };
 }
 
 /** Clients read every property of a server as an option, so all others are `#private`. */

@@ -27,8 +27,18 @@ export interface HttpAddress {
 /** An RDB file; a real dump.rdb will do. */
 export type Snapshot = Uint8Array;
 
-/** A snapshot, or keys with their values: strings, lists, sets and hashes. */
-export type Data = Snapshot | Record<string, Item | Item[] | Set<Item> | Record<string, Item>>;
+export type Data = Snapshot | Keys;
+
+/** Keys with their values: strings, lists, sets, hashes, sorted sets and streams. */
+export type Keys = Record<
+  string,
+  | Item
+  | Item[]
+  | Set<Item>
+  | Record<string, Item>
+  | Map<Item, number | { score: number }>
+  | [id: string, fields: Item[], ...unknown[]][]
+>;
 
 type Item = Text | number | bigint;
 

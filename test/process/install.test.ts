@@ -1,4 +1,4 @@
-/** The README's cluster in a new project, after each way to install. Git takes the last commit. */
+/** The README's programs in a new project, after an install with each tool's default settings. */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -8,11 +8,13 @@ import { needsLong, repositoryRoot } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
 
-const INSTALLERS = {
-  npm: ["npm", "install", "--no-audit", "--no-fund"],
-  pnpm: ["npx", "--yes", "pnpm@10", "add"],
-};
-const GIT_URL = `git+file://${repositoryRoot}`;
+const NPM = ["install", "--no-audit", "--no-fund"];
+/** Git takes the last commit. */
+const INSTALLS = [
+  ["npm@12", NPM, "the tarball"],
+  ["pnpm@12", ["add"], "the tarball"],
+  ["npm@11", NPM, "a git URL"],
+] as const;
 
 async function run(folder: string, [program = "", ...words]: readonly string[]): Promise<string> {
   const { code, stderr, stdout } = await runProgram(program, words, { folder, limitMs: 600_000 });
@@ -26,22 +28,21 @@ async function tarball(folder: string): Promise<string> {
   return `./${(await run(repositoryRoot, pack)).trim()}`;
 }
 
-for (const [name, install] of Object.entries(INSTALLERS)) {
-  for (const source of ["the tarball", "a git URL"]) {
-    test(`${name} installs it from ${source}`, needsLong(), async (t) => {
-      const folder = temporaryFolder();
-      t.after(() => removeFolder(folder));
-      const commit = (await run(repositoryRoot, ["git", "rev-parse", "HEAD"])).trim();
-      const pnpm = { onlyBuiltDependencies: [`zerohop@${GIT_URL}#${commit}`] };
-      const manifest = { private: true, type: "module", pnpm };
-      writeFileSync(path.join(folder, "package.json"), JSON.stringify(manifest));
-      const from = source === "a git URL" ? GIT_URL : await tarball(folder);
-      await run(folder, [...install, from, "ioredis"]);
-      const readme = readFileSync(path.join(repositoryRoot, "README.md"), "utf8");
-      writeFileSync(path.join(folder, "order.js"), /```js\n(.*?)```/s.exec(readme)![1]!);
-      assert.equal(await run(folder, [process.execPath, "order.js"]), "paid\n");
-      const program = path.join(folder, "node_modules/.bin/zerohop");
-      assert.match(await run(folder, [program, "--version"]), /^ZeroHop server/);
-    });
-  }
+for (const [tool, words, source] of INSTALLS) {
+  test(`${tool} installs it from ${source}`, needsLong(), async (t) => {
+    const folder = temporaryFolder();
+    t.after(() => removeFolder(folder));
+    writeFileSync(path.join(folder, "package.json"), '{ "private": true, "type": "module" }');
+    const from = source === "a git URL" ? `git+file://${repositoryRoot}` : await tarball(folder);
+    await run(folder, ["npx", "--yes", tool, ...words, from, "ioredis"]);
+    const readme = readFileSync(path.join(repositoryRoot, "README.md"), "utf8");
+    const printed: string[] = [];
+    for (const [, program = ""] of readme.matchAll(/```js\n(.*?)```/gs)) {
+      writeFileSync(path.join(folder, "example.js"), program);
+      printed.push(await run(folder, [process.execPath, "example.js"]));
+    }
+    assert.deepEqual(printed, ["42\n", "paid\n"]);
+    const program = path.join(folder, "node_modules/.bin/zerohop");
+    assert.match(await run(folder, [program, "--version"]), /^ZeroHop server/);
+  });
 }

@@ -1,6 +1,13 @@
 /** The package as it is published: installed into an empty folder it needs nothing else. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
 import { test } from "node:test";
@@ -35,6 +42,13 @@ function deadLinks(folder: string): string[] {
 }
 
 const TYPED_CLIENT = `import { ClusterClient } from "zerohop/client";
+import { Cluster, Redis, type RedisKey } from "zerohop/ioredis";
+export function mocked(key: RedisKey): Promise<string | null>[] {
+  const redis: Redis = new Redis({ data: { k: "v" }, port: 1 });
+  // @ts-expect-error
+  new Redis({ data: 1 });
+  return [redis.get(key), new Redis().get(key), new Cluster([7001]).get(key)];
+}
 export async function use(): Promise<[number | bigint, string | null]> {
   const client = await ClusterClient.connect("127.0.0.1", 7001, { readFrom: "replica" });
   // @ts-expect-error
@@ -55,6 +69,8 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
       tarball,
       "--no-definitely-typed",
       "--exclude-entrypoints",
+      "ioredis/register",
+      "setup",
       "jest",
       "vitest",
       "jest/upstash",
@@ -77,6 +93,10 @@ const USES: Readonly<Record<string, string>> = {
   ".": 'console.log(entry.open().incr("n") === 1)',
   "./client": 'console.log(typeof entry.ClusterClient.connect === "function")',
   "./testing": 'console.log(typeof entry.startServer === "function")',
+  "./ioredis": 'console.log((await new entry.Redis().incr("n")) === 1)',
+  "./ioredis/register":
+    'console.log((await new (await import("ioredis")).Redis("x.invalid:1").incr("n")) === 1)',
+  "./setup": VITEST,
   "./jest": JEST,
   "./jest/upstash": JEST,
   "./vitest": VITEST,
@@ -145,6 +165,11 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
   assert.equal(`${embedded.stdout}${embedded.stderr}`, "1\n");
   assert.ok(existsSync(path.join(own, "dist", "types", "entries", "index.d.ts")));
 
+  const lacking = await runProgram(process.execPath, ["-r", "zerohop/ioredis", "-e", ""], {
+    folder,
+  });
+  assert.match(lacking.stderr, /needs ioredis 5 or 6/);
+  symlinkSync(path.join(repositoryRoot, "node_modules/ioredis"), path.join(modules, "ioredis"));
   await loadEntries(folder);
   await checkFace(folder, tarball);
 

@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { executable } from "../support/build.ts";
+import { copyPackage, executable } from "../support/build.ts";
 import { isLong } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
@@ -42,10 +42,31 @@ const PROGRAM = `
   }
   main();`;
 
-for (const [runtime, ...words] of [["bun"], ["deno", "run", "-A"]] as const) {
+const BUN_FILE = `import { redis } from "bun";
+  import { expect, test } from "bun:test";
+  import { globalServer } from "zerohop/testing";
+  test("has a clean server", async () => {
+    expect(await redis.incr("files")).toBe(1);
+    expect(globalServer().store.get("files")).toBe("1");
+  });`;
+
+function needsRuntime(runtime: string): { skip?: string } {
   const isWanted = isLong && spawnSync(runtime, ["--version"]).status === 0;
-  const options = isWanted ? {} : { skip: `needs ZEROHOP_LONG=1 and ${runtime}` };
-  test(`store, kit and server run on ${runtime}`, options, async (t) => {
+  return isWanted ? {} : { skip: `needs ZEROHOP_LONG=1 and ${runtime}` };
+}
+
+test("one flag gives each file of bun test a server", needsRuntime("bun"), async (t) => {
+  const folder = temporaryFolder();
+  t.after(() => removeFolder(folder));
+  await copyPackage(join(folder, "node_modules/zerohop"));
+  for (const name of ["a", "b"]) writeFileSync(join(folder, `${name}.test.js`), BUN_FILE);
+  const words = ["test", "--isolate", "--timeout=60000", "--preload", "zerohop/setup"];
+  const { stderr } = await runProgram("bun", words, { folder });
+  assert.match(stderr, / 2 pass\n 0 fail/);
+});
+
+for (const [runtime, ...words] of [["bun"], ["deno", "run", "-A"]] as const) {
+  test(`store, kit and server run on ${runtime}`, needsRuntime(runtime), async (t) => {
     const dir = temporaryFolder();
     t.after(() => removeFolder(dir));
     const program = join(dir, "program.cjs");

@@ -188,6 +188,42 @@ test("nor does it if every file's server has the same port", async () => {
   await runThree("fixed", LEFT_OPEN, jestWith("./fixed.cjs"));
 });
 
+test("a preset loads no engine until its server is used", async () => {
+  const source = `const isLoaded = () => Object.keys(require.cache).some((name) => /engine/.test(name));
+    const before = isLoaded();
+    const { store } = require("zerohop/testing").globalServer();
+    console.log(before, store.incr("n"), isLoaded());`;
+  const words = ["--import", "zerohop/setup", "--input-type=commonjs", "-e", source];
+  const { stdout, stderr } = await runProgram(process.execPath, words, { folder });
+  assert.equal(stdout + stderr, "false 1 true\n");
+});
+
+test("under Jest, each file gets its own Date, and values of its own classes", () => {
+  const text = `const { globalServer, startCluster } = require("zerohop/testing");
+    it("uses the store first", async () => {
+      const server = globalServer();
+      const { store } = server;
+      jest.useFakeTimers({ now: 1_000_000 });
+      store.set("k", "v", { PX: 100 });
+      expect(store.pexpiretime("k")).toBe(1_000_100);
+      expect(store.zadd("z", new Map([["a", 1]]))).toBe(1);
+      require("node:assert").deepStrictEqual(store.multi().incr("n").exec(), [1]);
+      expect(store.scan(0, { MATCH: "none" }).constructor).toBe(Object);
+      for (const type of [Error, require("zerohop").StoreError])
+        expect(() => store.incr("z")).toThrow(type);
+      await expect(server.advance(-1)).rejects.toBeInstanceOf(RangeError);
+      jest.useRealTimers();
+      await server.restart();
+      const redis = new (require("ioredis"))(server.ioredisOptions());
+      expect(await redis.get("k")).toBe(null);
+      const cluster = await startCluster({ primaries: 1 });
+      await cluster.failover(cluster.nodes[1]);
+      expect(cluster.primaryOf("k")).toBe(cluster.nodes[1]);
+      await cluster.stop();
+    });`;
+  return runThree("realm", text, jestWith("zerohop/jest"));
+});
+
 test("Jest's preset for Upstash sets the variables of its clients", () => {
   const text = `it("reaches a clean server", async () => {
     expect(await require("@upstash/redis").Redis.fromEnv().incr("files")).toBe(1);

@@ -4,7 +4,7 @@
  */
 import type { Clock } from "../../env/env.ts";
 import { realTime } from "../../env/real-time.ts";
-import { sandboxUnixMs } from "../../env/sandbox.ts";
+import { type Sandbox, sandboxUnixMs } from "../../env/sandbox.ts";
 import { SystemClock } from "../../env/system.ts";
 import { Scheduler } from "./scheduler.ts";
 
@@ -16,16 +16,15 @@ export class LiveTime extends Scheduler {
    */
   lateMsMax: number = Number.POSITIVE_INFINITY;
   advancedMs = 0;
-  private readonly wall = new SystemClock(sandboxUnixMs);
   private isAdvancing = false;
   private readMs = realTime.nowMs();
   private wakeMs = Number.POSITIVE_INFINITY;
   private cancelWake: () => void = () => {};
   private isRunning = false;
 
-  constructor() {
+  constructor(sandbox: Sandbox) {
     super();
-    const { wall } = this;
+    const wall = new SystemClock(() => sandboxUnixMs(sandbox));
     this.clock = {
       unixMs: wall.unixMs,
       refresh: () => {
@@ -72,12 +71,12 @@ export class LiveTime extends Scheduler {
   /**
    * Moves both clocks. The first and the last `edgeMs` pass tick by tick; the time between them
    * passes at once, as for a machine that sleeps, since a day has a million ticks. `jumped` is
-   * called right after that.
+   * called right after that. Without `movesWall`, the wall clock stays.
    */
-  advance(ms: number, edgeMs: number, jumped: () => void): void {
-    const advancedMs = this.advancedMs + ms;
+  advance(ms: number, edgeMs: number, jumped: () => void, movesWall: boolean): void {
+    const advancedMs = this.advancedMs + (movesWall ? ms : 0);
     const steppedMs = Math.min(ms, 2 * edgeMs);
-    this.isAdvancing = true;
+    this.isAdvancing = movesWall;
     this.run(steppedMs / 2);
     this.moveTo(this.nowMs + ms - steppedMs);
     if (ms > steppedMs) jumped();
