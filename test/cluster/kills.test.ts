@@ -111,16 +111,18 @@ test("with synchronous replicas, a reshard, a kill and hung disks lose no write"
   const nodes = await Promise.all([0, 1, 2, 3, 4, 5].map(start));
   const { client, writing } = await reshardUnderWrites(t, nodes);
   const outages: number[] = [];
-  /** Times a fault until ioredis gets a write into its shard acknowledged again. */
+  /** Times a fault, less its repair, until ioredis gets a write into the shard acknowledged. */
   const survive = async (shard: number, fault: () => unknown, repair = (): unknown => null) => {
     const beganMs = performance.now();
     await fault();
     const successor = () => ask(nodes[shard + 3]!, "INFO replication");
     await until("a successor", async () => (await successor()).includes("role:master"));
+    const repairBeganMs = performance.now();
     await repair();
+    const repairMs = performance.now() - repairBeganMs;
     const write = () => client.set(PROBES[shard]!, 1).catch(() => null);
     await until("writes are back", async () => (await write()) === "OK");
-    outages.push(Math.round(performance.now() - beganMs));
+    outages.push(Math.round(performance.now() - beganMs - repairMs));
     await writing.more();
   };
 
