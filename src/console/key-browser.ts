@@ -5,20 +5,26 @@ import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { slotOf } from "../client/routing/directory.ts";
 import { counted } from "../tool/wording.ts";
+import { wholeDocument } from "./document-browser.ts";
 import {
   type Api,
+  type Binary,
   Denial,
+  type IndexCard,
+  JSON_TYPE,
   type KeyInfo,
   type KeyPage,
   type Picture,
   STATUS,
+  typeName,
   type ValuePage,
 } from "./picture.ts";
+import { formatsFor, looksLikeFloats } from "./vector-text.ts";
 
 const PAGE = 100;
 const SCANS_PER_PAGE = 100;
 const STRING_PAGE_BYTES = 16 * 1024;
-const DOCUMENT_BYTES_MAX = 1024 * 1024;
+const VECTOR_BYTES_MAX = 32 * 1024;
 const SHOWN_BYTES = 1024;
 const LENGTHS = new Map<string, [command: string, one: string, many?: string]>([
   ["string", ["STRLEN", "byte"]],
@@ -29,12 +35,14 @@ const LENGTHS = new Map<string, [command: string, one: string, many?: string]>([
   ["stream", ["XLEN", "entry", "entries"]],
 ]);
 
+const NOT_TEXT = /[\ufffd\x00-\x08\x0e-\x1f]/;
+
 /** Text as it is, anything else with \x escapes. */
 export function shown(bytes: Buffer, most: number = SHOWN_BYTES): string {
   const head = bytes.subarray(0, most);
   // A cut may fall into the first or the last character.
   const inner = head.length < most ? head.toString() : head.toString().slice(3, -1);
-  const text = /[\ufffd\x00-\x08\x0e-\x1f]/.test(inner)
+  const text = NOT_TEXT.test(inner)
     ? head
         .toString("latin1")
         .replace(/[^ -~]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`)
@@ -87,7 +95,9 @@ export async function describeKey(
 ): Promise<string> {
   const [command, one, many] = LENGTHS.get(type) ?? [];
   const length = command === undefined ? undefined : await peers.ask(address, command, key);
-  return length?.mark === ":" ? `${type}, ${counted(numberOf(length), one!, many)}` : type;
+  return length?.mark === ":"
+    ? `${type}, ${counted(numberOf(length), one!, many)}`
+    : typeName(type);
 }
 
 type KeySource = Member & { lists(key: Buffer): boolean };
@@ -167,33 +177,37 @@ function contentOf(rows: readonly Buffer[][]): Pick<ValuePage, "rows" | "parts">
   };
 }
 
+/** The formats of the hash fields that an index reads as vectors, by their names. */
+function vectorFormats(indexes: readonly IndexCard[], key: Buffer): Map<string, string> {
+  const name = shown(key);
+  const fields = indexes
+    .filter(({ on, prefixes }) => on === "HASH" && prefixes.some((one) => name.startsWith(one)))
+    .flatMap((index) => index.fields.filter(({ format }) => format !== ""));
+  return new Map(fields.map(({ format, identifier }) => [identifier, format]));
+}
+
+function binaryOf(value: Buffer, indexedAs?: string): Binary | null {
+  if (value.length === 0 || value.length > VECTOR_BYTES_MAX) return null;
+  const known = formatsFor(value.length).find((format) => format === indexedAs);
+  if (known === undefined && !NOT_TEXT.test(value.toString())) return null;
+  const format = known ?? (looksLikeFloats(value) ? "FLOAT32" : null);
+  return { base64: value.toString("base64"), format };
+}
+
 export async function valuePage(
   peers: Peers,
   address: string,
   key: Buffer,
   cursor: string,
+  indexes: readonly IndexCard[],
 ): Promise<Api["value"][1]> {
   const [typeReply, ttl] = await peers.send(address, [
     ["TYPE", key],
     ["PTTL", key],
   ]);
   const type = stringOf(checked(typeReply!));
-  return { ...(await rowsPage(peers, address, key, type, cursor)), type, ttlMs: numberOf(ttl) };
-}
-
-/** No command reads a range of a document's text, so a large one is not fetched. */
-async function documentPage(peers: Peers, address: string, key: Buffer): Promise<ValuePage> {
-  if (numberOf(await peers.call(address, "MEMORY", "USAGE", key)) > DOCUMENT_BYTES_MAX) {
-    const what = "JSON, too large to show: read a path with JSON.GET";
-    return { what, rows: [], parts: [], next: null };
-  }
-  const text = bytesOf(await peers.call(address, "JSON.GET", key));
-  return {
-    what: `JSON, ${counted(text.length, "byte")}`,
-    rows: [[text.toString()]],
-    parts: [partOf(Buffer.alloc(0), text, STRING_PAGE_BYTES)],
-    next: null,
-  };
+  const page = await rowsPage(peers, address, key, type, cursor, indexes);
+  return { ...page, type, ttlMs: numberOf(ttl) };
 }
 
 async function rowsPage(
@@ -202,6 +216,7 @@ async function rowsPage(
   key: Buffer,
   type: string,
   cursor: string,
+  indexes: readonly IndexCard[],
 ): Promise<ValuePage> {
   const ask = (command: string, ...words: (string | number)[]) =>
     peers.call(address, command, key, ...words);
@@ -232,16 +247,25 @@ async function rowsPage(
     const [next, items] = itemsOf(
       await ask(type === "set" ? "SSCAN" : "HSCAN", cursor, "COUNT", PAGE),
     );
-    const content = contentOf(rowsOf(items, type === "set" ? 1 : 2));
-    return { what, ...content, next: stringOf(next) === "0" ? null : stringOf(next) };
+    const rows = rowsOf(items, type === "set" ? 1 : 2);
+    const formats = vectorFormats(indexes, key);
+    return {
+      what,
+      ...contentOf(rows),
+      binaries: rows.map(([name, value]) =>
+        value ? binaryOf(value, formats.get(shown(name!))) : null,
+      ),
+      next: stringOf(next) === "0" ? null : stringOf(next),
+    };
   }
-  if (type === "ReJSON-RL") return documentPage(peers, address, key);
+  if (type === JSON_TYPE) return wholeDocument(peers, address, key);
   if (type !== "string") return page([]);
   const bytes = bytesOf(await ask("GETRANGE", at, at + STRING_PAGE_BYTES));
   return {
     what,
     rows: [[shown(bytes, STRING_PAGE_BYTES)]],
     parts: [at === 0 ? partOf(Buffer.alloc(0), bytes, STRING_PAGE_BYTES) : null],
+    binaries: [at === 0 && bytes.length <= STRING_PAGE_BYTES ? binaryOf(bytes) : null],
     next: bytes.length > STRING_PAGE_BYTES ? String(at + STRING_PAGE_BYTES) : null,
   };
 }

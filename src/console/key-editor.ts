@@ -3,7 +3,16 @@ import type { Word } from "../client/connection.ts";
 import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
-import { Denial, type KeyChange, type NewPart, STATUS } from "./picture.ts";
+import { matchText, stepsOf } from "./document-browser.ts";
+import { pathText } from "./json-path.ts";
+import {
+  Denial,
+  type DocumentChange,
+  JSON_TYPE,
+  type KeyChange,
+  type NewPart,
+  STATUS,
+} from "./picture.ts";
 
 const CHANGED = "Somebody else has changed this key. Nothing was written.";
 
@@ -22,7 +31,7 @@ function requestsFor(type: string, key: Buffer, part: Buffer, text: string): [Wo
       ["LINDEX", key, part],
       ["LSET", key, part, text],
     ],
-    "ReJSON-RL": [
+    [JSON_TYPE]: [
       ["JSON.GET", key],
       ["JSON.SET", key, "$", text],
     ],
@@ -57,6 +66,47 @@ async function edit(
       writes.push(["HPEXPIREAT", key, numberOf(expiry), ...field]);
   }
   await commit(peers, address, writes);
+}
+
+async function documentWrite(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  change: DocumentChange,
+): Promise<Word[]> {
+  const { steps } = change;
+  const path = pathText(steps);
+  const ask = async (command: string, at: string) =>
+    itemsOf(await peers.call(address, command, key, at))[0];
+  if (change.kind === "insert") {
+    const { name, text } = change;
+    if (stringOf(await ask("JSON.TYPE", path)) !== (name === null ? "array" : "object"))
+      throw new Denial(STATUS.refused, CHANGED);
+    if (name === null) return ["JSON.ARRAPPEND", key, path, text];
+    return ["JSON.SET", key, pathText([...steps, name]), text, "NX"];
+  }
+  const current = matchText(await peers.call(address, "JSON.GET", key, path));
+  if (current === "" || current !== change.old) throw new Denial(STATUS.refused, CHANGED);
+  if (change.kind === "replace") return ["JSON.SET", key, path, change.text];
+  // With the last child of the root, JSON.DEL would remove the key.
+  const length = typeof steps[0] === "number" ? "JSON.ARRLEN" : "JSON.OBJLEN";
+  const isLast = steps.length === 1 && numberOf(await ask(length, "$")) === 1;
+  return isLast ? ["JSON.CLEAR", key, "$"] : ["JSON.DEL", key, path];
+}
+
+/** Writes only the value at one path, so other changes to the document stay. */
+async function changeDocument(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  change: DocumentChange,
+): Promise<void> {
+  await peers.call(address, "WATCH", key);
+  if (stringOf(await peers.call(address, "TYPE", key)) !== JSON_TYPE)
+    throw new Denial(STATUS.refused, CHANGED);
+  const write = await documentWrite(peers, address, key, change);
+  if ((await commit(peers, address, [write])).mark === "nil")
+    throw new Denial(STATUS.refused, "The object has that member already. Nothing was written.");
 }
 
 /** Returns the first reply. Throws if a watched key has changed. */
@@ -101,7 +151,8 @@ export async function changeKey(
   key: Buffer,
   change: KeyChange,
 ): Promise<void> {
-  if (change.kind === "edit") await edit(peers, address, key, change);
+  if ("steps" in change) await changeDocument(peers, address, key, change);
+  else if (change.kind === "edit") await edit(peers, address, key, change);
   else if (change.kind === "add") await add(peers, address, key, change, false);
   else if (change.kind === "delete") await peers.call(address, "UNLINK", key);
   else if (change.seconds === "") await peers.call(address, "PERSIST", key);
@@ -110,13 +161,18 @@ export async function changeKey(
   else throw new Denial(STATUS.bad, "Give a whole number of seconds, or nothing for no expiry.");
 }
 
-/** `text` reads a field of the request's body. */
-export function changeOf(text: (field: string) => string): KeyChange {
+export function changeOf(body: Readonly<Record<string, unknown>>): KeyChange {
+  const text = (field: string): string => String(body[field] ?? "");
   const kind = text("kind");
   if (kind === "delete") return { kind };
   if (kind === "add") return { kind, ...newPartOf(text) };
   if (kind === "expire") return { kind, seconds: text("seconds") };
   if (kind === "edit") return { kind, part: text("part"), old: text("old"), text: text("text") };
+  const steps = stepsOf(body["steps"]);
+  if (kind === "replace") return { kind, steps, old: text("old"), text: text("text") };
+  if (kind === "remove" && steps.length > 0) return { kind, steps, old: text("old") };
+  if (kind === "insert")
+    return { kind, steps, name: body["name"] === null ? null : text("name"), text: text("text") };
   throw new Denial(STATUS.bad, "The request is malformed.");
 }
 

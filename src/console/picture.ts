@@ -1,8 +1,18 @@
 /** What the console's program and its page say to each other, as JSON. */
 import type { Finding, Plan, Progress } from "../tool/cluster/plan.ts";
+import type { Steps } from "./json-path.ts";
 
 /** The slot map draws one cell for this many slots. */
 export const SLOTS_PER_CELL = 4;
+
+/** An edit of a JSON value sends its old and its new text, and both must fit in one request. */
+export const EDITED_BYTES_MAX: number = 32 * 1024;
+/** As TYPE names it. */
+export const JSON_TYPE = "ReJSON-RL";
+
+export function typeName(type: string): string {
+  return type === JSON_TYPE ? "JSON" : type;
+}
 
 export type Picture = {
   readonly round: number;
@@ -11,13 +21,15 @@ export type Picture = {
   readonly kind: string;
   readonly isCluster: boolean;
   readonly nodes: readonly NodeCard[];
-  readonly findings: readonly (Finding & { readonly pattern?: string })[];
+  /** A finding may point to keys, or to an index by its id. */
+  readonly findings: readonly (Finding & { readonly pattern?: string; readonly index?: string })[];
   readonly slots: SlotPicture | null;
   readonly history: readonly Moment[];
   readonly keys: Readonly<Record<KeyList, readonly KeyLine[]>>;
   /** The part of all keys that the lists have seen, from 0 to 1. */
   readonly sampled: number;
   readonly scopes: readonly Readonly<Record<string, string>>[];
+  readonly indexes: readonly IndexCard[];
   /** Moves that the console did not start. */
   readonly moves: readonly { readonly title: string; readonly detail: string }[];
   readonly events: readonly Happening[];
@@ -25,7 +37,7 @@ export type Picture = {
   readonly missing: Partial<Record<Panel, string>>;
 };
 
-export type Panel = "nodes" | "slots" | "latency" | "keys" | "hottest" | "events";
+export type Panel = "nodes" | "slots" | "latency" | "keys" | "hottest" | "events" | "indexes";
 export type KeyList = "biggest" | "hottest" | "tags" | "lasting" | "prefixes";
 
 export type NodeCard = {
@@ -100,6 +112,7 @@ export type KeyInfo = {
   readonly bytes: number;
   readonly ttlMs: number;
 };
+export type Key = Pick<KeyInfo, "id" | "name"> & { readonly node: string };
 /** `next` is null on the last page. */
 export type KeyPage = {
   readonly keys: readonly (KeyInfo & { readonly node: string })[];
@@ -110,14 +123,65 @@ export type ValuePage = {
   readonly rows: readonly (readonly string[])[];
   /** For each row, the field, index or member that names it, in base64; null if it is read-only. */
   readonly parts: readonly (string | null)[];
+  /** In place of a row, for a JSON document that is too large to fetch whole. */
+  readonly root?: JsonValue;
+  /** For each row, the bytes of its last text if they may be a vector. */
+  readonly binaries?: readonly (Binary | null)[];
   readonly next: string | null;
 };
 
-/** An edit replaces the last text of a row, which must still be `old`. */
+/** `format` is the type of the elements, if an index names it or the bytes suggest it. */
+export type Binary = { readonly base64: string; readonly format: string | null };
+
+/** `text` is null if the value is too large to come with its parent's page. */
+export type JsonValue = {
+  readonly type: string;
+  readonly bytes: number;
+  readonly text: string | null;
+};
+export type JsonChild = JsonValue & { readonly step: string | number };
+/** Some of the `count` children of an array or object, or the text of another value. */
+export type DocumentPage = {
+  readonly type: string;
+  readonly count: number;
+  readonly text: string | null;
+  readonly children: readonly JsonChild[];
+  readonly next: string | null;
+};
+
+/** `id` is the name's bytes in base64, and `on` is HASH or JSON. */
+export type IndexCard = Key & {
+  readonly on: string;
+  readonly prefixes: readonly string[];
+  readonly fields: readonly {
+    readonly identifier: string;
+    readonly name: string;
+    readonly type: string;
+    /** Of a vector; else empty and 0. */
+    readonly format: string;
+    readonly dimensions: number;
+  }[];
+  readonly documents: number;
+  readonly bytes: number;
+  /** From 0 to 1 during a build. */
+  readonly progress: number | null;
+  readonly failures: number;
+  readonly lastFailure: { readonly key: Key; readonly reason: string } | null;
+};
+
 /** `part` names a field, or a member that has a score; `text` is its value. */
 export type NewPart = { readonly type: string; readonly part: string; readonly text: string };
 
+/** The value at `steps` must still be `old`. An insertion adds a member, or else a last element. */
+export type DocumentChange = { readonly steps: Steps } & (
+  | { readonly kind: "replace"; readonly old: string; readonly text: string }
+  | { readonly kind: "remove"; readonly old: string }
+  | { readonly kind: "insert"; readonly name: string | null; readonly text: string }
+);
+
+/** An edit replaces the last text of a row, which must still be `old`. */
 export type KeyChange =
+  | DocumentChange
   | { readonly kind: "edit"; readonly part: string; readonly old: string; readonly text: string }
   | ({ readonly kind: "add" } & NewPart)
   | { readonly kind: "expire"; readonly seconds: string }
@@ -133,7 +197,13 @@ export type Api = {
     ValuePage & { type: string; ttlMs: number },
   ];
   change: [{ node: string; id: string } & KeyChange, null];
-  create: [{ name: string } & NewPart, Pick<KeyPage["keys"][number], "id" | "name" | "node">];
+  create: [{ name: string } & NewPart, Key];
+  document: [{ node: string; id: string; steps: Steps; cursor: string }, DocumentPage];
+  /** `id` is that of an index. */
+  search: [
+    { node: string; id: string; query: string; cursor: string },
+    KeyPage & { total: number },
+  ];
   /** Names for completion, sorted: "GET", "CLIENT LIST". */
   commands: [object, string[]];
   /** `node` is an id, "key" for the node of the first key, or "all" for all primaries. */

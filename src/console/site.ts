@@ -4,6 +4,7 @@
  * sites cannot send, and there are no cookies, so no other site can act in a visitor's name.
  */
 import { ConnectionError, ReplyError } from "../client/client-errors.ts";
+import type { Member } from "../client/cluster-view.ts";
 import { type Access, Peers } from "../client/peers.ts";
 import { stringOf } from "../client/reply-values.ts";
 import { nowMs, repeat } from "../env/client-time.ts";
@@ -24,9 +25,11 @@ import {
   type Rights,
   runCommand,
 } from "./actions.ts";
+import { documentPage, stepsOf } from "./document-browser.ts";
 import { CLIENT_NAME } from "./feed/chronicle.ts";
 import { entrances } from "./feed/survey.ts";
 import { KEYS_HIDDEN, reasonOf, Watcher } from "./feed/watcher.ts";
+import { searchPage } from "./index-browser.ts";
 import { keyPage, keySources, shown, valuePage, writerOf } from "./key-browser.ts";
 import { add, changeKey, changeOf, newPartOf } from "./key-editor.ts";
 import { Denial, STATUS } from "./picture.ts";
@@ -185,6 +188,7 @@ export class Site {
       };
     if (watcher.hidesKeys) throw new Denial(STATUS.forbidden, KEYS_HIDDEN);
     const key = Buffer.from(text("id"), "base64");
+    const named = (): Member => memberNamed(view, text("node"));
     switch (name) {
       case "keys":
         return keyPage(
@@ -194,10 +198,14 @@ export class Site {
           text("cursor"),
         );
       case "value":
-        return valuePage(peers, memberNamed(view, text("node")).address, key, text("cursor"));
+        return valuePage(peers, named().address, key, text("cursor"), picture.indexes);
+      case "document":
+        return documentPage(peers, named().address, key, stepsOf(body["steps"]), text("cursor"));
+      case "search":
+        return searchPage(peers, named(), key, text("query"), text("cursor"));
       case "change":
         checkWrite(visit, null);
-        return changeKey(peers, memberNamed(view, text("node")).address, key, changeOf(text));
+        return changeKey(peers, named().address, key, changeOf(body));
       case "create": {
         checkWrite(visit, null);
         const fresh = Buffer.from(text("name"));

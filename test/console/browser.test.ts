@@ -5,13 +5,17 @@ import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { startServer, type TestCluster } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { needs } from "../support/environment.ts";
-import { openBrowser, type Served, skewedCluster, startConsole } from "./stage.ts";
+import {
+  button,
+  openBrowser,
+  openPage,
+  panel,
+  type Served,
+  skewedCluster,
+  startConsole,
+} from "./stage.ts";
 
 const MARKUP = '<img src=x onerror="document.title=1">';
-
-const panel = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
-const button = (page: Page, name: string) =>
-  page.getByRole("button", { name, exact: true }).first();
 
 /** Presses Tab until the control with this text or label has the focus. */
 async function tabTo(page: Page, name: string): Promise<void> {
@@ -35,27 +39,8 @@ describe("the console", needs("chromium"), () => {
   });
   after(() => Promise.all([browser?.close(), served?.stop(), cluster?.stop()]));
 
-  /** The test fails if the page throws, or breaks its own security policy. */
-  async function visit(
-    t: TestContext,
-    url = served.url,
-    options: BrowserContextOptions = {},
-  ): Promise<Page> {
-    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, ...options });
-    const errors: string[] = [];
-    page.setDefaultTimeout(60_000);
-    page.on("pageerror", ({ message }) => errors.push(message));
-    page.on(
-      "console",
-      (line) => /Content.Security.Policy/.test(line.text()) && errors.push(line.text()),
-    );
-    t.after(async () => {
-      await page.close();
-      assert.deepEqual(errors, []);
-    });
-    await page.goto(url);
-    return page;
-  }
+  const visit = (t: TestContext, url = served.url, options: BrowserContextOptions = {}) =>
+    openPage(t, browser, url, options);
 
   test("shows six nodes, and says which holds the most memory and why, without scrolling", async (t) => {
     const page = await visit(t);
@@ -80,6 +65,7 @@ describe("the console", needs("chromium"), () => {
         await page.setViewportSize({ width, height: 900 });
         for (const [tab, text] of [
           ["Keys", /keys so far/],
+          ["Indexes", /There is no index/],
           ["Command", /newest first/],
           ["Overview", /What happened/],
         ] as const) {
@@ -224,7 +210,7 @@ describe("the console", needs("chromium"), () => {
     await page.locator(".place b").waitFor();
     await button(page, "Keys").click();
     await page.locator(".keys button").first().click();
-    const value = page.locator(".value").first();
+    const value = page.locator(".value, .tree").first();
     await eventually(async () => (await value.boundingBox())!.y < 650);
   });
 

@@ -1,7 +1,15 @@
 /** A console, a browser, and a cluster with something to see in it. */
+import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { type Browser, chromium } from "playwright-core";
+import type { TestContext } from "node:test";
+import {
+  type Browser,
+  type BrowserContextOptions,
+  chromium,
+  type Locator,
+  type Page,
+} from "playwright-core";
 import { slotOf } from "../../src/client/routing/directory.ts";
 import { startCluster, type TestCluster } from "../../src/entries/testing.ts";
 import { SLOTS } from "../../src/limits.ts";
@@ -31,6 +39,34 @@ export function openBrowser(): Promise<Browser> {
     args: ["--disable-gpu", "--disable-lcd-text"],
   });
 }
+
+/** The test fails if the page throws, or breaks its own security policy. */
+export async function openPage(
+  t: TestContext,
+  browser: Browser,
+  url: string,
+  options: BrowserContextOptions = {},
+): Promise<Page> {
+  const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, ...options });
+  const errors: string[] = [];
+  page.setDefaultTimeout(60_000);
+  page.on("pageerror", ({ message }) => errors.push(message));
+  page.on(
+    "console",
+    (line) => /Content.Security.Policy/.test(line.text()) && errors.push(line.text()),
+  );
+  t.after(async () => {
+    await page.close();
+    assert.deepEqual(errors, []);
+  });
+  await page.goto(url);
+  return page;
+}
+
+export const panel = (page: Page, name: string): Locator =>
+  page.getByRole("region", { name, exact: true });
+export const button = (page: Page, name: string): Locator =>
+  page.getByRole("button", { name, exact: true }).first();
 
 /**
  * Six nodes, cache-1 to cache-6. A tag gives cache-2 the most keys, one key cache-1 the most data.

@@ -5,7 +5,8 @@ import { nowMs } from "../../env/client-time.ts";
 import { sum } from "../../tool/wording.ts";
 
 /** Subcommands and these are left out: on a quiet server, the console would only watch itself. */
-const HOUSEKEEPING = /\||^(info|ping|auth|hello|command|replconf|psync|readonly|scan|type|pttl)$/;
+const HOUSEKEEPING =
+  /\||^(info|ping|auth|hello|command|replconf|psync|readonly|scan|type|pttl|ft\._list|ft\.info)$/i;
 
 export class PaceMeter {
   calls = 0;

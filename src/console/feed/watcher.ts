@@ -29,7 +29,8 @@ import {
   trailing,
 } from "../../tool/cluster/findings.ts";
 import { counted, grouped, size } from "../../tool/wording.ts";
-import type { KeyLine, Moment, NodeCard, Panel, Picture } from "../picture.ts";
+import { distinctIndexes, indexFindings, readIndexes } from "../index-browser.ts";
+import type { IndexCard, KeyLine, Moment, NodeCard, Panel, Picture } from "../picture.ts";
 import { Chronicle, CLIENT_NAME } from "./chronicle.ts";
 import { hotLines, KeySample, keyLists, readHotKeys } from "./key-sample.ts";
 import { PaceMeter } from "./pace-meter.ts";
@@ -115,6 +116,7 @@ export class Watcher {
   #missing: Picture["missing"] = {};
   #hottest: KeyLine[] = [];
   #scopes: Fields[] = [];
+  #indexes: IndexCard[] = [];
   #round = 0;
   #quickUntil = 0;
   #next: Promise<Picture>;
@@ -189,6 +191,8 @@ export class Watcher {
     if (isSlow) await this.#askSeldom(view);
     else if (this.#round < this.#quickUntil) await this.#askEvents(view);
     await this.#askOften(view);
+    if (isSlow || this.#indexes.some(({ progress }) => progress !== null))
+      await this.#askIndexes(view);
     const moving = new Map<number, string>();
     const moves: Picture["moves"][number][] = [];
     await this.#panel("slots", [view], async () =>
@@ -214,7 +218,11 @@ export class Watcher {
       kind: kindOf(view),
       isCluster: view.members.some(({ busPort }) => busPort > 0),
       nodes,
-      findings: [...this.#lastingFindings(view), ...this.#heat.findings],
+      findings: [
+        ...this.#lastingFindings(view),
+        ...this.#heat.findings,
+        ...indexFindings(this.#indexes),
+      ],
       slots: isCluster(view) ? { ranges: slotRanges(view, moving), heat: this.#heat.heat } : null,
       history: this.#history,
       ...keyLists(
@@ -222,6 +230,7 @@ export class Watcher {
         this.#hottest,
       ),
       scopes: this.#scopes,
+      indexes: this.#indexes,
       moves,
       events: this.chronicle.entries(),
       missing: this.#missing,
@@ -268,6 +277,16 @@ export class Watcher {
     });
   }
 
+  async #askIndexes(view: View): Promise<void> {
+    const cards: IndexCard[] = [];
+    await this.#panel(
+      "indexes",
+      this.hidesKeys ? [] : serversOf(view).filter(isPrimary),
+      async (node) => cards.push(...(await readIndexes(this.#peers, node))),
+    );
+    this.#indexes = distinctIndexes(cards);
+  }
+
   #askEvents(view: View): Promise<void> {
     const ours = serversOf(view).filter((node) => productOf(node) === "ZeroHop");
     return this.#panel("events", this.hidesKeys ? [] : ours, (node) =>
@@ -278,7 +297,9 @@ export class Watcher {
   async #askSeldom(view: View): Promise<void> {
     const [peers, { chronicle }] = [this.#peers, this];
     const servers = serversOf(view);
-    this.#missing = this.hidesKeys ? { keys: KEYS_HIDDEN, hottest: KEYS_HIDDEN } : {};
+    this.#missing = this.hidesKeys
+      ? { keys: KEYS_HIDDEN, hottest: KEYS_HIDDEN, indexes: KEYS_HIDDEN }
+      : {};
     await this.#panel(
       "nodes",
       servers.filter(({ info }) => !("role" in info)),

@@ -1,18 +1,20 @@
 /** The console's page: its frame, the login, and the picture that it keeps asking for. */
 import "./frame.css";
 import "./panels.css";
+import "./documents.css";
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { counted } from "../../tool/wording.ts";
 import { type Denial, STATUS } from "../picture.ts";
 import { CommandTab } from "./command-tab.tsx";
+import { IndexesTab } from "./indexes-tab.tsx";
 import { KeysTab } from "./keys-tab.tsx";
 import { Overview } from "./overview.tsx";
 import { Form } from "./parts.tsx";
 import { PlanDialog } from "./plan-dialog.tsx";
 import { logIn, post, type Seen } from "./requests.ts";
 
-const TABS = ["Overview", "Keys", "Command"];
+const TABS = ["Overview", "Keys", "Indexes", "Command"];
 const RETRY_MS = 750;
 
 function usePicture() {
@@ -117,7 +119,12 @@ function App() {
     setPattern(wanted);
     setTab("Keys");
   };
-  const panel = seen && { seen, showKeys, showPlan };
+  const [index, setIndex] = useState<string | null>(null);
+  const showIndex = (id: string): void => {
+    setIndex(id);
+    setTab("Indexes");
+  };
+  const panel = seen && { seen, showKeys, showIndex, showPlan };
   const needsLogin =
     failure?.status === STATUS.login || (seen === null && failure?.message.includes("ACL rule"));
   return (
@@ -159,6 +166,7 @@ function App() {
       )}
       {panel && tab === "Overview" && <Overview {...panel} />}
       {panel && tab === "Keys" && <KeysTab {...panel} pattern={pattern} />}
+      {panel && tab === "Indexes" && <IndexesTab {...panel} wanted={index} />}
       {seen && <CommandTab seen={seen} isShown={tab === "Command"} />}
       {seen && plan && <PlanDialog seen={seen} words={plan} close={() => showPlan(null)} />}
     </>

@@ -1,5 +1,18 @@
-/** Indents JSON. It moves tokens and parses none, so long numbers and repeated names stay. */
-const TOKENS = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g;
+/**
+ * Indents and splits JSON. It moves tokens and parses none, so long numbers and repeated names
+ * stay.
+ */
+import type { JsonChild, JsonValue } from "../picture.ts";
+
+const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g;
+const TYPES: Readonly<Record<string, string>> = {
+  "{": "object",
+  "[": "array",
+  '"': "string",
+  t: "boolean",
+  f: "boolean",
+  n: "null",
+};
 const DEPTH_MAX = 32;
 
 function isJson(text: string): boolean {
@@ -8,6 +21,32 @@ function isJson(text: string): boolean {
   } catch {
     return false;
   }
+}
+
+export function jsonValue(text: string): JsonValue {
+  const bytes = new TextEncoder().encode(text).length;
+  return { type: TYPES[text[0]!] ?? "number", bytes, text };
+}
+
+/** The members or elements of a value whose text has no whitespace. */
+export function childrenOf(text: string): JsonChild[] {
+  const children: JsonChild[] = [];
+  let depth = 0;
+  let start = 1;
+  let name: string | null = null;
+  for (const { 0: token, index } of text.matchAll(TOKENS)) {
+    const closes = token === "}" || token === "]";
+    if (depth === 1 && token === ":") {
+      name = JSON.parse(text.slice(start, index));
+      start = index + 1;
+    } else if (depth === 1 && (closes || token === ",")) {
+      children.push({ step: name ?? children.length, ...jsonValue(text.slice(start, index)) });
+      start = index + 1;
+    }
+    if (closes) depth--;
+    else if (token === "{" || token === "[") depth++;
+  }
+  return children;
 }
 
 /** Other text is returned as it is. */

@@ -1,53 +1,27 @@
 /** Prefixes, keys and one value, each a page at a time. */
-import { useEffect, useRef, useState } from "preact/hooks";
-import { counted, duration, size } from "../../tool/wording.ts";
+import { useEffect, useState } from "preact/hooks";
+import { counted } from "../../tool/wording.ts";
+import type { Key } from "../picture.ts";
 import { AddForm, type Addition } from "./add-form.tsx";
-import { Button, Card, Form, type Panel, seenShare, Table, tint } from "./parts.tsx";
-import { post, type Seen, usePages } from "./requests.ts";
-import { type Key, Value } from "./value-card.tsx";
+import { type Choice, distinctKeys, KeyTable, useValueInView } from "./key-table.tsx";
+import { Button, Card, Form, type Panel, seenShare } from "./parts.tsx";
+import { post, usePages } from "./requests.ts";
+import { ValueCard } from "./value-card.tsx";
 
 /** A search goes on by itself until it has found this many keys. */
 const KEYS_WANTED = 100;
+/** "user:2" comes before "user:10". */
+const ORDER = new Intl.Collator("en", { numeric: true });
 
-function KeyList({
-  seen,
-  pattern,
-  chosen,
-  choose,
-}: {
-  seen: Seen;
-  pattern: string;
-  chosen: Key | null;
-  choose(key: Key): void;
-}) {
+function KeyList({ pattern, ...choice }: Choice & { pattern: string }) {
   const { pages, error, more } = usePages((cursor) => post("keys", { pattern, cursor }));
-  const keys = [
-    ...new Map(pages.flatMap((page) => page.keys).map((key) => [key.id, key])).values(),
-  ];
+  const keys = distinctKeys(pages).sort((a, b) => ORDER.compare(a.name, b.name));
   useEffect(() => {
     if (keys.length < KEYS_WANTED) more?.();
   }, [pages.length]);
   return (
     <>
-      <Table class="keys" heads={{ Key: "", Type: "wide", Expires: "n wide", Size: "n" }}>
-        {keys.map((key) => (
-          <tr
-            key={key.id}
-            aria-current={key.id === chosen?.id}
-            style={tint(seen.nodes.find(({ id }) => id === key.node)?.hue)}
-          >
-            <td class="fill">
-              <button type="button" class="name" onClick={() => choose(key)}>
-                <i class="hue" />
-                <code class="cut">{key.name}</code>
-              </button>
-            </td>
-            <td class="soft wide">{key.type}</td>
-            <td class="n soft wide">{key.ttlMs < 0 ? "never" : `in ${duration(key.ttlMs)}`}</td>
-            <td class="n">{size(key.bytes)}</td>
-          </tr>
-        ))}
-      </Table>
+      <KeyTable {...choice} keys={keys} />
       <p class="missing">
         {error ||
           (pages.length === 0
@@ -74,13 +48,7 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
     choose(await post("create", addition));
     changed(false);
   };
-  const main = useRef<HTMLElement>(null);
-  // On a narrow screen the value is below the list.
-  useEffect(() => {
-    const card = main.current!.lastElementChild!;
-    if (chosen !== null && card.getBoundingClientRect().top > innerHeight / 2)
-      card.scrollIntoView();
-  }, [chosen]);
+  const main = useValueInView(chosen);
   return (
     <main class="browser" ref={main}>
       <Card title="Prefixes" hint={seenShare(seen)} missing={seen.missing.keys}>
@@ -119,13 +87,7 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
           choose={choose}
         />
       </Card>
-      <Card title="Value">
-        {chosen ? (
-          <Value key={`${searches} ${chosen.id}`} seen={seen} of={chosen} changed={changed} />
-        ) : (
-          <p class="soft">Choose a key.</p>
-        )}
-      </Card>
+      <ValueCard seen={seen} of={chosen} version={searches} changed={changed} />
     </main>
   );
 }

@@ -18,16 +18,17 @@ import { SlotsPanel } from "./slots-panel.tsx";
 
 const DAY_MS = 86_400_000;
 
-function Findings({ seen, showKeys, showPlan }: Panel) {
+function Findings({ seen, showKeys, showIndex, showPlan }: Panel) {
   return (
     <ul class="card findings" aria-label="Findings">
-      {seen.findings.map(({ level, what, why, mend, pattern }, i) => (
+      {seen.findings.map(({ level, what, why, mend, pattern, index }, i) => (
         <li key={i}>
           <i class={`dot ${level}`} />
           <p>
             <b>{what}</b> {why}
           </p>
           {pattern && <Button onClick={() => showKeys(pattern)}>Show keys</Button>}
+          {index !== undefined && <Button onClick={() => showIndex(index)}>Show index</Button>}
           {mend && seen.isCluster && (
             <Button onClick={() => showPlan(mend)}>
               Plan a {mend[0] === "remove" ? "removal" : mend[0]}

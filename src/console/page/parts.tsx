@@ -8,6 +8,7 @@ const HUES = 8;
 export type Panel = {
   seen: Seen;
   showKeys(pattern: string): void;
+  showIndex(id: string): void;
   showPlan(words: readonly string[]): void;
 };
 

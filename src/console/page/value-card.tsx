@@ -1,17 +1,24 @@
 /** One key's value, a page at a time, and the changes that a console which may write offers. */
-import { useState } from "preact/hooks";
-import type { Api, KeyChange } from "../picture.ts";
+import { useMemo, useState } from "preact/hooks";
+import { type Binary, JSON_TYPE, type Key, type KeyChange } from "../picture.ts";
 import { AddForm } from "./add-form.tsx";
-import { indented } from "./json-text.ts";
-import { Button, Form } from "./parts.tsx";
+import { indented, jsonValue } from "./json-text.ts";
+import { JsonTree, type Tree, type TreeMemory } from "./json-tree.tsx";
+import { Button, Card, Form } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
+import { BinaryValue } from "./vector-value.tsx";
 
-export type Key = Api["create"][1];
+type Props = { seen: Seen; of: Key; changed(isGone: boolean): void };
 type Change = (change: KeyChange) => void;
 
 /** `part` is null for a row that cannot be edited. */
-function Row(props: { row: readonly string[]; part: string | null; change: Change }) {
-  const { row, part, change } = props;
+function Row(props: {
+  row: readonly string[];
+  part: string | null;
+  binary: Binary | null;
+  change: Change;
+}) {
+  const { row, part, binary, change } = props;
   const [isEditing, setEditing] = useState(false);
   const old = row.at(-1)!;
   if (isEditing && part !== null) {
@@ -30,9 +37,18 @@ function Row(props: { row: readonly string[]; part: string | null; change: Chang
   }
   return (
     <div class="value">
-      {row.map((text, j) => (
-        <pre key={j}>{indented(text)}</pre>
-      ))}
+      {row.map((text, j) =>
+        binary !== null && j === row.length - 1 ? (
+          <BinaryValue
+            key={j}
+            name={j > 0 ? row[0]! : "the value"}
+            binary={binary}
+            escaped={text}
+          />
+        ) : (
+          <pre key={j}>{indented(text)}</pre>
+        ),
+      )}
       {part !== null && <Button onClick={() => setEditing(true)}>Edit</Button>}
     </div>
   );
@@ -60,7 +76,7 @@ function KeyTools({ change, ttlMs }: { change: Change; ttlMs: number }) {
   );
 }
 
-export function Value(props: { seen: Seen; of: Key; changed(isGone: boolean): void }) {
+function Value(props: Props & Pick<Tree, "memory">) {
   const { seen, changed } = props;
   const { id, name, node } = props.of;
   const { pages, error, more } = usePages((cursor) => post("value", { node, id, cursor }));
@@ -72,6 +88,18 @@ export function Value(props: { seen: Seen; of: Key; changed(isGone: boolean): vo
     );
   const [first] = pages;
   const parts = pages.flatMap((page) => page.parts);
+  const binaries = pages.flatMap((page) => page.binaries ?? page.rows.map(() => null));
+  const tree: Tree = {
+    memory: props.memory,
+    load: (steps, cursor) => post("document", { node, id, steps, cursor }),
+    change: seen.mayWrite
+      ? (what) => post("change", { node, id, ...what }).then(() => changed(false))
+      : null,
+  };
+  const root = useMemo(
+    () => (first?.type === JSON_TYPE ? (first.root ?? jsonValue(first.rows[0]![0]!)) : null),
+    [first],
+  );
   return (
     <>
       <pre class="sunk">{name}</pre>
@@ -90,12 +118,40 @@ export function Value(props: { seen: Seen; of: Key; changed(isGone: boolean): vo
         </>
       )}
       {refusal && <p role="alert">{refusal}</p>}
-      {pages
-        .flatMap(({ rows }) => rows)
-        .map((row, i) => (
-          <Row key={i} row={row} part={seen.mayWrite ? parts[i]! : null} change={change} />
-        ))}
+      {root ? (
+        <JsonTree tree={tree} root={root} />
+      ) : (
+        pages
+          .flatMap(({ rows }) => rows)
+          .map((row, i) => (
+            <Row
+              key={i}
+              row={row}
+              part={seen.mayWrite ? parts[i]! : null}
+              binary={binaries[i]!}
+              change={change}
+            />
+          ))
+      )}
       {more && <Button onClick={more}>More</Button>}
     </>
+  );
+}
+
+/** A new `version` loads the value again. */
+export function ValueCard({
+  of,
+  version,
+  ...rest
+}: Omit<Props, "of"> & { of: Key | null; version: number }) {
+  const memory = useMemo((): TreeMemory => ({ folds: new Map(), shown: new Map() }), [of?.id]);
+  return (
+    <Card title="Value">
+      {of ? (
+        <Value key={`${version} ${of.id}`} {...rest} of={of} memory={memory} />
+      ) : (
+        <p class="soft">Choose a key.</p>
+      )}
+    </Card>
   );
 }

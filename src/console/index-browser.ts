@@ -1,0 +1,111 @@
+/** Search indexes: their state, and the keys that match a query. */
+import type { Member } from "../client/cluster-view.ts";
+import type { Peers } from "../client/peers.ts";
+import type { ServerReply } from "../client/reply-reader.ts";
+import { bytesOf, checked, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
+import { counted, sum } from "../tool/wording.ts";
+import { keyInfo, shown } from "./key-browser.ts";
+import type { Api, IndexCard, Picture } from "./picture.ts";
+
+const PAGE = 50;
+/** Of each node. */
+const INDEXES_MAX = 200;
+/** ZeroHop, and Redis since search 2.10, give the first; older ones only its parts. */
+const TOTAL_SIZE = "total_index_memory_sz_mb";
+const PART_SIZES = ["inverted_sz_mb", "vector_index_sz_mb", "doc_table_size_mb"];
+
+function fieldOf(reply: ServerReply): IndexCard["fields"][number] {
+  const facts = mapOf(reply);
+  return {
+    identifier: shown(bytesOf(facts.get("identifier"))),
+    name: shown(bytesOf(facts.get("attribute"))),
+    type: stringOf(facts.get("type")),
+    format: stringOf(facts.get("data_type")),
+    dimensions: numberOf(facts.get("dim")),
+  };
+}
+
+function cardOf(node: string, name: Buffer, reply: ServerReply): IndexCard {
+  const facts = mapOf(reply);
+  const figure = (fact: string): number => numberOf(facts.get(fact));
+  const definition = mapOf(facts.get("index_definition"));
+  const errors = mapOf(facts.get("Index Errors"));
+  const failures = figure("hash_indexing_failures");
+  const reason = stringOf(errors.get("last indexing error"));
+  const key = bytesOf(errors.get("last indexing error key"));
+  return {
+    id: name.toString("base64"),
+    name: shown(name),
+    node,
+    on: stringOf(definition.get("key_type")),
+    prefixes: itemsOf(definition.get("prefixes")).map((prefix) => shown(bytesOf(prefix))),
+    fields: itemsOf(facts.get("attributes")).map(fieldOf),
+    documents: figure("num_docs"),
+    bytes: Math.round(2 ** 20 * (figure(TOTAL_SIZE) || sum(PART_SIZES, figure))),
+    progress: figure("indexing") === 0 ? null : figure("percent_indexed"),
+    failures,
+    lastFailure:
+      failures === 0 || reason === "" || reason === "N/A"
+        ? null
+        : { reason, key: { id: key.toString("base64"), name: shown(key), node } },
+  };
+}
+
+/**
+ * None if the server has no search. Leaves out those that it refuses, or refers to another node.
+ */
+export async function readIndexes(peers: Peers, { address, id }: Member): Promise<IndexCard[]> {
+  const list = await peers.ask(address, "FT._LIST");
+  if (list.mark === "-" && stringOf(list).startsWith("ERR unknown")) return [];
+  const names = itemsOf(checked(list)).map(bytesOf).sort(Buffer.compare).slice(0, INDEXES_MAX);
+  const replies = await peers.send(
+    address,
+    names.map((name) => ["FT.INFO", name]),
+  );
+  return replies.flatMap((reply, i) => {
+    if (/^NOPERM .* command/.test(stringOf(reply))) checked(reply);
+    return reply.mark === "-" ? [] : cardOf(id, names[i]!, reply);
+  });
+}
+
+/**
+ * Nodes may share an index, as members with scopes do: the copy with most documents stands for it.
+ */
+export function distinctIndexes(cards: readonly IndexCard[]): IndexCard[] {
+  const fullestLast = cards.toSorted(
+    (a, b) => a.documents - b.documents || (a.node < b.node ? -1 : 1),
+  );
+  const distinct = new Map(fullestLast.map((card) => [`${card.id} ${card.prefixes}`, card]));
+  return [...distinct.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+export function indexFindings(cards: readonly IndexCard[]): Picture["findings"] {
+  return cards
+    .filter(({ failures }) => failures > 0)
+    .map(({ failures, id, lastFailure, name }) => ({
+      level: "warning",
+      what: `The index ${name} has ${counted(failures, "failure")}.`,
+      why:
+        lastFailure === null
+          ? "Queries do not find a key that failed."
+          : `Queries do not find ${lastFailure.key.name}: ${lastFailure.reason}`,
+      index: id,
+    }));
+}
+
+/** The cursor is the number of the first result. */
+export async function searchPage(
+  peers: Peers,
+  { address, id: node }: Member,
+  index: Buffer,
+  query: string,
+  cursor: string,
+): Promise<Api["search"][1]> {
+  const from = Math.max(0, Math.trunc(Number(cursor)) || 0);
+  const words = [index, query, "NOCONTENT", "LIMIT", from, PAGE, "DIALECT", 2];
+  const [count, ...names] = itemsOf(await peers.call(address, "FT.SEARCH", ...words));
+  const total = numberOf(count);
+  const keys = await keyInfo(peers, address, names.map(bytesOf));
+  const next = names.length > 0 && from + PAGE < total ? String(from + PAGE) : null;
+  return { total, keys: keys.map((key) => ({ ...key, node })), next };
+}

@@ -1,0 +1,226 @@
+/**
+ * A JSON document as a tree that folds. The children of a value too large to fetch load on demand.
+ */
+import type { ComponentChildren } from "preact";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { counted, size } from "../../tool/wording.ts";
+import { pathText, type Steps } from "../json-path.ts";
+import {
+  type DocumentChange,
+  type DocumentPage,
+  EDITED_BYTES_MAX,
+  type JsonChild,
+  type JsonValue,
+} from "../picture.ts";
+import { JsonEditor } from "./json-editor.tsx";
+import { childrenOf, indented } from "./json-text.ts";
+import { Button } from "./parts.tsx";
+import { usePages } from "./requests.ts";
+import { preview } from "./vector-value.tsx";
+
+/** By path: whether a value is unfolded, and how many children it shows. This outlasts an edit. */
+export type TreeMemory = {
+  readonly folds: Map<string, boolean>;
+  readonly shown: Map<string, number>;
+};
+
+export type Tree = {
+  readonly memory: TreeMemory;
+  load(steps: Steps, cursor: string): Promise<DocumentPage>;
+  /** Null in a read-only console. */
+  readonly change: ((change: DocumentChange) => Promise<unknown>) | null;
+};
+
+type Props = { tree: Tree; steps: Steps; value: JsonValue };
+
+const PAGE = 100;
+/** An array of at least so many numbers is shown as a vector, not as a row for each. */
+const VECTOR_MIN = 16;
+/** Below the root, a value starts unfolded if it is this short. */
+const OPEN_BYTES_MAX = 400;
+const LINE_CHARACTERS_MAX = 300;
+
+function isVector(type: string, children: readonly JsonChild[]): boolean {
+  const areNumbers = children.every((child) => child.type === "number");
+  return type === "array" && children.length >= VECTOR_MIN && areNumbers;
+}
+
+function Children({ tree, steps, of }: { tree: Tree; steps: Steps; of: readonly JsonChild[] }) {
+  return (
+    <ul>
+      {of.map((child) => (
+        <Branch key={child.step} tree={tree} steps={[...steps, child.step]} value={child} />
+      ))}
+    </ul>
+  );
+}
+
+function More(props: { left: number; onClick(): void }) {
+  return (
+    <p class="more">
+      <Button onClick={props.onClick}>More</Button> <small>{counted(props.left, "other")}</small>
+    </p>
+  );
+}
+
+function useShown({ memory: { shown } }: Tree, steps: Steps) {
+  const path = pathText(steps);
+  const [most, setMost] = useState(shown.get(path) ?? PAGE);
+  const showMore = (): void => {
+    shown.set(path, most + PAGE);
+    setMost(most + PAGE);
+  };
+  return [most, showMore] as const;
+}
+
+function KnownChildren({ tree, steps, of }: Parameters<typeof Children>[0]) {
+  const [most, showMore] = useShown(tree, steps);
+  return (
+    <>
+      <Children tree={tree} steps={steps} of={of.slice(0, most)} />
+      {of.length > most && <More left={of.length - most} onClick={showMore} />}
+    </>
+  );
+}
+
+function FetchedContent({ tree, steps }: Omit<Props, "value">) {
+  const { pages, error, more } = usePages((cursor) => tree.load(steps, cursor));
+  const children = pages.flatMap((page) => page.children);
+  const [most, showMore] = useShown(tree, steps);
+  useEffect(() => {
+    if (children.length < most) more?.();
+  }, [pages.length, most]);
+  return (
+    <>
+      {pages[0]?.text && <pre class="content">{pages[0].text}</pre>}
+      <Children tree={tree} steps={steps} of={children} />
+      {more && <More left={pages.at(-1)!.count - children.length} onClick={showMore} />}
+      {error && <p role="alert">{error}</p>}
+    </>
+  );
+}
+
+function summaryOf({ bytes, text, type }: JsonValue, children: readonly JsonChild[]): string {
+  if (text === null) return `${type}, ${size(bytes)}`;
+  if (isVector(type, children))
+    return `${counted(children.length, "number")}: ${preview(children.map((one) => one.text!))}`;
+  if (type === "array") return `[ ${counted(children.length, "element")} ]`;
+  if (type === "object") return `{ ${counted(children.length, "member")} }`;
+  return text.length > LINE_CHARACTERS_MAX ? `${text.slice(0, LINE_CHARACTERS_MAX)}…` : text;
+}
+
+/** A value's line, with the buttons and forms that change it. */
+function Line({ tree, steps, value, children }: Props & { children: ComponentChildren }) {
+  const [mode, setMode] = useState<"rest" | "edit" | "add" | "remove">("rest");
+  const [refusal, setRefusal] = useState("");
+  const { change } = tree;
+  if (change === null) return <div class="line">{children}</div>;
+  const path = pathText(steps);
+  const old = value.bytes <= EDITED_BYTES_MAX ? value.text : null;
+  const isContainer = value.type === "array" || value.type === "object";
+  const close = (): void => setMode("rest");
+  const tool = (name: string, onClick: () => void) => (
+    <button
+      type="button"
+      aria-label={steps.length > 0 ? `${name} ${path}` : undefined}
+      onClick={onClick}
+    >
+      {name}
+    </button>
+  );
+  const remove = (): void =>
+    void change({ kind: "remove", steps, old: old! }).catch(({ message }) => setRefusal(message));
+  const add = (text: string, name: string): Promise<unknown> => {
+    tree.memory.folds.set(path, true);
+    return change({ kind: "insert", steps, name: value.type === "object" ? name : null, text });
+  };
+  return (
+    <>
+      <div class="line">
+        {children}
+        <span class={`tools ${mode === "remove" || steps.length === 0 ? "shown" : ""}`}>
+          {old === null && <small>too large to edit {isContainer ? "as a whole" : "here"}</small>}
+          {old !== null && tool("Edit", () => setMode("edit"))}
+          {isContainer &&
+            tool(value.type === "array" ? "Append" : "Add member", () => setMode("add"))}
+          {old !== null &&
+            steps.length > 0 &&
+            (mode === "remove"
+              ? tool("Remove for good", remove)
+              : tool("Remove", () => setMode("remove")))}
+        </span>
+      </div>
+      {refusal && <p role="alert">{refusal}</p>}
+      {mode === "edit" && (
+        <JsonEditor
+          text={
+            isVector(value.type, childrenOf(old!)) ? old!.replaceAll(",", ", ") : indented(old!)
+          }
+          verb="Save"
+          save={(text) => change({ kind: "replace", steps, old: old!, text })}
+          close={close}
+        />
+      )}
+      {mode === "add" && (
+        <JsonEditor text="" hasName={value.type === "object"} verb="Add" save={add} close={close} />
+      )}
+    </>
+  );
+}
+
+function Branch(props: Props) {
+  const { tree, steps, value } = props;
+  const { text, type } = value;
+  const path = pathText(steps);
+  const children = useMemo(() => (text === null ? [] : childrenOf(text)), [text]);
+  const showsNumbers = isVector(type, children);
+  const isLongString = type === "string" && text !== null && text.length > LINE_CHARACTERS_MAX;
+  const folds = text === null || children.length > 0 || isLongString;
+  const isShort = value.bytes <= OPEN_BYTES_MAX && !showsNumbers && !isLongString;
+  const [isOpen, setOpen] = useState(
+    tree.memory.folds.get(path) ?? (steps.length === 0 || isShort),
+  );
+  const toggle = (): void => {
+    tree.memory.folds.set(path, !isOpen);
+    setOpen(!isOpen);
+  };
+  const name = <code>{steps.at(-1) === "" ? '""' : (steps.at(-1) ?? "$")}</code>;
+  const content = (): ComponentChildren => {
+    if (text === null) return <FetchedContent tree={tree} steps={steps} />;
+    if (showsNumbers) return <pre class="content">{text.slice(1, -1).replaceAll(",", ", ")}</pre>;
+    if (isLongString) return <pre class="content">{text}</pre>;
+    return <KnownChildren tree={tree} steps={steps} of={children} />;
+  };
+  return (
+    <li>
+      <Line {...props}>
+        {folds ? (
+          <button
+            type="button"
+            class="step-name"
+            title={path}
+            aria-label={path}
+            aria-expanded={isOpen}
+            onClick={toggle}
+          >
+            {name}
+          </button>
+        ) : (
+          <span class="step-name" title={path}>
+            {name}
+          </span>
+        )}
+        <pre class={folds && !isLongString ? "soft" : ""}>{summaryOf(value, children)}</pre>
+      </Line>
+      {folds && isOpen && content()}
+    </li>
+  );
+}
+
+export function JsonTree({ tree, root }: { tree: Tree; root: JsonValue }) {
+  return (
+    <ul class="tree" aria-label="Document">
+      <Branch tree={tree} steps={[]} value={root} />
+    </ul>
+  );
+}

@@ -1,0 +1,48 @@
+/** Keys that open as values. */
+import { useEffect, useRef } from "preact/hooks";
+import { duration, size } from "../../tool/wording.ts";
+import { type Key, type KeyPage, typeName } from "../picture.ts";
+import { Table, tint } from "./parts.tsx";
+import type { Seen } from "./requests.ts";
+
+export type Choice = { seen: Seen; chosen: Key | null; choose(key: Key): void };
+
+/** A key may turn up on several pages. */
+export function distinctKeys(pages: readonly KeyPage[]): KeyPage["keys"][number][] {
+  return [...new Map(pages.flatMap((page) => page.keys).map((key) => [key.id, key])).values()];
+}
+
+/** For a tab whose last card has the value. On a narrow screen that is below the list. */
+export function useValueInView(chosen: Key | null) {
+  const main = useRef<HTMLElement>(null);
+  useEffect(() => {
+    const card = main.current!.lastElementChild!;
+    if (chosen !== null && card.getBoundingClientRect().top > innerHeight / 2)
+      card.scrollIntoView();
+  }, [chosen]);
+  return main;
+}
+
+export function KeyTable({ seen, keys, chosen, choose }: Choice & Pick<KeyPage, "keys">) {
+  return (
+    <Table class="keys" heads={{ Key: "", Type: "wide", Expires: "n wide", Size: "n" }}>
+      {keys.map((key) => (
+        <tr
+          key={key.id}
+          aria-current={key.id === chosen?.id}
+          style={tint(seen.nodes.find(({ id }) => id === key.node)?.hue)}
+        >
+          <td class="fill">
+            <button type="button" class="name" onClick={() => choose(key)}>
+              <i class="hue" />
+              <code class="cut">{key.name}</code>
+            </button>
+          </td>
+          <td class="soft wide">{typeName(key.type)}</td>
+          <td class="n soft wide">{key.ttlMs < 0 ? "never" : `in ${duration(key.ttlMs)}`}</td>
+          <td class="n">{size(key.bytes)}</td>
+        </tr>
+      ))}
+    </Table>
+  );
+}
