@@ -19,12 +19,16 @@ import {
   opens,
   POINT,
   QUOTE,
+  ZERO,
 } from "./characters.ts";
 
 export type JsonType = "object" | "array" | "string" | "integer" | "number" | "boolean" | "null";
 
 /** The offset of a value that does not exist. */
 export const NONE = -1;
+
+/** A decimal number of up to this many digits survives the trip through a double. */
+export const EXACT_DIGITS = 15;
 
 export function typeAt(doc: ByteRange, at: number): JsonType {
   const { source } = doc;
@@ -92,7 +96,13 @@ export function stringAt({ source }: ByteRange, at: number): string {
 }
 
 export function numberAt(doc: ByteRange, at: number): number {
-  return Number(textAt(doc, at));
+  const { source } = doc;
+  const end = valueEnd(doc, at);
+  // Most numbers are short integers without a sign, which need no string.
+  let n = 0;
+  let i = at;
+  for (; i < end && isDigit(source[i]!); i++) n = 10 * n + (source[i]! - ZERO);
+  return i === end && end - at <= EXACT_DIGITS ? n : Number(latin1(source, at, end));
 }
 
 /** The first element of an array, or the value of an object's first member; else NONE. */

@@ -29,7 +29,7 @@ import {
   QUOTE,
   ZERO,
 } from "./characters.ts";
-import { firstChild, membersAt, NONE, nextChild, valueEnd } from "./read.ts";
+import { EXACT_DIGITS, firstChild, membersAt, NONE, nextChild, valueEnd } from "./read.ts";
 import { reasonOf, refuse } from "./refuse.ts";
 import {
   ESCAPE_LETTERS,
@@ -45,8 +45,6 @@ import { TextBuffer, tooLong } from "./text-buffer.ts";
 export const TOO_DEEP = "recursion limit exceeded";
 const END = -1;
 const NEWLINE = 10;
-/** A decimal number of up to this many digits survives the trip through a double. */
-const EXACT_DIGITS = 15;
 /** The names of a wider object are compared by sorting. */
 const PAIRWISE_NAMES_MAX = 64;
 const HASHES_KEPT = 1024;

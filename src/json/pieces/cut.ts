@@ -19,7 +19,7 @@ const PIECE_BYTES_MIN = 256;
 
 /** A walk reads the summaries of all pieces and the text of a few: this size balances the two. */
 export function pieceBytesFor(documentBytes: number): number {
-  return Math.max(PIECE_BYTES_MIN, Math.floor(0.75 * Math.sqrt(documentBytes)));
+  return Math.max(PIECE_BYTES_MIN, Math.floor(Math.sqrt(documentBytes) / 2));
 }
 
 /** Of the JSON text of a name. */

@@ -70,6 +70,8 @@ export class PieceTable {
   readonly #view: DataView;
   readonly #base: number;
   readonly #firstRow: number;
+  /** The piece that `pieceAt` found last: most lookups are near the one before. */
+  #recent = 0;
 
   constructor({ source, view, start, end }: ViewedRange) {
     this.source = source;
@@ -172,6 +174,8 @@ export class PieceTable {
   }
 
   pieceAt(offset: number): number {
+    const recent = this.#recent;
+    if (this.offsetOf(recent) <= offset && offset < this.offsetOf(recent + 1)) return recent;
     const view = this.#view;
     const first = this.#firstRow + OFFSET;
     let low = 0;
@@ -180,6 +184,7 @@ export class PieceTable {
       if (view.getInt32(first - middle * ROW_BYTES, true) <= offset) low = middle;
       else high = middle - 1;
     }
+    this.#recent = low;
     return low;
   }
 
