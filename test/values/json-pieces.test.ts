@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { COMMANDS } from "../../src/commands/all.ts";
 import { bulk, error, integer, NIL, OK, TestStore } from "../../src/commands/test-store.ts";
+import { startServer } from "../../src/entries/testing.ts";
 import { BIG_STRING_BYTES, JSON_WHOLE_BYTES_MAX } from "../../src/limits.ts";
 import { OOM } from "../../src/protocol/errors.ts";
 import { type Random, seeded } from "../support/random.ts";
@@ -230,6 +231,25 @@ test("a write at a path copies little of a large document", () => {
     );
   }
   assert.ok(copied > 0 && copied < 4 * text.length, `${copied} bytes`);
+});
+
+test("an index follows the edits of a document in pieces", async (t) => {
+  const server = await startServer();
+  t.after(() => server.stop());
+  const call = (line: string): unknown => server.store!.call(...(line.split(" ") as [string]));
+  call(
+    "FT.CREATE i ON JSON SCHEMA $.n AS n NUMERIC $.items[-2:].id AS last NUMERIC $.tags[*] AS tag TAG",
+  );
+  server.store!.call("JSON.SET", "k", "$", `{"items":[${many(5000, item)}],"tags":["a"],"n":0}`);
+  for (let n = 1; n <= 50; n++) {
+    call(`JSON.ARRAPPEND k $.items {"id":${9000 + n}}`);
+    call(`JSON.ARRAPPEND k $.tags "t${n}"`);
+    call("JSON.NUMINCRBY k $.n 1");
+    const query = `@n:[${n} ${n}] @tag:{t${n}} @last:[${9000 + n} +inf] -@last:[0 4998]`;
+    const found = server.store!.call("FT.SEARCH", "i", query, "RETURN", "1", "n", "DIALECT", "2");
+    const [row] = (found as Map<string, Map<string, unknown>[]>).get("results")!;
+    assert.deepEqual(row?.get("extra_attributes"), new Map([["n", String(n)]]));
+  }
 });
 
 test("a layout that would be too long is refused before it takes memory", () => {

@@ -4,6 +4,7 @@
  */
 import type { ByteRange } from "../../base/byte-range.ts";
 import { latin1 } from "../../base/bytes.ts";
+import { findMatches, type JsonDocument, wholeText } from "../../json/document.ts";
 import {
   childrenAt,
   firstChild,
@@ -12,9 +13,11 @@ import {
   stringAt,
   textAt,
   typeAt,
+  valueAt,
   valueEnd,
 } from "../../json/read.ts";
-import { select } from "../../json/select.ts";
+import { orReason } from "../../json/refuse.ts";
+import { WorkBudget } from "../../json/work-budget.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import { INDEXED_BYTES_MAX } from "../../limits.ts";
@@ -27,10 +30,10 @@ import { refuse } from "../../search/word-reader.ts";
 import { HASH } from "../../structures/record.ts";
 import { liveLength } from "../hash/field-expiry.ts";
 import { eachField, fieldLength, fieldTime, isHash, nameText, valueText } from "../hash/value.ts";
-import { documentOf, isJson } from "../json/value.ts";
+import { isJson, storedDocument } from "../json/value.ts";
 
 export const readContent: ContentReader = (db, memory, p, wantsJson, nowMs) => {
-  if (wantsJson) return isJson(db, p) ? new JsonContent(documentOf(db, p)) : null;
+  if (wantsJson) return isJson(db, p) ? new JsonContent(storedDocument(db, p)) : null;
   const exists = isHash(db, p) && (nowMs === 0 || liveLength(db, p) > 0);
   return exists ? new HashContent(db, memory, p, nowMs) : null;
 };
@@ -100,62 +103,73 @@ class HashContent implements Content {
   }
 }
 
+function scalarAt(doc: ByteRange, at: number): Raw {
+  const type = typeAt(doc, at);
+  if (type === "string") return stringAt(doc, at);
+  if (type === "integer" || type === "number") return numberAt(doc, at);
+  if (type === "boolean") return textAt(doc, at) === "true";
+  return type === "null" ? null : undefined;
+}
+
+function shownAt(doc: ByteRange, at: number, allowance: Allowance): string | number | null {
+  const whole = textOf(valueAt(doc, at), allowance);
+  const value = scalarAt(doc, at);
+  if (typeof value === "number" || typeof value === "boolean") return Number(value);
+  return typeof value === "string" || value === null ? value : whole;
+}
+
+/** Reads only the parts of a large document that a field's path touches. */
 class JsonContent implements Content {
-  private readonly document: ByteRange;
+  private readonly document: JsonDocument;
 
-  constructor({ end, source, start }: ByteRange) {
-    this.document = { source, start, end };
+  constructor(document: JsonDocument) {
+    this.document = document;
   }
 
-  values({ path }: Locator): readonly Raw[] {
-    const { document } = this;
-    const matches = select(path!, document);
-    if (typeof matches === "string") return [undefined];
+  private find({ path }: Locator): ReturnType<typeof findMatches> | string {
+    return orReason(() => findMatches(this.document, path!, new WorkBudget()));
+  }
+
+  values(locator: Locator): readonly Raw[] {
+    const found = this.find(locator);
+    if (typeof found === "string") return [undefined];
+    let most = 0;
+    for (const { doc, matches } of found) most += matches.length * (doc.end - doc.start);
     let bytes = 0;
-    if (matches.length * (document.end - document.start) > INDEXED_BYTES_MAX) {
-      for (const at of matches)
-        if ((bytes += valueEnd(document, at) - at) > INDEXED_BYTES_MAX) return [undefined];
+    const values: Raw[] = [];
+    for (const { doc, matches } of found) {
+      for (const at of matches) {
+        if (most > INDEXED_BYTES_MAX && (bytes += valueEnd(doc, at) - at) > INDEXED_BYTES_MAX)
+          return [undefined];
+        values.push(
+          typeAt(doc, at) === "array"
+            ? childrenAt(doc, at).map((child) => scalarAt(doc, child))
+            : scalarAt(doc, at),
+        );
+      }
     }
-    return matches.map((at) =>
-      typeAt(document, at) === "array"
-        ? childrenAt(document, at).map((child) => this.scalar(child))
-        : this.scalar(at),
-    );
+    return values;
   }
 
-  private scalar(at: number): Raw {
-    const { document } = this;
-    const type = typeAt(document, at);
-    if (type === "string") return stringAt(document, at);
-    if (type === "integer" || type === "number") return numberAt(document, at);
-    if (type === "boolean") return textAt(document, at) === "true";
-    return type === "null" ? null : undefined;
-  }
-
-  shown({ path }: Locator, asArray: boolean): Value | undefined {
-    const { document } = this;
-    const matches = select(path!, document);
-    if (typeof matches === "string") refuse(matches);
-    if (matches.length === 0) return undefined;
+  shown(locator: Locator, asArray: boolean): Value | undefined {
+    const found = this.find(locator);
+    if (typeof found === "string") refuse(found);
+    const head = found.find(({ matches }) => matches.length > 0);
+    if (head === undefined) return undefined;
     const allowance = new Allowance();
-    const text = (start: number): string =>
-      textOf({ source: document.source, start, end: valueEnd(document, start) }, allowance);
-    const [at] = matches as [number];
-    if (!asArray) return this.valueAt(at, text);
-    const first = typeAt(document, at) === "array" ? firstChild(document, at) : at;
+    const { doc } = head;
+    const at = head.matches[0]!;
+    if (!asArray) return shownAt(doc, at, allowance);
+    const first = typeAt(doc, at) === "array" ? firstChild(doc, at) : at;
     if (first === NONE) return undefined;
-    return new Matches(this.valueAt(first, text), `[${matches.map(text).join(",")}]`);
-  }
-
-  private valueAt(at: number, text: (at: number) => string): string | number | null {
-    const whole = text(at);
-    const value = this.scalar(at);
-    if (typeof value === "number" || typeof value === "boolean") return Number(value);
-    return typeof value === "string" || value === null ? value : whole;
+    const texts = found.flatMap((part) =>
+      part.matches.map((match) => textOf(valueAt(part.doc, match), allowance)),
+    );
+    return new Matches(shownAt(doc, first, allowance), `[${texts.join(",")}]`);
   }
 
   showAll(into: Row, asArray: boolean): void {
-    const text = textOf(this.document, new Allowance());
+    const text = textOf(wholeText(this.document), new Allowance());
     into.set("$", asArray ? `[${text}]` : text);
   }
 }
