@@ -27,6 +27,8 @@ const PARAMETERS = [
   ...Object.keys(REAL),
 ];
 
+type Edit = (text: string) => string;
+
 type File = {
   /** JSON, or a function expression. */
   readonly source: string;
@@ -50,15 +52,18 @@ export function findPackage(name: string, folders: readonly string[]): string | 
   return null;
 }
 
-/** Runs a new copy in the sandbox's realm, so that what it makes is of the test's own classes. */
-export function loadPrivately<Exports>(main: string, sandbox: Sandbox): Exports {
+/**
+ * Runs a new copy in the sandbox's realm, so that what it makes is of the test's own classes.
+ * `edit` gets the text of each script when it is first read.
+ */
+export function loadPrivately<Exports>(main: string, sandbox: Sandbox, edit: Edit): Exports {
   const modules = new Map<string, { exports: unknown }>();
   const evaluate = evaluatorOf(sandbox);
   const load = (path: string): unknown => {
     if (isBuiltin(path)) return process.getBuiltinModule(path);
     const known = modules.get(path);
     if (known !== undefined) return known.exports;
-    const file = fileOf(path);
+    const file = fileOf(path, edit);
     const module = {
       exports: file.script ? new sandbox.Object() : sandbox.JSON.parse(file.source),
     };
@@ -80,12 +85,12 @@ export function replaceModule(path: string, exports: unknown): void {
   createRequire(path).cache[path] = module;
 }
 
-function fileOf(path: string): File {
+function fileOf(path: string, edit: Edit): File {
   let file = files.get(path);
   if (file !== undefined) return file;
   const text = readFileSync(path, "utf8");
   const isJson = path.endsWith(".json");
-  const source = isJson ? text : `(function (${PARAMETERS}) {${text}\n})`;
+  const source = isJson ? text : `(function (${PARAMETERS}) {${edit(text)}\n})`;
   const script = isJson ? null : new Script(source, { filename: path });
   file = { source, script, resolved: new Map() };
   files.set(path, file);

@@ -75,13 +75,27 @@ export class DropIn {
     if (this.file?.sandbox === sandbox) return this.file.ioredis;
     this.file?.addresses.abandon();
     restoreNodeGlobals(sandbox);
-    const ioredis = loadPrivately<Ioredis>(this.main, sandbox);
+    const ioredis = loadPrivately<Ioredis>(this.main, sandbox, withCommandsInherited);
     const addresses = new Addresses(this.engine, sandbox);
     redirectClients(ioredis.prototype, addresses);
     redirectClusters(ioredis.Cluster.prototype, addresses);
     this.file = { sandbox, addresses, ioredis };
     return ioredis;
   }
+}
+
+/**
+ * ioredis adds some 600 methods to a prototype one by one, and V8 rebuilds it each time. That is
+ * much of the cost of a small test file. Here they go to a plain object, which the prototype then
+ * inherits from. A version that is written otherwise stays as it is.
+ */
+function withCommandsInherited(text: string): string {
+  const [declaration, target] = ["\nclass Commander {", "Commander.prototype[commandName"];
+  if (!text.includes(declaration) || !text.includes(target)) return text;
+  const edited = text
+    .replace(declaration, "\nconst commandMethods = {}; class Commander {")
+    .replaceAll(target, "commandMethods[commandName");
+  return `${edited}\nObject.setPrototypeOf(Commander.prototype, commandMethods);`;
 }
 
 /** The servers of one test file, each started when its address is first used. */
