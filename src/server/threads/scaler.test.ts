@@ -166,3 +166,13 @@ test("threads that could not start are not asked for once the load has gone", ()
   };
   assert.deepEqual([wanted(1, 10), wanted(0, 60)], [2, 1]);
 });
+
+test("a spare thread ends although it is busy for a moment now and then", () => {
+  const scaler = new Scaler(4);
+  const wanted = Array.from({ length: 310 }, (_, n) => {
+    const thread = { load: n % 50 === 0 ? 1 : 0, isStuck: false, clients: 0 };
+    const sample = { cpu: 0, rate: 0, loadingBytes: 0, readsLog: false };
+    return scaler.step({ ...sample, threads: [thread, thread] }).wanted;
+  });
+  assert.deepEqual([wanted[290], wanted[309]], [2, 1]);
+});

@@ -108,7 +108,11 @@ export class Scaler implements ScalingPolicy {
       this.setActive(threads.length);
     }
     const isFull = this.isSaturated(1);
-    const wanted = Math.max(this.active, this.helpers(sample), this.inUse(threads, isFull));
+    const wanted = Math.max(
+      this.active,
+      this.helpers(sample),
+      this.inUse(threads, this.isSaturated(WINDOW)),
+    );
     return {
       wanted: Math.min(wanted, this.most),
       // A client that cannot move later must find the spare threads now.
@@ -244,8 +248,11 @@ export class Scaler implements ScalingPolicy {
   private inUse(threads: readonly ThreadSample[], isFull: boolean): number {
     const { now, usedAt } = this;
     usedAt.length = Math.min(usedAt.length, threads.length);
-    for (const [thread, { clients, load }] of threads.entries())
-      if (thread === usedAt.length || clients > 0 || load > IDLE || isFull) usedAt[thread] = now;
+    for (const [thread, { clients }] of threads.entries()) {
+      // A single sample may show a collection of garbage, or a wait for a core.
+      const hasLoad = this.heldFor(WINDOW, (sample) => (sample.threads[thread]?.load ?? 0) > IDLE);
+      if (thread === usedAt.length || clients > 0 || hasLoad || isFull) usedAt[thread] = now;
+    }
     return usedAt.findLastIndex((at) => now - at < END_AFTER) + 1;
   }
 
