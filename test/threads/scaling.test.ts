@@ -1,7 +1,7 @@
 /** `threads auto` on a machine of 16 processors: threads come with the work, and go after it. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { appendFileSync, cpSync, readdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import path from "node:path";
 import { test } from "node:test";
@@ -214,8 +214,20 @@ test("a server that has dozed expires keys, and gets a sibling in time", needsOu
   const server = await start({ "notify-keyspace-events": "Ex" });
   const [listener, client] = [await server.connect(), await server.connect()];
   await listener.call("SUBSCRIBE", "__keyevent@0__:expired");
-  await client.call("SET", "k", "v", "PX", 5000);
+  const wakeUps = (): string =>
+    readdirSync(`/proc/${server.pid}/task`)
+      .filter((task) => Number(task) !== server.pid)
+      .map((task) => readFileSync(`/proc/${server.pid}/task/${task}/status`, "latin1"))
+      .map((status) => /^voluntary_ctxt_switches:.*/m.exec(status)![0])
+      .join();
+  const dozed = (): Promise<void> => {
+    let before = "";
+    return until("a doze", async () => before === (before = wakeUps()), 500);
+  };
+  await dozed();
+  await client.call("SET", "k", "v", "PX", 100);
   assert.match(show((await listener.next()).reply), /"k"/);
+  await dozed();
   const kill = await occupy(client);
   await until("a late script", async () => /Slow script/.test(server.output()));
   const other = await server.connect();

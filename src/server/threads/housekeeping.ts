@@ -5,6 +5,7 @@
  */
 import { expireSlice, isExpiryDue } from "../../keyspace/expiry.ts";
 import { freeGarbageSlice, hasGarbage } from "../../keyspace/flush.ts";
+import { NONE_EXPIRE } from "../../keyspace/roots.ts";
 import {
   H_SPANS_PEAK,
   H_TRACKED_ITEMS,
@@ -110,12 +111,15 @@ export class Housekeeping {
     return isBehind;
   }
 
-  /** No key of this thread's shards expires within `ms`, and nothing waits to be freed. */
-  isFreeFor(ms: number): boolean {
+  /** Nothing in this thread's shards has an expiry, and nothing waits to be freed. */
+  get isFree(): boolean {
     const { shards, store } = this.context;
-    const endMs = store.clock.unixMs + ms;
-    for (let shard = this.shareFirst; shard < shards; shard += this.shareStep)
-      if (isExpiryDue(store, shard) || store.expiryDue(shard) <= endMs) return false;
+    for (const { tables } of store.databases) {
+      if (!tables.attach()) continue;
+      for (let shard = this.shareFirst; shard < shards; shard += this.shareStep)
+        if (tables.shardExpires(shard) > 0 || tables.elementExpiry(shard) !== NONE_EXPIRE)
+          return false;
+    }
     return !hasGarbage(store);
   }
 

@@ -23,7 +23,7 @@ function paced(tickMs = 100) {
     },
     activeMs: () => state.activeMs,
     commands: () => state.commands,
-    isFreeFor: () => state.isFree,
+    mayDoze: () => state.isFree,
     dozing: () => {},
     wake: () => state.woken++,
   });

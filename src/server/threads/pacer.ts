@@ -23,8 +23,8 @@ export type PacerHost = {
   activeMs(): number;
   /** Commands that all threads have run. */
   commands(): number;
-  /** No timed work is due within so many milliseconds. */
-  isFreeFor(ms: number): boolean;
+  /** No work needs frequent ticks. */
+  mayDoze(): boolean;
   dozing(isOn: boolean): void;
   wake(thread: number): void;
 };
@@ -88,8 +88,7 @@ export class Pacer {
   private isIdle(nowMs: number): boolean {
     const { host } = this;
     const commands = host.commands();
-    if (commands === this.commands)
-      return nowMs - this.usedAtMs >= DOZE_AFTER_MS && host.isFreeFor(DOZE_MS);
+    if (commands === this.commands) return nowMs - this.usedAtMs >= DOZE_AFTER_MS && host.mayDoze();
     this.commands = commands;
     this.usedAtMs = nowMs;
     // The commands may have left work in the shards of other threads.

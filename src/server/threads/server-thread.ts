@@ -417,13 +417,13 @@ export class ServerThread {
     return true;
   }
 
-  /** No tick is needed within `ms`, unless a command runs. Ticks drive replication all the time. */
-  isFreeFor(ms: number): boolean {
+  /** A tick a second will do until a command runs. Ticks drive replication all the time. */
+  get mayDoze(): boolean {
     const { cluster, gate, groups, replication } = this.context;
     const isAlone = cluster === null && groups === null && replication.primary === null;
     if (!isAlone || replication.replicas.length > 0 || gate.reasons !== 0) return false;
     if (this.hasUnfinished || this.housekeeper.isBehind || this.registry.hasWaiting) return false;
-    return this.registry.held.awaitedPlace === null && this.house.isFreeFor(ms);
+    return this.registry.held.awaitedPlace === null && this.house.isFree;
   }
 
   private get hasUnfinished(): boolean {

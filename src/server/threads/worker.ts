@@ -259,7 +259,7 @@ class WorkerThread implements ThreadHost {
       turn: () => housekeeper.turn(),
       activeMs: () => this.loopUse().activeMs,
       commands: () => context.stats.sum("commands_processed"),
-      isFreeFor: (ms) => server.isFreeFor(ms),
+      mayDoze: () => server.mayDoze,
       dozing: (isOn) => {
         registry.onTurn(isOn ? () => pacer.rouse() : null);
         if (!isOn) this.post({ kind: "roused" });
