@@ -43,10 +43,10 @@ const WORKLOADS: Readonly<Record<string, string>> = {
   "JSON.GET, a filter": "JSON.GET k# $.items[?(@.price>24)].sku",
   "JSON.SET, a member": "JSON.SET k# $.customer.verified false",
   "JSON.NUMINCRBY, the last member": "JSON.NUMINCRBY k# $.views 1",
-  "1 MB: JSON.SET, in an element": "JSON.SET history $.items[5000].role false",
-  "1 MB: JSON.NUMINCRBY, in a wide object": "JSON.NUMINCRBY history $.users.u5000 1",
-  "1 MB: JSON.GET, the last element": "JSON.GET history $.items[-1]",
-  "1 MB: JSON.ARRAPPEND": "JSON.ARRAPPEND history $.items 1",
+  "JSON.SET, in an element, 1 MB": "JSON.SET history $.items[5000].role false",
+  "JSON.NUMINCRBY, in a wide object, 1 MB": "JSON.NUMINCRBY history $.users.u5000 1",
+  "JSON.GET, the last element, 1 MB": "JSON.GET history $.items[-1]",
+  "JSON.ARRAPPEND, 1 MB": "JSON.ARRAPPEND history $.items 1",
 };
 
 export const json: Row = {

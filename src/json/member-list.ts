@@ -42,7 +42,9 @@ export function membersOf(value: ByteRange | undefined, budget: WorkBudget): Mem
 }
 
 export function objectText({ members }: MemberList<ByteRange>): ByteRange {
-  const output = new TextBuffer(16 * members.length);
+  let bytes = 2;
+  for (const { name, value } of members) bytes += name.length + 2 + value.end - value.start;
+  const output = new TextBuffer(bytes);
   output.add("{");
   for (const { name, value } of members) {
     output.add(`${output.end > 1 ? "," : ""}${name}:`);
