@@ -1,8 +1,9 @@
 import type { ByteRange } from "../base/byte-range.ts";
 import { OPEN_OBJECT } from "./characters.ts";
 import { membersOf, objectText } from "./member-list.ts";
-import { firstChild, NONE, nextChild, valueAt } from "./read.ts";
+import { childrenAt, firstChild, NONE, nextChild, valueAt } from "./read.ts";
 import { orReason } from "./refuse.ts";
+import { type Splice, withSplices } from "./splices.ts";
 import { TextBuffer } from "./text-buffer.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
@@ -32,6 +33,23 @@ export function removeMatches(
     return null;
   };
   const visitObject = (object: ByteRange): ByteRange => {
+    const children = childrenAt(doc, object.start);
+    let match = next;
+    for (const at of children) {
+      while (match < offsets.length && offsets[match]! < at) match++;
+      if (offsets[match] === at) return removeMembers(object);
+    }
+    budget.spend(object.end - object.start);
+    const splices: Splice[] = [];
+    for (const [i, at] of children.entries()) {
+      while (next < offsets.length && offsets[next]! < at) next++;
+      if ((offsets[next] ?? object.end) >= (children[i + 1] ?? object.end)) continue;
+      const child = valueAt(doc, at);
+      splices.push({ from: at, to: child.end, parts: [visit(child)!] });
+    }
+    return withSplices(object, splices, object.start);
+  };
+  const removeMembers = (object: ByteRange): ByteRange => {
     const list = membersOf(object, budget);
     const removed: string[] = [];
     for (const member of list.members) {
