@@ -264,7 +264,9 @@ export class LockedCalls {
       return DONE;
     }
     setScope(this.context, session, db);
-    if (command.spec.shortcut !== undefined && this.takeShortcut(command, db, reply)) return DONE;
+    // A command that has begun must end by itself, or its progress would stay with the session.
+    const mayShortcut = command.spec.shortcut !== undefined && session.progress === null;
+    if (mayShortcut && this.takeShortcut(command, db, reply)) return DONE;
     if (lockSet === LOCKS_EACH) {
       const failed = this.each.run(session, command, db, args, reply);
       if (failed === NOT_QUIET) return PARKED;
