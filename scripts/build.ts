@@ -169,7 +169,7 @@ const FOR_BROWSERS = {
 } as const;
 
 /** Large bundles go without layout and comments. Names stay, since bug reports show them. */
-const COMPACT = { lineLimit: 200, minifyWhitespace: true } as const;
+const COMPACT = { lineLimit: 200, minifySyntax: true, minifyWhitespace: true } as const;
 const READABLE_BYTES_MAX = 400_000;
 
 /** The dead code from which Node's `import` learns the names of a CommonJS module. */
