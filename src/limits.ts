@@ -285,3 +285,7 @@ export const SEARCH_DEPTH_MAX = 256;
 export const SEARCH_ROWS_MAX = 1_000_000;
 /** What the rows of one query may take of the JavaScript heap. */
 export const SEARCH_RESULT_BYTES_MAX: number = 256 << 20;
+
+/** Bytes of a filter, a sketch or a Top-K. */
+export const FLAT_VALUE_BYTES_MAX: number = 512 * 1024 * 1024;
+export const TDIGEST_COMPRESSION_MAX = 100_000;

@@ -1,8 +1,11 @@
 /** All commands of the server, in one list: what has a handler, and nothing else. */
 
 import { BITMAP_COMMANDS } from "./bitmap/all.ts";
+import { BLOOM_COMMANDS } from "./bloom/all.ts";
 import { CLUSTER_COMMANDS } from "./cluster/all.ts";
 import { CONNECTION_COMMANDS } from "./connection/all.ts";
+import { COUNT_MIN_COMMANDS } from "./count-min/all.ts";
+import { CUCKOO_COMMANDS } from "./cuckoo/all.ts";
 import { GENERIC_COMMANDS } from "./generic/all.ts";
 import { GEO_COMMANDS } from "./geo/all.ts";
 import { HASH_COMMANDS } from "./hash/all.ts";
@@ -20,7 +23,9 @@ import { SORTED_SET_COMMANDS } from "./sorted-set/all.ts";
 import type { GroupedCommand } from "./spec.ts";
 import { STREAM_COMMANDS } from "./stream/all.ts";
 import { STRING_COMMANDS } from "./string/all.ts";
+import { T_DIGEST_COMMANDS } from "./t-digest/all.ts";
 import { CommandTable } from "./table.ts";
+import { TOP_K_COMMANDS } from "./top-k/all.ts";
 import { TRANSACTIONS_COMMANDS } from "./transactions/all.ts";
 
 export const COMMANDS: readonly GroupedCommand[] = [
@@ -43,6 +48,11 @@ export const COMMANDS: readonly GroupedCommand[] = [
   ...CLUSTER_COMMANDS,
   ...QUORUM_COMMANDS,
   ...SEARCH_COMMANDS,
+  ...BLOOM_COMMANDS,
+  ...CUCKOO_COMMANDS,
+  ...COUNT_MIN_COMMANDS,
+  ...TOP_K_COMMANDS,
+  ...T_DIGEST_COMMANDS,
 ];
 
 export function serverCommands(renames: Renames = []): CommandTable {

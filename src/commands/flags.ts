@@ -5,6 +5,7 @@
  * which COMMAND INFO lists the names. Flags after `FLAGS_SHOWN` are not listed by COMMAND INFO.
  * The bits that have a name here are those that are asked for.
  */
+import { MODULE_GROUPS, type ModuleGroup } from "./modules.ts";
 
 export const FLAG_WRITE: number = 1 << 0;
 export const FLAG_READONLY: number = 1 << 1;
@@ -103,8 +104,7 @@ export type Group =
   | "bitmap"
   | "hyperloglog"
   | "geo"
-  | "json"
-  | "search"
+  | ModuleGroup
   | "generic"
   | "pubsub"
   | "transactions"
@@ -135,8 +135,7 @@ export type Category =
   | "connection"
   | "transaction"
   | "scripting"
-  | "json"
-  | "search";
+  | (typeof MODULE_GROUPS)[ModuleGroup]["category"];
 
 /** Index in this table = bit number. */
 export const CATEGORY_NAMES: readonly Category[] = [
@@ -161,8 +160,7 @@ export const CATEGORY_NAMES: readonly Category[] = [
   "connection",
   "transaction",
   "scripting",
-  "json",
-  "search",
+  ...Object.values(MODULE_GROUPS).map(({ category }) => category),
 ];
 
 /** Groups that are not listed here put a command into no category. */
@@ -176,12 +174,11 @@ const CATEGORY_OF_GROUP: Partial<Record<Group, Category>> = {
   bitmap: "bitmap",
   hyperloglog: "hyperloglog",
   geo: "geo",
-  json: "json",
-  search: "search",
   generic: "keyspace",
   transactions: "transaction",
   scripting: "scripting",
   connection: "connection",
+  ...Object.fromEntries(Object.entries(MODULE_GROUPS).map(([name, of]) => [name, of.category])),
 };
 
 /** Hints for clients and proxies, as COMMAND INFO shows them. */

@@ -2,11 +2,22 @@
  * The modules of Redis whose commands are built in. Clients look for their names before they use
  * them. Their commands have the flag "module".
  */
-import type { Group } from "./flags.ts";
 
-export type Module = { readonly name: string; readonly version: number; readonly group: Group };
-
-export const MODULES: readonly Module[] = [
-  { name: "ReJSON", version: 80800, group: "json" },
-  { name: "search", version: 80000, group: "search" },
+export const MODULES: readonly { readonly name: string; readonly version: number }[] = [
+  { name: "ReJSON", version: 80800 },
+  { name: "search", version: 80000 },
+  { name: "bf", version: 80800 },
 ];
+
+/** Their groups of commands, each with its ACL category. */
+export const MODULE_GROUPS = {
+  json: { module: "ReJSON", category: "json" },
+  search: { module: "search", category: "search" },
+  bf: { module: "bf", category: "bloom" },
+  cf: { module: "bf", category: "cuckoo" },
+  cms: { module: "bf", category: "cms" },
+  topk: { module: "bf", category: "topk" },
+  tdigest: { module: "bf", category: "tdigest" },
+} as const;
+
+export type ModuleGroup = keyof typeof MODULE_GROUPS;

@@ -27,6 +27,10 @@ export type CommandMeta = CommandDescription & {
   keys?: readonly KeySpec[];
   /** Only where the key specs depend on the other arguments ("variable_flags", "unknown"). */
   findKeys?: KeyFinder;
+  /** A write that treats each key by itself, so it can be split; or one that changes all keys. */
+  writes?: "each key" | "all keys";
+  /** It may need far more memory than its size suggests, or carry a type that a copy lacks. */
+  mayFailOnCopy?: true;
   /** Arguments that are secrets: the slow log and MONITOR show "(redacted)" in their places. */
   hidden?(args: Args): readonly number[];
   /**

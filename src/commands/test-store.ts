@@ -39,6 +39,7 @@ const NO_SESSION = {
   user: { isFree: true },
   server: {
     cluster: null,
+    config: { maxmemory: 0 },
     slotUsec: new Float64Array(SLOTS),
     services: { persistence: { flushed() {} } },
   },
@@ -48,6 +49,7 @@ export type TestClock = Clock & { unixMs: number };
 
 export type TestStoreOptions = {
   commands: readonly GroupedCommand[];
+  types?: typeof VALUE_TYPES;
   shards?: number;
   databases?: number;
   chunkBytes?: number;
@@ -94,7 +96,7 @@ export class TestStore {
       unixUsec: () => this.clock.unixMs * 1000,
     };
     this.store = new Store({
-      types: VALUE_TYPES,
+      types: options.types ?? VALUE_TYPES,
       heap: this.heap,
       thread,
       databases: options.databases ?? 2,

@@ -1,5 +1,8 @@
 /** The types of values, one line each; see `ValueType`. */
 import type { ValueType } from "../keyspace/database.ts";
+import { BLOOM_TYPE } from "./bloom/type.ts";
+import { COUNT_MIN_TYPE } from "./count-min/type.ts";
+import { CUCKOO_TYPE } from "./cuckoo/type.ts";
 import { HASH_TYPE } from "./hash/type.ts";
 import { JSON_TYPE } from "./json/type.ts";
 import { LIST_TYPE } from "./list/type.ts";
@@ -7,6 +10,8 @@ import { SET_TYPE } from "./set/type.ts";
 import { SORTED_SET_TYPE } from "./sorted-set/type.ts";
 import { STREAM_TYPE } from "./stream/type.ts";
 import { STRING_TYPE } from "./string/type.ts";
+import { T_DIGEST_TYPE } from "./t-digest/type.ts";
+import { TOP_K_TYPE } from "./top-k/type.ts";
 
 export const VALUE_TYPES: readonly ValueType[] = [
   STRING_TYPE, //
@@ -16,4 +21,9 @@ export const VALUE_TYPES: readonly ValueType[] = [
   SORTED_SET_TYPE,
   STREAM_TYPE,
   JSON_TYPE,
+  BLOOM_TYPE,
+  CUCKOO_TYPE,
+  COUNT_MIN_TYPE,
+  TOP_K_TYPE,
+  T_DIGEST_TYPE,
 ];

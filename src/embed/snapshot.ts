@@ -1,6 +1,8 @@
 /** The data of a store as the bytes of an RDB file: `store.snapshot()` and `open({ data })`. */
+
 import { StoreError } from "../api/errors.ts";
 import { latin1Bytes } from "../base/bytes.ts";
+import { VALUE_TYPES } from "../commands/value-types.ts";
 import { beginRdb, newRdbWriter } from "../journal/snapshot/rdb-file.ts";
 import { saveAll } from "../journal/snapshot/rdb-saver.ts";
 import { RdbFileReader, writeFileEnd } from "../rdb/file.ts";
@@ -62,6 +64,7 @@ type Send = (name: string, ...words: (Uint8Array | string | number | bigint)[]) 
 /** Returns what is wrong with the file, or null. */
 function eachCommand(data: Uint8Array, databases: number, send: Send): string | null {
   const file = new RdbFileReader();
+  file.modules = VALUE_TYPES;
   const { head, reader } = file;
   let selected = 0;
   file.open(data, new DataView(data.buffer, data.byteOffset, data.length), 0, data.length);

@@ -6,6 +6,7 @@
 import { StoreContext, type StoreOptions } from "./context.ts";
 import { Database, type ValueType } from "./database.ts";
 import { KeptValues } from "./kept-values.ts";
+import { MODULE_TYPES_FIRST } from "./module-value.ts";
 
 export class Store extends StoreContext {
   declare kept: KeptValues;
@@ -14,7 +15,8 @@ export class Store extends StoreContext {
   constructor(options: StoreOptions & { types: readonly ValueType[] }) {
     super(options);
     const { databases } = this;
-    const types: ValueType[] = [];
+    const types = Array.from<ValueType>({ length: MODULE_TYPES_FIRST });
+    types.push(...options.types.filter(({ versions }) => versions !== undefined));
     for (const type of options.types) for (const kind of type.kinds) types[kind] = type;
     for (let i = 0; i < options.databases; i++)
       databases.push(new Database(this, i, databases, types));

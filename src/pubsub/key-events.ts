@@ -24,9 +24,6 @@ const EVENTS: Readonly<Record<string, string>> = {
   t:
     "xadd xtrim xdel xsetid xgroup-create xgroup-createconsumer xgroup-delconsumer " +
     "xgroup-destroy xgroup-setid",
-  d:
-    "json.set json.mset json.merge json.del json.clear json.toggle json.numincrby json.nummultby " +
-    "json.numpowby json.strappend json.arrappend json.arrinsert json.arrpop json.arrtrim",
   x: "expired",
   e: "evicted",
   m: "keymiss",
@@ -40,6 +37,12 @@ const CLASS_OF: ReadonlyMap<string, string> = new Map(
     events.split(" ").map((event) => [event, name] as const),
   ),
 );
+
+/** The events of modules have their prefix, as in "json.set". */
+function classOf(event: string): string {
+  return CLASS_OF.get(event) ?? (event.includes(".") ? "d" : "");
+}
+
 /** What "A" stands for. */
 const ALL = "g$lshzxetd";
 const NEWLINE = 10;
@@ -96,7 +99,7 @@ export class KeyEvents implements ChangeListener {
     end: number,
   ): void {
     const { channels, classes } = this;
-    if (!classes.has(CLASS_OF.get(event) ?? "") || !channels.hasListeners) return;
+    if (!classes.has(classOf(event)) || !channels.hasListeners) return;
     const key = source.slice(start, end);
     const slot = keySlot(source, start, end);
     const name = latin1Bytes(event);

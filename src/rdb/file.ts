@@ -16,10 +16,9 @@ import { int64, int64ToNumber } from "../base/int64.ts";
 import { RDB_VERSION_READ_MAX } from "../limits.ts";
 import { type Crc64, crc64, undoCrc64, writeCrc64 } from "./crc64.ts";
 import {
-  JSON_TYPE_NAME,
+  type KnownModule,
   type ModuleField,
   RDB_MODULE_VALUE,
-  readJsonFormat,
   readModuleFields,
   readModuleId,
   SEARCH_TYPE_NAME,
@@ -173,6 +172,8 @@ export class RdbFileReader {
   name = "";
   value = "";
   library: Uint8Array = new Uint8Array(0);
+  /** Values of other module types are refused. Null lets all pass. */
+  modules: readonly KnownModule[] | null = null;
   searchRecord: SearchRecord = { version: 0, fields: [] };
   /** The key that was found last is at the start of this buffer, which the next one uses too. */
   keyBuffer: Uint8Array = new Uint8Array(KEY_BYTES);
@@ -294,15 +295,14 @@ export class RdbFileReader {
   private moduleKey(code: number): RdbItem | null {
     const { reader } = this;
     const { at } = reader;
-    const isJson = readJsonFormat(reader) !== null && code === RDB_MODULE_VALUE;
+    const { name, version } = readModuleId(reader);
     if (reader.problem !== "none") return this.found(null);
     reader.rewind(at);
-    if (isJson) return this.found("key");
-    this.name = readModuleId(reader).name;
-    const what = this.name === JSON_TYPE_NAME ? "its version" : "that module";
-    return this.fail(
-      `it has a value of the module type ${this.name}, and ${what} is not supported`,
-    );
+    const versions = this.modules?.find((known) => known.name === name)?.versions;
+    const isReadable = this.modules === null || versions?.includes(version);
+    if (isReadable && code === RDB_MODULE_VALUE) return this.found("key");
+    const what = versions === undefined ? "that module" : "its version";
+    return this.fail(`it has a value of the module type ${name}, and ${what} is not supported`);
   }
 
   private moduleRecord(): RdbItem | null {

@@ -52,9 +52,9 @@ export const SET = 13;
 export const ZSET_PACK = 14;
 export const ZSET = 15;
 export const STREAM = 16;
-export const JSON_TEXT = 17;
-export const JSON_BIG = 18;
-export const JSON_PIECES = 19;
+/** Values of all module types, in the record or in a block; see keyspace/module-value. */
+export const MODULE_SMALL = 17;
+export const MODULE_BIG = 18;
 /** Kinds from here on are elements: records inside large values, see element.ts. */
 export const ELEMENT_FIRST = 24;
 /** A member of a set: a name without a value. */
@@ -82,10 +82,14 @@ export function isLarge(kind: number): boolean {
 }
 
 /** Kinds whose value area is the pointer to a block of bytes; see keyspace/big-string. */
-const BIG: number = (1 << STRING_BIG) | (1 << JSON_BIG);
+const BIG: number = (1 << STRING_BIG) | (1 << MODULE_BIG);
 
 export function isBig(kind: number): boolean {
   return (BIG & (1 << (kind & TYPE_MASK))) !== 0;
+}
+
+export function isOfModule(kind: number): boolean {
+  return kind === MODULE_SMALL || kind === MODULE_BIG;
 }
 
 /** True if the value area is a pointer. */

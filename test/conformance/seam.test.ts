@@ -18,6 +18,7 @@ import { GEO_CASES } from "./changes/geo.ts";
 import { HASH_CASES } from "./changes/hash.ts";
 import { JSON_CASES } from "./changes/json.ts";
 import { LIST_CASES } from "./changes/list.ts";
+import { PROBABILISTIC_CASES } from "./changes/probabilistic.ts";
 import { SET_CASES } from "./changes/set.ts";
 import { SORT_CASES } from "./changes/sort.ts";
 import { SORTED_SET_CASES } from "./changes/sorted-set.ts";
@@ -49,6 +50,7 @@ const CASES: Cases = {
   ...BITMAP_CASES,
   ...GEO_CASES,
   ...JSON_CASES,
+  ...PROBABILISTIC_CASES,
   ...LIST_CASES,
   ...SET_CASES,
   ...SORT_CASES,

@@ -70,6 +70,7 @@ const hashOf = (count: number): Call => [
   "x",
   ...many(count - 1, (n) => [`f${n}`, n]),
 ];
+const ITEMS = [..."abcdef"];
 const EMPTY_DOCUMENT = '{"tag":"x","text":""}';
 
 function streamOf(count: number, part = "v"): Call[] {
@@ -167,6 +168,58 @@ export const TYPES: Readonly<Record<string, Type>> = {
         ["JSON.SET", "$", JSON.stringify({ tag: "x", text: part.slice(EMPTY_DOCUMENT.length) })],
       ]),
     ],
+  },
+  "MBbloom--": {
+    reads: [
+      ["BF.SCANDUMP", 0],
+      ["BF.MEXISTS", ...ITEMS, "none"],
+    ],
+    values: [
+      ...counted("items of room", [2, 60_000], (count) => [
+        ["BF.RESERVE", 0.01, count],
+        ["BF.MADD", ...ITEMS],
+      ]),
+      value(
+        "grown past 64 KiB",
+        ["BF.RESERVE", 0.01, 2, "EXPANSION", 30_000],
+        ["BF.MADD", ...ITEMS],
+      ),
+    ],
+  },
+  MBbloomCF: {
+    reads: [
+      ["CF.SCANDUMP", 0],
+      ["CF.SCANDUMP", 1],
+    ],
+    values: counted("slots", [4, 65_536], (count) => [
+      ["CF.RESERVE", count],
+      ["CF.INSERT", "ITEMS", ...ITEMS],
+    ]),
+  },
+  "CMSk-TYPE": {
+    reads: [["CMS.INFO"], ["CMS.QUERY", ...ITEMS]],
+    // The last that fits into a record, and the first that does not.
+    values: counted("counters", [16_379, 16_380], (count) => [
+      ["CMS.INITBYDIM", count, 1],
+      ["CMS.INCRBY", "a", 3, "b", 1],
+    ]),
+  },
+  "TopK-TYPE": {
+    reads: [
+      ["TOPK.LIST", "WITHCOUNT"],
+      ["TOPK.COUNT", ...ITEMS],
+    ],
+    values: counted("bytes in a name", [0, BIG_STRING_BYTES], (count) => [
+      ["TOPK.RESERVE", 9],
+      ["TOPK.ADD", text(count), ...ITEMS],
+    ]),
+  },
+  "TDIS-TYPE": {
+    reads: [["TDIGEST.INFO"], ["TDIGEST.QUANTILE", 0, 0.1, 0.5, 1]],
+    values: counted("as compression", [1, 700], (count) => [
+      ["TDIGEST.CREATE", "COMPRESSION", count],
+      ["TDIGEST.ADD", ...many(50, (n) => [n ** 2])],
+    ]),
   },
 };
 

@@ -21,6 +21,7 @@ function findKeyOfBitfield(args: Args, base: number, out: KeyList): void {
 
 export const BITFIELD: CommandSpec = {
   name: "BITFIELD",
+  mayFailOnCopy: true,
   since: "3.2.0",
   complexity: "O(1) for each operation.",
   summary: "Reads, writes and increments integers of any width within a string.",

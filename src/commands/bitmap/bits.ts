@@ -199,6 +199,7 @@ export const GETBIT: CommandSpec = {
 
 export const SETBIT: CommandSpec = {
   name: "SETBIT",
+  mayFailOnCopy: true,
   since: "2.2.0",
   complexity: "O(1)",
   summary: "Writes one bit of a string, which grows as needed.",

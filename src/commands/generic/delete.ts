@@ -21,6 +21,7 @@ function deleteKeys(db: Database, args: Args, reply: Reply): void {
 
 export const DEL: CommandSpec = {
   name: "DEL",
+  writes: "each key",
   since: "1.0.0",
   complexity: "O(N) for N keys, plus the size of any collections among them.",
   summary: "Removes keys and counts those that existed.",
@@ -33,6 +34,7 @@ export const DEL: CommandSpec = {
 
 export const UNLINK: CommandSpec = {
   name: "UNLINK",
+  writes: "each key",
   since: "4.0.0",
   complexity: "O(1) for each key; large values are freed in steps afterwards.",
   summary: "Removes keys at once and frees large values later.",

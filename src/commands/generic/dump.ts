@@ -160,7 +160,7 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   // Redis: a value that runs into the footer is taken.
   reader.open(source, args.viewOf(PAYLOAD), start, end);
   const rdbType = typeInVersion(reader.byte(), payloadVersion(source, end));
-  const type = db.typeOfRdb(rdbType);
+  const type = db.typeOfRdb(rdbType, reader);
   const shard = db.store.shardOf(args.slot[1]!);
   loaded.begin();
   const outcome = type === null ? LOAD_BAD : type.load!(db, shard, rdbType, reader, loaded);
@@ -210,6 +210,7 @@ function restore(db: Database, args: Args, reply: Reply): void {
 
 export const RESTORE: CommandSpec = {
   name: "RESTORE",
+  mayFailOnCopy: true,
   since: "2.6.0",
   complexity:
     "O(1) to add the key, plus time in proportion to the payload; a sorted set of N members " +

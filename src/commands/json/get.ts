@@ -9,7 +9,7 @@ import { JSON_PATH_BYTES_MAX, JSON_REPLY_BYTES_MAX } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { JSON_BIG } from "../../structures/record.ts";
+import { MODULE_BIG } from "../../structures/record.ts";
 import { key, multiple, opt, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
 import { type Failure, jsonCommand, NOT_JSON, pathOf } from "./operands.ts";
@@ -30,7 +30,7 @@ function replyText(reply: Reply, text: ByteRange | string): Failure {
 function replyPath(db: Database, p: number, path: Path, reply: Reply): Failure {
   if (path.steps.length > 0) return replyText(reply, printMatches(storedDocument(db, p), [path]));
   const doc = documentOf(db, p);
-  if (db.kindOf(p) !== JSON_BIG)
+  if (db.kindOf(p) !== MODULE_BIG)
     return replyText(reply, path.isLegacy ? doc : printMatches(doc, [path]));
   const { heap } = db.store;
   const block = db.blockOf(p);

@@ -99,6 +99,7 @@ function planWrites(
 
 export const JSON_MSET: CommandSpec = jsonCommand({
   name: "JSON.MSET",
+  writes: "each key",
   since: "2.6.0",
   summary: "Sets paths of several documents in one atomic step.",
   flags: ["write", "denyoom"],

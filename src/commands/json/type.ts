@@ -1,3 +1,4 @@
+import type { ByteRange } from "../../base/byte-range.ts";
 import { copyLong } from "../../base/bytes.ts";
 import { decodeCbor } from "../../json/cbor.ts";
 import { normalize } from "../../json/text.ts";
@@ -10,52 +11,68 @@ import {
   type LoadedValue,
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
-import { BIG_STRING_BYTES } from "../../limits.ts";
-import {
-  JSON_TYPE_NAME,
-  RDB_MODULE_VALUE,
-  readJsonFields,
-  readJsonFormat,
-  writeJsonValue,
-} from "../../rdb/module-value.ts";
+import { TAG_BYTES, tagNamed } from "../../keyspace/module-value.ts";
+import { FIELD_END, FIELD_STRING, readModuleId, writeModuleId } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
-import { JSON_BIG, JSON_PIECES, JSON_TEXT } from "../../structures/record.ts";
-import { blockWith, documentOf, textLength } from "./value.ts";
+import type { RdbWriter } from "../../rdb/writer.ts";
+import { MODULE_BIG, MODULE_SMALL } from "../../structures/record.ts";
+import { MODULE_DEFAULTS, TYPE_NUMBER } from "../module-type.ts";
+import {
+  blockText,
+  blockWith,
+  documentOf,
+  JSON_TYPE_NAME,
+  SMALL_BYTES_MAX,
+  textLength,
+} from "./value.ts";
 
-/** Redis's number for the values of modules, as its digests have it. */
-const TYPE_NUMBER = Uint8Array.of(0, 0, 0, 5);
+/** A saved document has one string: its text, which every server with JSON reads, or CBOR. */
+const TEXT_VERSION = 3;
+const CBOR_VERSION = 4;
+
+/** Reads the fields of a document, and leaves its string in `from`. */
+export function readJsonFields(from: RdbReader): boolean {
+  return from.count() === FIELD_STRING && from.string() && from.count() === FIELD_END;
+}
+
+function saveDocument({ source, start, end }: ByteRange, to: RdbWriter): void {
+  writeModuleId(to, JSON_TYPE_NAME, TEXT_VERSION);
+  to.count(FIELD_STRING);
+  to.string(source, start, end);
+  to.count(FIELD_END);
+}
 
 function loadDocument(db: Database, from: RdbReader, into: LoadedValue): number {
-  const format = readJsonFormat(from);
-  if (format === null || !readJsonFields(from)) return loadFailure(from);
-  const doc = format === "cbor" ? decodeCbor(from) : normalize(from.source, from.start, from.end);
+  const isCbor = readModuleId(from).version === CBOR_VERSION;
+  if (!readJsonFields(from)) return loadFailure(from);
+  const doc = isCbor ? decodeCbor(from) : normalize(from.source, from.start, from.end);
   if (typeof doc === "string") return LOAD_BAD;
   into.next = from.at;
-  into.length = doc.end - doc.start;
-  if (into.length <= BIG_STRING_BYTES) {
-    into.kind = JSON_TEXT;
-    copyLong(into.small, 0, doc.source, doc.start, into.length);
+  const length = doc.end - doc.start;
+  if (length <= SMALL_BYTES_MAX) {
+    into.kind = MODULE_SMALL;
+    into.length = length + TAG_BYTES;
+    copyLong(into.small, 0, doc.source, doc.start, length);
+    into.small[length] = tagNamed(db, JSON_TYPE_NAME);
     return LOADED;
   }
-  into.kind = JSON_BIG;
-  into.block = blockWith(db.store.heap, doc);
+  into.kind = MODULE_BIG;
+  into.block = blockWith(db, doc);
   if (into.block === 0) return LOAD_NO_MEMORY;
   into.length = bigCapacity(db.store.heap, into.block);
   return LOADED;
 }
 
 export const JSON_TYPE: ValueType = {
+  ...MODULE_DEFAULTS,
   name: JSON_TYPE_NAME,
-  kinds: [JSON_TEXT, JSON_PIECES, JSON_BIG],
-  encoding: () => "raw",
+  versions: [TEXT_VERSION, CBOR_VERSION],
   length: textLength,
-  rdbTypes: [RDB_MODULE_VALUE],
-  rdbType: () => RDB_MODULE_VALUE,
   save(db, p, to) {
-    const { source, start, end } = documentOf(db, p);
-    writeJsonValue(to, source, start, end);
+    saveDocument(documentOf(db, p), to);
     return SAVED;
   },
+  saveBlock: (heap, block, length, to) => saveDocument(blockText(heap, block, length), to),
   load: (db, _shard, _type, from, into) => loadDocument(db, from, into),
   digest(db, p, into) {
     const { source, start, end } = documentOf(db, p);

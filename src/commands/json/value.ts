@@ -1,11 +1,8 @@
 /**
  * A JSON value is its text in normal form (see json/text.ts), stored like a string:
  *
- *   JSON_TEXT     the text
- *   JSON_PIECES   an area with the text in pieces (see json/pieces/piece-table.ts)
- *   JSON_BIG      the pointer to a block with such an area, which never changes while it is pinned
- *
- * The value length of the last two is that of the area.
+ *   MODULE_SMALL   the text; with OWN_BIT, an area with it in pieces (json/pieces/piece-table.ts)
+ *   MODULE_BIG     such an area, which never changes while its block is pinned
  */
 import type { Args } from "../../base/args.ts";
 import type { ByteRange, ViewedRange } from "../../base/byte-range.ts";
@@ -15,26 +12,23 @@ import { cut, type Piece, pieceBytesFor } from "../../json/pieces/cut.ts";
 import { applyPatches, patchBytes, patchesFor } from "../../json/pieces/patches.ts";
 import { areaBytes, PieceTable } from "../../json/pieces/piece-table.ts";
 import { growthOf, type Splice, withSplices } from "../../json/splices.ts";
-import { bigCapacity, bigStart, isPinned, makeBigBlock } from "../../keyspace/big-string.ts";
+import { bigCapacity, isPinned, makeBigBlock } from "../../keyspace/big-string.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { blockBytes, OWN_BIT, TAG_BYTES, tagNamed, tagOf } from "../../keyspace/module-value.ts";
 import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
 import { BIG_STRING_BYTES, JSON_WHOLE_BYTES_MAX } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
-import { CHUNK_SHIFT } from "../../memory/layout.ts";
-import { JSON_BIG, JSON_PIECES, JSON_TEXT } from "../../structures/record.ts";
+import { isOfModule, MODULE_BIG, MODULE_SMALL } from "../../structures/record.ts";
+
+export const JSON_TYPE_NAME = "ReJSON-RL";
+/** The longest text or area in a record. */
+export const SMALL_BYTES_MAX: number = BIG_STRING_BYTES - TAG_BYTES;
 
 /** An area that is being edited gets a quarter more, so that it is seldom copied. */
 const SPARE_SHIFT = 2;
 
 export function isJson(db: Database, p: number): boolean {
-  const kind = db.kindOf(p);
-  return kind === JSON_TEXT || kind === JSON_PIECES || kind === JSON_BIG;
-}
-
-function blockArea(heap: Heap, block: number, bytes: number): ViewedRange {
-  const chunk = block >>> CHUNK_SHIFT;
-  const start = bigStart(block);
-  return { source: heap.u8[chunk]!, view: heap.view[chunk]!, start, end: start + bytes };
+  return isOfModule(db.kindOf(p)) && db.typeOf(p).name === JSON_TYPE_NAME;
 }
 
 function temporaryArea(bytes: number): ViewedRange {
@@ -48,13 +42,14 @@ function cutWhole(text: ByteRange): Piece[] {
 
 /** The document where it lies in the heap: valid until the key changes or its lock is released. */
 export function storedDocument(db: Database, p: number): JsonDocument {
-  const kind = db.kindOf(p);
-  const bytes = db.valueLength(p);
-  if (kind === JSON_BIG) return new PieceTable(blockArea(db.store.heap, db.blockOf(p), bytes));
+  const length = db.valueLength(p);
+  if (db.kindOf(p) === MODULE_BIG)
+    return new PieceTable(blockBytes(db.store.heap, db.blockOf(p), length));
   const source = db.bytesOf(p);
   const start = db.valueAt(p);
-  if (kind === JSON_TEXT) return { source, start, end: start + bytes };
-  return new PieceTable({ source, view: db.viewOf(p), start, end: start + bytes });
+  const end = start + length - TAG_BYTES;
+  if ((tagOf(db, p) & OWN_BIT) === 0) return { source, start, end };
+  return new PieceTable({ source, view: db.viewOf(p), start, end });
 }
 
 /** The whole text, valid as long as `storedDocument`. It is a copy if pieces have moved. */
@@ -64,7 +59,7 @@ export function documentOf(db: Database, p: number): ByteRange {
 
 /** The text in a pinned block, whose record had a value length of `bytes`. Needs no lock. */
 export function blockText(heap: Heap, block: number, bytes: number): ByteRange {
-  return wholeText(new PieceTable(blockArea(heap, block, bytes)));
+  return wholeText(new PieceTable(blockBytes(heap, block, bytes)));
 }
 
 export function textLength(db: Database, p: number): number {
@@ -84,24 +79,28 @@ export function editableDocument(db: Database, p: number): JsonDocument {
 }
 
 /** A new block with the text, whose area is all of its capacity; 0 when memory is out. */
-export function blockWith(heap: Heap, text: ByteRange): number {
+export function blockWith(db: Database, text: ByteRange): number {
   const pieces = cutWhole(text);
-  return filledBlock(heap, areaBytes(pieces), 0, (area) => PieceTable.write(area, text, pieces));
+  return filledBlock(db, areaBytes(pieces), 0, (area) => PieceTable.write(area, text, pieces));
 }
 
 type Fill = (area: ViewedRange) => void;
 
-function filledBlock(heap: Heap, bytes: number, spare: number, fill: Fill): number {
-  let block = makeBigBlock(heap, bytes + spare);
-  if (block === 0 && spare > 0) block = makeBigBlock(heap, bytes);
-  if (block !== 0) fill(blockArea(heap, block, bigCapacity(heap, block)));
+function filledBlock(db: Database, bytes: number, spare: number, fill: Fill): number {
+  const { heap } = db.store;
+  let block = makeBigBlock(heap, bytes + spare + TAG_BYTES);
+  if (block === 0 && spare > 0) block = makeBigBlock(heap, bytes + TAG_BYTES);
+  if (block === 0) return 0;
+  const area = blockBytes(heap, block, bigCapacity(heap, block));
+  area.source[area.end] = tagNamed(db, JSON_TYPE_NAME);
+  fill(area);
   return block;
 }
 
 function storeBlock(db: Database, args: Args, i: number, old: number, block: number): boolean {
   if (block === 0) return false;
   const { heap } = db.store;
-  const p = db.writer.write(args, i, old, JSON_BIG, bigCapacity(heap, block), KEEP_EXPIRY);
+  const p = db.writer.write(args, i, old, MODULE_BIG, bigCapacity(heap, block), KEEP_EXPIRY);
   if (p === 0) heap.freeLarge(block);
   else db.writer.adoptBig(args, i, p, block);
   return p !== 0;
@@ -112,12 +111,16 @@ function storeInRecord(
   args: Args,
   i: number,
   old: number,
-  kind: number,
+  ownBit: number,
   { source, start, end }: ByteRange,
 ): boolean {
-  const p = db.writer.write(args, i, old, kind, end - start, KEEP_EXPIRY);
-  if (p !== 0) copyLong(db.bytesOf(p), db.valueAt(p), source, start, end - start);
-  return p !== 0;
+  const length = end - start;
+  const p = db.writer.write(args, i, old, MODULE_SMALL, length + TAG_BYTES, KEEP_EXPIRY);
+  if (p === 0) return false;
+  const at = db.valueAt(p);
+  copyLong(db.bytesOf(p), at, source, start, length);
+  db.bytesOf(p)[at + length] = tagNamed(db, JSON_TYPE_NAME) | ownBit;
+  return true;
 }
 
 /** Stores a new area of `bytes` and some to spare. `fill` may still read the old one. */
@@ -132,11 +135,11 @@ function storeArea(
   const { heap } = db.store;
   const spare = bytes >> SPARE_SHIFT;
   heap.work.copied(bytes);
-  if (bytes + spare > BIG_STRING_BYTES)
-    return storeBlock(db, args, i, old, filledBlock(heap, bytes, spare, fill));
+  if (bytes + spare > SMALL_BYTES_MAX)
+    return storeBlock(db, args, i, old, filledBlock(db, bytes, spare, fill));
   const area = temporaryArea(bytes + spare);
   fill(area);
-  return storeInRecord(db, args, i, old, JSON_PIECES, area);
+  return storeInRecord(db, args, i, old, OWN_BIT, area);
 }
 
 /**
@@ -153,9 +156,9 @@ export function storeDocument(
   const { heap } = db.store;
   const length = doc.end - doc.start;
   heap.work.copied(length);
-  return length <= BIG_STRING_BYTES
-    ? storeInRecord(db, args, i, old, JSON_TEXT, doc)
-    : storeBlock(db, args, i, old, blockWith(heap, doc));
+  return length <= SMALL_BYTES_MAX
+    ? storeInRecord(db, args, i, old, 0, doc)
+    : storeBlock(db, args, i, old, blockWith(db, doc));
 }
 
 /**
@@ -174,7 +177,10 @@ export function storeSplices(
     if (patches !== null) {
       const { heap } = db.store;
       const needed = patchBytes(patches);
-      if (needed > doc.freeBytes || (db.kindOf(p) === JSON_BIG && isPinned(heap, db.blockOf(p)))) {
+      if (
+        needed > doc.freeBytes ||
+        (db.kindOf(p) === MODULE_BIG && isPinned(heap, db.blockOf(p)))
+      ) {
         const fill: Fill = (area) => applyPatches(doc.copyTo(area), patches);
         return storeArea(db, args, i, p, doc.usedBytes() + needed, fill);
       }

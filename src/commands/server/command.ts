@@ -12,7 +12,7 @@ import { categoryBit, FLAG_NO_MANDATORY_KEYS, namesOfBits } from "../flags.ts";
 import { multiple, oneOf, opt, pattern, str, token } from "../grammar.ts";
 import { helpCommand } from "../help.ts";
 import { KEY_FLAG_NAMES, KeyList } from "../key-specs.ts";
-import { MODULES } from "../modules.ts";
+import { MODULE_GROUPS } from "../modules.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 
@@ -110,8 +110,10 @@ function filterOf(args: Args): ((command: CommandInfo) => boolean) | null {
   if (args.count !== REST + 3 || !args.is(REST, "FILTERBY")) return null;
   const wanted = args.text(REST + 2);
   if (args.is(REST + 1, "MODULE")) {
-    const group = MODULES.find(({ name }) => args.is(REST + 2, name.toUpperCase()))?.group;
-    return ({ spec }) => spec.group === group;
+    const groups = Object.entries(MODULE_GROUPS).filter(([, { module }]) =>
+      args.is(REST + 2, module.toUpperCase()),
+    );
+    return ({ spec }) => groups.some(([group]) => group === spec.group);
   }
   if (args.is(REST + 1, "ACLCAT")) {
     const bit = categoryBit(wanted.toLowerCase());

@@ -81,6 +81,7 @@ function dropIndexes(db: Database): void {
 
 export const FLUSHDB: CommandSpec = {
   name: "FLUSHDB",
+  writes: "all keys",
   since: "1.0.0",
   complexity: "O(N) for N keys.",
   summary: "Empties the current database.",
@@ -111,6 +112,7 @@ export const FLUSHDB: CommandSpec = {
 
 export const FLUSHALL: CommandSpec = {
   name: "FLUSHALL",
+  writes: "all keys",
   since: "1.0.0",
   complexity: "O(N) for N keys.",
   summary: "Empties every database.",
@@ -150,6 +152,7 @@ export const FLUSHALL: CommandSpec = {
 
 export const SWAPDB: CommandSpec = {
   name: "SWAPDB",
+  writes: "all keys",
   since: "4.0.0",
   complexity: "O(N) for N clients that watch or wait for keys in them.",
   summary: "Exchanges the contents of two databases.",

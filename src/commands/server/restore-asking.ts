@@ -5,6 +5,7 @@ import type { CommandSpec } from "../spec.ts";
 export const RESTORE_ASKING: CommandSpec = {
   ...RESTORE,
   name: "RESTORE-ASKING",
+  mayFailOnCopy: true,
   since: "3.0.0",
   summary: "Like RESTORE, for a slot that is being imported. MIGRATE sends it.",
   flags: ["write", "denyoom", "asking"],

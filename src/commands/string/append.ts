@@ -40,6 +40,7 @@ function put(db: Database, args: Args, i: number, offset: number): void {
 
 export const APPEND: CommandSpec = {
   name: "APPEND",
+  mayFailOnCopy: true,
   since: "2.0.0",
   complexity: "O(1) amortized for a short suffix, because a string keeps spare capacity.",
   summary: "Adds bytes to the end of a string, starting from an empty one if the key is missing.",
@@ -80,6 +81,7 @@ export const APPEND: CommandSpec = {
 
 export const SETRANGE: CommandSpec = {
   name: "SETRANGE",
+  mayFailOnCopy: true,
   since: "2.2.0",
   complexity: "O(1) plus the time to copy the new bytes.",
   summary: "Writes bytes into a string at an offset, padding with zero bytes as needed.",

@@ -227,6 +227,7 @@ function setPairsOrReply(db: Database, args: Args, reply: Reply): boolean {
 
 export const MSET: CommandSpec = {
   name: "MSET",
+  writes: "each key",
   since: "1.0.1",
   complexity: "O(N) for N keys.",
   summary: "Writes several strings in one atomic step.",
@@ -242,6 +243,7 @@ export const MSET: CommandSpec = {
 
 export const MSETNX: CommandSpec = {
   name: "MSETNX",
+  writes: "each key",
   since: "1.0.1",
   complexity: "O(N) for N keys.",
   summary: "Writes several strings, or none of them if any of the keys exists.",

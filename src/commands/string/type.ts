@@ -1,4 +1,6 @@
+import { bigStart } from "../../keyspace/big-string.ts";
 import type { ValueType } from "../../keyspace/database.ts";
+import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import {
   STRING_BIG,
   STRING_BYTES,
@@ -17,6 +19,10 @@ export const STRING_TYPE: ValueType = {
   kinds: [STRING_BYTES, STRING_INT32, STRING_INT64, STRING_BIG, STRING_RAW],
   encoding: stringEncoding,
   length: stringLength,
+  saveBlock(heap, block, length, to) {
+    const start = bigStart(block);
+    to.string(heap.u8[block >>> CHUNK_SHIFT]!, start, start + length);
+  },
   rdbTypes: [0],
   rdbType: () => 0,
   save: saveString,

@@ -7,6 +7,7 @@ import { LOAD_MORE, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/l
 import type { Store } from "../../keyspace/store.ts";
 import { SLOTS } from "../../limits.ts";
 import type { KeyHead } from "../../rdb/file.ts";
+import { RDB_MODULE_VALUE } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 
 const KEY = 1;
@@ -58,10 +59,14 @@ export class KeyLoader {
     const { database, rdbType } = this.head;
     const db = this.databases[database]!;
     const shard = store.shardOf(args.slot[KEY]!);
-    this.types[rdbType] ??= db.typeOfRdb(rdbType);
-    const type = this.types[rdbType];
+    const { at } = from;
+    const type =
+      rdbType === RDB_MODULE_VALUE
+        ? db.typeOfRdb(rdbType, from)
+        : (this.types[rdbType] ??= db.typeOfRdb(rdbType, from));
     if (type === null) {
-      this.problem = `it has a value of type ${rdbType}, which is not known here`;
+      if (from.problem === "short") from.at = at;
+      else this.problem = `it has a value of type ${rdbType}, which is not known here`;
       return false;
     }
     // This piece may hold no complete element, and an offset into the last piece is invalid here.

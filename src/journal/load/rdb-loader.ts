@@ -6,6 +6,7 @@
 import { keySlot } from "../../base/crc16.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
+import { MODULE_TYPES_FIRST } from "../../keyspace/module-value.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { oneLine } from "../../protocol/errors.ts";
 import { RdbFileReader, SEARCH_RECORD, SKIPPED_MODULE } from "../../rdb/file.ts";
@@ -52,6 +53,7 @@ export class RdbLoader {
   constructor(store: Store, about: LoadedFile) {
     this.store = store;
     this.about = about;
+    this.file.modules = store.databases[0]!.types.slice(MODULE_TYPES_FIRST);
     this.own = new KeyLoader(store, about.databases, this.file.head);
   }
 

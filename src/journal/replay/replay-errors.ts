@@ -19,12 +19,9 @@ const SEARCH_ONLY: ReadonlySet<string> = new Set([
 /** Redis before 7 logs a script as it was sent, even if it has failed after a write. */
 const SCRIPTS: ReadonlySet<string> = new Set(["eval", "evalsha"]);
 
-/** They may need far more memory than their size suggests, or carry a type that we lack. */
-const UNCERTAIN = /^(?:append|setrange|setbit|bitfield|restore(?:-asking)?)$/;
-
 /** Whether a single-key write may fail even on an exact copy that has memory to spare. */
-export function mayFailOnCopy({ name, spec }: Command): boolean {
-  return UNCERTAIN.test(name) || spec.flags.includes("module");
+export function mayFailOnCopy({ spec }: Command): boolean {
+  return spec.mayFailOnCopy === true || spec.flags.includes("module");
 }
 
 export type ReplayError = "harmless" | "data" | "fatal";

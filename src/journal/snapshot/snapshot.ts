@@ -11,9 +11,8 @@
 
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/crc16.ts";
-import { blockText } from "../../commands/json/value.ts";
-import { bigStart, pin, unpin } from "../../keyspace/big-string.ts";
-import { type Database, SAVED } from "../../keyspace/database.ts";
+import { pin, unpin } from "../../keyspace/big-string.ts";
+import { type Database, SAVED, type ValueType } from "../../keyspace/database.ts";
 import { addGarbage, type ShardLocks } from "../../keyspace/flush.ts";
 import {
   KEEPING,
@@ -44,7 +43,6 @@ import {
 } from "../../memory/layout.ts";
 import { isAwaited } from "../../memory/lock.ts";
 import { writeDatabase, writeKey, writeSelect } from "../../rdb/file.ts";
-import { writeJsonValue } from "../../rdb/module-value.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import { isBig, isLarge, STRING_BYTES } from "../../structures/record.ts";
 import { dismantle, HASH_END, scanUnordered } from "../../structures/table-walks.ts";
@@ -70,6 +68,7 @@ type Big = {
   readonly database: number;
   readonly expiryMs: number;
   readonly key: Uint8Array;
+  readonly type: ValueType;
   readonly rdbType: number;
   readonly block: number;
   readonly bytes: number;
@@ -335,23 +334,18 @@ export class Snapshot {
     const block = db.blockOf(p);
     pin(this.store.heap, block);
     const bytes = db.valueLength(p);
-    const rdbType = db.typeOf(p).rdbType!(db, p);
-    this.bigs.push({ database, rdbType, expiryMs: db.expiryOf(p), key, block, bytes });
+    const type = db.typeOf(p);
+    const rdbType = type.rdbType!(db, p);
+    this.bigs.push({ database, type, rdbType, expiryMs: db.expiryOf(p), key, block, bytes });
   }
 
   /** No lock is held. */
   private writeBigs(to: RdbWriter): void {
     const { heap } = this.store;
-    for (const { block, bytes, database, expiryMs, key, rdbType } of this.bigs.splice(0)) {
+    for (const { block, bytes, database, expiryMs, key, rdbType, type } of this.bigs.splice(0)) {
       this.select(database, to);
       writeKey(to, expiryMs, rdbType, key, 0, key.length);
-      if (rdbType === RDB_STRING) {
-        const start = bigStart(block);
-        to.string(heap.u8[block >>> CHUNK_SHIFT]!, start, start + bytes);
-      } else {
-        const { source, start, end } = blockText(heap, block, bytes);
-        writeJsonValue(to, source, start, end);
-      }
+      type.saveBlock!(heap, block, bytes, to);
       unpin(heap, block);
     }
   }

@@ -22,6 +22,7 @@ import {
   isBig,
   isLarge,
   isLong,
+  isOfModule,
   POINTER_BYTES,
   recordUnits,
   STRING_INT32,
@@ -163,7 +164,7 @@ function checkRecord(check: HeapCheck, db: Database, p: number, what: string): n
   if (heap.blocks !== null) heap.blocks.check(p);
   const kind = db.kindOf(p);
   const record = `${what}: record ${hex(p)}`;
-  if (db.types[kind] === undefined) {
+  if ((isOfModule(kind) ? db.typeOf(p) : db.types[kind]) === undefined) {
     check.findings.add(`${record} has kind ${kind}`);
     return 0;
   }

@@ -15,9 +15,6 @@ const CR = 13;
 const ZERO = 48;
 const STAR = 42;
 const MULTI: Uint8Array = requestBytes(["MULTI"]);
-/** These commands treat each key independently, so they can be split by key. */
-const DIVISIBLE: ReadonlySet<string> = new Set(["mset", "msetnx", "json.mset", "del", "unlink"]);
-const CHANGES_ALL: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
 
 export class Sieve {
   /** The log is sifted up to here, which is never within a transaction. */
@@ -130,7 +127,7 @@ export class Sieve {
     else if (name === "exec") {
       if (this.transaction === "sent") this.pass(start);
       this.transaction = "none";
-    } else if (CHANGES_ALL.has(name)) this.decideOnDatabases(name, start);
+    } else if (command.spec.writes === "all keys") this.decideOnDatabases(name, start);
     // Only a copy brings the indexes of slots. FT._RESTORE is about slots that arrive here.
     else if (this.isOfSlots && command.spec.group === "search" && name !== "ft._restore")
       this.obstacle = name;
@@ -162,7 +159,7 @@ export class Sieve {
     }
     if (!isWritten) return;
     if (chosen === keys.count) this.pass(start);
-    else if (DIVISIBLE.has(command.name)) this.passPart(chosen, command.keyStep);
+    else if (command.spec.writes === "each key") this.passPart(chosen, command.keyStep);
     else this.obstacle = `${command.name} with keys outside of the filter`;
   }
 

@@ -12,7 +12,6 @@ import { usesData } from "./sync-guard.ts";
 
 const CROSSSCOPE = "CROSSSCOPE Keys in request belong to different writers";
 const COPYING = "LOADING This member is copying the scope from its writer";
-const ON_ALL_KEYS: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
 const keys = new KeyList();
 
 /** The error reply, or null. For EXEC, all queued commands are checked. */
@@ -71,7 +70,7 @@ function refusalOfSync(context: ThreadContext, command: Command, args: Args): st
       const group = groups.groupOf(args.source(i), args.start[i]!, args.end[i]!);
       refusal ??= syncGuard.scopeRefusal(group);
     }
-  } else if (!hasKeys && (flagBits & FLAG_WRITE) !== 0 && !ON_ALL_KEYS.has(name)) {
+  } else if (!hasKeys && (flagBits & FLAG_WRITE) !== 0 && command.spec.writes !== "all keys") {
     refusal = syncGuard.scopeRefusal(PRIMARY_GROUP);
   } else if (name !== "dbsize") {
     for (let group = 0; group < groups.view.rows.length; group++)
@@ -99,7 +98,7 @@ function refusalOfOwners(
     return refusalOfKeys(groups, session, command, args, mayWrite);
   }
   if (!isWrite) return null;
-  if (!ON_ALL_KEYS.has(command.name)) return groups.admit(PRIMARY_GROUP, mustFinish);
+  if (command.spec.writes !== "all keys") return groups.admit(PRIMARY_GROUP, mustFinish);
   if (groups.view.rows.every((_, group) => groups.admit(group, mustFinish) === null)) return null;
   return `ERR ${command.name.toUpperCase()} is not allowed while other members own scopes`;
 }

@@ -1,11 +1,12 @@
 /** JSON text, the CBOR of snapshots, and paths. `JSON.parse` is the judge of each result. */
 import assert from "node:assert/strict";
 import type { ByteRange } from "../../../src/base/byte-range.ts";
+import { readJsonFields } from "../../../src/commands/json/type.ts";
 import { decodeCbor } from "../../../src/json/cbor.ts";
 import { textAt } from "../../../src/json/read.ts";
 import { decodeUtf8, isUtf8 } from "../../../src/json/scalars.ts";
 import { normalize } from "../../../src/json/text.ts";
-import { readJsonFields, readJsonFormat } from "../../../src/rdb/module-value.ts";
+import { readModuleId } from "../../../src/rdb/module-value.ts";
 import { RdbReader } from "../../../src/rdb/reader.ts";
 import { CASES } from "../../conformance/json/inputs.ts";
 import { type Dumped, PAYLOADS, readLines } from "../../conformance/json/recording.ts";
@@ -49,7 +50,7 @@ export function cbor(random: Random): Round {
     const payload = bytesOf(atob(base64));
     const reader = new RdbReader();
     reader.open(payload, new DataView(payload.buffer), 1, payload.length);
-    assert.ok(readJsonFormat(reader) === "cbor" && readJsonFields(reader));
+    assert.ok(readModuleId(reader).version === 4 && readJsonFields(reader));
     return textOf(reader.source.subarray(reader.start, reader.end));
   });
   return {

@@ -1,0 +1,268 @@
+import type { Args } from "../../base/args.ts";
+import { dataError } from "../../protocol/data-errors.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import { ITEM_EXISTS, loadChunk, NOT_FOUND, replyChunk, replyHeader } from "../filter-chunks.ts";
+import {
+  badArity,
+  changedUpTo,
+  done,
+  doubleAt,
+  flatCommands,
+  indexOfWord,
+  integerAt,
+  NEW_KEY,
+  type Outcome,
+  READ_KEY,
+  replyFigures,
+  WRITTEN_KEY,
+} from "../flat-command.ts";
+import { type Failure, FlatBytes, type FlatValue } from "../flat-value.ts";
+import { double, int, multiple, oneOf, opt, str, token } from "../grammar.ts";
+import { type GroupedCommand, group } from "../spec.ts";
+import {
+  add,
+  BLOOM_NAME,
+  create,
+  describe,
+  has,
+  install,
+  NON_SCALING,
+  type Settings,
+  sumOf,
+} from "./filter.ts";
+import { headerOf, parseHeader } from "./type.ts";
+
+const DEFAULTS: Settings = { capacity: 100, error: 0.01, expansion: 2, isScaling: true };
+const PER_ITEM = "O(K) for each item, with K hashes in all sub-filters.";
+const BY_SIZE = "O(N) for N bytes.";
+const BAD_DATA = dataError("ERR received bad data");
+const CHUNK_ERRORS = [
+  dataError("ERR invalid offset - no link found"),
+  dataError("ERR invalid chunk - Too big for current filter"),
+] as const;
+const BAD_ARGUMENT = "Bad argument received";
+const FIGURES = ["CAPACITY", "SIZE", "FILTERS", "ITEMS", "EXPANSION"];
+
+function reserve(value: FlatValue, args: Args, reply: Reply): Outcome {
+  if (args.count > 7) return badArity(args);
+  const [error, capacity] = [doubleAt(args, 2), integerAt(args, 3)];
+  if (Number.isNaN(error)) return "ERR bad error rate";
+  if (error <= 0 || error >= 1) return "ERR (0 < error rate range < 1) ";
+  if (Number.isNaN(capacity)) return "ERR bad capacity";
+  if (capacity <= 0) return "ERR (capacity should be larger than 0)";
+  const at = indexOfWord(args, "EXPANSION", 4);
+  if (at === args.count - 1) return "ERR no expansion";
+  const expansion = at < 0 ? DEFAULTS.expansion : integerAt(args, at + 1);
+  if (Number.isNaN(expansion)) return "ERR bad expansion";
+  if (expansion < 0) return "ERR expansion should be greater or equal to 1";
+  const isNonScaling = indexOfWord(args, "NONSCALING", 4) >= 0;
+  if (isNonScaling && at >= 0 && expansion > 0) return "Nonscaling filters cannot expand";
+  const found = value.find("write", NOT_FOUND);
+  if (found !== NOT_FOUND) return found ?? ITEM_EXISTS;
+  const isScaling = !isNonScaling && expansion > 0;
+  return create(value, { capacity, error, expansion, isScaling }) ?? done(value, reply);
+}
+
+/** Without `settings`, the filter must exist. */
+function findOrCreate(value: FlatValue, settings: Settings | null): Failure {
+  const found = value.find("write", NOT_FOUND);
+  return found === NOT_FOUND && settings !== null ? create(value, settings) : found;
+}
+
+/** As in Redis, an error is the last element of the reply. */
+function addAll(value: FlatValue, args: Args, first: number, reply: Reply): void {
+  const mark = reply.beginArray();
+  let hasChanged = false;
+  let i = first;
+  for (; i < args.count; i++) {
+    const outcome = add(value, args, i);
+    if (typeof outcome === "string") {
+      reply.error(outcome);
+      break;
+    }
+    reply.boolean(outcome);
+    hasChanged ||= outcome;
+  }
+  reply.endArray(mark, Math.min(i + 1, args.count) - first);
+  if (hasChanged) changedUpTo(value, args, i);
+}
+
+function insert(value: FlatValue, args: Args, reply: Reply): Failure {
+  const settings = { ...DEFAULTS };
+  let creates = true;
+  let i = 2;
+  for (; i < args.count && !args.is(i, "ITEMS"); i++) {
+    if (args.is(i, "NOCREATE")) creates = false;
+    else if (args.is(i, "NONSCALING")) settings.isScaling = false;
+    else if (args.is(i, "CAPACITY")) settings.capacity = integerAt(args, ++i);
+    else if (args.is(i, "ERROR")) settings.error = doubleAt(args, ++i);
+    else if (args.is(i, "EXPANSION")) settings.expansion = integerAt(args, ++i);
+    else return "Unknown argument received";
+  }
+  const { capacity, error, expansion } = settings;
+  if (i + 1 >= args.count) return badArity(args);
+  if (Number.isNaN(capacity)) return "Bad capacity";
+  if (Number.isNaN(error)) return "Bad error rate";
+  if (Number.isNaN(expansion)) return "Bad expansion";
+  if (capacity <= 0 || error <= 0 || error >= 1 || expansion < 0) return BAD_ARGUMENT;
+  settings.isScaling &&= expansion > 0;
+  return findOrCreate(value, creates ? settings : null) ?? void addAll(value, args, i + 1, reply);
+}
+
+function info(value: FlatValue, args: Args, reply: Reply): Outcome {
+  if (args.count > 3) return badArity(args);
+  const failure = value.find("read", NOT_FOUND);
+  if (failure !== undefined) return failure;
+  const description = describe(value.bytes);
+  const { expansion, filters, options } = description;
+  const figures = {
+    Capacity: sumOf(description, "capacity"),
+    Size: value.bytes.length,
+    "Number of filters": filters.length,
+    "Number of items inserted": sumOf(description, "items"),
+    "Expansion rate": (options & NON_SCALING) === 0 ? expansion : null,
+  };
+  if (args.count === 2) return replyFigures(reply, figures);
+  const chosen = Object.entries(figures)[FIGURES.findIndex((word) => args.is(2, word))];
+  if (chosen === undefined) return "Invalid information value";
+  const [name, figure] = chosen;
+  if (reply.proto === 3) return replyFigures(reply, { [name]: figure });
+  reply.array(1);
+  if (figure === null) reply.nil();
+  else reply.integer(figure);
+}
+
+function loadPart(value: FlatValue, args: Args): Failure {
+  const position = integerAt(args, 2);
+  if (Number.isNaN(position)) return "ERR Second argument must be numeric";
+  const found = value.find("write", NOT_FOUND);
+  if (found !== NOT_FOUND || position !== 1)
+    return found ?? loadChunk(value, args, describe(value.bytes).filters, CHUNK_ERRORS);
+  const description = parseHeader(FlatBytes.of(args.take(3)));
+  return description === null ? BAD_DATA : install(value, description);
+}
+
+export const BLOOM_COMMANDS: readonly GroupedCommand[] = group(
+  "bf",
+  flatCommands(BLOOM_NAME, "1.0.0", [
+    {
+      name: "BF.RESERVE",
+      summary: "Creates a Bloom filter for a number of items and a rate of false positives.",
+      complexity: BY_SIZE,
+      flags: ["write", "denyoom"],
+      args: [
+        NEW_KEY,
+        double("error_rate"),
+        int("capacity"),
+        opt(token("EXPANSION", int("expansion"))),
+        opt(token("NONSCALING")),
+      ],
+      run: reserve,
+    },
+    {
+      name: "BF.ADD",
+      summary: "Adds an item to a Bloom filter, and tells whether it was new.",
+      complexity: PER_ITEM,
+      flags: ["write", "denyoom"],
+      args: [WRITTEN_KEY, str("item")],
+      run(value, args, reply) {
+        const outcome = findOrCreate(value, DEFAULTS) ?? add(value, args, 2);
+        if (typeof outcome === "string") return outcome;
+        if (outcome) value.changed();
+        return reply.boolean(outcome);
+      },
+    },
+    {
+      name: "BF.MADD",
+      summary: "Adds several items to a Bloom filter.",
+      complexity: PER_ITEM,
+      flags: ["write", "denyoom"],
+      args: [WRITTEN_KEY, multiple(str("item"))],
+      run: (value, args, reply) => findOrCreate(value, DEFAULTS) ?? addAll(value, args, 2, reply),
+    },
+    {
+      name: "BF.INSERT",
+      summary: "Like BF.MADD, with the settings of a new filter.",
+      complexity: PER_ITEM,
+      flags: ["write", "denyoom"],
+      args: [
+        WRITTEN_KEY,
+        opt(token("CAPACITY", int("capacity"))),
+        opt(token("ERROR", double("error"))),
+        opt(token("EXPANSION", int("expansion"))),
+        opt(token("NOCREATE")),
+        opt(token("NONSCALING")),
+        token("ITEMS"),
+        multiple(str("item")),
+      ],
+      run: insert,
+    },
+    {
+      name: "BF.EXISTS",
+      summary: "Tells whether an item may be in a Bloom filter.",
+      complexity: PER_ITEM,
+      flags: ["readonly", "fast"],
+      args: [READ_KEY, str("item")],
+      run: (value, args, reply) =>
+        reply.boolean(value.find("read", NOT_FOUND) === undefined && has(value.bytes, args, 2)),
+    },
+    {
+      name: "BF.MEXISTS",
+      summary: "Like BF.EXISTS, for several items.",
+      complexity: PER_ITEM,
+      flags: ["readonly", "fast"],
+      args: [READ_KEY, multiple(str("item"))],
+      run(value, args, reply) {
+        const exists = value.find("read", NOT_FOUND) === undefined;
+        reply.array(args.count - 2);
+        for (let i = 2; i < args.count; i++) reply.boolean(exists && has(value.bytes, args, i));
+      },
+    },
+    {
+      name: "BF.CARD",
+      summary: "Counts the items that were new to a Bloom filter.",
+      complexity: "O(F) for F sub-filters.",
+      flags: ["readonly", "fast"],
+      args: [READ_KEY],
+      run(value, _args, reply) {
+        const found = value.find("read", NOT_FOUND);
+        if (found === NOT_FOUND) return reply.integer(0);
+        return found ?? reply.integer(sumOf(describe(value.bytes), "items"));
+      },
+    },
+    {
+      name: "BF.INFO",
+      summary: "Describes a Bloom filter.",
+      differs: "Size counts our own layout.",
+      complexity: "O(F) for F sub-filters.",
+      flags: ["readonly", "fast"],
+      args: [READ_KEY, opt(oneOf("single_value", ...FIGURES.map((word) => token(word))))],
+      run: info,
+    },
+    {
+      name: "BF.SCANDUMP",
+      summary: "Returns the next chunk of a Bloom filter, for BF.LOADCHUNK.",
+      complexity: BY_SIZE,
+      flags: ["readonly"],
+      args: [READ_KEY, int("iterator")],
+      run(value, args, reply) {
+        const failure = value.find("read", NOT_FOUND);
+        if (failure !== undefined) return failure;
+        const position = integerAt(args, 2);
+        if (Number.isNaN(position)) return "Second argument must be numeric";
+        const description = describe(value.bytes);
+        if (position === 0) replyHeader(reply, headerOf(description));
+        else if (!replyChunk(reply, value.bytes, description.filters, position)) reply.text("");
+        return undefined;
+      },
+    },
+    {
+      name: "BF.LOADCHUNK",
+      summary: "Restores a chunk from BF.SCANDUMP.",
+      complexity: BY_SIZE,
+      flags: ["write", "denyoom"],
+      args: [WRITTEN_KEY, int("iterator"), str("data")],
+      run: (value, args, reply) => loadPart(value, args) ?? done(value, reply),
+    },
+  ]),
+);

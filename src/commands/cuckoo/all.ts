@@ -1,0 +1,280 @@
+import type { Args } from "../../base/args.ts";
+import { dataError } from "../../protocol/data-errors.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import { ITEM_EXISTS, loadChunk, NOT_FOUND, replyChunk, replyHeader } from "../filter-chunks.ts";
+import {
+  badArity,
+  changedUpTo,
+  done,
+  type FlatCommand,
+  flatCommands,
+  indexOfWord,
+  integerAt,
+  NEW_KEY,
+  type Outcome,
+  READ_KEY,
+  replyFigures,
+  WRITTEN_KEY,
+} from "../flat-command.ts";
+import { type Failure, FlatBytes, type FlatValue } from "../flat-value.ts";
+import { int, multiple, opt, str, token } from "../grammar.ts";
+import { type GroupedCommand, group } from "../spec.ts";
+import {
+  add,
+  bytesFor,
+  CUCKOO_NAME,
+  count,
+  extentsOf,
+  FULL,
+  has,
+  headOf,
+  install,
+  remove,
+  roundedUp,
+} from "./filter.ts";
+import { headerOf, parseHeader } from "./type.ts";
+
+const DEFAULT_CAPACITY = 1024;
+const DEFAULTS = { bucketSize: 2, iterations: 20, expansion: 1 };
+const OPTIONS = [
+  { word: "MAXITERATIONS", name: "iterations", least: 1, most: 65535 },
+  { word: "BUCKETSIZE", name: "bucketSize", least: 1, most: 255 },
+  { word: "EXPANSION", name: "expansion", least: 0, most: 32768 },
+] as const;
+const PER_ITEM = "O(F) for each item, with F sub-filters.";
+const BY_SIZE = "O(N) for N bytes.";
+const BAD_CAPACITY = "Bad capacity";
+const SMALL_CAPACITY = "Capacity must be at least (BucketSize * 2)";
+const BAD_POSITION = "Invalid position";
+const NO_FILTER = dataError("Not found");
+const BAD_HEADER = dataError("Invalid header");
+const BAD_CHUNK = dataError("Couldn't load chunk!");
+
+function create(value: FlatValue, capacity: number, settings: typeof DEFAULTS): Failure {
+  const buckets = roundedUp(Math.floor(capacity / settings.bucketSize));
+  const expansion = roundedUp(settings.expansion);
+  return install(value, { ...settings, buckets, expansion, filters: 1, items: 0, deletes: 0 });
+}
+
+function reserve(value: FlatValue, args: Args, reply: Reply): Outcome {
+  if (args.count % 2 === 0) return badArity(args);
+  const capacity = integerAt(args, 2);
+  if (Number.isNaN(capacity)) return BAD_CAPACITY;
+  const settings = { ...DEFAULTS };
+  for (const { least, most, name, word } of OPTIONS) {
+    const at = indexOfWord(args, word, 3);
+    if (at >= 0) settings[name] = integerAt(args, at + 1);
+    if (Number.isNaN(settings[name])) return `Couldn't parse ${word}`;
+    if (settings[name] < least || settings[name] > most)
+      return `${word}: value must be an integer between ${least} and ${most}, inclusive.`;
+  }
+  if (capacity < 2 * settings.bucketSize) return SMALL_CAPACITY;
+  const found = value.find("write", NOT_FOUND);
+  if (found !== NOT_FOUND) return found ?? ITEM_EXISTS;
+  return create(value, capacity, settings) ?? done(value, reply);
+}
+
+/** With a capacity of 0, the filter must exist. */
+function findOrCreate(value: FlatValue, capacity: number): Failure {
+  const found = value.find("write", NOT_FOUND);
+  return found === NOT_FOUND && capacity > 0 ? create(value, capacity, DEFAULTS) : found;
+}
+
+function addItem(value: FlatValue, args: Args, i: number, isUnique: boolean): boolean | string {
+  return isUnique && has(value.bytes, args, i) ? false : (add(value, args, i) ?? true);
+}
+
+function addCommand(name: string, summary: string, isUnique: boolean): FlatCommand {
+  return {
+    name,
+    summary,
+    complexity: PER_ITEM,
+    flags: ["write", "denyoom"],
+    args: [WRITTEN_KEY, str("item")],
+    run(value, args, reply) {
+      const outcome = findOrCreate(value, DEFAULT_CAPACITY) ?? addItem(value, args, 2, isUnique);
+      if (typeof outcome === "string") return outcome;
+      if (outcome) value.changed();
+      return reply.boolean(outcome);
+    },
+  };
+}
+
+/** A full filter refuses single items. Any other error is the last element of the reply. */
+function addAll(
+  value: FlatValue,
+  args: Args,
+  first: number,
+  isUnique: boolean,
+  reply: Reply,
+): void {
+  const mark = reply.beginArray();
+  let hasChanged = false;
+  let i = first;
+  for (; i < args.count; i++) {
+    const outcome = addItem(value, args, i, isUnique);
+    hasChanged ||= outcome === true;
+    if (outcome === FULL && !isUnique && reply.proto === 3) reply.boolean(false);
+    else if (outcome === FULL) reply.integer(-1);
+    else if (typeof outcome === "string") {
+      reply.error(outcome);
+      break;
+    } else if (isUnique) reply.integer(Number(outcome));
+    else reply.boolean(outcome);
+  }
+  reply.endArray(mark, Math.min(i + 1, args.count) - first);
+  if (hasChanged) changedUpTo(value, args, i);
+}
+
+function insertCommand(name: string, summary: string, isUnique: boolean): FlatCommand {
+  return {
+    ...addCommand(name, summary, isUnique),
+    args: [
+      WRITTEN_KEY,
+      opt(token("CAPACITY", int("capacity"))),
+      opt(token("NOCREATE")),
+      token("ITEMS"),
+      multiple(str("item")),
+    ],
+    run(value, args, reply) {
+      let [capacity, creates, i] = [DEFAULT_CAPACITY, true, 2];
+      for (; i < args.count && !args.is(i, "ITEMS"); i++) {
+        if (args.is(i, "NOCREATE")) creates = false;
+        else if (args.is(i, "CAPACITY")) capacity = integerAt(args, ++i);
+        else return "Unknown argument received";
+      }
+      if (i + 1 >= args.count) return badArity(args);
+      if (Number.isNaN(capacity)) return BAD_CAPACITY;
+      if (capacity < 2 * DEFAULTS.bucketSize) return SMALL_CAPACITY;
+      return (
+        findOrCreate(value, creates ? capacity : 0) ?? addAll(value, args, i + 1, isUnique, reply)
+      );
+    },
+  };
+}
+
+function loadPart(value: FlatValue, args: Args): Failure {
+  const position = integerAt(args, 2);
+  if (!(position > 0)) return BAD_POSITION;
+  const found = value.find("write", NOT_FOUND);
+  if (position > 1)
+    return found ?? loadChunk(value, args, extentsOf(headOf(value.bytes)), [BAD_CHUNK, BAD_CHUNK]);
+  if (found !== NOT_FOUND) return found ?? ITEM_EXISTS;
+  const head = parseHeader(FlatBytes.of(args.take(3)));
+  return head === null ? BAD_HEADER : install(value, head);
+}
+
+export const CUCKOO_COMMANDS: readonly GroupedCommand[] = group(
+  "cf",
+  flatCommands(CUCKOO_NAME, "1.0.0", [
+    {
+      name: "CF.RESERVE",
+      summary: "Creates a Cuckoo filter for a number of items.",
+      complexity: BY_SIZE,
+      flags: ["write", "denyoom"],
+      args: [
+        NEW_KEY,
+        int("capacity"),
+        ...OPTIONS.map(({ word }) => opt(token(word, int(word.toLowerCase())))),
+      ],
+      run: reserve,
+    },
+    addCommand("CF.ADD", "Adds an item to a Cuckoo filter, also if it is there.", false),
+    addCommand("CF.ADDNX", "Adds an item to a Cuckoo filter, unless it may be there.", true),
+    insertCommand("CF.INSERT", "Like CF.ADD, for several items.", false),
+    insertCommand("CF.INSERTNX", "Like CF.ADDNX, for several items.", true),
+    {
+      name: "CF.EXISTS",
+      summary: "Tells whether an item may be in a Cuckoo filter.",
+      complexity: PER_ITEM,
+      flags: ["readonly", "fast"],
+      args: [READ_KEY, str("item")],
+      run: (value, args, reply) =>
+        reply.boolean(value.find("read", NOT_FOUND) === undefined && has(value.bytes, args, 2)),
+    },
+    {
+      name: "CF.MEXISTS",
+      summary: "Like CF.EXISTS, for several items.",
+      complexity: PER_ITEM,
+      flags: ["readonly", "fast"],
+      args: [READ_KEY, multiple(str("item"))],
+      run(value, args, reply) {
+        const exists = value.find("read", NOT_FOUND) === undefined;
+        reply.array(args.count - 2);
+        for (let i = 2; i < args.count; i++) reply.boolean(exists && has(value.bytes, args, i));
+      },
+    },
+    {
+      name: "CF.COUNT",
+      summary: "Estimates how often an item is in a Cuckoo filter.",
+      complexity: PER_ITEM,
+      flags: ["readonly", "fast"],
+      args: [READ_KEY, str("item")],
+      run: (value, args, reply) =>
+        reply.integer(
+          value.find("read", NOT_FOUND) === undefined ? count(value.bytes, args, 2) : 0,
+        ),
+    },
+    {
+      name: "CF.DEL",
+      summary: "Removes an item once from a Cuckoo filter.",
+      complexity: PER_ITEM,
+      flags: ["write", "fast"],
+      args: [WRITTEN_KEY, str("item")],
+      run(value, args, reply) {
+        const outcome =
+          value.find("write", NO_FILTER) === undefined ? remove(value, args, 2) : NO_FILTER;
+        if (typeof outcome === "string") return outcome;
+        if (outcome) value.changed();
+        return reply.boolean(outcome);
+      },
+    },
+    {
+      name: "CF.INFO",
+      summary: "Describes a Cuckoo filter.",
+      differs: "Size counts our own layout.",
+      complexity: "O(F) for F sub-filters.",
+      flags: ["readonly", "fast"],
+      args: [READ_KEY],
+      run(value, _args, reply) {
+        const failure = value.find("read", NOT_FOUND);
+        if (failure !== undefined) return failure;
+        const head = headOf(value.bytes);
+        return replyFigures(reply, {
+          Size: bytesFor(head),
+          "Number of buckets": head.buckets,
+          "Number of filters": head.filters,
+          "Number of items inserted": head.items,
+          "Number of items deleted": head.deletes,
+          "Bucket size": head.bucketSize,
+          "Expansion rate": head.expansion,
+          "Max iterations": head.iterations,
+        });
+      },
+    },
+    {
+      name: "CF.SCANDUMP",
+      summary: "Returns the next chunk of a Cuckoo filter, for CF.LOADCHUNK.",
+      complexity: BY_SIZE,
+      flags: ["readonly"],
+      args: [READ_KEY, int("iterator")],
+      run(value, args, reply) {
+        const position = integerAt(args, 2);
+        const failure = position >= 0 ? value.find("read", NOT_FOUND) : BAD_POSITION;
+        if (failure !== undefined) return failure;
+        const head = headOf(value.bytes);
+        if (position === 0) replyHeader(reply, headerOf(head));
+        else if (!replyChunk(reply, value.bytes, extentsOf(head), position)) reply.nil();
+        return undefined;
+      },
+    },
+    {
+      name: "CF.LOADCHUNK",
+      summary: "Restores a chunk from CF.SCANDUMP.",
+      complexity: BY_SIZE,
+      flags: ["write", "denyoom"],
+      args: [WRITTEN_KEY, int("iterator"), str("data")],
+      run: (value, args, reply) => loadPart(value, args) ?? done(value, reply),
+    },
+  ]),
+);

@@ -1,0 +1,190 @@
+/** Makes the `ValueType` of a module type from the way it reads and writes its fields in files. */
+import { tryBytes } from "../base/allocate.ts";
+import { copyLong } from "../base/bytes.ts";
+import { int64, int64ToNumber } from "../base/int64.ts";
+import { makeBigBlock } from "../keyspace/big-string.ts";
+import { type Database, SAVED, type ValueType } from "../keyspace/database.ts";
+import {
+  LOAD_BAD,
+  LOAD_NO_MEMORY,
+  LOADED,
+  type LoadedValue,
+  loadFailure,
+} from "../keyspace/loaded-value.ts";
+import { blockBytes, TAG_BYTES, tagNamed } from "../keyspace/module-value.ts";
+import { BIG_STRING_BYTES, FLAT_VALUE_BYTES_MAX } from "../limits.ts";
+import {
+  FIELD_DOUBLE,
+  FIELD_END,
+  FIELD_STRING,
+  FIELD_UNSIGNED,
+  RDB_MODULE_VALUE,
+  readModuleId,
+  skipModuleFields,
+  writeModuleId,
+} from "../rdb/module-value.ts";
+import type { RdbReader } from "../rdb/reader.ts";
+import { RdbWriter } from "../rdb/writer.ts";
+import { MODULE_BIG, MODULE_SMALL } from "../structures/record.ts";
+import { FlatBytes } from "./flat-value.ts";
+
+/** Redis's number for the values of modules, as its digests have it. */
+export const TYPE_NUMBER: Uint8Array = Uint8Array.of(0, 0, 0, 5);
+
+export const MODULE_DEFAULTS: Pick<ValueType, "encoding" | "kinds" | "rdbType" | "rdbTypes"> = {
+  kinds: [],
+  encoding: () => "raw",
+  rdbTypes: [RDB_MODULE_VALUE],
+  rdbType: () => RDB_MODULE_VALUE,
+};
+
+class LoadFailure {
+  readonly outcome: number;
+
+  constructor(outcome: number) {
+    this.outcome = outcome;
+  }
+}
+
+/** Reads the fields of a value whose end is at hand. A failure ends the load by an exception. */
+export class FieldReader {
+  readonly #from: RdbReader;
+
+  constructor(from: RdbReader) {
+    this.#from = from;
+  }
+
+  check(isSound: boolean): void {
+    if (!isSound) throw new LoadFailure(this.#from.problem === "full" ? LOAD_NO_MEMORY : LOAD_BAD);
+  }
+
+  unsigned(least = 0, most: number = Number.MAX_SAFE_INTEGER): number {
+    this.check(this.#from.count() === FIELD_UNSIGNED && this.#from.uint64());
+    const number = int64ToNumber(int64.hi, int64.lo);
+    this.check(number >= least && number <= most);
+    return number;
+  }
+
+  double(): number {
+    this.check(this.#from.count() === FIELD_DOUBLE);
+    const number = this.#from.double();
+    this.check(!Number.isNaN(number));
+    return number;
+  }
+
+  /** A copy of a string, which must have `length` bytes if that is given. */
+  bytes(length?: number): Uint8Array {
+    const from = this.#from;
+    this.check(from.count() === FIELD_STRING && from.string());
+    this.check(length === undefined || length === from.end - from.start);
+    const { source } = this.allocate(from.end - from.start);
+    copyLong(source, 0, from.source, from.start, source.length);
+    return source;
+  }
+
+  /** Zeros, outside the heap. */
+  allocate(length: number): FlatBytes {
+    this.check(length <= FLAT_VALUE_BYTES_MAX);
+    const source = tryBytes(length);
+    if (source === null) throw new LoadFailure(LOAD_NO_MEMORY);
+    return FlatBytes.of(source);
+  }
+}
+
+export class FieldWriter {
+  readonly #to: RdbWriter;
+
+  constructor(to: RdbWriter) {
+    this.#to = to;
+  }
+
+  unsigned(...numbers: number[]): void {
+    for (const number of numbers) {
+      this.#to.count(FIELD_UNSIGNED);
+      this.#to.count(number);
+    }
+  }
+
+  double(...numbers: number[]): void {
+    for (const number of numbers) {
+      this.#to.count(FIELD_DOUBLE);
+      this.#to.double(number);
+    }
+  }
+
+  bytes({ source, start }: FlatBytes, at: number, length: number): void {
+    this.#to.count(FIELD_STRING);
+    this.#to.string(source, start + at, start + at + length);
+  }
+}
+
+/** A type whose values are flat bytes, which its commands change through a `FlatValue`. */
+export type FlatType = {
+  /** Nine letters: the module's id. */
+  readonly name: string;
+  readonly version: number;
+  write(value: FlatBytes, to: FieldWriter): void;
+  /** Must refuse whatever would lead a command outside the value. */
+  read(from: FieldReader): FlatBytes;
+};
+
+function save(type: FlatType, value: FlatBytes, to: RdbWriter): void {
+  writeModuleId(to, type.name, type.version);
+  type.write(value, new FieldWriter(to));
+  to.count(FIELD_END);
+}
+
+function keep(db: Database, { name }: FlatType, value: FlatBytes, into: LoadedValue): number {
+  const { heap } = db.store;
+  let [source, start] = [into.small, 0];
+  into.length = value.length + TAG_BYTES;
+  into.kind = into.length > BIG_STRING_BYTES ? MODULE_BIG : MODULE_SMALL;
+  if (into.kind === MODULE_BIG) {
+    into.block = makeBigBlock(heap, into.length);
+    if (into.block === 0) return LOAD_NO_MEMORY;
+    ({ source, start } = blockBytes(heap, into.block, into.length));
+  }
+  copyLong(source, start, value.source, value.start, value.length);
+  source[start + value.length] = tagNamed(db, name);
+  return LOADED;
+}
+
+function load(db: Database, type: FlatType, from: RdbReader, into: LoadedValue): number {
+  readModuleId(from);
+  const { at } = from;
+  skipModuleFields(from);
+  if (from.problem !== "none") return loadFailure(from);
+  from.rewind(at);
+  try {
+    const value = type.read(new FieldReader(from));
+    if (from.count() !== FIELD_END) return LOAD_BAD;
+    into.next = from.at;
+    return keep(db, type, value, into);
+  } catch (error) {
+    if (error instanceof LoadFailure) return error.outcome;
+    throw error;
+  }
+}
+
+export function flatType(type: FlatType): ValueType {
+  return {
+    ...MODULE_DEFAULTS,
+    name: type.name,
+    versions: [type.version],
+    length: (db, p) => db.valueLength(p),
+    save(db, p, to) {
+      save(type, new FlatBytes().open(db, p), to);
+      return SAVED;
+    },
+    saveBlock: (heap, block, length, to) =>
+      save(type, Object.assign(new FlatBytes(), blockBytes(heap, block, length)), to),
+    load: (db, _shard, _rdbType, from, into) => load(db, type, from, into),
+    // Equal values may differ in their spare room, but not in their fields.
+    digest(db, p, into) {
+      const to = new RdbWriter();
+      save(type, new FlatBytes().open(db, p), to);
+      into.mix(TYPE_NUMBER);
+      into.mix(to.bytes.subarray(0, to.length));
+    },
+  };
+}

@@ -1,0 +1,149 @@
+/** A module type that exists only here takes every path, so a type needs no edit of the core. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { keySlot } from "../../src/base/crc16.ts";
+import { COMMANDS } from "../../src/commands/all.ts";
+import { flatCommands, integerAt, READ_KEY, WRITTEN_KEY } from "../../src/commands/flat-command.ts";
+import { int } from "../../src/commands/grammar.ts";
+import { flatType } from "../../src/commands/module-type.ts";
+import { group } from "../../src/commands/spec.ts";
+import { TestStore } from "../../src/commands/test-store.ts";
+import { VALUE_TYPES } from "../../src/commands/value-types.ts";
+import { RdbLoader } from "../../src/journal/load/rdb-loader.ts";
+import { saveAll } from "../../src/journal/snapshot/rdb-saver.ts";
+import { pin, unpin } from "../../src/keyspace/big-string.ts";
+import { BIG_STRING_BYTES } from "../../src/limits.ts";
+import { Rebuilder } from "../../src/protocol/rebuild.ts";
+import type { Channels } from "../../src/pubsub/channels.ts";
+import { KeyEvents } from "../../src/pubsub/key-events.ts";
+import { writeFileEnd, writeFileHead } from "../../src/rdb/file.ts";
+import { RdbWriter } from "../../src/rdb/writer.ts";
+import { eachRecord } from "../../src/structures/table-walks.ts";
+
+/** A row of bytes, whose first four count the writes. */
+const TOY = flatType({
+  name: "toy-tally",
+  version: 2,
+  write: (value, to) => to.bytes(value, 0, value.length),
+  read(from) {
+    const bytes = from.bytes();
+    from.check(bytes.length >= 4);
+    const value = from.allocate(bytes.length);
+    value.put(0, bytes);
+    return value;
+  },
+});
+
+const TOY_COMMANDS = flatCommands(TOY.name, "1.0.0", [
+  {
+    name: "TOY.TICK",
+    summary: "Counts.",
+    complexity: "O(1)",
+    flags: ["write"],
+    args: [WRITTEN_KEY, int("bytes")],
+    run(value, args, reply) {
+      const found = value.find("write", "-");
+      const failure = found === "-" ? value.resize(integerAt(args, 2)) : (found ?? value.own());
+      if (failure !== undefined) return failure;
+      value.bytes.setU32(0, value.bytes.u32(0) + 1);
+      value.changed("toy.tick");
+      return reply.ok();
+    },
+  },
+  {
+    name: "TOY.GET",
+    summary: "Shows the count and the size.",
+    complexity: "O(1)",
+    flags: ["readonly"],
+    args: [READ_KEY],
+    run: (value, _args, reply) =>
+      value.find("read", "ERR missing") ??
+      reply.simple(`${value.bytes.u32(0)} ${value.bytes.length}`),
+  },
+]);
+
+function storeWith(types = [TOY, ...VALUE_TYPES]): TestStore {
+  return new TestStore({
+    commands: [...COMMANDS, ...group("generic", TOY_COMMANDS)],
+    types,
+    shards: 4,
+  });
+}
+
+/** Returns the loader's problem. */
+function load({ store }: TestStore, file: Uint8Array): string {
+  const about = { fact: () => {}, library: () => null, indexes: () => null };
+  const loader = new RdbLoader(store, { ...about, databases: store.databases });
+  for (let [start, end] = [0, 0]; end < file.length && loader.problem === ""; ) {
+    end = Math.min(end + (end < 100 ? 1 : 997), file.length);
+    start = loader.take(file, new DataView(file.buffer), start, end);
+  }
+  return loader.problem;
+}
+
+for (const bytes of [4, BIG_STRING_BYTES - 1, BIG_STRING_BYTES]) {
+  test(`a value of ${bytes} bytes`, () => {
+    const t = storeWith();
+    const counted = `+1 ${bytes}\r\n`;
+    const events: string[] = [];
+    const send = (_kind: number, _channel: Uint8Array, event: Uint8Array) =>
+      events.push(Buffer.from(event).toString());
+    t.store.listener = new KeyEvents({ hasListeners: true, send } as unknown as Channels, "Kd");
+    t.call("TOY.TICK", "a", `${bytes}`);
+    assert.deepEqual(events, ["toy.tick"]);
+    assert.equal(t.call("TYPE", "a"), "+toy-tally\r\n");
+    assert.match(t.call("BF.ADD", "a", "x"), /^-WRONGTYPE/);
+
+    const payload = t
+      .call("DUMP", "a")
+      .replace(/^.*\r\n/, "")
+      .slice(0, -2);
+    t.call("RESTORE", "restored", "0", payload);
+    t.call("COPY", "a", "copy");
+    t.call("RENAME", "copy", "renamed");
+    t.call("JSON.SET", "json", "$", "7");
+    const to = new RdbWriter();
+    writeFileHead(to, 10);
+    const keysAt = to.length;
+    saveAll(t.store, to, () => {});
+    const keys = to.bytes.slice(keysAt, to.length);
+    writeFileEnd(to);
+    const file = to.bytes.slice(0, to.length);
+
+    // The place of a type in the list is in no file.
+    const loaded = storeWith([...VALUE_TYPES, TOY]);
+    assert.equal(load(loaded, file), "");
+    for (const store of [t, loaded]) {
+      for (const key of ["a", "restored", "renamed"])
+        assert.equal(store.call("TOY.GET", key), counted);
+      assert.equal(store.call("JSON.GET", "json"), "$1\r\n7\r\n");
+      store.check();
+    }
+    assert.match(load(storeWith([...VALUE_TYPES]), file), /module type toy-tally, and that module/);
+
+    // A slot move sends these commands.
+    const rebuilder = new Rebuilder();
+    rebuilder.push(keys);
+    const { bytes: sent, length } = rebuilder.commands;
+    assert.ok(Buffer.from(sent.subarray(0, length)).includes(payload.slice(0, -10), "latin1"));
+  });
+}
+
+test("a snapshot gets a pinned block as it was, whatever is written meanwhile", () => {
+  const t = storeWith();
+  t.call("TOY.TICK", "a", `${BIG_STRING_BYTES}`);
+  const payload = t.call("DUMP", "a");
+  let p = 0;
+  eachRecord(t.store.table, t.db.tables.rootOf(keySlot(Buffer.from("a"), 0, 1)), (found) => {
+    p = found;
+  });
+  const [block, length] = [t.db.blockOf(p), t.db.valueLength(p)];
+  pin(t.heap, block);
+  t.call("TOY.TICK", "a", "0");
+  const to = new RdbWriter();
+  TOY.saveBlock!(t.heap, block, length, to);
+  unpin(t.heap, block);
+  assert.ok(payload.includes(Buffer.from(to.bytes.subarray(0, to.length)).toString("latin1")));
+  assert.equal(t.call("TOY.GET", "a"), `+2 ${BIG_STRING_BYTES}\r\n`);
+  t.check();
+});

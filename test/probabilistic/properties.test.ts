@@ -1,0 +1,159 @@
+/** Filters and sketches against exact models, on copies, and with damaged payloads. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { COMMANDS } from "../../src/commands/all.ts";
+import { TestStore } from "../../src/commands/test-store.ts";
+import { RdbWriter } from "../../src/rdb/writer.ts";
+import { TestServer } from "../../src/server/test-server.ts";
+import { READS, writes } from "../conformance/probabilistic/transcript.ts";
+import { seeded } from "../support/random.ts";
+
+function start() {
+  const t = new TestStore({ commands: COMMANDS, shards: 4 });
+  const say = (line: string): string => t.call(...line.split(" "));
+  const numbers = (line: string): number[] =>
+    say(line)
+      .split("\r\n")
+      .filter((part) => /^[^$*]/.test(part))
+      .map((part) => Number(part.replace(":", "")));
+  const dump = (key: string): string =>
+    say(`DUMP ${key}`)
+      .replace(/^.*\r\n/, "")
+      .slice(0, -2);
+  return { t, say, numbers, dump };
+}
+
+const range = (count: number, prefix: string): string[] =>
+  Array.from({ length: count }, (_, n) => prefix + n);
+const sum = (numbers: number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+test("a Bloom filter has every item and keeps its error rate, as it grows out of its record", () => {
+  seeded(1, (random) => {
+    const { numbers, say, t } = start();
+    for (const options of ["0.01 100", "0.001 30000 NONSCALING", "0.05 5000 EXPANSION 1"]) {
+      say("DEL b");
+      say(`BF.RESERVE b ${options}`);
+      const items = range(30_000, `${random.below(1e9)}:`).join(" ");
+      say(`BF.MADD b ${items}`);
+      assert.equal(sum(numbers(`BF.MEXISTS b ${items}`)), 30_000);
+      const expected = 30_000 * Number.parseFloat(options);
+      const wrong = sum(numbers(`BF.MEXISTS b ${range(30_000, "other").join(" ")}`));
+      assert.ok(wrong <= expected + 5 * Math.sqrt(expected), `${options}: ${wrong}`);
+      t.check();
+    }
+  });
+});
+
+test("a Cuckoo filter loses no item through growth, deletion and compaction", () => {
+  seeded(2, (random) => {
+    const { numbers, say, t } = start();
+    for (const options of ["64 EXPANSION 2", "1024 BUCKETSIZE 1", "32768 MAXITERATIONS 1"]) {
+      say("DEL c");
+      say(`CF.RESERVE c ${options}`);
+      const model: string[] = [];
+      for (let step = 0; step < 9000; step++) {
+        if (random.chance(Math.floor(step / 3000) === 1 ? 0.9 : 0.1) && model.length > 0) {
+          const [item] = model.splice(random.below(model.length), 1);
+          assert.equal(say(`CF.DEL c ${item}`), ":1\r\n");
+        } else {
+          model.push(`i${random.below(1e6)}`);
+          assert.equal(say(`CF.ADD c ${model.at(-1)}`), ":1\r\n");
+        }
+      }
+      assert.equal(sum(numbers(`CF.MEXISTS c ${model.join(" ")}`)), model.length);
+      t.check();
+    }
+  });
+});
+
+test("sketches stay within their errors, and a restored copy goes on as its original", () => {
+  seeded(3, (random) => {
+    const { dump, numbers, say, t } = start();
+    for (const line of [
+      "CMS.INITBYPROB m 0.002 0.001",
+      "TOPK.RESERVE k 10 100 5 0.9",
+      "TDIGEST.CREATE d",
+    ])
+      say(line);
+    const counts = new Map<number, number>();
+    const values: number[] = [];
+    for (let step = 0; step < 20_000; step++) {
+      if (step === 19_000) for (const key of "mkd") t.call("RESTORE", `${key}2`, "0", dump(key));
+      const item = Math.floor(2000 ** random.float());
+      counts.set(item, (counts.get(item) ?? 0) + 1);
+      values.push(random.chance(0.5) ? step / 20_000 : -Math.log(1 - random.float()));
+      for (const copy of step < 19_000 ? [""] : ["", "2"]) {
+        say(`CMS.INCRBY m${copy} ${item} 1`);
+        say(`TOPK.ADD k${copy} ${item}`);
+        say(`TDIGEST.ADD d${copy} ${values.at(-1)}`);
+      }
+    }
+    for (const key of "mkd") assert.equal(dump(`${key}2`), dump(key), key);
+    for (const [item, count] of counts) {
+      const [estimate] = numbers(`CMS.QUERY m ${item}`);
+      assert.ok(estimate! >= count && estimate! <= count + 40, `${item}: ${estimate} for ${count}`);
+    }
+    assert.deepEqual(numbers("TOPK.QUERY k 1 2 3 4 5 1999"), [1, 1, 1, 1, 1, 0]);
+    for (const share of [0.001, 0.01, 0.25, 0.5, 0.9, 0.999]) {
+      const [estimate] = numbers(`TDIGEST.QUANTILE d ${share}`);
+      const below = values.filter((value) => value < estimate!).length / values.length;
+      assert.ok(
+        Math.abs(below - share) <= 0.03 * Math.sqrt(share * (1 - share)),
+        `${share}: ${below}`,
+      );
+      assert.ok(Math.abs(numbers(`TDIGEST.CDF d ${estimate}`)[0]! - share) < 0.001);
+    }
+    t.check();
+  });
+});
+
+test("a damaged payload is refused, or leaves a value on which commands stay in bounds", () => {
+  seeded(4, (random) => {
+    const { dump, say, t } = start();
+    const lines = writes();
+    for (const line of lines) say(line);
+    let refused = 0;
+    for (const key of ["bf", "cf", "wide", "cms", "topk", "td"]) {
+      const body = Buffer.from(dump(key).slice(0, -10), "latin1");
+      const calls = [...lines, ...READS].filter((line) => line.split(" ")[1] === key);
+      for (let round = 0; round < 150; round++) {
+        const damaged = Buffer.from(body);
+        damaged[random.below(random.chance(0.7) ? 60 : body.length)] = random.pick([
+          0,
+          1,
+          63,
+          random.below(256),
+        ]);
+        const to = new RdbWriter();
+        to.raw(damaged, 0, damaged.length);
+        to.footer(12);
+        const reply = t.call("RESTORE", key, "0", to.bytes.slice(0, to.length), "REPLACE");
+        if (reply !== "+OK\r\n") refused++;
+        else for (let n = 0; n < 8; n++) say(random.pick(calls));
+        assert.equal(t.call("RESTORE", "again", "0", dump(key), "REPLACE"), "+OK\r\n", key);
+      }
+      t.check();
+    }
+    assert.ok(refused > 100 && refused < 850, `${refused}`);
+  });
+});
+
+test("sizes are checked against the limit and maxmemory before they are allocated", () => {
+  const client = new TestServer({ settings: { maxmemory: "8mb" } }).connect();
+  for (const line of [
+    "BF.RESERVE x 0.001 N",
+    "CF.RESERVE x N",
+    "CMS.INITBYDIM x N 2",
+    "TOPK.RESERVE x 1 N 1 0.9",
+  ]) {
+    assert.match(
+      client.say(line.replace(" N", " 9000000000000000")),
+      /^-ERR the value would exceed/,
+    );
+    assert.match(client.say(line.replace(" N", " 9000000")), /^-OOM/);
+  }
+  assert.match(client.say("TDIGEST.CREATE x COMPRESSION 100001"), /limited/);
+  client.say("BF.RESERVE b 0.001 1 EXPANSION 9000000");
+  assert.match(client.say("BF.MADD b x y z"), /^\*2\r\n:1\r\n-OOM/);
+  assert.equal(client.say("DBSIZE"), ":1\r\n");
+});
