@@ -22,6 +22,8 @@ const SECTIONS: readonly (readonly [title: string, file: string, className: stri
   ["Strings", "api/string", "StringMethods"],
   ["Bitmaps", "api/bitmap", "BitmapMethods"],
   ["JSON", "api/json", "JsonMethods"],
+  ["Bloom and Cuckoo filters", "api/filters", "FilterMethods"],
+  ["Sketches", "api/sketches", "SketchMethods"],
   ["HyperLogLog", "api/hyperloglog", "HyperLogLogMethods"],
   ["Hashes", "api/hash", "HashMethods"],
   ["Lists", "api/list", "ListMethods"],

@@ -5,6 +5,7 @@
 
 import { BITMAP_CODECS, type BitmapMethods } from "./bitmap.ts";
 import type { Codec, Codecs } from "./codec.ts";
+import { FILTER_CODECS, type FilterMethods } from "./filters.ts";
 import { GEO_CODECS, type GeoMethods } from "./geo.ts";
 import { HASH_CODECS, type HashMethods } from "./hash.ts";
 import { HYPERLOGLOG_CODECS, type HyperLogLogMethods } from "./hyperloglog.ts";
@@ -12,6 +13,7 @@ import { JSON_CODECS, type JsonMethods } from "./json.ts";
 import { KEY_CODECS, type KeyMethods } from "./keys.ts";
 import { LIST_CODECS, type ListMethods } from "./list.ts";
 import { SET_CODECS, type SetMethods } from "./set.ts";
+import { SKETCH_CODECS, type SketchMethods } from "./sketches.ts";
 import { SORT_CODECS, type SortMethods } from "./sort.ts";
 import { SORTED_SET_CODECS, type SortedSetMethods } from "./sorted-set.ts";
 import { STREAM_CODECS, type StreamMethods } from "./stream.ts";
@@ -32,6 +34,8 @@ export interface Methods
     StreamMethods,
     StreamGroupMethods,
     JsonMethods,
+    FilterMethods,
+    SketchMethods,
     SortMethods,
     KeyMethods {}
 
@@ -52,6 +56,8 @@ const TYPED_CODECS: Codecs<Methods> = {
   ...STREAM_CODECS,
   ...STREAM_GROUP_CODECS,
   ...JSON_CODECS,
+  ...FILTER_CODECS,
+  ...SKETCH_CODECS,
   ...SORT_CODECS,
   ...KEY_CODECS,
 };

@@ -1,0 +1,163 @@
+/** Count-Min Sketches, Top-Ks and t-digests. */
+import { asText, type Codecs } from "./codec.ts";
+import { allOrThrow, asGiven, asRecord, listed, optionWords } from "./filters.ts";
+import type { Text, Word } from "./words.ts";
+
+export type Increment = readonly [item: Text, increment: number];
+export type TDigestOptions = { COMPRESSION?: number };
+export type TDigestMergeOptions = TDigestOptions & {
+  /** Drops the observations that the destination has. */
+  OVERRIDE?: boolean;
+};
+
+export interface SketchMethods {
+  /** Creates a Count-Min Sketch. */
+  cmsInitByDim(key: Text, width: number, depth: number): "OK";
+
+  /** Creates one whose counts exceed `error`, a share of the total, with that probability. */
+  cmsInitByProb(key: Text, error: number, probability: number): "OK";
+
+  /** Returns the new counts. */
+  cmsIncrBy(key: Text, ...increments: Increment[]): number[];
+
+  /** The counts, which may be too high. */
+  cmsQuery(key: Text, ...items: Text[]): number[];
+
+  /** Sets the destination, which must exist, to the weighted sum of the sources. */
+  cmsMerge(destination: Text, sources: readonly Text[], weights?: readonly number[]): "OK";
+
+  /** Width, depth and total count. */
+  cmsInfo(key: Text): Record<string, number>;
+
+  /** Creates a Top-K. */
+  topkReserve(
+    key: Text,
+    k: number,
+    ...shape: [] | [width: number, depth: number, decay: number]
+  ): "OK";
+
+  /** For each item, the one that it has pushed out of the list. */
+  topkAdd(key: Text, ...items: Text[]): (string | null)[];
+
+  /** Like `topkAdd`, with increments. */
+  topkIncrBy(key: Text, ...increments: Increment[]): (string | null)[];
+
+  /** Whether each item is in the list. */
+  topkQuery(key: Text, ...items: Text[]): boolean[];
+
+  /** The estimated counts. */
+  topkCount(key: Text, ...items: Text[]): number[];
+
+  /** The items, the most frequent first. */
+  topkList(key: Text): string[];
+
+  /** `topkList` with the counts. */
+  topkListWithCount(key: Text): { item: string; count: number }[];
+
+  /** k, width, depth and decay. */
+  topkInfo(key: Text): Record<string, number>;
+
+  /** Creates a t-digest. */
+  tdigestCreate(key: Text, options?: TDigestOptions): "OK";
+
+  /** Drops all observations. */
+  tdigestReset(key: Text): "OK";
+
+  /** Adds observations. */
+  tdigestAdd(key: Text, ...values: number[]): "OK";
+
+  /** Adds the observations of the sources to the destination. */
+  tdigestMerge(destination: Text, sources: readonly Text[], options?: TDigestMergeOptions): "OK";
+
+  /** NaN without observations. */
+  tdigestMin(key: Text): number;
+
+  /** NaN without observations. */
+  tdigestMax(key: Text): number;
+
+  /** The values below which these shares of the observations lie. */
+  tdigestQuantile(key: Text, ...quantiles: number[]): number[];
+
+  /** The shares of the observations that lie below these values. */
+  tdigestCdf(key: Text, ...values: number[]): number[];
+
+  /** How many observations lie below each value; -1 below the least, and -2 without any. */
+  tdigestRank(key: Text, ...values: number[]): number[];
+
+  /** Like `tdigestRank`, from the greatest. */
+  tdigestRevRank(key: Text, ...values: number[]): number[];
+
+  /** The values with these ranks. */
+  tdigestByRank(key: Text, ...ranks: number[]): number[];
+
+  /** Like `tdigestByRank`, from the greatest. */
+  tdigestByRevRank(key: Text, ...ranks: number[]): number[];
+
+  /** The mean of the observations between two quantiles. */
+  tdigestTrimmedMean(key: Text, low: number, high: number): number;
+
+  /** The figures of TDIGEST.INFO, by Redis's names. */
+  tdigestInfo(key: Text): Record<string, number>;
+}
+
+const withIncrements = (key: Text, ...increments: Increment[]): Word[] => [
+  key,
+  ...increments.flat(),
+];
+const withSources = (key: Text, sources: readonly Text[]): Word[] => [
+  key,
+  listed(sources).length,
+  ...sources,
+];
+const COMPRESSION = { COMPRESSION: "number" } as const;
+
+export const SKETCH_CODECS: Codecs<SketchMethods> = {
+  cmsInitByDim: asText("CMS.INITBYDIM", asGiven),
+  cmsInitByProb: asText("CMS.INITBYPROB", asGiven),
+  cmsIncrBy: asText("CMS.INCRBY", withIncrements, allOrThrow<number>),
+  cmsQuery: asText("CMS.QUERY", asGiven),
+  cmsMerge: asText("CMS.MERGE", (key, sources, weights) => [
+    ...withSources(key, sources),
+    ...(weights === undefined ? [] : ["WEIGHTS", ...weights]),
+  ]),
+  cmsInfo: asText("CMS.INFO", asGiven, asRecord<number>),
+  topkReserve: asText("TOPK.RESERVE", asGiven),
+  topkAdd: asText("TOPK.ADD", asGiven),
+  topkIncrBy: asText("TOPK.INCRBY", withIncrements, allOrThrow<string | null>),
+  topkQuery: asText("TOPK.QUERY", asGiven),
+  topkCount: asText("TOPK.COUNT", asGiven),
+  topkList: asText("TOPK.LIST", asGiven),
+  topkListWithCount: asText(
+    "TOPK.LIST",
+    (key) => [key, "WITHCOUNT"],
+    (words: (string | number)[]) =>
+      words.flatMap((item, i) =>
+        i % 2 === 0 ? { item: String(item), count: Number(words[i + 1]) } : [],
+      ),
+  ),
+  topkInfo: asText("TOPK.INFO", asGiven, asRecord<number>),
+  tdigestCreate: asText("TDIGEST.CREATE", (key, options = {}) => [
+    key,
+    ...optionWords(options, COMPRESSION, "tdigestCreate(key, { COMPRESSION: 200 })"),
+  ]),
+  tdigestReset: asText("TDIGEST.RESET", asGiven),
+  tdigestAdd: asText("TDIGEST.ADD", asGiven),
+  tdigestMerge: asText("TDIGEST.MERGE", (key, sources, options = {}) => [
+    ...withSources(key, sources),
+    ...optionWords(
+      options,
+      { ...COMPRESSION, OVERRIDE: "boolean" },
+      'tdigestMerge(key, ["a"], { OVERRIDE: true })',
+    ),
+  ]),
+  tdigestMin: asText("TDIGEST.MIN", asGiven),
+  tdigestMax: asText("TDIGEST.MAX", asGiven),
+  tdigestQuantile: asText("TDIGEST.QUANTILE", asGiven),
+  tdigestCdf: asText("TDIGEST.CDF", asGiven),
+  tdigestRank: asText("TDIGEST.RANK", asGiven),
+  tdigestRevRank: asText("TDIGEST.REVRANK", asGiven),
+  tdigestByRank: asText("TDIGEST.BYRANK", asGiven),
+  tdigestByRevRank: asText("TDIGEST.BYREVRANK", asGiven),
+  tdigestTrimmedMean: asText("TDIGEST.TRIMMED_MEAN", asGiven),
+  tdigestInfo: asText("TDIGEST.INFO", asGiven, asRecord<number>),
+};
