@@ -39,6 +39,7 @@ export const OURS: readonly string[] = [
   ],
   ...["replica-max-staleness-ms", "replica-name", "min-sync-replicas"],
   ...["repl-reconnect-min-ms", "repl-reconnect-max-ms", "http-port", "http-tls-port"],
+  ...["http-allow-origin", "http-page-token", "rdb-save-redis-indexes"],
   ...["quorum-node-id", "quorum-peers", "quorum-port", "quorum-bind", "quorum-secret"],
   ...["quorum-heartbeat-ms", "quorum-down-after-ms", "quorum-election-timeout-ms", "tls-quorum"],
   ...["quorum-name", "sentinel-port", "scopes", "scope-quiesce-ms", "scope-follow"],

@@ -153,11 +153,13 @@ function stopWhileCopying(): void {
   const copies = [
     [Uint8Array.prototype, "set"],
     [Buffer.prototype, "fill"],
+    [Buffer.prototype, "copy"],
   ];
   for (const [prototype, name] of copies) {
     const copy = prototype[name];
     prototype[name] = function (this: Uint8Array, source: Uint8Array, ...rest: unknown[]) {
-      copied += source.length ?? 0;
+      // `copy` takes the target, the place there, and the start and end of the source.
+      copied += name === "copy" ? Number(rest[2]) - Number(rest[1]) || 0 : (source.length ?? 0);
       if (copied > count) {
         Atomics.store(words, 1, 1);
         Atomics.notify(words, 1);
