@@ -8,6 +8,13 @@
 import type { BitfieldStep, BitRange } from "../api/bitmap.ts";
 import { StoreBroken, StoreError } from "../api/errors.ts";
 import type {
+  BloomInsertOptions,
+  BloomOptions,
+  CuckooInsertOptions,
+  CuckooOptions,
+  FilterChunk,
+} from "../api/filters.ts";
+import type {
   Found,
   GeoaddOptions,
   GeosearchOptions,
@@ -19,6 +26,7 @@ import type { Field, HsetexOptions } from "../api/hash.ts";
 import type { JsonSetOptions, JsonValue } from "../api/json.ts";
 import type { CopyOptions, ExpireCondition, ScanOptions, ScanPage } from "../api/keys.ts";
 import type { ListEnd, LposOptions, PoppedElements } from "../api/list.ts";
+import type { TDigestMergeOptions, TDigestOptions } from "../api/sketches.ts";
 import type {
   CombineOptions,
   RangeBound,
@@ -106,6 +114,8 @@ export function openReplica(url: string, options: ReplicaOptions = {}): Promise<
 export type {
   BitfieldStep,
   BitRange,
+  BloomInsertOptions,
+  BloomOptions,
   BufferFields,
   ClaimedEntries,
   CombineOptions,
@@ -113,12 +123,15 @@ export type {
   ConsumerInfo,
   CopyOptions,
   CountOption,
+  CuckooInsertOptions,
+  CuckooOptions,
   Database,
   DeletePolicy,
   EvictionPolicy,
   ExpireCondition,
   ExpiryOptions,
   Field,
+  FilterChunk,
   Found,
   GeoaddOptions,
   GeosearchOptions,
@@ -160,6 +173,8 @@ export type {
   StreamEntry,
   StreamIds,
   StreamInfo,
+  TDigestMergeOptions,
+  TDigestOptions,
   Text,
   TextFields,
   TrimOptions,
