@@ -53,6 +53,10 @@ const RULES: readonly Rule[] = [
   ],
   [/^src\/(keyspace|rdb|search|structures)\//, ["test/values"]],
   [/^src\/(commands\/)?json\//, ["test/values/json-pieces"]],
+  [
+    /^src\/commands\/(bloom|cuckoo|count-min|top-k|t-digest|flat-|module-type)/,
+    ["test/probabilistic"],
+  ],
   [/^src\/env\/(sockets|uring)\//, ["test/links"], "libuv"],
   [/^src\/testing\//, ["test/docs/busy-thread"]],
   [/^deploy\//, ["test/deploy"]],
