@@ -5,7 +5,6 @@ import { wrongArity } from "../protocol/errors.ts";
 import type { Reply } from "../protocol/reply.ts";
 import { FlatValue } from "./flat-value.ts";
 import { type Argument, key } from "./grammar.ts";
-import { propagateRequest } from "./propagate.ts";
 import type { CommandMeta, CommandSpec } from "./spec.ts";
 
 export const READ_KEY: Argument = key(["RO", "access"]);
@@ -60,12 +59,6 @@ export function indexOfWord(args: Args, word: string, from: number): number {
 
 export function badArity(args: Args): string {
   return wrongArity(args.lower(0));
-}
-
-/** Ends a write that has failed at argument `end`: a copy must not go further. */
-export function changedUpTo(value: FlatValue, args: Args, end: number): void {
-  if (end < args.count) propagateRequest(value.db, args, args.text(0), end, []);
-  value.changed();
 }
 
 export function replyFigures(reply: Reply, figures: Readonly<Record<string, number | null>>): void {

@@ -2,9 +2,9 @@ import type { Args } from "../../base/args.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ITEM_EXISTS, loadChunk, NOT_FOUND, replyChunk, replyHeader } from "../filter-chunks.ts";
+import { addEach, type Change, existsCommands, replyChange } from "../filter-commands.ts";
 import {
   badArity,
-  changedUpTo,
   done,
   doubleAt,
   flatCommands,
@@ -69,25 +69,13 @@ function findOrCreate(value: FlatValue, settings: Settings | null): Failure {
   return found === NOT_FOUND && settings !== null ? create(value, settings) : found;
 }
 
-/** As in Redis, an error is the last element of the reply. */
-function addAll(value: FlatValue, args: Args, first: number, reply: Reply): void {
-  const mark = reply.beginArray();
-  let hasChanged = false;
-  let i = first;
-  for (; i < args.count; i++) {
-    const outcome = add(value, args, i);
-    if (typeof outcome === "string") {
-      reply.error(outcome);
-      break;
-    }
-    reply.boolean(outcome);
-    hasChanged ||= outcome;
-  }
-  reply.endArray(mark, Math.min(i + 1, args.count) - first);
-  if (hasChanged) changedUpTo(value, args, i);
+function addOne(value: FlatValue, args: Args, i: number, reply: Reply): Change {
+  const change = add(value, args, i);
+  if (typeof change === "boolean") reply.boolean(change);
+  return change;
 }
 
-function insert(value: FlatValue, args: Args, reply: Reply): Failure {
+function insert(value: FlatValue, args: Args, reply: Reply): Outcome {
   const settings = { ...DEFAULTS };
   let creates = true;
   let i = 2;
@@ -106,7 +94,9 @@ function insert(value: FlatValue, args: Args, reply: Reply): Failure {
   if (Number.isNaN(expansion)) return "Bad expansion";
   if (capacity <= 0 || error <= 0 || error >= 1 || expansion < 0) return BAD_ARGUMENT;
   settings.isScaling &&= expansion > 0;
-  return findOrCreate(value, creates ? settings : null) ?? void addAll(value, args, i + 1, reply);
+  return (
+    findOrCreate(value, creates ? settings : null) ?? addEach(value, args, i + 1, reply, addOne)
+  );
 }
 
 function info(value: FlatValue, args: Args, reply: Reply): Outcome {
@@ -165,12 +155,8 @@ export const BLOOM_COMMANDS: readonly GroupedCommand[] = group(
       complexity: PER_ITEM,
       flags: ["write", "denyoom"],
       args: [WRITTEN_KEY, str("item")],
-      run(value, args, reply) {
-        const outcome = findOrCreate(value, DEFAULTS) ?? add(value, args, 2);
-        if (typeof outcome === "string") return outcome;
-        if (outcome) value.changed();
-        return reply.boolean(outcome);
-      },
+      run: (value, args, reply) =>
+        findOrCreate(value, DEFAULTS) ?? replyChange(value, add(value, args, 2), reply),
     },
     {
       name: "BF.MADD",
@@ -178,7 +164,8 @@ export const BLOOM_COMMANDS: readonly GroupedCommand[] = group(
       complexity: PER_ITEM,
       flags: ["write", "denyoom"],
       args: [WRITTEN_KEY, multiple(str("item"))],
-      run: (value, args, reply) => findOrCreate(value, DEFAULTS) ?? addAll(value, args, 2, reply),
+      run: (value, args, reply) =>
+        findOrCreate(value, DEFAULTS) ?? addEach(value, args, 2, reply, addOne),
     },
     {
       name: "BF.INSERT",
@@ -197,27 +184,7 @@ export const BLOOM_COMMANDS: readonly GroupedCommand[] = group(
       ],
       run: insert,
     },
-    {
-      name: "BF.EXISTS",
-      summary: "Tells whether an item may be in a Bloom filter.",
-      complexity: PER_ITEM,
-      flags: ["readonly", "fast"],
-      args: [READ_KEY, str("item")],
-      run: (value, args, reply) =>
-        reply.boolean(value.find("read", NOT_FOUND) === undefined && has(value.bytes, args, 2)),
-    },
-    {
-      name: "BF.MEXISTS",
-      summary: "Like BF.EXISTS, for several items.",
-      complexity: PER_ITEM,
-      flags: ["readonly", "fast"],
-      args: [READ_KEY, multiple(str("item"))],
-      run(value, args, reply) {
-        const exists = value.find("read", NOT_FOUND) === undefined;
-        reply.array(args.count - 2);
-        for (let i = 2; i < args.count; i++) reply.boolean(exists && has(value.bytes, args, i));
-      },
-    },
+    ...existsCommands("BF", "Bloom filter", PER_ITEM, has),
     {
       name: "BF.CARD",
       summary: "Counts the items that were new to a Bloom filter.",

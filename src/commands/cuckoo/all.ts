@@ -2,9 +2,9 @@ import type { Args } from "../../base/args.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ITEM_EXISTS, loadChunk, NOT_FOUND, replyChunk, replyHeader } from "../filter-chunks.ts";
+import { addEach, type Change, existsCommands, replyChange } from "../filter-commands.ts";
 import {
   badArity,
-  changedUpTo,
   done,
   type FlatCommand,
   flatCommands,
@@ -80,7 +80,7 @@ function findOrCreate(value: FlatValue, capacity: number): Failure {
   return found === NOT_FOUND && capacity > 0 ? create(value, capacity, DEFAULTS) : found;
 }
 
-function addItem(value: FlatValue, args: Args, i: number, isUnique: boolean): boolean | string {
+function addItem(value: FlatValue, args: Args, i: number, isUnique: boolean): Change {
   return isUnique && has(value.bytes, args, i) ? false : (add(value, args, i) ?? true);
 }
 
@@ -91,42 +91,21 @@ function addCommand(name: string, summary: string, isUnique: boolean): FlatComma
     complexity: PER_ITEM,
     flags: ["write", "denyoom"],
     args: [WRITTEN_KEY, str("item")],
-    run(value, args, reply) {
-      const outcome = findOrCreate(value, DEFAULT_CAPACITY) ?? addItem(value, args, 2, isUnique);
-      if (typeof outcome === "string") return outcome;
-      if (outcome) value.changed();
-      return reply.boolean(outcome);
-    },
+    run: (value, args, reply) =>
+      findOrCreate(value, DEFAULT_CAPACITY) ??
+      replyChange(value, addItem(value, args, 2, isUnique), reply),
   };
 }
 
-/** A full filter refuses single items. Any other error is the last element of the reply. */
-function addAll(
-  value: FlatValue,
-  args: Args,
-  first: number,
-  isUnique: boolean,
-  reply: Reply,
-): void {
-  const mark = reply.beginArray();
-  let hasChanged = false;
-  let i = first;
-  for (; i < args.count; i++) {
-    const outcome = addItem(value, args, i, isUnique);
-    hasChanged ||= outcome === true;
-    if (outcome === FULL && !isUnique && reply.proto === 3) reply.boolean(false);
-    else if (outcome === FULL) reply.integer(-1);
-    else if (typeof outcome === "string") {
-      reply.error(outcome);
-      break;
-    } else if (isUnique) reply.integer(Number(outcome));
-    else reply.boolean(outcome);
-  }
-  reply.endArray(mark, Math.min(i + 1, args.count) - first);
-  if (hasChanged) changedUpTo(value, args, i);
-}
-
 function insertCommand(name: string, summary: string, isUnique: boolean): FlatCommand {
+  /** A full filter refuses the item, and the command goes on. */
+  const addOne = (value: FlatValue, args: Args, i: number, reply: Reply): Change => {
+    const change = addItem(value, args, i, isUnique);
+    if (typeof change === "string" && change !== FULL) return change;
+    if (!isUnique && reply.proto === 3) reply.boolean(change === true);
+    else reply.integer(change === FULL ? -1 : Number(change));
+    return change === true;
+  };
   return {
     ...addCommand(name, summary, isUnique),
     args: [
@@ -147,7 +126,7 @@ function insertCommand(name: string, summary: string, isUnique: boolean): FlatCo
       if (Number.isNaN(capacity)) return BAD_CAPACITY;
       if (capacity < 2 * DEFAULTS.bucketSize) return SMALL_CAPACITY;
       return (
-        findOrCreate(value, creates ? capacity : 0) ?? addAll(value, args, i + 1, isUnique, reply)
+        findOrCreate(value, creates ? capacity : 0) ?? addEach(value, args, i + 1, reply, addOne)
       );
     },
   };
@@ -183,27 +162,7 @@ export const CUCKOO_COMMANDS: readonly GroupedCommand[] = group(
     addCommand("CF.ADDNX", "Adds an item to a Cuckoo filter, unless it may be there.", true),
     insertCommand("CF.INSERT", "Like CF.ADD, for several items.", false),
     insertCommand("CF.INSERTNX", "Like CF.ADDNX, for several items.", true),
-    {
-      name: "CF.EXISTS",
-      summary: "Tells whether an item may be in a Cuckoo filter.",
-      complexity: PER_ITEM,
-      flags: ["readonly", "fast"],
-      args: [READ_KEY, str("item")],
-      run: (value, args, reply) =>
-        reply.boolean(value.find("read", NOT_FOUND) === undefined && has(value.bytes, args, 2)),
-    },
-    {
-      name: "CF.MEXISTS",
-      summary: "Like CF.EXISTS, for several items.",
-      complexity: PER_ITEM,
-      flags: ["readonly", "fast"],
-      args: [READ_KEY, multiple(str("item"))],
-      run(value, args, reply) {
-        const exists = value.find("read", NOT_FOUND) === undefined;
-        reply.array(args.count - 2);
-        for (let i = 2; i < args.count; i++) reply.boolean(exists && has(value.bytes, args, i));
-      },
-    },
+    ...existsCommands("CF", "Cuckoo filter", PER_ITEM, has),
     {
       name: "CF.COUNT",
       summary: "Estimates how often an item is in a Cuckoo filter.",
@@ -221,13 +180,10 @@ export const CUCKOO_COMMANDS: readonly GroupedCommand[] = group(
       complexity: PER_ITEM,
       flags: ["write", "fast"],
       args: [WRITTEN_KEY, str("item")],
-      run(value, args, reply) {
-        const outcome =
-          value.find("write", NO_FILTER) === undefined ? remove(value, args, 2) : NO_FILTER;
-        if (typeof outcome === "string") return outcome;
-        if (outcome) value.changed();
-        return reply.boolean(outcome);
-      },
+      run: (value, args, reply) =>
+        value.find("write", NO_FILTER) === undefined
+          ? replyChange(value, remove(value, args, 2), reply)
+          : NO_FILTER,
     },
     {
       name: "CF.INFO",
@@ -263,8 +219,10 @@ export const CUCKOO_COMMANDS: readonly GroupedCommand[] = group(
         const failure = position >= 0 ? value.find("read", NOT_FOUND) : BAD_POSITION;
         if (failure !== undefined) return failure;
         const head = headOf(value.bytes);
-        if (position === 0) replyHeader(reply, headerOf(head));
-        else if (!replyChunk(reply, value.bytes, extentsOf(head), position)) reply.nil();
+        // As in Redis, a filter without items has no chunks, not even a header.
+        const extents = head.items === 0 ? [] : extentsOf(head);
+        if (position === 0 && head.items > 0) replyHeader(reply, headerOf(head));
+        else if (!replyChunk(reply, value.bytes, extents, position)) reply.nil();
         return undefined;
       },
     },

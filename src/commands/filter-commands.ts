@@ -1,0 +1,77 @@
+/** The commands, and parts of commands, that Bloom and Cuckoo filters have in common. */
+import type { Args } from "../base/args.ts";
+import type { Reply } from "../protocol/reply.ts";
+import { NOT_FOUND } from "./filter-chunks.ts";
+import { type FlatCommand, type Outcome, READ_KEY } from "./flat-command.ts";
+import type { FlatBytes, FlatValue } from "./flat-value.ts";
+import { multiple, str } from "./grammar.ts";
+import { propagateRequest } from "./propagate.ts";
+
+/** Whether an item has changed the filter; or an error, with nothing changed. */
+export type Change = boolean | string;
+
+/** EXISTS and MEXISTS. A missing key, or one of another type, has no item. */
+export function existsCommands(
+  prefix: string,
+  title: string,
+  complexity: string,
+  has: (filter: FlatBytes, args: Args, i: number) => boolean,
+): FlatCommand[] {
+  const common = { complexity, flags: ["readonly", "fast"] } as const;
+  return [
+    {
+      ...common,
+      name: `${prefix}.EXISTS`,
+      summary: `Tells whether an item may be in a ${title}.`,
+      args: [READ_KEY, str("item")],
+      run: (value, args, reply) =>
+        reply.boolean(value.find("read", NOT_FOUND) === undefined && has(value.bytes, args, 2)),
+    },
+    {
+      ...common,
+      name: `${prefix}.MEXISTS`,
+      summary: `Like ${prefix}.EXISTS, for several items.`,
+      args: [READ_KEY, multiple(str("item"))],
+      run(value, args, reply) {
+        const exists = value.find("read", NOT_FOUND) === undefined;
+        reply.array(args.count - 2);
+        for (let i = 2; i < args.count; i++) reply.boolean(exists && has(value.bytes, args, i));
+      },
+    },
+  ];
+}
+
+/** Ends a write of one item. */
+export function replyChange(value: FlatValue, change: Change, reply: Reply): Outcome {
+  if (typeof change === "string") return change;
+  if (change) value.changed();
+  reply.boolean(change);
+}
+
+/**
+ * Adds the arguments from `first` on. `addOne` replies for its item unless it returns an error,
+ * which ends the array as in Redis. Replicas then get only the items before it.
+ */
+export function addEach(
+  value: FlatValue,
+  args: Args,
+  first: number,
+  reply: Reply,
+  addOne: (value: FlatValue, args: Args, i: number, reply: Reply) => Change,
+): void {
+  const mark = reply.beginArray();
+  let hasChanged = false;
+  let i = first;
+  for (; i < args.count; i++) {
+    const change = addOne(value, args, i, reply);
+    if (typeof change === "string") {
+      reply.error(change);
+      break;
+    }
+    hasChanged ||= change;
+  }
+  reply.endArray(mark, Math.min(i + 1, args.count) - first);
+  if (!hasChanged) return;
+  if (i < args.count) propagateRequest(value.db, args, args.text(0), i, []);
+  value.changed();
+}
