@@ -1,7 +1,7 @@
 /** Makes the `ValueType` of a module type from the way it reads and writes its fields in files. */
 import { tryBytes } from "../base/allocate.ts";
 import { copyLong } from "../base/bytes.ts";
-import { int64, int64ToNumber } from "../base/int64.ts";
+import { int64 } from "../base/int64.ts";
 import { makeBigBlock } from "../keyspace/big-string.ts";
 import { type Database, SAVED, type ValueType } from "../keyspace/database.ts";
 import {
@@ -60,7 +60,7 @@ export class FieldReader {
 
   unsigned(least = 0, most: number = Number.MAX_SAFE_INTEGER): number {
     this.check(this.#from.count() === FIELD_UNSIGNED && this.#from.uint64());
-    const number = int64ToNumber(int64.hi, int64.lo);
+    const number = (int64.hi >>> 0) * 2 ** 32 + (int64.lo >>> 0);
     this.check(number >= least && number <= most);
     return number;
   }

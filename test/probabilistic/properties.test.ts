@@ -1,6 +1,8 @@
 /** Filters and sketches against exact models, on copies, and with damaged payloads. */
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { test } from "node:test";
+import { promisify } from "node:util";
 import { COMMANDS } from "../../src/commands/all.ts";
 import { TestStore } from "../../src/commands/test-store.ts";
 import { RdbWriter } from "../../src/rdb/writer.ts";
@@ -156,4 +158,46 @@ test("sizes are checked against the limit and maxmemory before they are allocate
   client.say("BF.RESERVE b 0.001 1 EXPANSION 9000000");
   assert.match(client.say("BF.MADD b x y z"), /^\*2\r\n:1\r\n-OOM/);
   assert.equal(client.say("DBSIZE"), ":1\r\n");
+});
+
+test("values that Redis has saved with a lost observation or a huge count are loaded", () => {
+  const { numbers, say, t } = start();
+  const restore = (...hex: string[]): string =>
+    t.call("RESTORE", "k", "0", Buffer.from(hex.join(""), "hex"), "REPLACE");
+  // RedisBloom 2.8: TDIGEST.ADD of 3, a restart, and TDIGEST.ADD of 5, 6 and 7.
+  const digest = restore(
+    "07814c3212f9360f1000040000000000005940040000000000000840040000000000001c400242620204020002",
+    "01040000000000001040040000000000000000040000000000000000040000000000001440040000000000001840",
+    "040000000000001c4004000000000000000004000000000000f03f04000000000000f03f04000000000000f03f00",
+    "0e00a76a3b05f75e74e0",
+  );
+  assert.equal(digest, "+OK\r\n");
+  assert.deepEqual(numbers("TDIGEST.BYRANK k 0 1 2 3").slice(0, 4), [3, 5, 6, 7]);
+  // A Count-Min Sketch whose increments add up to more than 2^63.
+  const sketch = restore(
+    "078108c4a4f9360f100002010201028180000001000000000504ffffffff000e0036427f2e37219d0b",
+  );
+  assert.equal(sketch, "+OK\r\n");
+  assert.equal(say("CMS.QUERY k a"), "*1\r\n:4294967295\r\n");
+});
+
+test("a merge of many t-digests needs little of the JavaScript heap", async () => {
+  const program = `
+    import { COMMANDS } from "${new URL("../../src/commands/all.js", import.meta.url)}";
+    import { TestStore } from "${new URL("../../src/commands/test-store.js", import.meta.url)}";
+    const t = new TestStore({ commands: COMMANDS });
+    t.call("TDIGEST.CREATE", "a", "COMPRESSION", "20000");
+    t.call("TDIGEST.ADD", "a", ...Array.from({ length: 5000 }, (_, n) => String(n)));
+    t.call("TDIGEST.MERGE", "b", "400", ...Array(400).fill("a"), "COMPRESSION", "20");
+    console.log(t.call("TDIGEST.RANK", "b", "5000"));`;
+  const flags = ["--max-old-space-size=64", "--input-type=module"];
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, "-e", program]);
+  assert.match(stdout, /:2000000\r/);
+});
+
+test("a Cuckoo filter without items has no chunks, as in Redis", () => {
+  const { say } = start();
+  say("CF.RESERVE c 4");
+  for (const position of [0, 1])
+    assert.equal(say(`CF.SCANDUMP c ${position}`), "*2\r\n:0\r\n$-1\r\n");
 });

@@ -104,6 +104,11 @@ function mergeOptions(args: Args): MergeOptions | string {
   return options;
 }
 
+/** Reads one digest at a time, since a request can name a million. */
+function* centroidsInTurn(parts: readonly (FlatBytes | Centroid[])[]): Iterable<Centroid> {
+  for (const part of parts) yield* Array.isArray(part) ? part : centroidsOf(part);
+}
+
 function merge(value: FlatValue, args: Args, reply: Reply): Outcome {
   const options = mergeOptions(args);
   if (typeof options === "string") return options;
@@ -124,11 +129,14 @@ function merge(value: FlatValue, args: Args, reply: Reply): Outcome {
   const [min, max] = [greatest(MIN, -1), greatest(MAX)];
   if (!Number.isSafeInteger(sources.reduce((sum, source) => sum + source.f64(TOTAL), 0)))
     return OVERFLOW;
-  const centroids = sources.flatMap(centroidsOf);
+  // The destination may be among the sources, and is about to be overwritten.
+  const own = found === undefined ? centroidsOf(value.bytes) : [];
+  const { source: chunk, start } = value.bytes;
+  const parts = sources.map((one) => (one.source === chunk && one.start === start ? own : one));
   const failure = install(value, compression);
   if (failure !== undefined) return failure;
   widen(value.bytes, min, max);
-  addAll(value.bytes, centroids);
+  addAll(value.bytes, centroidsInTurn(parts));
   done(value, reply);
 }
 

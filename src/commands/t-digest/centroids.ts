@@ -100,20 +100,22 @@ function interleave(digest: FlatBytes, added: readonly Centroid[]): void {
   digest.addF64(COUNT, added.length);
 }
 
-export function addAll(digest: FlatBytes, added: readonly Centroid[]): void {
-  const compression = digest.f64(COMPRESSION);
-  const capacity = capacityFor(compression);
-  for (let done = 0; done < added.length; ) {
-    const part = added.slice(done, done + capacity - digest.f64(COUNT));
-    interleave(
-      digest,
-      part.sort((a, b) => a.mean - b.mean),
-    );
-    done += part.length;
-    // Only centroids from outside can need a second round to leave room.
-    let allowed = compression;
-    do compress(digest, allowed);
-    while (digest.f64(COUNT) >= capacity && (allowed /= 2) > 0);
-    digest.addF64(MERGES, 1);
-  }
+/** There must be room for the centroids. Leaves room for another. */
+function addBatch(digest: FlatBytes, batch: Centroid[]): void {
+  let allowed = digest.f64(COMPRESSION);
+  const capacity = capacityFor(allowed);
+  batch.sort((a, b) => a.mean - b.mean);
+  interleave(digest, batch);
+  // Only centroids from outside can need a second round to leave room.
+  do compress(digest, allowed);
+  while (digest.f64(COUNT) >= capacity && (allowed /= 2) > 0);
+  digest.addF64(MERGES, 1);
+}
+
+export function addAll(digest: FlatBytes, added: Iterable<Centroid>): void {
+  const capacity = capacityFor(digest.f64(COMPRESSION));
+  const batch: Centroid[] = [];
+  for (const centroid of added)
+    if (batch.push(centroid) + digest.f64(COUNT) === capacity) addBatch(digest, batch.splice(0));
+  if (batch.length > 0) addBatch(digest, batch);
 }

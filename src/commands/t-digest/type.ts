@@ -1,9 +1,11 @@
-/** t-digests in files, in Redis's format. It merges all observations before it saves them. */
+/** t-digests in files, in Redis's format. */
 import type { ValueType } from "../../keyspace/database.ts";
 import { TDIGEST_COMPRESSION_MAX } from "../../limits.ts";
 import { flatType } from "../module-type.ts";
 import {
+  addAll,
   bytesFor,
+  type Centroid,
   COMPRESSION,
   COUNT,
   capacityFor,
@@ -17,6 +19,15 @@ import {
   TOTAL,
   widen,
 } from "./centroids.ts";
+
+/**
+ * Redis does not save the centroid of a single observation. After a load it still counts that
+ * observation, but with a centroid of no weight. Its value is known only if it is an extreme.
+ */
+function unsavedValue(saved: readonly Centroid[], min: number, max: number): number {
+  if (saved.length === 0 || min < saved[0]!.mean) return min;
+  return max > saved.at(-1)!.mean ? max : saved[saved.length >> 1]!.mean;
+}
 
 export const T_DIGEST_TYPE: ValueType = flatType({
   name: T_DIGEST_NAME,
@@ -37,30 +48,31 @@ export const T_DIGEST_TYPE: ValueType = flatType({
     const capacity = capacityFor(compression);
     from.unsigned(capacity, capacity);
     const count = from.unsigned(0, capacity - 1);
-    const unmerged = from.unsigned(0, 1);
+    const unmerged = from.unsigned(0, capacity);
     const value = from.allocate(bytesFor(compression));
     reset(value, compression);
-    value.setF64(MERGES, from.unsigned(0, 2 ** 52));
-    const [total, unmergedWeight] = [from.double(), from.double()];
-    const means = Array.from({ length: count }, () => from.double());
-    for (const [n, mean] of means.entries()) {
-      const weight = from.double();
+    const merges = from.unsigned(0, 2 ** 52);
+    const [mergedWeight, unmergedWeight] = [from.double(), from.double()];
+    const centroids = Array.from({ length: count }, () => from.double())
+      .map((mean) => ({ mean, weight: from.double() }))
+      .filter(({ weight }) => weight !== 0);
+    for (const [n, { mean, weight }] of centroids.entries()) {
       from.check(Number.isInteger(weight) && weight >= 1 && Number.isFinite(mean));
-      from.check(mean >= (means[n - 1] ?? mean));
+      from.check(mean >= (centroids[n - 1]?.mean ?? mean));
       putCentroid(value, n, mean, weight);
       value.addF64(TOTAL, weight);
     }
-    from.check(value.f64(TOTAL) === total && total <= Number.MAX_SAFE_INTEGER);
-    from.check(unmergedWeight === unmerged && (unmerged === 0 || count === 0));
-    // Redis leaves a single observation unmerged, and saves it only as the least and the greatest.
-    if (unmerged === 1) {
-      putCentroid(value, 0, min, 1);
-      value.setF64(TOTAL, 1);
+    value.setF64(COUNT, centroids.length);
+    const total = mergedWeight + unmergedWeight;
+    const unsaved = total - value.f64(TOTAL);
+    from.check(Number.isSafeInteger(total) && (unsaved === 0 || unsaved === 1));
+    from.check(unmergedWeight >= 0 && unmergedWeight <= unmerged);
+    if (total > 0) {
+      from.check(Number.isFinite(min) && Number.isFinite(max) && min <= max);
+      widen(value, min, max);
     }
-    value.setF64(COUNT, count + unmerged);
-    if (count + unmerged === 0) return value;
-    from.check(Number.isFinite(min) && Number.isFinite(max) && min <= max);
-    widen(value, min, max);
+    if (unsaved === 1) addAll(value, [{ mean: unsavedValue(centroids, min, max), weight: 1 }]);
+    value.setF64(MERGES, merges);
     return value;
   },
 });
