@@ -190,7 +190,7 @@ export const REST_HEADERS_MS = 10_000;
 export const REST_REQUEST_MS = 60_000;
 /** Requests of one connection that wait for their responses. */
 export const REST_PIPELINED_MAX = 1024;
-/** Connections of a thread beyond `maxclients` that get an error instead of being closed. */
+/** Connections of a thread beyond `maxclients` that wait for their request to get the error. */
 export const REST_REFUSED_MAX = 4;
 /** A stream of events gets a comment this often. Proxies end a silent one after about a minute. */
 export const REST_HEARTBEAT_MS = 15_000;

@@ -69,9 +69,13 @@ export class Access {
   }
 
   private login(users: UsersHost, token: string, serial: number): Login {
-    if (this.last?.token !== token || this.last.serial !== serial)
-      this.last = { token, serial, login: userOf(users, token) };
-    return this.last.login;
+    if (this.last?.token === token && this.last.serial === serial) return this.last.login;
+    let login = userOf(users, token);
+    // `fetch` sends a header in Latin-1, while a password is usually stored in UTF-8.
+    const recoded = Buffer.from(token).toString("latin1");
+    if (login.user === null && recoded !== token) login = userOf(users, recoded);
+    this.last = { token, serial, login };
+    return login;
   }
 }
 

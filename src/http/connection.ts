@@ -34,8 +34,9 @@ export class RestConnection implements HttpConnection, SessionEvents {
     this.session = new RestSession(server, link, this);
   }
 
-  get isRefused(): boolean {
-    return this.session.client === null;
+  /** Why the server has refused the connection, if it has. */
+  get refusal(): Refusal | null {
+    return this.session.client === null ? this.session.ending : null;
   }
 
   request(response: HttpResponse): void {

@@ -46,6 +46,13 @@ export function refuse(response: HttpResponse, { error, status }: Refusal): void
   respond(response, status, errorJson(error));
 }
 
+/** A whole response, for a connection that cannot wait for its request. */
+export function closingResponse({ error, status }: Refusal): string {
+  const body = errorJson(error);
+  const headers = `Content-Type: ${JSON_TYPE}\r\nContent-Length: ${Buffer.byteLength(body)}`;
+  return `HTTP/1.1 ${status} Refused\r\nConnection: close\r\n${headers}\r\n\r\n${body}`;
+}
+
 function respond(response: HttpResponse, status: number, body: string | Buffer): void {
   writeHead(response, status, typeof body === "string", Buffer.byteLength(body));
   response.end(body);

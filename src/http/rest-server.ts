@@ -10,6 +10,7 @@ import {
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { HttpAcceptor } from "../server/threads/thread-parts.ts";
 import { RestConnection } from "./connection.ts";
+import { closingResponse } from "./exchange.ts";
 
 export function restServer(thread: ServerThread): HttpAcceptor {
   const serve = httpOnLinks({
@@ -25,9 +26,10 @@ export function restServer(thread: ServerThread): HttpAcceptor {
   return (link) =>
     serve(link, (stream) => {
       const connection = new RestConnection(thread, link, stream);
-      if (connection.isRefused) {
+      const { refusal } = connection;
+      if (refusal !== null) {
         stream.on("close", () => refused--);
-        if (++refused > REST_REFUSED_MAX) stream.end();
+        if (++refused > REST_REFUSED_MAX) stream.end(closingResponse(refusal));
       }
       return connection;
     });

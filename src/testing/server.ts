@@ -7,7 +7,7 @@ import { randomHex } from "../env/entropy.ts";
 import type { Network } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
 import type { Sandbox } from "../env/sandbox.ts";
-import { type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
+import { binary, type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import {
   ASK_SETTINGS,
@@ -140,12 +140,12 @@ export class Server implements TestServer {
     const { runner, settings } = this.#origin;
     if (runner.httpPort === 0)
       throw new StoreError("OPTION http: start the server with http: true");
+    const { password = "" } = this;
+    // A header holds only Latin-1. Any other password goes as its bytes.
+    const secret = /[\u0100-\uffff]/.test(password) ? binary(password) : password;
     return {
       url: `http://${HOST}:${runner.httpPort}`,
-      token:
-        settings.directives.get("requirepass") ||
-        settings.directives.get("http-page-token") ||
-        ANY_TOKEN,
+      token: secret || settings.directives.get("http-page-token") || ANY_TOKEN,
     };
   }
 

@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { after, beforeEach, test } from "node:test";
 import { Redis } from "ioredis";
 import { startCluster, startServer } from "../../src/entries/testing.ts";
-import { REST_BODY_BYTES_MAX } from "../../src/limits.ts";
+import { REST_BODY_BYTES_MAX, REST_REFUSED_MAX } from "../../src/limits.ts";
 import { ask, bearer, said, until } from "./support.ts";
 
 const server = await startServer({ http: true });
@@ -245,9 +245,22 @@ test("maxmemory and maxclients apply", async () => {
   store.call("CONFIG", "SET", "maxmemory", "1");
   assert.match(await said(url, ["SET", "k", "v"]), /^400 .*OOM/);
   store.call("CONFIG", "SET", "maxclients", "1");
-  const answer = await said(url, ["PING"], { agent: false });
+  // These take the places of refused connections that may wait for their request.
+  const silent = Array.from({ length: REST_REFUSED_MAX }, () =>
+    connect(Number(new URL(url).port), "127.0.0.1"),
+  );
+  await Promise.all(silent.map((socket) => once(socket, "connect")));
+  const burst = Array.from({ length: 30 }, () => [
+    said(url, ["PING"], { agent: false }).catch(String),
+    fetch(url, { method: "POST", body: '["PING"]' }).then(
+      async (response) => `${response.status} ${await response.text()}`,
+      (error) => String(error.cause),
+    ),
+  ]);
+  const answers = new Set(await Promise.all(burst.flat()));
   store.call("CONFIG", "SET", "maxclients", "1000");
-  assert.equal(answer, '503 {"error":"ERR max number of clients reached"}');
+  for (const socket of silent) socket.destroy();
+  assert.deepEqual([...answers], ['503 {"error":"ERR max number of clients reached"}']);
 });
 
 test("Upstash's script flag is accepted over HTTP only", async (t) => {

@@ -93,3 +93,13 @@ test("Upstash's extensions work over HTTP, and only there", async () => {
   await assert.rejects(redis.functions.callRo("run", ["t:s"], ["DEL"]), /Write commands/);
   assert.throws(() => server.store.call("FCALL_RO", "run", 1, "t:s", "GET"), /write flag/);
 });
+
+test("a password beyond ASCII logs in, and is the token if a header can hold it", async (t) => {
+  for (const requirepass of ["pässword", "Ã¤", "пароль"]) {
+    const own = await startServer({ http: true, requirepass });
+    t.after(() => own.stop());
+    assert.equal(await new Redis(own.http).ping(), "PONG");
+    if (requirepass !== "пароль") assert.equal(own.http.token, requirepass);
+    await assert.rejects(new Redis({ ...own.http, token: "pàssword" }).ping(), /WRONGPASS/);
+  }
+});
