@@ -142,7 +142,12 @@ export class Cluster implements TestCluster {
   }
 
   get seeds(): Address[] {
-    return this.nodes.map(({ host, port, url }) => ({ host, port, url }));
+    return this.nodes.map(({ host, password, port, url }) => ({
+      host,
+      port,
+      url,
+      ...(password && { password }),
+    }));
   }
 
   /** What the first node answers to CLUSTER NODES. */

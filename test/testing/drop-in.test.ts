@@ -77,7 +77,11 @@ assert.equal(await second.get("a"), "2");
 await second.subscribe("news");
 cluster.publish("news", "hello");
 assert.deepEqual(await once(second, "message"), ["news", "hello"]);
-assert.equal(await new Cluster([7001]).get("a"), null);
+const sharded = new Cluster([7001], { shardedSubscribers: true });
+assert.equal(await sharded.get("a"), null);
+await sharded.ssubscribe("news");
+// Later versions of ioredis 6 would ping for ever.
+assert.equal(sharded.options.shardedSubscriberHealthCheckInterval, null);
 console.log("done");`;
 
 test("imported, it shares data by address, dials nothing and keeps nothing alive", async () => {

@@ -58,6 +58,14 @@ describe("startServer", needsOurs(), () => {
     await other.close();
   });
 
+  test("the seeds of a cluster have its password", async (t) => {
+    const cluster = await kit.startCluster({ requirepass: "p@ss", replicas: 0 });
+    const redis = new Cluster(cluster.seeds, { clusterRetryStrategy: () => null });
+    t.after(() => redis.disconnect());
+    t.after(() => cluster.stop());
+    for (const key of ["a", "b", "c"]) assert.equal(await redis.incr(key), 1);
+  });
+
   test("options are directives", async () => {
     const near = await kit.startServer({ databases: 2 });
     const redis = new Redis(near);

@@ -36,7 +36,11 @@ type Client = {
 };
 
 type ClusterClient = {
-  options: { redisOptions?: Options; keyPrefix?: string };
+  options: {
+    redisOptions?: Options;
+    keyPrefix?: string;
+    shardedSubscriberHealthCheckInterval?: number | null;
+  };
   startupNodes: unknown;
   resolveStartupNodeHostnames(): Promise<Announced[]>;
   natMapper(node: unknown): unknown;
@@ -193,6 +197,8 @@ function redirectClusters(prototype: ClusterClient, addresses: Addresses): void 
   const { resolveStartupNodeHostnames } = prototype;
   const prepared = new WeakSet<ClusterClient>();
   prototype.resolveStartupNodeHostnames = async function (this: ClusterClient) {
+    // Its timer would keep a forgotten client alive, and no connection here goes stale.
+    this.options.shardedSubscriberHealthCheckInterval = null;
     // ioredis checks the seeds and reads their forms; the names must stay as they are.
     const dnsLookup = (host: string, found: (error: null, host: string) => void): void =>
       found(null, host);
