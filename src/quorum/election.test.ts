@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Times, World } from "./test-world.ts";
+import { type Member, type Times, World } from "./test-world.ts";
 
 const SLOW: Times = { heartbeatMs: 200, downAfterMs: 5000, electionTimeoutMs: 3000 };
 const FAST: Times = { heartbeatMs: 50, downAfterMs: 500, electionTimeoutMs: 300 };
@@ -243,5 +243,40 @@ test("members whose disks take longer than the election timeout still elect a pr
     for (const member of world.members) member.diskMs = world.random.pick([0, 2000, 2000, 5000]);
     world.writer()!.crash();
     assert.ok(world.runUntil(world.nowMs + 60_000, () => world.writer() !== undefined));
+  });
+});
+
+/** Five members. The primary has crashed, and `best` has a write that the other three lack. */
+function orphaned(seed: number, afflict: (best: Member) => void) {
+  const world = elected(seed, 5, FAST);
+  const writer = world.writer()!;
+  const best = world.random.pick(world.members.filter((member) => member !== writer));
+  best.position = { ...writer.position, offset: writer.position.offset + 1 };
+  afflict(best);
+  writer.crash();
+  return { best, world };
+}
+
+for (const [fault, afflict] of [
+  ["is full", (member: Member) => (member.isDiskBroken = true)],
+  ["hangs", (member: Member) => (member.diskMs = 1e9)],
+] as const) {
+  test(`the member with the best copy is passed over if its disk ${fault}`, () => {
+    forSeeds(20, (seed) => {
+      const { best, world } = orphaned(seed, afflict);
+      const endMs = world.nowMs + 10 * FAST.downAfterMs;
+      assert.ok(world.runUntil(endMs, () => world.writer() !== undefined));
+      assert.notEqual(world.writer(), best);
+    });
+  });
+}
+
+test("the member with the best copy is awaited if its disk is full for two timeouts", () => {
+  forSeeds(20, (seed) => {
+    const { best, world } = orphaned(seed, (member) => (member.isDiskBroken = true));
+    world.run(3 * FAST.downAfterMs);
+    best.isDiskBroken = false;
+    world.run(4 * FAST.downAfterMs);
+    assert.equal(world.writer(), best);
   });
 });

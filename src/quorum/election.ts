@@ -11,6 +11,7 @@
  * What keeps the best copy: no member stands with, or votes for, less data than it has itself or
  * than any member heard within `downAfterMs` has. If the member with the best copy must not be the
  * primary, it is elected as a stand-in, which takes no writes and hands its data over.
+ * A member that has long been unable to save its vote cannot be elected, so it is not awaited.
  * A missing primary is not replaced by a member that has long been behind it (`primary-trail.ts`).
  *
  * With `min-sync-replicas` N, an acknowledged write is on N + 1 members. So a candidate also needs
@@ -90,6 +91,8 @@ type Peer = {
 
 /** A candidate waits at most this many election timeouts for votes. */
 const PATIENCE_MAX = 8;
+/** In `downAfterMs`: the wait for a member to save its vote, which takes four disk calls. */
+const SAVE_TIMEOUTS = 4;
 
 export class Election {
   epoch: number;
@@ -118,6 +121,8 @@ export class Election {
   private phaseSinceMs = 0;
   private nextTryMs = 0;
   private isSaving = false;
+  /** The start of the first save after the last one that succeeded. */
+  private unsettledMs = 0;
   /** In election timeouts. Doubles after each failed election, as the voters' disks may be slow. */
   private patience = 1;
   /** The epoch in which this member stands as a transfer target. */
@@ -152,7 +157,8 @@ export class Election {
       return;
     }
     if (this.host.acceptsLoss) this.broadcast(this.heartbeat(LOSS_ACCEPTED));
-    this.broadcast(this.heartbeat(this.host.mayStandIn() ? WOULD_STAND_IN : NO_ANSWER));
+    const wouldStandIn = this.host.mayStandIn() && this.canSave;
+    this.broadcast(this.heartbeat(wouldStandIn ? WOULD_STAND_IN : NO_ANSWER));
     if (this.isSaving) return;
     if (this.phase === "follower") {
       if (this.shouldStand(now)) this.ask("no primary");
@@ -513,8 +519,14 @@ export class Election {
     return !this.isSaving && this.diskError === null;
   }
 
+  private get canSave(): boolean {
+    const waitedMs = this.host.clock.monotonicMs() - this.unsettledMs;
+    return this.isSettled() || waitedMs < SAVE_TIMEOUTS * this.settings.downAfterMs;
+  }
+
   private save(done: () => void): void {
     assert(!this.isSaving, "two votes are saved at a time");
+    if (this.isSettled()) this.unsettledMs = this.host.clock.monotonicMs();
     this.isSaving = true;
     this.host.save({ epoch: this.epoch, votedFor: this.votedFor }, (error) => {
       this.isSaving = false;
@@ -525,7 +537,7 @@ export class Election {
 
   private heartbeat(answers: number): ElectionMessage {
     const { epoch } = this;
-    const isEligible = this.host.isEligible();
+    const isEligible = this.host.isEligible() && this.canSave;
     return { verb: "HB", epoch, answers, rank: this.host.rank(), isEligible };
   }
 
