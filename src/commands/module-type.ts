@@ -65,6 +65,12 @@ export class FieldReader {
     return number;
   }
 
+  doubleOrNaN(): number {
+    const from = this.#from;
+    this.check(from.count() === FIELD_DOUBLE && from.raw(8));
+    return from.view.getFloat64(from.start, true);
+  }
+
   double(): number {
     this.check(this.#from.count() === FIELD_DOUBLE);
     const number = this.#from.double();

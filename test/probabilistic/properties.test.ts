@@ -173,6 +173,24 @@ test("values that Redis has saved with a lost observation or a huge count are lo
   );
   assert.equal(digest, "+OK\r\n");
   assert.deepEqual(numbers("TDIGEST.BYRANK k 0 1 2 3").slice(0, 4), [3, 5, 6, 7]);
+  // Merges of such digests have centroids whose mean is NaN, here one of no weight.
+  const merged = restore(
+    "07814c3212f9360f1000040000000000005940040000000000000000040000000000001c400242620206020002",
+    "0204000000000000104004000000000000000004000000000000f8ff04000000000000000004000000000000000",
+    "0040000000000000040040000000000000840040000000000001c4004000000000000000004000000000000f03f",
+    "04000000000000000004000000000000f03f04000000000000f03f04000000000000f03f000e00bf578f9ce09ea9fc",
+  );
+  assert.equal(merged, "+OK\r\n");
+  assert.deepEqual(numbers("TDIGEST.BYRANK k 0 1 2 3").slice(0, 4), [0, 2, 3, 7]);
+  // Values near the greatest double overflow into NaN too.
+  const overflowed = restore(
+    "07814c3212f9360f100004000000000000f03f04763b7730d142eeff04763b7730d142ee7f021002050200021d",
+    "040000000000c0724004000000000000000004763b7730d142eeff04000000000000f8ff04000000000000f8ff",
+    "04000000000000f8ff04763b7730d142ee7f04000000000000f03f040000000000002040040000000000907140",
+    "04000000000000224004000000000000f03f000e005e9a704843e4b9f9",
+  );
+  assert.equal(overflowed, "+OK\r\n");
+  assert.deepEqual(numbers("TDIGEST.RANK k 1.79e308"), [300]);
   // A Count-Min Sketch whose increments add up to more than 2^63.
   const sketch = restore(
     "078108c4a4f9360f100002010201028180000001000000000504ffffffff000e0036427f2e37219d0b",

@@ -21,10 +21,11 @@ import {
 } from "./centroids.ts";
 
 /**
- * Redis does not save the centroid of a single observation. After a load it still counts that
- * observation, but with a centroid of no weight. Its value is known only if it is an extreme.
+ * Redis does not save the centroid of a single observation, and loads one of no weight instead.
+ * Merges of those, and overflows, make means NaN. Such weight is kept, at an extreme that no
+ * centroid has, or else in the middle.
  */
-function unsavedValue(saved: readonly Centroid[], min: number, max: number): number {
+function lostMean(saved: readonly Centroid[], min: number, max: number): number {
   if (saved.length === 0 || min < saved[0]!.mean) return min;
   return max > saved.at(-1)!.mean ? max : saved[saved.length >> 1]!.mean;
 }
@@ -53,25 +54,30 @@ export const T_DIGEST_TYPE: ValueType = flatType({
     reset(value, compression);
     const merges = from.unsigned(0, 2 ** 52);
     const [mergedWeight, unmergedWeight] = [from.double(), from.double()];
-    const centroids = Array.from({ length: count }, () => from.double())
-      .map((mean) => ({ mean, weight: from.double() }))
-      .filter(({ weight }) => weight !== 0);
+    const saved = Array.from({ length: count }, () => from.doubleOrNaN()).map((mean) => ({
+      mean,
+      weight: from.double(),
+    }));
+    from.check(saved.every(({ weight }) => Number.isInteger(weight) && weight >= 0));
+    const total = mergedWeight + unmergedWeight;
+    const unsaved = saved.reduce((rest, { weight }) => rest - weight, total);
+    from.check(Number.isSafeInteger(total) && (unsaved === 0 || unsaved === 1));
+    from.check(unmergedWeight >= 0 && unmergedWeight <= unmerged);
+    const centroids = saved.filter(({ mean, weight }) => weight > 0 && Number.isFinite(mean));
+    // A NaN upsets Redis's sort.
+    if (saved.some(({ mean }) => Number.isNaN(mean))) centroids.sort((a, b) => a.mean - b.mean);
     for (const [n, { mean, weight }] of centroids.entries()) {
-      from.check(Number.isInteger(weight) && weight >= 1 && Number.isFinite(mean));
       from.check(mean >= (centroids[n - 1]?.mean ?? mean));
       putCentroid(value, n, mean, weight);
       value.addF64(TOTAL, weight);
     }
     value.setF64(COUNT, centroids.length);
-    const total = mergedWeight + unmergedWeight;
-    const unsaved = total - value.f64(TOTAL);
-    from.check(Number.isSafeInteger(total) && (unsaved === 0 || unsaved === 1));
-    from.check(unmergedWeight >= 0 && unmergedWeight <= unmerged);
     if (total > 0) {
       from.check(Number.isFinite(min) && Number.isFinite(max) && min <= max);
       widen(value, min, max);
     }
-    if (unsaved === 1) addAll(value, [{ mean: unsavedValue(centroids, min, max), weight: 1 }]);
+    const lost = total - value.f64(TOTAL);
+    if (lost > 0) addAll(value, [{ mean: lostMean(centroids, min, max), weight: lost }]);
     value.setF64(MERGES, merges);
     return value;
   },
