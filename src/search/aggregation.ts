@@ -21,9 +21,13 @@ type Stage = {
   accept(row: Row, rank: Rank): boolean;
   /** The rows that it has held back. */
   drain?(): Steps<Row[]>;
+  /** It neither keeps nor passes on the rows that it accepts. */
+  readonly consumes?: true;
 };
 
 type Ranked = readonly [row: Row, rank: Rank];
+
+type Group = { readonly values: readonly Value[]; readonly states: readonly Accumulator[] };
 
 type Reduction = {
   readonly name: string;
@@ -195,20 +199,33 @@ export class Aggregation implements Scope {
     this.arranged = null;
     computed.clear();
     for (const name of names) computed.add(name);
-    const groups = new Map<string, { values: Value[]; states: Accumulator[] }>();
+    const groups = new Map<string, Group>();
+    const groupOf = (values: readonly Value[]): Group => {
+      const identity = identityOf(values);
+      let group = groups.get(identity);
+      if (group === undefined) {
+        allowance.take([identity, values, makers.map(() => [])]);
+        groups.set(identity, (group = { values, states: makers.map((make) => make()) }));
+      }
+      return group;
+    };
+    const add = ({ states }: Group, row: Row, rank: Rank): void => {
+      for (const state of states) state.add(row, rank);
+      traversal.spend(names.length);
+    };
+    // With at most one key, a plain value finds its group without an identity.
+    const byValue = new Map<Value, Group>();
     return {
+      consumes: true,
       accept(row, rank) {
-        for (const values of combinations(row, keys)) {
-          const identity = identityOf(values);
-          let group = groups.get(identity);
-          if (group === undefined) {
-            allowance.take([identity, values, makers.map(() => [])]);
-            group = { values, states: makers.map((make) => make()) };
-            groups.set(identity, group);
-          }
-          for (const state of group.states) state.add(row, rank);
-          traversal.spend(names.length);
+        const value = keys.length === 0 ? null : (row.get(keys[0]!) ?? null);
+        if (keys.length > 1 || (typeof value === "object" && value !== null)) {
+          for (const values of combinations(row, keys)) add(groupOf(values), row, rank);
+          return false;
         }
+        let group = byValue.get(value);
+        if (group === undefined) byValue.set(value, (group = groupOf(keys.map(() => value))));
+        add(group, row, rank);
         return false;
       },
       *drain() {
@@ -234,8 +251,9 @@ export class Aggregation implements Scope {
     const { columns, rows, traversal } = this;
     const load = columns.load.bind(columns);
     if (traversal.query.nearest === null) {
+      const spare = this.stages[0]?.consumes && new Map();
       const visit = (document: Document, score: number): void =>
-        this.push(load(document, score), document.rank, 0);
+        this.push(columns.load(document, score, spare), document.rank, 0);
       yield* traversal.run({ visit, reach: () => Infinity }, scoring);
     } else {
       const page = yield* findPage(traversal, {

@@ -72,6 +72,8 @@ export class Columns {
   private readonly definition: Definition;
   private readonly query: Query;
   private readonly asArrays: boolean;
+  /** The readings, from the first `load` on. */
+  private listed: { name: string; read: Reading }[] | null = null;
 
   constructor(definition: Definition, query: Query, dialect: number) {
     this.definition = definition;
@@ -114,12 +116,18 @@ export class Columns {
     return isPlain ? columnReading(field, fromContent) : fromContent;
   }
 
-  load(document: Document, score: number): Row {
-    const row: Row = new Map();
+  private list(): { name: string; read: Reading }[] {
+    return [...this.readings].map(([name, read]) => ({ name, read }));
+  }
+
+  /** `spare` is an earlier row of these columns, which it may fill again. */
+  load(document: Document, score: number, spare?: Row): Row {
+    const row: Row = spare === undefined || this.hasAll ? new Map() : spare;
     const allowance = new Allowance();
-    for (const [name, read] of this.readings) {
+    for (const { name, read } of (this.listed ??= this.list())) {
       const value = read(document, score);
       if (value !== undefined) row.set(name, allowance.take(value));
+      else row.delete(name);
     }
     if (!this.hasAll) return row;
     document.content.showAll(row, this.asArrays);

@@ -109,7 +109,15 @@ function* collect(
     allowance.release(dropped.sortKey);
     allowance.release(dropped.row);
   };
-  yield* traversal.run({ visit, reach }, scoring);
+  const tally = {
+    // An infinite floor means that no match is visited, which an infinite score must not cause.
+    floor: () =>
+      count === 0 ? Infinity : Math.min(best.threshold?.score ?? -Infinity, Number.MAX_VALUE),
+    count: (matches: number) => void (total += matches),
+  };
+  const isTallied =
+    keys === null && nearest === null && (count === 0 || (sort === null && scoring !== null));
+  yield* traversal.run({ visit, reach, tally: isTallied ? tally : undefined }, scoring);
   yield UNLOCKED;
   const hits = yield* inOrder(traversal, best);
   if (nearest !== null && sorted !== null) hits.sort(sorted);

@@ -3,22 +3,19 @@ import { equalBytes } from "../base/bytes.ts";
 import { eachRecord } from "../structures/table-walks.ts";
 import type { Analysis } from "./analysis.ts";
 import type { Definition, Field } from "./definition.ts";
+import { DOCUMENT_ROWS, R_DUE, rowDouble } from "./document-rows.ts";
 import {
-  D_ENTRIES,
   D_TOKENS,
-  E_POSTING,
-  firstWord,
-  T_COUNT,
   treeWord,
   X_DOCUMENTS,
+  X_EXPIRING,
   X_FAILURES,
-  X_LENGTH,
   X_TERM_TREE,
   X_TERMS,
 } from "./index-memory.ts";
 import { IndexReader } from "./index-reader.ts";
 import type { Indexes } from "./indexes.ts";
-import { Planner } from "./planner.ts";
+import { listNumbers, postingCount } from "./postings.ts";
 import { queryOfAll } from "./query-tree.ts";
 import { sketchCount } from "./sketches.ts";
 import { refuse } from "./word-reader.ts";
@@ -39,7 +36,7 @@ class ShardCheck {
   private readonly indexes: Indexes;
   private readonly definition: Definition;
   private readonly reader: IndexReader;
-  private readonly sums = { keys: 0, failures: 0, length: 0, entries: 0 };
+  private readonly sums = { keys: 0, failures: 0, length: 0, entries: 0, expiring: 0 };
   /** By field: the items that its tree or its sketches must have. */
   private readonly items: number[];
 
@@ -68,7 +65,7 @@ class ShardCheck {
       for (const key of keys) this.checkKey(key);
     this.expect("the number of keys", memory.documentCount(head), sums.keys);
     this.expect("the number of failures", memory.word(head, X_FAILURES), sums.failures);
-    this.expect("the length", memory.double(head, firstWord(head) + X_LENGTH), sums.length);
+    this.expect("the length", memory.totalLength(head), sums.length);
     for (const field of definition.fields) {
       const items = this.items[field.number];
       const found =
@@ -78,16 +75,18 @@ class ShardCheck {
       this.expect(`the number of values of ${field.name}`, found, items);
     }
     const terms = memory.word(head, X_TERMS);
-    const planner = new Planner(this.reader, 1);
+    const numbers = new Int32Array(DOCUMENT_ROWS.count(memory, head));
+    this.expect("the number of expiries", memory.word(head, X_EXPIRING), sums.expiring);
     this.expect(
       "the number of terms",
       memory.termTree.total(memory.word(head, X_TERM_TREE)),
       memory.rows.table.count(terms),
     );
     eachRecord(memory.rows.table, terms, (term) => {
-      let count = 0;
-      planner.follow({ kind: "list", term, count }, () => count++);
-      this.expect("the length of a list", count, memory.termWord(term, T_COUNT));
+      const count = postingCount(memory, term);
+      listNumbers(memory, term, numbers.fill(-1, 0, count), 0);
+      const isAscending = numbers.subarray(0, count).every((x, n) => x > (numbers[n - 1] ?? -1));
+      this.expect("the order of a term's postings", isAscending, true);
       sums.entries -= count;
     });
     this.expect("the number of unlisted entries", sums.entries, 0);
@@ -102,8 +101,10 @@ class ShardCheck {
     if (analysis === undefined) return;
     const document = memory.find(memory.word(head, X_DOCUMENTS), key);
     this.expect(`the presence of ${key}`, document !== 0, true);
-    reader.moveTo(document);
-    this.expect(`the failure of ${key}`, reader.stamp === 0, typeof analysis === "string");
+    const isIndexed = reader.moveTo(memory.numberOf(document));
+    this.expect(`the row of ${key}`, reader.key, key);
+    if (rowDouble(memory, head, document, R_DUE) < Infinity) sums.expiring++;
+    this.expect(`the failure of ${key}`, !isIndexed, typeof analysis === "string");
     sums.keys++;
     if (typeof analysis === "string") {
       sums.failures++;
@@ -111,17 +112,15 @@ class ShardCheck {
     }
     sums.length += analysis.length;
     sums.entries += analysis.terms.size;
-    const cells = memory.cells(document);
     this.expect(`the expiry of ${key}`, reader.dueMs, Math.min(reader.dueMs, indexes.dueOf(p)));
     this.expect(`the score of ${key}`, reader.score, analysis.score);
-    this.expect(
-      `the number of terms of ${key}`,
-      cells[memory.headerOf(document) + D_ENTRIES],
-      analysis.terms.size,
-    );
-    for (const [name, posting] of analysis.terms) {
-      const entry = memory.entryOf(document, memory.find(memory.word(head, X_TERMS), name));
-      this.expect(`a posting of ${key}`, entry && cells[entry + E_POSTING], posting);
+    const entries: number[] = [];
+    reader.eachEntry((term) => entries.push(term));
+    this.expect(`the number of terms of ${key}`, entries.length, analysis.terms.size);
+    for (const [n, [name, posting]] of [...analysis.terms].entries()) {
+      const term = memory.find(memory.word(head, X_TERMS), name);
+      this.expect(`a term of ${key}`, entries[n], term);
+      this.expect(`a posting of ${key}`, reader.postingOfRow(term), posting);
     }
     for (const field of definition.fields) this.checkValues(document, field, analysis);
     this.checkTail(document, analysis);

@@ -1,20 +1,18 @@
 /**
  * The layout of a shard's indexes, in that shard's allocator and under its lock.
  *
- * S_INDEXES starts a list of *heads*, one for each index. A head has a table of documents by key, a
- * table and a tree of terms by name, and for each field a tree of numbers or a block of sketches.
+ * S_INDEXES starts a list of *heads*, one for each index. A head has a table of documents by key
+ * and their rows by number (document-rows.ts); a table and a tree of terms by name, and their
+ * signatures (term-signatures.ts); and for each field a tree of numbers or a block of sketches.
  *
- * A *document* is an element whose value, from the next multiple of 8 on, is
+ * A *document* is an element whose value, from the next whole word on, is
  *
  *   header     the D_ words
- *   entries    term, previous document, next document, posting; sorted by the term's pointer
  *   values     field, link, f64: a number, or the byte offset of a vector in the chunk
+ *   tail       its columns, its terms and their order: see document-tail.ts
  *   vectors    float32
- *   tail       the order of its words, and its columns: see document-tail.ts
  *
- * A *term* is an element with a count and its first document. So the entries are both the inverted
- * lists and the document's own terms: a write allocates one block, and a query follows its shortest
- * list and tests the other conditions on each document.
+ * A *term* is an element with the T_ words, which lead to its postings (postings.ts).
  */
 import type { ViewedRange } from "../base/byte-range.ts";
 import { latin1, writeLatin1 } from "../base/bytes.ts";
@@ -44,7 +42,11 @@ export const X_UNITS = 11;
 export const X_FIELD_COUNT = 12;
 /** The document of the last key that could not be indexed, while it is there. */
 export const X_LAST_FAILURE = 13;
-const X_FIELDS = 14;
+export const X_ROWS = 14;
+export const X_SIGNATURES = 15;
+/** How many documents have an expiry. */
+export const X_EXPIRING = 16;
+const X_FIELDS = 18;
 
 export function treeWord(field: number): number {
   return X_FIELDS + 2 * field;
@@ -54,36 +56,30 @@ export function sketchWord(field: number): number {
   return treeWord(field) + 1;
 }
 
-export const D_ENTRIES = 0;
+export const D_NUMBER = 0;
 export const D_VALUES = 1;
-/** Odd, and new with each write of the key. 0 for a key that could not be indexed. */
+/** Odd, and new with each write of the key. */
 export const D_STAMP = 2;
-/** Bytes from the header to the tail, and the tokens in it. */
-export const D_TAIL = 3;
-export const D_TOKENS = 4;
-export const D_LENGTH = 5;
+/** How many entries it has, the cell of the first, and how many tokens follow them. */
+export const D_ENTRIES = 3;
+export const D_ENTRIES_AT = 4;
+export const D_TOKENS = 5;
 export const D_MAX_FREQUENCY = 6;
 /** Two words: see source-digest.ts. */
 export const D_DIGEST = 7;
-/** Three f64: the earliest expiry of the key or a field, its score, and its write's number or 0. */
-export const D_DUE = 10;
-export const D_SCORE = 12;
-export const D_WRITE = 14;
-export const D_WORDS = 16;
+export const D_WORDS = 9;
 
-/** Of an entry and of a value. */
-export const ITEM_WORDS = 4;
-export const E_PREVIOUS = 1;
-export const E_NEXT = 2;
-export const E_POSTING = 3;
+export const VALUE_WORDS = 4;
 /** UNLINKED, or the row of a vector's sketch, or 0 for a number that is in the tree. */
 export const V_LINK = 1;
 export const V_NUMBER = 2;
 export const UNLINKED = -1;
 
 export const T_COUNT = 0;
-export const T_FIRST = 4;
-export const TERM_BYTES = 8;
+export const T_LIST = 4;
+/** Of its signature. */
+export const T_PLACE = 8;
+export const TERM_BYTES = 12;
 
 const SCRATCH_BYTES = 1024;
 
@@ -171,27 +167,24 @@ export class IndexMemory {
 
   /** The cell of a document's header. */
   headerOf(document: number): number {
-    return ((this.rows.valueAt(document) + 7) >> 3) << 1;
+    return (this.rows.valueAt(document) + 3) >> 2;
   }
 
-  /** The cell of a document's first value. */
-  valuesOf(document: number, header: number): number {
-    return header + D_WORDS + ITEM_WORDS * this.cells(document)[header + D_ENTRIES]!;
+  numberOf(document: number): number {
+    return this.cells(document)[this.headerOf(document) + D_NUMBER]!;
   }
 
-  /** The cell of a document's entry for a term, or 0. */
-  entryOf(document: number, term: number, header: number = this.headerOf(document)): number {
-    const cells = this.cells(document);
-    let low = 0;
-    let high = cells[header + D_ENTRIES]!;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      const entry = header + D_WORDS + ITEM_WORDS * middle;
-      if (cells[entry] === term) return entry;
-      if (cells[entry]! < term) low = middle + 1;
-      else high = middle;
-    }
-    return 0;
+  /** The cell after a document's values. */
+  columnsOf(document: number, header: number): number {
+    return header + D_WORDS + VALUE_WORDS * this.cells(document)[header + D_VALUES]!;
+  }
+
+  totalLength(head: number): number {
+    return this.double(head, firstWord(head) + X_LENGTH);
+  }
+
+  indexedCount(head: number): number {
+    return this.documentCount(head) - this.word(head, X_FAILURES);
   }
 
   /** Includes the keys that could not be indexed. */

@@ -3,48 +3,68 @@ import { S_INDEX_STAMP, shardRow } from "../memory/layout.ts";
 import type { Content } from "./analysis.ts";
 import type { Definition, Field } from "./definition.ts";
 import { byNumber, type Document, fitsPattern, isInFields, type Rank } from "./document.ts";
-import { addEntryPositions, readColumn } from "./document-tail.ts";
 import {
-  D_DUE,
+  DOCUMENT_ROWS,
+  FAILED,
+  R_DOCUMENT,
+  R_DUE,
+  R_LENGTH,
+  R_SCORE,
+  R_WRITE,
+  ROW_WORDS,
+} from "./document-rows.ts";
+import { addTermPositions, readColumn } from "./document-tail.ts";
+import {
   D_ENTRIES,
-  D_LENGTH,
+  D_ENTRIES_AT,
   D_MAX_FREQUENCY,
-  D_SCORE,
   D_STAMP,
   D_VALUES,
   D_WORDS,
-  D_WRITE,
-  E_POSTING,
+  firstWord,
   type IndexMemory,
-  ITEM_WORDS,
   V_NUMBER,
-  X_TERMS,
+  VALUE_WORDS,
 } from "./index-memory.ts";
 import type { Indexes } from "./indexes.ts";
+import { PostingCursor } from "./postings.ts";
 import type { Pattern, Probe, Query, Term } from "./query-tree.ts";
 import { ShardTerms, TermNames } from "./shard-terms.ts";
-import { prefetchOf, type TermPrefetch } from "./term-prefetch.ts";
 import { vectorDistance } from "./vectors.ts";
 
-const PREFETCHED_MAX = 16;
-/** A search among a document's entries costs as much as reading so many of them. */
+/** Further terms of a query share one cursor. */
+const CURSORS_MAX = 64;
+/** A search among a term's postings costs as much as reading so many entries of a document. */
 const SEARCH_COST = 4;
+/** So few terms are sought without a look at the document. */
+const FEW_TERMS = 4;
 
 export class IndexReader implements Document {
   readonly memory: IndexMemory;
   head = 0;
   /** Of the open shard, unless that is stale. */
   terms!: ShardTerms;
-  private readonly indexes: Indexes;
-  private readonly definition: Definition;
+  readonly indexes: Indexes;
+  readonly definition: Definition;
   private readonly query: Query;
-  private readonly names: TermNames;
+  readonly names: TermNames;
   /** By the number of the term; 0 if no document of the shard has it. */
-  private readonly rows: Int32Array;
+  private readonly rows: number[];
   private readonly byShard: (ShardTerms | undefined)[] = [];
-  private readonly prefetch: TermPrefetch;
-  private document = 0;
+  /** By the number of the term. Each is open for the term's row in `cursorRows`. */
+  private readonly cursors: (PostingCursor | undefined)[] = [];
+  private readonly cursorRows: number[];
+  private readonly anyCursor: PostingCursor;
+  /** The chunk with the rows of the shard's documents, and the cell of the first row. */
+  private rowCells: Int32Array;
+  private rowView: DataView;
+  private firstRow = 0;
+  private number = 0;
+  private row = 0;
+  /** 0 until the document itself is read. */
   private header = 0;
+  /** How many documents it has read since `warm`. */
+  private reads = 0;
   private ownTerms: Term[] | null = null;
 
   constructor(indexes: Indexes, definition: Definition, query: Query) {
@@ -53,11 +73,11 @@ export class IndexReader implements Document {
     this.definition = definition;
     this.query = query;
     this.names = new TermNames(this.memory, query);
-    this.rows = new Int32Array(query.terms.length);
-    this.prefetch = prefetchOf(definition, indexes.store.shards);
-    if (definition.slot < 0)
-      for (const { hash } of this.names.places.slice(0, PREFETCHED_MAX))
-        this.prefetch.warm(this.memory.rows.table, hash);
+    this.rows = query.terms.map(() => 0);
+    this.cursorRows = query.terms.map(() => 0);
+    this.anyCursor = new PostingCursor(this.memory);
+    this.rowCells = this.memory.cells(0);
+    this.rowView = this.memory.rows.viewOf(0);
   }
 
   /** A lock was taken, so pointers may be void. `head` is 0 for a stale shard. */
@@ -70,10 +90,13 @@ export class IndexReader implements Document {
     if (terms?.head !== head || terms.stamp !== stamp) {
       terms = this.byShard[shard] = new ShardTerms(memory, head, stamp);
       terms.lookUp(this.query, this.names);
-      this.prefetch.roots[shard] = memory.word(head, X_TERMS);
     }
     if (terms === this.terms) return;
-    for (const { number } of this.terms?.terms ?? []) rows[number] = 0;
+    const block = DOCUMENT_ROWS.block(memory, head);
+    this.rowCells = memory.cells(block);
+    this.rowView = memory.rows.viewOf(block);
+    this.firstRow = DOCUMENT_ROWS.cellOf(block, 0);
+    for (const { number } of this.terms?.terms ?? []) rows[number] = this.cursorRows[number] = 0;
     for (let n = 0; n < terms.rows.length; n++) rows[terms.terms[n]!.number] = terms.rows[n]!;
     this.terms = terms;
   }
@@ -83,22 +106,68 @@ export class IndexReader implements Document {
     return this.rows[number]!;
   }
 
-  moveTo(document: number): void {
-    this.document = document;
-    this.header = this.memory.headerOf(document);
+  /** The shard must have the term. */
+  cursorOf({ number }: Term): PostingCursor {
+    const cursor = (this.cursors[number] ??= new PostingCursor(this.memory));
+    const row = this.rows[number]!;
+    if (this.cursorRows[number] !== row) cursor.open((this.cursorRows[number] = row));
+    return cursor;
+  }
+
+  /** False if the number is free, or its key could not be indexed. */
+  moveTo(number: number): boolean {
+    const row = this.firstRow + ROW_WORDS * number;
+    this.number = number;
+    this.row = row;
+    this.header = 0;
     this.ownTerms = null;
+    return this.rowCells[row + R_DOCUMENT] !== 0 && this.rowCells[row + R_LENGTH] !== FAILED;
+  }
+
+  /** Makes the cache misses of the next documents overlap, if the query has read the last ones. */
+  warm(numbers: Int32Array, start: number, end: number): void {
+    const { firstRow, memory, rowCells } = this;
+    const isReading = 2 * this.reads >= end - start;
+    this.reads = 0;
+    if (!isReading) return;
+    let seen = 0;
+    for (let n = start; n < end; n++) {
+      const document = rowCells[firstRow + ROW_WORDS * numbers[n]! + R_DOCUMENT]!;
+      const cells = memory.cells(document);
+      seen ^= cells[firstWord(document)]! ^ cells[firstWord(document) + 16]!;
+    }
+    memory.rows.table.seen = seen;
+  }
+
+  lengthOf(number: number): number {
+    return this.rowCells[this.firstRow + ROW_WORDS * number + R_LENGTH]!;
+  }
+
+  private get document(): number {
+    return this.rowCells[this.row + R_DOCUMENT]!;
+  }
+
+  private needHeader(): number {
+    if (this.header !== 0) return this.header;
+    this.reads++;
+    return (this.header = this.memory.headerOf(this.document));
   }
 
   private word(word: number): number {
-    return this.memory.cells(this.document)[this.header + word]!;
+    return this.memory.cells(this.document)[this.needHeader() + word]!;
+  }
+
+  private double(word: number): number {
+    return this.rowView.getFloat64(4 * (this.row + word), true);
   }
 
   get key(): string {
+    this.reads++;
     return this.memory.nameOf(this.document);
   }
 
   get rank(): Rank {
-    return this.memory.double(this.document, this.header + D_WRITE) || this.key;
+    return this.double(R_WRITE) || this.key;
   }
 
   get content(): Content {
@@ -110,11 +179,11 @@ export class IndexReader implements Document {
   }
 
   get dueMs(): number {
-    return this.memory.double(this.document, this.header + D_DUE);
+    return this.double(R_DUE);
   }
 
   get length(): number {
-    return this.word(D_LENGTH);
+    return this.rowCells[this.row + R_LENGTH]!;
   }
 
   get maxFrequency(): number {
@@ -122,93 +191,98 @@ export class IndexReader implements Document {
   }
 
   get score(): number {
-    return this.memory.double(this.document, this.header + D_SCORE);
-  }
-
-  private entryOf(term: Term): number {
-    const row = this.rowOf(term);
-    return row === 0 ? 0 : this.memory.entryOf(this.document, row, this.header);
-  }
-
-  private postingAt(entry: number): number {
-    return entry === 0 ? 0 : this.memory.cells(this.document)[entry + E_POSTING]!;
+    return this.double(R_SCORE);
   }
 
   posting(term: Term): number {
-    return this.postingAt(this.entryOf(term));
+    const row = this.rowOf(term);
+    if (row === 0) return 0;
+    return term.number < CURSORS_MAX
+      ? this.cursorOf(term).find(this.number)
+      : this.postingOfRow(row);
   }
 
-  /** Visits the entries for some rows, by the cheaper way. */
-  private eachEntry<T>(rows: ReadonlyMap<number, T>, visit: (of: T, entry: number) => void): void {
-    const { document, header, memory } = this;
-    const cells = memory.cells(document);
-    const entries = cells[header + D_ENTRIES]!;
-    this.indexes.work += Math.min(SEARCH_COST * rows.size, entries) >> 3;
-    if (SEARCH_COST * rows.size < entries) {
-      for (const row of rows.keys()) {
-        const entry = memory.entryOf(document, row, header);
-        if (entry !== 0) visit(rows.get(row)!, entry);
-      }
+  postingOfRow(row: number): number {
+    return this.anyCursor.open(row).find(this.number);
+  }
+
+  /** Visits the rows of the document's terms. */
+  eachEntry(visit: (row: number) => void): void {
+    const cells = this.memory.cells(this.document);
+    const first = this.word(D_ENTRIES_AT);
+    const end = first + this.word(D_ENTRIES);
+    for (let entry = first; entry < end; entry++) visit(cells[entry]!);
+    this.indexes.work += (end - first) >> 3;
+  }
+
+  /** Visits those of some rows that the document has, by the cheaper way. */
+  private eachOwn<T>(rows: ReadonlyMap<number, T>, visit: (of: T, row: number) => void): void {
+    if (rows.size <= FEW_TERMS || SEARCH_COST * rows.size < this.word(D_ENTRIES)) {
+      for (const row of rows.keys()) if (this.postingOfRow(row) !== 0) visit(rows.get(row)!, row);
+      this.indexes.work += (SEARCH_COST * rows.size) >> 3;
       return;
     }
-    for (let n = 0, entry = header + D_WORDS; n < entries; n++, entry += ITEM_WORDS) {
-      const of = rows.get(cells[entry]!);
-      if (of !== undefined) visit(of, entry);
-    }
+    this.eachEntry((row) => {
+      const of = rows.get(row);
+      if (of !== undefined) visit(of, row);
+    });
   }
 
   queryTerms(): readonly Term[] {
     if (this.ownTerms !== null) return this.ownTerms;
+    const { byDocument } = this.terms;
+    if (byDocument !== null) return byDocument.get(this.number) ?? [];
     const own: Term[] = [];
-    this.eachEntry(this.terms.byRow, (terms) => {
+    this.eachOwn(this.terms.byRow, (terms) => {
       for (const term of terms) own.push(term);
     });
     return (this.ownTerms = own.length > 1 ? own.sort(byNumber) : own);
   }
 
-  private eachFittingEntry(pattern: Pattern, visit: (name: string, entry: number) => void): void {
+  private eachFittingRow(pattern: Pattern, visit: (name: string, row: number) => void): void {
     const expansion = this.terms.expansionOf(pattern);
     if (expansion !== null) {
-      this.eachEntry(expansion, visit);
+      this.eachOwn(expansion, visit);
       return;
     }
-    const { document, header, memory } = this;
-    const cells = memory.cells(document);
-    const end = memory.valuesOf(document, header);
-    for (let entry = header + D_WORDS; entry < end; entry += ITEM_WORDS) {
-      const name = memory.nameOf(cells[entry]!);
-      if (fitsPattern(pattern, name)) visit(name, entry);
-    }
-    this.indexes.work += cells[header + D_ENTRIES]!;
+    this.eachEntry((row) => {
+      const name = this.memory.nameOf(row);
+      if (fitsPattern(pattern, name)) visit(name, row);
+      this.indexes.work++;
+    });
   }
 
   eachFitting(pattern: Pattern, visit: (name: string, posting: number) => void): void {
-    this.eachFittingEntry(pattern, (name, entry) => visit(name, this.postingAt(entry)));
+    this.eachFittingRow(pattern, (name, row) => visit(name, this.postingOfRow(row)));
   }
 
   addPositions(leaf: Term | Pattern, to: number[]): void {
-    if (leaf.kind === "term") this.addPositionsAt(this.entryOf(leaf), leaf, to);
-    else this.eachFittingEntry(leaf, (_, entry) => this.addPositionsAt(entry, leaf, to));
+    if (leaf.kind === "term") {
+      if (isInFields(this.posting(leaf), leaf)) this.addPositionsOf(this.rowOf(leaf), to);
+      return;
+    }
+    this.eachFittingRow(leaf, (_, row) => {
+      if (isInFields(this.postingOfRow(row), leaf)) this.addPositionsOf(row, to);
+    });
   }
 
-  private addPositionsAt(entry: number, leaf: Term | Pattern, to: number[]): void {
-    const { document, header, memory } = this;
-    if (!isInFields(this.postingAt(entry), leaf)) return;
-    const number = (entry - header - D_WORDS) / ITEM_WORDS;
-    this.indexes.work += addEntryPositions(memory, document, header, number, to) >> 6;
+  addPositionsOf(row: number, to: number[]): void {
+    const tokens = addTermPositions(this.memory, this.document, this.needHeader(), row, to);
+    this.indexes.work += tokens >> 6;
   }
 
   column({ number }: Field): string | null | undefined {
-    return readColumn(this.memory, this.document, this.header, number);
+    return readColumn(this.memory, this.document, this.needHeader(), number);
   }
 
   /** Of a vector field: the byte offsets of the vectors. */
   numbers(field: Field): readonly number[] {
-    const { document, header, memory } = this;
+    const { document, memory } = this;
+    const header = this.needHeader();
     const cells = memory.cells(document);
     let numbers: number[] | null = null;
-    let value = memory.valuesOf(document, header);
-    for (let n = cells[header + D_VALUES]!; n > 0; n--, value += ITEM_WORDS) {
+    let value = header + D_WORDS;
+    for (let n = cells[header + D_VALUES]!; n > 0; n--, value += VALUE_WORDS) {
       if (cells[value] !== field.number) continue;
       const number = memory.double(document, value + V_NUMBER);
       if (numbers === null) numbers = [number];

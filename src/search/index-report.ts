@@ -1,6 +1,7 @@
 /** What FT.INFO says about the state of an index. It does not wait for a long build. */
 import { UNIT_BYTES } from "../limits.ts";
-import { D_WRITE, X_FAILURES, X_LAST_FAILURE, X_UNITS } from "./index-memory.ts";
+import { R_WRITE, rowDouble } from "./document-rows.ts";
+import { X_FAILURES, X_LAST_FAILURE, X_UNITS } from "./index-memory.ts";
 import { PAUSE, type Steps, type Traversal } from "./traversal.ts";
 
 /** Enough to finish a small index, so that a test sees its documents at once. */
@@ -58,7 +59,7 @@ export function* reportOn(traversal: Traversal): Steps<IndexReport> {
     const failed = memory.word(head, X_LAST_FAILURE);
     if (failed === 0) continue;
     const key = memory.nameOf(failed);
-    noteFailure(key, analysisOf(key), memory.double(failed, memory.headerOf(failed) + D_WRITE));
+    noteFailure(key, analysisOf(key), rowDouble(memory, head, failed, R_WRITE));
   }
   report.progress -= building.size / (last - first + 1);
   return report;

@@ -2,50 +2,64 @@
 import { assert } from "../base/assert.ts";
 import { S_INDEX_STAMP, shardRow } from "../memory/layout.ts";
 import { MEMBER } from "../structures/record.ts";
-import { depthOf, dismantle, eachOfSegment, eachSegment } from "../structures/table-walks.ts";
+import {
+  depthOf,
+  dismantle,
+  eachOfSegment,
+  eachRecord,
+  eachSegment,
+} from "../structures/table-walks.ts";
 import type { Analysis } from "./analysis.ts";
 import type { Field } from "./definition.ts";
-import { tailBytes, writeTail } from "./document-tail.ts";
+import {
+  addRow,
+  DOCUMENT_ROWS,
+  FAILED,
+  R_DUE,
+  R_LENGTH,
+  R_SCORE,
+  R_WRITE,
+  removeRow,
+  rowDouble,
+} from "./document-rows.ts";
+import { tailWords, writeTail } from "./document-tail.ts";
 import {
   D_DIGEST,
-  D_DUE,
   D_ENTRIES,
-  D_LENGTH,
+  D_ENTRIES_AT,
   D_MAX_FREQUENCY,
-  D_SCORE,
+  D_NUMBER,
   D_STAMP,
-  D_TAIL,
-  D_TOKENS,
   D_VALUES,
   D_WORDS,
-  D_WRITE,
-  E_NEXT,
-  E_POSTING,
-  E_PREVIOUS,
   firstWord,
   type IndexMemory,
-  ITEM_WORDS,
   orderOf,
   sketchWord,
   T_COUNT,
-  T_FIRST,
   TERM_BYTES,
   treeWord,
   UNLINKED,
   V_LINK,
   V_NUMBER,
+  VALUE_WORDS,
   X_DOCUMENTS,
+  X_EXPIRING,
   X_FAILURES,
   X_FIELD_COUNT,
   X_LAST_FAILURE,
   X_LENGTH,
+  X_ROWS,
+  X_SIGNATURES,
   X_TERM_TREE,
   X_TERMS,
 } from "./index-memory.ts";
+import { ANY_POSITION, eachPostingBlock, PostingWriter } from "./postings.ts";
 import { addSketch, removeSketch } from "./sketches.ts";
 import type { Digest } from "./source-digest.ts";
+import { addSignature, removeSignature } from "./term-signatures.ts";
 
-/** What a document's header says about the write that made it. */
+/** What a document says about the write that made it. */
 export type Version = { readonly digest: Digest; readonly dueMs: number; readonly write: number };
 
 export class IndexWriter {
@@ -70,9 +84,9 @@ export class IndexWriter {
       values += vectors.length;
       floats += vectors.length * (vectors[0]?.length ?? 0);
     }
-    const entries = analysis?.terms.size ?? 0;
-    const tail = 4 * (D_WORDS + ITEM_WORDS * (entries + values) + floats);
-    const bytes = tail + (analysis === null ? 0 : tailBytes(analysis)) + 7;
+    const words = D_WORDS + VALUE_WORDS * values + (analysis === null ? 0 : tailWords(analysis));
+    const bytes = 4 * (words + floats) + 3;
+    const stamp = this.countChange();
     memory.find(0, key);
     const document = rows.add(
       shard,
@@ -82,28 +96,35 @@ export class IndexWriter {
       bytes,
     );
     if (document === 0) return false;
+    const number = addRow(memory, shard, head, document);
+    if (number < 0) return false;
     const cells = memory.cells(document);
     const header = memory.headerOf(document);
-    cells[header + D_ENTRIES] = entries;
+    cells[header + D_NUMBER] = number;
     cells[header + D_VALUES] = values;
-    cells[header + D_STAMP] = analysis === null ? 0 : 1;
+    cells[header + D_ENTRIES] = 0;
+    cells[header + D_STAMP] = stamp;
     cells.set(version.digest, header + D_DIGEST);
-    this.stamp(document, version);
+    const block = DOCUMENT_ROWS.block(memory, head);
+    const row = DOCUMENT_ROWS.cellOf(block, number);
+    memory.cells(block)[row + R_LENGTH] = analysis?.length ?? FAILED;
+    memory.setDouble(block, row + R_DUE, Infinity);
+    this.setVersion(number, version.dueMs, version.write);
     if (analysis === null) {
       memory.addToWord(head, X_FAILURES, 1);
       memory.setWord(head, X_LAST_FAILURE, document);
       return true;
     }
-    cells[header + D_TAIL] = tail;
-    cells[header + D_TOKENS] = analysis.tokens.length;
-    cells[header + D_LENGTH] = analysis.length;
     cells[header + D_MAX_FREQUENCY] = analysis.maxFrequency;
-    memory.setDouble(document, header + D_SCORE, analysis.score);
+    memory.setDouble(block, row + R_SCORE, analysis.score);
     this.addLength(analysis.length);
-    return this.addEntries(document, analysis) && this.addValues(document, fields, analysis);
+    return (
+      this.addEntries(document, analysis) &&
+      this.addValues(document, fields, analysis, 4 * (header + words))
+    );
   }
 
-  /** True if the key's document has the same digest, so that only its header had to change. */
+  /** True if the key's document has the same digest, so that only its version had to change. */
   refresh(key: string, { digest, dueMs, write }: Version): boolean {
     const { head, memory } = this;
     const document = memory.find(memory.word(head, X_DOCUMENTS), key);
@@ -112,25 +133,29 @@ export class IndexWriter {
     const header = memory.headerOf(document);
     if (digest.some((word, i) => cells[header + D_DIGEST + i] !== word)) return false;
     // As in Redis, a new expiry does not change the order of documents.
-    const isExpiry = memory.double(document, header + D_DUE) !== dueMs;
-    const last = memory.double(document, header + D_WRITE);
-    this.stamp(document, { digest, dueMs, write: isExpiry ? last : write });
+    const isExpiry = rowDouble(memory, head, document, R_DUE) !== dueMs;
+    const last = rowDouble(memory, head, document, R_WRITE);
+    cells[header + D_STAMP] = this.countChange();
+    this.setVersion(cells[header + D_NUMBER]!, dueMs, isExpiry ? last : write);
     return true;
   }
 
-  private stamp(document: number, { dueMs, write }: Version): void {
-    const { memory } = this;
-    const cells = memory.cells(document);
-    const header = memory.headerOf(document);
-    const stamp = this.countChange();
-    if (cells[header + D_STAMP] !== 0) cells[header + D_STAMP] = stamp;
-    memory.setDouble(document, header + D_DUE, dueMs);
-    memory.setDouble(document, header + D_WRITE, write);
+  private setVersion(number: number, dueMs: number, write: number): void {
+    const { head, memory } = this;
+    const block = DOCUMENT_ROWS.block(memory, head);
+    const row = DOCUMENT_ROWS.cellOf(block, number);
+    const wasExpiring = memory.double(block, row + R_DUE) < Infinity;
+    memory.addToWord(head, X_EXPIRING, Number(dueMs < Infinity) - Number(wasExpiring));
+    memory.setDouble(block, row + R_DUE, dueMs);
+    memory.setDouble(block, row + R_WRITE, write);
   }
 
-  /** Returns an odd number. Queries drop their pointers into the shard when it changes. */
+  /**
+   * Precedes every change, since queries keep pointers into the shard, and follow some without its
+   * lock, for as long as the stamp stays. Returns an odd number.
+   */
   private countChange(): number {
-    return (this.memory.heap.control[shardRow(this.shard) + S_INDEX_STAMP]! += 2) | 1;
+    return Atomics.add(this.memory.heap.control, shardRow(this.shard) + S_INDEX_STAMP, 2) | 1;
   }
 
   private addLength(change: number): void {
@@ -141,39 +166,19 @@ export class IndexWriter {
 
   private addEntries(document: number, analysis: Analysis): boolean {
     const { memory } = this;
-    const { terms } = analysis;
-    const names = new Map<number, string>();
-    const sorted = new Int32Array(terms.size);
-    for (const name of terms.keys()) {
-      const term = this.needTerm(name);
-      if (term === 0) return false;
-      sorted[names.size] = term;
-      names.set(term, name);
-    }
+    const postings = new PostingWriter(memory, this.shard);
+    const positions = writeTail(memory, document, analysis);
     const cells = memory.cells(document);
-    const numbers = new Map<string, number>();
-    let entry = memory.headerOf(document) + D_WORDS;
-    for (const term of sorted.sort()) {
-      const name = names.get(term)!;
-      numbers.set(name, numbers.size);
-      const next = memory.termWord(term, T_FIRST);
-      cells[entry] = term;
-      cells[entry + E_PREVIOUS] = 0;
-      cells[entry + E_NEXT] = next;
-      cells[entry + E_POSTING] = terms.get(name)!;
-      if (next !== 0) this.link(next, term, E_PREVIOUS, document);
-      memory.setTermWord(term, T_FIRST, document);
-      memory.setTermWord(term, T_COUNT, memory.termWord(term, T_COUNT) + 1);
-      entry += ITEM_WORDS;
+    const first = cells[memory.headerOf(document) + D_ENTRIES_AT]!;
+    const number = memory.numberOf(document);
+    let entry = 0;
+    for (const [name, posting] of analysis.terms) {
+      const term = this.needTerm(name);
+      if (term === 0 || !postings.add(term, number, posting, positions[entry] || ANY_POSITION))
+        return false;
+      cells[first + entry++] = term;
     }
-    writeTail(memory, document, analysis, numbers);
     return true;
-  }
-
-  private link(document: number, term: number, side: number, neighbor: number): void {
-    const entry = this.memory.entryOf(document, term);
-    assert(entry !== 0, "a document is in the list of a term that it lacks");
-    this.memory.cells(document)[entry + side] = neighbor;
   }
 
   private needTerm(name: string): number {
@@ -189,24 +194,28 @@ export class IndexWriter {
     );
     if (term === 0) return 0;
     memory.setTermWord(term, T_COUNT, 0);
-    memory.setTermWord(term, T_FIRST, 0);
+    if (!addSignature(memory, shard, head, term, name)) return 0;
     const root = memory.termTree.insert(shard, memory.word(head, X_TERM_TREE), orderOf(name), term);
     if (root === 0) return 0;
     memory.setWord(head, X_TERM_TREE, root);
     return term;
   }
 
-  private addValues(document: number, fields: readonly Field[], analysis: Analysis): boolean {
+  private addValues(
+    document: number,
+    fields: readonly Field[],
+    analysis: Analysis,
+    vectorsAt: number,
+  ): boolean {
     const { head, memory, shard } = this;
     const cells = memory.cells(document);
-    const header = memory.headerOf(document);
-    let value = memory.valuesOf(document, header);
-    let vectorAt = 4 * (value + ITEM_WORDS * cells[header + D_VALUES]!);
+    let value = memory.headerOf(document) + D_WORDS;
+    let vectorAt = vectorsAt;
     const put = (field: Field, link: number, number: number): void => {
       cells[value] = field.number;
       cells[value + V_LINK] = link;
       memory.setDouble(document, value + V_NUMBER, number);
-      value += ITEM_WORDS;
+      value += VALUE_WORDS;
     };
     for (const field of fields) {
       const word = treeWord(field.number);
@@ -248,14 +257,21 @@ export class IndexWriter {
     if (document === 0) return;
     const cells = memory.cells(document);
     const header = memory.headerOf(document);
-    if (cells[header + D_STAMP] === 0) memory.addToWord(head, X_FAILURES, -1);
-    else this.addLength(-cells[header + D_LENGTH]!);
-    if (memory.word(head, X_LAST_FAILURE) === document) memory.setWord(head, X_LAST_FAILURE, 0);
+    const number = cells[header + D_NUMBER]!;
+    const block = DOCUMENT_ROWS.block(memory, head);
+    const length = memory.cells(block)[DOCUMENT_ROWS.cellOf(block, number) + R_LENGTH]!;
     this.countChange();
+    this.setVersion(number, Infinity, 0);
+    if (length === FAILED) memory.addToWord(head, X_FAILURES, -1);
+    else this.addLength(-length);
+    if (memory.word(head, X_LAST_FAILURE) === document) memory.setWord(head, X_LAST_FAILURE, 0);
+    const postings = new PostingWriter(memory, shard);
+    for (let entry = 0; entry < cells[header + D_ENTRIES]!; entry++) {
+      const term = cells[cells[header + D_ENTRIES_AT]! + entry]!;
+      if (postings.remove(term, number)) this.removeTerm(term);
+    }
     let item = header + D_WORDS;
-    for (let n = cells[header + D_ENTRIES]!; n > 0; n--, item += ITEM_WORDS)
-      this.unlink(cells[item]!, cells[item + E_PREVIOUS]!, cells[item + E_NEXT]!);
-    for (let n = cells[header + D_VALUES]!; n > 0; n--, item += ITEM_WORDS) {
+    for (let n = cells[header + D_VALUES]!; n > 0; n--, item += VALUE_WORDS) {
       const field = fields[cells[item]!]!;
       if (cells[item + V_LINK] === UNLINKED) continue;
       if (field.shape !== null) {
@@ -269,18 +285,16 @@ export class IndexWriter {
     }
     rows.findAgain(memory.word(head, X_DOCUMENTS), document);
     rows.remove(shard, memory.cells(head), firstWord(head) + X_DOCUMENTS, document);
+    removeRow(memory, shard, head, number);
   }
 
-  private unlink(term: number, previous: number, next: number): void {
+  private removeTerm(term: number): void {
     const { head, memory, shard } = this;
     const { rows, termTree } = memory;
-    if (next !== 0) this.link(next, term, E_PREVIOUS, previous);
-    if (previous !== 0) this.link(previous, term, E_NEXT, next);
-    else memory.setTermWord(term, T_FIRST, next);
-    memory.setTermWord(term, T_COUNT, memory.termWord(term, T_COUNT) - 1);
-    if (next !== 0 || previous !== 0) return;
+    const name = memory.nameOf(term);
+    removeSignature(memory, shard, head, term, name);
     const root = memory.word(head, X_TERM_TREE);
-    const found = termTree.find(root, orderOf(memory.nameOf(term)), term);
+    const found = termTree.find(root, orderOf(name), term);
     assert(found === term, "a term is missing from its tree");
     memory.setWord(head, X_TERM_TREE, termTree.remove(shard, root));
     rows.findAgain(memory.word(head, X_TERMS), term);
@@ -292,7 +306,7 @@ export class IndexWriter {
     const { head, memory, shard } = this;
     const { heap, numberTree, rows } = memory;
     let left = most;
-    for (const word of this.fieldWords(sketchWord)) {
+    for (const word of this.arrayWords()) {
       heap.free(shard, memory.word(head, word));
       memory.setWord(head, word, 0);
     }
@@ -301,13 +315,28 @@ export class IndexWriter {
       memory.setWord(head, word, rest);
       if (rest !== 0 || left <= 0) return false;
     }
+    const release = (block: number): void => heap.free(shard, block);
     for (const word of [X_TERMS, X_DOCUMENTS]) {
-      left -= dismantle(rows.table, shard, memory.cells(head), firstWord(head) + word, left, (p) =>
-        heap.free(shard, p),
+      left -= dismantle(
+        rows.table,
+        shard,
+        memory.cells(head),
+        firstWord(head) + word,
+        left,
+        (p) => {
+          if (word === X_TERMS) eachPostingBlock(memory, p, release);
+          release(p);
+        },
       );
       if (left <= 0) return false;
     }
     return true;
+  }
+
+  /** Those that point to a single block. */
+  private arrayWords(): number[] {
+    const words = [X_ROWS, X_SIGNATURES, ...this.fieldWords(sketchWord)];
+    return words.filter((word) => this.memory.word(this.head, word) !== 0);
   }
 
   /** Those that are in use. */
@@ -321,9 +350,10 @@ export class IndexWriter {
     const { head, memory } = this;
     const { table } = memory.rows;
     visit(head);
-    for (const word of this.fieldWords(sketchWord)) visit(memory.word(head, word));
+    for (const word of this.arrayWords()) visit(memory.word(head, word));
     for (const word of [X_TERM_TREE, ...this.fieldWords(treeWord)])
       memory.numberTree.eachNode(memory.word(head, word), visit);
+    eachRecord(table, memory.word(head, X_TERMS), (term) => eachPostingBlock(memory, term, visit));
     for (const root of [memory.word(head, X_TERMS), memory.word(head, X_DOCUMENTS)]) {
       if (root === 0) continue;
       if (depthOf(table, root) > 0) visit(root);

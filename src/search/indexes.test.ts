@@ -119,6 +119,85 @@ for (const [seed, setting] of ["spread", "one slot", "eviction", "failing alloca
   });
 }
 
+for (const prefix of ["d:", "{d}"]) {
+  test(`broad queries and wide unions answer as the scan does, with the prefix ${prefix}`, () => {
+    seeded(prefix.length, (random) => {
+      const server = new TestServer();
+      const client = server.connect();
+      const word = (): string => `w${Math.floor(600 ** random.float())}x`;
+      const words = (count: number): string[] => Array.from({ length: count }, word);
+      const tags = (count: number): string =>
+        `@g:{${Array.from({ length: count }, () => `t${random.below(600)}`).join("|")}}`;
+      const write = (n: number): void => {
+        const text = words(random.pick([2, 2, 5, 20])).join(" ");
+        const key = prefix + n;
+        client.call("HSET", key, "t", text, "u", word(), "g", `t${n}`, "s", `${n % 4}`);
+        if (random.chance(0.1)) client.say(`DEL ${key}`);
+      };
+      client.say(`FT.CREATE i PREFIX 1 ${prefix} SCORE_FIELD s SCHEMA t TEXT u TEXT g TAG`);
+      for (let n = 0; n < 600; n++) write(n);
+      for (const query of [
+        "*",
+        "w1x",
+        "@t:w1x w2x",
+        "(w1x w2x) | @u:w3x | (w4x (w1x | w5x))",
+        '"w1x w2x"',
+        '"w1x w1x w2x"',
+        "*12*",
+        "*1x",
+        tags(2),
+        ...[16, 17, 63, 64, 700].map(tags),
+        ...[32, 33, 70].map((count) => `"${words(count).join('"|"')}"`),
+      ]) {
+        for (let n = 0; n < 5; n++) write(random.below(600));
+        if (query === "w1x") client.say(`HPEXPIRE ${prefix}${random.below(600)} 1 FIELDS 1 t`);
+        server.advance(2);
+        const request = ["i", query, "NOCONTENT", "WITHSCORES", "DIALECT", "2"];
+        const wanted = answer(server, request, "scan");
+        // The second run finds the shards as the first has left them, and skips their locks.
+        for (const _ of "12") assert.equal(answer(server, request, "as-is"), wanted, query);
+        const counted = answer(server, [...request, "LIMIT", "0", "0"], "as-is");
+        assert.equal(counted.split("\r\n")[1], wanted.split("\r\n")[1], query);
+      }
+      assertSound(client);
+    });
+  });
+}
+
+test("a selective query locks only the shards that have its terms, or have changed", () => {
+  const [server, client] = filled("d:", 200);
+  const find = (): [keys: string[], steps: number] => {
+    let steps = 0;
+    const reply = answer(server, ["i", "@g:{rare}", "NOCONTENT"], "as-is", () => steps++);
+    return [reply.match(/d:\d+/g) ?? [], steps];
+  };
+  const [, cold] = find();
+  const [, warm] = find();
+  assert.ok(warm <= 3 && warm < cold, `${warm} of ${cold} steps`);
+  server.connect({ thread: 1 }).say("HSET d:7 g rare");
+  assert.deepEqual(find()[0], ["d:7"]);
+  assert.deepEqual(find()[0], ["d:7"]);
+  client.say("SELECT 1");
+  client.say("HSET d:8 g rare");
+  client.say("SWAPDB 0 1");
+  assert.deepEqual(find()[0], ["d:8"]);
+});
+
+test("a phrase is found in a document with any number of distinct words", () => {
+  const server = new TestServer();
+  const client = server.connect();
+  client.say("FT.CREATE i ON JSON SCHEMA $.t[*] AS t TEXT NOSTEM");
+  for (const count of [127, 128, 32_767, 32_768]) {
+    const text = Array.from({ length: count }, (_, n) => `w${n}`).join(" ");
+    ask(server, client, "JSON.SET", "d", "$", JSON.stringify({ t: [text, "w5"] }));
+    const found = (phrase: string): string =>
+      ask(server, client, "FT.SEARCH", "i", `"${phrase}"`, "LIMIT", "0", "0").at(-3)!;
+    const [before, last] = [`w${count - 2}`, `w${count - 1}`];
+    const phrases = [`${before} ${last}`, `${last} ${before}`, `${last} w5`, "w0 w17"];
+    assert.deepEqual(phrases.map(found), [..."1000"], `${count} words`);
+  }
+});
+
 function filled(prefix: string, count: number): [TestServer, TestClient] {
   const server = new TestServer();
   const client = server.connect();

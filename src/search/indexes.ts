@@ -22,6 +22,7 @@ import { INDEXED_BYTES_MAX } from "../limits.ts";
 import {
   H_INDEXED_WRITES,
   S_INDEX_EPOCH,
+  S_INDEX_STAMP,
   S_INDEXES,
   S_INDEXES_DUE,
   S_INTEREST,
@@ -32,11 +33,11 @@ import { type Analysis, analyze, type Content, type Source, sourceOf } from "./a
 import { Cursors } from "./cursors.ts";
 import type { Definition } from "./definition.ts";
 import type { Rank } from "./document.ts";
+import { R_WRITE, rowDouble } from "./document-rows.ts";
 import { isTrue } from "./expression-functions.ts";
 import { decodeIndexes, type Index, IndexCatalog, type NamedIndex } from "./index-catalog.ts";
 import {
   BUILT,
-  D_WRITE,
   firstWord,
   IndexMemory,
   treeWord,
@@ -226,7 +227,7 @@ export class Indexes implements IndexHooks {
     const { memory } = this;
     const head = this.headOf(shard, index);
     const document = head && memory.find(memory.word(head, X_DOCUMENTS), key);
-    return (document && memory.double(document, memory.headerOf(document) + D_WRITE)) || key;
+    return (document && rowDouble(memory, head, document, R_WRITE)) || key;
   }
 
   /** Numbers the indexed writes of all threads. One that races with a carry gets a low number. */
@@ -368,6 +369,8 @@ export class Indexes implements IndexHooks {
     memory.setWord(head, X_SLOT, this.firstKeys(shard, definition).slot);
     memory.setWord(head, X_FIELD_COUNT, definition.fields.length);
     control[row + S_INDEXES] = head;
+    // The head may lie where a query has seen another.
+    Atomics.add(control, row + S_INDEX_STAMP, 2);
     control[row + S_INTEREST]! |= INDEXED;
     return head;
   }

@@ -2,21 +2,20 @@
 import { degreesUp } from "../base/haversine.ts";
 import { AFTER, BEFORE } from "../structures/order-tree.ts";
 import type { Field } from "./definition.ts";
-import { E_NEXT, T_COUNT, T_FIRST, treeWord } from "./index-memory.ts";
+import { DOCUMENT_ROWS } from "./document-rows.ts";
+import { treeWord } from "./index-memory.ts";
 import type { IndexReader } from "./index-reader.ts";
-import type { Probe, Query, QueryNode, Term } from "./query-tree.ts";
-import { SketchQuery, sketchCount } from "./sketches.ts";
+import { postingCount } from "./postings.ts";
+import type { Intersection, Probe, Query, QueryNode, Term } from "./query-tree.ts";
+import { sketchCount } from "./sketches.ts";
 import { candidateParts } from "./union-lookup.ts";
 
 /** `count` bounds the number of documents; of sketches, it is their cost in documents. */
 export type Plan = { readonly count: number } & (
   | { readonly kind: "list"; readonly term: number }
-  | {
-      readonly kind: "run";
-      readonly root: number;
-      readonly first: number;
-      readonly mayRepeat: boolean;
-    }
+  | { readonly kind: "run"; readonly root: number; readonly first: number }
+  | { readonly kind: "all" }
+  | { readonly kind: "and"; readonly first: Plan; readonly node: Intersection }
   | { readonly kind: "sketches"; readonly probe: Probe; readonly effort: number; reach(): number }
   | { readonly kind: "union"; readonly parts: readonly Plan[] }
 );
@@ -36,7 +35,6 @@ const FEW = 8;
 export class Planner {
   private readonly reader: IndexReader;
   private readonly shards: number;
-  private readonly sketchQueries: Map<Probe, SketchQuery> = new Map();
 
   /** The index has keys in so many shards. */
   constructor(reader: IndexReader, shards: number) {
@@ -53,7 +51,9 @@ export class Planner {
   planQuery({ nearest, root }: Query, reach: () => number): Plan {
     const plan = this.plan(root);
     const near = nearest === null ? UNBOUNDED : this.sketches(nearest.probe, nearest.effort, reach);
-    return near.count < plan.count ? near : plan;
+    if (near.count < plan.count) return near;
+    if (plan.count < Infinity) return plan;
+    return { count: DOCUMENT_ROWS.count(this.reader.memory, this.reader.head), kind: "all" };
   }
 
   private plan(node: QueryNode): Plan {
@@ -83,7 +83,8 @@ export class Planner {
           const plan = this.plan(part);
           if (plan.count < best.count) best = plan;
         }
-        return best;
+        const isFinal = best.kind === "sketches" || best.count <= FEW || best.count === Infinity;
+        return isFinal ? best : { count: best.count, kind: "and", first: best, node };
       }
       case "all":
       case "not":
@@ -92,17 +93,10 @@ export class Planner {
     }
   }
 
-  /** Judges by the terms alone, which costs no lookup. */
-  mayMatch(node: QueryNode): boolean {
-    if (node.kind === "term") return this.reader.rowOf(node) !== 0;
-    if (node.kind === "or") return candidateParts(node, this).some((part) => this.mayMatch(part));
-    return node.kind !== "and" || node.parts.every((part) => this.mayMatch(part));
-  }
-
   private list(term: number): Plan {
     return term === 0
       ? EMPTY
-      : { count: this.reader.memory.termWord(term, T_COUNT), kind: "list", term };
+      : { count: postingCount(this.reader.memory, term), kind: "list", term };
   }
 
   private run(field: Field, low: number, high: number): Plan {
@@ -118,13 +112,7 @@ export class Planner {
       numberTree.find(root, high, AFTER);
       count = numberTree.rank() + 1 - first;
     }
-    return {
-      count,
-      kind: "run",
-      root,
-      first,
-      mayRepeat: field.path !== null,
-    };
+    return { count, kind: "run", root, first };
   }
 
   private sketches(probe: Probe, effort: number, reach: () => number): Plan {
@@ -138,37 +126,13 @@ export class Planner {
       reach,
     };
   }
+}
 
-  /** Offers each document of a bounded plan once. */
-  follow(plan: Plan, offer: (document: number) => void): void {
-    const mayRepeat =
-      plan.kind === "sketches"
-        ? plan.probe.field.path !== null
-        : plan.count > 1 && (plan.kind === "union" || (plan.kind === "run" && plan.mayRepeat));
-    this.walk(plan, mayRepeat ? once(offer) : offer);
-  }
-
-  private walk(plan: Plan, offer: (document: number) => void): void {
-    const { head, memory, terms } = this.reader;
-    if (plan.kind === "union") {
-      for (const part of plan.parts) this.walk(part, offer);
-    } else if (plan.kind === "sketches") {
-      const { effort, probe, reach } = plan;
-      if (!this.sketchQueries.has(probe))
-        this.sketchQueries.set(probe, new SketchQuery(probe, effort));
-      this.sketchQueries.get(probe)!.scan(memory, head, reach, offer);
-      terms.work += 2 * plan.count;
-    } else if (plan.kind === "run") {
-      memory.numberTree.seek(plan.root, plan.first);
-      offer(memory.numberTree.item());
-      for (let n = 1; n < plan.count; n++) offer(memory.numberTree.next());
-    } else {
-      for (let document = memory.termWord(plan.term, T_FIRST); document !== 0; ) {
-        offer(document);
-        document = memory.cells(document)[memory.entryOf(document, plan.term) + E_NEXT]!;
-      }
-    }
-  }
+/** False if no document can match where there are only some of the query's terms. */
+export function mayMatch(node: QueryNode, has: (term: Term) => boolean): boolean {
+  if (node.kind === "term") return has(node);
+  if (node.kind === "or") return node.parts.some((part) => mayMatch(part, has));
+  return node.kind !== "and" || node.parts.every((part) => mayMatch(part, has));
 }
 
 function unionOf(parts: readonly Plan[]): Plan {
@@ -176,11 +140,4 @@ function unionOf(parts: readonly Plan[]): Plan {
   for (const part of parts) count += part.count;
   for (const part of parts) if (part.count === count) return part;
   return { count, kind: "union", parts };
-}
-
-function once(offer: (document: number) => void): (document: number) => void {
-  const seen = new Set<number>();
-  return (document) => {
-    if (seen.size < seen.add(document).size) offer(document);
-  };
 }

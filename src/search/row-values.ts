@@ -64,7 +64,10 @@ export function compareValues(a: Value, b: Value): number {
 
 /** Missing values come last in either direction, which is 1 or -1. */
 export function sortOrder(a: Value, b: Value, direction: number): number {
-  const [lacksA, lacksB] = [plain(a) === null, plain(b) === null];
+  if (typeof a === "string" && typeof b === "string")
+    return direction * (a < b ? -1 : Number(a > b));
+  const lacksA = plain(a) === null;
+  const lacksB = plain(b) === null;
   if (lacksA || lacksB) return Number(lacksA) - Number(lacksB);
   return direction * compareValues(a, b);
 }

@@ -33,10 +33,13 @@ const B = 0.75;
 /** Of the scorer BM25, which Redis had before BM25STD. */
 const LEGACY_B = 0.5;
 
+export function bm25(f: number, idf: number, length: number, averageLength: number): number {
+  return (idf * f * (K1 + 1)) / (f + K1 * (1 - B + (B * length) / (averageLength || 1)));
+}
+
 export const BM25STD: Scorer = {
   idf: (n, { documents }) => Math.log(1 + (documents - n + 0.5) / (n + 0.5)),
-  term: (f, idf, { length }, { averageLength }) =>
-    (idf * f * (K1 + 1)) / (f + K1 * (1 - B + (B * length) / (averageLength || 1))),
+  term: (f, idf, { length }, { averageLength }) => bm25(f, idf, length, averageLength),
   countsRanges: false,
   takesBest: false,
   dividesBySlop: false,

@@ -3,30 +3,61 @@
  * the next, for as long as no write changes that index.
  */
 import { PROBE } from "../structures/order-tree.ts";
-import { eachRecord } from "../structures/table-walks.ts";
-import { byNumber } from "./document.ts";
 import { type IndexMemory, orderOf, X_TERM_TREE, X_TERMS } from "./index-memory.ts";
+import { listNumbers, postingCount } from "./postings.ts";
 import type { Pattern, Query, Term } from "./query-tree.ts";
+import { SIGNATURE_GROUPS, signatureOf, termsWithBits } from "./term-signatures.ts";
 import { SPACE_BYTES } from "./terms.ts";
 
 /** Beyond so many terms, patterns are tested on each document instead, which can be paused. */
 const TERMS_VISITED_MAX = 32_768;
+/** So many groups of signatures cost as much as one term. */
+const GROUPS_PER_TERM = 4;
+/** A query with fewer terms looks each of them up. */
+const WALKED_FROM = 64;
+/** Terms with so few documents on average are listed by document. */
+const INVERTED_PER_TERM = 4;
 
-/** The names of a query's terms, one after another, and where each is. */
+/** Scratch space of the thread. */
+let numbers = new Int32Array(0);
+
+/** The hashes of the names of a query's terms. */
 export class TermNames {
-  readonly view: DataView;
-  readonly places: readonly { start: number; end: number; hash: number }[];
+  /** By the number of the term. */
+  readonly hashes: readonly number[];
+  /** The first and the last name, by their bytes; only of a query with many terms. */
+  readonly least: string = "";
+  readonly greatest: string = "";
+  private readonly terms: readonly Term[];
+  private byHash: Map<number, Term[]> | null = null;
 
-  constructor({ rows }: IndexMemory, { terms }: Query) {
-    const bytes = Buffer.from(terms.map(({ name }) => name).join(""), "latin1");
-    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    let end = 0;
-    this.places = terms.map(({ name }) => {
-      const start = end;
-      end += name.length;
-      return { start, end, hash: rows.table.hash(this.view, start, end) };
+  constructor(memory: IndexMemory, { terms }: Query) {
+    this.terms = terms;
+    this.hashes = terms.map(({ name }) => {
+      const { end, view } = memory.bytesOf(name);
+      return memory.rows.table.hash(view, 0, end);
     });
+    if (terms.length < WALKED_FROM) return;
+    this.least = terms[0]!.name;
+    for (const { name } of terms) {
+      if (name < this.least) this.least = name;
+      if (name > this.greatest) this.greatest = name;
+    }
   }
+
+  withHash(hash: number): readonly Term[] | undefined {
+    if (this.byHash === null) {
+      this.byHash = new Map();
+      for (const term of this.terms) append(this.byHash, this.hashes[term.number]! >> 2, term);
+    }
+    return this.byHash.get(hash >> 2);
+  }
+}
+
+function append(map: Map<number, Term[]>, key: number, term: Term): void {
+  const terms = map.get(key);
+  if (terms === undefined) map.set(key, [term]);
+  else terms.push(term);
 }
 
 function hasAt(source: Uint8Array, at: number, text: string): boolean {
@@ -50,6 +81,7 @@ export class ShardTerms {
   work = 0;
   private readonly memory: IndexMemory;
   private termsOfRows: Map<number, Term[]> | null = null;
+  private termsOfDocuments: Map<number, Term[]> | null | undefined;
   private expansions: Map<Pattern, Map<number, string> | null> | null = null;
   private visited = 0;
 
@@ -59,42 +91,95 @@ export class ShardTerms {
     this.stamp = stamp;
   }
 
-  /** Goes through the query's terms or the shard's, whichever are fewer. */
-  lookUp({ terms, termsByName }: Query, names: TermNames): void {
+  /** Goes through the query's terms or those of the shard that lie between them, if fewer. */
+  lookUp({ terms }: Query, names: TermNames): void {
     const { memory } = this;
-    const { table } = memory.rows;
-    const root = memory.word(this.head, X_TERMS);
-    const own = terms.length > 64 ? table.count(root) : Infinity;
+    const own = terms.length < WALKED_FROM ? Infinity : this.seekBetween(names);
     this.work += Math.min(terms.length, own);
-    if (2 * own >= terms.length) {
-      for (let n = 0; n < terms.length; n++) {
-        const { end, hash, start } = names.places[n]!;
-        const row = table.find(root, hash, names.view, start, end);
-        if (row === 0) continue;
-        this.terms.push(terms[n]!);
-        this.rows.push(row);
-      }
+    if (own < terms.length) {
+      this.walk(own, terms, names);
       return;
     }
-    const found = new Map<Term, number>();
-    eachRecord(table, root, (row) => {
-      for (const term of termsByName.get(memory.nameOf(row)) ?? []) found.set(term, row);
-    });
-    for (const term of [...found.keys()].sort(byNumber)) {
+    const root = memory.word(this.head, X_TERMS);
+    for (const term of terms) {
+      const { end, view } = memory.bytesOf(term.name);
+      const row = memory.rows.table.find(root, names.hashes[term.number]!, view, 0, end);
+      if (row === 0) continue;
       this.terms.push(term);
-      this.rows.push(found.get(term)!);
+      this.rows.push(row);
     }
+  }
+
+  /** Picks the query's terms from so many at the tree's place. */
+  private walk(count: number, terms: readonly Term[], names: TermNames): void {
+    const { rows, termTree } = this.memory;
+    const met: number[] = [];
+    for (let n = 0; n < count; n++) met.push(n === 0 ? termTree.item() : termTree.next());
+    this.warm(met);
+    // Each has the term's number above the row's place in `met`, so they sort in the query's order.
+    const found: number[] = [];
+    for (let n = 0; n < count; n++) {
+      const row = met[n]!;
+      const same = names.withHash(rows.table.hashOf(row));
+      if (same === undefined) continue;
+      for (const { name, number } of same)
+        if (
+          rows.nameLength(row) === name.length &&
+          hasAt(rows.bytesOf(row), rows.nameAt(row), name)
+        )
+          found.push(number * count + n);
+    }
+    for (const pair of new Float64Array(found).sort()) {
+      this.terms.push(terms[Math.floor(pair / count)]!);
+      this.rows.push(met[pair % count]!);
+    }
+  }
+
+  /** These loads do not wait for one another, so their cache misses overlap. */
+  private warm(terms: readonly number[]): void {
+    const { memory } = this;
+    for (const term of terms) memory.rows.table.seen ^= memory.word(term, 0);
+  }
+
+  /** Moves the tree to the first term that is not before the name, and returns it, or 0. */
+  private seek(name: string): number {
+    const { head, memory } = this;
+    memory.find(0, name);
+    const term = memory.termTree.find(memory.word(head, X_TERM_TREE), orderOf(name), PROBE);
+    return term !== 0 && memory.nameOf(term) === name ? term : memory.termTree.next();
+  }
+
+  /** Moves the tree to the first term between the names. Returns how many there are. */
+  private seekBetween({ greatest, least }: TermNames): number {
+    const { termTree } = this.memory;
+    const all = termTree.total(this.memory.word(this.head, X_TERM_TREE));
+    const end = this.seek(`${greatest}\0`) === 0 ? all : termTree.rank();
+    return this.seek(least) === 0 ? 0 : end - termTree.rank();
   }
 
   /** A query may name a term more than once. */
   get byRow(): ReadonlyMap<number, readonly Term[]> {
     if (this.termsOfRows !== null) return this.termsOfRows;
     const map = new Map<number, Term[]>();
-    for (const [n, row] of this.rows.entries()) {
-      if (map.has(row)) map.get(row)!.push(this.terms[n]!);
-      else map.set(row, [this.terms[n]!]);
-    }
+    for (const [n, row] of this.rows.entries()) append(map, row, this.terms[n]!);
     return (this.termsOfRows = map);
+  }
+
+  /** The query's terms by the numbers of their documents. Null if these are many. */
+  get byDocument(): ReadonlyMap<number, readonly Term[]> | null {
+    if (this.termsOfDocuments !== undefined) return this.termsOfDocuments;
+    const { memory, rows, terms } = this;
+    let postings = 0;
+    for (const row of rows) postings += postingCount(memory, row);
+    if (postings > INVERTED_PER_TERM * rows.length) return (this.termsOfDocuments = null);
+    const map = new Map<number, Term[]>();
+    if (numbers.length < postings) numbers = new Int32Array(2 * postings);
+    for (let n = 0; n < rows.length; n++) {
+      const end = listNumbers(memory, rows[n]!, numbers, 0);
+      for (let i = 0; i < end; i++) append(map, numbers[i]!, terms[n]!);
+    }
+    this.work += postings;
+    return (this.termsOfDocuments = map);
   }
 
   /** The names of the terms that fit, by their rows, if `expand` has listed them. */
@@ -111,23 +196,41 @@ export class ShardTerms {
 
   private list(pattern: Pattern): Map<number, string> | null {
     const { head, memory } = this;
-    const { rows, termTree } = memory;
-    const { literal, prefix } = pattern;
     const names = new Map<number, string>();
-    memory.find(0, prefix);
-    let term = termTree.find(memory.word(head, X_TERM_TREE), orderOf(prefix), PROBE);
-    if (term === 0 || memory.nameOf(term) !== prefix) term = termTree.next();
-    for (; term !== 0; term = termTree.next()) {
-      const source = rows.bytesOf(term);
-      const start = rows.nameAt(term);
-      const end = start + rows.nameLength(term);
-      if (end - start < prefix.length || !hasAt(source, start, prefix)) break;
-      if (++this.visited > TERMS_VISITED_MAX) return null;
-      this.work++;
-      if (!includes(source, start + SPACE_BYTES, end, literal)) continue;
-      const name = memory.nameOf(term);
-      if (pattern.test(name.slice(SPACE_BYTES))) names.set(term, name);
+    const bits = signatureOf(pattern.literal, 0);
+    if (bits === 0) {
+      let term = this.seek(pattern.prefix);
+      for (; term !== 0 && this.test(pattern, term, names); term = memory.termTree.next())
+        if (!this.visit(1)) return null;
+      return names;
     }
+    if (!this.visit(Math.floor(SIGNATURE_GROUPS.count(memory, head) / GROUPS_PER_TERM)))
+      return null;
+    const terms = termsWithBits(memory, head, bits);
+    if (!this.visit(terms.length)) return null;
+    this.warm(terms);
+    for (const term of terms) this.test(pattern, term, names);
     return names;
+  }
+
+  /** False if that is too many. */
+  private visit(terms: number): boolean {
+    this.visited += terms;
+    if (this.visited <= TERMS_VISITED_MAX) this.work += terms;
+    return this.visited <= TERMS_VISITED_MAX;
+  }
+
+  /** Adds the term to `names` if it fits. False if it lacks even the prefix. */
+  private test(pattern: Pattern, term: number, names: Map<number, string>): boolean {
+    const { rows } = this.memory;
+    const { literal, prefix } = pattern;
+    const source = rows.bytesOf(term);
+    const start = rows.nameAt(term);
+    const end = start + rows.nameLength(term);
+    if (end - start < prefix.length || !hasAt(source, start, prefix)) return false;
+    if (!includes(source, start + SPACE_BYTES, end, literal)) return true;
+    const name = this.memory.nameOf(term);
+    if (pattern.test(name.slice(SPACE_BYTES))) names.set(term, name);
+    return true;
   }
 }

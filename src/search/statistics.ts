@@ -1,22 +1,23 @@
 /** What a query learns about the whole index before it scores the first document. */
 import type { Analysis } from "./analysis.ts";
 import { fitsPattern } from "./document.ts";
-import { firstWord, T_COUNT, X_FAILURES, X_LENGTH } from "./index-memory.ts";
 import type { IndexReader } from "./index-reader.ts";
+import { postingCount } from "./postings.ts";
 import type { Pattern, Query, Term } from "./query-tree.ts";
 import type { Corpus } from "./scorers.ts";
+import { type ShardSurvey, SURVEYED_MAX } from "./shard-survey.ts";
 
 export class Statistics implements Corpus {
   documents = 0;
   private length = 0;
   private readonly query: Query;
   /** How many documents have each term of the query, and each term that fits a pattern. */
-  private readonly ofTerms: Float64Array;
+  private readonly ofTerms: number[];
   private readonly ofPatterns: Map<Pattern, Map<string, number>>;
 
   constructor(query: Query) {
     this.query = query;
-    this.ofTerms = new Float64Array(query.terms.length);
+    this.ofTerms = query.terms.map(() => 0);
     this.ofPatterns = new Map(query.patterns.map((pattern) => [pattern, new Map()]));
   }
 
@@ -26,14 +27,22 @@ export class Statistics implements Corpus {
 
   /** Keys past their time count until they are removed. */
   addShard({ head, memory, terms }: IndexReader): void {
-    this.documents += memory.documentCount(head) - memory.word(head, X_FAILURES);
-    this.length += memory.double(head, firstWord(head) + X_LENGTH);
+    this.documents += memory.indexedCount(head);
+    this.length += memory.totalLength(head);
     for (let n = 0; n < terms.rows.length; n++)
-      this.ofTerms[terms.terms[n]!.number]! += memory.termWord(terms.rows[n]!, T_COUNT);
+      this.ofTerms[terms.terms[n]!.number]! += postingCount(memory, terms.rows[n]!);
     for (const [pattern, counts] of this.ofPatterns) {
       for (const [row, name] of terms.expand(pattern) ?? [])
-        counts.set(name, (counts.get(name) ?? 0) + memory.termWord(row, T_COUNT));
+        counts.set(name, (counts.get(name) ?? 0) + postingCount(memory, row));
     }
+  }
+
+  /** Like `addShard`, for a query without patterns. */
+  addSurveyed({ counts, documents, lengths, present }: ShardSurvey, shard: number): void {
+    this.documents += documents[shard]!;
+    this.length += lengths[shard]!;
+    for (let n = 0, bits = present[shard]!; bits !== 0; n++, bits >>= 1)
+      if (bits & 1) this.ofTerms[n]! += counts[SURVEYED_MAX * shard + n]!;
   }
 
   /** Of a stale shard. */

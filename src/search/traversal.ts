@@ -6,15 +6,18 @@
  * next yield. Keys and hashes are kept across a yield; pointers only by `ShardTerms`.
  */
 import { HASH_END, scanUnordered } from "../structures/table-walks.ts";
+import { Candidates } from "./candidates.ts";
 import { type Document, ScannedDocument } from "./document.ts";
 import type { Index } from "./index-catalog.ts";
-import { X_DOCUMENTS } from "./index-memory.ts";
+import { X_DOCUMENTS, X_EXPIRING } from "./index-memory.ts";
 import { IndexReader } from "./index-reader.ts";
 import { type Indexes, SLICE_WORK } from "./indexes.ts";
 import { Matcher, type Scoring } from "./matcher.ts";
-import { Planner } from "./planner.ts";
-import type { Query } from "./query-tree.ts";
+import { mayMatch, Planner } from "./planner.ts";
+import type { Query, Term } from "./query-tree.ts";
 import { BM25STD, type ScoreOptions } from "./scorers.ts";
+import { type ShardSurvey, SURVEYED_MAX, surveyOf } from "./shard-survey.ts";
+import { canSift, Sieve, type Tally } from "./sieve.ts";
 import { Statistics } from "./statistics.ts";
 
 export type Steps<T = void> = Generator<number, T, void>;
@@ -33,6 +36,7 @@ export type Visitor = {
   visit(document: Document, score: number): void;
   /** With KNN: the distance beyond which documents are of no use any more. */
   reach(): number;
+  readonly tally?: Tally | undefined;
 };
 
 /** The most documents of a plan, whose lists must be followed under one lock. */
@@ -51,9 +55,11 @@ export class Traversal {
   hasTimedOut = false;
   private readonly strategy: Strategy;
   private readonly planner: Planner;
+  private readonly candidates: Candidates;
   private deadlineMs = Infinity;
-  /** By shard, from the first: the statistics have found that nothing matches there. */
-  private readonly isBarren: boolean[] = [];
+  private readonly survey: ShardSurvey;
+  /** The shards that may have matches. */
+  private readonly promising: number[] = [];
 
   constructor(indexes: Indexes, index: Index, query: Query, strategy: Strategy) {
     this.indexes = indexes;
@@ -63,6 +69,8 @@ export class Traversal {
     this.reader = new IndexReader(indexes, index.definition, query);
     [this.first, this.last] = indexes.shardsOf(index.definition);
     this.planner = new Planner(this.reader, this.last - this.first + 1);
+    this.candidates = new Candidates(this.reader);
+    this.survey = surveyOf(index, indexes.memory, indexes.store.shards);
     if (query.timeoutMs > 0) this.deadlineMs = indexes.store.clock.monotonicMs() + query.timeoutMs;
   }
 
@@ -76,6 +84,7 @@ export class Traversal {
     const head = this.strategy === "scan" ? 0 : this.indexes.builtHead(shard, this.index);
     this.shard = shard;
     this.reader.open(shard, head);
+    if (head !== 0) this.survey.note(shard, head);
     return head !== 0;
   }
 
@@ -143,26 +152,55 @@ export class Traversal {
     }
   }
 
-  private *statistics(): Steps<Statistics> {
+  /** Sorts out the shards that need no lock for that. Returns the others. */
+  private surveyShards(statistics: Statistics | null): number[] {
+    const { first, last, query, survey } = this;
+    const unknown: number[] = [];
+    const isSurveyed =
+      this.strategy !== "scan" &&
+      first < last &&
+      query.terms.length <= SURVEYED_MAX &&
+      (statistics === null || query.patterns.length === 0);
+    if (isSurveyed) survey.run(query.terms, this.reader.names);
+    let present = -1;
+    let isPromising = true;
+    const has = ({ number }: Term): boolean => (present & (1 << number)) !== 0;
+    for (let shard = first; shard <= last; shard++) {
+      if (!isSurveyed || survey.present[shard] === -1) {
+        unknown.push(shard);
+        continue;
+      }
+      statistics?.addSurveyed(survey, shard);
+      if (present !== survey.present[shard]) {
+        present = survey.present[shard]!;
+        isPromising = mayMatch(query.root, has);
+      }
+      if (isPromising) this.promising.push(shard);
+    }
+    return unknown;
+  }
+
+  private *gather(statistics: Statistics, shards: readonly number[]): Steps {
     const { index, indexes, query, reader } = this;
-    const statistics = new Statistics(query);
     const count = (key: string): void => {
       const analysis = indexes.analyzeKey(index.definition, key, 0)?.analysis;
       if (typeof analysis === "object") statistics.addDocument(analysis);
       this.spend(query.patterns.length);
     };
-    for (let shard = this.first; shard <= this.last; shard++) {
+    const has = (term: Term): boolean => reader.rowOf(term) !== 0;
+    for (const shard of shards) {
       if (this.spend(1)) yield* this.rest();
       yield shard;
       if (!this.open(shard) && !(yield* this.complete(shard))) {
+        this.promising.push(shard);
         yield* this.eachKey(count);
         continue;
       }
       statistics.addShard(reader);
-      this.isBarren[shard - this.first] = !this.planner.mayMatch(query.root);
+      if (query.terms.length > SURVEYED_MAX || mayMatch(query.root, has))
+        this.promising.push(shard);
       this.spendOnTerms();
     }
-    return statistics;
   }
 
   private spendOnTerms(): void {
@@ -183,10 +221,9 @@ export class Traversal {
     return new ScannedDocument({ key, rank }, found.content, found.analysis, this.query);
   }
 
-  private indexed(document: number): Document | null {
+  private indexed(number: number): Document | null {
     const { indexes, reader } = this;
-    reader.moveTo(document);
-    if (reader.stamp === 0) return null;
+    if (!reader.moveTo(number)) return null;
     return reader.dueMs < indexes.store.now ? this.scanned(reader.key) : reader;
   }
 
@@ -194,7 +231,7 @@ export class Traversal {
     const { head, memory } = this.reader;
     if (head === 0) return this.scanned(key);
     const document = memory.find(memory.word(head, X_DOCUMENTS), key);
-    return document === 0 ? null : this.indexed(document);
+    return document === 0 ? null : this.indexed(memory.numberOf(document));
   }
 
   /** A document of a shard that has just been locked. */
@@ -209,7 +246,12 @@ export class Traversal {
     // The default scorer gives ranges nothing.
     const isScored = options !== null && (query.hasWeights || options.scorer !== BM25STD);
     try {
-      const scoring = isScored ? { options, statistics: yield* this.statistics() } : null;
+      const scoring = isScored ? { options, statistics: new Statistics(query) } : null;
+      const unknown = this.surveyShards(scoring?.statistics ?? null);
+      if (scoring === null) this.promising.push(...unknown);
+      else if (unknown.length > 0) yield* this.gather(scoring.statistics, unknown);
+      // The order of groups, and the rounding of sums, must not depend on what the survey knew.
+      if (unknown.length > 0) this.promising.sort((a, b) => a - b);
       let best = 0;
       if (scoring?.options.scorer.isNormalized) {
         const visit = (_: Document, score: number): void => void (best = Math.max(best, score));
@@ -235,23 +277,26 @@ export class Traversal {
     const testKey = (key: string): void => test(this.named(key));
     const postponed: string[] = [];
     // A slice may run over, since a postponed document costs a name and a lookup.
-    const offer = (document: number): void => {
-      if (++this.indexes.work >= 2 * SLICE_WORK) postponed.push(reader.memory.nameOf(document));
-      else test(this.indexed(document));
+    const offer = (number: number): void => {
+      if (++this.indexes.work < 2 * SLICE_WORK) test(this.indexed(number));
+      else if (reader.moveTo(number)) postponed.push(reader.key);
     };
-    for (let shard = this.first; shard <= this.last; shard++) {
-      if (this.isBarren[shard - this.first] === true) continue;
+    const offerDocument = (document: number): void => offer(reader.memory.numberOf(document));
+    const { tally } = visitor;
+    const sieve =
+      tally && canSift(query, scoring) ? new Sieve(reader, query, scoring, tally) : null;
+    for (const shard of this.promising) {
       if (this.spend(1)) yield* this.rest();
       yield shard;
       if (!this.open(shard) && !(yield* this.complete(shard))) yield* this.eachKey(testKey);
-      else if (this.offerCandidates(visitor, offer)) {
+      else if (this.offerCandidates(visitor, sieve, offer)) {
         if (postponed.length > 0) yield* this.eachOf(postponed.splice(0), testKey);
       } else {
         for (let hash = 0; hash < HASH_END; ) {
           const { head, memory } = reader;
           if (head === 0) throw new Interruption();
           const root = memory.word(head, X_DOCUMENTS);
-          hash = scanUnordered(memory.rows.table, root, hash, Infinity, offer);
+          hash = scanUnordered(memory.rows.table, root, hash, Infinity, offerDocument);
           if (this.spend(1)) yield* this.eachOf(postponed.splice(0), testKey);
         }
       }
@@ -259,11 +304,24 @@ export class Traversal {
   }
 
   /** False if all documents of the shard must be tested instead. */
-  private offerCandidates(visitor: Visitor, offer: (document: number) => void): boolean {
+  private offerCandidates(
+    { reach, tally }: Visitor,
+    sieve: Sieve | null,
+    offer: (number: number) => void,
+  ): boolean {
     const { planner, query } = this;
-    const plan = planner.planQuery(query, visitor.reach);
+    const { head, memory } = this.reader;
+    if (
+      query.root.kind === "all" &&
+      tally?.floor() === Infinity &&
+      memory.word(head, X_EXPIRING) === 0
+    ) {
+      tally.count(memory.indexedCount(head));
+      return true;
+    }
+    const plan = planner.planQuery(query, reach);
     const isBounded = plan.kind === "sketches" || plan.count <= PLANNED_MAX;
-    if (isBounded) planner.follow(plan, offer);
+    if (isBounded) this.candidates.offer(plan, sieve, offer);
     this.spendOnTerms();
     return isBounded;
   }
