@@ -5,6 +5,7 @@
  * After a crash a replica asks before the primary counts as failed. That vote needs this node's own
  * proof of the crash, so the request waits for it.
  */
+import { assert } from "../../base/assert.ts";
 import { SLOTS } from "../../limits.ts";
 import { type Header, MESSAGE_CRASH, MESSAGE_FORCEACK, NODE_FAIL } from "../bus/packet.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
@@ -41,6 +42,7 @@ export class Ballot {
   /** Handles a vote request. The vote is sent only after it is saved. */
   asked(candidate: ClusterNode, header: Header): void {
     const view = this.#view;
+    assert(candidate !== view.myself, "a node asks for its own vote");
     if (!view.myself.isVoter) return;
     const refusal = this.#refusal(candidate, header);
     if (refusal !== null) {
@@ -52,6 +54,8 @@ export class Ballot {
     }
     this.#busSender.tellMissedSlots(candidate, header);
     const epoch = view.currentEpoch;
+    assert(epoch > view.lastVoteEpoch, "a node votes twice in an epoch");
+    assert(epoch <= header.currentEpoch, "a node votes in an epoch that was not asked for");
     view.lastVoteEpoch = epoch;
     const primary = candidate.primary!;
     primary.vote = { candidate, epoch, atMs: view.nowMs, isOverdue: false };
@@ -68,6 +72,7 @@ export class Ballot {
 
   /** This node has found proof that a primary has crashed. */
   proven(primary: ClusterNode): void {
+    assert(primary.crashedMs !== 0, "a crash without a time");
     for (const candidate of primary.replicas) {
       const request = this.#unproven.get(candidate);
       this.#unproven.delete(candidate);

@@ -8,6 +8,7 @@
  * Each voter wants proof of its own (`ballot.ts`), which Redis cannot give.
  */
 
+import { assert } from "../../base/assert.ts";
 import {
   type Header,
   MESSAGE_CRASH,
@@ -108,6 +109,7 @@ export class Election {
   }
 
   gotVote(voter: ClusterNode, header: Header): void {
+    assert(voter !== this.#view.myself, "a candidate votes for itself");
     if (this.#epoch === 0 || !voter.isVoter || header.currentEpoch < this.#epoch) return;
     this.#votes.add(voter);
     this.step();
@@ -186,15 +188,19 @@ export class Election {
     else if (this.#epoch === 0 || this.#isCorrected(primary)) this.#ask();
     else if (this.#votes.size < quorum || !this.#couldServe) this.obstacle = "votes";
     else if (nowMs > this.#staleMs) this.#askAgain();
-    else {
-      host.log("notice", `This node has won the election of epoch ${this.#epoch}`);
-      const cause = this.#cause === "operator" ? "hand-over" : "failure";
-      host.elected?.({ group: "", cause, tookMs: nowMs - (this.#staleMs - this.#freshMs) });
-      this.obstacle = "none";
-      this.#startMs = Number.NEGATIVE_INFINITY;
-      this.#role.takeOver(this.#epoch);
-      this.#epoch = 0;
-    }
+    else this.#win();
+  }
+
+  #win(): void {
+    const { host, nowMs, quorum } = this.#view;
+    assert(this.#epoch > 0 && this.#votes.size >= quorum, "a candidate wins without a majority");
+    host.log("notice", `This node has won the election of epoch ${this.#epoch}`);
+    const cause = this.#cause === "operator" ? "hand-over" : "failure";
+    host.elected?.({ group: "", cause, tookMs: nowMs - (this.#staleMs - this.#freshMs) });
+    this.obstacle = "none";
+    this.#startMs = Number.NEGATIVE_INFINITY;
+    this.#role.takeOver(this.#epoch);
+    this.#epoch = 0;
   }
 
   /** Siblings stand as soon as this node's data is ranked. Standing too would split the votes. */
@@ -369,6 +375,7 @@ export class Election {
 
   #ask(): void {
     const view = this.#view;
+    assert(view.myself.primary !== null, "a node without a primary asks for votes");
     this.#votes.clear();
     this.#claimedEpoch = view.myself.speaksFor.configEpoch;
     this.#staleMs = view.nowMs + this.#freshMs;

@@ -7,6 +7,7 @@
  * epoch may exceed the one of an election held meanwhile, and so depose a successor with more data.
  */
 
+import { assert } from "../../base/assert.ts";
 import { NODE_NOFAILOVER } from "../bus/packet.ts";
 import {
   type Copy,
@@ -30,6 +31,7 @@ export class Recovery {
   #explained = "";
 
   constructor(view: View, busSender: BusSender) {
+    assert(view.recovery === "waiting", "a node has recovered before it starts");
     this.#view = view;
     this.#busSender = busSender;
     this.#startedMs = view.nowMs;
@@ -142,6 +144,10 @@ export class Recovery {
 
   #yieldTo(replica: ClusterNode): void {
     const view = this.#view;
+    assert(
+      view.myself.isVoter && replica !== view.myself,
+      "only a primary yields, to another node",
+    );
     if (view.recovery !== "yielding") {
       view.host.log("warning", `Replica ${replica.id} has data that this node lost: it takes over`);
       view.recovery = "yielding";
@@ -152,6 +158,7 @@ export class Recovery {
 
   #end(generation: "new" | "same" = "new"): void {
     const { host, myself, shardPeers } = this.#view;
+    assert(this.#view.recovery !== "done", "a recovery ends twice");
     this.#view.recovery = "done";
     this.#view.recoveryAwaits = [];
     if (myself.isVoter) host.elected?.({ group: "", cause: "restart", tookMs: 0 });

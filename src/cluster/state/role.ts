@@ -32,6 +32,7 @@ export class Role {
   follow(primary: ClusterNode): void {
     const { myself, slots, host } = this.#view;
     assert(primary !== myself, "a node cannot replicate itself");
+    assert(myself.slotCount === 0, "a node with slots becomes a replica");
     if (myself.isPrimary) slots.closeAll();
     if (myself.primary !== primary) this.#view.expendable = [];
     this.#view.becameReplica(myself, primary);
@@ -48,6 +49,7 @@ export class Role {
     const { myself, slots, host } = this.#view;
     const old = myself.primary;
     assert(old !== null, "only a replica takes over");
+    assert(epoch > 0, "a replica takes over without an epoch");
     this.#view.becamePrimary(myself);
     slots.moveAll(old, myself);
     this.#moveNotices.inherit(old);
@@ -77,6 +79,7 @@ export class Role {
 
   /** Takes an epoch, and a generation, beyond those of any replica that may have been elected. */
   outbidReplicas(): void {
+    assert(this.#view.myself.isVoter, "a node without slots outbids replicas");
     this.#takeEpoch();
     this.#announceOnceDurable(() => this.#view.host.beginGeneration?.());
   }
@@ -104,6 +107,7 @@ export class Role {
   /** A replica becomes an empty primary of a shard of its own, and stays in the cluster. */
   detach(): void {
     const { myself, host } = this.#view;
+    assert(myself.isReplica, "only a replica detaches");
     this.#view.becamePrimary(myself);
     host.follow(null, true);
     host.empty();
