@@ -1,4 +1,4 @@
-/** All commands of the server, in one list: what has a handler, and nothing else. */
+/** Every command that the server implements, in one list. */
 
 import { BITMAP_COMMANDS } from "./bitmap/all.ts";
 import { BLOOM_COMMANDS } from "./bloom/all.ts";

@@ -1,6 +1,6 @@
 /**
- * The command table as handlers see it: what there is to tell about each command. It runs none of
- * them, since only the dispatcher takes locks.
+ * The command table as handlers see it: metadata only. They cannot run a command through it, since
+ * only the dispatcher takes locks.
  */
 import type { Args } from "../base/args.ts";
 import type { Group, Tip } from "./flags.ts";
@@ -12,7 +12,7 @@ export type CommandDescription = {
   /** Upper case. A subcommand is named with its container: "CLIENT LIST". */
   name: string;
   since: string;
-  /** Empty for the few of which Redis says nothing. */
+  /** Empty for the few commands for which Redis gives none. */
   complexity: string;
   summary: string;
   args?: readonly Argument[];
@@ -25,7 +25,7 @@ export type CommandDescription = {
   differs?: string;
 };
 
-/** One command; `Command` says more of each field. */
+/** One command; `Command` explains the fields. */
 export type CommandInfo = {
   readonly id: number;
   readonly name: string;

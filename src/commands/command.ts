@@ -1,9 +1,9 @@
 /**
- * A command as the server uses it: everything that follows from its spec, computed once at start.
+ * A command as the server uses it: everything derived from its spec, computed once at the start.
  *
- * One hidden class for all commands: every field is set in the constructor. `runSession` and
- * `runData` are both always there, so that a caller that has looked at `locks` calls without a
- * test; the one that does not apply throws.
+ * The constructor sets every field, so all commands share one hidden class. `runSession` and
+ * `runData` both always exist, so a caller that has checked `locks` needs no other test. The one
+ * that does not apply throws.
  */
 import type { Args } from "../base/args.ts";
 import {
@@ -46,9 +46,9 @@ export const LOCKS_ALL = 4;
 export const LOCKS_DYNAMIC = 5;
 /** A container: it is never run. */
 export const LOCKS_CONTAINER = 6;
-/** Those of the commands that were queued: EXEC. */
+/** The locks of the queued commands: EXEC. */
 export const LOCKS_QUEUED = 7;
-/** Those of the keys, and of whatever else a script touches: EVAL, FCALL. */
+/** The shards of the keys, and any other that a script touches: EVAL, FCALL. */
 export const LOCKS_SCRIPT = 8;
 
 const LOCKS_BY_NAME = {
@@ -68,11 +68,11 @@ export class Command {
   /** As Redis writes it: "get", "client|list". */
   readonly name: string;
   readonly spec: GroupedCommand;
-  /** Words of the call, the name included; negative: at least so many. */
+  /** The words of a call, including the name. Negative means at least that many. */
   readonly arity: number;
   readonly flagBits: number;
   readonly categoryBits: number;
-  /** ROUTE_*: what redirects depend on. */
+  /** The ROUTE_* bits that redirections depend on. */
   readonly routing: number;
   /** One of the LOCKS constants. */
   readonly locks: number;
@@ -81,21 +81,18 @@ export class Command {
   /** Negative: counted from the end of the arguments. */
   readonly keyLast: number;
   readonly keyStep: number;
-  /** The only key is argument 1, always, and its shard is all that is locked. */
+  /** The only key is always argument 1, and only its shard is locked. */
   readonly oneKeyAtOne: boolean;
-  /** One key at 1, and nothing else to look at before it runs: the dispatcher's shortest way. */
+  /** Like `oneKeyAtOne`, with no further check before it runs: the dispatcher's fast path. */
   readonly isDirect: boolean;
-  /**
-   * Every call is timed: what may take long, and what is not about single keys and not fast. Of the
-   * others one in many is.
-   */
+  /** Every call is timed, since the command may be slow. Other commands are sampled. */
   readonly isAlwaysTimed: boolean;
   /** SUBSCRIBE, UNSUBSCRIBE and their forms for patterns and shard channels. */
   readonly changesSubscriptions: boolean;
   /** Some argument is, or may be, a key. */
   readonly hasKeys: boolean;
   readonly keySpecs: readonly KeySpec[];
-  /** What it does under locks is bounded, since its time is documented as constant. */
+  /** Its work under locks is bounded, since its time is documented as constant. */
   readonly isBounded: boolean;
   readonly container: Command | null;
   /** By lower-case name without the container, in the order of the specs. */
@@ -159,7 +156,7 @@ export class Command {
       this.oneKeyAtOne && this.hasKeys && keySpecs.length === 1 && this.#findKeys === null;
   }
 
-  /** True if `count` words, the name included, may be a call of this command. */
+  /** True if the arity allows `count` words, including the name. */
   takes(count: number): boolean {
     return this.arity >= 0 ? count === this.arity : count >= -this.arity;
   }
@@ -176,8 +173,8 @@ export class Command {
   }
 
   /**
-   * Appends the keys of the call that starts at `args[base]` to `out` and returns how many those
-   * were: 0 for a malformed call too, whose error is the handler's to tell.
+   * Appends the keys of the call that starts at `args[base]` to `out`, and returns how many. A
+   * malformed call has none; its handler replies with the error.
    */
   keyPositions(args: Args, out: KeyList, base = 0): number {
     const before = out.count;
@@ -185,7 +182,7 @@ export class Command {
     return out.count - before;
   }
 
-  /** As `keyPositions`, but returns KEYS_FOUND or KEYS_UNKNOWN. */
+  /** Like `keyPositions`, but returns KEYS_FOUND or KEYS_UNKNOWN. */
   findKeysOf(args: Args, out: KeyList, base: number): number {
     if (this.#hasOnlyFirstKey && args.count > base + 1) {
       out.push(base + 1, this.#keyFlagBits[0]!);

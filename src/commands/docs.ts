@@ -1,8 +1,8 @@
 /**
- * What COMMAND INFO and COMMAND DOCS tell about a command, as plain data, and its syntax line.
+ * A command's replies to COMMAND INFO and COMMAND DOCS, as plain data, and its syntax line.
  *
- * A `Doc` is a reply in the making: text is a bulk string, `status` a simple string; a set and
- * pairs become arrays in RESP2. The order of pairs is Redis's.
+ * A `Doc` describes a reply: text is a bulk string, and `status` a simple string. A set and pairs
+ * become arrays in RESP2. Pairs are in Redis's order.
  */
 import type { Reply } from "../protocol/reply.ts";
 import type { CommandInfo } from "./catalog.ts";
@@ -56,7 +56,7 @@ export function commandInfo(command: CommandInfo): Doc {
     statuses(categories.map((name) => `@${name}`)),
     { set: spec.tips ?? [] },
     { set: command.keySpecs.map(keySpecDoc) },
-    // Redis: nothing is a set, and what there is an array.
+    // Redis sends an empty set, but an array if there are any.
     subcommands.length === 0 ? { set: [] } : subcommands,
   ];
 }
@@ -143,7 +143,7 @@ export function commandDocs(command: CommandInfo): Doc {
   return { pairs: entries };
 }
 
-/** `nextKey` gives the index of the next key spec; a key argument has one spec unless it says. */
+/** `nextKey` gives the index of the next key spec, for a key argument that names none. */
 function argumentDoc(of: Argument, nextKey: () => number): Doc {
   const entries: DocEntry[] = [
     ["name", of.name],
@@ -187,7 +187,7 @@ function syntaxOfValue(of: Argument): string {
   if (of.type === "pure-token") return nameOfToken(of);
   if (of.type === "block") return parts.map(syntaxOfArgument).join(" ");
   if (of.type === "oneof") {
-    // Optional by itself: the brackets around each choice would say nothing more.
+    // A choice needs no brackets of its own.
     const choices = parts.map((part) => syntaxOfArgument({ ...part, optional: false })).join(" | ");
     return of.optional && !of.multiple && of.token === undefined ? choices : `<${choices}>`;
   }

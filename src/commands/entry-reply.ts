@@ -1,4 +1,4 @@
-/** Answers with the text of listpack entries, in which small collections and lists are kept. */
+/** Replies with the text of listpack entries, which hold small collections and lists. */
 
 import { int64 } from "../base/int64.ts";
 import { bigStart, pin, unpin } from "../keyspace/big-string.ts";

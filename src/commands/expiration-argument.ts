@@ -1,6 +1,6 @@
 import { type Argument, int, oneOf, opt, token, unixTime } from "./grammar.ts";
 
-/** For commands that can set or clear an expiry on the side. */
+/** For commands that can also set or clear an expiry. */
 export const EXPIRATION_OR_PERSIST: Argument = opt(
   oneOf(
     "expiration",

@@ -1,9 +1,9 @@
 /**
- * The words a command spec is written with (flags, groups, ACL categories, tips) and their bits.
+ * The vocabulary of a command spec (flags, groups, ACL categories, tips) and its bits.
  *
- * Flags and categories are bit sets of one 32-bit integer each. The tables are in the order in
- * which COMMAND INFO lists the names. Flags after `FLAGS_SHOWN` are not listed by COMMAND INFO.
- * The bits that have a name here are those that are asked for.
+ * Flags and categories are each a set of bits in a 32-bit integer. The tables are in the order of
+ * COMMAND INFO, which shows only the first `FLAGS_SHOWN` flags. Only bits that the code tests have
+ * a constant here.
  */
 import { MODULE_GROUPS, type ModuleGroup } from "./modules.ts";
 
@@ -23,15 +23,15 @@ export const FLAG_NO_MANDATORY_KEYS: number = 1 << 15;
 export const FLAG_NO_MULTI: number = 1 << 17;
 /** Computed: the keys are not at positions that first key, last key and step describe. */
 export const FLAG_MOVABLE_KEYS: number = 1 << 18;
-/** Answered while a script is past its time. */
+/** Answered while a script is over its time limit. */
 export const FLAG_ALLOW_BUSY: number = 1 << 19;
 /** Replicated although it writes no key, as PUBLISH and EVAL are. */
 export const FLAG_MAY_REPLICATE: number = 1 << 20;
-/** Answered while the dataset is loaded. */
+/** Answered while the dataset is loading. */
 export const FLAG_LOADING: number = 1 << 8;
-/** Answered by a replica that may have old data only. */
+/** Answered by a replica whose data may be stale. */
 export const FLAG_STALE: number = 1 << 9;
-/** Needs a permission of its own beyond ACLs, as DEBUG and MODULE do. */
+/** Answered before the client has logged in. */
 export const FLAG_NO_AUTH: number = 1 << 14;
 export const FLAG_PROTECTED: number = 1 << 21;
 /** May take long enough that the clock is read again after it. */
@@ -91,7 +91,7 @@ export const FLAG_NAMES: readonly string[] = [
   "slow_clock",
 ];
 
-/** COMMAND INFO lists the first so many flags. */
+/** The number of flags that COMMAND INFO lists. */
 export const FLAGS_SHOWN = 20;
 
 export type Group =
@@ -211,8 +211,8 @@ export function categoryBit(name: string): number {
 }
 
 /**
- * Redis: a script that only reads is not in @read, and what is not @fast is @slow. A generic
- * command about the connection (WAIT) or about values of some types (SORT) is not in @keyspace.
+ * As in Redis, a read-only script is not in @read, and every command is @fast or @slow. A generic
+ * command about the connection (WAIT) or about certain types (SORT) is not in @keyspace.
  */
 export function categoryBitsOf(
   group: Group | null,

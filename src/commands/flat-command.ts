@@ -1,4 +1,4 @@
-/** What the commands of flat values share. */
+/** Shared parts of the commands on flat values. */
 import type { Args } from "../base/args.ts";
 import { parseDouble } from "../base/double.ts";
 import { wrongArity } from "../protocol/errors.ts";

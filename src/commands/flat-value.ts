@@ -54,7 +54,7 @@ export class FlatBytes implements ViewedRange {
     return this;
   }
 
-  /** Lets go of the chunk, so that it can be collected. */
+  /** Releases the chunk, so that it can be collected. */
   close(): void {
     this.source = NO_BYTES;
     this.view = NO_VIEW;

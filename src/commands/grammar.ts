@@ -1,14 +1,13 @@
 /**
- * The argument grammar: constructors for the `args` of a command spec, and what follows from it
- * about the number of arguments.
+ * The argument grammar: constructors for the `args` of a command spec, and the arity that follows.
  *
- *     args: [
- *       key(["RW", "access"]),
- *       opt(oneOf("expiration", token("EX", int("seconds")), token("PERSIST"))),
- *       multiple(block("data", str("field"), str("value"))),
- *     ]
+ *   args: [
+ *     key(["RW", "access"]),
+ *     opt(oneOf("expiration", token("EX", int("seconds")), token("PERSIST"))),
+ *     multiple(block("data", str("field"), str("value"))),
+ *   ]
  *
- * Constructors make plain values, wrappers (`opt`, `multiple`, `since` ...) return a changed copy.
+ * Constructors return plain values, and wrappers (`opt`, `multiple`, `since` ...) a changed copy.
  * COMMAND DOCS, arity, key positions, the syntax line and generated test calls all come from here.
  */
 
@@ -46,7 +45,7 @@ export type KeyBegin =
 
 /** Which arguments from there on are keys. */
 export type KeyFind =
-  /** Negative `last`: counted from the end. `limit` n: only the first 1/n of what is left. */
+  /** A negative `last` counts from the end. A `limit` of n takes the first 1/n of the rest. */
   | { type: "range"; last: number; step: number; limit: number }
   | { type: "keynum"; countAt: number; first: number; step: number }
   | { type: "unknown" };
@@ -74,12 +73,12 @@ export type Argument = {
   summary?: string;
   since?: string;
   deprecatedSince?: string;
-  /** Of a key: what its key spec says. */
+  /** For a key: the flags and notes of its key spec. */
   keyFlags?: readonly KeyFlag[];
   keyNotes?: string;
   /** Index of the key spec; for keys it is computed unless the spec has `keys`. */
   keySpec?: number;
-  /** Of "oneof" and "block". */
+  /** For "oneof" and "block". */
   parts?: readonly Argument[];
 };
 
@@ -165,7 +164,7 @@ export function display(text: string, of: Argument): Argument {
   return { ...of, displayText: text };
 }
 
-/** Least and most words that a call may have; `most` is Infinity where there is no bound. */
+/** The fewest and most words of a call; `most` is Infinity if there is no bound. */
 export type Extent = { least: number; most: number };
 
 /** Words of one occurrence of `argument`, its token included, whether or not it is optional. */

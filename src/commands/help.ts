@@ -2,7 +2,7 @@
 import type { Reply } from "../protocol/reply.ts";
 import type { CommandMeta, CommandSpec } from "./spec.ts";
 
-/** What is written about the HELP of a container, but for what differs from one to another. */
+/** The metadata that the HELP subcommands of all containers share. */
 export function helpMeta(
   container: string,
   about: Pick<CommandMeta, "since"> & Partial<CommandMeta>,
@@ -30,8 +30,8 @@ export function helpCommand(
 }
 
 /**
- * The first line and the closing HELP entry are the same everywhere. `lines` is what is between:
- * a line for the syntax of each subcommand, then lines with four blanks before them that explain.
+ * The first line and the closing HELP entry are the same everywhere. `lines` goes between them: for
+ * each subcommand its syntax, then an explanation indented by four spaces.
  */
 export function replyHelp(reply: Reply, container: string, lines: readonly string[]): void {
   const name = container.toUpperCase();

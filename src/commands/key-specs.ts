@@ -1,9 +1,9 @@
 /**
- * Key specs: where the keys of a command are. They follow from the argument grammar
- * (`deriveKeySpecs`), are summed up as first key, last key and step (`plainRangeOf`), and find the
- * keys of a call (`findKeys`).
+ * Key specs say where a command's keys are. `deriveKeySpecs` derives them from the argument
+ * grammar, `plainRangeOf` reduces them to first key, last key and step, and `findKeys` applies them
+ * to a call.
  *
- * Positions count the command name as 0, and for a subcommand the container's name as 0.
+ * Position 0 is the command's name, or for a subcommand its container's.
  */
 import type { Args } from "../base/args.ts";
 import type { Argument, KeyFlag, KeySpec } from "./grammar.ts";
@@ -41,7 +41,7 @@ export function keyFlagBitsOf(flags: readonly KeyFlag[]): number {
   return bits;
 }
 
-/** The keys found in a call: positions in its `Args` and what is done with each. Reusable. */
+/** The keys of a call: their positions in its `Args`, and their flags. Reusable. */
 export class KeyList {
   count = 0;
   at: Int32Array = new Int32Array(16);
@@ -75,14 +75,14 @@ function doubled(from: Int32Array): Int32Array {
   return to;
 }
 
-/** For a command whose keys, or what it does with them, no key spec can describe. */
+/** For a command whose keys or key flags no key spec can describe. */
 export type KeyFinder = (args: Args, base: number, out: KeyList) => void;
 
 type Walk = { specs: KeySpec[]; trailing: number };
 
 /**
- * Key specs in the order of the key arguments. `words` is 1 or 2, the words of the name. Throws
- * where the place of a key does not follow from the grammar: such a spec must say `keys`.
+ * Key specs in the order of the key arguments. The name has `words` words, 1 or 2. Throws if the
+ * grammar does not determine a key's position: such a spec must give `keys`.
  */
 export function deriveKeySpecs(words: number, args: readonly Argument[]): KeySpec[] {
   const walk: Walk = { specs: [], trailing: 0 };
@@ -197,8 +197,8 @@ function isCount(of: Argument | undefined): boolean {
 export type PlainRange = { first: number; last: number; step: number; movable: boolean };
 
 /**
- * First key, last key and step as COMMAND INFO shows them. Adjacent single ranges are joined;
- * whatever does not fit makes the command "movablekeys". `last` is absolute, negative from the end.
+ * First key, last key and step, as COMMAND INFO shows them. Adjacent ranges are joined, and any
+ * other spec makes the command "movablekeys". `last` is absolute, or negative from the end.
  */
 export function plainRangeOf(specs: readonly KeySpec[]): PlainRange {
   const only = specs[0];
@@ -229,14 +229,14 @@ export function plainRangeOf(specs: readonly KeySpec[]): PlainRange {
   return { first, last, step: first === 0 ? 0 : 1, movable };
 }
 
-/** What `findKeys` found. */
+/** The results of `findKeys`. */
 export const KEYS_FOUND = 0;
-/** The specs cannot tell, or the call is malformed (the handler will say so): the list is empty. */
+/** No keys are listed: the specs cannot tell, or the call is malformed and its handler says so. */
 export const KEYS_UNKNOWN = 1;
 
 /**
- * Appends the keys of the call that starts at `args[base]`. Specs that are no keys (channels) are
- * left out. As in Redis an invalid count or a position past the end makes the call keyless here.
+ * Appends the keys of the call that starts at `args[base]`, except channels. As in Redis, a call
+ * with an invalid count or a position past the end has no keys.
  */
 export function findKeys(
   specs: readonly KeySpec[],
@@ -304,7 +304,7 @@ function beginOf(spec: KeySpec, args: Args, base: number, count: number): number
   return NOT_THERE;
 }
 
-/** Redis reads the count as atoi does, and leaves it to the handler to refuse what follows. */
+/** Like Redis, reads the count as atoi does. The handler refuses trailing characters. */
 function readCount(args: Args, at: number): number {
   const source = args.source(at);
   const end = args.end[at]!;
@@ -322,7 +322,7 @@ function readCount(args: Args, at: number): number {
 
 const PLUS = 43;
 const DIGIT_0 = 48;
-/** More than any request has arguments. */
+/** More than the arguments of any request. */
 const COUNT_MAX = 0x7fffffff;
 
 function isBlank(byte: number): boolean {

@@ -46,7 +46,7 @@ class LoadFailure {
   }
 }
 
-/** Reads the fields of a value whose end is at hand. A failure ends the load by an exception. */
+/** Reads the fields of a value that has arrived in full. A failure throws, which ends the load. */
 export class FieldReader {
   readonly #from: RdbReader;
 
@@ -130,7 +130,7 @@ export type FlatType = {
   readonly name: string;
   readonly version: number;
   write(value: FlatBytes, to: FieldWriter): void;
-  /** Must refuse whatever would lead a command outside the value. */
+  /** Must refuse any input that could lead a command outside the value. */
   read(from: FieldReader): FlatBytes;
 };
 

@@ -1,8 +1,8 @@
 /**
- * The names of all commands for the main thread, which runs none of them.
+ * The names of all commands, for the main thread, which runs none of them.
  *
- * The build puts the list itself in this module's place: reading the code of every command would be
- * a third of what a start costs the main thread.
+ * The build replaces this module with the list itself. Loading the code of every command would be a
+ * third of the main thread's startup cost.
  */
 import { serverCommands } from "./all.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Tells the journal of what a command has done to keys in words that mean the same whenever they
- * are run again (see keyspace/effects.ts). Keys and values are arguments of the request.
+ * Propagates a command's effect as commands that have the same result whenever they are replayed
+ * (see keyspace/effects.ts). Keys and values are arguments of the request.
  */
 import type { Args } from "../base/args.ts";
 import type { Database } from "../keyspace/database.ts";
@@ -30,7 +30,7 @@ export function propagateExpiry(db: Database, args: Args, i: number, unixMs: num
   words.integer(unixMs);
 }
 
-/** SET of the key in argument `i` to that in argument `value`, with a time. */
+/** SET of the key in argument `i` to argument `value`, with an expiry. */
 export function propagateTimedString(
   db: Database,
   args: Args,
@@ -46,7 +46,7 @@ export function propagateTimedString(
   words.integer(unixMs);
 }
 
-/** SET of the key in argument `i` to that in argument `value`, without a time of its own. */
+/** SET of the key in argument `i` to argument `value`, without a new expiry. */
 export function propagateString(
   db: Database,
   args: Args,
@@ -69,7 +69,7 @@ export function propagateBytes(db: Database, args: Args, i: number, bytes: Uint8
   words.word(bytes, 0, bytes.length);
 }
 
-/** SET of the key in argument `i` to a text, which leaves its time. */
+/** SET of the key in argument `i` to a text, keeping its expiry. */
 export function propagateText(db: Database, args: Args, i: number, text: string): void {
   const words = db.store.effects?.command("SET", 4);
   if (words === undefined) return;
@@ -78,7 +78,7 @@ export function propagateText(db: Database, args: Args, i: number, text: string)
   words.text("KEEPTTL");
 }
 
-/** The request as it came, with other words in the places of some arguments, and more after it. */
+/** The request up to argument `end`, with `changed` arguments replaced and `more` appended. */
 export function propagateRequest(
   db: Database,
   args: Args,

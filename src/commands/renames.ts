@@ -1,15 +1,15 @@
 /**
- * `rename-command`: the names by which commands are called, as opposed to those of the table, which
- * statistics, replies of COMMAND and error texts go on with. One line after another takes a name
- * away from a command and may give it another one, which in turn can be taken away.
+ * `rename-command`: the names that clients call. Statistics, COMMAND and error texts keep the
+ * declared names. Each line removes a name and may add another, which a later line can rename
+ * again.
  */
 import { lowerText } from "../base/bytes.ts";
 
-/** Names of the table, each with the name by which it is called; "" for none. In lower case. */
+/** Pairs of a declared name and its called name, "" if disabled. In lower case. */
 export type Renames = readonly (readonly [declared: string, called: string])[];
 
 export class CommandNames {
-  /** Names of the table, by those that are called. */
+  /** Declared names by called name. */
   readonly #called: Map<string, string>;
   readonly #declared: readonly string[];
 
@@ -19,7 +19,7 @@ export class CommandNames {
     this.#called = new Map(this.#declared.map((name) => [name, name]));
   }
 
-  /** `to` "" takes the command away. Returns why that cannot be, or null. */
+  /** A `to` of "" disables the command. Returns an error, or null. */
   rename(from: string, to: string): string | null {
     const old = lowerText(from);
     const declared = this.#called.get(old);
@@ -32,7 +32,7 @@ export class CommandNames {
     return null;
   }
 
-  /** The commands that are called by another name than theirs, or by none. */
+  /** The commands that are renamed or disabled. */
   renames(): Renames {
     const names = new Map(this.#declared.map((name) => [name, ""]));
     for (const [called, declared] of this.#called) names.set(declared, called);

@@ -1,8 +1,8 @@
 /**
- * What handlers ask of the layers above `commands`. Each group declares its own part in `host.ts`,
- * the layer implements it, and the thread puts all together.
+ * The services that handlers need from the layers above `commands`. Each group declares its part in
+ * `host.ts`, a layer implements it, and the thread assembles them.
  *
- * A part never names `Session`, whose type leads here: it takes plain values and callbacks.
+ * A part never uses `Session`, which depends on this type. It takes plain values and callbacks.
  */
 
 import type { Indexes } from "../search/indexes.ts";
@@ -26,9 +26,9 @@ export type Services = {
   readonly clients: ClientsHost;
   readonly channels: ChannelsHost;
   readonly peers: PeersHost;
-  /** Asked only where the process is a node of a Redis Cluster. */
+  /** Used only by a node of a Redis Cluster. */
   readonly cluster: ClusterHost;
-  /** Asked only where the process is a member of a quorum. */
+  /** Used only by a member of a quorum. */
   readonly quorum: QuorumHost;
   readonly settings: SettingsHost;
   readonly process: ProcessHost;

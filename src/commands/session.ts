@@ -1,6 +1,6 @@
 /**
- * What a command that touches no keys is given: the session it came by and, through it, the server
- * as one thread sees it. `server/` implements both.
+ * A handler's view of its session and, through that, of the server on one thread. `server/`
+ * implements both.
  */
 
 import type { Config } from "../config/config.ts";
@@ -34,18 +34,18 @@ export type Session = {
   readonly server: Server;
   /** Row of the client table that shows this session to other threads. */
   readonly row: number;
-  /** Shard owner whose port it came by, -1 for any other port. */
+  /** The shard owner whose port the client connected to; -1 for any other port. */
   readonly ownerPort: number;
-  /** Index of the node that it talks to as a cluster client, -1 if it is none. */
+  /** The index of the node that it talks to as a cluster client; -1 if it is not one. */
   readonly node: number;
   readonly createdMs: number;
   /** "ip:port", "[v6]:port" as Redis writes it, or the path of the unix socket with ":0". */
   readonly remote: string;
   readonly local: string;
   readonly isUnix: boolean;
-  /** It came by TLS. */
+  /** The client uses TLS. */
   readonly isSecure?: boolean;
-  /** It came by `http-port`. */
+  /** The client connected to `http-port`. */
   readonly isHttp?: boolean;
   /** True if the peer is on a loopback address or a unix socket. */
   readonly isLocal: boolean;
@@ -55,75 +55,75 @@ export type Session = {
   name: string;
   libName: string;
   libVersion: string;
-  /** READONLY was said. */
+  /** The client has sent READONLY. */
   readonlyMode: boolean;
-  /** ASKING was said, just before the command or the transaction under way. */
+  /** The client sent ASKING just before the current command or transaction. */
   isAsking: boolean;
   noTouch: boolean;
   noEvict: boolean;
-  /** CLIENT CAPA redirect was said. */
+  /** The client has sent CLIENT CAPA redirect. */
   takesRedirects?: boolean;
-  /** It is sent every command that is run: MONITOR. */
+  /** The client has sent MONITOR. */
   readonly isMonitoring: boolean;
   /** The connection carries the stream to a replica. */
   readonly isStream?: boolean;
-  /** Its commands come from a log and are run whatever else holds. */
+  /** Its commands come from a log, and are never refused. */
   readonly isApplying: boolean;
-  /** Of a filtered replica: the keys that a command on whole databases applies to. */
+  /** For a filtered replica: the keys that a command on whole databases applies to. */
   readonly followed?: { readonly choice: KeyChoice };
   /** Its commands wait while clients are paused. */
   readonly isPausable: boolean;
   /**
-   * The dispatcher's own: where a command that visits shard after shard was stopped, or what is to
-   * be counted of one that waits.
+   * The dispatcher's state: where a command that visits each shard has stopped, or the statistics
+   * of a blocked command.
    */
   progress: unknown;
   /**
-   * Puts the reply off: the session runs nothing more until the returned function is called, with
-   * what writes the reply.
+   * Defers the reply. The session runs nothing more until the returned function is called with a
+   * writer for the reply.
    */
   hold(): (write: (reply: Reply) => void) => void;
-  /** Adds the pushes that have come for a listening client to its replies. */
+  /** Adds a listening client's pending pushes to its replies. */
   writeEvents?(reply: Reply): void;
-  /** It came by `sentinel-port`. */
+  /** The client connected to `sentinel-port`. */
   readonly isSentinel?: boolean;
-  /** What REPLCONF has said; null before that. */
+  /** The options from REPLCONF; null before the first. */
   replica: ReplicaOptions | null;
   readonly user: SessionUser;
-  /** It has logged in, or had no need to when it came. */
+  /** The client has logged in, or needed no login when it connected. */
   readonly isAuthenticated: boolean;
-  /** Null unless it is told of changes of what it has read. */
+  /** Null unless CLIENT TRACKING is on. */
   readonly tracking: TrackingOptions | null;
   caching: boolean | null;
   /** CLIENT TRACKING. */
   track(options: TrackingOptions | null): void;
-  /** Logs it in. */
+  /** Logs the client in. */
   login(user: SessionUser): void;
   readonly transaction: Transaction;
   readonly subscriptions: Subscriptions;
-  /** It subscribes to more, or to less. */
+  /** Must be called after its subscriptions change. */
   subscriptionsChanged(): void;
-  /** Sends bytes that answer no request. They must stay as they are. */
+  /** Sends a push message. The caller must not change the bytes. */
   queuePush(bytes: Uint8Array): void;
-  /** Closes it, because it has missed something. */
+  /** Closes a client that has missed a message. */
   closeForLoss(): void;
-  /** Whether its commands take the longer path may have changed. */
+  /** Decides again whether its commands need the slow path. */
   updateSlowPath(): void;
   /** A command within EXEC or a script is running. */
   isNested: boolean;
-  /** False where a command that would wait is to answer at once instead, as in a transaction. */
+  /** False where a blocking command must answer at once, as in a transaction. */
   readonly mayBlock: boolean;
-  /** The command under way waits; its answer comes later, and it is counted then. */
+  /** The current command is blocked. It is answered and counted later. */
   readonly isBlocked: boolean;
-  /** Lets the command under way wait; `mayBlock` is true, and it writes no reply. */
+  /** Blocks the current command. `mayBlock` must be true, and the handler writes no reply. */
   block(block: Block): void;
-  /** Closes once the reply under way has been sent. */
+  /** Closes once the current reply has been sent. */
   closeAfterReply(): void;
-  /** Closes at once, with what is under way not sent. */
+  /** Closes at once, and drops unsent output. */
   closeSilently(): void;
-  /** CLIENT REPLY; it decides about the reply under way too. */
+  /** CLIENT REPLY, which also applies to the current reply. */
   setReply(setting: ReplySetting): void;
-  /** Sends it every command that is run, by whomever, from now on. False if that was so before. */
+  /** MONITOR. False if the client was a monitor already. */
   monitor(): boolean;
   /** Does what RESET does to a session's own state, HELLO 2 included. */
   reset(): void;
@@ -134,23 +134,23 @@ export type Session = {
 /** CLIENT REPLY: send replies, throw them away, or throw the next one away. */
 export type ReplySetting = "on" | "off" | "skip";
 
-/** What a command that waits for something to happen says of its waiting. */
+/** The terms of a blocked command's wait. */
 export type Block = {
-  /** The request, where it has keys: its user may lose the right to them meanwhile. */
+  /** The request, if it has keys, since its user may lose access to them meanwhile. */
   readonly words?: readonly string[];
-  /** For how long; 0 if for ever. */
+  /** The timeout; 0 for none. */
   readonly forMs: number;
-  /** Writes the answer for when nothing has happened: at that time, or after CLIENT UNBLOCK. */
+  /** Writes the reply for a timeout or CLIENT UNBLOCK. */
   timedOut(reply: Reply): void;
   /** The error that ends the wait because it cannot succeed any more, or null. */
   failure?(): string | null;
   /** Called ten times a second while it waits. */
   readonly poll?: (() => void) | undefined;
-  /** The wait is over, in whatever way. */
+  /** Called when the wait ends, for any reason. */
   ended?(): void;
 };
 
-/** Something that is to be done under the lock of a shard, which was taken then. */
+/** Work that needs a shard's lock, and found it busy. */
 export type LeftOver = { readonly shard: number; run(): void };
 
 /** The process as the thread that runs the command sees it. */
@@ -163,7 +163,7 @@ export type Server = {
   readonly commands: CommandCatalog;
   readonly config: Config;
   readonly store: Store;
-  /** Rows that the running session is counted in; all rows can be read through them. */
+  /** The running session's rows of counters. All other rows can be read through them. */
   readonly stats: Stats;
   readonly commandStats: CommandStats;
   readonly latencyHistograms: LatencyHistograms;
@@ -171,17 +171,17 @@ export type Server = {
   readonly slowLog: SlowLog;
   readonly largeRequests: SlowLog;
   readonly largeReplies: SlowLog;
-  /** What users were refused; its entries have words of their own: see ACL LOG. */
+  /** Refusals by ACLs, with the fields of ACL LOG. */
   readonly aclLog: SlowLog;
   readonly events: NoteRing;
   readonly keySamples: NoteRing;
-  /** What HOTKEYS START began; null before that and after HOTKEYS RESET. */
+  /** The tracking that HOTKEYS START began; null before that and after HOTKEYS RESET. */
   readonly hotKeys: HotKeys | null;
   /** Estimated time of calls, by slot. Threads add without a lock, and may lose a sample. */
   readonly slotUsec: Float64Array;
   readonly clients: ClientTable;
   readonly files: FileStatus;
-  /** Null without shard owners. */
+  /** The state of replication, shared by all threads. */
   readonly replicationStatus: ReplicationStatus;
   /** `min-sync-replicas`, whether it applies to this server now, and what INFO says of it. */
   readonly syncGuard: { readonly needed: number; readonly isOn: boolean; readonly state: string };
@@ -192,7 +192,7 @@ export type Server = {
   readonly groups: GroupMap | null;
   readonly random: RandomSource;
   readonly thread: number;
-  /** As many as there may be. */
+  /** The maximum number of threads. */
   readonly threads: number;
   readonly loads: { readonly running: number };
   readonly shards: number;
@@ -201,12 +201,12 @@ export type Server = {
   readonly tcpPort: number;
   readonly replication: ReplicationView;
   readonly leftOvers: LeftOver[];
-  /** What other layers do for handlers. */
+  /** The services of other layers. */
   readonly services: Services;
   log(level: "debug" | "verbose" | "notice" | "warning", text: string): void;
 };
 
-/** What does not change while the process runs. */
+/** Facts that do not change while the process runs. */
 export type ServerStatus = {
   /** The kernel's score before `oom-score-adj` was applied at the start; null if it was not. */
   readonly oomScoreBefore: number | null;

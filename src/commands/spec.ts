@@ -1,8 +1,8 @@
 /**
- * What is written about a command: one literal, handler inside. Everything else about it (arity,
- * key positions, ACL categories, COMMAND DOCS) is computed from this.
+ * A command's spec: one literal, with its handler. Arity, key positions, ACL categories and COMMAND
+ * DOCS are computed from it.
  *
- * The lock set is part of the type, so that a handler is only given what its lock set protects: a
+ * The lock set is part of the type, so a handler gets only the data that its locks protect: a
  * command that locks nothing cannot reach a database.
  */
 
@@ -17,12 +17,12 @@ import type { KeySpec } from "./grammar.ts";
 import type { KeyFinder } from "./key-specs.ts";
 import type { Session } from "./session.ts";
 
-/** Everything about a command but what it does. */
+/** Everything about a command except its handler. */
 export type CommandMeta = CommandDescription & {
   flags: readonly CommandFlag[];
   /** ACL categories beyond those that follow from group and flags. */
   categories?: readonly Category[];
-  /** Only where the argument grammar does not say it. */
+  /** Only if the argument grammar does not determine it. */
   arity?: number;
   keys?: readonly KeySpec[];
   /** Only where the key specs depend on the other arguments ("variable_flags", "unknown"). */
@@ -51,7 +51,7 @@ export type ShortcutHost = {
 export type SessionCommand = CommandMeta & {
   locks: "none";
   run(session: Session, args: Args, reply: Reply): void;
-  /** What the node of a Redis Cluster on the main thread is asked for it; or the error. */
+  /** Its request to the cluster state on the main thread, or an error. */
   order?(args: Args): ClusterOrder | string;
 };
 
@@ -61,8 +61,8 @@ export type DataCommand = CommandMeta & {
 };
 
 /**
- * Locks what its arguments ask for, down to nothing; a call that locks nothing is run by
- * `runSession`. DEBUG is one: its subcommands are no commands of their own.
+ * Its arguments decide the lock set, and `runSession` runs a call that locks nothing. DEBUG is an
+ * example, since its subcommands are not separate commands.
  */
 export type MixedCommand = CommandMeta & {
   locks: (args: Args) => "none" | "keys" | "all";
@@ -76,51 +76,49 @@ export type MixedCommand = CommandMeta & {
 export type CursorCommand = CommandMeta & {
   locks: "cursor";
   /**
-   * The slot. The dispatcher takes the nearest one within the session's scope, so that any number
-   * will do for arguments that name none; the handler is to refuse those.
+   * The slot. The dispatcher clamps it to the session's scope, so any number will do for invalid
+   * arguments; the handler must refuse those.
    */
   slotOf(args: Args): number;
   run(db: Database, args: Args, reply: Reply, session: Session): void;
 };
 
-/** What comes after a part: the next shard, the same shard once more, or nothing. */
+/** The step after a part: the next shard, the same shard again, or the end. */
 export type AfterPart = "next" | "again" | "stop";
 
 /**
- * Visits shard by shard, one lock at a time; `finish` runs with no lock held, so whatever it
- * answers with was copied out before. A part with much to look at does some of it and asks for the
- * same shard again, so that others get its lock in between.
+ * Visits each shard, one lock at a time. `finish` runs without a lock, so the parts must copy the
+ * data for the reply. A long part does some of its work and asks for the same shard again, which
+ * lets other threads take the lock in between.
  */
 export type EachCommand = CommandMeta & {
   locks: "each";
-  /** Called once, before the first shard. What it returns is passed to every part. */
+  /** Called once, before the first shard. Its result is passed to every part. */
   begin(db: Database, args: Args, session: Session): unknown;
   /**
-   * With this it visits no shard, and begins once no script runs. True: it finishes once no
-   * command or MIGRATE is under way, and if it has had to wait, `begin` is called again then.
+   * If present, the command visits no shard, and begins once no script runs. If this returns true,
+   * it finishes only once no command or MIGRATE is running; after a wait, `begin` is called again.
    */
   awaitsQuiet?(state: unknown): boolean;
   /**
-   * With this it chooses the lock of each part itself, whatever the session's scope, until a part
-   * says "stop": a shard, or UNLOCKED or PAUSE of search/traversal.ts.
+   * If present, chooses the lock of each part, regardless of the session's scope, until a part
+   * returns "stop". Returns a shard, or UNLOCKED or PAUSE of search/traversal.ts.
    */
   wantedShard?(state: unknown): number;
-  /** It has nothing to do in a shard without keys of the database, and may get no part there. */
+  /** Shards without keys of the database may be skipped. */
   skipsEmpty?: true;
-  /** Called before every part with no lock held: the place to allocate what it will fill. */
+  /** Called before every part, without a lock: the place to allocate its buffers. */
   prepare?(state: unknown): void;
   part(db: Database, shard: number, state: unknown): AfterPart;
-  /** Where to begin; the first shard of the scope if not said. Its result is within the scope. */
+  /** The shard to begin with, within the scope. The default is the scope's first. */
   firstShard?(db: Database, state: unknown): number;
   finish(db: Database, state: unknown, args: Args, reply: Reply): void;
 };
 
-/** EXEC: the dispatcher runs it, with the locks of what was queued. */
+/** EXEC: the dispatcher runs it, with the locks of the queued commands. */
 export type QueuedCommand = CommandMeta & { locks: "queued" };
 
-/**
- * EVAL, FCALL: the dispatcher runs them, with the locks of their keys and of all that they call.
- */
+/** EVAL, FCALL: the dispatcher runs them, with the locks of their keys and of their calls. */
 export type ScriptCommand = CommandMeta & { locks: "script" };
 
 /** A container such as CLIENT: it only has subcommands. */
@@ -136,10 +134,10 @@ export type CommandSpec =
   | ScriptCommand
   | ContainerCommand;
 
-/** A command of a list, with the group that the list is for. */
+/** A command with its group. */
 export type GroupedCommand = CommandSpec & { readonly group: Group };
 
-/** The commands of one group on redis.io, each of which is written in the folder of that name. */
+/** The commands of one group on redis.io. They are in the folder of that name. */
 export function group(name: Group, commands: readonly CommandSpec[]): readonly GroupedCommand[] {
   return commands.map((command) => ({ ...command, group: name }));
 }

@@ -21,14 +21,14 @@ const NOT_FOUND = -1;
 const SLOT_INTS = 4;
 /** Bytes of a name that `head` and `tail` hold. */
 const PACKED = 8;
-/** What a journal holds beside writes. */
+/** Commands that a journal holds besides writes. */
 const ALSO_LOGGED = /^(?:multi|exec|select|ping|s?publish|pfcount)$/;
 
 /** Finds one of a fixed list of names in any letter case, without allocating. */
 export class NameIndex {
   readonly #names: readonly Uint8Array[];
   readonly #slots: Int32Array;
-  /** Of indices into `slots`, whose length is a power of two. */
+  /** Masks an index into `slots`, whose length is a power of two. */
   readonly #mask: number;
 
   constructor(names: readonly string[]) {
@@ -47,8 +47,8 @@ export class NameIndex {
   }
 
   /**
-   * Index of the name that bytes `start..end` spell, or -1. Packs both ends in straight line: loops
-   * over the bytes took 1.4 times as long.
+   * The index of the name in bytes `start..end`, or -1. The packing is unrolled, since loops take
+   * 1.4 times as long.
    */
   find(buffer: Uint8Array, start: number, end: number): number {
     const length = end - start;
@@ -97,7 +97,7 @@ function firstSlot(head: number, tail: number, length: number): number {
   return (Math.imul(head ^ (tail << 3) ^ length, 0x9e3779b1) >>> 15) << 2;
 }
 
-/** `name` is in lower case and as long as what it is compared with. */
+/** `name` is in lower case, and the bytes at `start` have its length. */
 function spells(name: Uint8Array, buffer: Uint8Array, start: number): boolean {
   for (let i = 0; i < name.length; i++) {
     let byte = buffer[start + i]!;
@@ -110,12 +110,12 @@ function spells(name: Uint8Array, buffer: Uint8Array, start: number): boolean {
 export class CommandTable {
   /** Every command, subcommands and containers included: `list[command.id] === command`. */
   readonly list: readonly Command[];
-  /** `list` without those that nobody can call, since `rename-command` has taken them away. */
+  /** `list` without the commands that `rename-command` has disabled. */
   readonly callable: readonly Command[];
-  /** Of those the ones without a container, in the order of the specs. */
+  /** The callable commands without a container, in the order of the specs. */
   readonly top: readonly Command[];
   readonly #byName: Map<string, Command> = new Map();
-  /** Those of `top` by the names that they are called by. */
+  /** `top` by called name. */
   readonly #byCalledName: ReadonlyMap<string, Command>;
   readonly #index: NameIndex;
   /** By the container's id; null where there are no subcommands. */
@@ -147,7 +147,7 @@ export class CommandTable {
     return index < 0 ? null : this.top[index]!;
   }
 
-  /** What a request must say to call this command; its own name if it was taken away. */
+  /** The name that a request must use for this command; its own name if it is disabled. */
   calledName(declared: string): string {
     return this.#renames.get(declared.toLowerCase()) || declared;
   }
@@ -160,8 +160,8 @@ export class CommandTable {
   }
 
   /**
-   * The command that the words from `args[base]` on name: a subcommand where there is a second
-   * word and the first is a container, and null if either is not known.
+   * The command that the words from `args[base]` name, or its subcommand if it is a container and a
+   * second word follows. Null if either is unknown.
    */
   resolve(args: Args, base: number): Command | null {
     const source = args.source(base);
@@ -174,8 +174,8 @@ export class CommandTable {
   }
 
   /**
-   * As `resolve`, for a request of a journal, where commands keep their own names. Others stay
-   * hidden: whoever poses as the primary must not get at a CONFIG that was taken away.
+   * Like `resolve`, for a journal, where logged commands keep their declared names. Other commands
+   * stay hidden, so that a fake primary cannot reach a disabled CONFIG.
    */
   logged(args: Args): Command | null {
     let own = this.#renames.size > 0 ? this.declared(args.lower(0)) : null;

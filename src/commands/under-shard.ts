@@ -1,9 +1,9 @@
-/** What is to be tidied up in a shard, and can wait while the shard is locked. */
+/** Cleanup in a shard that can wait while the shard is locked. */
 import type { Server } from "./session.ts";
 
 /**
- * Runs something under a shard's lock: now, or with one of the next ticks if the lock is taken or
- * this thread's settings are stale.
+ * Calls `run` under a shard's lock: now, or on a later tick if the lock is busy or this thread's
+ * settings are stale.
  */
 export function soonUnderShard(server: Server, shard: number, run: () => void): void {
   let hasRun = false;

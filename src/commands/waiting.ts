@@ -1,8 +1,7 @@
 /**
- * Commands that wait until a key has something for them. Each is a handler that takes what is there
- * (`take`) and knows how long to wait. When somebody changes the key, the thread that does runs
- * `take` again for the client that waits longest, in the same step: nobody else ever sees what it
- * took.
+ * Commands that block until a key has data for them. Each has a timeout, and a handler that takes
+ * the available data (`take`). A thread that changes the key runs `take` again for the longest
+ * waiting client, in the same step, so no other client sees the data first.
  */
 
 import type { Args } from "../base/args.ts";
@@ -20,37 +19,37 @@ import type { Server, Session } from "./session.ts";
 import type { CommandMeta, DataCommand } from "./spec.ts";
 import { soonUnderShard } from "./under-shard.ts";
 
-/** What a waiting command asks for, from its arguments. */
+/** The keys and timeout of a blocking call. */
 export type Wait = {
   readonly firstKey: number;
   readonly keys: number;
-  /** 0 for ever, -1: it does not wait. */
+  /** 0 waits forever, and -1 not at all. */
   readonly forMs: number;
-  /** The words to wait with, where these mean something else later; else the request's. */
+  /** The arguments to wait with, if the request's own would mean something else later. */
   readonly args?: Args;
-  /** For a wait that time alone can end: true if the record has something for the client by now. */
+  /** For a wait that time alone can end: true if the record now has data for the client. */
   readonly isDue?: ((db: Database, p: number) => boolean) | undefined;
 };
 
 export type WaitingSpec = {
-  /** Reads the arguments; null if they are wrong, which is answered. */
+  /** Parses the arguments. If they are invalid, replies with the error and returns null. */
   read(db: Database, args: Args, reply: Reply): Wait | null;
   /**
-   * Takes what there is for the request, from `keys` keys on from argument `firstKey`, and answers.
-   * False if there is nothing, and nothing is answered.
+   * Takes the available data of the `keys` keys from argument `firstKey`, and replies. False,
+   * without a reply, if there is none.
    */
   take(db: Database, args: Args, firstKey: number, keys: number, reply: Reply): boolean;
-  /** True if the record, 0 for none, may have something for a client that waits. */
+  /** True if the record, 0 for none, may have data for a blocked client. */
   isReady(db: Database, p: number): boolean;
-  /** Where it may not wait, as in a transaction, the answer is nil instead of a nil array. */
+  /** Where it cannot block, as in a transaction, the reply is nil instead of a nil array. */
   readonly isNilThere?: true;
-  /** A key that `take` changes beside those: where BLMOVE puts its element. */
+  /** Another key that `take` changes: the destination of BLMOVE. */
   readonly destination?: number;
   /** For a pop, whose reply is the key and then the only copy of the elements. */
   putBack?(args: Args, reply: Reply): PutBack;
 };
 
-/** All of them; a waiter names its own by its place here. */
+/** All blocking commands. A waiter stores its command's index. */
 export const WAITING: (WaitingSpec & { readonly isWrite: boolean })[] = [];
 
 export type WaitingCommand = DataCommand & { readonly waiting: WaitingSpec };
@@ -200,7 +199,7 @@ const NOT_A_FLOAT = "ERR timeout is not a float or out of range";
 const NEGATIVE = "ERR timeout is negative";
 const OUT_OF_RANGE = "ERR timeout is out of range";
 
-/** Seconds in argument `i` as whole milliseconds, 0 for ever; NaN if they are wrong, answered. */
+/** Parses seconds as whole milliseconds, 0 for no limit. After an error reply, returns NaN. */
 export function secondsOrReply(args: Args, i: number, reply: Reply): number {
   const seconds = parseDouble(args.source(i), args.start[i]!, args.end[i]!);
   if (seconds === undefined || Number.isNaN(seconds)) reply.error(NOT_A_FLOAT);

@@ -1,8 +1,7 @@
 /**
- * Entries whose text is longer than 64 KiB: they point to a block of its own (see
- * structures/entry.ts). The block is the request's until `takeArgument`, then the entry's, and part
- * of a value between `linkEntry` and `unlinkBlock`. The last two tell `heap.balance`, which does not
- * know blocks of this size.
+ * An entry longer than 64 KiB points to a block of its own (see structures/entry.ts). The request
+ * owns the block until `takeArgument`, then the entry does, and a value from `linkEntry` until
+ * `unlinkBlock`. Those two update `heap.balance`, which does not count such blocks by itself.
  */
 import type { Args } from "../base/args.ts";
 import { assert } from "../base/assert.ts";
@@ -24,8 +23,8 @@ import {
 import { BIG_BLOCK_LOOSE, bigStart, makeBigBlock, releaseBig } from "./big-string.ts";
 
 /**
- * Makes `entry` that of argument `i`, which may give its block away. False when memory is out. An
- * entry that no value gets must be dropped.
+ * Fills `entry` from argument `i`, and takes over the argument's block if it has one. False when
+ * memory runs out. The caller must link or drop the entry.
  */
 export function takeArgument(heap: Heap, args: Args, i: number, entry: Entry): boolean {
   const source = args.source(i);
@@ -48,7 +47,7 @@ export function takeArgument(heap: Heap, args: Args, i: number, entry: Entry): b
   return block !== 0;
 }
 
-/** Makes `entry` that of a text of any length. The rest is as for `takeArgument`. */
+/** Like `takeArgument`, for a text of any length. */
 export function takeText(heap: Heap, from: ViewedRange, entry: Entry): boolean {
   const { source, view, start, end } = from;
   if (end - start <= BIG_STRING_BYTES) {
@@ -95,14 +94,14 @@ export function entryCopy(heap: Heap, u8: Uint8Array, view: DataView, at: number
   return text.source.slice(text.start, text.end);
 }
 
-/** Frees the block of an entry that no value got. */
+/** Frees the block of an entry that was never linked. */
 export function dropEntry(heap: Heap, entry: Entry): void {
   if (!isReference(entry.bytes, 0)) return;
   const block = referencePointer(entry.bytes, 0);
   if (block !== 0) heap.freeLarge(block);
 }
 
-/** A value has the entry at `at` now. */
+/** Records that a value now owns the entry at `at`. */
 export function linkEntry(heap: Heap, u8: Uint8Array, at: number): void {
   if (!isReference(u8, at)) return;
   const block = referencePointer(u8, at);
@@ -115,7 +114,7 @@ export function entryBlock(u8: Uint8Array, at: number): number {
   return isReference(u8, at) ? referencePointer(u8, at) : 0;
 }
 
-/** A value has lost an entry with this block (0: none), which is freed once no reply needs it. */
+/** Releases the block (0 for none) of a removed entry. It is freed once no reply needs it. */
 export function unlinkBlock(heap: Heap, block: number): void {
   if (block === 0) return;
   heap.balance = (heap.balance - heap.blockUnits(block)) | 0;
@@ -123,8 +122,8 @@ export function unlinkBlock(heap: Heap, block: number): void {
 }
 
 /**
- * The value loses the entry at `at`, whose block another one has as well now. A number is in its
- * place until it is gone.
+ * Gives up the entry at `at`, whose block another value has taken over. An integer of the same
+ * length fills its place until it is removed.
  */
 export function passEntry(heap: Heap, u8: Uint8Array, at: number): void {
   const block = referencePointer(u8, at);
@@ -134,8 +133,8 @@ export function passEntry(heap: Heap, u8: Uint8Array, at: number): void {
 }
 
 /**
- * Gives the entry at `at`, which is a copy of another value's, a block of its own, and links it.
- * False when memory is out.
+ * The entry at `at` was copied from another value: copies its block too, and links it. False when
+ * memory runs out.
  */
 export function copyReference(heap: Heap, u8: Uint8Array, at: number): boolean {
   if (!isReference(u8, at)) return true;

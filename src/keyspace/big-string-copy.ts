@@ -1,20 +1,19 @@
 /**
- * The copy of a big string that a thread makes while it holds no lock, for a command that moves or
- * copies one: nobody waits for a shard while megabytes are copied or cleared.
+ * Copies a big string without holding a lock, so that no client waits for a shard while a command
+ * copies or clears megabytes.
  *
- *   1  under the locks, the handler finds that it needs a copy: `want` pins the block, and the
- *      handler returns with nothing changed and nothing answered (PUT_OFF)
- *   2  the dispatcher gives the locks up and calls `make`
- *   3  it takes the locks and runs the command once more; the handler finds the same block under
- *      its key, whose bytes are the same since it is pinned, and uses the copy (`take`)
+ *   1  Under the locks, the handler finds that it needs a copy. `want` pins the block, and the
+ *      handler returns PUT_OFF without a change or a reply.
+ *   2  The dispatcher releases the locks and calls `make`.
+ *   3  It takes the locks and runs the command again. The handler finds the same block under its
+ *      key, unchanged because it is pinned, and uses the copy (`take`).
  *
- * If the key holds anything else by then, the command does what is to be done now, as if it had
- * come later; that may be to want another copy. A block that is pinned is never freed, so none is
- * taken for one that was there before. After VAIN_MAX copies in vain a command copies under its
- * locks: so somebody gets on, whatever others do to their keys.
+ * If the key holds something else by then, the command runs as if it had arrived later, and may
+ * want another copy. A pinned block is never freed, so a new block cannot be mistaken for it. After
+ * VAIN_MAX wasted copies, the command copies under its locks, which guarantees progress.
  *
- * A thread has one copy at most. That of a session which has to wait for a lock again is kept for a
- * while, for whoever needs a copy of that block next.
+ * A thread has at most one copy. If its session must wait for a lock again, the copy is kept for a
+ * while, for the next command that needs that block.
  */
 import { assert } from "../base/assert.ts";
 import { copyLong } from "../base/bytes.ts";
@@ -22,34 +21,34 @@ import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT } from "../memory/layout.ts";
 import { bigCapacity, bigStart, isOrphan, makeBigBlock, pin, unpin } from "./big-string.ts";
 
-/** What a handler says that may need a copy. */
+/** The results of a handler that may need a copy. */
 export const WRITTEN = 0;
-/** Nothing was changed: it is to be run again once the copy is made. */
+/** Nothing was changed: run the command again once the copy is made. */
 export const PUT_OFF = 1;
 export const NO_MEMORY = 2;
 
-/** Copies made in vain, one after another, before a command copies under its locks. */
+/** Wasted copies in a row before a command copies under its locks. */
 const VAIN_MAX = 4;
-/** Bytes copied before a look at whether the string is still wanted by anybody. */
+/** Bytes copied between checks that a key still holds the string. */
 const SLICE_BYTES = 1 << 20;
 
 export class BlockCopy {
-  /** The dispatcher is to look: a command was put off, or has used the copy. */
+  /** The dispatcher must act: a command was put off, or has used the copy. */
   isDue = false;
   /** A command was put off. */
   isWanted = false;
-  /** The locks cannot be given up: commands copy under them. */
+  /** The locks cannot be released, so commands copy under them. */
   isOff = false;
   private readonly heap: Heap;
   private isMade = false;
-  /** The block that is copied, pinned; 0 if there is none and the copy only begins with zeros. */
+  /** The pinned source block; 0 if the new string is only zeros. */
   private from = 0;
   /** The copy; 0 if there is no memory for it. */
   private to = 0;
-  /** Bytes that are copied, and those that the string is to have; zeros lie between. */
+  /** The bytes to copy, and the length of the new string. The rest is zeros. */
   private length = 0;
   private total = 0;
-  /** Bytes that it has room for, if there is memory. */
+  /** The capacity to allocate, if memory allows. */
   private most = 0;
   private vain = 0;
   private isOld = false;
@@ -59,8 +58,8 @@ export class BlockCopy {
   }
 
   /**
-   * True if there is a copy of the block `from` (0: of nothing) with zeros after the string up to
-   * `filledTo`, and with room for `total` bytes; or if there was no memory for it, then `block` is 0.
+   * True if a copy of block `from` (0 for none) exists, padded with zeros up to `filledTo` and with
+   * room for `total` bytes. Also true if its allocation failed; `block` is then 0.
    */
   fits(from: number, filledTo: number, total: number): boolean {
     if (!this.isMade || this.from !== from) return false;
@@ -68,12 +67,12 @@ export class BlockCopy {
     return this.total >= filledTo && bigCapacity(this.heap, this.to) >= total;
   }
 
-  /** The copy that `fits`. It stays this object's until `take`. */
+  /** The copy that `fits`. This object owns it until `take`. */
   get block(): number {
     return this.to;
   }
 
-  /** The copy is the caller's now, who gives it to a record. */
+  /** The caller takes over the copy, for a record. */
   take(): void {
     this.to = 0;
     this.vain = 0;
@@ -81,9 +80,9 @@ export class BlockCopy {
   }
 
   /**
-   * Asks for a copy of the first `length` bytes of the string in block `from`, whose shard is locked,
-   * with zeros after them up to `total`, and with room for `most` bytes unless memory is short.
-   * True if the command is put off until it is made; false if it is to copy itself.
+   * Requests a copy of the first `length` bytes of block `from`, whose shard is locked. It is
+   * padded with zeros up to `total`, and has room for `most` bytes if memory allows. True if the
+   * command is put off until then; false if it must make the copy itself.
    */
   want(from: number, length: number, total: number, most: number): boolean {
     if (this.isOff) return false;
@@ -124,7 +123,7 @@ export class BlockCopy {
       const first = bigStart(from);
       for (let at = 0; at < length; at += SLICE_BYTES) {
         if (isOrphan(heap, from)) {
-          // Its key was changed meanwhile: the copy would be of no use.
+          // The key has changed meanwhile, so the copy is useless.
           this.drop();
           this.vain++;
           return;
@@ -133,7 +132,7 @@ export class BlockCopy {
         copyLong(target, start + at, source, first + at, bytes);
       }
     }
-    // Also where something will be written: the system has to find those pages first.
+    // Also fills the part that will be overwritten, so that its page faults happen without a lock.
     if (total > length) target.fill(0, start + length, start + total);
   }
 
@@ -143,7 +142,7 @@ export class BlockCopy {
     this.vain = 0;
   }
 
-  /** Lets go of the copy and of what it was made of. Needs no lock. */
+  /** Releases the copy and its source. Needs no lock. */
   drop(): void {
     const { heap, from, to } = this;
     this.isDue = false;
@@ -155,7 +154,7 @@ export class BlockCopy {
     if (from !== 0) unpin(heap, from);
   }
 
-  /** Many times a second: drops what nobody has used since the last time but one. */
+  /** Called many times a second. Drops a copy that stayed unused for two calls. */
   tick(): void {
     if (!this.isMade) return;
     if (this.isOld) this.drop();

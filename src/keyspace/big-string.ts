@@ -1,7 +1,7 @@
 /**
- * Blocks of big strings. The first word counts pins: replies (later also journal entries) that are
- * being written out after the lock was released. Whoever takes the block out of its record marks
- * it as an orphan; whoever finds an orphan without pins frees it.
+ * The blocks of big strings. The first word counts pins: replies and journal entries that are still
+ * being written after the lock was released. Removing the block from its record marks it as an
+ * orphan, and the thread that then finds no pins frees it.
  */
 import { SPAN_BYTES, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
@@ -9,22 +9,24 @@ import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
 import { BIG_HEADER_BYTES } from "../structures/record.ts";
 
 /**
- * Word after the pins: the thread that has the block while no record does, else 0. So checks know
- * it, and it can be freed when that thread has ended.
+ * The word after the pins: the thread that owns the block while no record does, else 0. Checks use
+ * it, and so does the cleanup after that thread ends.
  */
 export const BIG_BLOCK_LOOSE = 1;
-/** In the upper half of that word, with the thread below; no pointer, and no count, is like it. */
+/** The upper half of that word, above the thread. No pointer or count has this value. */
 const LOOSE = 0x4c5b0000;
 
-/** One more than a span: what is smaller comes from a shard's own pages. */
+/** One unit more than a span: smaller blocks come from a shard's own pages. */
 const UNITS_MIN = SPAN_BYTES / UNIT_BYTES + 1;
 
 export const BIG_BLOCK_ORPHAN: number = 1 << 30;
 export const BIG_BLOCK_PINS: number = BIG_BLOCK_ORPHAN - 1;
 
-/** A block for a string, with no pins and in no record; 0 when memory is out. Needs no lock. */
+/**
+ * Allocates a block for a string, without pins or a record; 0 when memory runs out. Needs no lock.
+ */
 export function makeBigBlock(heap: Heap, bytes: number, owner: number = heap.thread): number {
-  // No shift: a length beyond 2^32 must stay what it is, so that it is refused.
+  // Not a shift: a length beyond 2^32 must not wrap, or it would be accepted.
   const units = Math.ceil((bytes + BIG_HEADER_BYTES) / UNIT_BYTES);
   return heap.allocLarge(Math.max(units, UNITS_MIN), looseBy(owner));
 }
@@ -33,12 +35,12 @@ function looseBy(thread: number): number {
   return LOOSE | (thread & 0xffff);
 }
 
-/** True if the first words of a large block are those of a string that no record has. */
+/** True if a large block's first words mark it as a string without a record. */
 export function isLoose(m: Int32Array, at: number): boolean {
   return m[at] === 0 && (m[at + BIG_BLOCK_LOOSE]! & 0xffff0000) === LOOSE;
 }
 
-/** Frees the blocks without a record that a thread had which has ended. Returns how many. */
+/** Frees the blocks without a record that an ended thread owned. Returns how many. */
 export function freeLooseOf(heap: Heap, thread: number): number {
   const loose: number[] = [];
   heap.pool.frozen(() => {
@@ -63,7 +65,7 @@ export function bigStart(block: number): number {
 
 /**
  * Keeps the block alive and unchanged until `unpin`. Its record's shard is locked. Where threads
- * may be terminated it is written down in `heap.pinned`, as far as there is room.
+ * can be terminated, the pin is also recorded in `heap.pinned`, if there is room.
  */
 export function pin(heap: Heap, block: number): void {
   const { pinned } = heap;
@@ -85,7 +87,7 @@ export function isOrphan(heap: Heap, block: number): boolean {
   return (Atomics.load(m, (block & UNIT_MASK) << 1) & BIG_BLOCK_ORPHAN) !== 0;
 }
 
-/** Frees the block that a record or entry had; a pinned one stays until its last unpin. */
+/** Frees the block of a removed record or entry. A pinned one stays until its last unpin. */
 export function releaseBig(heap: Heap, block: number): void {
   const m = heap.i32[block >>> CHUNK_SHIFT]!;
   const before = Atomics.or(m, (block & UNIT_MASK) << 1, BIG_BLOCK_ORPHAN);
@@ -98,7 +100,7 @@ export function unpin(heap: Heap, block: number): void {
   unpinNoted(heap, block, pinned, pinned === null ? -1 : pinned.indexOf(block));
 }
 
-/** Undoes the pins that a thread which has ended had written down. */
+/** Undoes the recorded pins of a thread that has ended. */
 export function unpinAllOf(heap: Heap, pinned: Int32Array): void {
   heap.pool.sync();
   for (let note = 0; note < pinned.length; note++) {

@@ -1,6 +1,6 @@
 /**
- * What a change of a key sets off: counters, key events, and the rows of those who watch the key or
- * wait for it. Everything runs under the lock of the key's shard.
+ * The consequences of a change to a key: counters, key events, and the rows of clients that watch
+ * the key or wait for it. Everything runs under the lock of the key's shard.
  */
 import { Args } from "../base/args.ts";
 import { scratchViewedRange, type ViewedRange } from "../base/byte-range.ts";
@@ -39,27 +39,27 @@ export class Changes {
   }
 
   /**
-   * The key in argument `i` changed: `event` is the name of the key event, empty for none, `also`
-   * of the one that Redis sends after it for the same change ("expire" where SET has a time), else
-   * empty. Called once for each changed key.
+   * Reports a change to the key in argument `i`, once per key. `event` names the key event, and
+   * `also` a second one that Redis sends for the same change, such as "expire" after SET with a
+   * TTL. Either may be empty.
    */
   key(event: string, args: Args, i: number, also = ""): void {
     this.store.stats.add(DIRTY, 1);
     this.secondKey(event, args, i, also);
   }
 
-  /** Redis: a value that arrives whole is a new key, even where it takes the place of `old`. */
+  /** As in Redis, a restored or copied value is a new key, even if it replaces `old`. */
   replacedWhole(args: Args, i: number, old: number): void {
     if (old !== 0) this.notifyOf("new", args, i);
   }
 
-  /** Something changed that belongs to no key: a library of functions, or an index. */
+  /** Reports a change to a function library or an index. */
   withoutKey(): void {
     this.store.stats.add(DIRTY, 1);
     this.store.changes++;
   }
 
-  /** The second key of the change that `key` was just called for: RENAME is one change. */
+  /** Reports the second key of the change just passed to `key`: RENAME counts as one change. */
   secondKey(event: string, args: Args, i: number, also = ""): void {
     const { store } = this;
     store.changes++;
@@ -69,14 +69,14 @@ export class Changes {
     this.notify(event, args, i, also);
   }
 
-  /** The change that `key` was just called for counts as so many more: a list of members. */
+  /** Counts the change just passed to `key` as this many more, such as one per member. */
   addCount(elements: number): void {
     this.store.stats.add(DIRTY, elements);
   }
 
   /**
-   * The groups of the stream in argument `i` changed, which WATCH does not see. `event` is as for
-   * `key`, or empty where no key event tells of it; it counts as so many changes.
+   * Reports a change to the groups of the stream in argument `i`, which WATCH does not see. `event`
+   * is the key event, or empty.
    */
   streamGroups(event: string, args: Args, i: number, changes = 1): void {
     const { store } = this;
@@ -87,7 +87,7 @@ export class Changes {
     listener?.changed(this.index, event, args.source(i), args.start[i]!, args.end[i]!, "");
   }
 
-  /** Lets those go on who wait for the key in argument `i`, after a change beside its value. */
+  /** Wakes the clients blocked on the key in argument `i`, after a change outside of its value. */
   wake(args: Args, i: number): void {
     const { store } = this;
     const shard = store.shardOf(args.slot[i]!);
@@ -97,7 +97,10 @@ export class Changes {
     store.ready.push({ database: this.index, args: args.keep(i) });
   }
 
-  /** Tells all who are interested in the key in argument `i`. */
+  /**
+   * Tells indexes, watchers, blocked clients, trackers and the listener about the key in argument
+   * `i`.
+   */
   notify(event: string, args: Args, i: number, also: string): void {
     const { store } = this;
     const shard = store.shardOf(args.slot[i]!);
@@ -128,7 +131,7 @@ export class Changes {
     const { writtenArgument, writtenType } = this.store;
     if (writtenArgument !== i || writtenType === "") return;
     this.notifyOf("overwritten", args, i);
-    // Not `find`: a value whose time has passed must not expire before its change is told.
+    // Not `find`: an expired value must not be removed before its change is reported.
     const root = this.db.tables.cells[this.db.tables.base + args.slot[i]!]!;
     const p =
       root === 0
@@ -137,7 +140,7 @@ export class Changes {
     if (p !== 0 && this.db.typeOf(p).name !== writtenType) this.notifyOf("type_changed", args, i);
   }
 
-  /** An event that is no change. */
+  /** Sends a key event that is not a change. */
   notifyOf(event: string, args: Args, i: number): void {
     const { listener } = this.store;
     if (listener === null) return;
@@ -145,8 +148,8 @@ export class Changes {
   }
 
   /**
-   * So many keys are about to change that nobody names one by one: all in the scope. With `other`,
-   * the two databases are exchanged. All shards are locked.
+   * Reports that all `keys` keys in the scope are about to change. With `other`, the two databases
+   * are swapped. All shards are locked.
    */
   allKeys(keys: number, other: Database | null = null): void {
     const { store } = this;
@@ -155,15 +158,15 @@ export class Changes {
     store.changes++;
     const last = store.shardOf(this.db.scopeLast);
     const tracked = store.control[shardRow(last) + S_TRACKED]!;
-    // The names stay when databases are exchanged: Redis tells nobody.
+    // As in Redis, a swap sends no invalidation.
     if (tracked !== 0 && other === null)
       store.tracker?.changedAll(store.shardOf(this.db.scopeFirst), last);
     for (let shard = store.shardOf(this.db.scopeFirst); shard <= last; shard++) {
       if (this.index === 0) outdateIndexes(store.control, shard);
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;
       store.interest.eachKey(shard, this.index, (row, key) => {
-        // A watched key that has expired since has changed; one that arrives expired changes
-        // nothing.
+        // A watched key that has since expired counts as changed. One that arrives expired does
+        // not.
         if (!this.has(key, true) && other?.changes.has(key, false) !== true) return;
         if (store.interest.raise(row)) this.ready(key);
       });
@@ -199,9 +202,7 @@ export class Changes {
     return p !== 0 && (expiry === 0 || expiry >= this.store.now);
   }
 
-  /**
-   * Redis: a key that expires or is evicted is told of, but is no change that a save is due for.
-   */
+  /** Reports a key that expires or is evicted. As in Redis, that does not count toward a save. */
   removing(event: string, p: number, slot: number): void {
     const { store, range: key } = this;
     store.kept.keepRecord(this.index, slot, p);

@@ -1,9 +1,10 @@
 /**
- * Moves the records of keys out of a sparse span, so that the span goes back to the pool. Eviction
- * leaves a few records in nearly every slab; without this, values of another size need new memory.
+ * Moves the records of keys out of a sparse span, so that the span returns to the pool. Eviction
+ * leaves a few records in nearly every slab; without compaction, values of another size would need
+ * new memory.
  *
- * A block does not say what it holds. It is read as a record, and is one if a database has that
- * very block under the key in it. Tables stay; for elements, see `element-compaction.ts`.
+ * Blocks have no type. Each is read as a record, and is one if a database maps its key to that
+ * block. Tables do not move; for elements, see `element-compaction.ts`.
  */
 import { assert } from "../base/assert.ts";
 import { keySlot } from "../base/crc16.ts";
@@ -74,8 +75,8 @@ export function vacateSpan(store: Store, shard: number, span: number): void {
   const { heap, table } = store;
   const words = heap.i32[span >>> CHUNK_SHIFT]!;
   const databases = store.databases.filter((db) => db.tables.attach());
-  // An allocation may take back what other threads have freed, and with it a whole slab. Only the
-  // slabs of records are sure to last, so these are found first.
+  // An allocation may drain remote frees, and so release a whole slab. Only slabs with records are
+  // sure to last, so find the records first.
   const records: { p: number; units: number; db: Database }[] = [];
   eachSlab(store, span, (first, row, kind) => {
     const units = unitsOf(kind);
@@ -107,7 +108,7 @@ export function copyBlock({ i32 }: Heap, to: number, from: number, units: number
   i32[to >>> CHUNK_SHIFT]!.set(words, (to & UNIT_MASK) << 1);
 }
 
-/** True if block `p` is a record of the database, which is then the one found last. */
+/** True if block `p` is a record of the database. It then becomes the table's last found. */
 function findsRecord(db: Database, shard: number, p: number, units: number): boolean {
   const { store } = db;
   const blockEnd = ((p & UNIT_MASK) + units) * 8;

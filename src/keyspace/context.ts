@@ -1,8 +1,8 @@
 /**
- * What one thread knows of a store beside its databases: heap, tables, time, settings.
+ * One thread's state for a store, apart from its databases: heap, tables, time and settings.
  *
- * All threads have one of their own over the same shared memory. What it does to keys is done
- * under the shard's lock, which the dispatcher takes; the store itself never locks a shard.
+ * Each thread has its own, over the same shared memory. The dispatcher holds the shard's lock
+ * during every access to a key; the store itself never locks a shard.
  */
 
 import type { Args } from "../base/args.ts";
@@ -35,12 +35,12 @@ import { Interest } from "./watched-keys.ts";
 const BULK_MAX: number = 512 << 20;
 
 const SLOT_BITS = 14;
-/** Expiring keys of a shard and database up to which the expiry walk is exact to its tick. */
+/** Up to this many expiring keys per shard and database, the expiry walk is exact to its tick. */
 export const EXACT_KEYS_MAX = 256;
-/** No record remembers this. */
+/** No record has this access value. */
 const NEVER_TOUCHED = -1;
 
-/** Hears of every change; see `Changes.key`. */
+/** Is told of every change; see `Changes.key`. */
 export type ChangeListener = {
   changed(
     database: number,
@@ -50,35 +50,35 @@ export type ChangeListener = {
     end: number,
     also: string,
   ): void;
-  /** Names a field that the next change of a hash is about. */
+  /** Names a field of the next hash change. */
   field?(source: Uint8Array, start: number, end: number): void;
 };
 
-/** Keeps keys as they are for the snapshot under way, before they change; see kept-values.ts. */
+/** Preserves keys for the running snapshot before they change; see kept-values.ts. */
 export type Keeping = {
-  /** The key in argument `i` is about to be changed, made or removed. */
+  /** The key in argument `i` is about to be changed, created or removed. */
   keep(database: number, args: Args, i: number): void;
-  /** A record is about to be changed or removed that no request names. */
+  /** A record that no request names is about to be changed or removed. */
   keepRecord(database: number, slot: number, p: number): void;
-  /** All keys in a range of slots are about to go. */
+  /** All keys in a range of slots are about to be removed. */
   keepAll(database: number, first: number, last: number): void;
   /** Whether a write to the key in argument `i` must wait until the snapshot has made room. */
   mustWait(database: number, args: Args, i: number): boolean;
   readonly tables: {
-    /** Two databases are about to be exchanged. */
+    /** Two databases are about to be swapped. */
     swap(a: number, b: number): void;
     /** Blocks of roots with flushed tables that the snapshot still needs. */
     retainedBlocks(): number[];
   };
   /** Block of a row, 0 if it has none. */
   blockOf(row: number): number;
-  /** In checked mode: throws if a key that has changed was not kept though it had to be. */
+  /** In checked mode: throws if a changed key should have been kept, and was not. */
   check(database: number, args: Args, i: number): void;
 };
 
-/** Tells threads of this mask (modulo 32), whose clients keep values, of changes. */
+/** Sends invalidations to the threads with tracking clients. */
 export type ChangeTracker = {
-  /** A key that expires or is evicted is not changed by the command under way. */
+  /** `isByCommand` is false for a key that expires or is evicted. */
   changed(shard: number, key: ViewedRange, isByCommand: boolean): void;
   /** Any key of these shards may have changed. */
   changedAll(firstShard: number, lastShard: number): void;
@@ -94,7 +94,7 @@ export type StoreOptions = {
   stats: Stats;
 };
 
-/** By how much the system's clock may be set back, and time in the shards just stands still. */
+/** If the system clock steps back by up to this much, the shards' time stands still instead. */
 export const SET_BACK_MS = 1000;
 
 /** See own-keys.ts. */
@@ -105,14 +105,14 @@ export type OwnWrites = {
 
 export class StoreContext {
   readonly heap: Heap;
-  /** The copy of a big string that this thread makes under no lock. */
+  /** This thread's copy of a big string, made without a lock. */
   readonly blockCopy: BlockCopy;
-  /** Of keys. */
+  /** The table code for keys. */
   readonly table: Table;
   /** For lists: their blocks, and the trees of those between the first and the last one. */
   readonly endBlocks: EndBlocks;
   readonly blockTree: OrderTree;
-  /** Of members and fields of large values. */
+  /** The members and fields of large values. */
   readonly elements: Elements;
   /** Members of sorted sets by score, then by name. PROBE is the name that `elements` was given. */
   readonly scoreTree: OrderTree;
@@ -124,22 +124,22 @@ export class StoreContext {
   readonly thread: number;
   readonly clock: Clock;
   readonly random: RandomSource;
-  /** Draws from 0 to n - 1, for those who take a function. */
+  /** `random.below` as a plain function. */
   readonly below: (n: number) => number;
-  /** Where the running command is counted. */
+  /** The counters for the running command. */
   stats: Stats;
   readonly baseSeconds: number;
-  /** Unix milliseconds at which the running command happens. */
+  /** The time of the running command, in Unix milliseconds. */
   now = 0;
-  /** The clock was not read for the running command; that is put off until a key may expire. */
+  /** The running command has not read the clock yet, and does so only if a key may expire. */
   isTimeless = false;
   /** 24 bits: seconds for LRU. */
   lruClock = 0;
-  /** What a record of a new key remembers of its use. */
+  /** The access value of a new record. */
   newAccess = 0;
-  /** What a record that needs no touch remembers; with LFU none is like that. */
+  /** The access value of a record that needs no touch. With LFU, every record needs one. */
   touchedAccess = 0;
-  /** Records remember a counter of uses instead of the time of the last one. */
+  /** Records store a counter of uses instead of the time of the last one. */
   isLfu = false;
   readonly lfu: LfuSettings = { logFactor: 10, decayMinutes: 1 };
   /** False where only writes count as a use: the LRM policies. */
@@ -147,25 +147,25 @@ export class StoreContext {
   /** While there is a listener: the argument last looked up for a write, and the type it had. */
   writtenArgument = 0;
   writtenType = "";
-  /** Commands of the running session leave their mark in the keys they use: no CLIENT NO-TOUCH. */
+  /** The running session's commands update access values: CLIENT NO-TOUCH is off. */
   touches = true;
   /** Clients are paused: see `hidesExpired`. */
   isHiding = false;
-  /** True for a key that another server writes: it is hidden past its time, never removed here. */
+  /** True for a key that another server writes. Once expired, it is hidden here but not removed. */
   isForeign: ((slot: number, source: Uint8Array, start: number, end: number) => boolean) | null =
     null;
   /**
-   * Background work has locked a shard while there were settings that this thread had not taken.
-   * Never so for a command, which starts again instead.
+   * Background work has locked a shard while this thread's settings were out of date. A command
+   * restarts instead, so this is never true for one.
    */
   hasStaleSettings = false;
-  /** Changes of a log are applied, which tell themselves of what expires. */
+  /** A log is being applied. It has its own entries for keys that expire. */
   isApplying = false;
-  /** The command of a blocked client runs, within the one that has woken it. */
+  /** A blocked client's command is running, within the command that woke it. */
   isServing = false;
   /** True for a slot whose keys are still coming from another node: clients do not see them. */
   isArriving: ((slot: number) => boolean) | null = null;
-  /** The running command is a cluster client's, for whom there is no database but 0. */
+  /** The running command comes from a cluster client, which has only database 0. */
   isInCluster = false;
   /** `proto-max-bulk-len`. */
   clientBulkMax: number = BULK_MAX;
@@ -176,27 +176,27 @@ export class StoreContext {
   /** `rdb-format` is "redis7". */
   padsListpacks = true;
   listener: ChangeListener | null = null;
-  /** Hears what clients write to a replica; null on a primary. */
+  /** Tracks the writes of clients to a replica; null on a primary. */
   ownKeys: OwnWrites | null = null;
-  /** Null where no client can keep values. */
+  /** Null where clients cannot track keys. */
   tracker: ChangeTracker | null = null;
   indexes: IndexHooks | null = null;
   readonly interest: Interest;
   /** Set once the databases are made. */
   kept!: Keeping;
   readonly waiters: Waiters;
-  /** What the command under way has done to keys that clients wait for. */
+  /** The awaited keys that the running command has changed. */
   readonly ready: ReadyKey[] = [];
-  /** Changes that the command under way has made. */
+  /** The number of changes by the running command. */
   changes = 0;
   /** The reply under way confirms a write, and must wait for the journal. */
   needsCommit = false;
-  /** Null while nobody is told of changes. */
+  /** Null without a journal. */
   effects: Effects | null = null;
-  /** For what is done to a key that no request names. */
+  /** Arguments for work on a key that no request names. */
   readonly keyArgs: KeyArgs = new KeyArgs();
   private readonly times: Float64Array;
-  /** A test's clock has one reader, and every step back of it is meant. */
+  /** A test's clock has one reader, and only steps back on purpose. */
   private readonly setBackMs: number;
 
   constructor(options: StoreOptions) {
@@ -240,20 +240,20 @@ export class StoreContext {
   }
 
   /**
-   * What is past its time is hidden but not removed. So it is for a thread that is behind, too: it
-   * may not know of whom it must tell.
+   * Expired keys are hidden but not removed. This includes a thread with stale settings, which may
+   * not know where to report a removal.
    */
   get hidesExpired(): boolean {
     return this.isHiding || this.hasStaleSettings;
   }
 
-  /** While commands of a log are applied nothing is past its time: the log says what goes. */
+  /** Nothing expires while a log is applied, since the log has the removals. */
   setApplying(isApplying: boolean): void {
     this.isApplying = isApplying;
     this.setTime(this.clock.unixMs);
   }
 
-  /** Longest string that a command may make. A lowered limit does not undo what a log holds. */
+  /** The longest string that a command may create. A lowered limit does not apply to a log. */
   get bulkMax(): number {
     return this.isApplying ? CHUNK_BYTES_MAX : this.clientBulkMax;
   }
@@ -263,7 +263,7 @@ export class StoreContext {
     return this.isApplying ? this.clock.unixMs : this.now;
   }
 
-  /** True if a time of expiry lies before the running command. */
+  /** True if an expiry time is before the running command. */
   hasPassed(unixMs: number): boolean {
     if (this.isTimeless) this.readTime();
     return this.now > unixMs;
@@ -283,7 +283,7 @@ export class StoreContext {
     this.touchedAccess = this.isLfu ? NEVER_TOUCHED : this.lruClock;
   }
 
-  /** Says how records remember their use from now on. */
+  /** Chooses between LRU and LFU access values. */
   setAccessMode(isLfu: boolean, logFactor: number, decayMinutes: number): void {
     this.isLfu = isLfu;
     this.lfu.logFactor = logFactor;
@@ -292,9 +292,9 @@ export class StoreContext {
   }
 
   /**
-   * Sets the time of a command that runs under this shard's lock: not before the latest command
-   * there, so that an expiry never goes backwards between threads. It does where the system's clock
-   * was set back, else no key made from then on would expire until the clock has caught up.
+   * Sets the time of a command under this shard's lock. It is no earlier than the shard's latest
+   * command, so a key that has expired on one thread has on all. The exception is a system clock
+   * that was set back: no new key would expire until it had caught up.
    */
   enterShard(shard: number): void {
     const at = (shardRow(shard) + S_TIME_LOW) >> 1;
@@ -308,7 +308,7 @@ export class StoreContext {
     }
   }
 
-  /** As `enterShard`, for a command over the first `count` shards of a list: one time for all. */
+  /** Like `enterShard`, with one time for the first `count` shards of a list. */
   enterShards(list: Int32Array, count: number): void {
     let time = this.clock.unixMs;
     for (let n = 0; n < count; n++) time = Math.max(time, this.timeOf(list[n]!));
@@ -319,16 +319,16 @@ export class StoreContext {
     if (this.now !== time) this.setTime(time);
   }
 
-  /** As `enterShard`, for one more shard of a script, whose time stands still. */
+  /** Like `enterShard`, for one more shard of a script, whose time stands still. */
   joinShard(shard: number): void {
     const at = (shardRow(shard) + S_TIME_LOW) >> 1;
     if (this.times[at]! < this.now) this.times[at] = this.now;
   }
 
-  /** True if a time that some thread has seen is one that the system's clock has not come to. */
+  /** True if a thread has seen a time well ahead of the system clock. */
   private isSetBack(seenMs: number): boolean {
     if (seenMs - this.clock.unixMs <= this.setBackMs) return false;
-    // A thread that was long in a command may only be behind.
+    // After a long command, this thread's reading may just be old.
     this.clock.refresh();
     return seenMs - this.clock.unixMs > this.setBackMs;
   }
@@ -348,8 +348,8 @@ export class StoreContext {
   }
 
   /**
-   * A key of a shard expires then, one of so many in its database: the walk must not come later.
-   * With many it does not look at them before the second is over.
+   * Schedules the shard's expiry walk for a key that expires at `unixMs`. If the database has many
+   * expiring keys there (`expires`), the walk waits for the end of that second.
    */
   expiresAt(shard: number, unixMs: number, expires: number): void {
     const due = expires > EXACT_KEYS_MAX ? this.secondAfter(this.expirySeconds(unixMs)) : unixMs;
@@ -357,7 +357,7 @@ export class StoreContext {
     if (due < this.times[at]!) this.times[at] = due;
   }
 
-  /** Unix milliseconds at which a second is over that segments keep. */
+  /** The Unix milliseconds at the end of a second, given as segments store it. */
   secondAfter(seconds: number): number {
     return (this.baseSeconds + (seconds >>> 0) + 1) * 1000;
   }

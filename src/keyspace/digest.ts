@@ -2,8 +2,8 @@ import { toHex } from "../base/bytes.ts";
 import { sha1 } from "../base/sha1.ts";
 
 /**
- * Redis's digest of a dataset, 20 bytes: sums of parts are joined by exclusive or, so that the
- * order of keys does not matter. What is mixed in, unlike what is added, must come in its place.
+ * Redis's digest of a dataset, 20 bytes. `add` combines hashes by exclusive or, so the order of
+ * keys does not matter. With `mix`, the order matters.
  */
 export class Digest {
   bytes: Uint8Array = new Uint8Array(20);

@@ -1,11 +1,11 @@
 /**
- * How a change is told to the journal and to replicas. Without a word from the handler that is the
- * request as it was sent. A handler whose request would do something else when it is run again
- * (chance, times relative to now, rounding) writes other commands instead, before it returns.
+ * How a change is propagated to the journal and the replicas. By default, that is the request as
+ * sent. If a replay could have another result (randomness, relative times, rounding), the handler
+ * writes other commands before it returns.
  */
 import type { Args } from "../base/args.ts";
 
-/** For `commit`: the change is told in words of its own, never as a request. */
+/** For `commit`: the change is always propagated by explicit commands, never as a request. */
 export const NO_COMMAND = -1;
 
 export type CommandWriter = {
@@ -16,26 +16,25 @@ export type CommandWriter = {
 };
 
 export type Effects = {
-  /** What is committed now is told to nobody: a script wants it so. */
+  /** A script has turned propagation off. */
   isMuted: boolean;
-  /** Begins a command of so many words, its name included; the others follow by the writer. */
+  /** Begins a command of `words` words, including its name. The writer takes the others. */
   command(name: string, words: number): CommandWriter;
   /**
-   * As `command`, for the removal of elements whose time had passed: an entry of its own in front
-   * of that of the running command, which is told as if this had not been called.
+   * Like `command`, for removing expired elements. This makes a separate entry before that of the
+   * running command, whose propagation it does not affect.
    */
   expired(database: number, slot: number, name: string, words: number): CommandWriter;
-  /** The key of a record goes because its time has passed, or to make room. */
+  /** Propagates the removal of an expired or evicted key. */
   removed(database: number, slot: number, source: Uint8Array, start: number, end: number): void;
   /**
-   * The command with this id has run, and its shards are still locked: what it has changed, if
-   * anything, becomes an entry of the journal, or a part of the one that `open` has begun. `slot`
-   * is that of its keys, -1 if they are in several.
+   * The command has run, and its shards are still locked. Its changes, if any, become a journal
+   * entry, or join the one that `open` began. `slot` is that of its keys, or -1 for several.
    */
   commit(command: number, database: number, slot: number, args: Args): void;
-  /** Tells replicas of a published message. No lock is needed. */
+  /** Propagates a published message to replicas. Needs no lock. */
   published(name: string, database: number, args: Args): void;
-  /** Around EXEC and scripts: all that is committed in between is one entry. */
+  /** Around EXEC and scripts: everything committed in between is one entry. */
   open(): void;
   close(): void;
 };

@@ -1,6 +1,6 @@
 /**
- * Moves the fields of hashes and the members of sets out of sparse spans. An element does not say
- * whose it is, so these are found by a walk over the keys. Only its table points to it.
+ * Moves the fields of hashes and the members of sets out of sparse spans. An element does not name
+ * its owner, so a walk over the keys finds them. Only its table points to it.
  */
 import { UNIT_BYTES } from "../limits.ts";
 import { H_HELD, H_SNAPSHOT } from "../memory/layout.ts";
@@ -16,7 +16,7 @@ import type { Store } from "./store.ts";
 const VALUE_BYTES_MAX = 128 * 1024;
 const ELEMENTS_MAX = 1024;
 const KEYS_PER_STEP = 64;
-/** Blocks that are tried for one element. */
+/** The most blocks tried for one element. */
 const TRIES = 4;
 
 /** A walk over the keys of one shard, in all databases. */

@@ -1,7 +1,7 @@
 /**
- * Elements of large values: those of structures/element.ts in the table that hangs on a head (see
- * large-value.ts), which counts them. Everything here runs under the lock of the value's shard;
- * callers tell `Database.settle` of the change.
+ * The elements of large values (structures/element.ts). They are in a table under the value's head
+ * (large-value.ts), which counts them. Everything here runs under the lock of the value's shard,
+ * and callers report the change to `RecordWriter.settle`.
  */
 import { CHUNK_SHIFT } from "../memory/layout.ts";
 import { NO_EXPIRY } from "../structures/segment.ts";
@@ -9,7 +9,7 @@ import { depthOf, dismantle, eachOfSegment, eachSegment } from "../structures/ta
 import type { StoreContext } from "./context.ts";
 import { headAt, setValueWord, V_COUNT, V_TABLE, valueWord } from "./large-value.ts";
 
-/** Makes the table of an empty value, with room for so many elements; false when memory is out. */
+/** Creates an empty value's table, with room for `count` elements. False when memory runs out. */
 export function beginElements(
   store: StoreContext,
   shard: number,
@@ -20,7 +20,7 @@ export function beginElements(
   return store.elements.table.begin(shard, cells, headAt(head) + V_TABLE, count);
 }
 
-/** As `beginElements`, for a value that is loaded: it gets exactly so many, or is dropped. */
+/** Like `beginElements`, for a loaded value, which gets exactly `count` elements or is dropped. */
 export function beginLoadedElements(
   store: StoreContext,
   shard: number,
@@ -32,9 +32,8 @@ export function beginLoadedElements(
 }
 
 /**
- * Adds the element that was looked for last and is not there, with an expiry if `expiryMs` is
- * positive. Its value, or its score, is not written yet. Returns it; 0 when memory is out, with
- * nothing changed.
+ * Adds the element that the last lookup missed, with an expiry if `expiryMs` is positive. The
+ * caller writes its value or score. Returns it, or 0 and changes nothing when memory runs out.
  */
 export function addElement(
   store: StoreContext,
@@ -62,8 +61,8 @@ export function removeElement(store: StoreContext, shard: number, head: number, 
 }
 
 /**
- * Frees up to `most` elements of a value that no key has any more, each after a call of `release`,
- * and the table once none are left. Returns how many; fewer than `most` when all is gone.
+ * Frees up to `most` elements of a removed value, calling `release` before each, and the table
+ * after the last. Returns how many, which is fewer than `most` once it is done.
  */
 export function freeElements(
   store: StoreContext,

@@ -1,19 +1,19 @@
 /**
- * Active expiry: removes keys whose time has passed and that nobody asks for, and elements of
- * values likewise: where a record is due because of these alone, its type removes them.
+ * Active expiry: removes expired keys that no client asks for. A value's type removes its expired
+ * elements.
  *
- * Each shard has a walk of its own over its slots in all databases, whose place is kept in shared
- * memory. Segments know their earliest expiry, so the walk looks at the records of a segment only
- * when one of them is due. It also draws samples for the average time to live that INFO shows.
+ * Each shard has its own walk over its slots in all databases, with a cursor in shared memory. A
+ * segment stores its earliest expiry, so the walk reads its records only when one is due. The walk
+ * also samples the average time to live for INFO.
  *
- * Segments count in seconds. While a shard has few keys that expire, the walk looks at those of the
- * running second too and so removes them at once; with many it waits until the second is over, so
- * that it looks at each segment once a second at most. Who needs memory has it look at all of them,
- * and at the words that say when it has been round (`isSwept`).
+ * Segments count in seconds. With few expiring keys in a shard, the walk also visits those of the
+ * current second, and so removes them promptly. With many, it waits for the end of the second, and
+ * so visits each segment at most once a second. Eviction asks for an exact walk, and checks with
+ * `isSwept` when it has finished a round.
  *
- * A walk notes when the first of what it leaves behind is due, and whoever gives a key an expiry
- * sets that word back (`Store.expiresAt`). So a shard that has been walked to its end is left alone
- * until then (`isExpiryDue`), but for a second at most: the average wants its samples.
+ * The walk records when the first remaining key is due, and setting an expiry may bring that time
+ * forward (`Store.expiresAt`). After a round, the shard is skipped until then (`isExpiryDue`), but
+ * for at most a second, since the average needs samples.
  */
 import { S_EXPIRY_CURSOR, S_ROUND_BEGAN, S_ROUND_ENDED, shardRow } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
@@ -38,48 +38,47 @@ const ACTIVE_ELEMENTS = statIndex("expired_subkeys_active");
 
 /** Most records that one call removes. */
 const REMOVALS_MAX = 512;
-/** Most slots, segments and records that one call looks at, but for the last segment. */
+/** The most slots, segments and records that one call visits, except for the last segment. */
 const VISITS_MAX = 4096;
-/** Longest that a shard is left alone. */
+/** The longest time that a shard is skipped. */
 const PAUSE_MS = 1000;
-/** Records drawn for one sample of the average, and the weight of what was known before. */
+/** Records drawn for one sample of the average, and the weight of the previous average. */
 const SAMPLE_DRAWS = 8;
 const OLD_WEIGHT = 0.9;
 
-/** What fits the two words of an average. */
+/** The largest average that fits its two words. */
 const TTL_MAX: number = 2 ** 62;
 
 const SLOT_SHIFT = 7;
 const DATABASE_SHIFT = 21;
 const SLOT_MASK = 0x3fff;
 const HASH_MASK = 0x7f;
-/** Hashes per step of the place's hash bits. */
+/** Hashes per step of the cursor's hash bits. */
 const HASH_STEP: number = 2 ** 25;
 
 const found = new Int32Array(REMOVALS_MAX);
 const due = { hash: 0, visits: 0, earliest: NO_EXPIRY };
 
-/** A walk under way: what is left of its budget, and where it is. */
+/** A running walk: its remaining budget and its position. */
 type Walk = {
   removals: number;
   visits: number;
   slot: number;
   hash: number;
-  /** The running second is looked at too, however many keys expire. */
+  /** Visits the current second too, however many keys expire. */
   isExact: boolean;
-  /** In the database that it is in it is not. */
+  /** In the current database, the walk skips the current second. */
   waits: boolean;
-  /** Unix milliseconds at which the first of what is passed and left is due. */
+  /** When the first key that the walk has passed and kept is due, in Unix milliseconds. */
   dueMs: number;
-  /** Slot that was drawn for the sample, each with the chance of its expiring keys; -1 none. */
+  /** The slot drawn for the sample, weighted by its expiring keys; -1 for none. */
   sampleSlot: number;
   sampleOf: number;
 };
 
 /**
- * Removes up to `limit` expired records of a shard whose lock is held, fewer where tables shrink by
- * much. Returns how many; if that is `limit`, or the heap's `work` has no more of it under this
- * lock (`mayRemove`), there may be more that are due now.
+ * Removes up to `limit` expired records of a locked shard, and fewer if tables shrink a lot.
+ * Returns how many. More may be due if that is `limit`, or if `work.mayRemove` is false.
  */
 export function expireSlice(store: Store, shard: number, limit: number, isExact = false): number {
   const { control, databases } = store;
@@ -101,7 +100,7 @@ export function expireSlice(store: Store, shard: number, limit: number, isExact 
   };
   walk.slot = Math.max((place >>> SLOT_SHIFT) & SLOT_MASK, first);
   walk.hash = (place & HASH_MASK) * HASH_STEP;
-  // The database that the walk begins in is met twice: from its place on, and up to it.
+  // The walk visits its first database twice: from the cursor on, and up to it.
   let isRound = true;
   for (let n = 0; n <= databases.length && isRound; n++) {
     isRound = walkDatabase(databases[index]!, shard, walk);
@@ -121,7 +120,7 @@ export function expireSlice(store: Store, shard: number, limit: number, isExact 
   }
   const step = Math.floor(walk.hash / HASH_STEP);
   control[at] = (index << DATABASE_SHIFT) | (walk.slot << SLOT_SHIFT) | step;
-  // Where it came no further than its start it has not been round.
+  // A walk that is still at its start has not finished a round.
   store.setExpiryDue(shard, !isRound && isAtStart(store, shard) ? 0 : walk.dueMs);
   return most - walk.removals;
 }
@@ -134,15 +133,12 @@ function isAtStart(store: StoreContext, shard: number): boolean {
   return isFirst && place >>> DATABASE_SHIFT === 0;
 }
 
-/**
- * False if the walk would find nothing. Needs no lock: what another thread changes meanwhile is
- * seen the next time.
- */
+/** False if the walk would find nothing. Needs no lock: the next call sees a concurrent change. */
 export function isExpiryDue(store: StoreContext, shard: number): boolean {
   return !isAtStart(store, shard) || store.clock.unixMs >= store.expiryDue(shard);
 }
 
-/** True if the walk would meet a key that expires then more than a second late. For checks. */
+/** For checks: true if the walk would be over a second late for a key expiring at `unixMs`. */
 export function isMissed(store: StoreContext, shard: number, unixMs: number): boolean {
   return isAtStart(store, shard) && store.expiryDue(shard) > unixMs + PAUSE_MS;
 }
@@ -162,19 +158,16 @@ function roundTime(unixMs: number): number {
   return (Math.floor(unixMs) % 2 ** 32) | 0;
 }
 
-/**
- * True if all keys of a shard that had expired so many milliseconds ago were removed by a walk that
- * was exact.
- */
+/** True if an exact walk has removed all of the shard's keys that expired `ms` ago. */
 export function isSwept(store: StoreContext, shard: number, ms: number): boolean {
   const ended = store.control[shardRow(shard) + S_ROUND_ENDED]!;
-  // A shard whose time stands still, since the clock was set back a little, has nothing new.
+  // If the clock stepped back a little, the shard's time stands still and nothing new expires.
   const now = Math.max(store.clock.unixMs, store.timeOf(shard));
   const age = (roundTime(now) - ended) | 0;
   return age >= 0 && age < ms;
 }
 
-/** Goes on to the shard's last slot. False if the budget was spent before. */
+/** Continues to the shard's last slot. False if the budget ran out first. */
 function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
   const { store } = db;
   const { table } = store;
@@ -217,7 +210,7 @@ function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
   return isDone;
 }
 
-/** False if the budget was spent before the end of the slot. */
+/** False if the budget ran out before the end of the slot. */
 function walkSlot(
   db: Database,
   seconds: number,
@@ -244,7 +237,7 @@ function walkSlot(
         walk.removals--;
         continue;
       }
-      // It counts as due now if more of its elements are, and the next round comes at once.
+      // If more of its elements are due, so is the record, and the next round starts at once.
       walk.dueMs = Math.min(walk.dueMs, dueTime(db, p));
       noteElements(db, walk.slot);
       const removed = db.expireElements(p, walk.slot, walk.removals);
@@ -257,8 +250,8 @@ function walkSlot(
 }
 
 /**
- * Something that expires was met in this slot, which may be an element of a value. If it never is,
- * slots without keys that expire are looked at in vain, no more.
+ * Notes that this slot may have expiring elements. A false alarm only makes the walk visit slots
+ * without expiring keys.
  */
 function noteElements(db: Database, slot: number): void {
   const shard = db.store.shardOf(slot);
@@ -272,17 +265,17 @@ export function dueTime(db: Database, p: number): number {
   return own === 0 || (elements !== 0 && elements < own) ? elements : own;
 }
 
-/** Notes when the first of what `dueRecords` has passed is due. */
+/** Records when the first record that `dueRecords` passed is due. */
 function leave(db: Database, walk: Walk): void {
   if (due.earliest === NO_EXPIRY) return;
   const { store } = db;
   noteElements(db, walk.slot);
-  // Whole seconds are waited for to their end, others are looked at from their begin on.
+  // A walk that waits comes at the end of that second, and others at its start.
   const end = store.secondAfter(due.earliest);
   walk.dueMs = Math.min(walk.dueMs, walk.waits ? end : end - 1000);
 }
 
-/** Lets a few keys of a slot bear on the average time to live of its shard. */
+/** Updates a shard's average time to live from a few keys of a slot. */
 function sample(db: Database, shard: number, slot: number): void {
   const { store } = db;
   const root = db.tables.rootOf(slot);
@@ -318,8 +311,8 @@ function setAverage(db: Database, shard: number, ms: number): void {
 }
 
 /**
- * Estimated average milliseconds to live of the keys within the scope that expire; 0 if there are
- * none, or none were met yet. Needs no lock.
+ * The estimated average time to live of the scope's expiring keys, in milliseconds; 0 if none has
+ * been sampled. Needs no lock.
  */
 export function averageTimeToLive(db: Database): number {
   const { store } = db;

@@ -1,16 +1,16 @@
 /**
- * Emptying databases, and freeing what they held.
+ * Flushes databases, and frees their data.
  *
- * A flush of more than a few keys only takes the roots away: the block of roots is put on the
- * garbage list in shared memory, and the threads take its tables apart later, in slices. One thread
- * works on a block at a time; it marks the block, and holds the lock of a slot's shard while it is
- * at that slot. So whoever holds all shard locks sees every table whole, and finds all of them.
+ * A flush of more than a few keys only detaches the block of roots, and puts it on the garbage list
+ * in shared memory. The threads free its tables later, in slices. One thread works on a block at a
+ * time: it marks the block, and locks a slot's shard while it frees that slot. So a thread that
+ * holds all shard locks finds every table, and each is consistent.
  *
  *   H_GARBAGE -> block -> block -> 0     linked through C_NEXT_GARBAGE
  *
- * Whoever has emptied a database puts its block in front without a lock. The list is walked, a
- * block marked and a block taken out only under the list's own lock, which is taken after those of
- * shards and before the pool's, and never waited for: what cannot be done now is done later.
+ * A flush pushes its block without a lock. Walking the list, marking a block and unlinking one need
+ * the list's lock, which comes after the shards' and before the pool's. No thread waits for it: the
+ * work is retried later.
  */
 import { SLOTS } from "../limits.ts";
 import {
@@ -44,25 +44,25 @@ import { keysOfShard, seesAllKeys } from "./walk.ts";
 const FREED = statIndex("lazyfreed_objects");
 const NEXT_AT: number = ROOT_COUNTERS_AT + C_NEXT_GARBAGE;
 const SLOT_AT: number = ROOT_COUNTERS_AT + C_GARBAGE_SLOT;
-/** Mark of a block under work, with the thread, above the slot in the word at SLOT_AT. */
+/** Marks a claimed block. The word at SLOT_AT has this bit, the thread and the slot. */
 const BUSY: number = 1 << 30;
 const BUSY_SHIFT = 16;
 const SLOT_MASK = 0xffff;
 /** Most records freed under one lock. */
 const RECORDS_PER_LOCK = 512;
-/** Keys that a flush frees itself. */
+/** A flush frees up to this many keys itself. */
 export const FREED_AT_ONCE_MAX = 512;
 
-/** Runs something under a shard's lock, or returns false at once when that is taken. */
+/** Calls `run` under a shard's lock, or returns false at once if the lock is busy. */
 export type ShardLocks = { tryShard(shard: number, run: () => void): boolean };
 
 /** A block of roots as this thread sees it. */
 type Roots = { pointer: number; cells: Int32Array; base: number };
 
 /**
- * Takes all keys within the database's scope out of it and returns how many those were. All shards
- * are locked. Up to `atOnceMax` keys are freed at once, which costs less than a block on the list;
- * if only a part of the slots is in the scope and memory is out, so are more.
+ * Removes all keys in the database's scope, and returns how many. All shards are locked. Up to
+ * `atOnceMax` keys are freed at once, which is cheaper than using the list. So are more, if the
+ * scope is only some slots and memory has run out.
  */
 export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MAX): number {
   const { store } = db;
@@ -83,7 +83,7 @@ export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MA
   return keys;
 }
 
-/** Keys within the database's scope, expired ones that nobody met included. */
+/** Keys in the database's scope, including expired ones that are not removed yet. */
 export function keysInScope(db: Database): number {
   const { store } = db;
   if (seesAllKeys(db)) return db.tables.keysOfShards(0, store.shards - 1);
@@ -95,7 +95,7 @@ export function keysInScope(db: Database): number {
   return keys;
 }
 
-/** What is made while the garbage is freed shall not keep the slabs that it is in. */
+/** Keeps new blocks out of the slabs that the garbage is in. */
 function ageSlabs(db: Database): void {
   const { store } = db;
   const last = store.shardOf(db.scopeLast);
@@ -114,7 +114,7 @@ function detachSlots(db: Database): number {
   return pointer;
 }
 
-/** Frees the keys within the scope here and now. */
+/** Frees the keys in the scope immediately. */
 function freeSlots(db: Database): void {
   const cell = new Int32Array(1);
   for (let slot = db.scopeFirst; slot <= db.scopeLast; slot++) {
@@ -123,7 +123,7 @@ function freeSlots(db: Database): void {
   }
 }
 
-/** Frees a block of roots and all that hangs on it here and now. */
+/** Frees a block of roots and all its keys immediately. */
 function freeNow(db: Database, pointer: number): void {
   const { store } = db;
   const { cells, base } = rootsAt(store, pointer);
@@ -174,9 +174,9 @@ export function hasGarbage({ control }: StoreContext): boolean {
 }
 
 /**
- * Frees up to `limit` parts of removed large values, flushed databases and indexes, with at
- * most RECORDS_PER_LOCK under one lock; no shard is locked by the caller. Returns how many things
- * it freed, an emptied block of roots being one: 0 when there is nothing left, or others are at it.
+ * Frees up to `limit` parts of removed large values, flushed databases and indexes, at most
+ * RECORDS_PER_LOCK under one lock. The caller holds no shard. Returns how many, counting an emptied
+ * block of roots as one. 0 means that nothing is left, or other threads have claimed it.
  */
 export function freeGarbageSlice(store: Store, locks: ShardLocks, limit: number): number {
   let done = freeRemovedValues(store, locks, limit);
@@ -229,7 +229,7 @@ function freeRemovedValues(store: Store, locks: ShardLocks, limit: number): numb
 function freeSome(db: Database, locks: ShardLocks, roots: Roots, limit: number): number {
   const { store } = db;
   const { cells, base } = roots;
-  // The first slot that was passed over because its shard was locked.
+  // The first slot that was skipped because its shard was locked.
   let passed = SLOTS;
   let slot = Atomics.load(cells, base + SLOT_AT) & SLOT_MASK;
   let done = 0;
@@ -255,13 +255,13 @@ function freeSome(db: Database, locks: ShardLocks, roots: Roots, limit: number):
   return giveBack(store, roots, Math.min(passed, slot)) ? done + 1 : done;
 }
 
-/** Marks the first block of the list that nobody works on. Null if there is none. */
+/** Claims the first unclaimed block of the list. Null if there is none. */
 function claim(store: StoreContext): Roots | null {
   const { control, heap } = store;
   if (Atomics.load(control, H_GARBAGE) === 0) return null;
   if (!tryAcquire(control, H_GARBAGE_LOCK, store.thread)) return null;
   let pointer = Atomics.load(control, H_GARBAGE);
-  // Its chunk may be newer than what this thread knows.
+  // This thread may not know the block's chunk yet.
   heap.pool.sync();
   let claimed: Roots | null = null;
   while (pointer !== 0 && claimed === null) {
@@ -278,10 +278,7 @@ function claim(store: StoreContext): Roots | null {
   return claimed;
 }
 
-/**
- * Takes the marks of a thread that died, and held no lock, off the blocks it worked on. False if
- * the list is locked by somebody.
- */
+/** Clears the claims of a thread that died without holding a lock. False if the list is locked. */
 export function disownGarbage(store: StoreContext, thread: number): boolean {
   const { control, heap } = store;
   if (!tryAcquire(control, H_GARBAGE_LOCK, store.thread)) return false;
@@ -298,8 +295,8 @@ export function disownGarbage(store: StoreContext, thread: number): boolean {
 }
 
 /**
- * Takes the mark off a block whose slots below `slot` are empty. True if all are, and the block
- * was freed.
+ * Releases the claim on a block whose slots below `slot` are empty. If all are, frees the block and
+ * returns true.
  */
 function giveBack(store: StoreContext, roots: Roots, slot: number): boolean {
   const { control, heap } = store;
@@ -318,7 +315,7 @@ function unlink(store: StoreContext, roots: Roots): void {
   const next = Atomics.load(roots.cells, roots.base + NEXT_AT);
   const { pointer } = roots;
   if (Atomics.compareExchange(control, H_GARBAGE, pointer, next) === pointer) return;
-  // Others were put in front of it since.
+  // Other blocks have been pushed in front of it.
   let before = Atomics.load(control, H_GARBAGE);
   store.heap.pool.sync();
   while (nextOf(store, before) !== pointer) before = nextOf(store, before);
@@ -338,7 +335,7 @@ function nextOf(store: StoreContext, pointer: number): number {
 export function eachGarbage(store: StoreContext, visit: (pointer: number) => void): void {
   const { control, heap, thread } = store;
   while (!tryAcquire(control, H_GARBAGE_LOCK, thread)) {
-    // Held for microseconds, and by nobody who waits for a shard.
+    // Held for microseconds, and never while waiting for a shard.
   }
   heap.pool.sync();
   let pointer = Atomics.load(control, H_GARBAGE);

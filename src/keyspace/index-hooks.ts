@@ -1,4 +1,4 @@
-/** What the keyspace tells the search indexes, which cover database 0. The shard is locked. */
+/** The keyspace's calls to the search indexes, which cover database 0. The shard is locked. */
 import type { ByteRange } from "../base/byte-range.ts";
 import {
   H_INDEX_GARBAGE,
@@ -23,7 +23,7 @@ export type IndexHooks = {
   forgetViews(): void;
 };
 
-/** Keys change without being named, so the shard's indexes must be built again. */
+/** Schedules a rebuild of the shard's indexes, since keys are about to change wholesale. */
 export function outdateIndexes(control: Int32Array, shard: number): void {
   const row = shardRow(shard);
   if ((control[row + S_INTEREST]! & INDEXED) === 0) return;

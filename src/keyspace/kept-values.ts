@@ -1,21 +1,21 @@
 /**
- * Lets a snapshot see every key as it was when the snapshot began, while others write.
+ * Lets a snapshot see every key as it was at the snapshot's start, while clients write.
  *
- * The snapshot walks over each shard in the order of slots, databases and hashes. Whoever is about
- * to change a key that it has not come to keeps the key as it is first: a row of a hidden table has
- * what the snapshot will write of it, or says that there was no key. So a key is kept once,
- * whatever happens to it later, and the walk passes over keys that have a row.
+ * The snapshot walks each shard in the order of slots, databases and hashes. Before a writer
+ * changes a key that the walk has not reached, it keeps the old state: a row of a hidden table
+ * holds the key's RDB bytes, or records that the key did not exist. So a key is kept once, however
+ * often it changes, and the walk skips keys that have a row.
  *
  * A row is an element named by its database (u16, as numbered when the snapshot began) and key:
  *
  *   i32 block with RDB bytes, 0 if there are none | u32 their number | f64 cursor | i32 next row
  *
- * The cursor is SAVED once the snapshot does not need the live value. For a large value that it
- * writes step by step, it is what `ValueType.save` returned last, or NOT_BEGUN: whoever changes the
- * value keeps the rest of it. Rows with a block form a list, which the snapshot writes first.
+ * The cursor is SAVED once the snapshot is done with the live value. For a large value that is
+ * written in steps, it is NOT_BEGUN or the last result of `ValueType.save`, and a writer keeps the
+ * unwritten rest. Rows with a block form a list, which the snapshot writes first.
  *
- * A write that would take the blocks beyond H_KEPT_MAX waits instead (`mustWait`), and has its
- * large value written next. One that cannot wait, such as an expiry, exceeds the limit.
+ * A write that would take the blocks beyond H_KEPT_MAX waits instead (`mustWait`), and the snapshot
+ * writes its large value next. A write that cannot wait, such as an expiry, exceeds the limit.
  *
  * Everything runs under the lock of the key's shard.
  */
@@ -51,10 +51,10 @@ import type { KeyChoice } from "./key-choice.ts";
 import { saveKey, saveRest } from "./save-key.ts";
 import { SnapshotTables } from "./snapshot-tables.ts";
 
-/** Bit of S_INTEREST: the snapshot under way has not seen all of the shard. */
+/** Bit of S_INTEREST: the running snapshot has not finished the shard. */
 export const KEEPING = 128;
 
-/** H_SNAPSHOT: none; one is under way; memory ran out; a load has replaced the dataset. */
+/** H_SNAPSHOT: none; running; memory ran out; a load has replaced the dataset. */
 export const SNAPSHOT_NONE = 0;
 export const SNAPSHOT_RUNS = 1;
 export const SNAPSHOT_NO_MEMORY = 2;
@@ -107,7 +107,7 @@ export class KeptValues implements Keeping {
     return (this.control[shardRow(shard) + S_INTEREST]! & KEEPING) !== 0;
   }
 
-  /** The key in argument `i` is about to be changed, made or removed. */
+  /** The key in argument `i` is about to be changed, created or removed. */
   keep(database: number, args: Args, i: number): void {
     const slot = args.slot[i]!;
     if (!this.isNeeded(this.store.shardOf(slot))) return;
@@ -147,7 +147,7 @@ export class KeptValues implements Keeping {
     return Atomics.load(this.control, H_KEPT_UNITS) >>> 0;
   }
 
-  /** As `keep`, for a record that no request names: its time has passed, or it is evicted. */
+  /** Like `keep`, for a record that expires or is evicted. */
   keepRecord(database: number, slot: number, p: number): void {
     if (!this.isNeeded(this.store.shardOf(slot))) return;
     const db = this.databases[database]!;
@@ -208,7 +208,7 @@ export class KeptValues implements Keeping {
     else this.keepBytes(shard, row, (to) => saveRest(db, p, to, cursor));
   }
 
-  /** True if the walk has been where this key belongs. */
+  /** True if the walk has passed this key's position. */
   private isPassed(shard: number, slot: number, database: number, hash: number): boolean {
     const { control } = this;
     const at = shardRow(shard);
@@ -219,7 +219,7 @@ export class KeptValues implements Keeping {
     return hash >>> 0 < control[at + S_SAVED_HASH]! >>> 0;
   }
 
-  /** Puts what is written into a block of a row. */
+  /** Stores the output of `write` in a block of the row. */
   private keepBytes(shard: number, row: number, write: (to: RdbWriter) => void): void {
     const { heap } = this.store;
     this.writer ??= new RdbWriter();
@@ -242,7 +242,7 @@ export class KeptValues implements Keeping {
     this.control[first] = row;
   }
 
-  /** Takes a row off the list of those that got a block; 0 if the list is empty. */
+  /** Pops a row from the list of those with a block; 0 if the list is empty. */
   takeUnwritten(shard: number): number {
     const first = shardRow(shard) + S_KEPT_UNWRITTEN;
     const row = this.control[first]!;
@@ -252,7 +252,7 @@ export class KeptValues implements Keeping {
     return row;
   }
 
-  /** The snapshot under way can never be whole: who takes it finds out. */
+  /** Marks the running snapshot as failed. Its thread sees that at its next step. */
   abandon(why: number): void {
     Atomics.compareExchange(this.control, H_SNAPSHOT, SNAPSHOT_RUNS, why);
   }
@@ -275,7 +275,7 @@ export class KeptValues implements Keeping {
     return root === 0 ? 0 : this.rows.find(root, this.name, this.nameView, 0, this.nameEnd);
   }
 
-  /** Adds the row that `find` did not find; 0 when memory is out, and the snapshot has failed. */
+  /** Adds the row that `find` missed. When memory runs out, fails the snapshot and returns 0. */
   add(shard: number, cursor: number): number {
     const { control, filter, rows } = this;
     if (control[shardRow(shard) + S_KEPT] === 0) filter.clear(shard);

@@ -1,9 +1,7 @@
-/**
- * Arguments that name a key of which only the record is known, for what housekeeping does to it.
- */
+/** Arguments that name the key of a record, for housekeeping, which has no request. */
 import { Args } from "../base/args.ts";
 
-/** Where a database says that the key of a record is. */
+/** Locates the key of a record. */
 type Records = {
   bytesOf(p: number): Uint8Array;
   keyAt(p: number): number;
@@ -25,7 +23,7 @@ export class KeyArgs extends Args {
     this.view = new DataView(this.buffer.buffer);
   }
 
-  /** Makes argument 1 a copy of the record's key, since the record may move or go. */
+  /** Copies the record's key to argument 1, since the record may move or be freed. */
   setKey(records: Records, p: number, slot: number, hash: number): void {
     const start = records.keyAt(p);
     const length = records.keyLength(p);

@@ -1,4 +1,4 @@
-/** Some of the keys of a store, in all databases. */
+/** A subset of a store's keys, across all databases. */
 import { SLOTS } from "../limits.ts";
 
 /** A key is chosen if both its slot and its name are. */

@@ -1,18 +1,17 @@
 /**
- * Heads of large values: the one block that a record of such a value points to. All else of the
- * value hangs on its head. Eight words, and more of its own for a type that needs them:
+ * The head of a large value: the block that its record points to, and the root of its other blocks.
+ * It has eight words, and more if its type needs them:
  *
  *   0  next value of the shard's list of removed ones     4  root of its tree
  *   1  units of all its blocks, the head included         5  kind of its record
  *   2  number of elements                                 6  the type's own
  *   3  root of its table                                  7  the type's own
  *
- * No structure counts its units. Whoever changes a value notes `heap.balance` before, allocates and
- * frees for nothing else meanwhile, and calls `Database.settle` (or `settleValue` while no record
- * has the value) with it.
+ * Structures do not count their units. A writer reads `heap.balance`, changes only this value, and
+ * passes the old balance to `RecordWriter.settle`, or to `settleValue` if the value has no record.
  *
- * A removed value of many elements goes onto a list of its shard, which is O(1) and allocates
- * nothing; `freeRemoved` takes it apart in slices.
+ * Removing a value with many elements puts it on a list of its shard, which is O(1) and allocates
+ * nothing. `freeRemoved` then frees it in slices.
  */
 import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT, H_REMOVED, S_REMOVED, shardRow, UNIT_MASK } from "../memory/layout.ts";
@@ -44,7 +43,7 @@ export function unitsOfValue(heap: Heap, head: number): number {
   return valueWord(heap, head, V_UNITS);
 }
 
-/** The head of an empty value of this kind, which no record has yet; 0 when memory is out. */
+/** Creates the head of an empty value, without a record; 0 when memory runs out. */
 export function makeValue(
   heap: Heap,
   shard: number,
@@ -61,14 +60,14 @@ export function makeValue(
   return head;
 }
 
-/** Counts what a value has grown since `heap.balance` was `before`. Returns the units. */
+/** Adds a value's growth since `heap.balance` was `before` to its size, and returns the growth. */
 export function settleValue(heap: Heap, head: number, before: number): number {
   const units = (heap.balance - before) | 0;
   if (units !== 0) setValueWord(heap, head, V_UNITS, unitsOfValue(heap, head) + units);
   return units;
 }
 
-/** Puts a value that no record has any more onto its shard's list; the shard is locked. */
+/** Queues a removed value on the list of its shard, which is locked. */
 export function postponeFree(heap: Heap, shard: number, head: number): void {
   const { control } = heap;
   const list = shardRow(shard) + S_REMOVED;
@@ -77,7 +76,7 @@ export function postponeFree(heap: Heap, shard: number, head: number): void {
   Atomics.add(control, H_REMOVED, 1);
 }
 
-/** Takes the first value off a shard's list, once nothing is left of it but its head. */
+/** Unlinks and frees the first value of a shard's list, once only its head is left. */
 export function freeFirstRemoved(heap: Heap, shard: number): void {
   const { control } = heap;
   const list = shardRow(shard) + S_REMOVED;

@@ -1,4 +1,4 @@
-/** What becomes of a loaded value: that of a key, or nothing. */
+/** Stores a loaded value under a key, or frees it. */
 import type { Args } from "../base/args.ts";
 import { copyBytes } from "../base/bytes.ts";
 import { isBig } from "../structures/record.ts";
@@ -6,8 +6,8 @@ import type { Database } from "./database.ts";
 import type { LoadedValue } from "./loaded-value.ts";
 
 /**
- * Makes a loaded value that of key `i`; `old` is what `find` just returned, whose value is dropped.
- * Returns the record; 0 when memory is out, with nothing changed and the value freed.
+ * Stores a loaded value under key `i`, and drops the value of `old`, the record that `find` just
+ * returned. Returns the new record. When memory runs out, frees the loaded value and returns 0.
  */
 export function linkLoaded(
   db: Database,
@@ -49,7 +49,7 @@ function link(
   return p;
 }
 
-/** Frees what a failed `load` has left. */
+/** Frees the remains of a failed `load`. */
 export function dropLoaded(db: Database, shard: number, value: LoadedValue): void {
   const { kind, block } = value;
   value.block = 0;

@@ -1,7 +1,6 @@
 /**
- * A value that is read from an RDB object and that no key has yet. A type's `load` fills it, in as
- * many steps as its reader has bytes for; `linkLoaded` (link-loaded.ts) makes it the value of a
- * key.
+ * A value read from an RDB object, before it has a key. A type's `load` fills it in steps, as bytes
+ * arrive. `linkLoaded` (link-loaded.ts) then stores it under a key.
  */
 import { BIG_STRING_BYTES } from "../limits.ts";
 import type { RdbReader } from "../rdb/reader.ts";
@@ -10,11 +9,11 @@ import type { RdbReader } from "../rdb/reader.ts";
 export const LOADED = 0;
 /** The reader has no more bytes: call again with those from `next` on. */
 export const LOAD_MORE = 1;
-/** The bytes are no such value. */
+/** The bytes are not a valid value. */
 export const LOAD_BAD = 2;
 export const LOAD_NO_MEMORY = 3;
 
-/** What `load` returns when its reader could not read a piece. */
+/** The result of `load` when its reader has failed. */
 export function loadFailure(from: RdbReader): number {
   if (from.problem === "short") return LOAD_MORE;
   return from.problem === "full" ? LOAD_NO_MEMORY : LOAD_BAD;
@@ -31,14 +30,14 @@ export class LoadedValue {
   block = 0;
   /** Elements that are still to come; -1 before their number was read. */
   left = -1;
-  /** What the type itself must know to go on; null at the beginning. */
+  /** The type's own state between steps; null at first. */
   own: unknown = null;
   /** A number in front of the elements, which the type needs for each. */
   base = 0;
-  /** Place in the reader's input up to which everything is in the value. */
+  /** The reader's position up to which the input has been consumed. */
   next = 0;
 
-  /** Begins another one. */
+  /** Resets this object for the next value. */
   begin(): void {
     this.kind = 0;
     this.length = 0;

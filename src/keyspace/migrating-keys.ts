@@ -1,9 +1,9 @@
 /**
- * Keys that MIGRATE is sending to another server: until it has answered they can be read and not
- * changed. Word I_HELD of a key's row of interest is 1 meanwhile.
+ * Keys that MIGRATE is sending to another server. Until that answers, they are read-only, and word
+ * I_HELD of their rows (watched-keys.ts) is 1.
  *
- * H_HELD counts them all, so that a write looks for the row only while there are some. Whoever
- * changes a key without looking (FLUSHALL, expiry) raises its version, which MIGRATE compares.
+ * H_HELD counts them, so a write looks up the row only while there are any. FLUSHALL and expiry do
+ * not check, but they increment the row's version, which MIGRATE compares.
  *
  * One bit of H_HELD says that a snapshot may make writes wait too: see kept-values.ts.
  */
@@ -15,7 +15,7 @@ import { I_HELD, I_VERSION } from "./watched-keys.ts";
 
 const BY_SNAPSHOT: number = 1 << 30;
 
-/** Begins or ends to make writes ask the snapshot under way whether they must wait. */
+/** Sets whether writes must ask the running snapshot before they proceed. */
 export function holdForSnapshot({ control }: StoreContext, isOn: boolean): void {
   if (isOn) Atomics.or(control, H_HELD, BY_SNAPSHOT);
   else Atomics.and(control, H_HELD, ~BY_SNAPSHOT);

@@ -11,7 +11,7 @@ import type { RdbReader } from "../rdb/reader.ts";
 import { MODULE_BIG, TYPE_MASK } from "../structures/record.ts";
 import { bigStart } from "./big-string.ts";
 
-/** What is needed of a database. */
+/** The part of a database that this file needs. */
 type Records<Type extends KnownModule = KnownModule> = {
   readonly store: { readonly heap: Heap };
   readonly types: readonly Type[];

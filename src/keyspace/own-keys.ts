@@ -1,6 +1,6 @@
 /**
- * Keys that the clients of one thread have written to a replica. No primary will say when these
- * expire, so the thread looks at them in turn and forgets those that are gone or never expire.
+ * Keys that one thread's clients have written to a replica. No primary expires them, so the thread
+ * checks them in turn, and forgets those that are gone or have no expiry.
  */
 import type { Args } from "../base/args.ts";
 import type { OwnWrites } from "./context.ts";
@@ -8,7 +8,7 @@ import { dueTime } from "./expiry.ts";
 import type { ShardLocks } from "./flush.ts";
 import type { Store } from "./store.ts";
 
-/** Keys looked at in one slice, and elements of a value removed under one lock. */
+/** The most keys checked in one slice, and elements removed under one lock. */
 const SLICE = 512;
 
 type OwnKey = { readonly database: number; readonly args: Args };
@@ -16,9 +16,9 @@ type OwnKey = { readonly database: number; readonly args: Args };
 export class OwnKeys implements OwnWrites {
   private readonly store: Store;
   private readonly locks: ShardLocks;
-  /** In the order in which they are looked at. */
+  /** In the order in which they are checked. */
   private readonly keys: Map<string, OwnKey> = new Map();
-  /** Two looks for each new key keep the list as short as what really expires. */
+  /** Two checks per new key keep the list close to the keys that really expire. */
   private owedLooks = 0;
 
   constructor(store: Store, locks: ShardLocks) {
@@ -33,7 +33,7 @@ export class OwnKeys implements OwnWrites {
     this.owedLooks += 2;
   }
 
-  /** Removes what is due of some keys. True if more must be looked at now. */
+  /** Checks some keys and removes the expired ones. True if more must be checked now. */
   expireSlice(): boolean {
     const { keys, locks, store } = this;
     const { isHiding } = store;
@@ -53,11 +53,11 @@ export class OwnKeys implements OwnWrites {
     return this.owedLooks > 0;
   }
 
-  /** True if something of the key is left that may expire. */
+  /** True if the key or one of its elements may still expire. */
   private poll({ args, database }: OwnKey): boolean {
     const db = this.store.databases[database]!;
     const p = db.find(args, 1);
-    // A thread that is behind with its settings only hides an expired key.
+    // A thread with stale settings only hides an expired key.
     if (p === 0) return this.store.hidesExpired;
     if (dueTime(db, p) === 0) return false;
     db.expireElements(p, args.slot[1]!, SLICE);

@@ -14,7 +14,7 @@ import { headAt, V_TABLE } from "./large-value.ts";
 export const PREFETCHED_MAX = 16;
 
 export class Prefetch {
-  /** Of the keys; a slot of -1 is no key. */
+  /** The keys' slots; -1 for no key. */
   readonly slots: Int32Array = new Int32Array(PREFETCHED_MAX);
   readonly hashes: Int32Array = new Int32Array(PREFETCHED_MAX);
   /** Where each key seems to be in its segment, for `Table.hint`. */
@@ -31,7 +31,7 @@ export class Prefetch {
     db.store.table.warm(this.records, this.hashes, this.places, count);
   }
 
-  /** Prefetches the keys of a request that are at the first of these positions. */
+  /** Prefetches the keys of a request at the first `count` of these positions. */
   keysOf(db: Database, args: Args, positions: ArrayLike<number>, count: number): void {
     const most = Math.min(count, PREFETCHED_MAX);
     for (let k = 0; k < most; k++) {

@@ -1,9 +1,9 @@
 /**
  * Creates and changes the records of one database. The byte layout is in structures/record.ts. The
- * caller holds the lock of the shard. A change works on what the table found last.
+ * caller holds the shard's lock, and a change applies to the record that the table found last.
  *
- * Out of memory is a return value, and everything is then as it was: a record is allocated before
- * anything is changed.
+ * Running out of memory is a return value, and changes nothing: a record is allocated before any
+ * change.
  */
 
 import type { Args } from "../base/args.ts";
@@ -76,10 +76,10 @@ export class RecordWriter {
   }
 
   /**
-   * Makes the record of key `i` hold `valueLength` bytes of `kind`, in place where it fits, and
-   * returns it with the value area not yet written; 0 when memory is out, with nothing changed.
-   * `old` is what `find` just returned. The value area of `old` may be overwritten: what is still
-   * needed of it must be copied before. A big string of `old` is let go.
+   * Makes the record of key `i` hold `valueLength` bytes of `kind`, in place if they fit. Returns
+   * the record, whose value the caller writes, or 0 when memory runs out. `old` is the record that
+   * `find` just returned. Its value may be overwritten and its big string is released, so copy any
+   * needed bytes first.
    */
   write(
     args: Args,
@@ -95,7 +95,7 @@ export class RecordWriter {
       valueLength <= SHORT_VALUE_MAX &&
       this.db.head(old) === (kind | (args.length(i) << 8) | (valueLength << 16))
     ) {
-      // The commonest case: a short record without expiry gives way to one of the same shape.
+      // The commonest case: a short record without an expiry is replaced by one of the same shape.
       return old;
     }
     const keyLength = args.length(i);
@@ -256,9 +256,9 @@ export class RecordWriter {
   }
 
   /**
-   * Gives the string that `find` just returned, which is bytes and no big one, another kind and a
-   * greater length, up to the longest that is no big one. Its bytes stay in front, its expiry too.
-   * Returns the record, which may have moved; 0 when memory is out.
+   * Changes the kind of the string that `find` just returned, and lengthens it. Neither the old nor
+   * the new string is an integer or a big one. Its bytes and expiry stay. Returns the record, which
+   * may have moved; 0 when memory runs out.
    */
   lengthen(args: Args, i: number, p: number, type: number, valueLength: number): number {
     const form = isLong(this.db.keyLength(p), valueLength) ? FLAG_LONG : 0;
@@ -266,7 +266,9 @@ export class RecordWriter {
     return this.reshape(args, i, p, kind, valueLength, valueLength, this.db.expiryOf(p));
   }
 
-  /** Moves a record to a header of another kind and a value area of `area` bytes, no less. */
+  /**
+   * Gives a record a header of another kind, and a value area of `area` bytes, which is no smaller.
+   */
   private reshape(
     args: Args,
     i: number,
@@ -286,7 +288,7 @@ export class RecordWriter {
     const from = this.db.valueAt(p);
     heap.work.copied(kept);
     if (blockSize(before) === blockSize(units)) {
-      // Key and value move by what the header grows or shrinks, within the block.
+      // The header changes its size, so the key and the value shift within the block.
       const to = ((p & UNIT_MASK) << 3) + keyOffset(kind) + this.db.keyLength(p);
       const u8 = this.db.bytesOf(p);
       if (to > from) u8.copyWithin(to, from, from + kept);
@@ -307,9 +309,9 @@ export class RecordWriter {
   }
 
   /**
-   * Gives a string that `find` just returned another kind and length in its own block, with its
-   * bytes, key and expiry where they are. False if its block or the form of its header cannot hold
-   * them. Neither the old nor the new string may be a big one.
+   * Changes the kind and length of the string that `find` just returned, without moving its bytes,
+   * key or expiry. False if its block or header cannot hold the new length. Neither the old nor the
+   * new string may be a big one.
    */
   resizeInPlace(p: number, kind: number, valueLength: number): boolean {
     const head = this.db.head(p);
@@ -328,7 +330,7 @@ export class RecordWriter {
     return true;
   }
 
-  /** Says how long the string in a record's big block is now. */
+  /** Sets the length of the string in a record's big block. */
   setBigLength(p: number, bytes: number): void {
     this.setLongLength(p, bytes);
   }
@@ -338,10 +340,9 @@ export class RecordWriter {
   }
 
   /**
-   * Puts `inserted` bytes in place of `removed` ones at offset `at` of the small value that `find`
-   * just returned. The new bytes are not written yet; the others keep their order. Returns the
-   * record, which may have moved; 0 when memory is out, with nothing changed. What does not grow
-   * always fits.
+   * Replaces `removed` bytes at offset `at` of the small value that `find` just returned by a gap
+   * of `inserted` bytes, which the caller fills. Returns the record, which may have moved, or 0
+   * when memory runs out. It cannot fail unless the value grows.
    */
   splice(args: Args, i: number, p: number, at: number, removed: number, inserted: number): number {
     const { heap } = this;
@@ -393,14 +394,14 @@ export class RecordWriter {
   }
 
   /**
-   * Makes the large value with this head that of key `i`; `old` is what `find` just returned, whose
-   * value is dropped. Returns the record; 0 when memory is out, with nothing changed.
+   * Stores the large value with this head under key `i`, and drops the value of `old`, the record
+   * that `find` just returned. Returns the record, or 0 when memory runs out.
    */
   writeValue(args: Args, i: number, old: number, head: number, expiryMs: number): number {
     const kind = valueWord(this.heap, head, V_KIND);
     let p = old;
     if (old !== 0 && this.db.kindOf(old) === kind) {
-      // `write` would take the record for one whose value area may be overwritten as it is.
+      // `write` would overwrite the pointer in place, without freeing the old value.
       if (expiryMs !== KEEP_EXPIRY) p = this.setExpiry(args, i, old, expiryMs);
       if (p === 0) return 0;
       this.db.dropValue(p, args.slot[i]!);
@@ -413,14 +414,14 @@ export class RecordWriter {
     return p;
   }
 
-  /** Counts what the large value in a slot has grown since `heap.balance` was `before`. */
+  /** Adds a large value's growth since `heap.balance` was `before` to its slot's count. */
   settle(slot: number, head: number, before: number): void {
     this.tables.addUnits(slot, settleValue(this.heap, head, before));
   }
 
   /**
-   * Takes the block or large value away from the record that `find` just returned, for another one.
-   * What is left is a short string as long as the pointer was, and must be removed.
+   * Detaches the block or large value of the record that `find` just returned, for another record.
+   * The old record becomes a short string, and the caller must remove it.
    */
   takeBlock(args: Args, i: number, p: number): number {
     const block = this.db.blockOf(p);

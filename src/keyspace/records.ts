@@ -1,4 +1,4 @@
-/** What the parts of a database need of it: its records, each read by its pointer. */
+/** The part of a database that its components need: reading a record by its pointer. */
 import type { StoreContext } from "./context.ts";
 import type { SlotTables } from "./slot-tables.ts";
 

@@ -1,6 +1,6 @@
 /**
- * The roots of one database: a block of the heap that is made with the database's first key and
- * let go as a whole when the database is flushed.
+ * The roots of one database: a block of the heap that is created with its first key, and released
+ * as a whole by a flush.
  *
  *   u32 root[16384]      the slot's table
  *   u32 units[16384]     units of all records of the slot, the blocks of big strings included
@@ -10,11 +10,9 @@
  *              u32 whether elements of values expire: a state below,
  *              u32 units of all its records
  *
- * A flushed block hangs in the garbage list until its tables are taken apart, slot by slot; what
- * was shard 0's average then holds
- *
- *   the next block of the list, the first slot that may not be empty (with a mark while a thread
- *   works on the block)
+ * A flushed block stays in the garbage list until its tables are freed, slot by slot. The two words
+ * of shard 0's average then hold the list's next block, and the first slot that may not be empty,
+ * with a mark while a thread works on the block.
  */
 import { SLOTS, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
@@ -37,7 +35,7 @@ export const C_TTL_LOW = 2;
 export const C_TTL_HIGH = 3;
 export const C_ELEMENTS = 4;
 export const C_UNITS = 5;
-/** No element of a value expires; none that the walk has met since its last start; some may. */
+/** No element expires; the walk has found none since it last started; some may. */
 export const NONE_EXPIRE = 0;
 export const NONE_MET = 1;
 export const SOME_EXPIRE = 2;
@@ -67,8 +65,8 @@ export function makeRoots(heap: Heap, shards: number): number {
 }
 
 /**
- * Bytes in blocks of the heap without the roots of databases, what is kept for a snapshot, and
- * events on their way to another thread: what `maxmemory` bounds.
+ * The bytes that `maxmemory` bounds: all blocks of the heap, except the databases' roots, values
+ * kept for a snapshot, and events on their way to another thread.
  */
 export function usedBytes(heap: Heap): number {
   const { control } = heap;

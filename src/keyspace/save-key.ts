@@ -1,4 +1,4 @@
-/** Writes a key with its value as an RDB file has them. The key's shard is locked. */
+/** Writes a key and its value in the RDB format. The key's shard is locked. */
 import { RDB_VERSION_MAX } from "../limits.ts";
 import { versionOfType, writeKey } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
@@ -11,14 +11,14 @@ export function beginValue(db: Database, p: number, to: RdbWriter): number {
   return rdbType;
 }
 
-/** All that is in front of the value. */
+/** Writes the expiry, type and key that precede the value. */
 export function saveKeyHead(db: Database, p: number, to: RdbWriter): void {
   const start = db.keyAt(p);
   const rdbType = beginValue(db, p, to);
   writeKey(to, db.expiryOf(p), rdbType, db.bytesOf(p), start, start + db.keyLength(p));
 }
 
-/** What is left of the value behind `from`, which is what `ValueType.save` returned last, or 0. */
+/** Writes the rest of a value. `from` is 0, or the last result of `ValueType.save`. */
 export function saveRest(db: Database, p: number, to: RdbWriter, from: number): void {
   const type = db.typeOf(p);
   beginValue(db, p, to);

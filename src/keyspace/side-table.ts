@@ -1,11 +1,10 @@
 /**
- * Tables that belong to no slot: channels and patterns that clients subscribe to, scripts,
- * libraries of functions. They lie in the *side shard*, which has a lock and an allocator like
- * every other and no keys. Its lock is held for microseconds, and no shard's lock is taken while it
- * is held.
+ * Tables that belong to no slot: subscribed channels and patterns, scripts, and function libraries.
+ * They are in the side shard, which has a lock and an allocator like any other, but no keys. Its
+ * lock is held for microseconds, and its holder takes no shard's lock.
  *
- * A row is an element with a name. The value of a channel or pattern is one counter for each
- * thread; that of a script or library is a text, with a number in front of it.
+ * A row is a named element. The value of a channel or pattern is one counter per thread; that of a
+ * script or library is a number followed by a text.
  */
 import { assert } from "../base/assert.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
@@ -19,9 +18,9 @@ import type { StoreContext } from "./context.ts";
 /** Scripts of SCRIPT LOAD. */
 export const SIDE_SCRIPTS = 3;
 export const SIDE_LIBRARIES = 4;
-/** One row for each thread whose function is past its time: its name and its call. */
+/** One row for each thread whose function is over its time limit: its name and its call. */
 export const SIDE_RUNNING = 5;
-/** Scripts that only EVAL has brought, which may be evicted. */
+/** Scripts that were only sent with EVAL, and may be evicted. */
 export const SIDE_EVAL_SCRIPTS = 6;
 export const SIDE_INDEXES = 7;
 export const SIDE_CURSORS = 8;
@@ -30,7 +29,7 @@ export const SIDE_CURSORS = 8;
 export const SIDE_TABLES = 9;
 
 const PATIENCE_MS = 1000;
-/** In front of a text. */
+/** The number that precedes a text. */
 const NUMBER_BYTES = 4;
 
 type RowCopy = { readonly table: number; readonly name: ViewedRange; readonly value: Uint8Array };
@@ -43,7 +42,7 @@ export class SideTables {
   private readonly line: number;
   private readonly waiting: Waiting;
   private readonly counters: LockCounters;
-  /** Calls of `lock` without their `unlock`. */
+  /** The lock is reentrant. */
   private depth = 0;
 
   constructor(store: StoreContext, threads: number, waiting: Waiting, counters: LockCounters) {
@@ -61,13 +60,13 @@ export class SideTables {
     if (this.depth++ > 0) return;
     const { control, heap, thread } = this.store;
     while (!acquire(control, this.line, thread, this.waiting, PATIENCE_MS, this.counters)) {
-      // Nobody keeps it: the watchdog ends a process whose thread does.
+      // Never held for long: the watchdog ends the process otherwise.
     }
     heap.pool.sync();
   }
 
   unlock(): void {
-    // Nobody parks behind it.
+    // No session parks behind this lock.
     if (--this.depth === 0) release(this.store.control, this.line);
   }
 
@@ -104,7 +103,7 @@ export class SideTables {
     this.rows.viewOf(p).setInt32(this.rows.valueAt(p) + 4 * thread, count, true);
   }
 
-  /** Takes `count` off a thread's counter; a row goes with its last one. */
+  /** Subtracts `count` from a thread's counter, and removes the row once all are 0. */
   subtract(table: number, name: ViewedRange, thread: number, count = 1): void {
     const p = this.find(table, name);
     if (p === 0) return;
@@ -113,7 +112,7 @@ export class SideTables {
     this.remove(table, p);
   }
 
-  /** Adds a text under a name that is not there. False when memory is out. */
+  /** Adds a text under a new name. False when memory runs out. */
   addText(table: number, name: ViewedRange, number: number, text: Uint8Array): boolean {
     const { rows } = this;
     rows.seek(name.source, name.view, name.start, name.end);
@@ -175,8 +174,8 @@ export class SideTables {
   }
 
   /**
-   * If these tables are all that the heap holds, moves them to an untouched chunk, so that the RAM
-   * of the others goes back to the system. Takes the lock.
+   * If the heap holds only these tables, moves them to an untouched chunk, so that the old chunks'
+   * RAM returns to the system. Takes the lock.
    */
   renewHeap(): void {
     const { control, heap } = this.store;
@@ -219,7 +218,7 @@ export class SideTables {
   }
 }
 
-/** A name of its own bytes. */
+/** A range over all of `source`. */
 export function rangeOf(source: Uint8Array): ViewedRange {
   const view = new DataView(source.buffer, source.byteOffset, source.length);
   return { source, view, start: 0, end: source.length };

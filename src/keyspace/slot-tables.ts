@@ -46,7 +46,7 @@ export class SlotTables {
   /** True if the database has had a key since its last flush. Updates `cells` and `base`. */
   attach(): boolean {
     const pointer = this.store.control[this.row]!;
-    // The view is compared too: roots may come again at the same place of a chunk made anew.
+    // Compare the view too: new roots may have the same pointer in a chunk that was replaced.
     const cells = this.i32[pointer >>> CHUNK_SHIFT]!;
     if (pointer !== this.rootsPointer || cells !== this.cells) this.attachTo(pointer);
     return pointer !== 0;
@@ -54,14 +54,14 @@ export class SlotTables {
 
   private attachTo(pointer: number): void {
     const { heap } = this.store;
-    // Another thread may have made the roots, and their chunk, since this one took its lock.
+    // Another thread may have created the roots, and their chunk, since this one took its lock.
     heap.pool.sync();
     this.rootsPointer = pointer;
     this.cells = heap.i32[pointer >>> CHUNK_SHIFT]!;
     this.base = (pointer & UNIT_MASK) << 1;
   }
 
-  /** Lets go of the view of the roots; it is taken again when needed. */
+  /** Drops the view of the roots until it is needed again. */
   forgetViews(): void {
     this.rootsPointer = 0;
     this.cells = NO_CELLS;
@@ -71,7 +71,7 @@ export class SlotTables {
     const { heap, control, shards } = this.store;
     const block = makeRoots(heap, shards);
     if (block === 0) return false;
-    // Another thread may make the first key of another shard at this moment.
+    // Another thread may be creating the first key of another shard.
     if (Atomics.compareExchange(control, this.row, 0, block) !== 0) freeRoots(heap, block);
     return this.attach();
   }
@@ -100,7 +100,7 @@ export class SlotTables {
       eachRecord(table, cells[base + slot]!, visit);
   }
 
-  /** The slot has got a key. Small shards share a word of marks. */
+  /** Notes that the slot has a key. Small shards share a word of marks. */
   mark(slot: number): void {
     const at = this.base + ROOT_MARKS_AT + (slot >> 5);
     const bit = 1 << (slot & 31);
@@ -131,7 +131,7 @@ export class SlotTables {
     }
   }
 
-  /** As `rootOf` for several slots; a slot of -1 has none. */
+  /** Like `rootOf` for several slots; a slot of -1 has no root. */
   rootsOf(slots: Int32Array, roots: Int32Array, count: number): void {
     const isMade = this.attach();
     const { base, cells } = this;
@@ -147,7 +147,7 @@ export class SlotTables {
     this.cells[at + C_EXPIRES] = this.cells[at + C_EXPIRES]! + expires;
   }
 
-  /** The slot holds so many units more. */
+  /** Adds to the size of a slot and of its shard. */
   addUnits(slot: number, units: number): void {
     if (units === 0) return;
     const at = this.base + ROOT_UNITS_AT + slot;
@@ -156,7 +156,7 @@ export class SlotTables {
     this.cells[sum] = this.cells[sum]! + units;
   }
 
-  /** Keys of a shard, expired ones that nobody met included. */
+  /** Keys of a shard, including expired ones that are not removed yet. */
   shardKeys(shard: number): number {
     if (!this.attach()) return 0;
     return this.cells[this.base + ROOT_COUNTERS_AT + shard * COUNTER_WORDS + C_KEYS]!;
@@ -238,13 +238,13 @@ export class SlotTables {
     return { cells: this.cells, cell: this.base + slot };
   }
 
-  /** Makes room for so many keys in a slot that has some, as far as memory allows. */
+  /** Makes room for `keys` keys in a slot that is not empty, if memory allows. */
   reserveKeys(slot: number, keys: number): void {
     if (!this.attach()) return;
     this.store.table.reserve(this.store.shardOf(slot), this.cells, this.base + slot, keys);
   }
 
-  /** Empties one slot's table into the hands of the caller: returns its root. */
+  /** Detaches a slot's table, and returns its root for the caller to free. */
   detachSlot(slot: number): number {
     if (!this.attach()) return 0;
     const root = this.cells[this.base + slot]!;

@@ -81,7 +81,7 @@ export class SnapshotTables {
     return this.store.heap.i32[block >>> CHUNK_SHIFT]![((block & UNIT_MASK) << 1) + slot]!;
   }
 
-  /** Takes over the table of a slot that is about to be flushed. False when memory is out. */
+  /** Takes over the table of a slot that is about to be flushed. False when memory runs out. */
   retain(db: Database, slot: number): boolean {
     const { control, heap, shards, table } = this.store;
     const origin = this.originOf(db.index);

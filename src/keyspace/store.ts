@@ -1,6 +1,6 @@
 /**
- * One thread's view of a store: its context and its databases. All threads have a Store of their
- * own over the same shared memory.
+ * One thread's view of a store: its context and its databases. Each thread has its own Store, over
+ * the same shared memory.
  */
 
 import { StoreContext, type StoreOptions } from "./context.ts";

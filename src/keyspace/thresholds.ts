@@ -1,13 +1,13 @@
 /**
- * Up to how many elements, and how long ones, a value keeps its small encoding: the directives
- * `hash-max-listpack-entries` and its like, live. A thread has one object of these.
+ * The limits on the number and length of elements in a small encoding: the current values of
+ * `hash-max-listpack-entries` and similar directives. Each thread has one such object.
  *
- * A small value is converted under one lock, so that none has more than SMALL_ELEMENTS_MAX elements
- * or SMALL_BYTES_MAX bytes, whatever the directives say.
+ * A small value is converted under one lock. So it never exceeds SMALL_ELEMENTS_MAX elements or
+ * SMALL_BYTES_MAX bytes, whatever the directives say.
  */
 
 export const SMALL_ELEMENTS_MAX = 1024;
-/** Bytes of the value area: a short record's most. */
+/** The largest value area of a short record. */
 export const SMALL_BYTES_MAX = 0xffff;
 
 export type Thresholds = {

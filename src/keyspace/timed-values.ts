@@ -7,7 +7,7 @@ import { firstSlotOf, keysOfSlot, lastSlotOf } from "./walk.ts";
 /** A shard with more keys than this is estimated from about this many. */
 export const TIMED_SAMPLE_KEYS = 128;
 
-/** Of the database's scope in a locked shard. */
+/** Counts within the database's scope, in a locked shard. */
 export function countTimedValues(db: Database, shard: number): number {
   const { below, table } = db.store;
   const keysPerSample = Math.max(1, db.tables.shardKeys(shard) / TIMED_SAMPLE_KEYS);

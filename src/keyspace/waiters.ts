@@ -1,7 +1,7 @@
 /**
- * Clients that wait for a key: a queue on the key's row of interest, first come first served over
- * all threads. A waiter is a block of the heap that points to its request, so that the thread that
- * changes the key can run it:
+ * Clients blocked on a key: a queue on the key's row (watched-keys.ts), first come first served
+ * across threads. A waiter is a block of the heap. It points to its request, so that the thread
+ * that changes the key can run it:
  *
  *   i32 next | i32 row of the client | i32 thread | i32 protocol | f64 id of the client
  *   i32 command | i32 which argument is the key | i32 request | i32 ticket of the wait
@@ -10,8 +10,8 @@
  *
  *   i32 references | i32 arguments | i32 end of each argument | the arguments
  *
- * Whether it still waits is told by the client's row alone (see ClientTable.claim): a waiter whose
- * client is gone is dropped by whoever meets it. Everything runs under the shard's lock.
+ * Only the client's row says whether it still waits (see `ClientTable.claim`). A thread that finds
+ * a waiter of a departed client drops it. Everything runs under the shard's lock.
  */
 import type { Args } from "../base/args.ts";
 import type { Heap } from "../memory/heap.ts";
@@ -33,7 +33,7 @@ const REFERENCES = 0;
 const COUNT = 1;
 const ENDS = 2;
 
-/** A client that waits, and with which command. */
+/** A blocked client, and the ticket of its wait. */
 export type WaitingClient = {
   readonly id: number;
   readonly row: number;
@@ -42,7 +42,7 @@ export type WaitingClient = {
   readonly ticket: number;
 };
 
-/** A key that somebody waits for has changed. It is argument 1. */
+/** A changed key that a client waits for. The key is argument 1. */
 export type ReadyKey = { readonly database: number; readonly args: Args };
 
 export class Waiters {
@@ -100,7 +100,7 @@ export class Waiters {
     return last !== 0 && this.requestOf(last) === request;
   }
 
-  /** Puts a client after those that wait for a row's key already. False when memory is out. */
+  /** Appends a client to a row's queue. False when memory runs out. */
   add(
     shard: number,
     row: number,
@@ -168,7 +168,7 @@ export class Waiters {
     return this.word(p, REQUEST);
   }
 
-  /** Points arguments at the request of a waiter; good until it is removed. */
+  /** Points `args` at a waiter's request. They are valid until the waiter is removed. */
   load(waiter: number, args: Args): void {
     const { heap } = this;
     const p = this.requestOf(waiter);

@@ -1,6 +1,6 @@
 /**
- * Walks over the keys of a database that a session may see: the slots of one shard, as far as they
- * are within the database's scope. The caller holds that shard's lock.
+ * Helpers for walking the keys that a session may see: the slots of one shard within the database's
+ * scope. The caller holds that shard's lock.
  */
 import { SLOTS } from "../limits.ts";
 import type { Database } from "./database.ts";
@@ -24,12 +24,12 @@ export function shownRoot(db: Database, slot: number): number {
   return db.store.isArriving?.(slot) ? 0 : db.tables.rootOf(slot);
 }
 
-/** Keys of one slot, expired ones that nobody met included. */
+/** Keys of one slot, including expired ones that are not removed yet. */
 export function keysOfSlot(db: Database, slot: number): number {
   return db.store.table.count(shownRoot(db, slot));
 }
 
-/** Keys of a shard within the scope, expired ones that nobody met included. */
+/** Keys of a shard within the scope, including expired ones that are not removed yet. */
 export function keysOfShard(db: Database, shard: number): number {
   const first = firstSlotOf(db, shard);
   const last = lastSlotOf(db, shard);
@@ -40,7 +40,7 @@ export function keysOfShard(db: Database, shard: number): number {
   return keys;
 }
 
-/** True if the record's time has passed at the time of the running command. */
+/** True if the record has expired at the time of the running command. */
 export function isExpired(db: Database, p: number): boolean {
   const expiry = db.expiryOf(p);
   return expiry !== 0 && db.store.now > expiry;

@@ -1,14 +1,14 @@
 /**
- * Keys that somebody waits for or watches: a hidden table in each shard, with a row for each such
- * key. Bit INTEREST_KEYS of the shard's S_INTEREST says whether there are any, so that a change
- * costs one load where nobody is interested.
+ * Keys that clients watch or wait for: a hidden table in each shard, with a row per key. Bit
+ * INTEREST_KEYS of the shard's S_INTEREST says whether it has any, so a write to other shards costs
+ * one load.
  *
  * A row is an element named by its database (u16) and key. Its words:
  *
- *   0  version: raised with every change of the key
+ *   0  version: incremented by every change of the key
  *   1  transactions that watch it
- *   2  first, 3 last of those that wait for it
- *   4  threads to wake when MIGRATE lets go of it, 0 if it does not hold it
+ *   2  first, 3 last of its blocked clients
+ *   4  1 while MIGRATE holds it
  *
  * Everything runs under the shard's lock.
  */
@@ -48,7 +48,7 @@ export class Interest {
     this.rows.forgetViews();
   }
 
-  /** The row of a key, 0 if nobody is interested in it. */
+  /** The row of a key; 0 if it has none. */
   find(shard: number, database: number, key: ViewedRange): number {
     const root = this.heap.control[shardRow(shard) + S_INTEREST_ROOT]!;
     if (root === 0) return 0;
@@ -67,7 +67,7 @@ export class Interest {
     copyBytes(this.name, this.nameView, DATABASE_BYTES, source, view, start, length);
   }
 
-  /** The row of a key, made if there is none; 0 when memory is out. */
+  /** The row of a key, created if needed; 0 when memory runs out. */
   need(shard: number, database: number, key: ViewedRange): number {
     const found = this.find(shard, database, key);
     if (found !== 0) return found;
@@ -104,19 +104,19 @@ export class Interest {
     return sum;
   }
 
-  /** A key has changed. True if somebody waits for it. */
+  /** Notes a change to a key. True if a client waits for it. */
   changed(shard: number, database: number, key: ViewedRange): boolean {
     const p = this.find(shard, database, key);
     return p !== 0 && this.raise(p);
   }
 
-  /** As `changed`, for the key of a row. */
+  /** Like `changed`, for the key of a row. */
   raise(p: number): boolean {
     this.setWord(p, I_VERSION, this.word(p, I_VERSION) + 1);
     return this.word(p, I_FIRST) !== 0;
   }
 
-  /** Removes the row that was found last if nobody needs it any more. */
+  /** Removes the last found row if it is unused. */
   dropIfUnused(shard: number, p: number): void {
     if (this.word(p, I_WATCHERS) !== 0 || this.word(p, I_FIRST) !== 0) return;
     if (this.word(p, I_HELD) !== 0) return;
@@ -127,7 +127,7 @@ export class Interest {
     control[row + S_INTEREST] = control[row + S_INTEREST]! & ~INTEREST_KEYS;
   }
 
-  /** Calls `visit` with the rows of a database in a shard, and the keys that they are about. */
+  /** Calls `visit` with each row of a database in a shard, and its key. */
   eachKey(shard: number, database: number, visit: (p: number, key: ViewedRange) => void): void {
     const { rows } = this;
     const found: number[] = [];

@@ -1,10 +1,10 @@
 /**
- * Checked mode (ZEROHOP_CHECK=1): one bit per unit that says "a block starts here", and poison in
- * freed blocks, which the heap looks at once more before it gives them out again. A stray pointer
- * in JavaScript reads zeros and says nothing; with this it throws.
+ * Checked mode (ZEROHOP_CHECK=1). One bit per unit marks the start of a block. Freed blocks are
+ * poisoned, and the heap checks the poison before it reuses them. In JavaScript a stray pointer
+ * silently reads zeros; in this mode it throws.
  *
- * The bits are in shared memory of their own, one buffer per chunk, so that all threads see the
- * same ones. It costs an atomic operation per allocation and is off in production.
+ * The bits have one shared buffer per chunk, so all threads see the same ones. The mode costs an
+ * atomic operation per allocation, and is off in production.
  */
 import { assert } from "../base/assert.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "./layout.ts";
@@ -24,7 +24,7 @@ export type CheckedHeap = {
 
 export class BlockMap {
   private readonly heap: CheckedHeap;
-  /** By chunk; made and shared by the pool together with the chunk. */
+  /** By chunk. The pool creates and shares them with the chunk. */
   private readonly bits: Int32Array[];
 
   constructor(heap: CheckedHeap) {

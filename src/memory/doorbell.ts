@@ -6,7 +6,7 @@
  * only then waits for the word again. So no message is missed.
  */
 
-/** Int32 words between the doorbells of two threads: a line each. */
+/** Int32 words between two doorbells, so that each has its own cache line. */
 export const BELL_WORDS = 32;
 
 export function wakeThread(bells: Int32Array, thread: number): void {

@@ -1,24 +1,21 @@
 /**
- * The heap: chunks of shared memory, cut into spans of 64 KiB, cut into slabs of one size class:
- * 1..8 neighbouring pages of 8 KiB.
+ * The heap: chunks of shared memory, cut into spans of 64 KiB. Spans are cut into slabs, each of
+ * one size class and 1 to 8 adjacent pages of 8 KiB. A slab is named by its first page. Blocks up
+ * to a span come from slabs; larger ones are runs of spans that belong to no shard. When memory
+ * runs out, an allocation returns 0 and changes nothing.
  *
- * Every thread has a Heap object with its own views of the same chunks. A shard's allocator state
- * (its slabs, its counters) is only touched under that shard's lock; the pool of spans has a lock
- * of its own, the last in the order. A block of another shard goes onto that shard's stack of
- * remote frees, which its owner empties before it asks the pool for more.
+ * Every thread has a Heap object with its own views of the same chunks. A shard's lock guards its
+ * slabs and counters. The pool of spans has its own lock, the last in the lock order. Freeing a
+ * block of another shard pushes it onto that shard's stack of remote frees, which the owner drains
+ * before it asks the pool for more.
  *
- * A slab that was there when many keys were flushed is old. Their blocks are freed little by little
- * while others are made; those come from slabs of their own, or nearly every old one would keep a
- * few of them, and its span with it. Old slabs are used again when all is freed, or nothing else is
- * left.
+ * A large flush marks a shard's slabs as old. Their blocks are freed gradually, and new blocks come
+ * from new slabs meanwhile. Otherwise a few new blocks would keep nearly every old slab, and its
+ * span, in use. Old slabs are reused once the flush is complete, or when memory runs out.
  *
- * In checked mode small blocks that were freed stay in quarantine for a while, where a write into
- * one of them shows.
+ * In checked mode, freed small blocks stay in quarantine for a while, to detect writes to them.
  *
- * Blocks up to a span come from slabs, larger ones are runs of spans that belong to no shard.
- * Running out returns 0 and changes nothing. Slabs are named by the number of their first page.
- *
- * See layout.ts for pointers and for where everything is.
+ * See layout.ts for pointers and offsets.
  */
 
 import { assert } from "../base/assert.ts";
@@ -70,31 +67,31 @@ import {
 import { Work } from "./work.ts";
 
 const SPAN_UNITS = 1 << SPAN_UNIT_SHIFT;
-/** Most remote frees that one allocation makes good. */
+/** The most remote frees that one allocation drains. */
 const DRAIN_MAX = 512;
-/** Most old slabs that one `trim` makes like new. */
+/** The most old slabs that one `trim` renews. */
 const RENEWED_MAX = 512;
-/** Small blocks of a shard that nobody gets again soon, in checked mode. */
+/** The size of a shard's quarantine in checked mode. */
 const QUARANTINE_BLOCKS = 64;
 
 export class Heap {
   readonly pool: ChunkPool;
   readonly pages: Pages;
   readonly control: Int32Array;
-  /** The thread whose views these are. */
+  /** The thread that owns these views. */
   readonly thread: number;
   /** Views by chunk number. The arrays keep their identity; a dropped chunk's view is empty. */
   readonly i32: Int32Array[];
   readonly u8: Uint8Array[];
   readonly view: DataView[];
   readonly work: Work = new Work();
-  /** Words for the blocks that this thread has pinned; null where no thread ends alone. */
+  /** The blocks that this thread has pinned. Null if threads can only end together. */
   pinned: Int32Array | null = null;
   /** Units that this thread has ever allocated, as an int32 that wraps: only differences count. */
   allocatedUnits = 0;
   /**
-   * Units that this thread got from `alloc` less those it gave to `free`, as an int32 that wraps:
-   * the difference over a change is what the changed value has grown.
+   * Units that this thread has allocated minus those it has freed, as an int32 that wraps. The
+   * difference across a write is the growth of the value.
    */
   balance = 0;
   /** Null unless checked mode is on. */
@@ -114,8 +111,8 @@ export class Heap {
   }
 
   /**
-   * A block of at least `units` units for `shard`, whose lock is held; 0 when memory is out. Its
-   * content is whatever was there before.
+   * Allocates at least `units` units for `shard`, whose lock is held. Returns 0 when memory runs
+   * out. The block is not cleared.
    */
   alloc(shard: number, units: number): number {
     if (units > SLAB_BLOCK_MAX) return this.allocRun(units);
@@ -141,7 +138,7 @@ export class Heap {
     return (kind & 0xff) === KIND_SLAB_BODY ? page - ((kind >>> 8) & 0xff) : page;
   }
 
-  /** Units of the class or run that holds the block: what the block costs. */
+  /** The real size of a block, in units: its size class or its run of spans. */
   blockUnits(p: number): number {
     const m = this.i32[p >>> CHUNK_SHIFT]!;
     const row = pageRow(this.firstPage(p));
@@ -169,8 +166,8 @@ export class Heap {
   }
 
   /**
-   * A block over 64 KiB: a run of spans of the pool. Needs no shard's lock. Its first word is 0
-   * and its second `mark` before anybody else can find it.
+   * Allocates a block over 64 KiB as a run of spans, without a shard's lock. Its first two words
+   * are set to 0 and `mark` before another thread can find it.
    */
   allocLarge(units: number, mark = 0): number {
     if (units > CHUNK_BYTES_MAX / UNIT_BYTES) return 0;
@@ -182,7 +179,7 @@ export class Heap {
     return p;
   }
 
-  /** Units of all blocks, at class size. Counters wrap at 2^32, which is all the heap can have. */
+  /** Units of all blocks, at class size. Counters wrap at 2^32, the heap's maximum size. */
   usedUnits(): number {
     const { control } = this;
     let units = control[H_LARGE_UNITS]!;
@@ -238,7 +235,7 @@ export class Heap {
     return slab === 0 ? 0 : this.takeFromSlab(row, slab, cls);
   }
 
-  /** Makes a slab, or an old one like new if memory is out; 0 if there is none either. */
+  /** Creates a slab, or renews an old one if memory has run out. Returns 0 if both fail. */
   private newSlab(shard: number, cls: number): number {
     const row = shardRow(shard);
     const pages = SLAB_PAGES[cls]!;
@@ -261,8 +258,8 @@ export class Heap {
   }
 
   /**
-   * Says that much of what the shard has is about to be freed, under its lock: all its slabs are
-   * old from now on. While there are some of an earlier time, these only join when they are used.
+   * Marks all slabs of a locked shard as old, since much of its data is about to be freed. Does
+   * nothing more while old slabs of an earlier flush remain.
    */
   age(shard: number): void {
     const { control } = this;
@@ -278,7 +275,7 @@ export class Heap {
     }
   }
 
-  /** Makes up to `most` old slabs of a class like new. Returns how many. */
+  /** Renews up to `most` old slabs of a class. Returns how many. */
   private renewSlabs(row: number, cls: number, most: number): number {
     const { control } = this;
     let renewed = 0;
@@ -295,7 +292,7 @@ export class Heap {
     return renewed;
   }
 
-  /** Word of the list that a slab of a class is in as long as it has free blocks. */
+  /** The control word of the list that holds this slab while it has free blocks. */
   private listOf(row: number, usedWord: number, cls: number): number {
     const isOld = usedWord >> USED_SHIFT !== this.control[row + S_FLUSHES];
     return row + (isOld ? S_OLD_LISTS : S_CLASS_LISTS) + cls;
@@ -309,7 +306,7 @@ export class Heap {
     else this.freeLater(shard, p);
   }
 
-  /** Makes a block free whose units were counted already. */
+  /** Frees a block whose units are already subtracted. */
   private freeBlock(shard: number, slab: number, p: number): void {
     const m = this.i32[p >>> CHUNK_SHIFT]!;
     const at = pageRow(slab);
@@ -323,7 +320,7 @@ export class Heap {
     if (wasFull || isEmpty) this.moveSlab(shard, slab, cls, wasFull, isEmpty);
   }
 
-  /** Links a slab that was full and gives one back that is empty, after a block of it was freed. */
+  /** After a free: links a slab that was full, and releases one that is now empty. */
   private moveSlab(
     shard: number,
     slab: number,
@@ -341,15 +338,14 @@ export class Heap {
       if (head !== 0) this.giveIfEmpty(shard, list, head, cls);
     }
     if (!isEmpty) return;
-    // The last slab of a class is kept, so that a block freed and made again costs no slab; but not
-    // an old one, nor a large one, beside whose few blocks that is little, and of which each shard
-    // would keep many.
+    // Keep the last slab of a class, so that freeing and allocating one block costs no slab. Old
+    // slabs are not kept, and neither are large ones, which would add up across shards.
     const isLast = m[at + P_NEXT] === 0 && m[at + P_PREVIOUS] === 0;
     const isKept = isLast && SLAB_PAGES[cls] === 1 && list === row + S_CLASS_LISTS + cls;
     if (!isKept) this.giveIfEmpty(shard, list, slab, cls);
   }
 
-  /** Gives a slab back that is in this list of its class if no block of it is in use. */
+  /** Unlinks and releases a slab that has no block in use. */
   private giveIfEmpty(shard: number, list: number, slab: number, cls: number): void {
     const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
     if ((m[pageRow(slab) + P_USED]! & USED_MASK) !== 0) return;
@@ -370,7 +366,7 @@ export class Heap {
     this.emptyQuarantine(shard, QUARANTINE_BLOCKS);
   }
 
-  /** Makes blocks free that have been in quarantine longest, until `most` are left. */
+  /** Frees the oldest blocks of the quarantine until `most` are left. */
   private emptyQuarantine(shard: number, most: number): void {
     const { control } = this;
     const row = shardRow(shard);
@@ -402,14 +398,11 @@ export class Heap {
       this.setLink(p, head);
       if (Atomics.compareExchange(this.control, stack, head, p) === head) break;
     }
-    // Counted here, and counted back by the owner when it really frees it.
+    // Subtracted here. The owner adds it back just before it frees the block.
     this.count(shard, -units);
   }
 
-  /**
-   * Frees what other shards left on the stack of `shard`, at most so many blocks. True if there was
-   * anything.
-   */
+  /** Frees up to `most` blocks that other shards left for `shard`. True if there were any. */
   drainRemoteFrees(shard: number, most: number = Number.POSITIVE_INFINITY): boolean {
     const { control } = this;
     const row = shardRow(shard);
@@ -430,8 +423,8 @@ export class Heap {
   }
 
   /**
-   * Gives back the empty slabs that freeing kept, once at most so many remote frees are made good.
-   * The lock of `shard` is held. True if there are more of those.
+   * Drains up to `mostFrees` remote frees, then releases the empty slabs. The lock of `shard` is
+   * held. True if remote frees remain.
    */
   trim(shard: number, mostFrees: number = Number.POSITIVE_INFINITY): boolean {
     this.drainRemoteFrees(shard, mostFrees);
@@ -443,7 +436,7 @@ export class Heap {
 
   private giveEmptySlabs(shard: number): void {
     const lists = shardRow(shard) + S_CLASS_LISTS;
-    // An empty slab is never but alone in its list, and no old one is empty.
+    // An empty slab is always alone in its list, and is never old.
     for (let cls = 0; cls < CLASS_COUNT; cls++) {
       const slab = this.control[lists + cls]!;
       if (slab !== 0) this.giveIfEmpty(shard, lists + cls, slab, cls);
@@ -461,7 +454,7 @@ export class Heap {
     this.control[at] = (this.control[at]! + units) | 0;
   }
 
-  /** First page of `pages` free neighbours in a span of the shard, 0 when memory is out. */
+  /** Takes `pages` adjacent pages of the shard. Returns the first, or 0 when memory runs out. */
   private takePages(shard: number, pages: number): number {
     const row = shardRow(shard);
     let first = this.pages.spanWith(row, pages);
@@ -474,7 +467,7 @@ export class Heap {
     return this.pages.takeFromSpan(row, first, pages);
   }
 
-  /** As `takePages`, but makes good all remote frees before it fails. */
+  /** Like `takePages`, but drains all remote frees before it fails. */
   private takePagesAtAnyCost(shard: number, pages: number): number {
     const page = this.takePages(shard, pages);
     if (page !== 0) return page;

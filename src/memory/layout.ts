@@ -1,6 +1,6 @@
 /**
- * Where things are in the control buffer, the one fixed SharedArrayBuffer of a store, and in a
- * chunk. All indices are in Int32 words of the control buffer unless said otherwise.
+ * The layout of a chunk, and of the control buffer, a store's one fixed SharedArrayBuffer. Unless
+ * noted, an index counts Int32 words of the control buffer.
  *
  *   header      HEADER_WORDS
  *   chunk rows  CHUNKS_MAX x CHUNK_ROW_WORDS   state, spans, first word of the bitmap of free spans
@@ -10,9 +10,9 @@
  *   shard rows  (shards + 1) x SHARD_ROW_WORDS lock line, allocator state, counters
  *   filters     shards x KEPT_FILTER_WORDS     see keyspace/kept-filter.ts
  *
- * A pointer is an int32 that counts units of 8 bytes: chunk = p >>> 27, unit in the chunk =
- * p & UNIT_MASK. It is kept signed so that it is always a small integer to V8; 0 is nil, and unit 0
- * of every chunk holds the chunk's own page table, so it is never handed out.
+ * A pointer is an int32 that counts units of 8 bytes: the chunk is `p >>> 27`, and the unit within
+ * it `p & UNIT_MASK`. It is signed, so that V8 always stores it as a small integer. 0 is nil: unit
+ * 0 of every chunk belongs to the chunk's page table, and is never allocated.
  */
 import { CHUNK_BYTES_MAX, CHUNKS_MAX, DATABASES_MAX, SPAN_BYTES, THREADS_MAX } from "../limits.ts";
 
@@ -35,21 +35,21 @@ export const CHUNK_SPANS = 1;
 export const CHUNK_FREE = 2;
 /** First span after the page table. */
 export const CHUNK_FIRST_SPAN = 3;
-/** H_CHUNK_VERSION once it was made: a later chunk in the same place has another one. */
+/** H_CHUNK_VERSION at its creation. It tells the chunk from a later one with the same number. */
 export const CHUNK_SERIAL = 4;
-/** Most spans that were in use at once: about what the chunk takes of the RAM. */
+/** The peak of spans in use, which approximates the chunk's resident size. */
 export const CHUNK_PEAK = 5;
-/** No span from this one on was ever handed out, so the system has given no RAM for it. */
+/** Spans from this one on were never allocated, so they take no RAM. */
 export const CHUNK_TOP = 6;
 
 const HEADER_WORDS = 256;
 export const H_CHUNK_VERSION = 0;
 export const H_SHARDS = 1;
 export const H_FREE_SPANS = 2;
-/** Spans handed out to shards and large blocks. */
+/** Spans allocated to shards and large blocks. */
 export const H_SPANS_USED = 3;
 export const H_SPANS_PEAK = 4;
-/** Most spans that may be handed out; 0 = no limit. */
+/** The most spans that may be allocated; 0 for no limit. */
 export const H_SPANS_LIMIT = 5;
 export const H_CHUNK_BYTES = 6;
 export const H_LARGE_UNITS = 7;
@@ -61,15 +61,15 @@ export const H_BASE_SECONDS = 10;
 export const H_CONTROL_SERIAL = 12;
 /** Head of the list of detached roots that wait to be freed. */
 export const H_GARBAGE = 16;
-/** Keys in them. */
+/** The number of keys under those roots. */
 export const H_GARBAGE_COUNT = 17;
 /** Shards with S_INDEX_GARBAGE. */
 export const H_INDEX_GARBAGE = 18;
 /** Units of all blocks of roots, which `maxmemory` does not count. */
 export const H_ROOT_UNITS = 20;
-/** Units that requests under way may still allocate, as far as they are many. */
+/** Units reserved for large requests in progress. */
 export const H_RESERVED_UNITS = 21;
-/** Since when more than `maxmemory` is in use: milliseconds of the unix time, never 0; 0 = not. */
+/** When usage exceeded `maxmemory`, as nonzero bits of the Unix milliseconds; else 0. */
 export const H_EXCEEDED_SINCE = 22;
 /** Lock line of the span pool: the last lock in the order. */
 export const H_POOL_LOCK = 32;
@@ -78,16 +78,16 @@ export const H_CONTROL_LOCK = 64;
 /** Lock line of the garbage list. */
 export const H_GARBAGE_LOCK = 96;
 
-// What only the embedded store uses, whose threads come and go.
-/** Raised whenever one of the next three words changes. */
+// Only for the embedded store, whose threads come and go.
+/** Incremented whenever one of the next three words changes. */
 export const H_ATTENTION = 128;
 /** 0, or why the store cannot be used any more. */
 export const H_BROKEN = 129;
-/** Raised by whoever opens the store without all its chunks: others announce theirs again. */
+/** Incremented by a handle that opens the store and lacks chunks. The others resend theirs. */
 export const H_WANTED = 130;
 /** Whether the last handle was closed. */
 export const H_CLOSED = 131;
-/** Handle that keeps house, plus 1, and the low 32 bits of the unix milliseconds it last did. */
+/** The housekeeping handle plus 1, and the low 32 bits of its last turn's Unix milliseconds. */
 export const H_LEASE = 132;
 export const H_LEASE_TIME = 133;
 /** Handles of an embedded store that are within `close`. */
@@ -95,40 +95,42 @@ export const H_CLOSING = 139;
 
 /** Six doubles: see `topology/lease.ts`. */
 export const H_LEASES = 192;
-/** See `topology/commit-lease.ts`. Each commit writes them: only one word shares their line. */
+/**
+ * See `topology/commit-lease.ts`. Every commit writes them, so their cache line is nearly empty.
+ */
 export const H_LOST_LEASES = 224;
 export const H_LEASE_SUSPENSION = 226;
 /** See `journal/log/journal-lock.ts`. */
 export const H_JOURNAL_LOCK = 225;
 /** Two words, low first: counts the writes that search indexes have seen. */
 export const H_INDEXED_WRITES = 252;
-/** Raised after every change of the rows of slots. */
+/** Incremented after every change of the slot rows. */
 export const H_SLOT_ROWS = 142;
-/** Clients that subscribe to something, in all threads. */
+/** The number of subscribed clients, across threads. */
 export const H_LISTENERS = 146;
 /** Not 0 while writes to some keys must wait: see `keyspace/migrating-keys.ts`. */
 export const H_HELD = 150;
-/** Raised whenever a database is emptied or swapped. */
+/** Incremented whenever a database is flushed or swapped. */
 export const H_FLUSHES = 158;
-/** Large values that wait to be taken apart, in all shards. */
+/** The number of large values that wait to be freed, across shards. */
 export const H_REMOVED = 147;
-/** Raised with every change of the shared scripts. */
+/** Incremented by every change of the shared scripts. */
 export const H_SCRIPTS = 148;
-/** Bytes of the texts of those scripts. */
+/** The total length of those scripts. */
 export const H_SCRIPT_BYTES = 159;
-/** Raised with every change of the libraries of functions. */
+/** Incremented by every change of the function libraries. */
 export const H_LIBRARIES = 149;
-/** Raised with every change of the definitions of search indexes. */
+/** Incremented by every change of the search index definitions. */
 export const H_INDEXES = 141;
-/** How many scripts are past their time: see server/dispatch/running-script. */
+/** The number of scripts over their time limit: see server/dispatch/running-script.ts. */
 export const H_LATE_SCRIPTS = 145;
-/** So many of the next scripts take the script lock, even if they need not. */
+/** How many of the next scripts take the script lock even if they do not need it. */
 export const H_SERIAL_SCRIPTS = 144;
 /** Lock line of scripts, which may take further shards while they run. */
 export const H_SCRIPT_LOCK = 160;
 /** Whether a snapshot is under way: a state of kept-values.ts. */
 export const H_SNAPSHOT = 151;
-/** Units of blocks that are kept for it beside the data, and how many there may be. */
+/** Units of the old values kept for the snapshot, and their limit. */
 export const H_KEPT_UNITS = 152;
 export const H_KEPT_MAX = 153;
 /** 1 if a writer waits for the snapshot. */
@@ -144,9 +146,9 @@ export const H_TRACKED_KEYS = 208;
 export const H_TRACKED_ITEMS = 209;
 
 export const DATABASE_ROW_WORDS = 5;
-/** Pointer to the block of slot roots, 0 while the database never had a key. */
+/** Pointer to the block of slot roots; 0 until the database has a key. */
 export const DB_ROOTS = 0;
-/** Likewise for the keys that a replica loads beside those that it serves. */
+/** The same for the keys that a replica loads while it serves the old ones. */
 export const DB_STAGED = 1;
 /** For the snapshot under way: its flushed tables, and the mapping that SWAPDB changes. */
 export const DB_RETAINED = 2;
@@ -172,87 +174,90 @@ export const LOCK_OWNER = 2;
 export const LOCK_PARKED = 3;
 
 /**
- * What every command writes lies in the first 16 words, beside the lock: another thread that takes
- * the lock next gets it all with one cache line.
+ * The words that every command writes share the lock's cache line, the first 16 words. So the next
+ * thread to take the lock loads them all at once.
  */
 export const SHARD_ROW_WORDS = 384;
-/** Units in blocks, by the shard that allocated or freed them; only the sum means something. */
+/** Units that this shard allocated minus those it freed. Only the sum over shards is meaningful. */
 export const S_UNITS_USED = 4;
 export const S_SPANS = 5;
 /** Stack of blocks freed under another shard's lock. */
 export const S_REMOTE_FREE = 6;
-/** Where the expiry walk stands: 10 bits database, 14 bits slot, the highest 7 bits of the hash. */
+/** The expiry walk's cursor: 10 bits database, 14 bits slot, the highest 7 bits of the hash. */
 export const S_EXPIRY_CURSOR = 7;
-/** Latest unix milliseconds a command ran at here, as two halves of a double. */
+/** The latest Unix milliseconds of a command in this shard, as two halves of a double. */
 export const S_TIME_LOW = 8;
-/** Commands that the flight recorder has had; the last ones are in its ring. */
+/** The number of commands recorded by the flight recorder. Its ring holds the latest. */
 export const S_RECORDER_AT = 10;
 /** Per command: 10 bits command + 1, 7 bits thread, 15 bits slot + 1. */
 export const S_RECORDER = 11;
 export const RECORDER_ENTRIES = 4;
 /**
- * Bits 0 to 3: some key here is watched, awaited, tracked, held by MIGRATE. Bit 7: a snapshot needs
- * keys of the shard. Bits 16 to 31: where elements of waiting moves may go (0 nowhere else, shard +
- * 1, 0xffff several). Bit 4: the shard has a search index.
+ * Flags of the shard:
+ *
+ *   bits 0 to 3    a key is watched, awaited, tracked, or held by MIGRATE
+ *   bit 4          the shard has a search index
+ *   bit 7          a snapshot needs keys of the shard
+ *   bits 16 to 31  where blocked moves may push: 0 no other shard, shard + 1, 0xffff several
  */
 export const S_INTEREST = 15;
-/** Root of the table of keys as they were when the snapshot under way began; see kept-values.ts. */
+/** Root of the table of old values for the running snapshot; see kept-values.ts. */
 export const S_KEPT = 17;
-/** Large values that wait to be taken apart, linked by their first words. */
+/** Large values that wait to be freed, linked by their first words. */
 export const S_REMOVED = 18;
-/** Root of the table of keys that somebody is interested in; see S_INTEREST. */
+/** Root of the table of watched and awaited keys; see S_INTEREST. */
 export const S_INTEREST_ROOT = 19;
 /** Threads (modulo 32) with clients that track keys, a bit each; set and cleared by Atomics. */
 export const S_TRACKED = 20;
-/** 1 while one thread of the snapshot has large values of the shard to write: others keep out. */
+/** 1 while a snapshot thread writes large values of this shard. The other threads skip it. */
 export const S_SAVED_CLAIM = 21;
 /** Root of the table of keys that tracking clients have read. */
 export const S_READERS = 31;
 /** The first of the shard's search indexes; see search/index-memory.ts. */
 export const S_INDEXES = 32;
-/** Raised to make all of them garbage. */
+/** Incremented to turn all of them into garbage. */
 export const S_INDEX_EPOCH = 33;
-/** 1 if one may have to be built or freed. */
+/** 1 if an index may have to be built or freed. */
 export const S_INDEXES_DUE = 34;
 export const S_INDEX_STAMP = 35;
 /** 1 if an index may have to be freed. */
 export const S_INDEX_GARBAGE = 36;
-/** Slot, database and hash up to which the snapshot under way has been in the shard. */
+/** The running snapshot's position in this shard: slot, database and hash. */
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;
 export const S_SAVED_HASH = 42;
 /** Rows of S_KEPT: the one that a writer waits for, and the first with unwritten bytes. */
 export const S_KEPT_WANTED = 43;
 export const S_KEPT_UNWRITTEN = 44;
-/** How many keys of the shard clients watch, and wait for. */
+/** The numbers of watched keys, and of keys that blocked clients wait for. */
 export const S_WATCHED_KEYS = 45;
 export const S_AWAITED_KEYS = 46;
 /** Roots of the side shard's tables: one word each. */
 export const S_SIDE_TABLES = 22;
 /** Lists of spans by the longest run of free pages, 1..8. */
 export const S_SPAN_LISTS = 48;
-/** What a drain of the remote frees has left for the next one: a list that the owner alone has. */
+/** Remote frees left over from the last drain. Only the owner uses this list. */
 export const S_REMOTE_REST = 56;
-/** Checked mode: the shard's last small blocks to be freed, oldest first, which nobody gets yet. */
+/** Checked mode: the quarantine of freed small blocks, oldest first. */
 export const S_QUARANTINE_FIRST = 57;
 export const S_QUARANTINE_LAST = 58;
 export const S_QUARANTINE_COUNT = 59;
 /**
- * Milliseconds of the unix time at which the expiry walk began the round that it ended last, and
- * that which it is at, as far as it looked at all that was due.
+ * The Unix milliseconds at which the expiry walk began its last finished round, and its current
+ * one, provided that it has seen every due key.
  */
 export const S_ROUND_ENDED = 60;
 export const S_ROUND_BEGAN = 61;
 /**
- * As two halves of a double: unix milliseconds before which the expiry walk finds nothing behind
- * its place, and so nowhere if it is at its start.
+ * The Unix milliseconds before which no key expires in the part already walked, or anywhere if the
+ * walk is at its start. Two halves of a double.
  */
 export const S_EXPIRY_DUE = 62;
-/** Flushes of many keys that the shard has seen, as far as slabs remember it (FLUSH_MASK). */
+/** The number of large flushes of this shard, within FLUSH_MASK. */
 export const S_FLUSHES = 47;
 /** Lists of slabs with free blocks, by their first page, one per class. */
 export const S_CLASS_LISTS = 64;
-/** The same of slabs that are older than the last flush: their blocks are the last to be used. */
+/** The same for slabs from before the last flush, which are used last. */
 export const S_OLD_LISTS = 224;
 
 /** Words of one page's row in the page table at the start of its chunk. */
@@ -260,12 +265,12 @@ export const PAGE_ROW_WORDS = 8;
 export const P_KIND = 0;
 /** Unit offset in the slab of the first free block, plus 1; 0 none. */
 export const P_FREE_HEAD = 1;
-/** Of a slab: blocks in use, and above USED_SHIFT the S_FLUSHES of its shard when it was made. */
+/** A slab's blocks in use. The bits from USED_SHIFT hold S_FLUSHES at the slab's creation. */
 export const P_USED = 2;
 export const USED_MASK = 0xffff;
 export const USED_SHIFT = 16;
 export const FLUSH_MASK = 0x7fff;
-/** Unit offset of the first block that was never handed out. */
+/** Unit offset of the first block that was never allocated. */
 export const P_BUMP = 3;
 export const P_NEXT = 4;
 export const P_PREVIOUS = 5;
@@ -275,8 +280,8 @@ export const P_SPAN_MASK = 6;
 export const P_SPAN_OWNER = 7;
 
 /**
- * P_KIND: low 8 bits kind, next 8 bits detail, next 16 bits owner shard. The row of a slab is that
- * of its first page; its other pages only lead there.
+ * P_KIND: low 8 bits kind, next 8 bits detail, next 16 bits owner shard. A slab uses the row of its
+ * first page, and the rows of its other pages only point there.
  */
 export const KIND_FREE = 0;
 /** First page of a slab; detail: class. */

@@ -2,14 +2,14 @@
  * The lock of a shard, of the span pool and of the control log: a line of 128 bytes in the control
  * buffer. States of its word:
  *
- *   0 free    1 held    2 held, somebody sleeps    3 granted to a thread that starves
+ *   0 free    1 held    2 held, with sleepers    3 granted to a starving thread
  *
- * A release does not hand the lock over, since every hand-over costs a wake-up; whoever runs takes
- * it. So a sleeper could wait for ever: one that has waited STARVING_MS raises the starving count,
- * and the next release grants: only threads that starve may take a granted lock.
+ * A release does not hand the lock over, since that would cost a wake-up; any running thread may
+ * take it. A sleeper could then wait forever. So after STARVING_MS it increments the starving
+ * count, and the next release grants the lock: only starving threads may take it.
  *
- * A thread that leaves without the lock lowers the count; releaser and leaver each look at what the
- * other wrote, so that a grant nobody wants is always taken back.
+ * A thread that gives up decrements the count. It and the releasing thread each read the other's
+ * write, so one of them always revokes an unwanted grant.
  */
 import { KEEPS_ORDER } from "../env/processor.ts";
 import { LOCK_OWNER, LOCK_PARKED, LOCK_STARVING, LOCK_WORD } from "./layout.ts";
@@ -22,17 +22,17 @@ export const GRANTED = 3;
 const SPIN_LOADS = 200;
 const STARVING_MS = 0.3;
 
-/** How a thread waits; the inline host and the step machine bring their own. */
+/** How a thread waits. The inline host and the step machine supply their own. */
 export type Waiting = {
   /** Returns after a wake-up, after `timeoutMs`, or at once if the word is not `value`. */
   wait(words: Int32Array, index: number, value: number, timeoutMs: number): void;
   /** Monotonic milliseconds with a fraction. */
   now(): number;
-  /** Looks at a lock before its word is waited for; SPIN_LOADS if not given. */
+  /** How often to poll a lock before sleeping on it. The default is SPIN_LOADS. */
   readonly spins?: number;
   /**
-   * Called around each change of a starving count: where threads may be terminated, it is put down
-   * so that others can take a dead thread out of the count.
+   * Called around each change of a starving count. Where threads can be terminated, it records the
+   * state, so that another thread can remove a dead one from the count.
    */
   countStarving?(words: Int32Array, line: number, state: number): void;
 };
@@ -46,8 +46,8 @@ export const STARVING = 2;
 export type LockCounters = { acquisitions: number; contended: number; waitMs: number };
 
 /**
- * Takes a lock of a store that has one thread: nobody else ever takes it, so it needs no atomic
- * operation. It is still marked, for the watchdog and the report of a death.
+ * Takes a lock in a store with one thread, which needs no atomic operation. The lock is still
+ * marked, for the watchdog and the crash report.
  */
 export function acquireAlone(words: Int32Array, line: number): void {
   words[line + LOCK_WORD] = HELD;
@@ -132,13 +132,13 @@ function acquireSlowly(
   return got;
 }
 
-/** Takes a thread that died while it starved out of the count. */
+/** Removes a thread that died while starving from the count. */
 export function forgetStarving(words: Int32Array, line: number): void {
   Atomics.sub(words, line + LOCK_STARVING, 1);
   takeBackGrant(words, line);
 }
 
-/** Undoes a grant when no thread is left that may take it. */
+/** Revokes a grant if no starving thread is left. */
 function takeBackGrant(words: Int32Array, line: number): void {
   if (Atomics.load(words, line + LOCK_STARVING) !== 0) return;
   if (Atomics.compareExchange(words, line + LOCK_WORD, GRANTED, FREE) === GRANTED) {
@@ -147,10 +147,10 @@ function takeBackGrant(words: Int32Array, line: number): void {
 }
 
 /**
- * Gives the lock up. Returns the threads with parked sessions; the caller must wake them.
+ * Releases the lock. Returns the threads with parked sessions, which the caller must wake.
  *
- * Plain reads, since an atomic one is a call of 8 ns: a starving count that is missed is seen by
- * the next release, and on x64 the exchange keeps the read of the parked mask after it.
+ * The reads are plain, since an atomic one is a call of 8 ns. The next release sees a starving
+ * count that this one missed, and on x64 the exchange orders the read of the parked mask.
  */
 export function release(words: Int32Array, line: number): number {
   words[line + LOCK_OWNER] = 0;

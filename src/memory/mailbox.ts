@@ -1,19 +1,19 @@
 /**
- * Messages from thread to thread: a ring of bytes for each receiver, which any thread may write
- * under the ring's lock and only its owner reads, without one. What does not fit waits in the
- * sender, which never blocks; the receiver rings it once there is room. Layout of a mailbox, in
- * Int32 words of one shared buffer:
+ * Messages between threads. Each receiver has a ring of bytes: any thread writes to it under the
+ * ring's lock, and only the owner reads it, without a lock. A sender never blocks. It keeps the
+ * bytes that do not fit, and the receiver wakes it once there is room. A mailbox, in Int32 words of
+ * one shared buffer:
  *
  *   0   lock line    32  written: bytes ever written    64  read: bytes ever read
  *   96  bit per thread (modulo 32) that waits for room  128 the ring, a power of two of bytes
  *
- * In the ring a message is one or more pieces: i32 length; i32 sender, from bit 8 on the kind, bit
- * 16 if the message ends here; then the bytes, padded to 8. Pieces of several senders may
- * come in turns.
+ * A message is one or more pieces, and those of different senders may alternate. A piece is an i32
+ * length; an i32 with the sender, the kind from bit 8, and bit 16 on the last piece; then the
+ * bytes, padded to 8.
  *
- * Whoever writes raises `written` and then reads `read`; whoever reads does it the other way about.
- * So either the writer finds that its piece is the first unread one, and rings, or the reader finds
- * the piece.
+ * The writer advances `written`, then loads `read`; the reader does the opposite. So either the
+ * writer sees that its piece is the first unread one and wakes the reader, or the reader sees the
+ * piece.
  */
 import { assert } from "../base/assert.ts";
 import { LOCK_LINE_WORDS } from "./layout.ts";
@@ -28,13 +28,13 @@ const RING_BYTES = 1 << 17;
 const HEADER_BYTES = 8;
 const LAST: number = 1 << 16;
 
-/** What a thread does with the mail of one kind. */
+/** Handles the mail of one kind. */
 export type MailReceiver = {
-  /** The bytes are the receiver's to keep. */
+  /** The receiver may keep the bytes. */
   message(sender: number, bytes: Uint8Array): void;
 };
 
-/** What waits in this thread for one receiver. */
+/** This thread's unsent messages for one receiver. */
 type Queue = { kind: number; bytes: Uint8Array; sent: number }[];
 
 export function mailboxBytes(threads: number, ringBytes: number = RING_BYTES): number {
@@ -58,7 +58,7 @@ export class Mailboxes {
   private readonly ringBytes: number;
   private readonly parts: MailboxParts;
   private readonly queues: Map<number, Queue> = new Map();
-  /** Messages that have come in part, by sender. */
+  /** The pieces of incomplete messages, by sender. */
   private readonly partial: Map<number, Uint8Array[]> = new Map();
   /** By kind. */
   private readonly receivers: (MailReceiver | undefined)[] = new Array(MAIL_KINDS).fill(undefined);
@@ -71,13 +71,13 @@ export class Mailboxes {
     this.ringBytes = (this.boxWords - RING_AT) * 4;
   }
 
-  /** From now on mail of a kind goes there. */
+  /** Sets the receiver for a kind of mail. */
   register(kind: number, receiver: MailReceiver): void {
     assert(this.receivers[kind] === undefined, "a kind of mail has two receivers");
     this.receivers[kind] = receiver;
   }
 
-  /** Sends a copy of the first `length` bytes, to this thread too. */
+  /** Sends a copy of the first `length` bytes. `to` may be this thread. */
   post(to: number, kind: number, bytes: Uint8Array, length: number): void {
     const queue = this.queues.get(to);
     if (queue !== undefined) {
@@ -92,12 +92,12 @@ export class Mailboxes {
     this.flushTo(to, fresh);
   }
 
-  /** Some of what was posted is still here. */
+  /** Some posted messages are still unsent. */
   get isWaiting(): boolean {
     return this.queues.size > 0;
   }
 
-  /** Sends what waits, as far as there is room. */
+  /** Sends as many queued messages as fit. */
   flush(): void {
     for (const [to, queue] of this.queues) this.flushTo(to, queue);
   }
@@ -107,7 +107,7 @@ export class Mailboxes {
       this.queues.delete(to);
       return;
     }
-    // Room may have been made before the receiver could know that somebody waits for it.
+    // The receiver may have made room before it could see this thread's bit.
     const box = to * this.boxWords;
     Atomics.or(this.i32, box + WANTED, 1 << (this.parts.thread & 31));
     if (this.sendAll(to, queue)) this.queues.delete(to);
@@ -128,8 +128,8 @@ export class Mailboxes {
   }
 
   /**
-   * Writes bytes `start..end` in pieces, with `about` in their headers. Returns -1, or from where on
-   * there was no room.
+   * Writes bytes `start..end` in pieces, with `about` in their headers. Returns -1, or the index of
+   * the first byte that did not fit.
    */
   private write(to: number, about: number, bytes: Uint8Array, start: number, end: number): number {
     const { thread, waiting, counters } = this.parts;
@@ -169,7 +169,7 @@ export class Mailboxes {
   ): void {
     const ring = (box + RING_AT) * 4;
     const at = written & (this.ringBytes - 1);
-    // Pieces begin at multiples of 8, so that a header is never cut.
+    // Pieces begin at multiples of 8, so a header never wraps around.
     const word = (ring + at) >> 2;
     this.i32[word] = length;
     this.i32[word + 1] = this.parts.thread | about;
@@ -179,7 +179,7 @@ export class Mailboxes {
     if (before < length) this.u8.set(bytes.subarray(start + before, start + length), ring);
   }
 
-  /** Hands what has come to this thread to those that have registered for it. */
+  /** Delivers this thread's mail to the registered receivers. */
   take(): void {
     const { i32 } = this;
     const box = this.parts.thread * this.boxWords;

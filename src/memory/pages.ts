@@ -55,7 +55,7 @@ export class Pages {
     this.i32 = pool.i32;
   }
 
-  /** First of `pages` free neighbours in the span that begins with page `first`. */
+  /** Takes `pages` adjacent pages from the span at page `first`, and returns the first of them. */
   takeFromSpan(row: number, first: number, pages: number): number {
     const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
     const mask = m[pageRow(first) + P_SPAN_MASK]!;
@@ -68,7 +68,7 @@ export class Pages {
     return first + offset;
   }
 
-  /** A span of the shard with so many free neighbours, the fewest that do; 0 if there is none. */
+  /** The shard's span with the shortest free run of at least `pages`; 0 if there is none. */
   spanWith(row: number, pages: number): number {
     let first = 0;
     for (let run = pages; run <= PAGES_PER_SPAN && first === 0; run++) {
@@ -136,7 +136,7 @@ export class Pages {
     m[pageRow(first + 1) + word] = value;
   }
 
-  /** Puts a slab in front of the list at a word of the control buffer. */
+  /** Puts a slab at the front of the list whose head is the control word `list`. */
   linkSlab(list: number, slab: number): void {
     const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
     const at = pageRow(slab);
@@ -163,7 +163,7 @@ export class Pages {
     m[at + P_PREVIOUS] = 0;
   }
 
-  /** Calls `visit` with every large block; in `pool.frozen` only. */
+  /** Calls `visit` with every large block. Only for use within `pool.frozen`. */
   eachLarge(visit: (p: number) => void): void {
     const { control } = this;
     for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {

@@ -1,14 +1,14 @@
 /**
- * The pool of spans of all chunks, shared by all shards: a bitmap of free spans per chunk.
+ * The pool of spans, shared by all shards: a bitmap of free spans per chunk.
  *
- * Single spans are taken from the lowest free place, and runs from the highest that was in use
- * before, since a span that was touched once stays in RAM. Chunks at the end empty first.
- * An empty chunk is dropped (all threads release its buffer, which returns the memory to the
- * system) when the others have enough left. `renew` exchanges the last one for an untouched one.
+ * A span stays in RAM once it is touched. So single spans come from the lowest free place, and runs
+ * from the highest place that was used before. The last chunks therefore empty first. An empty
+ * chunk is dropped if the others have enough room: all threads release its buffer, which returns
+ * the memory to the system. `renew` replaces the last chunk with an untouched one.
  *
- * Its lock is the last in the order: whoever holds it takes no other. Making or dropping a chunk
- * happens under it; the other threads learn of it by `host.publish` before the version is raised,
- * and take it in `sync` before they follow any pointer into it.
+ * The pool's lock is the last in the lock order, and covers creating and dropping chunks.
+ * `host.publish` tells the other threads before the version is incremented, and they call `sync`
+ * before they follow a pointer into a new chunk.
  */
 import { assert } from "../base/assert.ts";
 import type { WasmMemory } from "../env/webassembly.ts";
@@ -52,7 +52,7 @@ import { acquire, type LockCounters, release, type Waiting } from "./lock.ts";
 const KEEP_FREE_SPANS = 1024;
 /** Spans that must have been in use for `renew` to be worth a garbage collection. */
 const RENEWED_FROM_SPANS = 256;
-/** A chunk the system refuses is tried at half the size, down to this part of the usual. */
+/** If the system refuses a chunk, its size is halved, down to the usual size divided by this. */
 const SMALLER_BY = 8;
 
 /** Kernels run in place only on a WebAssembly memory. */
@@ -71,9 +71,9 @@ export type PoolHost = {
   thread: number;
   waiting: Waiting;
   counters: LockCounters;
-  /** Hands a new or dropped chunk to all other threads; done when it returns. */
+  /** Sends a new or dropped chunk to all other threads, before it returns. */
   publish(message: ChunkMessage): void;
-  /** A chunk was let go: its memory returns once every thread has collected its views. */
+  /** A chunk was dropped. Its memory returns once every thread has collected its views. */
   dropped?(): void;
   /** Next chunk message from another thread, or null. */
   receive(): ChunkMessage | null;
@@ -90,16 +90,16 @@ export class ChunkPool {
   readonly u8: Uint8Array[] = [];
   readonly view: DataView[] = [];
   readonly bits: Int32Array[] = [];
-  /** This thread takes no spans: what is left is for others, or for commands that free some. */
+  /** This thread may take no spans. The rest is for other threads, or commands that free memory. */
   isSealed = false;
   private readonly buffers: ChunkBuffer[] = [];
   private readonly control: Int32Array;
   private readonly host: PoolHost;
   private readonly checked: boolean;
   private version = 0;
-  /** How many times this thread has taken the lock: `renew` allocates under it. */
+  /** The lock is reentrant, since `renew` allocates under it. */
   private lockDepth = 0;
-  /** By chunk: serial of the last message that was taken. */
+  /** By chunk: the serial of the last message received. */
   private readonly serials: Int32Array = new Int32Array(CHUNKS_MAX);
 
   constructor(control: Int32Array, host: PoolHost, checked: boolean) {
@@ -111,11 +111,11 @@ export class ChunkPool {
 
   /** Brings this thread's views up to date; cheap when nothing changed. */
   sync(): void {
-    // A plain read: the lock that guards a pointer into a new chunk was taken before.
+    // A plain read suffices: the caller holds the lock that guards any pointer into a new chunk.
     if (this.control[H_CHUNK_VERSION] !== this.version) this.takeMessages();
   }
 
-  /** The chunks as they are, for a thread that starts. Call under no lock. */
+  /** The current chunks, for a new thread. The caller must hold no lock. */
   snapshot(): { version: number; chunks: ChunkMessage[] } {
     this.lock();
     this.sync();
@@ -131,15 +131,15 @@ export class ChunkPool {
     return { version, chunks };
   }
 
-  /** Adopts a snapshot; messages that were already in it may arrive again and do no harm. */
+  /** Adopts a snapshot. Messages that it already includes may arrive again, harmlessly. */
   adopt(snapshot: { version: number; chunks: ChunkMessage[] }): void {
     for (const message of snapshot.chunks) this.receive(message);
     this.version = snapshot.version;
   }
 
   /**
-   * True if this thread has every chunk there is, after the messages that wait for it. For a thread
-   * that came later than its snapshot, and may have missed some.
+   * Takes the pending messages, and returns true if this thread then has every chunk. A thread that
+   * started after its snapshot may have missed some.
    */
   isComplete(): boolean {
     this.lock();
@@ -154,7 +154,7 @@ export class ChunkPool {
     return isComplete;
   }
 
-  /** Pointer to `spans` neighbouring spans, 0 when memory is out. */
+  /** A pointer to `spans` adjacent spans; 0 when memory runs out. */
   take(spans: number): number {
     this.lock();
     const p = this.takeLocked(spans);
@@ -163,8 +163,8 @@ export class ChunkPool {
   }
 
   /**
-   * Takes spans as a block of their own, of which nobody sees a part: the thread may end at any
-   * moment. For the mark see `Heap.allocLarge`.
+   * Allocates a large block in one step, since the thread may end at any moment. See
+   * `Heap.allocLarge` for the mark.
    */
   takeLarge(spans: number, mark: number): number {
     this.lock();
@@ -174,7 +174,7 @@ export class ChunkPool {
       const row = pageRow(p >>> PAGE_UNIT_SHIFT);
       m[row + P_KIND] = KIND_LARGE;
       m[row + P_USED] = spans;
-      // Also without a mark: the block that was here may have left one.
+      // Written even without a mark, since an earlier block may have left one.
       const at = (p & UNIT_MASK) << 1;
       m[at] = 0;
       m[at + 1] = mark;
@@ -192,7 +192,7 @@ export class ChunkPool {
   }
 
   private takeLocked(spans: number): number {
-    // What `find` chooses may be in a chunk that another thread made.
+    // `find` may choose a chunk that another thread created.
     this.sync();
     const isAllowed = !this.isSealed && this.isAllowed(spans);
     let p = isAllowed ? this.find(spans) : 0;
@@ -241,8 +241,8 @@ export class ChunkPool {
   }
 
   /**
-   * True if `bytes` can be allocated from here on, by any shard and in any sizes. Makes chunks
-   * when that is what it takes, so that an allocation under a shard's lock rarely has to.
+   * True if any shards can now allocate `bytes`, in blocks of any size. Creates chunks if needed,
+   * so that an allocation under a shard's lock rarely has to.
    */
   reserve(bytes: number): boolean {
     const spans = Math.ceil(bytes / SPAN_BYTES);
@@ -256,7 +256,7 @@ export class ChunkPool {
     return enough;
   }
 
-  /** False if the limit leaves no run for a block of so many bytes. Needs no lock. */
+  /** False if the limit leaves no run for a block of this size. Needs no lock. */
   allows(bytes: number): boolean {
     const spans = Math.ceil(bytes / SPAN_BYTES);
     if (!this.isAllowed(spans)) return false;
@@ -265,7 +265,7 @@ export class ChunkPool {
     return false;
   }
 
-  /** The limit is one of RAM, so it also counts the free spans that were once in use. */
+  /** The limit applies to RAM, so it also counts free spans that were once in use. */
   private mayTouch(spans: number): boolean {
     const limit = this.control[H_SPANS_LIMIT]!;
     return limit === 0 || spans <= 0 || this.touchedSpans() + spans <= limit;
@@ -282,23 +282,23 @@ export class ChunkPool {
     return first >= 0 && this.mayTouch(first + spans - top) ? first : -1;
   }
 
-  /** False if so many spans more are over the limit. */
+  /** False if `spans` more would exceed the limit. */
   private isAllowed(spans: number): boolean {
     const limit = this.control[H_SPANS_LIMIT]!;
     return limit === 0 || this.control[H_SPANS_USED]! + spans <= limit;
   }
 
-  /** Shared memory beside the heap; null when the system refuses. */
+  /** Shared memory outside of the heap; null if the system refuses. */
   makeBuffer(bytes: number): SharedArrayBuffer | null {
     return this.host.makeBuffer(bytes);
   }
 
-  /** Lets go of all chunks: this thread is done with the store. */
+  /** Releases all chunks: this thread is done with the store. */
   forget(): void {
     for (let i = 0; i < CHUNKS_MAX; i++) this.install(i, NO_BUFFER, NO_BUFFER);
   }
 
-  /** Runs something while no thread takes or gives spans, for checks; it must do neither itself. */
+  /** For checks: calls `run` while no thread, including this one, takes or frees spans. */
   frozen(run: () => void): void {
     this.lock();
     this.sync();
@@ -330,7 +330,7 @@ export class ChunkPool {
     return 0;
   }
 
-  /** Spans that were ever handed out, of the chunks that exist. Needs no lock. */
+  /** Spans of the existing chunks that were ever allocated. Needs no lock. */
   touchedSpans(): number {
     let spans = 0;
     for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {
@@ -351,9 +351,9 @@ export class ChunkPool {
   }
 
   /**
-   * Exchanges all chunks for an untouched one, if `isRenewable`. The caller owns the `spans` spans
-   * that are in use: `vacate` frees them, and `restore` allocates what they held again. No other
-   * thread takes spans in between, so there is room for that.
+   * Replaces all chunks with an untouched one, if `isRenewable`. The caller owns the `spans` spans
+   * in use: `vacate` frees them, and `restore` allocates their contents again. No other thread can
+   * take spans in between, so there is room.
    */
   renew(spans: number, vacate: () => void, restore: () => void): void {
     this.lock();
@@ -378,7 +378,9 @@ export class ChunkPool {
     return this.control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_STATE] !== 0;
   }
 
-  /** Adds a chunk with at least `spans` usable spans; false when the system or the table is full. */
+  /**
+   * Adds a chunk with at least `spans` usable spans. False if the system or the table has no room.
+   */
   private addChunk(spans: number): boolean {
     let chunk = 0;
     while (chunk < CHUNKS_MAX && this.hasChunk(chunk)) chunk++;
@@ -390,9 +392,8 @@ export class ChunkPool {
   }
 
   /**
-   * The buffer of a chunk. It is larger than others if that is what the spans need, and smaller
-   * where the system refuses, but not by more than SMALLER_BY: the last of the address space is for
-   * the engine's own heaps.
+   * Allocates a chunk's buffer: larger than usual if the spans need it, and smaller if the system
+   * refuses. It shrinks by at most SMALLER_BY, which leaves the last addresses to V8's heaps.
    */
   private makeChunk(spans: number): ChunkBuffer | null {
     const control = this.control;
@@ -456,7 +457,7 @@ export class ChunkPool {
     this.host.dropped?.();
   }
 
-  /** Tells the other threads of a change, and then that there is one. Returns its serial. */
+  /** Publishes a change to the other threads, then increments the version. Returns its serial. */
   private announce(
     chunk: number,
     buffer: ChunkBuffer | null,
@@ -470,7 +471,7 @@ export class ChunkPool {
     return serial;
   }
 
-  /** Installs what one message from another thread says, unless something newer is known. */
+  /** Applies a message from another thread, unless a newer one was applied. */
   receive(message: ChunkMessage): void {
     const isOld = ((message.serial - this.serials[message.chunk]!) | 0) <= 0;
     if (isOld) return;
@@ -538,7 +539,7 @@ function isFree(control: Int32Array, bits: number, span: number): boolean {
   return span < BITMAP_WORDS * 32 && (control[bits + (span >>> 5)]! & (1 << (span & 31))) !== 0;
 }
 
-/** Start of a run of free spans that passes `top` as little as possible; -1 if there is none. */
+/** The start of a free run that extends past `top` as little as possible; -1 if there is none. */
 function findRun(control: Int32Array, bits: number, spans: number, top: number): number {
   const below = lastRun(control, bits, spans, top);
   if (below >= 0) return below;

@@ -1,9 +1,9 @@
 /**
- * Size classes of blocks up to 64 KiB, in units of 8 bytes, and the slabs they are cut from.
+ * The size classes of blocks up to 64 KiB, in units of 8 bytes, and their slabs.
  *
- * To 1 KiB there is a class for every unit. Above, a class is what divides a slab of 1..8 pages
- * with little waste, in steps of about a seventh; short slabs are preferred, since each shard may
- * have one that is partly filled for each class. The largest classes have slabs of one block.
+ * Up to 1 KiB, every unit has a class. Larger classes grow by about a seventh, and divide a slab of
+ * 1 to 8 pages with little waste. Short slabs are preferred, since each shard may have a partly
+ * filled one per class. The largest classes have one block per slab.
  */
 import { PAGE_UNITS, PAGES_PER_SPAN } from "./layout.ts";
 
@@ -65,7 +65,7 @@ for (let units = 1, cls = 0; units <= SLAB_BLOCK_MAX; units++) {
   CLASS_OF_UNITS[units] = cls;
 }
 
-/** Units that a block for so many really takes: its class, or whole spans. */
+/** The real size of an allocation of `units`: its class, or whole spans. */
 export function blockSize(units: number): number {
   if (units <= SLAB_BLOCK_MAX) return CLASS_UNITS[CLASS_OF_UNITS[units]!]!;
   return (units + SPAN_UNITS - 1) & -SPAN_UNITS;

@@ -1,13 +1,13 @@
 /**
- * What one thread does while it holds locks: bytes copied, entries of tables moved, elements
- * visited. The most that was done under one lock proves the bounds: 64 KiB, 512 and 4,096, but for
- * commands that are documented as taking time in proportion to what they are given.
+ * Counts a thread's work under locks: bytes copied, table entries moved, elements visited. The
+ * maxima under one lock prove the bounds of 64 KiB, 512 and 4,096. Commands whose documented cost
+ * grows with their input are exempt.
  *
- * Whoever does such work counts it here. Whoever gives the locks up calls `settle`; short copies, of
- * which no command makes many, are not counted.
+ * The code that does the work counts it, except for a few short copies. The code that releases the
+ * locks calls `settle`.
  */
 
-/** Entries that may be moved under one lock, and of those the most that removing one key moves. */
+/** The most entries moved under one lock, and by the removal of one key. */
 const MOVED_MAX = 512;
 const REMOVAL_MOVED_MAX = 409;
 
@@ -19,12 +19,12 @@ export class Work {
   elementsVisited = 0;
   /** Elements ever visited, as an int32 that wraps: only differences count. */
   visitedTotal = 0;
-  /** The most under one lock. */
+  /** The maxima under one lock. */
   bytesCopiedMax = 0;
   entriesMovedMax = 0;
   elementsVisitedMax = 0;
 
-  /** False once removing a key that was met on a walk could move too much under this lock. */
+  /** False once a walk's removal of another key could move too many entries under this lock. */
   get mayRemove(): boolean {
     return this.entriesMoved <= MOVED_MAX - REMOVAL_MOVED_MAX;
   }
@@ -45,7 +45,7 @@ export class Work {
     this.isUsed = true;
   }
 
-  /** The locks are given up. What was done counts if there is a bound for it. */
+  /** Called when the locks are released. Only bounded work updates the maxima. */
   settle(isBounded: boolean): void {
     if (isBounded) {
       this.bytesCopiedMax = Math.max(this.bytesCopiedMax, this.bytesCopied);
@@ -58,7 +58,7 @@ export class Work {
     this.elementsVisited = 0;
   }
 
-  /** Begins anew, once the maxima were taken. */
+  /** Resets the maxima. */
   clear(): void {
     this.bytesCopiedMax = 0;
     this.entriesMovedMax = 0;
