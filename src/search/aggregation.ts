@@ -13,7 +13,8 @@ import { findPage, inOrder } from "./hits.ts";
 import { type Accumulator, parseReducer, readDirection } from "./reducers.ts";
 import { Allowance, identityOf, type Row, sortOrder, type Value } from "./row-values.ts";
 import type { ScoreOptions } from "./scorers.ts";
-import { PAUSE, type Steps, type Traversal, UNLOCKED } from "./traversal.ts";
+import { PAUSE, type Steps, UNLOCKED } from "./steps.ts";
+import type { Traversal } from "./traversal.ts";
 import { badArgument, refuse, WordReader } from "./word-reader.ts";
 
 type Stage = {
@@ -254,7 +255,7 @@ export class Aggregation implements Scope {
       const spare = this.stages[0]?.consumes && new Map();
       const visit = (document: Document, score: number): void =>
         this.push(columns.load(document, score, spare), document.rank, 0);
-      yield* traversal.run({ visit, reach: () => Infinity }, scoring);
+      yield traversal.run({ visit, reach: () => Infinity }, scoring);
     } else {
       const page = yield* findPage(traversal, {
         offset: 0,

@@ -50,10 +50,14 @@ function columnReading(
   };
 }
 
+function isSortedFolded({ flags }: Field): boolean {
+  return flags.has("SORTABLE") && !flags.has("UNF") && !flags.has("CASESENSITIVE");
+}
+
 /** A field's first value; of a SORTABLE text in lower case, as Redis keeps it. */
 function firstValueReading(field: Field): Reading {
-  const { flags, type } = field;
-  const isFolded = flags.has("SORTABLE") && !flags.has("UNF") && !flags.has("CASESENSITIVE");
+  const { type } = field;
+  const isFolded = isSortedFolded(field);
   const shown = (text: string): string => (isFolded ? foldCase(text) : text);
   const fromContent: Reading = (document) => {
     const number = type === "NUMERIC" ? document.numbers(field)[0] : undefined;
@@ -88,6 +92,15 @@ export class Columns {
     if (distance !== null || field === undefined) return distance;
     const isLoaded = this.definition.isJson && !field.flags.has("SORTABLE");
     return isLoaded ? this.stored(name) : firstValueReading(field);
+  }
+
+  /** Orders a document's `sortKey` against a text without reading it, or gives 0. */
+  quickOrder(name: string): (document: Document, text: string) => number {
+    const field = fieldNamed(this.definition, name);
+    if (field === undefined || !hasColumn(field) || this.distance(name) !== null) return () => 0;
+    if (this.definition.isJson && !field.flags.has("SORTABLE")) return () => 0;
+    const isFolded = isSortedFolded(field);
+    return (document, text) => document.compareColumn(field, text, isFolded);
   }
 
   private distance(name: string): Reading | null {

@@ -35,9 +35,6 @@ export function termNode(query: Query, name: string, mask: number, isText: boole
   countCondition(query);
   query.terms.push(term);
   query.hasWeights = true;
-  const same = query.termsByName.get(name);
-  if (same === undefined) query.termsByName.set(name, [term]);
-  else same.push(term);
   return term;
 }
 
@@ -67,7 +64,9 @@ function leaf(query: Query, { isText, mask, name }: Space, text: string, form: F
   let prefix = name;
   if (form === "prefix") prefix += text;
   if (form === "wildcard") prefix += /^[^*?\\]*/.exec(text)![0];
-  const literal = form === "suffix" || form === "infix" ? text : "";
+  let literal = form === "suffix" || form === "infix" ? text : "";
+  // Without a prefix to seek, a wildcard goes by its first run of plain characters.
+  if (form === "wildcard" && prefix === name) literal = /^[*?]*([^*?\\]*)/.exec(text)![1]!;
   const pattern: Pattern = {
     kind: "pattern",
     prefix,
@@ -82,9 +81,14 @@ function leaf(query: Query, { isText, mask, name }: Space, text: string, form: F
 }
 
 function spacesOf(kind: number, fields: readonly Field[]): Space[] {
-  const masks = new Map<number, number>();
-  for (const { bit, group } of fields) masks.set(group, (masks.get(group) ?? 0) | bit);
-  return [...masks].map(([group, mask]) => ({ name: termOf(kind, group, ""), mask, isText: true }));
+  const spaces: { name: string; mask: number; isText: true }[] = [];
+  for (const { bit, group } of fields) {
+    const name = termOf(kind, group, "");
+    const same = spaces.findLast((space) => space.name === name);
+    if (same === undefined) spaces.push({ name, mask: bit, isText: true });
+    else same.mask |= bit;
+  }
+  return spaces;
 }
 
 function checkEmpty(fields: readonly Field[], text: string, form: Form): void {
@@ -93,7 +97,7 @@ function checkEmpty(fields: readonly Field[], text: string, form: Form): void {
 }
 
 export function tagNode(query: Query, field: Field, tag: string, form: Form): QueryNode {
-  checkEmpty([field], tag, form);
+  if (tag === "") checkEmpty([field], tag, form);
   const space = { name: termOf(TAG, field.number, ""), mask: 1, isText: false };
   return leaf(query, space, field.flags.has("CASESENSITIVE") ? tag : foldCase(tag), form);
 }

@@ -93,6 +93,31 @@ export function addTermPositions(
   return count;
 }
 
+/** Where the length of a field's column is; 0 if it has none. */
+function findColumn(memory: IndexMemory, document: number, header: number, field: number): number {
+  const view = memory.rows.viewOf(document);
+  for (let at = 4 * memory.columnsOf(document, header); ; ) {
+    const found = view.getUint16(at, true);
+    if (found >= field) return found === field ? at + 2 : 0;
+    const length = view.getUint16(at + 2, true);
+    at += length === NOT_KEPT ? 4 : 4 + length;
+  }
+}
+
+/** Short columns that were read lately. The same string again is quicker to find in a map. */
+const recent: string[] = new Array<string>(256).fill("");
+const RECENT_BYTES = 24;
+
+function recentText(bytes: Uint8Array, start: number, end: number): string {
+  let hash = 0;
+  for (let at = start; at < end; at++) hash = (31 * hash + bytes[at]!) & (recent.length - 1);
+  const text = recent[hash]!;
+  let same = 0;
+  while (same < text.length && text.charCodeAt(same) === bytes[start + same]) same++;
+  const isSame = same === text.length && same === end - start;
+  return isSame ? text : (recent[hash] = latin1(bytes, start, end));
+}
+
 /** As `Document.column`. */
 export function readColumn(
   memory: IndexMemory,
@@ -100,14 +125,32 @@ export function readColumn(
   header: number,
   field: number,
 ): string | null | undefined {
-  const view = memory.rows.viewOf(document);
-  for (let at = 4 * memory.columnsOf(document, header); ; ) {
-    const found = view.getUint16(at, true);
-    if (found > field) return undefined;
-    const length = view.getUint16(at + 2, true);
-    at += 4;
-    if (found === field)
-      return length === NOT_KEPT ? null : latin1(memory.rows.bytesOf(document), at, at + length);
-    if (length !== NOT_KEPT) at += length;
+  const at = findColumn(memory, document, header, field);
+  if (at === 0) return undefined;
+  const length = memory.rows.viewOf(document).getUint16(at, true);
+  if (length === NOT_KEPT) return null;
+  const bytes = memory.rows.bytesOf(document);
+  return (length > RECENT_BYTES ? latin1 : recentText)(bytes, at + 2, at + 2 + length);
+}
+
+/** As `Document.compareColumn`. It gives up where folding needs more than ASCII. */
+export function compareColumn(
+  memory: IndexMemory,
+  document: number,
+  header: number,
+  field: number,
+  text: string,
+  isFolded: boolean,
+): number {
+  const at = findColumn(memory, document, header, field);
+  const length = at === 0 ? NOT_KEPT : memory.rows.viewOf(document).getUint16(at, true);
+  if (length === NOT_KEPT) return 0;
+  const bytes = memory.rows.bytesOf(document);
+  for (let i = 0; i < length && i < text.length; i++) {
+    let byte = bytes[at + 2 + i]!;
+    if (isFolded && byte >= 0x80) return 0;
+    if (isFolded && byte >= 0x41 && byte <= 0x5a) byte |= 0x20;
+    if (byte !== text.charCodeAt(i)) return byte - text.charCodeAt(i);
   }
+  return length - text.length;
 }

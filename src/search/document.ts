@@ -1,7 +1,7 @@
 /** A document as a query sees it, and the kind that is analyzed on the spot, without an index. */
 import type { Analysis, Content } from "./analysis.ts";
 import type { Field } from "./definition.ts";
-import type { Pattern, Probe, Query, Term } from "./query-tree.ts";
+import { type Pattern, type Probe, type Query, type Term, termsNamed } from "./query-tree.ts";
 import { GAP, GAP_POSITIONS, kindOf, MASK_SHIFT, SPACE_BYTES, WORD } from "./terms.ts";
 import { vectorDistance } from "./vectors.ts";
 
@@ -36,6 +36,8 @@ export type Document = {
   addPositions(leaf: Term | Pattern, to: number[]): void;
   /** See `Analysis.columns`. Undefined if the field has no value, null if `content` must tell. */
   column(field: Field): string | null | undefined;
+  /** The sign of its column's order against a text, if that is quick to tell; else 0. */
+  compareColumn(field: Field, text: string, isFolded: boolean): number;
   numbers(field: Field): readonly number[];
   /** To its nearest vector; NaN if it has none. */
   distance(probe: Probe): number;
@@ -85,9 +87,8 @@ export class ScannedDocument implements Document {
   }
 
   queryTerms(): readonly Term[] {
-    const { termsByName } = this.query;
     const names = [...this.analysis.terms.keys()];
-    return names.flatMap((name) => termsByName.get(name) ?? []).sort(byNumber);
+    return names.flatMap((name) => termsNamed(this.query, name)).sort(byNumber);
   }
 
   eachFitting(pattern: Pattern, visit: (name: string, posting: number) => void): void {
@@ -107,6 +108,10 @@ export class ScannedDocument implements Document {
 
   column(): null {
     return null;
+  }
+
+  compareColumn(): number {
+    return 0;
   }
 
   numbers({ number }: Field): readonly number[] {

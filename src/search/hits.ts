@@ -7,7 +7,8 @@ import { BestItems } from "./best-items.ts";
 import { compareRanks, type Document, type Rank } from "./document.ts";
 import { Allowance, type Row, sortOrder, type Value } from "./row-values.ts";
 import type { ScoreOptions } from "./scorers.ts";
-import { PAUSE, type Steps, type Traversal, UNLOCKED } from "./traversal.ts";
+import { PAUSE, type Steps, UNLOCKED } from "./steps.ts";
+import type { Traversal } from "./traversal.ts";
 
 /** What orders the hits. */
 type Standing = { rank: Rank; score: number; distance: number; sortKey: Value };
@@ -25,7 +26,12 @@ export type Selection = {
   /** Null if the scores are not needed. */
   readonly scoring: ScoreOptions | null;
   readonly keys: ReadonlySet<string> | null;
-  readonly sort: { readonly direction: number; keyOf(document: Document): Value } | null;
+  readonly sort: {
+    readonly direction: number;
+    keyOf(document: Document): Value;
+    /** See `Columns.quickOrder`. */
+    quickOrder(document: Document, text: string): number;
+  } | null;
   readonly load: ((document: Document, score: number) => Row) | null;
 };
 
@@ -35,7 +41,7 @@ export function* findPage(traversal: Traversal, selection: Selection): Steps<Pag
   const { load } = selection;
   const allowance = new Allowance();
   const page = yield* collect(traversal, selection, allowance, false);
-  if (load !== null) traversal.indexes.warmRecords(page.hits);
+  if (load !== null && page.hits.length > 1) traversal.indexes.warmRecords(page.hits);
   for (const hit of page.hits) {
     if (load === null || hit.row !== null) continue;
     if (traversal.spend(4)) yield PAUSE;
@@ -82,6 +88,8 @@ function* collect(
     const distance = nearest === null ? 0 : document.distance(nearest.probe);
     if (!(distance <= reach()) || (order === byScore && score < (threshold?.score ?? -Infinity)))
       return;
+    const last = order === sorted ? threshold?.sortKey : null;
+    if (typeof last === "string" && sort!.direction * sort!.quickOrder(document, last) > 0) return;
     const { rank } = document;
     const sortKey = sort === null ? null : sort.keyOf(document);
     standing.rank = rank;
@@ -117,7 +125,7 @@ function* collect(
   };
   const isTallied =
     keys === null && nearest === null && (count === 0 || (sort === null && scoring !== null));
-  yield* traversal.run({ visit, reach, tally: isTallied ? tally : undefined }, scoring);
+  yield traversal.run({ visit, reach, tally: isTallied ? tally : undefined }, scoring);
   yield UNLOCKED;
   const hits = yield* inOrder(traversal, best);
   if (nearest !== null && sorted !== null) hits.sort(sorted);

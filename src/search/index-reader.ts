@@ -13,7 +13,7 @@ import {
   R_WRITE,
   ROW_WORDS,
 } from "./document-rows.ts";
-import { addTermPositions, readColumn } from "./document-tail.ts";
+import { addTermPositions, compareColumn, readColumn } from "./document-tail.ts";
 import {
   D_ENTRIES,
   D_ENTRIES_AT,
@@ -124,15 +124,16 @@ export class IndexReader implements Document {
     return this.rowCells[row + R_DOCUMENT] !== 0 && this.rowCells[row + R_LENGTH] !== FAILED;
   }
 
-  /** Makes the cache misses of the next documents overlap, if the query has read the last ones. */
+  /** Makes the cache misses of some rows overlap; of their documents too, if it reads those. */
   warm(numbers: Int32Array, start: number, end: number): void {
     const { firstRow, memory, rowCells } = this;
     const isReading = 2 * this.reads >= end - start;
     this.reads = 0;
-    if (!isReading) return;
     let seen = 0;
     for (let n = start; n < end; n++) {
       const document = rowCells[firstRow + ROW_WORDS * numbers[n]! + R_DOCUMENT]!;
+      seen ^= document;
+      if (!isReading) continue;
       const cells = memory.cells(document);
       seen ^= cells[firstWord(document)]! ^ cells[firstWord(document) + 16]!;
     }
@@ -273,6 +274,10 @@ export class IndexReader implements Document {
 
   column({ number }: Field): string | null | undefined {
     return readColumn(this.memory, this.document, this.needHeader(), number);
+  }
+
+  compareColumn({ number }: Field, text: string, isFolded: boolean): number {
+    return compareColumn(this.memory, this.document, this.needHeader(), number, text, isFolded);
   }
 
   /** Of a vector field: the byte offsets of the vectors. */

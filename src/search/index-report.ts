@@ -2,7 +2,8 @@
 import { UNIT_BYTES } from "../limits.ts";
 import { R_WRITE, rowDouble } from "./document-rows.ts";
 import { X_FAILURES, X_LAST_FAILURE, X_UNITS } from "./index-memory.ts";
-import { PAUSE, type Steps, type Traversal } from "./traversal.ts";
+import { PAUSE, type Steps } from "./steps.ts";
+import type { Traversal } from "./traversal.ts";
 
 /** Enough to finish a small index, so that a test sees its documents at once. */
 const BUILT_SLICES = 16;

@@ -5,6 +5,7 @@ import { latin1 } from "../base/bytes.ts";
 import { search } from "../commands/search/ft-search.ts";
 import { Reply } from "../protocol/reply.ts";
 import { type TestClient, TestServer } from "../server/test-server.ts";
+import { Stepper } from "./steps.ts";
 import { blobOf, creation, SearchInputs } from "./test-inputs.ts";
 import { type Strategy, Traversal } from "./traversal.ts";
 import { WordReader } from "./word-reader.ts";
@@ -25,10 +26,11 @@ function answer(
     reader: new WordReader(words),
     traverse: (query) => new Traversal(indexes, index, query, strategy),
   });
-  for (let step = steps.next(); ; step = steps.next()) {
-    if (step.done) {
+  for (const stepper = new Stepper(steps); ; ) {
+    const write = stepper.step();
+    if (write !== null) {
       const reply = new Reply();
-      step.value(reply);
+      write(reply);
       return latin1(reply.buffer, 0, reply.length);
     }
     indexes.work = 0;
@@ -145,6 +147,8 @@ for (const prefix of ["d:", "{d}"]) {
         '"w1x w1x w2x"',
         "*12*",
         "*1x",
+        "w'*12?'",
+        "*zz* | w9x",
         tags(2),
         ...[16, 17, 63, 64, 700].map(tags),
         ...[32, 33, 70].map((count) => `"${words(count).join('"|"')}"`),
@@ -181,6 +185,27 @@ test("a selective query locks only the shards that have its terms, or have chang
   client.say("HSET d:8 g rare");
   client.say("SWAPDB 0 1");
   assert.deepEqual(find()[0], ["d:8"]);
+});
+
+test("SORTBY gives the scan's page for any case, length and alphabet of text", () => {
+  seeded(5, (random) => {
+    const server = new TestServer();
+    const client = server.connect();
+    client.say("FT.CREATE i SCHEMA t TEXT SORTABLE t AS raw TEXT SORTABLE UNF t AS g TAG");
+    const letters = ["a", "A", "b", "Z", "_", "\xc3\x84", "\xc3\xa4", "\xe2\x84\xaa", "\xff"];
+    for (let n = 0; n < 150; n++) {
+      const text = Array.from({ length: random.pick([0, 1, 2, 3, 70]) }, () =>
+        random.pick(letters),
+      );
+      client.call("HSET", `d:${n}`, random.chance(0.9) ? "t" : "other", text.join(""));
+    }
+    for (const field of ["t", "raw", "g"]) {
+      for (const rest of ["ASC LIMIT 0 40", "DESC LIMIT 0 40", "ASC LIMIT 0 90"]) {
+        const words = `i * NOCONTENT WITHSORTKEYS SORTBY ${field} ${rest}`.split(" ");
+        assert.equal(answer(server, words, "as-is"), answer(server, words, "scan"), `${words}`);
+      }
+    }
+  });
 });
 
 test("a phrase is found in a document with any number of distinct words", () => {

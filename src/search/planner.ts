@@ -6,7 +6,7 @@ import { DOCUMENT_ROWS } from "./document-rows.ts";
 import { treeWord } from "./index-memory.ts";
 import type { IndexReader } from "./index-reader.ts";
 import { postingCount } from "./postings.ts";
-import type { Intersection, Probe, Query, QueryNode, Term } from "./query-tree.ts";
+import type { Intersection, Pattern, Probe, Query, QueryNode, Term } from "./query-tree.ts";
 import { sketchCount } from "./sketches.ts";
 import { candidateParts } from "./union-lookup.ts";
 
@@ -129,8 +129,8 @@ export class Planner {
 }
 
 /** False if no document can match where there are only some of the query's terms. */
-export function mayMatch(node: QueryNode, has: (term: Term) => boolean): boolean {
-  if (node.kind === "term") return has(node);
+export function mayMatch(node: QueryNode, has: (leaf: Term | Pattern) => boolean): boolean {
+  if (node.kind === "term" || node.kind === "pattern") return has(node);
   if (node.kind === "or") return node.parts.some((part) => mayMatch(part, has));
   return node.kind !== "and" || node.parts.every((part) => mayMatch(part, has));
 }

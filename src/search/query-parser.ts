@@ -21,7 +21,7 @@ import {
 } from "./conditions.ts";
 import { type Definition, type Field, type FieldType, fieldNamed } from "./definition.ts";
 import type { Language } from "./languages.ts";
-import { type Token, Tokens } from "./query-tokens.ts";
+import { COMPARISONS, type Token, Tokens } from "./query-tokens.ts";
 import {
   allOf,
   anyOf,
@@ -53,7 +53,6 @@ type Part = QueryNode | null;
 type Fields = readonly Field[];
 
 const ENDS = ["end", ")", "|", "=>"];
-const COMPARISONS = ["==", "!=", "<", "<=", ">", ">="];
 const VECTOR_HINTS = ["epsilon", "hybrid_policy", "batch_size", "shard_k_ratio"];
 const EDITS_MAX = 3;
 

@@ -31,6 +31,35 @@ function grammar(hasSingleQuotes: boolean): RegExp {
 }
 
 const grammars: RegExp[] = [];
+/** Operators that are always whole tokens, and what may make a token more than its letters. */
+const SINGLE = "|(){}[]:;%*~";
+const CONTINUING = "\\'.+-";
+
+function isLetter(code: number): boolean {
+  const lower = code | 0x20;
+  return (
+    (lower >= 0x61 && lower <= 0x7a) ||
+    (code >= 0x30 && code <= 0x39) ||
+    code === 0x5f ||
+    code >= 0x80
+  );
+}
+
+/** The commonest tokens, without the grammar. Null for any other. */
+function plainToken(text: string, from: number): Token | null {
+  const start = text[from] === " " ? from + 1 : from;
+  if (start >= text.length) return null;
+  const char = text[start]!;
+  const first = char === "@" ? start + 1 : start;
+  let end = first;
+  while (end < text.length && isLetter(text.charCodeAt(end))) end++;
+  if (end === first)
+    return SINGLE.includes(char) ? { kind: char, text: char, start, end: start + 1 } : null;
+  if (end < text.length && CONTINUING.includes(text[end]!)) return null;
+  return { kind: first > start ? "field" : "word", text: text.slice(first, end), start, end };
+}
+
+export const COMPARISONS: readonly string[] = ["==", "!=", "<", "<=", ">", ">="];
 
 export class Tokens {
   /** The token that comes next. */
@@ -59,15 +88,15 @@ export class Tokens {
 
   advance(): Token {
     this.last = this.next;
-    do this.next = this.read(this.next.end);
-    while (this.last.kind !== "field" && /^(?:[<>]|.=)$/.test(this.next.kind));
+    do this.next = plainToken(this.text, this.next.end) ?? this.read(this.next.end);
+    while (this.last.kind !== "field" && COMPARISONS.includes(this.next.kind));
     return this.last;
   }
 
   private read(from: number): Token {
     const { grammar, text } = this;
     grammar.lastIndex = from;
-    const found = grammar.exec(text);
+    const found = from < text.length ? grammar.exec(text) : null;
     if (found === null) return { kind: "end", text: "", start: text.length, end: text.length };
     let group = KINDS.length;
     while (found[group] === undefined) group--;

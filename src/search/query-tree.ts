@@ -76,7 +76,8 @@ export type Query = {
   root: QueryNode;
   nearest: Nearest | null;
   readonly terms: Term[];
-  readonly termsByName: Map<string, Term[]>;
+  /** See `termsNamed`. */
+  termsByName: Map<string, Term[]> | null;
   readonly patterns: Pattern[];
   readonly probes: Probe[];
   /** It has a term, a pattern or `*`, which the default scorer counts. */
@@ -95,13 +96,28 @@ export function queryOfAll(): Query {
     root: EVERYTHING,
     nearest: null,
     terms: [],
-    termsByName: new Map(),
+    termsByName: null,
     patterns: [],
     probes: [],
     hasWeights: false,
     timeoutMs: 0,
     size: 1,
   };
+}
+
+/** The query must be complete. */
+export function termsNamed(query: Query, name: string): readonly Term[] {
+  if (query.termsByName === null) {
+    query.termsByName = new Map();
+    for (const term of query.terms) addTerm(query.termsByName, term.name, term);
+  }
+  return query.termsByName.get(name) ?? [];
+}
+
+export function addTerm<K>(map: Map<K, Term[]>, key: K, term: Term): void {
+  const terms = map.get(key);
+  if (terms === undefined) map.set(key, [term]);
+  else terms.push(term);
 }
 
 export function allOf(

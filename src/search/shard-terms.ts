@@ -5,7 +5,7 @@
 import { PROBE } from "../structures/order-tree.ts";
 import { type IndexMemory, orderOf, X_TERM_TREE, X_TERMS } from "./index-memory.ts";
 import { listNumbers, postingCount } from "./postings.ts";
-import type { Pattern, Query, Term } from "./query-tree.ts";
+import { addTerm, type Pattern, type Query, type Term } from "./query-tree.ts";
 import { SIGNATURE_GROUPS, signatureOf, termsWithBits } from "./term-signatures.ts";
 import { SPACE_BYTES } from "./terms.ts";
 
@@ -28,36 +28,35 @@ export class TermNames {
   /** The first and the last name, by their bytes; only of a query with many terms. */
   readonly least: string = "";
   readonly greatest: string = "";
-  private readonly terms: readonly Term[];
-  private byHash: Map<number, Term[]> | null = null;
+  /** Likewise: a hash table with chains, of 1 + the numbers of the terms. */
+  private readonly buckets: Int32Array | null = null;
+  private readonly chains: Int32Array | null = null;
 
   constructor(memory: IndexMemory, { terms }: Query) {
-    this.terms = terms;
     this.hashes = terms.map(({ name }) => {
       const { end, view } = memory.bytesOf(name);
       return memory.rows.table.hash(view, 0, end);
     });
     if (terms.length < WALKED_FROM) return;
     this.least = terms[0]!.name;
-    for (const { name } of terms) {
+    this.buckets = new Int32Array(1 << (33 - Math.clz32(terms.length)));
+    this.chains = new Int32Array(terms.length);
+    for (const { name, number } of terms) {
+      const bucket = this.hashes[number]! & (this.buckets.length - 1);
+      this.chains[number] = this.buckets[bucket]!;
+      this.buckets[bucket] = number + 1;
       if (name < this.least) this.least = name;
       if (name > this.greatest) this.greatest = name;
     }
   }
 
-  withHash(hash: number): readonly Term[] | undefined {
-    if (this.byHash === null) {
-      this.byHash = new Map();
-      for (const term of this.terms) append(this.byHash, this.hashes[term.number]! >> 2, term);
-    }
-    return this.byHash.get(hash >> 2);
+  /** The number of the next term with this hash, or -1. `last` is -1 at first. */
+  next(hash: number, last: number): number {
+    const { buckets, chains, hashes } = this;
+    let number = (last < 0 ? buckets![hash & (buckets!.length - 1)]! : chains![last]!) - 1;
+    while (number >= 0 && hashes[number] !== hash) number = chains![number]! - 1;
+    return number;
   }
-}
-
-function append(map: Map<number, Term[]>, key: number, term: Term): void {
-  const terms = map.get(key);
-  if (terms === undefined) map.set(key, [term]);
-  else terms.push(term);
 }
 
 function hasAt(source: Uint8Array, at: number, text: string): boolean {
@@ -120,14 +119,15 @@ export class ShardTerms {
     const found: number[] = [];
     for (let n = 0; n < count; n++) {
       const row = met[n]!;
-      const same = names.withHash(rows.table.hashOf(row));
-      if (same === undefined) continue;
-      for (const { name, number } of same)
+      const hash = rows.table.hashOf(row);
+      for (let number = names.next(hash, -1); number >= 0; number = names.next(hash, number)) {
+        const { name } = terms[number]!;
         if (
           rows.nameLength(row) === name.length &&
           hasAt(rows.bytesOf(row), rows.nameAt(row), name)
         )
           found.push(number * count + n);
+      }
     }
     for (const pair of new Float64Array(found).sort()) {
       this.terms.push(terms[Math.floor(pair / count)]!);
@@ -161,7 +161,7 @@ export class ShardTerms {
   get byRow(): ReadonlyMap<number, readonly Term[]> {
     if (this.termsOfRows !== null) return this.termsOfRows;
     const map = new Map<number, Term[]>();
-    for (const [n, row] of this.rows.entries()) append(map, row, this.terms[n]!);
+    for (const [n, row] of this.rows.entries()) addTerm(map, row, this.terms[n]!);
     return (this.termsOfRows = map);
   }
 
@@ -176,7 +176,7 @@ export class ShardTerms {
     if (numbers.length < postings) numbers = new Int32Array(2 * postings);
     for (let n = 0; n < rows.length; n++) {
       const end = listNumbers(memory, rows[n]!, numbers, 0);
-      for (let i = 0; i < end; i++) append(map, numbers[i]!, terms[n]!);
+      for (let i = 0; i < end; i++) addTerm(map, numbers[i]!, terms[n]!);
     }
     this.work += postings;
     return (this.termsOfDocuments = map);

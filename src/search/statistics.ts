@@ -3,7 +3,7 @@ import type { Analysis } from "./analysis.ts";
 import { fitsPattern } from "./document.ts";
 import type { IndexReader } from "./index-reader.ts";
 import { postingCount } from "./postings.ts";
-import type { Pattern, Query, Term } from "./query-tree.ts";
+import { type Pattern, type Query, type Term, termsNamed } from "./query-tree.ts";
 import type { Corpus } from "./scorers.ts";
 import { type ShardSurvey, SURVEYED_MAX } from "./shard-survey.ts";
 
@@ -50,7 +50,7 @@ export class Statistics implements Corpus {
     this.documents++;
     this.length += length;
     for (const name of terms.keys()) {
-      for (const { number } of this.query.termsByName.get(name) ?? []) this.ofTerms[number]!++;
+      for (const { number } of termsNamed(this.query, name)) this.ofTerms[number]!++;
       for (const [pattern, counts] of this.ofPatterns)
         if (fitsPattern(pattern, name)) counts.set(name, (counts.get(name) ?? 0) + 1);
     }

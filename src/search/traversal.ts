@@ -2,8 +2,8 @@
  * Runs a query over the shards, one lock at a time. Like KEYS it sees no single moment, but it
  * meets each key that matches throughout exactly once.
  *
- * Its methods are generators: after `yield shard` the code runs under that shard's lock, until the
- * next yield. Keys and hashes are kept across a yield; pointers only by `ShardTerms`.
+ * Its methods are generators: see steps.ts. Keys and hashes are kept across a yield; pointers only
+ * by `ShardTerms`.
  */
 import { HASH_END, scanUnordered } from "../structures/table-walks.ts";
 import { Candidates } from "./candidates.ts";
@@ -14,16 +14,12 @@ import { IndexReader } from "./index-reader.ts";
 import { type Indexes, SLICE_WORK } from "./indexes.ts";
 import { Matcher, type Scoring } from "./matcher.ts";
 import { mayMatch, Planner } from "./planner.ts";
-import type { Query, Term } from "./query-tree.ts";
+import type { Pattern, Query, Term } from "./query-tree.ts";
 import { BM25STD, type ScoreOptions } from "./scorers.ts";
 import { type ShardSurvey, SURVEYED_MAX, surveyOf } from "./shard-survey.ts";
 import { canSift, Sieve, type Tally } from "./sieve.ts";
 import { Statistics } from "./statistics.ts";
-
-export type Steps<T = void> = Generator<number, T, void>;
-/** In place of a shard: go on without a lock; the same, once other clients have had their turn. */
-export const UNLOCKED = -1;
-export const PAUSE = -2;
+import { PAUSE, type Steps } from "./steps.ts";
 
 /** The shard's index has gone in the middle of a walk, so the query must begin again. */
 export class Interruption {}
@@ -84,7 +80,7 @@ export class Traversal {
     const head = this.strategy === "scan" ? 0 : this.indexes.builtHead(shard, this.index);
     this.shard = shard;
     this.reader.open(shard, head);
-    if (head !== 0) this.survey.note(shard, head);
+    if (head !== 0 && this.query.hasWeights) this.survey.note(shard, head);
     return head !== 0;
   }
 
@@ -160,11 +156,12 @@ export class Traversal {
       this.strategy !== "scan" &&
       first < last &&
       query.terms.length <= SURVEYED_MAX &&
-      (statistics === null || query.patterns.length === 0);
+      (statistics === null ? query.terms.length > 0 : query.patterns.length === 0);
     if (isSurveyed) survey.run(query.terms, this.reader.names);
     let present = -1;
     let isPromising = true;
-    const has = ({ number }: Term): boolean => (present & (1 << number)) !== 0;
+    const has = (leaf: Term | Pattern): boolean =>
+      leaf.kind === "pattern" || (present & (1 << leaf.number)) !== 0;
     for (let shard = first; shard <= last; shard++) {
       if (!isSurveyed || survey.present[shard] === -1) {
         unknown.push(shard);
@@ -187,7 +184,8 @@ export class Traversal {
       if (typeof analysis === "object") statistics.addDocument(analysis);
       this.spend(query.patterns.length);
     };
-    const has = (term: Term): boolean => reader.rowOf(term) !== 0;
+    const has = (leaf: Term | Pattern): boolean =>
+      leaf.kind === "term" ? reader.rowOf(leaf) !== 0 : reader.terms.expansionOf(leaf)?.size !== 0;
     for (const shard of shards) {
       if (this.spend(1)) yield* this.rest();
       yield shard;

@@ -53,15 +53,22 @@ class UnionLookup {
     }
   }
 
+  private firstAfter(number: number): Ranged | undefined {
+    return this.ranged[firstWhere(this.ranged, ({ end }) => end > number)];
+  }
+
   /** `terms` are in the query's order. */
   partsWith(terms: readonly Term[]): QueryNode[] {
     const { ranged } = this;
-    const parts = [...this.others];
-    let next = ranged[0]?.first ?? Infinity;
-    for (let i = firstWhere(terms, (term) => term.number >= next); i < terms.length; i++) {
+    const parts = this.others.slice();
+    const first = ranged[0]?.first ?? Infinity;
+    let next = first;
+    for (let i = firstWhere(terms, (term) => term.number >= first); i < terms.length; i++) {
       const { number } = terms[i]!;
       if (number < next) continue;
-      const range = ranged[firstWhere(ranged, ({ end }) => end > number)];
+      // That is its place if each part has one term.
+      let range = ranged[number - first];
+      if (range?.first !== number) range = this.firstAfter(number);
       if (range === undefined) break;
       if (number < range.first) continue;
       parts.push(range.part);

@@ -3,7 +3,7 @@ import { Aggregation, readStep, type Step } from "../../search/aggregation.ts";
 import { Columns } from "../../search/columns.ts";
 import type { CursorOptions } from "../../search/cursors.ts";
 import { defaultSettings, parseQuery } from "../../search/query-parser.ts";
-import type { Steps } from "../../search/traversal.ts";
+import type { Steps } from "../../search/steps.ts";
 import { refuse } from "../../search/word-reader.ts";
 import { block, int, multiple, opt, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";

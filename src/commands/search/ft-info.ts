@@ -8,7 +8,7 @@ import { reportOn } from "../../search/index-report.ts";
 import { ENGLISH } from "../../search/languages.ts";
 import { queryOfAll } from "../../search/query-tree.ts";
 import { Allowance } from "../../search/row-values.ts";
-import type { Steps } from "../../search/traversal.ts";
+import type { Steps } from "../../search/steps.ts";
 import { attempt, Refusal, refuse } from "../../search/word-reader.ts";
 import { str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";

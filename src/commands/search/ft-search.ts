@@ -22,7 +22,7 @@ import {
 import { allOf, NOTHING, type QueryNode } from "../../search/query-tree.ts";
 import { readDirection } from "../../search/reducers.ts";
 import { asText, plain, type Row, type Value } from "../../search/row-values.ts";
-import type { Steps } from "../../search/traversal.ts";
+import type { Steps } from "../../search/steps.ts";
 import { refuse, unsupported, type WordReader } from "../../search/word-reader.ts";
 import { block, int, oneOf, opt, str, token } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";
@@ -132,7 +132,11 @@ export function* search({ index: { definition }, reader, traverse }: Request): S
     count,
     keys,
     scoring: isScored ? settings : null,
-    sort: sortKey && { direction, keyOf: (document) => plain(sortKey(document, 0) ?? null) },
+    sort: sortKey && {
+      direction,
+      quickOrder: columns.quickOrder(sortBy!),
+      keyOf: (document) => plain(sortKey(document, 0) ?? null),
+    },
     load: hasContent || hasPayloads ? load : null,
   });
   return answerOf({ ...page, hasTimedOut: traversal.hasTimedOut }, flags, hasContent);

@@ -6,7 +6,8 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { Index } from "../../search/index-catalog.ts";
 import type { Indexes } from "../../search/indexes.ts";
 import type { Query } from "../../search/query-tree.ts";
-import { Interruption, PAUSE, type Steps, Traversal, UNLOCKED } from "../../search/traversal.ts";
+import { PAUSE, Stepper, type Steps, UNLOCKED } from "../../search/steps.ts";
+import { Interruption, Traversal } from "../../search/traversal.ts";
 import { Refusal, refuse, WordReader } from "../../search/word-reader.ts";
 import type { Session } from "../session.ts";
 import type { AfterPart, CommandMeta, CommandSpec } from "../spec.ts";
@@ -44,7 +45,7 @@ class QueryRun {
   private readonly session: Session;
   private readonly indexes: Indexes;
   private words: readonly string[] = [];
-  private running: { index: Index; steps: Steps<Answer>; serial: number } | null = null;
+  private running: { index: Index; steps: Stepper<Answer>; serial: number } | null = null;
 
   constructor(kind: Kind, args: Args, session: Session) {
     this.kind = kind;
@@ -83,14 +84,12 @@ class QueryRun {
       if (!catalog.all.some(({ id }) => id === running.index.id)) throw new Interruption();
       running.serial = catalog.serial;
     }
-    const { done, value } = running.steps.next();
-    if (!done) {
-      this.wanted = value;
-      return;
-    }
+    const answer = running.steps.step();
+    this.wanted = running.steps.wanted;
+    if (answer === null) return;
     // The keys may have left meanwhile.
     checkPlacement(session, running.index.definition, "read");
-    this.answer = value;
+    this.answer = answer;
   }
 
   private start(): NonNullable<QueryRun["running"]> {
@@ -106,7 +105,7 @@ class QueryRun {
     const strategy = session.isNested ? "as-is" : "build";
     const traverse = (query: Query): Traversal => new Traversal(indexes, index, query, strategy);
     const steps = kind.read({ index, reader: new WordReader(words.slice(1)), traverse });
-    return { index, steps, serial };
+    return { index, steps: new Stepper(steps), serial };
   }
 }
 

@@ -12,7 +12,7 @@ import type { Database } from "../../keyspace/database.ts";
 import { SLOTS } from "../../limits.ts";
 import { shardRow } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { PAUSE } from "../../search/traversal.ts";
+import { PAUSE } from "../../search/steps.ts";
 import type { ThreadContext } from "../context.ts";
 import { NOT_QUIET, runWhenQuiet } from "./await-writes.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
