@@ -182,7 +182,7 @@ export const OPTION_HELP: readonly string[] = [
   "--auto   threads auto in place of --threads, for fresh, bullmq, bulk, rest and start",
   "--base COMMIT   for start",
   "--json-module /PATH/rejson.so   for json",
-  "--search-module /PATH/FILE.so   for search",
+  "--search-module /PATH/FILE.so   for search and vectors",
   "--embeddings FILE               for vectors: float32, 384 for each vector",
   "--node PATH  --entry dist/main.js  --subject zerohop | redis-server  --chart FILE.svg",
 ];

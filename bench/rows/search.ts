@@ -1,4 +1,4 @@
-/** Row `search`: CPU of selective queries, beside Redis with `--search-module`. */
+/** Row `search`: CPU of selective and broad queries, beside Redis with `--search-module`. */
 import assert from "node:assert/strict";
 import { Random } from "../../src/base/random.ts";
 import { info, infoNumber, type Reply } from "../control.ts";
@@ -19,6 +19,24 @@ const QUERIES: Readonly<Record<string, (group: number) => string>> = {
   numeric: (group) => `@price:[${group} (${group + 1}]`,
   text: (group) => `topic${group}`,
   "text, a common and a rare word": (group) => `report topic${group}`,
+};
+
+/** There are so many times fewer articles than documents. */
+const DOCUMENTS_PER_ARTICLE = 5;
+const CREATE_ARTICLES =
+  "FT.CREATE a SCHEMA title TEXT SORTABLE body TEXT category TAG SORTABLE id TAG n NUMERIC";
+const IDS = Array.from({ length: 5000 }, (_, n) => `i${3 * n}`).join("|");
+
+/** Each with the calls of a round. Word n has a share of about 1 / 10n among all words. */
+const ARTICLE_QUERIES: Readonly<Record<string, readonly [calls: number, request: string[]]>> = {
+  count: [1000, ["FT.SEARCH", "a", "*", "LIMIT", "0", "0"]],
+  "a common word": [50, ["FT.SEARCH", "a", "w3a"]],
+  SORTBY: [20, ["FT.SEARCH", "a", "*", "SORTBY", "title"]],
+  GROUPBY: [20, "FT.AGGREGATE a * GROUPBY 1 @category REDUCE COUNT 0".split(" ")],
+  phrase: [50, ["FT.SEARCH", "a", '"w5a w6a"']],
+  infix: [200, ["FT.SEARCH", "a", "*base*"]],
+  "a union of 5,000 ids": [10, ["FT.SEARCH", "a", `@id:{${IDS}}`, "NOCONTENT"]],
+  "one id": [3000, ["FT.SEARCH", "a", "@id:{i7}"]],
 };
 
 /** The server's microseconds of CPU for each of so many calls. */
@@ -62,9 +80,32 @@ async function fill(target: Target, groups: number): Promise<[us: number, bytes:
   });
 }
 
+async function fillArticles(target: Target, count: number): Promise<[us: number, bytes: number]> {
+  const random = new Random(1);
+  const words = (length: number): string =>
+    Array.from({ length }, () => `w${Math.floor(20_000 ** random.float()).toString(36)}a`).join(
+      " ",
+    );
+  await target.control.call("FT.DROPINDEX", "i");
+  await target.control.call("FLUSHALL", "SYNC");
+  await target.control.call(...CREATE_ARTICLES.split(" "));
+  return fillWith(target, count, (n) => {
+    const body = words(40) + (n % 50 === 0 ? " database" : "");
+    const fields = { title: words(3), body, category: `c${n % 20}`, id: `i${n}`, n: `${n}` };
+    return ["HSET", `a:${n}`, ...Object.entries(fields).flat()];
+  });
+}
+
+function fillRows(kind: string, fills: readonly [us: number, bytes: number][]): string[][] {
+  return [`HSET of ${kind}s`, `bytes per ${kind}`].map((name, i) => [
+    name,
+    ...fills.map((one) => one[i]!.toFixed(0)),
+  ]);
+}
+
 export const search: Row = {
   name: "search",
-  summary: "CPU of selective tag, numeric and text queries, and memory per document",
+  summary: "CPU of selective and broad queries, and memory per document",
   defaults: { pairs: 3, seconds: 1, keys: [100_000, 1_000_000] },
   run(options) {
     const { searchModule, smoke } = options;
@@ -84,10 +125,7 @@ export const search: Row = {
         Math.ceil(sizes[targets.indexOf(target)]! / MATCHES);
       const fills: [number, number][] = [];
       for (const target of targets) fills.push(await fill(target, groupsOf(target)));
-      const rows = ["HSET", "bytes per document"].map((name, i) => [
-        name,
-        ...fills.map((one) => one[i]!.toFixed(0)),
-      ]);
+      const rows = fillRows("document", fills);
       const random = new Random(2);
       for (const [name, queryOf] of Object.entries(QUERIES)) {
         const rounds = await warmRounds(options, targets, (target) =>
@@ -102,12 +140,28 @@ export const search: Row = {
         );
         rows.push([name, ...rounds.map((some) => median(some).toFixed(0))]);
       }
+      const articles: [number, number][] = [];
+      for (const [i, target] of targets.entries())
+        articles.push(await fillArticles(target, Math.ceil(sizes[i]! / DOCUMENTS_PER_ARTICLE)));
+      rows.push(...fillRows("article", articles));
+      for (const [name, [calls, request]] of Object.entries(ARTICLE_QUERIES)) {
+        const count = smoke ? 2 : Math.ceil(calls * options.seconds);
+        const rounds = await warmRounds(options, targets, (target) =>
+          cpuPerCall(target, count, async () =>
+            assert.ok(Array.isArray(await target.control.call(...request))),
+          ),
+        );
+        rows.push([`articles: ${name}`, ...rounds.map((some) => median(some).toFixed(0))]);
+      }
       return {
-        title: `search: ${MATCHES} matches, of which 10 are returned; one thread, pipelined`,
+        title: "search: one thread, pipelined",
         columns: ["us of CPU", ...plans.map(({ kind }, i) => `${kind} ${sizes[i]}`)],
         rows,
         notes: [
-          "target: at most twice Redis's time, and twice our own at a tenth of the documents",
+          `a query of documents has ${MATCHES} matches, of which 10 are returned`,
+          `there is an article of 43 words for every ${DOCUMENTS_PER_ARTICLE} documents`,
+          "target: at most twice Redis's time, and 1.3 times its bytes",
+          "target at ten times the size: twice the time for documents, ten times for articles",
         ],
       };
     });
