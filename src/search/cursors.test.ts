@@ -68,6 +68,25 @@ test("the cursors of an index are limited", () => {
   assert.match(batch(server, client, `${OPEN} COUNT 1`).id, /^-Too many cursors/);
 });
 
+test("cursors end with their index, and a new one of that name inherits none", () => {
+  for (const drop of ["FT.DROPINDEX i", "FLUSHALL"]) {
+    const [server, client] = filled(3, 2000);
+    const ids = Array.from(
+      { length: INDEX_CURSORS_MAX },
+      () => batch(server, client, `${OPEN} COUNT 1`).id,
+    );
+    client.say("FT.ALTER i SCHEMA ADD t TAG");
+    assert.deepEqual(batch(server, client, `FT.CURSOR READ i ${ids[0]}`).numbers, [1]);
+    const before = used(client);
+    client.say(drop);
+    assert.ok(before - used(client) > 400_000);
+    client.say("FT.CREATE i PREFIX 1 e: SCHEMA n NUMERIC");
+    assert.match(client.say(`FT.CURSOR READ i ${ids[1]}`), /^-The index was dropped/);
+    for (const n of [1, 2]) client.say(`HSET e:${n} n ${n}`);
+    assert.match(batch(server, client, `${OPEN} COUNT 1`).id, /^[1-9]\d*$/);
+  }
+});
+
 test("reading a cursor needs the right to the keys of its index", () => {
   const [server, admin] = filled(3);
   admin.say("FT.CREATE own PREFIX 1 u: SCHEMA n NUMERIC");

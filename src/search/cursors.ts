@@ -18,7 +18,8 @@ const SWEEP_MS = 1000;
 export type CursorOptions = { count: number; idleMs: number };
 
 type State = CursorOptions & {
-  readonly index: string;
+  /** Null once the index is dropped: then the cursor has no rows. */
+  readonly index: string | null;
   readonly total: number;
   readonly pages: number;
   /** The next row. */
@@ -99,13 +100,16 @@ export class Cursors {
   }
 
   /** Removes the cursors that have been idle too long, and returns the others. */
-  private live(): State[] {
+  private live(): [id: string, state: State][] {
     const ids: string[] = [];
     this.tables.each(SIDE_CURSORS, (_, { end, source, start }) => {
       const name = latin1(source, start, end);
       if (!name.includes(":")) ids.push(name);
     });
-    return ids.flatMap((id) => this.stateOf(id) ?? []);
+    return ids.flatMap((id) => {
+      const state = this.stateOf(id);
+      return state === null ? [] : [[id, state]];
+    });
   }
 
   /** Returns the first batch, and keeps the other rows. */
@@ -119,7 +123,7 @@ export class Cursors {
     const state = { ...options, index, total, pages: pages.length, page: 0, row: 0, dueMs };
     let id = 0;
     this.locked(() => {
-      if (this.live().filter((other) => other.index === index).length >= INDEX_CURSORS_MAX)
+      if (this.live().filter(([, other]) => other.index === index).length >= INDEX_CURSORS_MAX)
         refuse("Too many cursors allocated for index");
       do id = host.newId();
       while (this.find(`${id}`) !== 0);
@@ -128,8 +132,8 @@ export class Cursors {
     // The side shard's lock must be held only briefly.
     for (const [n, { count, text }] of pages.entries()) {
       this.locked(() => {
-        // A very short MAXIDLE may have ended it already.
-        if (this.find(`${id}`) === 0 || this.add(`${id}:${n}`, count, text)) return;
+        // A very short MAXIDLE, or a drop of the index, may have ended it already.
+        if (this.stateOf(id)?.index !== index || this.add(`${id}:${n}`, count, text)) return;
         this.remove(id, state);
         refuse(OOM);
       });
@@ -137,9 +141,20 @@ export class Cursors {
     return { total, rows: first, id };
   }
 
-  /** The name of a cursor's index; null if there is no such cursor. */
-  indexOf(id: number): string | null {
-    return this.locked(() => this.stateOf(id)?.index ?? null);
+  /** Null if there is no such cursor. */
+  describe(id: number): Pick<State, "index"> | null {
+    return this.locked(() => this.stateOf(id));
+  }
+
+  /** Frees the rows of dropped indexes. Their cursors stay until read or idle, to say why. */
+  keepOnly(indexes: ReadonlySet<string>): void {
+    this.locked(() => {
+      for (const [id, state] of this.live()) {
+        if (state.index === null || indexes.has(state.index)) continue;
+        this.remove(id, state);
+        this.add(id, 0, latin1Bytes(JSON.stringify({ ...state, index: null, page: 0, pages: 0 })));
+      }
+    });
   }
 
   /** Null if there is no such cursor. A `count` also holds for later reads. */
@@ -149,7 +164,7 @@ export class Cursors {
     let skipped = 0;
     const state = this.locked(() => {
       const state = this.stateOf(id);
-      if (state === null) return null;
+      if (state === null || state.index === null) return null;
       state.count = count ?? state.count;
       skipped = state.row;
       for (state.row += state.count; state.row > 0 && state.page < state.pages; state.page++) {

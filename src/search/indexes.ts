@@ -117,6 +117,7 @@ export class Indexes implements IndexHooks {
   /** Sets the catalog, as `IndexCatalog.write` does. All shards are locked. */
   define(indexes: readonly NamedIndex[]): boolean {
     if (!this.catalog.write(indexes)) return false;
+    this.cursors.keepOnly(new Set(indexes.map(({ definition }) => definition.name)));
     const { control, shards } = this.store;
     for (let shard = 0; shard < shards; shard++) markIndexesDue(control, shard);
     return true;

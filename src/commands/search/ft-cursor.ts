@@ -43,7 +43,8 @@ function run(session: Session, reader: WordReader, reply: Reply): void {
   if (verb !== "READ" && verb !== "DEL") refuse("Unknown subcommand");
   const missing = verb === "READ" ? "Cursor not found" : "Cursor does not exist";
   const count = verb === "READ" && reader.take("COUNT") ? reader.integer("COUNT") || null : null;
-  const index = catalog.named(cursors.indexOf(id) ?? refuse(missing));
+  const { index: name } = cursors.describe(id) ?? refuse(missing);
+  const index = name === null ? undefined : catalog.named(name);
   if (index !== undefined) checkPermission(session, "ft.cursor", index.definition, "read");
   if (verb === "DEL" || index === undefined) cursors.delete(id);
   if (verb === "DEL") reply.ok();
