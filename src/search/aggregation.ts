@@ -11,7 +11,7 @@ import { parseExpression, type Scope } from "./expression.ts";
 import { isTrue } from "./expression-functions.ts";
 import { findPage, inOrder } from "./hits.ts";
 import { type Accumulator, parseReducer, readDirection } from "./reducers.ts";
-import { Allowance, identityOf, type Row, sortOrder, type Value } from "./row-values.ts";
+import { Allowance, identityOf, propertyOrder, type Row, type Value } from "./row-values.ts";
 import type { ScoreOptions } from "./scorers.ts";
 import { PAUSE, type Steps, UNLOCKED } from "./steps.ts";
 import type { Traversal } from "./traversal.ts";
@@ -169,7 +169,7 @@ export class Aggregation implements Scope {
     const ofTies = order.at(-1)?.direction ?? 1;
     const best = new BestItems<Ranked>(offset + (count ?? SORTED_DEFAULT), (a, b) => {
       for (const { direction, name } of order) {
-        const result = sortOrder(a[0].get(name) ?? null, b[0].get(name) ?? null, direction);
+        const result = propertyOrder(a[0].get(name), b[0].get(name), direction);
         if (result !== 0) return result;
       }
       return ofTies * compareRanks(a[1], b[1]);

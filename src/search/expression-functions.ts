@@ -96,6 +96,9 @@ function formatTime(time: string, template = "%FT%TZ"): string | null {
   const { day, month, year, yearDay } = dateOf(seconds);
   const hour = Math.floor(seconds / 3600) % 24;
   const weekday = (Math.floor(seconds / DAY) + 4) % 7;
+  const sinceMonday = (weekday + 6) % 7;
+  // An ISO week belongs to the year of its Thursday.
+  const thursday = dateOf(seconds + (3 - sinceMonday) * DAY);
   const padded = (n: number, width = 2, fill = "0"): string =>
     String(Math.floor(n)).padStart(width, fill);
   const texts: Readonly<Record<string, string>> = {
@@ -105,6 +108,13 @@ function formatTime(time: string, template = "%FT%TZ"): string | null {
     ...{ A: WEEKDAYS[weekday]!, a: WEEKDAYS[weekday]!.slice(0, 3), p: hour < 12 ? "AM" : "PM" },
     ...{ H: padded(hour), I: padded(hour % 12 || 12), M: padded((seconds / 60) % 60) },
     ...{ S: padded(seconds % 60), s: `${seconds}`, z: "+0000", Z: "GMT", n: "\n", t: "\t" },
+    ...{ k: padded(hour, 2, " "), l: padded(hour % 12 || 12, 2, " "), P: hour < 12 ? "am" : "pm" },
+    ...{ U: padded((yearDay + 7 - weekday) / 7), W: padded((yearDay + 7 - sinceMonday) / 7) },
+    ...{
+      V: padded(thursday.yearDay / 7 + 1),
+      G: `${thursday.year}`,
+      g: padded(thursday.year % 100),
+    },
   };
   return filled(template, (letter) =>
     letter in COMPOUNDS

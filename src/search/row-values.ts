@@ -72,6 +72,17 @@ export function sortOrder(a: Value, b: Value, direction: number): number {
   return direction * compareValues(a, b);
 }
 
+/** In a pipeline's SORTBY, null is the least value, and only an absent property comes last. */
+export function propertyOrder(
+  a: Value | undefined,
+  b: Value | undefined,
+  direction: number,
+): number {
+  if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined);
+  const byNull = Number(plain(b) === null) - Number(plain(a) === null);
+  return direction * byNull || sortOrder(a, b, direction);
+}
+
 /** Equal only for equal values. */
 export function identityOf(given: Value): string {
   const value = plain(given);
