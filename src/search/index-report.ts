@@ -1,7 +1,8 @@
 /** What FT.INFO says about the state of an index. It does not wait for a long build. */
 import { UNIT_BYTES } from "../limits.ts";
+import { HASH_END } from "../structures/table-walks.ts";
 import { R_WRITE, rowDouble } from "./document-rows.ts";
-import { X_FAILURES, X_LAST_FAILURE, X_UNITS } from "./index-memory.ts";
+import { X_FAILURES, X_HASH, X_LAST_FAILURE, X_SLOT, X_UNITS } from "./index-memory.ts";
 import { PAUSE, type Steps } from "./steps.ts";
 import type { Traversal } from "./traversal.ts";
 
@@ -14,10 +15,23 @@ export type IndexReport = {
   bytes: number;
   /** Shards that queries must scan, for lack of memory. */
   scannedShards: number;
-  /** The share of the shards whose build is over. */
+  /** The share of the keyspace that the build has passed; 1 only when it is over. */
   progress: number;
   lastFailure: { key: string; reason: string; write: number } | null;
 };
+
+/** Of a shard that is being built. Keys are spread evenly over slots, and over hashes in a slot. */
+function shareBuilt(
+  { index: { definition }, indexes }: Traversal,
+  shard: number,
+  head: number,
+): number {
+  const { memory, store } = indexes;
+  const { slot } = indexes.firstKeys(shard, definition);
+  const slots = definition.slot < 0 ? store.firstSlot(shard + 1) - slot : 1;
+  const passed = memory.word(head, X_SLOT) - slot + (memory.word(head, X_HASH) >>> 0) / HASH_END;
+  return Math.min(passed / slots, 0.99);
+}
 
 export function* reportOn(traversal: Traversal): Steps<IndexReport> {
   const { first, index, indexes, last } = traversal;
@@ -42,6 +56,7 @@ export function* reportOn(traversal: Traversal): Steps<IndexReport> {
     noteFailure(key, analysis, 0);
   };
   const building = new Set(yield* traversal.build(BUILT_SLICES));
+  let partlyBuilt = 0;
   for (let shard = first; shard <= last; shard++) {
     if (traversal.spend(1)) yield PAUSE;
     yield shard;
@@ -53,6 +68,7 @@ export function* reportOn(traversal: Traversal): Steps<IndexReport> {
     }
     const head = indexes.headOf(shard, index);
     if (head === 0) continue;
+    if (building.has(shard)) partlyBuilt += shareBuilt(traversal, shard, head);
     const failures = memory.word(head, X_FAILURES);
     report.documents += memory.documentCount(head) - failures;
     report.failures += failures;
@@ -62,6 +78,6 @@ export function* reportOn(traversal: Traversal): Steps<IndexReport> {
     const key = memory.nameOf(failed);
     noteFailure(key, analysisOf(key), rowDouble(memory, head, failed, R_WRITE));
   }
-  report.progress -= building.size / (last - first + 1);
+  report.progress -= (building.size - partlyBuilt) / (last - first + 1);
   return report;
 }

@@ -138,3 +138,24 @@ test("a Redis primary may change an index that its snapshot did not bring", () =
     assert.equal(client.say(line), "+OK\r\n");
   assert.equal(client.say("FT._DUMP"), before);
 });
+
+test("percent_indexed follows the share of the keys that a build has indexed", () => {
+  for (const prefix of ["e:", "{e}"]) {
+    const [client, server] = start();
+    const keys = 4000;
+    for (let n = 0; n < keys; n++)
+      client.say(`HSET ${prefix}${n} t ${n}x,a,b,c,d,e,f,g,h,i,j,k,l,m,n,o`);
+    client.say(`FT.CREATE late PREFIX 1 ${prefix} SCHEMA t TEXT`);
+    const shares: number[] = [];
+    while (shares.at(-1) !== 1) {
+      client.say("FT.INFO late");
+      server.host.settle();
+      const [, documents, share] = /num_docs\r\n:(\d+).*percent_indexed\r\n\S+\r\n(\S+)/s
+        .exec(client.link.sent)!
+        .map(Number);
+      assert.ok(Math.abs(share! - documents! / keys) < 0.05, `${share} at ${documents} keys`);
+      shares.push(share!);
+    }
+    assert.ok(shares.length > 1);
+  }
+});
