@@ -27,18 +27,23 @@ export function setFilesAside(parts: JournalDeps): void {
   const { config } = context;
   const snapshot = config.text("dbfilename");
   const logFolder = config.text("appenddirname");
+  let listError: string | null = null;
+  const namesIn = (folder: string): readonly string[] => {
+    const names = disk.list(folder);
+    if (names === null) listError = `${folder} cannot be listed`;
+    return names ?? [];
+  };
   const filesIn = (path: (name: string) => string): string[] => [
     ...(disk.sizeOf(path(snapshot)) !== 0 ? [snapshot] : []),
-    ...disk
-      .list(path(logFolder))
+    ...namesIn(path(logFolder))
       .filter((name) => name.startsWith(config.text("appendfilename")))
       .map((name) => `${logFolder}/${name}`),
   ];
   const aside = pathOf(FOLDER);
   const asideOf = (name: string): string => `${aside}/${name}`;
   const names = filesIn(pathOf);
-  if (names.length === 0) return;
-  let error = disk.makeFolder(asideOf(logFolder));
+  if (names.length === 0 && listError === null) return;
+  let error = listError ?? disk.makeFolder(asideOf(logFolder));
   // The earlier files stay until all new ones are linked.
   const staged = names.map((name, n) => ({ name, path: asideOf(`temp-link-${n}`) }));
   for (const { name, path } of staged) error ??= disk.remove(path) ?? disk.link(pathOf(name), path);
@@ -86,9 +91,13 @@ export function setEndAside(parts: JournalDeps, path: string, from: number, done
   const { context, disk, pathOf } = parts;
   const folder = pathOf(FOLDER);
   const stem = `${path.slice(path.lastIndexOf("/") + 1)}.torn-`;
-  const taken = new Set(disk.list(folder));
+  const taken = disk.list(folder);
+  if (taken === null) {
+    done(`its torn end cannot be set aside: ${folder} cannot be listed`);
+    return;
+  }
   let n = 1;
-  while (taken.has(stem + n)) n++;
+  while (taken.includes(stem + n)) n++;
   const aside = `${folder}/${stem}${n}`;
   const temporary = `${folder}/temp-torn`;
   const end: Done = (error) => {

@@ -83,7 +83,7 @@ export class Shutdown {
   private removeTemporaryFiles(): void {
     const { context, lockedDisk, pathOf } = this.parts;
     const isOwn = new RegExp(`^temp-${context.status.processId}[-.]`);
-    for (const name of lockedDisk.list(pathOf(".")))
+    for (const name of lockedDisk.list(pathOf(".")) ?? [])
       if (isOwn.test(name)) lockedDisk.remove(pathOf(name));
   }
 

@@ -96,7 +96,7 @@ function hasData(config: Config, { disk }: World): boolean {
   const hasFile = (["dbfilename", "appendfilename"] as const).some(
     (name) => disk.sizeOf(pathOf(name)) !== 0,
   );
-  return hasFile || disk.list(pathOf("appenddirname")).length > 0;
+  return hasFile || disk.list(pathOf("appenddirname"))?.length !== 0;
 }
 
 function planCluster(config: Config, world: MemberWorld, log: Log): MemberPlan | string {

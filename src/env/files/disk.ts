@@ -88,8 +88,8 @@ export type Disk = {
   link(from: string, to: string): string | null;
   /** It may be missing. */
   remove(path: string): string | null;
-  /** Names in a folder; none if there is no such folder. */
-  list(folder: string): readonly string[];
+  /** Names in a folder; none if there is no such folder, and null if the system cannot tell. */
+  list(folder: string): readonly string[] | null;
   /** It may be there. */
   makeFolder(path: string): string | null;
 };
@@ -291,8 +291,9 @@ function systemDisk(calls: Calls): Disk {
     list(folder) {
       try {
         return readdirSync(toPath(folder)).map((name) => Buffer.from(name).toString("latin1"));
-      } catch {
-        return [];
+      } catch (error) {
+        const { code } = error as { code?: string };
+        return code === "ENOENT" || code === "ENOTDIR" ? [] : null;
       }
     },
     makeFolder: (path) =>

@@ -61,3 +61,24 @@ test("a new log does not write over the files of a manifest that cannot be read"
   assert.notEqual(files.nextBase().name, base.name);
   assert.notEqual(files.nextPart().name, part.name);
 });
+
+test("a folder that cannot be listed hides neither a failed sync nor the files of a lost manifest", () => {
+  const disk = new MemoryDisk().view((run) => run());
+  const config = new Config(testConfigHost(1));
+  const old = new LogFiles(disk, config, () => {});
+  const [base, part] = [old.nextBase(), old.nextPart()];
+  for (const one of [base, part]) old.secure(one, 0, assert.ifError);
+  old.rebase(base, part, assert.ifError);
+  const reopened = () => {
+    const files = new LogFiles({ ...disk, list: () => null }, config, () => {});
+    assert.equal(files.read(), null);
+    return files;
+  };
+  assert.deepEqual([reopened().has(part), reopened().hasDamagedPart], [true, false]);
+  old.markDamaged(old.pathOf(part.name));
+  assert.ok(reopened().hasDamagedPart);
+  disk.remove(old.pathOf("appendonly.aof.manifest"));
+  assert.ok(reopened().isEmpty);
+  assert.notEqual(reopened().nextBase().name, base.name);
+  assert.notEqual(reopened().nextPart().name, part.name);
+});

@@ -33,8 +33,11 @@ export class LogFiles {
   manifest: Manifest = NO_PARTS;
   /** Parts listed by manifests that were renamed into place but could not be synced. */
   private readonly perhapsNamed: Map<string, LogPart> = new Map();
-  /** Files with data that a lost or damaged manifest may have named. They are left alone. */
-  private unknown: readonly string[] = [];
+  /**
+   * Files with data that a lost or damaged manifest may have named. They are left alone. Null if
+   * the folder cannot be listed: any file there may be one.
+   */
+  private unknown: readonly string[] | null = [];
   /** The manifest on disk cannot be parsed. A hard link preserves it when it is replaced. */
   private isDamaged = false;
   private readonly disk: Disk;
@@ -85,12 +88,13 @@ export class LogFiles {
   private findUnknown(): void {
     // One flipped bit turns a needed part into history, so those files count as unknown too.
     const named = this.parts.map((part) => part.name);
-    const known = this.unknown;
-    this.unknown = this.disk
-      .list(this.folder)
-      .filter((name) => isPartName(this.fileName, name) && !named.includes(name))
-      .filter((name) => this.disk.sizeOf(this.pathOf(name)) !== 0);
-    for (const name of this.unknown) {
+    const known = this.unknown ?? [];
+    const isUnknown = (name: string): boolean =>
+      isPartName(this.fileName, name) &&
+      !named.includes(name) &&
+      this.disk.sizeOf(this.pathOf(name)) !== 0;
+    this.unknown = this.disk.list(this.folder)?.filter(isUnknown) ?? null;
+    for (const name of this.unknown ?? []) {
       if (!known.includes(name))
         this.warn(`${this.pathOf(name)} is no part of the log: it is neither loaded nor removed`);
     }
@@ -125,23 +129,37 @@ export class LogFiles {
   /** Names the next incremental part, avoiding any name that a manifest may list. */
   nextPart(): LogPart {
     let sequence = nextIncrement(this.manifest);
-    while (this.mayName(incrementName(this.fileName, sequence))) sequence++;
+    while (this.isTaken(incrementName(this.fileName, sequence))) sequence++;
     return { name: incrementName(this.fileName, sequence), sequence };
   }
 
   nextBase(): LogPart {
     let sequence = (this.manifest.base?.sequence ?? 0) + 1;
-    while (this.mayName(baseName(this.fileName, sequence))) sequence++;
+    while (this.isTaken(baseName(this.fileName, sequence))) sequence++;
     return { name: baseName(this.fileName, sequence), sequence };
+  }
+
+  private isTaken(name: string): boolean {
+    return this.mayName(name) || (this.unknown === null && this.exists(name) === true);
+  }
+
+  /** Null if the system cannot tell. */
+  private exists(name: string): boolean | null {
+    const names = this.disk.list(this.folder);
+    if (names !== null) return names.includes(name);
+    const opened = this.disk.openInput(this.pathOf(name));
+    if (!opened.ok) return opened.isMissing ? false : null;
+    opened.file.close();
+    return true;
   }
 
   /** Whether the manifest on the disk may name a file that `manifest` does not. */
   mayName(name: string): boolean {
-    return this.perhapsNamed.has(name) || this.unknown.includes(name);
+    return this.perhapsNamed.has(name) || this.unknown?.includes(name) === true;
   }
 
   has({ name }: LogPart): boolean {
-    return this.disk.list(this.folder).includes(name);
+    return this.exists(name) === true;
   }
 
   /** Why a new part cannot be made, or null. It leaves no file. */
@@ -190,10 +208,9 @@ export class LogFiles {
     if (opened.ok) opened.file.close();
   }
 
-  /** A sync of one of the parts has failed. */
+  /** A sync of one of the parts has failed, or its mark cannot be ruled out. */
   get hasDamagedPart(): boolean {
-    const names = this.disk.list(this.folder);
-    return this.parts.some(({ name }) => names.includes(name + DAMAGE_MARK));
+    return this.parts.some(({ name }) => this.exists(name + DAMAGE_MARK) !== false);
   }
 
   private remove(name: string): void {
