@@ -85,6 +85,12 @@ export class IndexReader implements Document {
     const { memory, rows } = this;
     this.head = head;
     if (head === 0) return;
+    const block = DOCUMENT_ROWS.block(memory, head);
+    this.rowCells = memory.cells(block);
+    this.rowView = memory.rows.viewOf(block);
+    this.firstRow = DOCUMENT_ROWS.cellOf(block, 0);
+    // Without terms and patterns, all shards have the same answers.
+    if (this.terms !== undefined && rows.length + this.query.patterns.length === 0) return;
     const stamp = memory.heap.control[shardRow(shard) + S_INDEX_STAMP]!;
     let terms = this.byShard[shard];
     if (terms?.head !== head || terms.stamp !== stamp) {
@@ -92,10 +98,6 @@ export class IndexReader implements Document {
       terms.lookUp(this.query, this.names);
     }
     if (terms === this.terms) return;
-    const block = DOCUMENT_ROWS.block(memory, head);
-    this.rowCells = memory.cells(block);
-    this.rowView = memory.rows.viewOf(block);
-    this.firstRow = DOCUMENT_ROWS.cellOf(block, 0);
     for (const { number } of this.terms?.terms ?? []) rows[number] = this.cursorRows[number] = 0;
     for (let n = 0; n < terms.rows.length; n++) rows[terms.terms[n]!.number] = terms.rows[n]!;
     this.terms = terms;

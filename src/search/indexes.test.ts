@@ -187,6 +187,21 @@ test("a selective query locks only the shards that have its terms, or have chang
   assert.deepEqual(find()[0], ["d:8"]);
 });
 
+test("a query without locks finds every term, in tables of every size and with long names", () => {
+  const [server, client] = filled("d:", 0);
+  const long = (length: number): string => "n".repeat(length);
+  let tags: string[] = [];
+  for (const count of [3, 16, 17, 100, 1500]) {
+    const gone = tags.filter((_, n) => n % 7 === 0);
+    tags = [long(253), long(254), ...Array.from({ length: count - 2 }, (_, n) => `t${count}x${n}`)];
+    client.call("HSET", "d:1", "g", tags.join());
+    for (const tag of [tags[0]!, ...tags.slice(0, 100), ...gone]) {
+      const reply = answer(server, ["i", `@g:{${tag}}`, "LIMIT", "0", "0"], "as-is");
+      assert.equal(reply, `*1\r\n:${Number(tags.includes(tag))}\r\n`, tag);
+    }
+  }
+});
+
 test("SORTBY gives the scan's page for any case, length and alphabet of text", () => {
   seeded(5, (random) => {
     const server = new TestServer();

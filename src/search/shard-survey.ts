@@ -8,8 +8,8 @@
  */
 import { S_INDEX_EPOCH, S_INDEX_STAMP, shardRow } from "../memory/layout.ts";
 import { segmentOf } from "../structures/directory.ts";
-import { FLAG_LONG } from "../structures/record.ts";
-import { OVERFLOW } from "../structures/segment.ts";
+import { FLAG_LONG, isLong } from "../structures/record.ts";
+import { probeUnlocked, UNSURE } from "../structures/unlocked-probe.ts";
 import type { Index } from "./index-catalog.ts";
 import { type IndexMemory, T_COUNT, X_TERMS } from "./index-memory.ts";
 import { countIn } from "./postings.ts";
@@ -32,9 +32,8 @@ export class ShardSurvey {
   private readonly stamps: Int32Array;
   private readonly epochs: Int32Array;
   private readonly roots: Int32Array;
-  private readonly near: Int32Array;
-  private readonly hashes: Int32Array;
-  private readonly places: Int32Array;
+  private readonly segments: Int32Array;
+  private readonly fence: Int32Array = new Int32Array(1);
 
   constructor(memory: IndexMemory, shards: number) {
     this.memory = memory;
@@ -45,9 +44,7 @@ export class ShardSurvey {
     this.stamps = new Int32Array(shards);
     this.epochs = new Int32Array(shards);
     this.roots = new Int32Array(shards);
-    this.near = new Int32Array(shards);
-    this.hashes = new Int32Array(shards);
-    this.places = new Int32Array(shards);
+    this.segments = new Int32Array(shards);
   }
 
   private isCurrent(shard: number): boolean {
@@ -72,42 +69,51 @@ export class ShardSurvey {
   }
 
   run(terms: readonly Term[], names: TermNames): void {
-    const { hashes, memory, near, places, present, roots } = this;
-    present.fill(0);
+    const { fence, memory, present, roots, segments } = this;
+    const { i32 } = memory.heap;
+    present.fill(terms.some(({ name }) => isLong(name.length, 0)) ? -1 : 0);
     for (const { name, number } of terms) {
       const hash = names.hashes[number]!;
-      near.set(roots);
-      memory.rows.table.warm(near, hashes.fill(hash), places, roots.length);
+      let seen = 0;
+      // These loads do not wait for one another, so their cache misses overlap.
       for (let shard = 0; shard < roots.length; shard++) {
-        const found = near[shard]!;
-        const count = found === 0 ? this.countOfAbsent(shard, hash) : this.countOf(found, name);
-        if (count === 0) continue;
-        present[shard]! |= count > 0 ? 1 << number : -1;
-        this.counts[SURVEYED_MAX * shard + number] = count;
+        const root = roots[shard]!;
+        segments[shard] = root && segmentOf(i32, root, hash);
+        seen ^= memory.word(segments[shard]!, 0);
+      }
+      memory.rows.table.seen = seen;
+      const isSought = (term: number): boolean => this.hasName(term, name);
+      for (let shard = 0; shard < roots.length; shard++) {
+        const term =
+          segments[shard]! && probeUnlocked(memory.heap, segments[shard]!, hash, isSought);
+        if (term === UNSURE) present[shard] = -1;
+        else if (term !== 0) {
+          present[shard]! |= 1 << number;
+          this.counts[SURVEYED_MAX * shard + number] = this.countOf(term, name);
+        }
       }
     }
     // A fence: the loads above must not pass those of the stamps.
-    Atomics.store(places, 0, Atomics.load(memory.heap.control, shardRow(0) + S_INDEX_STAMP));
-    Atomics.load(places, 0);
+    Atomics.store(fence, 0, Atomics.load(memory.heap.control, shardRow(0) + S_INDEX_STAMP));
+    Atomics.load(fence, 0);
     for (let shard = 0; shard < roots.length; shard++)
       if (!this.isCurrent(shard)) present[shard] = -1;
   }
 
-  /** 0, or -1 if the term may be in an overflow chain. */
-  private countOfAbsent(shard: number, hash: number): number {
-    const root = this.roots[shard]!;
-    if (root === 0) return 0;
-    return this.memory.word(segmentOf(this.memory.heap.i32, root, hash), 0) & OVERFLOW ? -1 : 0;
+  /** The element may be garbage, so no read here can throw. */
+  private hasName(term: number, name: string): boolean {
+    const { memory } = this;
+    if ((memory.word(term, 0) & (FLAG_LONG | 0xff00)) !== name.length << 8) return false;
+    const bytes = memory.rows.bytesOf(term);
+    const at = memory.rows.nameAt(term);
+    for (let i = 0; i < name.length; i++) if (bytes[at + i] !== name.charCodeAt(i)) return false;
+    return true;
   }
 
-  /** -1 if the element is another term. It may be garbage, so no read here can throw. */
+  /** Like `postingCount`, but it cannot throw either. */
   private countOf(term: number, name: string): number {
-    const { rows } = this.memory;
-    const bytes = rows.bytesOf(term);
-    if ((this.memory.word(term, 0) & (FLAG_LONG | 0xff00)) !== name.length << 8) return -1;
-    let at = rows.nameAt(term);
-    for (let i = 0; i < name.length; i++) if (bytes[at++] !== name.charCodeAt(i)) return -1;
-    at += T_COUNT;
+    const bytes = this.memory.rows.bytesOf(term);
+    const at = this.memory.rows.nameAt(term) + name.length + T_COUNT;
     return countIn(
       bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24),
     );
