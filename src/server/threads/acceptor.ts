@@ -76,7 +76,6 @@ export type Adoption = {
 export type Placement = {
   /** The threads below this number take new connections, unless they are stuck. */
   readonly open: number;
-  isStuck(thread: number): boolean;
   /** Asks for so many threads, which is more than run. False if no more will come. */
   growTo(threads: number): boolean;
 };
@@ -91,6 +90,8 @@ export type AcceptorParts = {
   readonly relay: Connected | null;
   /** Null with a fixed number of threads. */
   readonly placement: Placement | null;
+  /** The thread would not answer a new connection, which should go to another. */
+  isStuck(thread: number): boolean;
   /** Has the first thread close its listeners of the plain port. No other has any. */
   closePlainOfThread(): Promise<void>;
 };
@@ -171,7 +172,7 @@ export class Acceptor {
   /** Leaves accepting to the only thread, unless it is stuck. Called many times a second. */
   poll(): void {
     const { senders } = this;
-    const isNeeded = senders.length > 1 || this.changes > 0 || this.parts.placement!.isStuck(0);
+    const isNeeded = senders.length > 1 || this.changes > 0 || this.parts.isStuck(0);
     for (const listener of this.standby) {
       if (isNeeded) listener.listen();
       else listener.rest(senders[0]!);
@@ -299,7 +300,7 @@ export class Acceptor {
     const run = scriptRunOn(control, thread);
     const isInScript = run !== 0 && (waits === 0 || run === lastRun);
     const awaitsThread = isStuck
-      ? (isInScript || placement?.isStuck(thread)) && placement?.growTo(senders.length + 1)
+      ? (isInScript || this.parts.isStuck(thread)) && placement?.growTo(senders.length + 1)
       : stays && this.makeRoom(thread);
     if (awaitsThread || (isInScript && !isStuck)) {
       this.delayed++;
@@ -330,7 +331,7 @@ export class Acceptor {
     if (!this.watched.has(senders[thread]!)) this.watchPipe(thread, senders[thread]!);
   }
 
-  /** The thread may begin an endless script or a long command before it reads its pipe. */
+  /** The thread may get stuck in a script, a command or a disk call before it reads its pipe. */
   private watchPipe(thread: number, sender: HandlePipe): void {
     const run = scriptRunOn(this.control, thread);
     this.watched.add(sender);
@@ -344,21 +345,20 @@ export class Acceptor {
 
   /** The thread is stuck, and another is free or on its way. */
   private hasBetterThan(thread: number): boolean {
-    const { placement } = this.parts;
-    if (placement?.isStuck(thread) !== true) return false;
+    const { isStuck, placement } = this.parts;
+    if (!isStuck(thread)) return false;
     return (
-      this.senders.some((_, other) => !placement.isStuck(other)) ||
-      placement.growTo(this.senders.length + 1)
+      this.senders.some((_, other) => !isStuck(other)) ||
+      placement?.growTo(this.senders.length + 1) === true
     );
   }
 
   /** The thread with the fewest connections among the free and open ones, else the free, else all. */
   private choose(avoidsScript: boolean, stays: boolean): number {
-    const { placement } = this.parts;
+    const { isStuck, placement } = this.parts;
     const all = this.senders.map((_, thread) => thread);
     const free = all.filter(
-      (thread) =>
-        !(avoidsScript && scriptRunOn(this.control, thread) !== 0) && !placement?.isStuck(thread),
+      (thread) => !(avoidsScript && scriptRunOn(this.control, thread) !== 0) && !isStuck(thread),
     );
     const open = free.filter((thread) => placement === null || stays || thread < placement.open);
     const choices = [open, free, all].find(({ length }) => length > 0)!;

@@ -38,10 +38,6 @@ export class Balancer implements Placement {
     this.before = this.totals();
   }
 
-  isStuck(thread: number): boolean {
-    return this.loads.isStuck(thread, this.parts.clock.monotonicMs());
-  }
-
   growTo(threads: number): boolean {
     const { workers } = this.parts;
     workers.growTo(threads);

@@ -25,6 +25,7 @@ import { wakeEach, wakeThread } from "../../memory/doorbell.ts";
 import { H_CONTROL_LOCK, H_CONTROL_SERIAL } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
+import { FileStatus } from "../../observe/file-status.ts";
 import { ThreadLoads } from "../../observe/thread-loads.ts";
 import type { TopologyNode } from "../../topology/slot-map.ts";
 import { LOADING } from "../dispatch/gate.ts";
@@ -116,6 +117,7 @@ export class Supervisor {
   private readonly watchdog: Watchdog;
   private readonly standing: Standing = new Standing();
   private readonly loads: ThreadLoads;
+  private readonly files: FileStatus;
   private readonly bells: Int32Array;
   /** See `ThreadStart`. */
   private readonly unseenQuestions: Int32Array = new Int32Array(new SharedArrayBuffer(4));
@@ -139,6 +141,7 @@ export class Supervisor {
     this.config = plan.config;
     this.bells = new Int32Array(plan.shared.bells);
     this.loads = new ThreadLoads(plan.shared.loads);
+    this.files = new FileStatus(plan.shared.files);
     this.chunks = new Map(plan.chunks.chunks.map((message) => [message.chunk, message]));
     const channelName = `zerohop ${process.pid} ${plan.status(0, [], "").runId}`;
     let channel: string | ThreadPort = channelName;
@@ -170,6 +173,7 @@ export class Supervisor {
       ...plan,
       relay,
       placement: this.balancer,
+      isStuck: (thread) => this.isStuck(thread),
       adopt: (thread, adoption) => workers.order(thread, { kind: "adopt", ...adoption }),
       closePlainOfThread: () => this.closePlainOfThread(),
     });
@@ -211,6 +215,18 @@ export class Supervisor {
       failed: (thread, text) => this.threadFailed(thread, text),
       log: (level, text) => this.log(level, text),
     });
+  }
+
+  /**
+   * With a fixed number of threads no session moves later, so a mere delay must not change their
+   * spread. There only a hung disk counts, also for a thread that waits for the one in the call.
+   */
+  private isStuck(thread: number): boolean {
+    const { files, loads } = this;
+    if (!loads.isStuck(thread, this.clock.monotonicMs())) return false;
+    if (this.balancer !== null) return true;
+    for (let any = 0; any < loads.running; any++) if (files.blockedCall(any) !== 0) return true;
+    return false;
   }
 
   /** Binds and starts. Rejects with a BindError when something cannot be bound. */
