@@ -6,7 +6,13 @@
 
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
-import { loadTls, type TlsContexts, type TlsIdentity } from "../env/sockets/tls-context.ts";
+import {
+  loadTls,
+  openTls,
+  type TlsContexts,
+  type TlsIdentity,
+  type TlsOptions,
+} from "../env/sockets/tls-context.ts";
 import { type TlsRole, withTls } from "../env/sockets/tls-link.ts";
 import { systemWaiting } from "../env/system.ts";
 import type { Change, Config } from "./config.ts";
@@ -64,6 +70,18 @@ export function tlsProblem(config: Config, changes: readonly Change[] = []): str
 type Loaded = { generation: number; sinceMs: number; contexts: TlsContexts };
 
 const loaded = new WeakMap<Config, Loaded>();
+const inherited = new WeakMap<Config, TlsOptions>();
+
+/** What the files hold now. Null if nothing uses TLS, or if they are unusable. */
+export function readTls(config: Config): TlsOptions | null {
+  const contexts = load(config, []);
+  return typeof contexts === "string" ? null : (contexts?.options ?? null);
+}
+
+/** For a thread that has not read the files yet, in case they are unusable by then. */
+export function inheritTls(config: Config, options: TlsOptions): void {
+  inherited.set(config, options);
+}
 
 /** If the files have become unusable since they were checked, the contexts from before serve on. */
 function contextsOf(config: Config, log: Log): TlsContexts | undefined {
@@ -76,6 +94,9 @@ function contextsOf(config: Config, log: Log): TlsContexts | undefined {
   if (typeof contexts === "string") log("warning", `Failed to configure TLS: ${contexts}`);
   else if (contexts !== null) loaded.set(config, { generation, sinceMs: nowMs, contexts });
   if (last !== undefined) last.sinceMs = nowMs;
+  const before = inherited.get(config);
+  if (before !== undefined && !loaded.has(config))
+    loaded.set(config, { generation, sinceMs: nowMs, contexts: openTls(before) });
   return loaded.get(config)?.contexts;
 }
 

@@ -1,14 +1,16 @@
 /** `threads auto` on a machine of 16 processors: threads come with the work, and go after it. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { appendFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import path from "node:path";
 import { test } from "node:test";
+import { connect as connectTls } from "node:tls";
 import { executable } from "../support/build.ts";
+import { makeCertificate } from "../support/certificate.ts";
 import { needs, needsOurs, toolPath } from "../support/environment.ts";
-import { onMachine } from "../support/machine.ts";
-import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { MIB, onMachine } from "../support/machine.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
 import { show } from "../support/resp-parser.ts";
@@ -184,6 +186,40 @@ test("a thread that has no descriptors costs no client anything", needs("prlimit
   await limit(1024);
   assert.equal(await say(await server.connect(), "SET", "k", "v"), "+OK");
   await server.stop();
+});
+
+test("no thread starts once the address space is limited", needs("prlimit"), async () => {
+  const server = await start();
+  const other = await server.connect();
+  const status = readFileSync(`/proc/${server.pid}/status`, "latin1");
+  const bytes = Number(/VmSize:\s+(\d+)/.exec(status)![1]) * 1024 + 100 * MIB;
+  await runProgram(toolPath("prlimit")!, ["--pid", String(server.pid), `--as=${bytes}:`]);
+  await servesAlone(server, other, /no more can start: the address space is limited/);
+});
+
+test("a late thread serves TLS although the key's file is gone", needs("openssl"), async () => {
+  const dir = temporaryFolder();
+  const port = await freePort();
+  const server = await start({
+    ...makeCertificate(dir),
+    "tls-port": port,
+    "tls-auth-clients": "no",
+  });
+  const first = await server.connect();
+  const renewed = makeCertificate(dir);
+  await first.call("CONFIG", "SET", "tls-key-file", renewed["tls-key-file"]);
+  const ca = readFileSync(renewed["tls-ca-cert-file"]);
+  const kill = await occupy(first);
+  await until("a late script", async () => /Slow script/.test(server.output()));
+  assert.equal(await threadOf(await server.connect()), 1);
+  rmSync(renewed["tls-key-file"]);
+  const socket = connectTls({ port, host: "127.0.0.1", ca });
+  socket.write("CLIENT INFO\r\n");
+  assert.match(String(await once(socket, "data")), /io-thread=1/);
+  socket.destroy();
+  await kill(await server.connect());
+  await server.stop();
+  removeFolder(dir);
 });
 
 test("an idle pool that cannot move is spread at once", needsOurs(), async () => {

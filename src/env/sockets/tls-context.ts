@@ -27,14 +27,23 @@ export type TlsSettings = {
   readonly sessionSeconds: number;
 };
 
-export type TlsContexts = { readonly server: SecureContext; readonly client: SecureContext };
+/** The settings, with the files read. Unlike contexts, they can go to another thread. */
+export type TlsOptions = {
+  readonly server: SecureContextOptions;
+  readonly client: SecureContextOptions;
+};
+
+export type TlsContexts = {
+  readonly server: SecureContext;
+  readonly client: SecureContext;
+  readonly options: TlsOptions;
+};
 
 const VERSIONS: readonly SecureVersion[] = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
 const SSL_OP_NO_TICKET = 0x4000;
 
 /** Reads the files. Returns what is wrong instead, if anything is. */
 export function loadTls(settings: TlsSettings): TlsContexts | string {
-  const { createSecureContext } = process.getBuiltinModule("node:tls");
   try {
     const common = commonOptions(settings);
     const optionsOf = ({ cert, key, password }: TlsIdentity): SecureContextOptions => ({
@@ -44,13 +53,23 @@ export function loadTls(settings: TlsSettings): TlsContexts | string {
       passphrase: password,
     });
     const server = optionsOf(settings.server);
-    return {
-      server: createSecureContext({ ...server, ticketKeys: ticketKeysOf(server) }),
-      client: createSecureContext(optionsOf(settings.client)),
-    };
+    return openTls({
+      server: { ...server, ticketKeys: ticketKeysOf(server) },
+      client: optionsOf(settings.client),
+    });
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/** Throws OpenSSL's error, unless the options are those of other contexts. */
+export function openTls(options: TlsOptions): TlsContexts {
+  const { createSecureContext } = process.getBuiltinModule("node:tls");
+  return {
+    server: createSecureContext(options.server),
+    client: createSecureContext(options.client),
+    options,
+  };
 }
 
 /**

@@ -7,12 +7,15 @@ import type { Server } from "node:net";
 import type { Renames } from "../../commands/renames.ts";
 import type { ServerStatus } from "../../commands/session.ts";
 import type { Change, Config } from "../../config/config.ts";
+import { readTls } from "../../config/tls.ts";
 import { openChannel, openPorts, type ThreadChannel, type ThreadPort } from "../../env/channel.ts";
 import { errorText } from "../../env/config-host.ts";
 import { writeLog } from "../../env/log.ts";
 import { abortProcess } from "../../env/process/abort.ts";
 import { cpuMs } from "../../env/process/process-info.ts";
+import { addressSpaceLeft } from "../../env/process/process-limits.ts";
 import { publishReady } from "../../env/process/service-manager.ts";
+import type { TlsOptions } from "../../env/sockets/tls-context.ts";
 import {
   collectGarbage,
   SystemClock,
@@ -110,7 +113,8 @@ export class Supervisor {
   private readonly chunks: Map<number, ChunkMessage>;
   private readonly clock: SystemClock = new SystemClock();
   /** What all threads are told when they begin to serve. */
-  private serveMessage!: Omit<ThreadServe, "chunks" | "thread">;
+  private serveMessage!: Omit<ThreadServe, "chunks" | "thread" | "tls">;
+  private tls: TlsOptions | null;
   private readonly acceptor: Acceptor;
   private readonly channel: ThreadChannel<BusMessage>;
   private readonly signals: EndSignals;
@@ -139,6 +143,7 @@ export class Supervisor {
   constructor(plan: Plan) {
     this.plan = plan;
     this.config = plan.config;
+    this.tls = readTls(plan.config);
     this.bells = new Int32Array(plan.shared.bells);
     this.loads = new ThreadLoads(plan.shared.loads);
     this.files = new FileStatus(plan.shared.files);
@@ -193,7 +198,7 @@ export class Supervisor {
   }
 
   private openWorkers(channel: string | ThreadPort, ports: WorkersHost["ports"]): Workers {
-    const { config, isReplaced, renames, scaling, shared, threadUrl } = this.plan;
+    const { config, renames, scaling, shared, threadUrl } = this.plan;
     const { loads } = this;
     if (scaling !== null) loads.running = 1;
     const settings = { config: config.changes(), configFile: config.file, renames };
@@ -208,13 +213,20 @@ export class Supervisor {
       },
       ports,
       nowMs: () => this.clock.monotonicMs(),
-      obstacle: () => (isReplaced() ? "the package was replaced, which needs a restart" : null),
+      obstacle: () => this.obstacle(),
       joining: (worker, thread) => this.joining(worker, thread),
       changed: (pipes) => this.acceptor.setPipes(pipes),
       message: (thread, message, reply) => this.message(thread, message, reply),
       failed: (thread, text) => this.threadFailed(thread, text),
       log: (level, text) => this.log(level, text),
     });
+  }
+
+  /** Why no thread may start now, or null. */
+  private obstacle(): string | null {
+    if (this.plan.isReplaced()) return "the package was replaced, which needs a restart";
+    // The limit was set after the start. V8 ends the process if it finds no room for a thread.
+    return Number.isFinite(addressSpaceLeft()) ? "the address space is limited" : null;
   }
 
   /**
@@ -365,6 +377,7 @@ export class Supervisor {
     return {
       ...this.serveMessage,
       thread,
+      tls: this.tls,
       chunks: { version: 0, chunks: [...this.chunks.values()] },
     };
   }
@@ -471,7 +484,10 @@ export class Supervisor {
     if (message.to === "control") {
       this.note(message.entry);
       if (message.entry.kind === "config") {
+        const { tlsGeneration } = this.config;
         this.config.apply(message.entry.changes);
+        if (this.config.tlsGeneration !== tlsGeneration)
+          this.tls = readTls(this.config) ?? this.tls;
         this.showTitle();
       }
       return;

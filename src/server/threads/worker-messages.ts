@@ -5,6 +5,7 @@ import type { ServerStatus } from "../../commands/session.ts";
 import type { Change } from "../../config/config.ts";
 import type { ThreadPort } from "../../env/channel.ts";
 import type { Ticket } from "../../env/sockets/handle-pipe.ts";
+import type { TlsOptions } from "../../env/sockets/tls-context.ts";
 import type { TopologyNode } from "../../topology/slot-map.ts";
 import type { ShedOrder } from "../session/shedding.ts";
 import type { Adoption } from "./acceptor.ts";
@@ -41,6 +42,8 @@ export type ThreadServe = {
    */
   late: { state: ControlEntry[]; serial: number } | null;
   config: Change[];
+  /** The certificates as of the start, or of the last CONFIG SET of a `tls-` directive. */
+  tls: TlsOptions | null;
   status: ServerStatus;
   /** There may be a dataset to load: clients are answered -LOADING until that is done. */
   isLoading: boolean;

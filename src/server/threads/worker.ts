@@ -20,7 +20,7 @@ import type { EndOptions } from "../../commands/server/host.ts";
 import { isUnsafe } from "../../commands/server/shutdown.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { Config } from "../../config/config.ts";
-import { acceptTls } from "../../config/tls.ts";
+import { acceptTls, inheritTls } from "../../config/tls.ts";
 import { openChannel, type ThreadChannel } from "../../env/channel.ts";
 import { errorText, systemConfigHost } from "../../env/config-host.ts";
 import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
@@ -201,6 +201,7 @@ class WorkerThread implements ThreadHost {
       dropped: () => this.chunkDropped(),
     };
     this.config.apply(message.config);
+    if (message.tls !== null) inheritTls(this.config, message.tls);
     this.unixPath = message.unixPath;
     const world = { clock: new SystemClock(), random, pool };
     const { shared } = this.start;
