@@ -70,7 +70,11 @@ function ofPrimary(name: string, stall?: string): (scene: Scene) => void {
     // The clock of a stall starts with the first write that meets the fault.
     if (stall !== undefined) primary.open(0).send([["SET", `${PREFIX}first`, 1]]);
     assertServed(scene, primary);
-    const hasSaid = stall === undefined || stage.counts.has(`${primary.name} ${stall}`);
+    // The hand-over can be complete before the next sample.
+    const hasSaid =
+      stall === undefined ||
+      stallOf(primary) === stall ||
+      stage.counts.has(`${primary.name} ${stall}`);
     assert(hasSaid, `${primary.name} never reported ${stall}`);
     stage.time.run(stage.random.pick([0, 2000, stage.random.chance(0.1) ? MINUTES_MS : 0]));
     end();
