@@ -32,9 +32,9 @@ import type { View } from "./view.ts";
 
 /** Gives every node time to hear that the primary has failed. */
 const DELAY_MS = 500;
-/** Makes it unlikely that siblings stand at the same time. */
+/** Makes it unlikely that siblings of equal rank stand at the same time. */
 const DELAY_RANDOM_MS = 500;
-/** For each sibling that has more of the data. */
+/** For each sibling that has more of the data, or wins the tie. */
 const DELAY_RANK_MS = 1000;
 /** After a crash: the wait for each sibling that has equal data and wins the tie. */
 const CRASH_DELAY_MS = 500;
@@ -350,9 +350,9 @@ export class Election {
 
   #rankAmongSiblings(primary: ClusterNode): number {
     const { myself } = this.#view;
-    // Without a random delay, equal siblings would stand at once and split the votes.
+    // Equal siblings that stand at once split the votes, and the next attempt is timeouts away.
     const winsTie = (one: ClusterNode): boolean =>
-      this.#cause === "crash" &&
+      (this.#cause === "crash" || one.isWorking) &&
       one.says(MESSAGE_RECENT) &&
       this.#view.leadOf(one) === 0 &&
       one.id < myself.id;
