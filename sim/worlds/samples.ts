@@ -109,7 +109,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   outages: {
     fixed: 10,
     fresh: 8,
-    regressions: [596333285, 596333378],
+    regressions: [596333285, 596333378, 596333475],
     least: { writes: 30, recoveries: 1, "new writers": 0.5 },
     excusedMax: 0.03,
     excuses: { "holder away": 0.2, "holder crashed": 0.05 },
