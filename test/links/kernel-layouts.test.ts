@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { KERNEL, STRUCTS } from "../../src/env/uring/layouts.ts";
+import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/uring/layouts.ts";
 import { needs, requireTool } from "../support/environment.ts";
 
 const HEADERS = ["errno", "poll", "stddef", "sys/mman", "sys/socket", "sys/syscall"];
@@ -10,14 +10,17 @@ const onX64 = process.platform === "linux" && process.arch === "x64";
 function compile(facts: readonly [string, number][]): string {
   const lines = [
     ...[...HEADERS, "linux/io_uring", "linux/time_types"].map((name) => `#include <${name}.h>`),
-    ...facts.map(([what, value]) => `_Static_assert(${what} == ${value}, "${what}");`),
+    ...facts.map(([what, value]) => {
+      const check = `_Static_assert(${what} == ${value}, "${what}");`;
+      return what in NEWER_KERNEL ? `#ifdef ${what}\n${check}\n#endif` : check;
+    }),
   ];
   const words = ["-x", "c", "-fsyntax-only", "-"];
   return spawnSync(requireTool("cc"), words, { input: lines.join("\n"), encoding: "utf8" }).stderr;
 }
 
 test("the layouts are those of the headers", onX64 ? needs("cc") : { skip: "x64 only" }, () => {
-  const facts: [string, number][] = Object.entries(KERNEL);
+  const facts: [string, number][] = Object.entries({ ...KERNEL, ...NEWER_KERNEL });
   for (const [name, members] of Object.entries(STRUCTS)) {
     for (const [member, value] of Object.entries(members)) {
       const what =

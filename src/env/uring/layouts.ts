@@ -1,6 +1,6 @@
 /**
  * The numbers and structures of Linux's interface, as on x64. Each is keyed by the C expression
- * that gives it, and `test/process/kernel-layouts.test.ts` compiles those against the headers.
+ * that gives it, and `test/links/kernel-layouts.test.ts` compiles those against the headers.
  */
 
 export const KERNEL = {
@@ -59,12 +59,19 @@ export const KERNEL = {
   ECANCELED: 125,
 } as const;
 
+/** Since Linux 6.15. Older headers lack them, and older kernels do not report the feature. */
+export const NEWER_KERNEL = {
+  IORING_FEAT_NO_IOWAIT: 0x20000,
+  IORING_ENTER_NO_IOWAIT: 0x80,
+} as const;
+
 /** For each structure, its size and the offsets of the members that we use, in bytes. */
 export const STRUCTS = {
   io_uring_params: {
     sizeof: 120,
     cq_entries: 4,
     flags: 8,
+    features: 20,
     "sq_off.head": 40,
     "sq_off.tail": 44,
     "sq_off.flags": 56,

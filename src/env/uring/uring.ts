@@ -12,7 +12,7 @@
  *   2. A send never waits. It is over when `enter` returns, and completes only if it fell short.
  */
 import { assert } from "../../base/assert.ts";
-import { KERNEL, STRUCTS } from "./layouts.ts";
+import { KERNEL, NEWER_KERNEL, STRUCTS } from "./layouts.ts";
 import { type Mapping, type Native, SystemCallError } from "./native.ts";
 
 export const CHUNK_BYTES = 65536;
@@ -88,6 +88,7 @@ export class Uring {
 
   private readonly native: Native;
   private readonly descriptor: number;
+  private readonly enterFlags: number;
   private readonly mappings: Mapping[] = [];
   private readonly address: number;
   private readonly halves: Uint16Array;
@@ -112,6 +113,10 @@ export class Uring {
     const setup = KERNEL.__NR_io_uring_setup;
     const made = native.c.syscall(setup, SUBMISSIONS, native.addressOf(params), 0n, 0, 0n);
     this.descriptor = native.check("io_uring_setup", made);
+    // Without the flag, the system counts a thread that waits for clients as waiting for a disk.
+    const hasFlag = (params[PARAMS.features >> 2]! & NEWER_KERNEL.IORING_FEAT_NO_IOWAIT) !== 0;
+    this.enterFlags =
+      KERNEL.IORING_ENTER_GETEVENTS | (hasFlag ? NEWER_KERNEL.IORING_ENTER_NO_IOWAIT : 0);
     const indexOf = (member: keyof typeof PARAMS): number => params[PARAMS[member] >> 2]! >> 2;
     this.at = {
       sqHead: indexOf("sq_off.head"),
@@ -275,7 +280,7 @@ export class Uring {
       this.descriptor,
       COUNTS[this.unsubmitted]!,
       waits ? 1n : 0n,
-      KERNEL.IORING_ENTER_GETEVENTS,
+      this.enterFlags,
       0n,
     );
     if (result < 0 && !TRANSIENT.includes(native.errno))
