@@ -5,10 +5,11 @@ import { test } from "node:test";
 
 const root = join(import.meta.dirname, "../../..");
 
-test("every mode in the table of durability names tests that exist", () => {
+test("every mode and disk fault on the page of durability names tests that exist", () => {
   const page = readFileSync(join(root, "docs/guide/durability.md"), "utf8");
-  const rows = page.split("\n").filter((line) => /^\| (?!mode )/.test(line));
-  assert.ok(rows.length > 0);
+  const tables = [...page.matchAll(/\| tested in \|\n[-|]+\n((?:\|.*\n)+)/g)];
+  assert.equal(tables.length, 2, "the modes, and the faults of a disk");
+  const rows = tables.flatMap(([, body]) => body!.trimEnd().split("\n"));
   for (const row of rows) {
     const files = row.match(/[\w/-]+\.test\.ts/g) ?? [];
     assert.ok(files.length > 0, row);
