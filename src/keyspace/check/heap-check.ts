@@ -1,10 +1,9 @@
 /**
- * The heap checker behind DEBUG HEAP-CHECK: walks everything that points to blocks, then the
- * allocator's own books, and compares. It changes nothing.
+ * The heap checker behind DEBUG HEAP-CHECK. It walks every pointer to a block, then the allocator's
+ * own records, and compares the two. It changes nothing.
  *
- * All shards are locked by the caller. Requests that are being received and replies that are being
- * sent go on: large blocks are made and let go without a shard's lock, so the pool is held still
- * meanwhile.
+ * The caller locks all shards. Requests and replies in transit allocate and free large blocks
+ * without a shard's lock, so the pool is frozen too.
  */
 
 import type { Database } from "../database.ts";
@@ -13,7 +12,7 @@ import { newHeapCheck } from "./marks.ts";
 import { checkPages } from "./pages.ts";
 import { checkDatabase, checkGarbage, checkHidden, checkRemoved } from "./tables.ts";
 
-/** Lines of what is wrong, the first hundred; empty when all is sound. */
+/** The first hundred problems; empty if the heap is sound. */
 export function checkHeap(databases: readonly Database[]): string[] {
   const { store } = databases[0]!;
   const check = newHeapCheck(store.heap);

@@ -1,7 +1,7 @@
 /**
- * What the heap checker's walks share: which blocks were reached, and what is wrong. A bit per unit
- * of each chunk says that a block which starts there was reached, so that a large heap costs the
- * check a 64th of its own size and nothing per block.
+ * The shared state of the heap checker's walks: the blocks reached, and the problems found. One bit
+ * per unit marks the start of a reached block, so a check needs a 64th of the heap's size and
+ * allocates nothing per block.
  */
 import type { Heap } from "../../memory/heap.ts";
 import {
@@ -60,7 +60,7 @@ export class Marks {
   }
 }
 
-/** What a check of one store knows. */
+/** The state of one store's check. */
 export type HeapCheck = {
   readonly heap: Heap;
   readonly findings: Findings;

@@ -1,7 +1,7 @@
 /**
- * The allocator's side of the heap check: every span, page, list and count, and that each block
- * in use was reached, or is on a stack of remote frees, or belongs to a request that is not yet
- * run. Runs after the walk over what points to blocks.
+ * The allocator's side of the heap check: every span, page, list and count. Each block in use must
+ * have been reached, be on a stack of remote frees, or belong to a pending request. Runs after the
+ * walk over the pointers.
  */
 
 import { CHUNKS_MAX } from "../../limits.ts";
@@ -62,12 +62,12 @@ import { type HeapCheck, hex, unitsAt } from "./marks.ts";
 const PAGE_CHUNK_SHIFT = CHUNK_SHIFT - PAGE_UNIT_SHIFT;
 const ALL_PAGES = (1 << PAGES_PER_SPAN) - 1;
 
-/** What the walk over all spans counts, to be compared with the counters. */
+/** The counts from the walk over all spans, to compare with the counters. */
 type Totals = {
   spansUsed: number;
   spansFree: number;
   largeUnits: number;
-  /** Of blocks in slabs of shards, those on remote stacks left out. */
+  /** Units of the blocks in shards' slabs, except those on remote stacks. */
   shardUnits: number;
   spansOf: Int32Array;
   /** Spans and slabs, by their first page, that must be in a list. */
@@ -143,7 +143,7 @@ function expect(check: HeapCheck, what: string, counted: number, found: number):
   if (counted !== found) check.findings.add(`${what}: ${counted} counted, ${found} found`);
 }
 
-/** Blocks that are freed but not yet free to be given out again. */
+/** Blocks that are freed but cannot be allocated yet. */
 const FREED_LISTS = [
   [S_REMOTE_FREE, "the stack of remote frees"],
   [S_REMOTE_REST, "the rest of the remote frees"],
@@ -203,7 +203,7 @@ function checkChunk(check: HeapCheck, chunk: number, totals: Totals): void {
   expect(check, `free spans of chunk ${chunk}`, control[row + CHUNK_FREE]!, free);
 }
 
-/** Returns the spans that belong to what starts here. */
+/** Returns the number of spans of the block or page group that starts here. */
 function checkSpan(check: HeapCheck, p: number, totals: Totals): number {
   const first = p >>> PAGE_UNIT_SHIFT;
   const m = viewOf(check, first);
@@ -218,8 +218,8 @@ function checkSpan(check: HeapCheck, p: number, totals: Totals): number {
 }
 
 /**
- * A large block that nothing was found to point to: fine if a request that is being received has
- * it, or if a reply that is being sent keeps what a record has let go of.
+ * A large block without a pointer to it is sound if an incoming request owns it, or an outgoing
+ * reply has pinned it.
  */
 function checkLoose(check: HeapCheck, p: number): void {
   const m = check.heap.i32[p >>> CHUNK_SHIFT]!;
@@ -255,7 +255,7 @@ function checkShardSpan(check: HeapCheck, first: number, totals: Totals): void {
   }
 }
 
-/** Returns the pages that belong to what starts here. */
+/** Returns the number of pages of the slab or free page that starts here. */
 function checkPage(check: HeapCheck, page: number, kind: number, totals: Totals): number {
   const p = page << PAGE_UNIT_SHIFT;
   switch (kind & 0xff) {
@@ -338,7 +338,7 @@ function checkInUse(check: HeapCheck, p: number): void {
   check.findings.add(`block ${hex(p)} of shard ${shard} is in use and nothing points to it`);
 }
 
-/** Lists of spans by their longest run of free pages. Takes what it finds out of the totals. */
+/** Checks the lists of spans, and removes their members from the totals. */
 function checkSpanLists(check: HeapCheck, shard: number, totals: Totals): void {
   const { control } = check.heap;
   for (let run = 1; run <= PAGES_PER_SPAN; run++) {
@@ -362,7 +362,7 @@ function checkSpanLists(check: HeapCheck, shard: number, totals: Totals): void {
   }
 }
 
-/** Lists of slabs with free blocks. Takes what it finds out of the totals. */
+/** Checks the lists of slabs with free blocks, and removes their members from the totals. */
 function checkClassLists(check: HeapCheck, shard: number, totals: Totals): void {
   for (let cls = 0; cls < CLASS_COUNT; cls++) {
     checkClassList(check, shard, cls, false, totals);

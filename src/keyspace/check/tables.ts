@@ -66,7 +66,7 @@ export function checkGarbage(check: HeapCheck, db: Database, pointers: readonly 
   }
 }
 
-/** Runs a walk. A damaged table may lead it anywhere; whatever that throws is a finding. */
+/** Runs a walk. A damaged table may lead it anywhere, so any exception is reported as a problem. */
 function attempt(check: HeapCheck, what: string, run: () => void): void {
   try {
     run();

@@ -1,15 +1,14 @@
 /**
- * Eviction: removes keys that are chosen by `maxmemory-policy`.
+ * Eviction: removes the keys that `maxmemory-policy` chooses.
  *
- * As in Redis a few keys are drawn at random, compared, and kept with the best of those that were
- * drawn before in a pool of sixteen; the best of the pool goes. Draws go over all databases with
- * keys, every key with the same chance. Pools are the thread's own.
+ * As in Redis, a few keys are drawn at random and merged into a pool of the sixteen best
+ * candidates, whose best is evicted. Every key of every database has the same chance. Each thread
+ * has its own pool.
  *
- * Each step is under the lock of one shard, which is never waited for: it draws keys of the shard
- * for a few evictions, and evicts the best candidates as far as they are of that shard too. A
- * candidate is looked up again before, and dropped if it is gone or was used since. Nothing is
- * allocated. Keys that are drawn after their time has passed expire, and are not counted as
- * evicted.
+ * A step locks one shard, and never waits for the lock. It draws keys of that shard for a few
+ * evictions, and evicts the best candidates while they are in that shard. Each is looked up again
+ * first, and dropped if it is gone or has been used since. Nothing is allocated. An expired key
+ * that is drawn counts as expired, not as evicted.
  */
 
 import { FLAG_EXPIRY } from "../../structures/record.ts";
@@ -25,25 +24,25 @@ import { KeyWeights } from "./weights.ts";
 export const REMOVED = 1;
 /** There is no key that the policy allows to evict. */
 export const NOTHING_LEFT = 2;
-/** Locks were taken, or what was drawn was gone: try again later. */
+/** The locks were busy, or the drawn keys were gone: try again later. */
 export const NOT_NOW = 3;
 
-/** Times that one call of `removeSome` draws anew. */
+/** The most rounds of draws in one call of `removeSome`. */
 const TRIES = 16;
 /** After this many keys of other writers in a row, nothing counts as evictable. */
 const FOREIGN_KEYS_MAX = 4096;
 /**
- * Keys are drawn for so many evictions at once: where some were drawn others cost little more. The
- * best of all these go, so the choice is no worse.
+ * One draw serves this many evictions, since nearby keys cost little more. The best of them all are
+ * evicted, so the choice is no worse.
  */
 const EVICTIONS_PER_DRAW = 4;
 /** Most keys that one call of `removeSome` removes, those that expire included. */
 export const REMOVALS_MAX = 16;
-/** Keys that were drawn are taken in such steps, so that neighbours go less often together. */
+/** The stride through the drawn keys, so that neighbors are seldom evicted together. */
 const STEP = 7;
 
 export type EvictionPolicy = {
-  /** What a key is chosen by; "none" evicts nothing. */
+  /** The criterion; "none" evicts nothing. */
   by: "none" | "lru" | "lfu" | "ttl" | "random";
   /** Only keys with an expiry are evicted. */
   isVolatile: boolean;
@@ -83,14 +82,14 @@ export class Eviction {
   /** The shard that is locked, and the index in the pool of the best candidate to evict there. */
   private shard = 0;
   private candidate = 0;
-  /** Time as scores need it. */
+  /** The current time, in the unit of the scores. */
   private clock = 0;
   private minutes = 0;
 
   constructor(store: Store, locks: ShardLocks) {
     this.store = store;
     this.locks = locks;
-    // Its chances are not exactly equal, by n in 2^32, and it divides nothing.
+    // Needs no division, and is biased by only n in 2^32.
     const below = (n: number): number => Math.floor((store.random.u32() * n) / 2 ** 32);
     this.weights = new KeyWeights(store, below);
     this.drawn = new EvictionSamples(store, this.weights, below);
@@ -113,8 +112,8 @@ export class Eviction {
   }
 
   /**
-   * Removes keys until so many bytes are free, but only a few, and one at least unless there is
-   * none. No shard is locked by the caller.
+   * Removes a few keys, until `bytes` are free, and at least one if any exists. The caller holds no
+   * shard.
    */
   removeSome(bytes: number): number {
     this.removed = 0;
@@ -138,19 +137,19 @@ export class Eviction {
     return true;
   }
 
-  /** Sees to it that enough keys were drawn for one more eviction. False if there are none. */
+  /** Draws enough keys for one more eviction. False if there are none. */
   private drawCandidates(): boolean {
     if (this.evictionsDrawn > 0 && this.pool.length > 0) return true;
-    // Where no lock is had, there may still be a candidate.
+    // Even without a lock, the pool may have a candidate.
     this.evictionsDrawn = 1;
     return this.drawSamples(this.samples * EVICTIONS_PER_DRAW);
   }
 
-  /** Draws so many keys, and evicts the best where they are. False if there are none. */
+  /** Draws `samples` keys, and evicts the best under the same lock. False if there are none. */
   private drawSamples(samples: number): boolean {
     const { weights } = this;
     this.samplesLeft = samples;
-    // A shard whose lock is taken counts as one sample, so that this ends.
+    // A busy shard counts as one sample, so that the loop ends.
     for (let n = 0; n < samples && this.samplesLeft > 0; n++) {
       if (!weights.draw()) return false;
       this.shard = weights.shard;
@@ -175,14 +174,14 @@ export class Eviction {
     this.evictLocked();
   }
 
-  /** Makes those that were drawn candidates, as far as they are better than what there is. */
+  /** Adds the drawn keys to the pool if they beat its candidates. */
   private consider(db: Database): void {
     const { drawn, pool } = this;
     const { count, found, accesses, heads } = drawn;
     const isTtl = this.policy.by === "ttl";
     this.clock = this.store.lruClock;
     this.minutes = lfuMinutes(this.store.now);
-    // Each is met once if the step is less than their count and has no divisor in common with it.
+    // A step that is smaller than the count and coprime with it visits each key once.
     const step = count < STEP || count % STEP === 0 ? 1 : STEP;
     for (let left = count, n = 0; left > 0; left--) {
       let state = accesses[n]!;
@@ -222,7 +221,7 @@ export class Eviction {
     return table.needsHash(db.tables.rootOf(slot)) ? table.hashOf(p) : 0;
   }
 
-  /** Removes a key whose time has passed. */
+  /** Removes an expired key. */
   private expire(db: Database, slot: number, p: number): void {
     if (this.removed === REMOVALS_MAX || !this.store.heap.work.mayRemove) return;
     const bytes = db.bytesUsed(p);
@@ -231,7 +230,7 @@ export class Eviction {
     this.removed++;
   }
 
-  /** The higher, the sooner it is to go. */
+  /** A key with a higher score is evicted sooner. */
   private scoreOf(state: number): number {
     const { by } = this.policy;
     if (by === "lru") return idleSeconds(state, this.clock);
@@ -239,12 +238,12 @@ export class Eviction {
     return LFU_MAX - frequencyAt(state, this.minutes, this.store.lfu.decayMinutes);
   }
 
-  /** What the score is made from and time does not change. */
+  /** The part of the score that does not change with time. */
   private stateOf(db: Database, p: number): number {
     return this.policy.by === "ttl" ? db.expiryOf(p) : db.accessOf(p);
   }
 
-  /** Evicts the best candidates that are still there, of those whose locks are free. */
+  /** Evicts the best remaining candidates whose locks are free. */
   private evictBest(): void {
     const { pool, store } = this;
     for (let at = pool.length - 1; at >= 0 && this.removed === 0; at--) {
@@ -254,7 +253,7 @@ export class Eviction {
     }
   }
 
-  /** True while something is to be evicted under the lock that is held. */
+  /** True while there is more to evict under the current lock. */
   private goesOn(): boolean {
     return this.freedBytes < this.wantedBytes && this.store.heap.work.mayRemove;
   }
@@ -289,7 +288,7 @@ export class Eviction {
     this.freedBytes += db.evictFound(p, slot, hash);
   }
 
-  /** Evicts those that were drawn by chance. */
+  /** Evicts the drawn keys, for the random policies. */
   private evictDrawn(db: Database): void {
     const { drawn, store } = this;
     const { found, slots } = drawn;

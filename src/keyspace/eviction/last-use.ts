@@ -1,18 +1,18 @@
 /**
- * What a record remembers of its use, in 24 bits: the LRU clock, or with an LFU policy a counter.
+ * A record's access value, 24 bits: the LRU clock, or with an LFU policy a counter.
  *
  *   LRU   unix seconds, the low 24 bits
  *   LFU   16 bits unix minutes of the last use, 8 bits counter
  *
- * The counter is logarithmic: the more uses it stands for, the less likely one more raises it. It
- * falls by one for every so many minutes without a use; that is worked out when it is looked at.
- * All arithmetic is Redis's, also where a clock wraps. Changing the policy converts nothing: what
- * was written by the other one is read as if it were right, until the key is used again.
+ * The counter is logarithmic: the higher it is, the less likely a use increments it. It falls by
+ * one for each `lfu-decay-time` without a use, which is computed when it is read. All arithmetic is
+ * Redis's, including wrapping clocks. A change of policy converts nothing: the old value is read in
+ * the new format until the key is used again.
  */
 import type { RandomSource } from "../../env/env.ts";
 
 export const ACCESS_MASK = 0xffffff;
-/** Counter of a new key, so that it is not the first to go. */
+/** The counter of a new key, so that it is not evicted first. */
 export const LFU_INITIAL = 5;
 export const LFU_MAX = 255;
 
@@ -36,7 +36,7 @@ export function idleSeconds(access: number, clock: number): number {
   return clock >= access ? clock - access : clock + (LRU_CLOCK_MAX - access);
 }
 
-/** The LRU clock of a use that was so many seconds ago. */
+/** The LRU clock of a use `idle` seconds ago. */
 export function accessBefore(clock: number, idle: number): number {
   const then = clock - idle;
   return (then < 0 ? then + LRU_CLOCK_MAX : then) & ACCESS_MASK;
@@ -50,7 +50,7 @@ export function lfuAccess(minutes: number, counter: number): number {
   return (minutes << 8) | counter;
 }
 
-/** The counter as it stands at these minutes. */
+/** The counter after its decay up to `minutes`. */
 export function frequencyAt(access: number, minutes: number, decayMinutes: number): number {
   const counter = access & 0xff;
   if (decayMinutes === 0) return counter;
@@ -59,7 +59,7 @@ export function frequencyAt(access: number, minutes: number, decayMinutes: numbe
   return Math.max(0, counter - Math.floor(passed / decayMinutes));
 }
 
-/** What a record remembers after one more use. */
+/** The access value after one more use. */
 export function usedAgain(
   access: number,
   minutes: number,

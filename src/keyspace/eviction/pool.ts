@@ -1,9 +1,9 @@
 /**
- * The best candidates for eviction that a thread has met: up to POOL_SIZE, the best one last.
+ * A thread's best candidates for eviction: up to POOL_SIZE, with the best last.
  *
- * A candidate stays here while commands run, so it is no more than a hint: where a record was, and
- * what it remembered of its use. Nothing may be read through it before it was found again. Of equal
- * scores the one that came last is the better one: it is still in the cache.
+ * Commands run while a candidate is here, so it is only a hint: a record's place and access value.
+ * The record must be found again before it is read. Of equal scores the later one wins, since it is
+ * still in the cache.
  */
 
 export const POOL_SIZE = 16;
@@ -11,14 +11,14 @@ export const POOL_SIZE = 16;
 export class EvictionPool {
   length = 0;
   /**
-   * Entries, the best one last: the first `length` of these are in use. So a change moves bytes,
-   * and what an entry says stays where it is.
+   * The first `length` are the entries in use, with the best last. Reordering moves only these
+   * bytes, and not the entries' fields.
    */
   readonly order: Uint8Array = Uint8Array.from({ length: POOL_SIZE }, (_, i) => i);
   // By entry.
-  /** The higher, the sooner it is to be evicted. */
+  /** A higher score is evicted sooner. */
   readonly scores: Float64Array = new Float64Array(POOL_SIZE);
-  /** What the score was made from. If the record has another now, it was used since. */
+  /** The basis of the score. If the record's differs now, it has been used since. */
   readonly states: Float64Array = new Float64Array(POOL_SIZE);
   readonly records: Int32Array = new Int32Array(POOL_SIZE);
   /** Where the record was: database, slot, segment and place. */
@@ -29,7 +29,7 @@ export class EvictionPool {
   /** Hash of the key, if the table needed it. */
   readonly hashes: Int32Array = new Int32Array(POOL_SIZE);
 
-  /** True if a candidate with this score would come in. */
+  /** True if a candidate with this score would be accepted. */
   takes(score: number): boolean {
     return this.length < POOL_SIZE || score > this.scoreAt(0);
   }
@@ -39,8 +39,8 @@ export class EvictionPool {
   }
 
   /**
-   * Takes a candidate in, in place of what is known of the same record, or of the worst. Returns
-   * its entry, where the caller writes what else is known of it; -1 if it is not taken.
+   * Adds a candidate, replacing an entry of the same record or else the worst. Returns its entry,
+   * whose other fields the caller fills; -1 if it is refused.
    */
   offer(score: number, state: number, record: number): number {
     const known = this.indexOf(record);

@@ -1,9 +1,9 @@
 /**
- * Keys of one shard that are drawn for eviction: where they are and the first words of their
+ * Keys of one shard that are drawn for eviction: their places, and the first words of their
  * records.
  *
- * To look at them is to wait for memory, so whatever is read of many of them is read in one short
- * loop of its own, in which those waits overlap.
+ * Reading them is bound by cache misses. So each field is read for all keys in a short loop of its
+ * own, where the misses overlap.
  */
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import {
@@ -18,22 +18,22 @@ import type { Store } from "../store.ts";
 import { ACCESS_MASK } from "./last-use.ts";
 import type { KeyWeights } from "./weights.ts";
 
-/** Of the keys of a shard at most an eighth is drawn at once. */
+/** At most an eighth of a shard's keys is drawn at once. */
 const SHARD_PART_SHIFT = 3;
-/** Of the keys of a slot half are drawn at once, or so many. */
+/** About half of a slot's keys are drawn at once. */
 const SLOT_PART_SHIFT = 1;
 const SLOT_PART = 10;
-/** Most slots that are passed for one draw, and whose tables are looked at at once. */
+/** The most slots that one draw passes, and the most tables that it reads at once. */
 const SLOTS_MAX = 64;
 const SLOTS_AT_ONCE = 4;
 
 export class EvictionSamples {
-  /** Keys that were drawn: the first so many of what follows. */
+  /** The number of drawn keys in the arrays below. */
   count = 0;
   /** Their records, and the segments and places that they were found at. */
   found: Samples = makeSamples(0);
   slots: Int32Array = new Int32Array(0);
-  /** First words of the records, and what these remember of their use. */
+  /** The records' first words, and their access values. */
   heads: Int32Array = new Int32Array(0);
   accesses: Int32Array = new Int32Array(0);
   private readonly store: Store;
@@ -49,7 +49,9 @@ export class EvictionSamples {
     this.below = below;
   }
 
-  /** Makes room for so many keys. All keys are drawn from now on, or only those that expire. */
+  /**
+   * Makes room for `most` keys. With `isExpiring`, only keys with an expiry are drawn from now on.
+   */
   configure(most: number, isExpiring: boolean): void {
     this.isExpiring = isExpiring;
     this.count = 0;
@@ -61,9 +63,9 @@ export class EvictionSamples {
   }
 
   /**
-   * Draws up to `most` keys side by side, from a slot on: what is in one segment costs less to look
-   * at, and says as much, but for keys of one tag that are used together. So not all keys of a slot
-   * are taken. Returns how many were to be drawn here.
+   * Draws up to `most` neighboring keys, starting at a slot. Keys of one segment are cheaper to
+   * read and as good a sample, unless they share a tag and are used together. So only some keys of
+   * a slot are taken. Returns how many were due here.
    */
   drawRun(db: Database, most: number): number {
     const { store, weights, found, slots, counts } = this;

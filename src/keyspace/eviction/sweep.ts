@@ -1,9 +1,9 @@
 /**
- * What is due before any key is evicted: keys whose time has passed go first, wherever they are.
+ * Removes expired keys, in any shard, before a live key is evicted.
  *
- * A thread that needs memory has the expiry walk go round every shard, a slice at a time, and is
- * done with a shard once somebody has been round it in the last moment. Rounds over all shards are
- * at least FRESH_MS apart, and as far apart as keeps their cost below a fiftieth of the time.
+ * A thread that needs memory drives the expiry walk through every shard, a slice at a time, and
+ * skips a shard that any thread has just swept. Rounds are at least FRESH_MS apart, and far enough
+ * apart to take less than a fiftieth of the time.
  */
 import { expireSlice, isSwept } from "../expiry.ts";
 import type { ShardLocks } from "../flush.ts";
@@ -42,7 +42,7 @@ export class ExpirySweep {
     return left > 0 && left <= this.pauseMs;
   }
 
-  /** Does a little: passes over shards that are swept, and walks on in the first that is not. */
+  /** One step: skips the swept shards, and continues the walk in the next one. */
   step(): void {
     const { clock } = this.store;
     const began = clock.monotonicMs();
@@ -50,7 +50,7 @@ export class ExpirySweep {
     while (this.shardsLeft > 0) {
       if (!isSwept(this.store, this.shard, FRESH_MS)) {
         const got = this.locks.tryShard(this.shard, this.slice);
-        // Behind a lock that is held for long there may be keys that have expired.
+        // A shard that stays locked may still have expired keys.
         if (!got || isSwept(this.store, this.shard, FRESH_MS)) this.next();
         break;
       }

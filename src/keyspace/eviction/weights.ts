@@ -1,15 +1,14 @@
 /**
- * Chooses database, shard and slot so that every key has the same chance, all keys or all that
- * expire.
+ * Chooses a database, shard and slot so that every key, or every expiring key, has the same chance.
  *
- * Databases count their keys by shards, and tables by slots; adding those up for every draw would
- * cost more than to evict. So a thread keeps running sums of both as they were some draws ago:
+ * Databases count their keys by shard, and tables by slot. Adding those up for every draw would
+ * cost more than the eviction, so a thread caches running sums of both:
  *
  *   over all shards of all databases with keys      read again after as many draws as sums
  *   over the slots of one shard of one database     read again after four times as many draws,
  *                                                   or after a quarter of its keys was drawn
  *
- * What is drawn may be gone then, which the caller sees.
+ * The chosen slot may have become empty, which the caller sees.
  */
 import type { Database } from "../database.ts";
 import type { Store } from "../store.ts";
@@ -18,7 +17,7 @@ import type { Store } from "../store.ts";
 const SLOT_DRAWS_MIN = 4;
 
 export class KeyWeights {
-  /** What `draw` chose. */
+  /** The choice of `draw`. */
   database = 0;
   shard = 0;
   /** Keys of that shard, about, once `drawSlot` was called. */
@@ -51,7 +50,7 @@ export class KeyWeights {
     this.slotDraws.fill(0);
   }
 
-  /** Makes the next draw read what databases count. */
+  /** Makes the next draw reread the databases' counts. */
   forget(): void {
     this.drawsLeft = 0;
   }
@@ -78,7 +77,7 @@ export class KeyWeights {
     for (let n = 0; n < count; n++) {
       const db = databases[this.databases[n]!]!;
       for (let shard = 0; shard < shards; shard++) {
-        // No lock is held: of roots that are being freed anything may be read.
+        // No lock is held, so roots that are being freed may hold any value.
         this.total += Math.max(
           0,
           this.isExpiring ? db.tables.shardExpires(shard) : db.tables.shardKeys(shard),
@@ -90,8 +89,8 @@ export class KeyWeights {
   }
 
   /**
-   * A slot of what `draw` chose, -1 if it has no keys any more. The slot may have lost its keys;
-   * then `forgetSlots` makes the next draw read anew. The shard is locked.
+   * A slot of the chosen shard, which is locked; -1 if that has no keys any more. If the slot turns
+   * out to be empty, call `forgetSlots`.
    */
   drawSlot(): number {
     const { store } = this;
@@ -108,7 +107,7 @@ export class KeyWeights {
     return -1;
   }
 
-  /** Makes the next draw in what `draw` chose read what its slots count. */
+  /** Makes the next draw in the chosen shard reread its slots' counts. */
   forgetSlots(): void {
     this.slotDraws[this.database * this.store.shards + this.shard] = 0;
   }
