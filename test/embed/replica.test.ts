@@ -13,10 +13,11 @@ import { runProgram, startRedis, startZeroHop } from "../support/servers.ts";
 test("a replica follows through a restart of its primary, and refuses writes", async (t) => {
   const server = await startServer({ requirepass: "p@ss", data: { old: "1" } });
   t.after(() => server.stop());
-  await assert.rejects(openReplica(server.url, { timeoutMs: 1000 }), { code: "TIMEOUT" });
+  const withoutLogin = `redis://${server.host}:${server.port}`;
+  await assert.rejects(openReplica(withoutLogin, { timeoutMs: 1000 }), { code: "TIMEOUT" });
   await assert.rejects(openReplica("localhost:6379"), { code: "OPTION" });
   await assert.rejects(openReplica(`${server.url}/1`), { code: "OPTION" });
-  const replica = await openReplica(server.url.replace("//", "//:p%40ss@"), { name: "mine" });
+  const replica = await openReplica(server.url, { name: "mine" });
   const other = open({ handle: replica.handle });
   t.after(() => Promise.all([replica.close(), other.close()]));
   assert.equal(other.get("old"), "1");
