@@ -54,23 +54,36 @@ function appliesTo<T extends Highlight | Summary>(option: T | null, { name }: Fi
   return option && (option.names.length === 0 || option.names.includes(name)) ? option : null;
 }
 
+type Options = {
+  readonly highlight: Highlight | null;
+  readonly summary: Summary | null;
+  /** The list of RETURN. */
+  readonly returned: readonly unknown[] | null;
+};
+
+/** Without RETURN, the FIELDS of either option limit the other one too. */
+function changedFields({ fields }: Definition, { highlight, returned, summary }: Options): Field[] {
+  const names = returned === null ? [...(highlight?.names ?? []), ...(summary?.names ?? [])] : [];
+  return fields.filter(
+    ({ name, type }) => type === "TEXT" && (names.length === 0 || names.includes(name)),
+  );
+}
+
 export class Highlighter {
   private readonly definition: Definition;
+  private readonly fields: readonly Field[];
   private readonly query: Query;
   private readonly matcher: Matcher;
   private readonly highlight: Highlight | null;
   private readonly summary: Summary | null;
 
-  constructor(
-    definition: Definition,
-    query: Query,
-    { highlight, summary }: { highlight: Highlight | null; summary: Summary | null },
-  ) {
+  constructor(definition: Definition, query: Query, options: Options) {
     this.definition = definition;
+    this.fields = changedFields(definition, options);
     this.query = query;
     this.matcher = new Matcher(definition, query, null);
-    this.highlight = highlight;
-    this.summary = summary;
+    this.highlight = options.highlight;
+    this.summary = options.summary;
   }
 
   /** Changes the texts of the row that are named like TEXT fields. */
@@ -82,9 +95,9 @@ export class Highlighter {
         document.eachFitting(leaf, (name, posting) => isInFields(posting, leaf) && terms.add(name));
     });
     if (terms.size === 0) return;
-    for (const field of this.definition.fields) {
+    for (const field of this.fields) {
       const text = row.get(field.name);
-      if (field.type !== "TEXT" || typeof text !== "string") continue;
+      if (typeof text !== "string") continue;
       const [highlight, summary] = [
         appliesTo(this.highlight, field),
         appliesTo(this.summary, field),

@@ -120,6 +120,8 @@ function first(
   let bestRank: Rank = 0;
   return {
     add(row, rank) {
+      const value = row.get(property) ?? null;
+      if (by !== null && value === null) return;
       const key = by === null ? null : (row.get(by) ?? null);
       if (
         best !== null &&
@@ -128,7 +130,7 @@ function first(
         return;
       bestRank = rank;
       if (best !== null) allowance.release(best);
-      best = [row.get(property) ?? null, key];
+      best = [value, key];
       allowance.take(best);
     },
     result: () => best?.[0] ?? null,
