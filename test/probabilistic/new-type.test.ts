@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { keySlot } from "../../src/base/crc16.ts";
 import { COMMANDS } from "../../src/commands/all.ts";
 import { flatCommands, integerAt, READ_KEY, WRITTEN_KEY } from "../../src/commands/flat-command.ts";
+import { freeLocks } from "../../src/commands/generic/test-keys.ts";
 import { int } from "../../src/commands/grammar.ts";
 import { flatType } from "../../src/commands/module-type.ts";
 import { group } from "../../src/commands/spec.ts";
@@ -12,13 +13,17 @@ import { VALUE_TYPES } from "../../src/commands/value-types.ts";
 import { RdbLoader } from "../../src/journal/load/rdb-loader.ts";
 import { saveAll } from "../../src/journal/snapshot/rdb-saver.ts";
 import { pin, unpin } from "../../src/keyspace/big-string.ts";
+import { Eviction, evictionPolicy, REMOVED } from "../../src/keyspace/eviction/eviction.ts";
 import { BIG_STRING_BYTES } from "../../src/limits.ts";
+import { H_SPANS_USED } from "../../src/memory/layout.ts";
 import { Rebuilder } from "../../src/protocol/rebuild.ts";
 import type { Channels } from "../../src/pubsub/channels.ts";
 import { KeyEvents } from "../../src/pubsub/key-events.ts";
 import { writeFileEnd, writeFileHead } from "../../src/rdb/file.ts";
 import { RdbWriter } from "../../src/rdb/writer.ts";
+import { Compactor } from "../../src/server/threads/compactor.ts";
 import { eachRecord } from "../../src/structures/table-walks.ts";
+import { FrameReader, textsOf } from "../support/resp-parser.ts";
 
 /** A row of bytes, whose first four count the writes. */
 const TOY = flatType({
@@ -125,9 +130,44 @@ for (const bytes of [4, BIG_STRING_BYTES - 1, BIG_STRING_BYTES]) {
     const rebuilder = new Rebuilder();
     rebuilder.push(keys);
     const { bytes: sent, length } = rebuilder.commands;
-    assert.ok(Buffer.from(sent.subarray(0, length)).includes(payload.slice(0, -10), "latin1"));
+    const reader = new FrameReader();
+    reader.push(Buffer.from(sent.subarray(0, length)));
+    assert.deepEqual(textsOf(reader.next()!.reply), ["SELECT", "0"]);
+    const target = storeWith();
+    for (let frame = reader.next(); frame !== undefined; frame = reader.next())
+      assert.equal(target.call(...textsOf(frame.reply)), "+OK\r\n");
+    for (const key of ["a", "restored", "renamed"])
+      assert.equal(target.call("TOY.GET", key), counted);
+    target.check();
+  });
+
+  test(`a value of ${bytes} bytes expires, and is evicted`, () => {
+    const t = storeWith();
+    t.calls(`TOY.TICK a ${bytes}`, `TOY.TICK b ${bytes}`, "PEXPIRE a 10");
+    t.advance(11);
+    assert.deepEqual(t.calls("EXISTS a", "EXISTS b"), [":0\r\n", ":1\r\n"]);
+    const eviction = new Eviction(t.store, freeLocks(t.store));
+    eviction.configure(evictionPolicy("allkeys-random"), 5);
+    assert.equal(eviction.removeSome(1), REMOVED);
+    assert.ok(eviction.freedBytes >= bytes);
+    assert.equal(t.call("EXISTS", "b"), ":0\r\n");
+    t.check();
   });
 }
+
+test("compaction moves values, and keeps them whole", () => {
+  const t = storeWith();
+  const keys = Array.from({ length: 4000 }, (_, n) => `k${n}`);
+  const kept = keys.filter((_, n) => n % 10 === 0);
+  for (const key of keys) t.call("TOY.TICK", key, "4000");
+  for (const key of keys) t.call(...(kept.includes(key) ? ["TOY.TICK", key, "0"] : ["DEL", key]));
+  const spans = t.heap.control[H_SPANS_USED]!;
+  const compactor = new Compactor(t.store, freeLocks(t.store), () => true);
+  while (compactor.run(1));
+  assert.ok(t.heap.control[H_SPANS_USED]! < spans / 2);
+  for (const key of kept) assert.equal(t.call("TOY.GET", key), "+2 4000\r\n");
+  t.check();
+});
 
 test("a snapshot gets a pinned block as it was, whatever is written meanwhile", () => {
   const t = storeWith();
