@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { Random } from "../../src/base/random.ts";
 import { info, infoNumber, type Reply } from "../control.ts";
 import { cpuUsOf, type Target, withTargets } from "../measure.ts";
+import type { Options } from "../options.ts";
 import { warmRounds } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer } from "../server.ts";
@@ -86,8 +87,6 @@ async function fillArticles(target: Target, count: number): Promise<[us: number,
     Array.from({ length }, () => `w${Math.floor(20_000 ** random.float()).toString(36)}a`).join(
       " ",
     );
-  await target.control.call("FT.DROPINDEX", "i");
-  await target.control.call("FLUSHALL", "SYNC");
   await target.control.call(...CREATE_ARTICLES.split(" "));
   return fillWith(target, count, (n) => {
     const body = words(40) + (n % 50 === 0 ? " database" : "");
@@ -103,11 +102,56 @@ function fillRows(kind: string, fills: readonly [us: number, bytes: number][]): 
   ]);
 }
 
+async function documentRows(
+  options: Options,
+  targets: readonly Target[],
+  sizes: readonly number[],
+): Promise<string[][]> {
+  const queries = options.smoke ? 20 : Math.ceil(QUERIES_PER_SECOND * options.seconds);
+  const groupsOf = (target: Target): number => Math.ceil(sizes[targets.indexOf(target)]! / MATCHES);
+  const fills: [number, number][] = [];
+  for (const target of targets) fills.push(await fill(target, groupsOf(target)));
+  const rows = fillRows("document", fills);
+  const random = new Random(2);
+  for (const [name, queryOf] of Object.entries(QUERIES)) {
+    const rounds = await warmRounds(options, targets, (target) =>
+      cpuPerCall(target, queries, async () => {
+        const query = queryOf(random.below(groupsOf(target)));
+        const reply = await target.control.call("FT.SEARCH", "i", query);
+        assert.equal((reply as Reply[])[0], MATCHES);
+      }),
+    );
+    rows.push([name, ...rounds.map((some) => median(some).toFixed(0))]);
+  }
+  return rows;
+}
+
+async function articleRows(
+  options: Options,
+  targets: readonly Target[],
+  sizes: readonly number[],
+): Promise<string[][]> {
+  const fills: [number, number][] = [];
+  for (const [i, target] of targets.entries())
+    fills.push(await fillArticles(target, Math.ceil(sizes[i]! / DOCUMENTS_PER_ARTICLE)));
+  const rows = fillRows("article", fills);
+  for (const [name, [calls, request]] of Object.entries(ARTICLE_QUERIES)) {
+    const count = options.smoke ? 2 : Math.ceil(calls * options.seconds);
+    const rounds = await warmRounds(options, targets, (target) =>
+      cpuPerCall(target, count, async () =>
+        assert.ok(Array.isArray(await target.control.call(...request))),
+      ),
+    );
+    rows.push([`articles: ${name}`, ...rounds.map((some) => median(some).toFixed(0))]);
+  }
+  return rows;
+}
+
 export const search: Row = {
   name: "search",
   summary: "CPU of selective and broad queries, and memory per document",
   defaults: { pairs: 3, seconds: 1, keys: [100_000, 1_000_000] },
-  run(options) {
+  async run(options) {
     const { searchModule, smoke } = options;
     const sizes = smoke ? [100, 200] : [...options.keys];
     const plans = sizes.map(() => planServer(options, "zerohop", 1, undefined));
@@ -119,51 +163,20 @@ export const search: Row = {
       });
       sizes.push(sizes[0]!);
     }
-    const queries = smoke ? 20 : Math.ceil(QUERIES_PER_SECOND * options.seconds);
-    return withTargets(plans, async (targets) => {
-      const groupsOf = (target: Target): number =>
-        Math.ceil(sizes[targets.indexOf(target)]! / MATCHES);
-      const fills: [number, number][] = [];
-      for (const target of targets) fills.push(await fill(target, groupsOf(target)));
-      const rows = fillRows("document", fills);
-      const random = new Random(2);
-      for (const [name, queryOf] of Object.entries(QUERIES)) {
-        const rounds = await warmRounds(options, targets, (target) =>
-          cpuPerCall(target, queries, async () => {
-            const reply = await target.control.call(
-              "FT.SEARCH",
-              "i",
-              queryOf(random.below(groupsOf(target))),
-            );
-            assert.equal((reply as Reply[])[0], MATCHES);
-          }),
-        );
-        rows.push([name, ...rounds.map((some) => median(some).toFixed(0))]);
-      }
-      const articles: [number, number][] = [];
-      for (const [i, target] of targets.entries())
-        articles.push(await fillArticles(target, Math.ceil(sizes[i]! / DOCUMENTS_PER_ARTICLE)));
-      rows.push(...fillRows("article", articles));
-      for (const [name, [calls, request]] of Object.entries(ARTICLE_QUERIES)) {
-        const count = smoke ? 2 : Math.ceil(calls * options.seconds);
-        const rounds = await warmRounds(options, targets, (target) =>
-          cpuPerCall(target, count, async () =>
-            assert.ok(Array.isArray(await target.control.call(...request))),
-          ),
-        );
-        rows.push([`articles: ${name}`, ...rounds.map((some) => median(some).toFixed(0))]);
-      }
-      return {
-        title: "search: one thread, pipelined",
-        columns: ["us of CPU", ...plans.map(({ kind }, i) => `${kind} ${sizes[i]}`)],
-        rows,
-        notes: [
-          `a query of documents has ${MATCHES} matches, of which 10 are returned`,
-          `there is an article of 43 words for every ${DOCUMENTS_PER_ARTICLE} documents`,
-          "target: at most twice Redis's time, and 1.3 times its bytes",
-          "target at ten times the size: twice the time for documents, ten times for articles",
-        ],
-      };
-    });
+    // Each has fresh servers, since a dropped index is freed in the background.
+    const rows: string[][] = [];
+    for (const rowsOf of [documentRows, articleRows])
+      rows.push(...(await withTargets(plans, (targets) => rowsOf(options, targets, sizes))));
+    return {
+      title: "search: one thread, pipelined",
+      columns: ["us of CPU", ...plans.map(({ kind }, i) => `${kind} ${sizes[i]}`)],
+      rows,
+      notes: [
+        `a query of documents has ${MATCHES} matches, of which 10 are returned`,
+        `there is an article of 43 words for every ${DOCUMENTS_PER_ARTICLE} documents`,
+        "target: at most twice Redis's time, and 1.3 times its bytes",
+        "target at ten times the size: twice the time for documents, ten times for articles",
+      ],
+    };
   },
 };
