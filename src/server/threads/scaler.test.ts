@@ -106,6 +106,17 @@ test("threads that only share a core give way to one, until the load changes", (
   assert.equal(model.inUse, 2);
 });
 
+test("a trial counts although the load dips below saturation now and then", () => {
+  const model = new Model(2);
+  let spread = 0;
+  for (let n = 0; n < 600; n++) {
+    const dips = model.inUse === 1 && n % 4 === 0;
+    model.run(0.1, { demand: dips ? 0.8 : 3, cores: 1.1, efficiency: 0.6 });
+    if (model.inUse > 1) spread++;
+  }
+  assert.ok(spread < 60, `two threads in ${spread} of 600 samples`);
+});
+
 test("a second thread that adds a little is kept", () => {
   const model = new Model(2);
   assert.ok(model.run(120, { demand: 3, cores: 1.25 }) > 1.23);

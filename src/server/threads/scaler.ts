@@ -203,8 +203,10 @@ export class Scaler implements ScalingPolicy {
 
   private endTrial(before: { readonly active: number; readonly rate: number }): void {
     this.trial = null;
-    if (!this.isSaturated(GROW_AFTER)) return;
     const suffices = this.average("rate") >= SUFFICIENT * before.rate;
+    const load = mean(this.last(WINDOW).map((sample) => this.loadOf(sample)));
+    // A load that has fallen meanwhile proves nothing.
+    if (load < (suffices ? BUSY : SATURATED)) return;
     this.setHold(suffices ? "more" : "fewer");
     if (!suffices) this.setActive(before.active);
   }
