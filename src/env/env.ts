@@ -78,11 +78,11 @@ export type Link = {
    */
   giveAway?(): { close(): void; unref(): void } | string;
   /**
-   * Stops reading and returns true, unless the link has unsent output or input that the handler has
-   * not seen. After that `giveAway` loses no byte. `resume` calls the move off, also after
-   * `giveAway`: the other thread may refuse the handle, or have no descriptor for it.
+   * Stops reading, and hands over the input that the handler has not seen. After that `giveAway`
+   * loses no byte. Returns null and changes nothing if the link has unsent output. `resume` calls
+   * the move off, also after `giveAway`: the other thread may refuse the handle.
    */
-  detach?(): boolean;
+  detach?(): readonly Uint8Array[] | null;
   /** From now on each write goes to the kernel at once, and not at the end of the turn. */
   leaveRing?(): void;
   readonly isSecure?: true;

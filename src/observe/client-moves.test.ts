@@ -3,8 +3,6 @@ import { test } from "node:test";
 import { destinationOf, rowOfTicket } from "./client-moves.ts";
 import { ClientTable, clientTableBytes } from "./client-table.ts";
 
-const STATE = { entries: 7, failedLogins: 2, isAuthenticated: true };
-
 function claimed(thread: number) {
   const table = new ClientTable(new SharedArrayBuffer(clientTableBytes(600)), 126, 127);
   return { table, moves: table.moves, row: table.claim(thread) };
@@ -12,15 +10,14 @@ function claimed(thread: number) {
 
 test("an offer ends once: it is taken or called off", () => {
   const { moves, row, table } = claimed(126);
-  const first = moves.offer(row, 125, STATE);
+  const first = moves.offer(row, 125);
   assert.deepEqual([rowOfTicket(first), destinationOf(first)], [row, 125]);
   assert.deepEqual([moves.sourceOf(first), table.threadOf(row)], [126, 126]);
   assert.equal(table.isOn(126, { id: 0, row }), false);
   moves.callOff(first);
   assert.equal(table.isOn(126, { id: 0, row }), true);
-  const second = moves.offer(row, 125, STATE);
+  const second = moves.offer(row, 125);
   assert.equal(moves.take(first), false);
-  assert.deepEqual(moves.stateOf(second), STATE);
   assert.equal(moves.take(second), true);
   moves.callOff(second);
   assert.equal(table.isOn(125, { id: 0, row }), true);
@@ -28,18 +25,18 @@ test("an offer ends once: it is taken or called off", () => {
 
 test("a ticket of an earlier client in the row is worthless", () => {
   const { moves, row, table } = claimed(0);
-  const stale = moves.offer(row, 1, STATE);
+  const stale = moves.offer(row, 1);
   moves.callOff(stale);
   table.free(row);
   assert.equal(table.claim(0), row);
-  moves.offer(row, 1, STATE);
+  moves.offer(row, 1);
   assert.equal(moves.take(stale), false);
 });
 
 test("a pin ends an offer, and prevents later ones", () => {
   const { moves, row } = claimed(0);
-  const ticket = moves.offer(row, 1, STATE);
+  const ticket = moves.offer(row, 1);
   moves.pin(row);
   assert.equal(moves.take(ticket), false);
-  assert.equal(moves.take(moves.offer(row, 1, STATE)), false);
+  assert.equal(moves.take(moves.offer(row, 1)), false);
 });

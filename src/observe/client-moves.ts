@@ -17,17 +17,6 @@ const OFFERS: number = 2 ** 23;
 /** Words from `MOVE_WORD` on. The count outlives the row's clients. */
 const COUNT = 0;
 const PINNED = 1;
-const ENTRIES = 2;
-const FAILED_LOGINS = 3;
-const AUTHENTICATED = 4;
-
-/** What a moving session has besides the fields that CLIENT LIST shows. */
-export type MoveState = {
-  /** How many entries of the control log its thread had applied. */
-  readonly entries: number;
-  readonly failedLogins: number;
-  readonly isAuthenticated: boolean;
-};
 
 export function rowOfTicket(ticket: number): number {
   return Math.floor(ticket / OFFERS);
@@ -42,7 +31,7 @@ export class ClientMoves {
   private readonly wordOf: (row: number) => number;
   private readonly moveWord: number;
 
-  /** `moveWord` is where a row has five words for this class. */
+  /** `moveWord` is where a row has two words for this class. */
   constructor(i32: Int32Array, wordOf: (row: number) => number, moveWord: number) {
     this.i32 = i32;
     this.wordOf = wordOf;
@@ -67,15 +56,12 @@ export class ClientMoves {
   }
 
   /** On the client's thread, which must leave the row alone until the offer has ended. */
-  offer(row: number, destination: number, state: MoveState): number {
+  offer(row: number, destination: number): number {
     const { i32 } = this;
     const at = this.wordOf(row);
     const own = at + this.moveWord;
     const count = (i32[own + COUNT]! % COUNTS) + 1;
     i32[own + COUNT] = count;
-    i32[own + ENTRIES] = state.entries;
-    i32[own + FAILED_LOGINS] = state.failedLogins;
-    i32[own + AUTHENTICATED] = Number(state.isAuthenticated);
     const offer = (count << COUNT_SHIFT) | destination;
     Atomics.or(i32, at, offer << OFFER_SHIFT);
     const ticket = row * OFFERS + offer;
@@ -88,17 +74,6 @@ export class ClientMoves {
   sourceOf(ticket: number): number {
     const word = Atomics.load(this.i32, this.wordOf(rowOfTicket(ticket)));
     return word >>> OFFER_SHIFT === ticket % OFFERS ? (word & THREAD_BITS) - 1 : -1;
-  }
-
-  /** Valid if `take` succeeds afterwards. */
-  stateOf(ticket: number): MoveState {
-    const { i32 } = this;
-    const own = this.wordOf(rowOfTicket(ticket)) + this.moveWord;
-    return {
-      entries: i32[own + ENTRIES]!,
-      failedLogins: i32[own + FAILED_LOGINS]!,
-      isAuthenticated: i32[own + AUTHENTICATED] !== 0,
-    };
   }
 
   /** Gives the client to the destination. False if the offer has ended. */

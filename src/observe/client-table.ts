@@ -15,7 +15,7 @@
  *   856 text: name of the user
  *   992 8 i32: see `ClientCounts`   1024 3 f64: see `ClientTotals`
  *   1048 i32 index in TRACKING      1052 u32 id and i32 row of its redirect target; id 0 none
- *   1060 5 i32 of `client-moves.ts`, which also marks a moving client in the first word
+ *   1060 2 i32 of `client-moves.ts`, which also marks a moving client in the first word
  *
  * A reader may see a row in the middle of a change; it checks the id before and after.
  */

@@ -264,7 +264,7 @@ for (const kind of KINDS) {
       const { heard, link, peer, seen } = await openPair(t, kind);
       const { readSync } = process.getBuiltinModule("node:fs");
       link.write(Buffer.from("reply"), 0, 5);
-      assert.equal(link.detach!(), true);
+      assert.deepEqual(link.detach!(), []);
       link.giveAway!();
       peer.resume().write("ab");
       await until(() => heard.bytes === 5);
@@ -275,7 +275,7 @@ for (const kind of KINDS) {
       assert.equal(String(seen.data), "b");
       peer.pause();
       new Writer(link, randomOf(t)).flood();
-      assert.equal(link.detach!(), false);
+      assert.equal(link.detach!(), null);
       peer.write("c");
       await until(() => seen.bytes === 2);
     });

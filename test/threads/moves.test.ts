@@ -84,6 +84,48 @@ describe(`sessions that move at random; ${seedText(seed)}`, needsOurs(), () => {
     for (const client of clients) await client.finish();
   });
 
+  test("a client keeps its failed logins, also after RESET", async () => {
+    const client = await server.connect();
+    for (let n = 0; n < 10; n++) assert.match(await say(client, "AUTH", "no", "pw"), /WRONGPASS/);
+    await untilMoved(client);
+    assert.equal(await say(client, "RESET"), "+RESET");
+    // The eleventh failure cannot be delayed in a transaction, so it closes the connection.
+    await client.pipeline([["MULTI"], ["AUTH", "no", "pw"]]);
+    client.sendRaw("EXEC\r\n");
+    await client.expectClosed();
+  });
+
+  for (const replies of ["on", "off"]) {
+    test(`a client that streams with replies ${replies} moves with its unread input`, async () => {
+      const client = await server.connect();
+      const id = (await say(client, "CLIENT", "ID")).slice(1);
+      const key = `stream-${replies}`;
+      const request = `*2\r\n$4\r\nINCR\r\n$${key.length}\r\n${key}\r\n`;
+      // Every write ends in the middle of a request, so the session is never idle.
+      const cut = random.between(1, request.length - 1);
+      const [head, tail] = [request.slice(0, cut), request.slice(cut)];
+      if (replies === "off") client.sendRaw("CLIENT REPLY OFF\r\n");
+      client.sendRaw(head);
+      let [count, moves, thread] = [0, -1, ""];
+      await until("moves", async () => {
+        const requests = random.between(1, 8000);
+        client.sendRaw((tail + head).repeat(requests));
+        for (let n = 1; n <= requests && replies === "on"; n++)
+          assert.equal(show((await client.next()).reply), `:${count + n}`);
+        count += requests;
+        const now = /io-thread=\d+/.exec(await text(admin, "CLIENT", "LIST", "ID", id))![0];
+        if (now !== thread) moves++;
+        thread = now;
+        return moves >= 10;
+      });
+      client.sendRaw(tail);
+      if (replies === "on") await client.next();
+      assert.equal(await say(client, "CLIENT", "REPLY", "ON"), "+OK");
+      assert.equal(await text(client, "GET", key), String(count + 1));
+      client.close();
+    });
+  }
+
   test("what a thread keeps for a client stays with it", async () => {
     const [caller, watcher, named, subscriber, tracker, target] = await connectMany(6);
     // The row of a client cuts this name off.

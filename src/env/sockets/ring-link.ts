@@ -216,14 +216,17 @@ export class RingLink implements StartableLink {
     return this.below.lend(recall);
   }
 
-  detach(): boolean {
-    if (this.isDelivering || this.input === "ended") return false;
+  detach(): readonly Uint8Array[] | null {
+    if (this.isDelivering || this.input === "ended") return null;
     const { input } = this;
     this.pause();
     this.flush();
-    if (this.keptBytes === 0 && this.below.detach()) return true;
-    if (input === "reading") this.resume();
-    return false;
+    if (this.below.detach() === null) {
+      if (input === "reading") this.resume();
+      return null;
+    }
+    this.keptBytes = 0;
+    return this.kept.splice(0);
   }
 
   giveAway(): AcceptedHandle {

@@ -233,11 +233,11 @@ export class SocketLink implements Link {
     return this.state === "open" && !this.isWriting && !this.isEnding ? this.descriptor : -1;
   }
 
-  detach(): boolean {
+  detach(): readonly Uint8Array[] | null {
     const isQuiet = !this.isWriting && !this.isDelivering && !this.isEnding;
-    if (!isQuiet || this.state !== "open" || this.input === "ended") return false;
+    if (!isQuiet || this.state !== "open" || this.input === "ended") return null;
     this.pause();
-    return true;
+    return [];
   }
 
   giveAway(): AcceptedHandle {

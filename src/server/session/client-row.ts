@@ -23,6 +23,7 @@ import {
 import type { ClientCounts } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ClientMemory, MemoryClient } from "./client-memory.ts";
+import type { ConnectionState } from "./connection-state.ts";
 import type { SessionInput } from "./input.ts";
 import type { Phase, WaitsFor } from "./phase.ts";
 
@@ -38,8 +39,7 @@ export type ShownSession = Session &
     readonly phase: Phase;
     readonly waitsFor: WaitsFor;
     readonly isReadingPaused: boolean;
-    readonly lastUseMs: number;
-    readonly lastCommand: number;
+    readonly state: ConnectionState;
   };
 
 export class SessionRow {
@@ -82,16 +82,6 @@ export class SessionRow {
     const { server, row, db, kind, proto, name, libName, libVersion } = session;
     const user = session.user.name;
     server.clients.setState({ row, db, flags, kind, proto, name, libName, libVersion, user });
-  }
-
-  /** Before a move. False if the row cannot hold one of the texts exactly. */
-  publishWhole(): boolean {
-    const { session } = this;
-    this.publish();
-    this.publishUse();
-    const shown = session.server.clients.read(session.row)!;
-    const texts = ["name", "libName", "libVersion", "remote", "local"] as const;
-    return shown.user === session.user.name && texts.every((text) => shown[text] === session[text]);
   }
 
   publishFlags(): void {
@@ -162,7 +152,8 @@ export class SessionRow {
     if (session.phase === "closed") return;
     const { input } = session;
     const { parser } = input;
-    const { server, row, lastUseMs, lastCommand } = session;
+    const { server, row } = session;
+    const { lastUseMs, lastCommand } = session.state;
     const outputBytes = link.pending();
     const held = session.transaction.size + session.subscriptions.bytes;
     const isBare = input.capacity === 0 && outputBytes === 0 && held === 0;

@@ -22,12 +22,6 @@ import { quote } from "../../config/quoting.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import {
-  FLAG_NO_EVICT,
-  FLAG_NO_TOUCH,
-  FLAG_READONLY,
-  FLAG_REDIRECTS,
-} from "../../observe/client-flags.ts";
-import {
   CLASS_NORMAL,
   CLASS_PUBSUB,
   CLASS_REPLICA,
@@ -39,13 +33,14 @@ import type { ThreadContext } from "../context.ts";
 import { mustLogIn } from "../dispatch/permissions.ts";
 import type { MemoryClient } from "./client-memory.ts";
 import { SessionRow, type ShownSession } from "./client-row.ts";
+import { type ConnectionState, newState, stateAfterReset } from "./connection-state.ts";
 import { SessionInput } from "./input.ts";
 import { type OutputOwner, SessionOutput } from "./output.ts";
 import { comesAfter, type Phase, type WaitsFor } from "./phase.ts";
 import { Pushes } from "./pushes.ts";
-import { ReplyMode } from "./reply-mode.ts";
+import { advanceReplyMode, discardsReplies, setReplyMode } from "./reply-mode.ts";
 import type { RequestSession } from "./requests.ts";
-import type { SessionHost, SessionStart } from "./session-host.ts";
+import type { MoveOrder, SessionHost, SessionStart } from "./session-host.ts";
 import type { StreamClient, StreamEvents } from "./stream-client.ts";
 import { SessionWaits } from "./waits.ts";
 
@@ -87,16 +82,10 @@ export class ClientSession
   readonly isHttp: boolean;
   readonly isSentinel: boolean;
   private mayHaveCertificate: boolean;
-  db = 0;
-  proto = 2;
-  name = "";
-  libName = "";
-  libVersion = "";
-  readonlyMode = false;
-  isAsking = false;
-  noTouch = false;
-  noEvict = false;
-  takesRedirects = false;
+  /** All that follows the client to another thread. The other fields belong to this one. */
+  state: ConnectionState;
+  /** Set while the session should move at its next opportunity. */
+  moveOrder: MoveOrder | null = null;
   readonly totals: ClientTotals;
   /** One of the CLASS constants. */
   kind: number = CLASS_NORMAL;
@@ -104,23 +93,17 @@ export class ClientSession
   readonly isApplying: boolean = false;
   isPausable = true;
   replica: ReplicaOptions | null = null;
-  user: SessionUser;
-  isAuthenticated: boolean;
   tracking: TrackingOptions | null = null;
   caching: boolean | null = null;
   readonly transaction: Transaction = new Transaction();
   readonly subscriptions: Subscriptions = new Subscriptions();
   isNested = false;
-  failedLogins = 0;
   progress: unknown = null;
-  lastUseMs: number;
-  /** Id of the last command, -1 for none or an unknown one. */
-  lastCommand = -1;
   phase: Phase = "open";
   readonly waits: SessionWaits = new SessionWaits(this);
   /** Reading has stopped because too much input is waiting to run. */
   isReadingPaused = false;
-  /** It waits, is muted, or listens. */
+  /** It waits, is muted, listens, or should move. */
   hasAfterRequestWork = false;
   /** It subscribes, tracks or monitors: pushes take their place among its replies. */
   private isListening = false;
@@ -132,7 +115,6 @@ export class ClientSession
   /** The listener for a replication stream's events. */
   private streamEvents: StreamEvents | null = null;
   readonly link: Link;
-  private readonly replies: ReplyMode = new ReplyMode();
   /** The session lasts only until the first thread has taken its connection. */
   isGivenAway = false;
   memoryBytes = 0;
@@ -150,53 +132,105 @@ export class ClientSession
     this.totals = context.clients.totals(start.row);
     this.ownerPort = start.ownerPort;
     this.node = context.cluster === null ? start.ownerPort : 0;
-    this.isUnix = start.isUnix;
     this.isSecure = link.isSecure === true;
     this.isHttp = link.isHttp === true;
     const sentinelPort = context.groups === null ? 0 : context.config.number("sentinel-port");
     this.isSentinel = sentinelPort !== 0 && link.local.endsWith(`:${sentinelPort}`);
     this.mayHaveCertificate = this.isSecure;
-    const { moved } = start;
-    this.remote = (moved?.shown ?? link).remote;
-    this.local = (moved?.shown ?? link).local;
-    this.isLocal = start.isUnix || isLoopback(this.remote);
-    this.createdMs = moved?.shown.createdMs ?? context.store.clock.unixMs;
-    const { initial } = context.services.users;
-    this.user = initial;
-    this.isAuthenticated = initial.isOpen;
+    const { isUnix, moved } = start;
+    const { local, remote } = link;
+    const origin = moved?.origin ?? {
+      createdMs: context.store.clock.unixMs,
+      remote,
+      local,
+      isUnix,
+    };
+    this.state = moved ?? newState(origin, context.services.users.initial);
+    this.createdMs = origin.createdMs;
+    this.remote = origin.remote;
+    this.local = origin.local;
+    this.isUnix = isUnix;
+    this.isLocal = isUnix || isLoopback(this.remote);
     this.link = link;
-    this.lastUseMs = this.createdMs;
     this.input = new SessionInput(context.store.heap);
     this.host = host;
     this.output = new SessionOutput(this, link, host.held);
     this.shown = new SessionRow(this, clientMemory, link);
     if (moved === undefined) this.shown.publishAll();
-    else this.restore(moved);
+    else context.clients.setDescriptor(this.row, link.descriptor);
     this.updateSlowPath();
     this.shown.publishUse();
   }
 
-  /** Takes over the state that the client had on another thread. */
-  private restore(moved: NonNullable<SessionStart["moved"]>): void {
-    const { shown } = moved;
-    this.user = moved.user;
-    this.isAuthenticated = moved.isAuthenticated;
-    this.failedLogins = moved.failedLogins;
-    this.db = shown.db;
-    this.proto = shown.proto;
-    this.name = shown.name;
-    this.libName = shown.libName;
-    this.libVersion = shown.libVersion;
-    this.lastUseMs = shown.lastMs;
-    this.lastCommand = shown.command;
-    this.readonlyMode = (shown.flags & FLAG_READONLY) !== 0;
-    this.noTouch = (shown.flags & FLAG_NO_TOUCH) !== 0;
-    this.noEvict = (shown.flags & FLAG_NO_EVICT) !== 0;
-    this.takesRedirects = (shown.flags & FLAG_REDIRECTS) !== 0;
-    this.server.clients.setDescriptor(this.row, this.link.descriptor);
+  // The view of `state` that handlers have: see `Session`.
+  get db(): number {
+    return this.state.db;
+  }
+  set db(value: number) {
+    this.state.db = value;
+  }
+  get proto(): number {
+    return this.state.proto;
+  }
+  set proto(value: number) {
+    this.state.proto = value;
+  }
+  get name(): string {
+    return this.state.name;
+  }
+  set name(value: string) {
+    this.state.name = value;
+  }
+  get libName(): string {
+    return this.state.libName;
+  }
+  set libName(value: string) {
+    this.state.libName = value;
+  }
+  get libVersion(): string {
+    return this.state.libVersion;
+  }
+  set libVersion(value: string) {
+    this.state.libVersion = value;
+  }
+  get readonlyMode(): boolean {
+    return this.state.readonlyMode;
+  }
+  set readonlyMode(value: boolean) {
+    this.state.readonlyMode = value;
+  }
+  get isAsking(): boolean {
+    return this.state.isAsking;
+  }
+  set isAsking(value: boolean) {
+    this.state.isAsking = value;
+  }
+  get noTouch(): boolean {
+    return this.state.noTouch;
+  }
+  set noTouch(value: boolean) {
+    this.state.noTouch = value;
+  }
+  get noEvict(): boolean {
+    return this.state.noEvict;
+  }
+  set noEvict(value: boolean) {
+    this.state.noEvict = value;
+  }
+  get takesRedirects(): boolean {
+    return this.state.takesRedirects;
+  }
+  set takesRedirects(value: boolean) {
+    this.state.takesRedirects = value;
+  }
+  get user(): SessionUser {
+    return this.state.user;
+  }
+  get isAuthenticated(): boolean {
+    return this.state.isAuthenticated;
   }
 
-  /** False if this thread has more of the client than its row shows, and may have for long. */
+  /** False if the client is tied to this thread, possibly for long. */
   get mayMove(): boolean {
     return (
       this.phase === "open" &&
@@ -208,24 +242,40 @@ export class ClientSession
     );
   }
 
-  get mayMoveNow(): boolean {
-    return this.hasOnlyOutput && this.output.isSettled;
-  }
-
-  /** No request is under way, and none has left anything for the next. Replies may be unsent. */
-  get hasOnlyOutput(): boolean {
-    const { pushes, transaction } = this;
+  /** It is between two requests, and its client is reading. Replies may wait for the journal. */
+  get mayStopToMove(): boolean {
+    const { input, transaction, waitsFor } = this;
     return (
       this.mayMove &&
-      this.isBetweenRequests &&
-      !this.hasWork &&
-      !this.isReadingPaused &&
-      !this.isAsking &&
+      (waitsFor === "nothing" || waitsFor === "move") &&
+      this.progress === null &&
+      input.parser.idle &&
+      !input.hasRequest &&
       !transaction.isOpen &&
       transaction.watches.length === 0 &&
-      pushes.isEmpty &&
-      !this.output.isPaused
+      this.pushes.isEmpty &&
+      !this.output.isPaused &&
+      this.link.pending() === 0
     );
+  }
+
+  setMoveOrder(order: MoveOrder | null): void {
+    this.moveOrder = order;
+    this.findAfterRequestWork();
+  }
+
+  /** Queues input that did not come through `onData`. It runs at the next `resume`. */
+  addInput(bytes: Uint8Array, length: number): void {
+    this.server.stats.add(NET_INPUT, length);
+    this.totals[0] += length;
+    this.input.backlog.keep(bytes, 0, length);
+  }
+
+  /** Ends the wait for a move that has failed. The caller must `resume` it between turns. */
+  stay(): void {
+    if (this.waitsFor !== "move") return;
+    this.waits.set("nothing");
+    if (!this.isReadingPaused) this.link.resume();
   }
 
   /** Another thread has the client and its row. */
@@ -259,7 +309,7 @@ export class ClientSession
     this.totals[0] += length;
     if (this.mayHaveCertificate) this.loginByCertificate();
     host.dispatcher.readClock();
-    this.lastUseMs = server.store.clock.unixMs;
+    this.state.lastUseMs = server.store.clock.unixMs;
     if (this.phase !== "open") return;
     assert(server.clients.isOn(server.thread, this), "a thread reads for a client of another");
     if (server.clients.isKilled(this.row, this.id)) {
@@ -289,7 +339,7 @@ export class ClientSession
     reply.proto = this.proto;
     server.store.touches = !this.noTouch;
     server.store.needsCommit = false;
-    dispatcher.lastCommand = this.lastCommand;
+    dispatcher.lastCommand = this.state.lastCommand;
     this.writePushes(reply);
     const at = host.requests.run(this, chunk, start, end, reply);
     if (this.isSpecial) {
@@ -297,7 +347,7 @@ export class ClientSession
       this.shown.publishCounts();
     }
     host.parserLimits.unauthenticated = false;
-    this.lastCommand = dispatcher.lastCommand;
+    this.state.lastCommand = dispatcher.lastCommand;
     this.totals[2] += dispatcher.count();
     if (at < end && !this.isClosing) this.keep(chunk, at, end);
     // Publish first: a client that has the reply may ask another thread about this session.
@@ -334,13 +384,12 @@ export class ClientSession
     }
     this.streamEvents?.heard?.();
     if (this.waitsFor !== "nothing") return false;
-    const { replies } = this;
-    if (replies.isMuted && !this.hasPushed) reply.truncate(mark);
+    if (this.isMuted && !this.hasPushed) reply.truncate(mark);
     if (this.isListening) this.writePushes(reply);
-    replies.requestDone();
+    advanceReplyMode(this.state.replies);
     this.output.limitReply();
     this.findAfterRequestWork();
-    return true;
+    return this.moveOrder === null || !this.host.stopToMove(this);
   }
 
   writeEvents(reply: Reply): void {
@@ -485,10 +534,10 @@ export class ClientSession
 
   /** Enforces the idle timeout and output limits, which also apply to inactive clients. */
   everySecond(unixMs: number, timeoutSeconds: number): void {
-    if (this.output.everySecond()) this.lastUseMs = unixMs;
+    if (this.output.everySecond()) this.state.lastUseMs = unixMs;
     if (this.hasWork) return;
     const { parser } = this.input;
-    const idleMs = unixMs - this.lastUseMs;
+    const idleMs = unixMs - this.state.lastUseMs;
     if (timeoutSeconds > 0 && idleMs > timeoutSeconds * 1000 && this.mayBeIdle) {
       this.tell((client) => `Closing idle client ${client}`);
       this.destroy();
@@ -500,7 +549,7 @@ export class ClientSession
 
   onDrain(): void {
     if (this.phase === "closed") return;
-    this.lastUseMs = this.server.store.clock.unixMs;
+    this.state.lastUseMs = this.server.store.clock.unixMs;
     this.shown.publishUse();
     this.streamEvents?.drained();
     if (!this.output.isPaused || this.output.pending > 0) return;
@@ -582,7 +631,8 @@ export class ClientSession
     this.server.services.channels.leave(this);
     if (this.isRunning && !this.isMuted) this.writePushes(this.server.reply);
     this.track(null);
-    this.resetState();
+    this.kind = CLASS_NORMAL;
+    this.state = stateAfterReset(this.state, this.server.services.users.initial);
     this.updateSlowPath();
     this.server.reply.proto = 2;
     this.server.store.touches = true;
@@ -590,7 +640,6 @@ export class ClientSession
       this.isMonitoring = false;
       this.host.monitors.leave(this);
     }
-    this.replies.reset();
     this.findAfterRequestWork();
     this.publish();
   }
@@ -659,7 +708,7 @@ export class ClientSession
   }
 
   get isMuted(): boolean {
-    return this.replies.isMuted;
+    return this.state.replies.isMuted;
   }
 
   /** As in Redis, replies to the SUBSCRIBE family are pushes, which CLIENT REPLY does not mute. */
@@ -671,13 +720,13 @@ export class ClientSession
   /** Its next request can be read and answered outside of a turn: see busy-responder.ts. */
   get isBetweenRequests(): boolean {
     const { input, waitsFor } = this;
-    const isFree =
-      !this.isRunning && (waitsFor === "nothing" || waitsFor === "lock") && this.progress === null;
+    const mayRun = waitsFor === "nothing" || waitsFor === "lock" || waitsFor === "move";
+    const isFree = !this.isRunning && mayRun && this.progress === null;
     return (
       isFree &&
       this.phase === "open" &&
       !this.isMonitoring &&
-      !this.replies.isUnusual &&
+      !discardsReplies(this.state.replies) &&
       this.streamEvents === null &&
       input.parser.idle &&
       !input.hasRequest
@@ -739,22 +788,26 @@ export class ClientSession
   }
 
   login(user: SessionUser): void {
-    this.user = user;
-    this.isAuthenticated = true;
+    this.state.user = user;
+    this.state.isAuthenticated = true;
     this.updateSlowPath();
     this.publish();
   }
 
   setReply(setting: ReplySetting): void {
-    this.replies.set(setting);
+    setReplyMode(this.state.replies, setting);
     this.findAfterRequestWork();
   }
 
   private findAfterRequestWork(): void {
-    const { isMonitoring, replies, subscriptions, tracking, waitsFor } = this;
+    const { isMonitoring, state, subscriptions, tracking, waitsFor } = this;
     this.isListening = isMonitoring || tracking !== null || !subscriptions.isEmpty;
     this.hasAfterRequestWork =
-      waitsFor !== "nothing" || this.isListening || replies.isUnusual || this.isStream;
+      waitsFor !== "nothing" ||
+      this.isListening ||
+      discardsReplies(state.replies) ||
+      this.isStream ||
+      this.moveOrder !== null;
   }
 
   publish(): void {
@@ -766,7 +819,7 @@ export class ClientSession
     const own = this.server.clients.read(this.row);
     if (own === null) return `id=${this.id}`;
     // The row does not reflect the current turn yet.
-    own.command = this.isRunning ? this.host.dispatcher.lastCommand : this.lastCommand;
+    own.command = this.isRunning ? this.host.dispatcher.lastCommand : this.state.lastCommand;
     own.outputBytes = this.link.pending() + unwritten;
     own.queryBytes = this.input.unparsed;
     return clientLine(this.server, own);
@@ -782,7 +835,7 @@ export class ClientSession
     if (this.isClosing || this.phase === "linkGone" || this.isStream) return true;
     this.server.countFor(this.ownerPort);
     const isFree = this.output.push(bytes, start, end);
-    this.lastUseMs = this.server.store.clock.unixMs;
+    this.state.lastUseMs = this.server.store.clock.unixMs;
     this.shown.publishUse();
     return isFree;
   }
@@ -829,21 +882,6 @@ export class ClientSession
     if (this.ownerPort < 0 || config.ownersSeeAll) return true;
     const { firstSlot, lastSlot } = topology!.nodes[this.ownerPort]!;
     return slot >= firstSlot && slot <= lastSlot;
-  }
-
-  /** RESET: restores a new client's state, except for the library name. */
-  private resetState(): void {
-    this.kind = CLASS_NORMAL;
-    const { initial } = this.server.services.users;
-    this.user = initial;
-    this.isAuthenticated = initial.isOpen;
-    this.isAsking = false;
-    this.db = 0;
-    this.proto = 2;
-    this.name = "";
-    this.readonlyMode = false;
-    this.noTouch = false;
-    this.noEvict = false;
   }
 }
 

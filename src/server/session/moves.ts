@@ -1,21 +1,24 @@
 /**
- * Moves sessions between threads. The source stops reading, offers the client's row and sends the
- * descriptor. It keeps the session until the offer ends (`observe/client-moves.ts`), so a move that
- * fails costs the client only a moment.
+ * Moves sessions between threads. The source stops reading, offers the client's row, and sends the
+ * descriptor and a snapshot of the session. It keeps the session until the offer ends
+ * (`observe/client-moves.ts`), so a move that fails costs the client only a moment.
  *
- *   1. A session is offered between requests, with no input, output or state outside its row.
+ *   1. A session is offered between requests, with no unsent output and nothing that ties it to
+ *      its thread.
  *   2. A thread runs a session only while the row is its own and has no offer.
  *   3. The source calls its offers off before it applies an entry of the control log, and the
  *      destination takes one only after the same entries. So a session misses none.
  */
 import { assert } from "../../base/assert.ts";
 import type { Link } from "../../env/env.ts";
+import type { StartableLink } from "../../env/sockets/net-link.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
-import { FLAG_UNIX } from "../../observe/client-flags.ts";
 import { rowOfTicket } from "../../observe/client-moves.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ClientSession } from "./client-session.ts";
+import { type MovingState, stateAfterMove, stateToMove } from "./connection-state.ts";
+import type { Awaited } from "./held-replies.ts";
 import type { SessionStart } from "./session-host.ts";
 
 const MOVED = statIndex("moved_clients");
@@ -30,23 +33,52 @@ export type MovesHost = {
   /** Stops counting a session that another thread has taken. */
   forget(session: ClientSession): void;
   after(ms: number, run: () => void): () => void;
+  soon(run: () => void): void;
   wake(thread: number): void;
+};
+
+/** What the destination needs besides the descriptor. It travels as a message. */
+export type SessionSnapshot = {
+  readonly ticket: number;
+  readonly id: number;
+  /** How many entries of the control log the source had applied. */
+  readonly entries: number;
+  readonly state: MovingState;
+  /** Requests that were read and have not run. The last may be incomplete. */
+  readonly input: Uint8Array;
+  /** A muted client may have written since its last reply. */
+  readonly awaited: Awaited;
+};
+
+/** A descriptor that has reached the destination. */
+export type MovedDescriptor = {
+  /** Null if the system had no room for the descriptor. */
+  readonly open: ((isUnix: boolean) => StartableLink) | null;
+  close(): void;
 };
 
 export type SessionPipe = {
   /** Each descriptor on its way takes two more, so only some may be. */
   readonly hasRoom: boolean;
-  /** Sends a copy of the descriptor to the ticket's destination. */
-  send(ticket: number, handle: AcceptedHandle): void;
+  /** Sends the snapshot and a copy of the descriptor to the ticket's destination. */
+  send(snapshot: SessionSnapshot, handle: AcceptedHandle): void;
 };
 
 type Offer = { readonly session: ClientSession; readonly cancelTimer: () => void };
+
+/** The two parts of a move arrive in either order, and one may be lost. */
+type Arrival = {
+  snapshot?: SessionSnapshot;
+  descriptor?: MovedDescriptor;
+  readonly cancelTimer: () => void;
+};
 
 export class SessionMoves {
   private readonly context: ThreadContext;
   private readonly host: MovesHost;
   /** By ticket. */
   private readonly offers: Map<number, Offer> = new Map();
+  private readonly arrivals: Map<number, Arrival> = new Map();
 
   constructor(context: ThreadContext, host: MovesHost) {
     this.context = context;
@@ -60,15 +92,29 @@ export class SessionMoves {
   /** False if the session cannot move now. Not within a turn. */
   offer(session: ClientSession, destination: number, pipe: SessionPipe): boolean {
     const { clients, controlLog } = this.context;
-    const { failedLogins, isAuthenticated, link } = session;
-    if (!pipe.hasRoom || !session.mayMoveNow) return false;
-    if (!session.shown.publishWhole() || !link.detach!()) return false;
-    this.host.sessions.delete(session.id);
-    const state = { entries: controlLog.applied, failedLogins, isAuthenticated };
-    const ticket = clients.moves.offer(session.row, destination, state);
+    const { id, link, output } = session;
+    if (!pipe.hasRoom || !session.mayStopToMove || output.isHolding) return false;
+    const unread = link.detach!();
+    if (unread === null) return false;
+    this.context.countFor(session.ownerPort);
+    for (const chunk of unread) session.addInput(chunk, chunk.length);
+    if (session.waitsFor !== "move") session.waits.set("move");
+    session.setMoveOrder(null);
+    session.shown.publish();
+    this.host.sessions.delete(id);
+    const ticket = clients.moves.offer(session.row, destination);
     const cancelTimer = this.host.after(OFFER_MS, () => this.callOff(ticket));
     this.offers.set(ticket, { session, cancelTimer });
-    pipe.send(ticket, link.giveAway!() as AcceptedHandle);
+    const { backlog } = session.input;
+    const snapshot = {
+      ticket,
+      id,
+      entries: controlLog.applied,
+      state: stateToMove(session.state),
+      input: backlog.bytes.slice(0, backlog.length),
+      awaited: output.awaited,
+    };
+    pipe.send(snapshot, link.giveAway!() as AcceptedHandle);
     return true;
   }
 
@@ -95,42 +141,80 @@ export class SessionMoves {
     cancelTimer();
     if (context.clients.isOn(context.thread, session)) {
       host.sessions.set(session.id, session);
-      session.link.resume();
+      session.stay();
+      // A turn of another session may be under way.
+      host.soon(() => session.resume());
       return;
     }
     session.movedAway();
     host.forget(session);
   }
 
-  /**
-   * A descriptor has come with this ticket; `openLink` is null if the system had no room for it.
-   * Returns the session, or null if the descriptor must be closed.
-   */
-  arrive(ticket: number, openLink: ((isUnix: boolean) => Link) | null): ClientSession | null {
+  snapshotArrived(snapshot: SessionSnapshot): void {
+    this.arrivalOf(snapshot.ticket).snapshot = snapshot;
+    this.complete(snapshot.ticket);
+  }
+
+  descriptorArrived(ticket: number, descriptor: MovedDescriptor): void {
+    this.arrivalOf(ticket).descriptor = descriptor;
+    this.complete(ticket);
+  }
+
+  private arrivalOf(ticket: number): Arrival {
+    const { arrivals } = this;
+    const known = arrivals.get(ticket);
+    if (known !== undefined) return known;
+    const arrival: Arrival = {
+      cancelTimer: this.host.after(OFFER_MS, () => {
+        arrivals.delete(ticket);
+        arrival.descriptor?.close();
+      }),
+    };
+    arrivals.set(ticket, arrival);
+    return arrival;
+  }
+
+  private complete(ticket: number): void {
+    const { cancelTimer, descriptor, snapshot } = this.arrivals.get(ticket)!;
+    if (descriptor === undefined || snapshot === undefined) return;
+    this.arrivals.delete(ticket);
+    cancelTimer();
+    if (this.take(snapshot, descriptor.open !== null))
+      this.open(snapshot, descriptor.open!(snapshot.state.origin.isUnix));
+    else descriptor.close();
+  }
+
+  /** Ends the offer. True if the client now belongs to this thread. */
+  private take({ entries, ticket }: SessionSnapshot, hasDescriptor: boolean): boolean {
     const { context, host } = this;
-    const { clients, controlLog, services } = context;
-    const { moves } = clients;
+    const { controlLog } = context;
+    const { moves } = context.clients;
     if (controlLog.isBehind()) controlLog.take();
     const source = moves.sourceOf(ticket);
-    if (source < 0) return null;
+    if (source < 0) return false;
     // The client may be coming back, and its old session here must not count as refused.
     this.settle();
-    const state = moves.stateOf(ticket);
-    const isWanted = openLink !== null && !host.isEnding() && state.entries === controlLog.applied;
+    const isWanted = hasDescriptor && !host.isEnding() && entries === controlLog.applied;
     const isTaken = isWanted && moves.take(ticket);
     if (!isTaken) moves.callOff(ticket);
     host.wake(source);
-    if (!isTaken) return null;
-    const shown = clients.read(rowOfTicket(ticket))!;
-    const user = services.users.find(shown.user);
+    return isTaken;
+  }
+
+  private open({ awaited, id, input, state, ticket }: SessionSnapshot, link: StartableLink): void {
+    const { context, host } = this;
+    const user = context.services.users.find(state.user);
     assert(user !== null, "a session has moved to a thread without its user");
-    const isUnix = (shown.flags & FLAG_UNIX) !== 0;
-    const moved = { shown, user, ...state };
-    const { id, row } = shown;
+    const moved = stateAfterMove(state, user);
+    const row = rowOfTicket(ticket);
     context.countFor(-1);
-    const session = host.open(openLink(isUnix), { id, row, ownerPort: -1, isUnix, moved });
+    const session = host.open(link, { id, row, ownerPort: -1, isUnix: moved.origin.isUnix, moved });
     context.stats.add(MOVED, 1);
-    if (clients.isKilled(row, id)) session.closeKilled();
-    return session;
+    session.input.backlog.keep(input, 0, input.length);
+    session.output.awaited = awaited;
+    link.handler = session;
+    link.start();
+    if (context.clients.isKilled(row, id)) session.closeKilled();
+    else session.resume();
   }
 }

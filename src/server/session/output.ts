@@ -52,7 +52,7 @@ export class SessionOutput implements HeldTarget {
   private heldCount = 0;
   private heldBytes = 0;
   /** What the next reply waits for: the journal, if the session has written since its last one. */
-  private awaited: Awaited = "nothing";
+  awaited: Awaited = "nothing";
 
   constructor(owner: OutputOwner, link: Link, held: HeldReplies) {
     this.owner = owner;
@@ -68,11 +68,6 @@ export class SessionOutput implements HeldTarget {
   /** Some output waits for the journal. */
   get isHolding(): boolean {
     return this.heldCount > 0;
-  }
-
-  /** All output is with the kernel, and the next reply owes nothing to the journal. */
-  get isSettled(): boolean {
-    return this.heldCount === 0 && this.awaited === "nothing" && this.link.pending() === 0;
   }
 
   private get isGone(): boolean {

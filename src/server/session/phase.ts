@@ -29,4 +29,6 @@ export type WaitsFor =
   /** The current command has deferred its reply. */
   | "reply"
   /** The current command is blocked on an event, and may time out. */
-  | "event";
+  | "event"
+  /** It has stopped between two requests to move to another thread. */
+  | "move";

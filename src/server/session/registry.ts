@@ -164,6 +164,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       open: (link, start) => this.open(link, start),
       forget: (session) => this.forget(session),
       after: (ms, run) => host.after(ms, run),
+      soon: (run) => host.soon(run),
       wake: (thread) => host.wake(thread),
     });
   }
@@ -174,6 +175,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       clock: this.context.store.clock,
       sessions: () => this.sessions.values(),
       activityChanged: () => this.updateTurnHooks(),
+      hasRoom: () => host.sessionPipe!.hasRoom,
       offer: (session, to) => moves.offer(session, to, host.sessionPipe!),
       soon: (run) => host.soon(run),
       after: (ms, run) => host.after(ms, run),
@@ -182,7 +184,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   updateTurnHooks(): void {
     this.hasTurnHooks =
-      this.clientMemory.isLimited || this.shedding.isActive || this.turnListener !== null;
+      this.clientMemory.isLimited || this.shedding.isTiming || this.turnListener !== null;
   }
 
   /** Sets or clears a function to call before each turn. */
@@ -281,6 +283,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.forget(session);
   }
 
+  stopToMove(session: ClientSession): boolean {
+    return this.shedding.stopToMove(session);
+  }
+
   parked(session: ClientSession): void {
     this.context.stats.add(PARKED, 1);
     this.parkedSessions.push(session);
@@ -371,7 +377,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     const session = this.sessions.get(id);
     if (session === undefined) return;
     logRefusal(this.context, session, "auth", "AUTH", user);
-    if (++session.failedLogins <= FREE_LOGINS) return;
+    if (++session.state.failedLogins <= FREE_LOGINS) return;
     // A transaction cannot be slowed down, and would let a client guess at full speed.
     if (session.isNested || session.waitsFor !== "nothing") {
       session.destroy();
@@ -439,11 +445,11 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.turnListener?.();
     this.clientMemory.evict();
     this.context.countFor(session.ownerPort);
-    if (this.shedding.isActive) this.shedding.turnBegins(session);
+    if (this.shedding.isTiming) this.shedding.turnBegins(session);
   }
 
   afterTurn(): void {
-    if (this.shedding.isActive) this.shedding.turnEnded();
+    if (this.shedding.isTiming) this.shedding.turnEnded();
     this.clientMemory.evict();
   }
 
@@ -499,7 +505,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     for (const session of this.sessions.values()) {
       this.context.countFor(session.ownerPort);
       session.everySecond(store.clock.unixMs, config.timeout);
-      if (store.clock.unixMs - session.lastUseMs <= 1000) active++;
+      if (store.clock.unixMs - session.state.lastUseMs <= 1000) active++;
     }
     return active;
   }

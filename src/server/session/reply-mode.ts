@@ -8,38 +8,40 @@
  */
 import type { ReplySetting } from "../../commands/session.ts";
 
-export class ReplyMode {
+export type ReplyMode = {
   /** Discard the current request's reply, and MONITOR lines. */
-  isMuted = false;
-  private isOff = false;
-  private skips = false;
-  private skipsNext = false;
+  isMuted: boolean;
+  isOff: boolean;
+  skips: boolean;
+  skipsNext: boolean;
+};
 
-  /** Replies are muted, or the next one will be. */
-  get isUnusual(): boolean {
-    return this.isMuted || this.skipsNext;
-  }
+export function newReplyMode(): ReplyMode {
+  return { isMuted: false, isOff: false, skips: false, skipsNext: false };
+}
 
-  set(setting: ReplySetting): void {
-    if (setting === "skip") {
-      if (!this.isOff) this.skipsNext = true;
-      return;
-    }
-    this.isOff = setting === "off";
-    if (setting === "on") this.skips = false;
-    this.isMuted = this.isOff || this.skips;
-  }
+export function replyModeAfterReset({ skips }: ReplyMode): ReplyMode {
+  return { isMuted: skips, isOff: false, skips, skipsNext: false };
+}
 
-  /** RESET. */
-  reset(): void {
-    this.isOff = false;
-    this.skipsNext = false;
-    this.isMuted = this.skips;
-  }
+/** Replies are muted, or the next one will be. */
+export function discardsReplies(mode: ReplyMode): boolean {
+  return mode.isMuted || mode.skipsNext;
+}
 
-  requestDone(): void {
-    this.skips = this.skipsNext;
-    this.skipsNext = false;
-    this.isMuted = this.isOff || this.skips;
+export function setReplyMode(mode: ReplyMode, setting: ReplySetting): void {
+  if (setting === "skip") {
+    if (!mode.isOff) mode.skipsNext = true;
+    return;
   }
+  mode.isOff = setting === "off";
+  if (setting === "on") mode.skips = false;
+  mode.isMuted = mode.isOff || mode.skips;
+}
+
+/** Call this after each request. */
+export function advanceReplyMode(mode: ReplyMode): void {
+  mode.skips = mode.skipsNext;
+  mode.skipsNext = false;
+  mode.isMuted = mode.isOff || mode.skips;
 }

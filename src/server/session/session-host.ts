@@ -1,13 +1,11 @@
 /** What a session is created with: its thread's services and its connection's details. */
-import type { SessionUser } from "../../commands/server/host.ts";
-import type { MoveState } from "../../observe/client-moves.ts";
-import type { ClientRow } from "../../observe/client-table.ts";
 import type { ParserLimits } from "../../protocol/parser.ts";
 import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import type { BlockedSessions } from "./blocked.ts";
 import type { ClientMemory } from "./client-memory.ts";
+import type { ConnectionState } from "./connection-state.ts";
 import type { HeldReplies } from "./held-replies.ts";
 import type { Monitors } from "./monitors.ts";
 import type { RequestRunner } from "./requests.ts";
@@ -30,6 +28,8 @@ export type SessionHost<S> = {
   /** A session is about to run what it has received; it may be closed instead. */
   beforeTurn(session: S): void;
   afterTurn(): void;
+  /** A session with a `moveOrder` has finished a request. True if it has stopped to move. */
+  stopToMove(session: S): boolean;
   /** The session is waiting for a lock or memory. `resume` is called when a retry may succeed. */
   parked(session: S): void;
   /** The session is waiting for a pause to end, when `endPostponed` is called. */
@@ -55,5 +55,8 @@ export type SessionStart = {
   readonly ownerPort: number;
   readonly isUnix: boolean;
   /** Set if the client comes from another thread. */
-  readonly moved?: MoveState & { readonly shown: ClientRow; readonly user: SessionUser };
+  readonly moved?: ConnectionState;
 };
+
+/** Tells a session to move to a thread, if it can before `untilMs`. */
+export type MoveOrder = { readonly to: number; readonly untilMs: number };

@@ -1,16 +1,20 @@
 /**
  * Chooses the sessions that leave a thread, when the main thread asks it to shed load. For a moment
  * it times their turns, since a count of commands says little about their cost.
+ *
+ * A chosen session that is idle leaves at once. Any other stops at the end of the first request
+ * after which it can move, and costs nothing until then.
  */
 import type { Clock } from "../../env/env.ts";
 import type { ClientSession } from "./client-session.ts";
+import type { MoveOrder } from "./session-host.ts";
 
 const MEASURE_MS = 30;
-/** Chosen sessions that are in the middle of something get this many further tries. */
-const TRIES = 50;
+/** How long a choice holds. The main thread repeats an order that is still due. */
+const ORDER_MS = 2000;
+/** How long a stopped session waits for its replies to be committed, and for room in the pipe. */
+const STOP_MS = 50;
 const RETRY_MS = 1;
-/** For so many tries, a session whose reply waits for the journal reads nothing. */
-const HELD_TRIES = 5;
 /**
  * A session may exceed what is left to shed by this factor. At 2 the two threads would only swap.
  */
@@ -25,8 +29,10 @@ export type ShedOrder = {
 export type SheddingHost = {
   readonly clock: Pick<Clock, "monotonicMs">;
   sessions(): Iterable<ClientSession>;
-  /** `isActive` may have changed. */
+  /** `isTiming` may have changed. */
   activityChanged(): void;
+  /** Another session may be offered now. */
+  hasRoom(): boolean;
   /** False if the session cannot move now. */
   offer(session: ClientSession, to: number): boolean;
   after(ms: number, run: () => void): void;
@@ -51,50 +57,43 @@ export function pickShare<Item>(
 }
 
 export class Shedding {
-  private state: "idle" | "timing" | "offering" = "idle";
+  /** `turnBegins` and `turnEnded` must be called. */
+  isTiming = false;
   private readonly host: SheddingHost;
   private readonly times: Map<ClientSession, number> = new Map();
-  /** The sessions that have not left yet, each with the tries since it stopped reading, or -1. */
-  private readonly chosen: Map<ClientSession, number> = new Map();
-  private to = 0;
   private current: ClientSession | null = null;
   private turnBeganMs = 0;
+  /** Only the latest order counts. */
+  private order: MoveOrder = { to: 0, untilMs: 0 };
+  /** Chosen sessions that are between two requests, and since when. */
+  private readonly ready: Map<ClientSession, number> = new Map();
+  private isOfferDue = false;
+  private isRetryDue = false;
 
   constructor(host: SheddingHost) {
     this.host = host;
   }
 
-  /** `turnBegins` and `turnEnded` must be called. */
-  get isActive(): boolean {
-    return this.state !== "idle";
-  }
-
-  /** Ignores an order while it carries out another: the main thread repeats what is still due. */
+  /** Ignores an order while it is timing: the main thread repeats what is still due. */
   shed({ share, to }: ShedOrder): void {
     const { host, times } = this;
-    if (this.isActive) return;
-    this.to = to;
+    if (this.isTiming) return;
     if (share === 1) {
-      this.choose([...host.sessions()]);
+      this.choose(host.sessions(), to);
       return;
     }
-    this.advance("timing");
+    this.setTiming(true);
     host.after(MEASURE_MS, () => {
       const picked = pickShare(times, share, (session) => session.mayMove);
       times.clear();
-      this.choose(picked);
+      this.setTiming(false);
+      this.choose(picked, to);
     });
   }
 
-  private advance(state: Shedding["state"]): void {
-    this.state = state;
+  private setTiming(isOn: boolean): void {
+    this.isTiming = isOn;
     this.host.activityChanged();
-  }
-
-  private choose(sessions: readonly ClientSession[]): void {
-    for (const session of sessions) this.chosen.set(session, -1);
-    this.advance("offering");
-    this.offerAll(TRIES);
   }
 
   turnBegins(session: ClientSession): void {
@@ -103,49 +102,74 @@ export class Shedding {
   }
 
   turnEnded(): void {
-    const { chosen, current: session, host, times } = this;
+    const { current: session, host, times } = this;
     if (session === null) return;
     this.current = null;
-    if (this.state === "timing") {
-      times.set(session, (times.get(session) ?? 0) + host.clock.monotonicMs() - this.turnBeganMs);
-    } else if (chosen.get(session) === -1 && session.hasOnlyOutput) {
-      // A busy client's next request would be read before any timer could find the session idle.
-      session.link.pause();
-      chosen.set(session, 0);
-      host.soon(() => chosen.has(session) && this.offer(session));
-    }
+    times.set(session, (times.get(session) ?? 0) + host.clock.monotonicMs() - this.turnBeganMs);
   }
 
-  private offerAll(tries: number): void {
-    const { chosen, host } = this;
-    const before = chosen.size;
-    for (const session of chosen.keys()) this.offer(session);
-    const triesLeft = chosen.size < before ? TRIES : tries - 1;
-    if (chosen.size > 0 && triesLeft > 0) {
-      host.after(RETRY_MS, () => this.offerAll(triesLeft));
-      return;
+  private choose(sessions: Iterable<ClientSession>, to: number): void {
+    const { ready } = this;
+    const nowMs = this.host.clock.monotonicMs();
+    this.order = { to, untilMs: nowMs + ORDER_MS };
+    for (const session of sessions) {
+      if (!session.mayMove) continue;
+      session.setMoveOrder(this.order);
+      if (session.mayStopToMove && !ready.has(session)) ready.set(session, nowMs);
     }
-    for (const session of chosen.keys()) this.readOn(session);
-    chosen.clear();
-    this.advance("idle");
+    this.offerReady();
   }
 
-  private offer(session: ClientSession): void {
-    const { chosen } = this;
-    const tries = chosen.get(session)!;
-    if (session.mayMove && this.host.offer(session, this.to)) {
-      chosen.delete(session);
-    } else if (session.output.isHolding && tries >= 0 && tries < HELD_TRIES) {
-      chosen.set(session, tries + 1);
-    } else {
-      this.readOn(session);
-      if (!session.mayMove) chosen.delete(session);
+  /** See `SessionHost.stopToMove`. */
+  stopToMove(session: ClientSession): boolean {
+    const nowMs = this.host.clock.monotonicMs();
+    if (!this.isChosen(session, nowMs)) {
+      session.setMoveOrder(null);
+      return false;
     }
+    if (!session.mayStopToMove) return false;
+    session.waits.set("move");
+    this.ready.set(session, nowMs);
+    if (this.isOfferDue) return true;
+    this.isOfferDue = true;
+    this.host.soon(() => {
+      this.isOfferDue = false;
+      this.offerReady();
+    });
+    return true;
   }
 
-  private readOn(session: ClientSession): void {
-    if (this.chosen.get(session) === -1) return;
-    this.chosen.set(session, -1);
-    if (!session.isReadingPaused) session.link.resume();
+  private isChosen(session: ClientSession, nowMs: number): boolean {
+    return session.moveOrder === this.order && nowMs < this.order.untilMs;
+  }
+
+  private offerReady(): void {
+    const { host, ready } = this;
+    const nowMs = host.clock.monotonicMs();
+    for (const [session, sinceMs] of ready) {
+      if (this.offer(session, nowMs - sinceMs > STOP_MS, nowMs)) ready.delete(session);
+    }
+    if (ready.size === 0 || this.isRetryDue) return;
+    this.isRetryDue = true;
+    host.after(RETRY_MS, () => {
+      this.isRetryDue = false;
+      this.offerReady();
+    });
+  }
+
+  /** False if the session needs another try shortly. */
+  private offer(session: ClientSession, isLate: boolean, nowMs: number): boolean {
+    const { host } = this;
+    const isStopped = session.waitsFor === "move";
+    if (this.isChosen(session, nowMs) && session.mayStopToMove) {
+      if (host.offer(session, this.order.to)) return true;
+      if (isStopped ? !isLate : !host.hasRoom()) return false;
+    }
+    if (isStopped) {
+      session.setMoveOrder(null);
+      session.stay();
+      session.resume();
+    }
+    return true;
   }
 }

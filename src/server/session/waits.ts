@@ -9,6 +9,7 @@ import type { ThreadContext } from "../context.ts";
 import { PARKED } from "../dispatch/outcome.ts";
 import type { BlockedClient } from "./blocked.ts";
 import type { SessionRow } from "./client-row.ts";
+import type { ConnectionState } from "./connection-state.ts";
 import type { SessionInput } from "./input.ts";
 import type { SessionOutput } from "./output.ts";
 import type { Phase, WaitsFor } from "./phase.ts";
@@ -16,7 +17,6 @@ import type { Pushes } from "./pushes.ts";
 import type { SessionHost } from "./session-host.ts";
 
 const BLOCKED = statIndex("blocked_clients");
-const NET_INPUT = statIndex("net_input_bytes");
 /** `hasLeft` looks for the end of the input after at most this many bytes. */
 const lookAhead = new Uint8Array(16 << 10);
 
@@ -35,7 +35,8 @@ type WaitingSession = Session &
     readonly isRunning: boolean;
     readonly isReadingPaused: boolean;
     hasAfterRequestWork: boolean;
-    lastCommand: number;
+    readonly state: ConnectionState;
+    addInput(bytes: Uint8Array, length: number): void;
     requestDone(reply: Reply, mark: number): boolean;
     turnDone(): void;
     resume(): void;
@@ -145,9 +146,7 @@ export class SessionWaits {
     for (let room = lookAhead.length; room > 0; ) {
       const length = session.link.readNow?.(lookAhead) ?? 0;
       if (length <= 0) return length < 0;
-      session.server.stats.add(NET_INPUT, length);
-      session.totals[0] += length;
-      session.input.backlog.keep(lookAhead, 0, length);
+      session.addInput(lookAhead, length);
       room -= length;
     }
     return false;
@@ -200,7 +199,7 @@ export class SessionWaits {
    */
   private showHeldUp(): void {
     const { session } = this;
-    session.lastCommand = session.host.dispatcher.lastCommand;
+    session.state.lastCommand = session.host.dispatcher.lastCommand;
     session.shown.publishUse();
     session.shown.publishFlags();
   }

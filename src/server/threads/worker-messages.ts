@@ -7,6 +7,7 @@ import type { ThreadPort } from "../../env/channel.ts";
 import type { Ticket } from "../../env/sockets/handle-pipe.ts";
 import type { TlsOptions } from "../../env/sockets/tls-context.ts";
 import type { TopologyNode } from "../../topology/slot-map.ts";
+import type { SessionSnapshot } from "../session/moves.ts";
 import type { ShedOrder } from "../session/shedding.ts";
 import type { Adoption } from "./acceptor.ts";
 import type { ControlEntry } from "./control-entry.ts";
@@ -52,12 +53,16 @@ export type ThreadServe = {
   unixPath: string;
 };
 
+/** The main thread passes it from the source of a move to the destination. */
+type MovingSession = { kind: "session"; snapshot: SessionSnapshot };
+
 /** Messages to a thread once it serves. */
 export type ThreadOrder =
   | { kind: "end" }
   /** Ends the thread if it is idle. Otherwise it answers "staying". */
   | { kind: "retire" }
   | ({ kind: "shed" } & ShedOrder)
+  | MovingSession
   | ({ kind: "adopt" } & Adoption)
   /** To the first thread: saves if needed, and answers "shutdown". */
   | { kind: "prepare-end"; options: EndOptions; reason: string }
@@ -74,6 +79,7 @@ export type ToSupervisor =
   /** The first thread adds the users. */
   | { kind: "serving"; users: ControlEntry[] }
   | { kind: "staying" }
+  | MovingSession
   /** It has stopped dozing. */
   | { kind: "roused" }
   /** Loading has finished; `problem` says why if it failed. */

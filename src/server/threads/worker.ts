@@ -307,23 +307,22 @@ class WorkerThread implements ThreadHost {
   }
 
   private arrived({ registry }: ServerThread, ticket: number, handle: AcceptedHandle | null): void {
-    let link: StartableLink | undefined;
-    const open = (isUnix: boolean): Link =>
-      (link = clientLink(handle!, isUnix ? this.unixPath : null, 0));
-    const session = registry.moves.arrive(ticket, handle === null ? null : open);
-    if (link === undefined) {
-      handle?.close();
-      return;
-    }
-    link.handler = session;
-    link.start();
+    const open = (isUnix: boolean): StartableLink =>
+      clientLink(handle!, isUnix ? this.unixPath : null, 0);
+    registry.moves.descriptorArrived(ticket, {
+      open: handle === null ? null : open,
+      close: () => handle?.close(),
+    });
   }
 
   get sessionPipe(): SessionPipe {
     const pipe = this.pipe!;
     return {
       hasRoom: pipe.hasRoom,
-      send: (ticket, handle) => pipe.send(PASS_SESSION, ticket, handle, () => {}),
+      send: (snapshot, handle) => {
+        this.post({ kind: "session", snapshot });
+        pipe.send(PASS_SESSION, snapshot.ticket, handle, () => {});
+      },
     };
   }
 
@@ -488,7 +487,8 @@ class WorkerThread implements ThreadHost {
   }
 
   handleOrder(order: ThreadOrder): void {
-    this.pacer?.rouse();
+    // An order to shed is repeated for as long as a client stays, and brings no work by itself.
+    if (order.kind !== "shed") this.pacer?.rouse();
     switch (order.kind) {
       case "end":
         this.end();
@@ -499,6 +499,9 @@ class WorkerThread implements ThreadHost {
         return;
       case "shed":
         this.server?.registry.shedding.shed(order);
+        return;
+      case "session":
+        this.server?.registry.moves.snapshotArrived(order.snapshot);
         return;
       case "adopt": {
         const { descriptor, owner, passed } = order;

@@ -9,6 +9,7 @@ import type { ThreadPort } from "../../env/channel.ts";
 import { errorText } from "../../env/config-host.ts";
 import { HandleHub, type HandlePipe } from "../../env/sockets/handle-pipe.ts";
 import { THREAD_CODE_MB, THREAD_STACK_MB, THREAD_YOUNG_MB } from "../../limits.ts";
+import { destinationOf } from "../../observe/client-moves.ts";
 import type { ThreadLoads } from "../../observe/thread-loads.ts";
 import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker-messages.ts";
 
@@ -221,6 +222,10 @@ export class Workers {
     }
     if (message.kind === "ended") {
       this.exited(member, 0);
+      return;
+    }
+    if (message.kind === "session") {
+      this.order(destinationOf(message.snapshot.ticket), message);
       return;
     }
     host.message(member.thread, message, (order) => member.worker.postMessage(order));
