@@ -39,12 +39,16 @@ type File = {
 
 const files = new Map<string, File>();
 
-/** The main file of a package as seen from the first of the folders that has it, or null. */
-export function findPackage(name: string, folders: readonly string[]): string | null {
+export type Package = { readonly main: string; readonly version: string };
+
+/** A package as seen from the first of the folders that has it, or null. */
+export function findPackage(name: string, folders: readonly string[]): Package | null {
   for (const folder of folders) {
     const { resolve } = createRequire(join(folder, "any.js"));
     try {
-      return resolve(`${dirname(resolve(`${name}/package.json`))}/`);
+      const manifest = resolve(`${name}/package.json`);
+      const { version } = JSON.parse(readFileSync(manifest, "utf8")) as Package;
+      return { version, main: resolve(`${dirname(manifest)}/`) };
     } catch {
       // Not there.
     }

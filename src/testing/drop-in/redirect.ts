@@ -48,6 +48,7 @@ type ClusterClient = {
 };
 
 type Ioredis = {
+  Redis?: Ioredis;
   readonly prototype: Client;
   readonly Cluster: { readonly prototype: ClusterClient };
 };
@@ -73,19 +74,29 @@ export class DropIn {
 
   /** Each test file has one copy, and with it its own data. */
   load(sandbox: Sandbox): unknown {
-    this.main ??= findPackage("ioredis", packageSearchFolders());
-    if (this.main === null)
-      throw new StoreError("OPTION zerohop/ioredis needs ioredis 5 or 6: npm install ioredis");
+    this.main ??= findIoredis();
     if (this.file?.sandbox === sandbox) return this.file.ioredis;
     this.file?.addresses.abandon();
     restoreNodeGlobals(sandbox);
     const ioredis = loadPrivately<Ioredis>(this.main, sandbox, withCommandsInherited);
+    // Versions before 5.2.5 lack this export.
+    ioredis.Redis ??= ioredis;
     const addresses = new Addresses(this.engine, sandbox);
     redirectClients(ioredis.prototype, addresses);
     redirectClusters(ioredis.Cluster.prototype, addresses);
     this.file = { sandbox, addresses, ioredis };
     return ioredis;
   }
+}
+
+/** The peer range admits every version, since npm would refuse the whole package otherwise. */
+function findIoredis(): string {
+  const found = findPackage("ioredis", packageSearchFolders());
+  const need = "OPTION zerohop/ioredis needs ioredis 5 or 6";
+  if (found === null) throw new StoreError(`${need}: npm install ioredis`);
+  if (Number.parseInt(found.version, 10) < 5)
+    throw new StoreError(`${need}, and the project has ${found.version}`);
+  return found.main;
 }
 
 /**
