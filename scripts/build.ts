@@ -245,6 +245,15 @@ function licenses(inputs: readonly string[]): string {
   return texts.join(`\n${"-".repeat(80)}\n\n`);
 }
 
+/** Deletes the bundles of entries that an earlier version had, or they would be published. */
+function pruneBundles(entries: readonly Entry[]): void {
+  for (const file of readdirSync(dist)) {
+    const name = /^([\w-]+)\.(?:c?js|css|licenses\.txt)$/.exec(file)?.[1];
+    if (name !== undefined && !entries.some((entry) => entry.name === name))
+      rmSync(join(dist, file));
+  }
+}
+
 /** Deletes the declarations that nobody can reach from an entry: those of the inside. */
 function pruneDeclarations(entries: readonly Entry[]): void {
   const reached = new Set<string>();
@@ -289,6 +298,7 @@ if (entries.length === 0) {
 await buildKernels(root);
 const names = await computed(COMPUTED);
 await Promise.all(entries.map(bundle));
+pruneBundles(entries);
 if (!bundlesOnly && entries.some((entry) => entry.subpath !== undefined)) {
   declarations();
   pruneDeclarations(entries);

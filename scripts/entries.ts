@@ -40,15 +40,14 @@ function kitDoor(name: string, more: Partial<Entry>): Entry {
 const ENTRIES: readonly Entry[] = [
   { name: "main", source: "src/entries/main.ts", bin: "zerohop" },
   { name: "server", bundles: true, source: "src/entries/server.ts", commonJs: true },
-  { name: "cluster-tool", source: "src/entries/cluster-tool.ts" },
-  { name: "cli", source: "src/entries/cli.ts" },
+  { name: "folder-server", source: "src/entries/folder-server.ts" },
+  { name: "tools", source: "src/entries/tools.ts", bundles: true },
   {
     name: "local-cluster",
     source: "src/entries/local-cluster.ts",
     commonJs: true,
     doorTo: "engine",
   },
-  { name: "console", source: "src/entries/console.ts" },
   { name: "console-page", source: "src/console/page/app.tsx", bundles: true, browser: true },
   { name: "engine", bundles: true, source: "src/entries/engine.ts", commonJs: true },
   { name: "stemmers", bundles: true, source: "src/entries/stemmers.ts", commonJs: true },

@@ -25,11 +25,12 @@ const STEPS: readonly (readonly string[])[] = [
   ["cluster", "quorum", "http"],
   ["node"],
   ["embed", "admin"],
+  ["folder"],
 ];
 /** Layers beside the server: they know only these. */
 const APART: Readonly<Record<string, readonly string[]>> = {
   client: ["base", "env", "protocol", "api"],
-  tool: ["base", "rdb", "env", "protocol", "client"],
+  tool: ["base", "rdb", "env", "protocol", "client", "folder"],
   console: ["base", "env", "protocol", "client", "tool"],
 };
 /** Files in `src/` that every layer may import: constants only. */

@@ -204,7 +204,7 @@ export class Config {
         const shown = cString(given);
         return failed(`ERR Unknown option or number of arguments for CONFIG SET - '${shown}'`);
       }
-      const reason = unsettable(named, mayProtected, settings);
+      const reason = unsettable(named, mayProtected, settings, this.text("immutable-configs"));
       if (reason !== null) return failedAt(given, reason);
       settings.push({ named, value: words[i + 1]! });
     }
@@ -364,8 +364,10 @@ function unsettable(
   named: Named,
   mayProtected: boolean,
   earlier: readonly { named: Named }[],
+  immutable: string,
 ): string | null {
-  if (named.row.set === "fixed") return "can't set immutable config";
+  const isListed = splitAtBlanks(immutable).some((name) => findDirective(name)?.row === named.row);
+  if (named.row.set === "fixed" || isListed) return "can't set immutable config";
   if (named.row.set === "protected" && !mayProtected) return "can't set protected config";
   return earlier.some((setting) => setting.named === named) ? "duplicate parameter" : null;
 }

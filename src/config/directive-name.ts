@@ -111,6 +111,7 @@ export type DirectiveName =
   | "http-tls-port"
   | "hz"
   | "ignore-warnings"
+  | "immutable-configs"
   | "import-mode"
   | "io-threads"
   | "io-threads-always-active"

@@ -215,6 +215,9 @@ export type Api = {
   cancel: [object, null];
 };
 
+/** Begins the refusal of a console that asks for its token, and not for a login. */
+export const TOKEN_CODE = "TOKEN";
+
 export const STATUS = {
   bad: 400,
   login: 401,

@@ -2,12 +2,14 @@
  * The console's answers to HTTP requests. It has no rights of its own: every request carries a
  * login for the servers, which check it anew each time. The login travels in a header that other
  * sites cannot send, and there are no cookies, so no other site can act in a visitor's name.
+ * Only the console of a folder knows a password, and uses it for visitors that have its token.
  */
 import { ConnectionError, ReplyError } from "../client/client-errors.ts";
 import type { Member } from "../client/cluster-view.ts";
 import { type Access, Peers } from "../client/peers.ts";
 import { stringOf } from "../client/reply-values.ts";
 import { nowMs, repeat } from "../env/client-time.ts";
+import { sha256Hex } from "../env/sha256.ts";
 import {
   type HttpAnswer,
   type HttpRequest,
@@ -32,9 +34,13 @@ import { KEYS_HIDDEN, reasonOf, Watcher } from "./feed/watcher.ts";
 import { searchPage } from "./index-browser.ts";
 import { keyPage, keySources, shown, valuePage, writerOf } from "./key-browser.ts";
 import { add, changeKey, changeOf, newPartOf } from "./key-editor.ts";
-import { Denial, STATUS } from "./picture.ts";
+import { Denial, STATUS, TOKEN_CODE } from "./picture.ts";
 
-type Visit = Rights & { readonly request: HttpRequest };
+type Visit = Rights & {
+  readonly request: HttpRequest;
+  /** The server's password, for a visitor who gives the token in its place. */
+  readonly proxy?: { readonly token: string; readonly password: string } | undefined;
+};
 export type AdminVisit = Visit & {
   /** For a server that speaks only TLS. `trusted` are paths of certificates. */
   readonly tls: { readonly trusted: readonly string[]; readonly wantsCertificate: boolean } | null;
@@ -70,6 +76,18 @@ function failureOf(error: unknown): HttpAnswer {
   const isLogin =
     error instanceof ReplyError && /^(NOAUTH|WRONGPASS|ERR AUTH) /.test(error.message);
   return say(isLogin ? STATUS.login : STATUS.failed, reasonOf(error));
+}
+
+function loginOf({ proxy }: Visit, login: string): Access {
+  const [username, password = ""] = login.split(":").map(decodeURIComponent);
+  if (proxy === undefined) return { username, password };
+  // Hashes are compared, so that the time tells nothing about the token.
+  const [given, token] = [password, proxy.token].map((text) => sha256Hex(Buffer.from(text)));
+  if (given === token) return { password: proxy.password };
+  throw new Denial(
+    STATUS.login,
+    password === "" ? TOKEN_CODE : `${TOKEN_CODE} The token is wrong.`,
+  );
 }
 
 /** Throws unless the first node that answers accepts the login. */
@@ -119,8 +137,7 @@ export class Site {
     try {
       if (method !== "POST" || login === undefined)
         throw new Denial(STATUS.forbidden, "This needs POST and the header X-ZeroHop-Login.");
-      const [username, password] = login.split(":").map(decodeURIComponent);
-      peers = new Peers({ ...access(), username, password }, PATIENCE_MS, [GREETING]);
+      peers = new Peers({ ...access(), ...loginOf(visit, login) }, PATIENCE_MS, [GREETING]);
       const watcher = await this.#watcherFor(peers, visit.seed, login);
       return answerOf(
         200,

@@ -7,7 +7,7 @@ import { StoreError } from "../api/errors.ts";
 import { nearest } from "../base/nearest.ts";
 import { checkConfig } from "../config/checks.ts";
 import { type Change, Config } from "../config/config.ts";
-import { refusal } from "../config/directive.ts";
+import { type Directive, refusal } from "../config/directive.ts";
 import { ENCODING, LATENCY, MEMORY } from "../config/directives/memory.ts";
 import { DIRECTIVES, findDirective } from "../config/table.ts";
 import { tlsProblem } from "../config/tls.ts";
@@ -133,7 +133,7 @@ export function directiveOf(option: string): string {
   return option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-function refused(option: string, reason: string): StoreError {
+export function refused(option: string, reason: string): StoreError {
   return new StoreError(`OPTION ${option}: ${reason}`);
 }
 
@@ -185,15 +185,25 @@ function checkTogether(config: Config, hasDir: boolean): void {
 }
 
 function changeOf(config: Config, option: string, value: OptionValue): Change {
-  const name = directiveOf(option);
-  const named = /^[a-z][a-zA-Z0-9]*$/.test(option) ? findDirective(name) : undefined;
-  if (named === undefined) throw refused(option, `unknown option${hint(option)}`);
-  const { row } = named;
+  const row = optionRow(option, optionNames);
   if (!TAKEN.has(row.name)) {
     const instead = INSTEAD.get(row.name);
     const hint = instead === undefined ? "" : `; ${instead}`;
     throw refused(option, `the embedded store does not support the directive ${row.name}${hint}`);
   }
+  return { name: row.name, text: optionText(config, option, row, value) };
+}
+
+/** The directive that an option names. Otherwise throws, and suggests one of `known`. */
+export function optionRow(option: string, known: () => string[]): Directive {
+  const named = /^[a-z][a-zA-Z0-9]*$/.test(option) ? findDirective(directiveOf(option)) : undefined;
+  if (named !== undefined) return named.row;
+  const meant = nearest(option.replaceAll(/[-_]/g, "").toLowerCase(), known());
+  throw refused(option, `unknown option${meant === undefined ? "" : `; did you mean ${meant}?`}`);
+}
+
+/** An option's value as CONFIG GET shows it. Throws if the directive does not take it. */
+export function optionText(config: Config, option: string, row: Directive, value: unknown): string {
   const text = textOf(value);
   if (text === null) throw refused(option, "must be text, a number or a boolean");
   const words = row.type.several ? text.split(" ").filter((word) => word !== "") : [text];
@@ -201,7 +211,7 @@ function changeOf(config: Config, option: string, value: OptionValue): Change {
   if (!parsed.ok) throw refused(option, parsed.error);
   const reason = refusal(row, parsed.text);
   if (reason !== null) throw refused(option, reason);
-  return { name: row.name, text: parsed.text };
+  return parsed.text;
 }
 
 /** A value as redis.conf has it, or null for what is none. */
@@ -209,11 +219,4 @@ export function textOf(value: unknown): string | null {
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (typeof value === "number") return String(value);
   return typeof value === "string" ? value : null;
-}
-
-/** The option that was probably meant. */
-function hint(option: string): string {
-  const letters = option.replaceAll(/[-_]/g, "").toLowerCase();
-  const meant = nearest(letters, optionNames());
-  return meant === undefined ? "" : `; did you mean ${meant}?`;
 }

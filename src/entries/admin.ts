@@ -53,7 +53,7 @@ export function openAdmin(world: AdminWorld): AdminPort {
   };
   const readiness = new Readiness(figures);
   const askConsole = onDemand<AdminVisit, HttpAnswer>(
-    new URL("console.js", import.meta.url),
+    new URL("tools.js", import.meta.url),
     CONSOLE_IDLE_MS,
   );
   const { config } = world.figures;

@@ -3,16 +3,22 @@ import { normalAddress } from "../client/addresses.ts";
 import type { Access } from "../client/peers.ts";
 import { quote, splitWords } from "../config/quoting.ts";
 import { type AdminVisit, Site } from "../console/site.ts";
+import { fromPath } from "../env/config-host.ts";
+import { randomHex } from "../env/entropy.ts";
 import { answerOnDemand } from "../env/on-demand.ts";
 import { systemTerminal, type Terminal } from "../env/process/terminal.ts";
 import { makeHttpServer } from "../env/sockets/http-server.ts";
+import { useFolder } from "../folder/folder-user.ts";
+import type { FolderServer } from "../folder/types.ts";
 import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "../tool/flags.ts";
+import { dirOf } from "../tool/folder/dir-flag.ts";
 
-const HELP = `zerohop console [ADDRESS]
+const HELP = `zerohop console [ADDRESS | --dir DIR]
 
 Shows a Redis, Valkey or ZeroHop server or cluster in the browser. ADDRESS is any node of it,
 127.0.0.1:6379 by default. If the server wants a password, the page asks for it.
 
+  --dir DIR        the server of a folder, started if none runs; the page asks for a token
   --port PORT      of the page, on 127.0.0.1; a free one by default
   --allow-writes   let the page change data and move slots
   --map FROM=TO    an address or host as seen from here
@@ -25,9 +31,17 @@ function openSite(terminal: Terminal): Site {
   return new Site({ split: splitWords, quote }, asset);
 }
 
+function folderOf(flags: Flags): Promise<FolderServer> {
+  const isPlaced = ["tls", "ca", "cert", "key", "map"].some((name) => flags.has(name));
+  if (flags.words.length > 0 || isPlaced)
+    flags.refuse("--dir names the server, so an ADDRESS, --map and TLS do not apply.");
+  return useFolder(dirOf(flags), null);
+}
+
 async function serve(terminal: Terminal): Promise<void> {
   const known = [
     ...ACCESS_FLAGS.filter((name) => name !== "user="),
+    "dir=",
     "port=",
     "allow-writes",
     "help",
@@ -36,20 +50,26 @@ async function serve(terminal: Terminal): Promise<void> {
   const flags = new Flags("console", terminal.words, known);
   if (flags.has("help") || flags.has("h")) return terminal.print(HELP);
   if (flags.words.length > 1) flags.refuse("the console takes one ADDRESS.");
-  const seed = normalAddress(flags.words[0] ?? "127.0.0.1");
+  const folder = flags.has("dir") ? await folderOf(flags) : null;
+  const seed = folder
+    ? `${folder.host}:${folder.port}`
+    : normalAddress(flags.words[0] ?? "127.0.0.1");
+  // Every user of the machine can reach the page, but only the folder's owner sees this terminal.
+  const proxy = folder ? { token: randomHex(16), password: folder.password } : undefined;
   const mayWrite = flags.has("allow-writes");
   const site = openSite(terminal);
   const access = accessOf(flags, terminal);
   const server = makeHttpServer(
-    (request) => site.answer({ request, seed, mayWrite }, () => access),
+    (request) => site.answer({ request, seed, mayWrite, proxy }, () => access),
     (error) => terminal.complain(`${error}\n`),
   );
   await new Promise<void>((resolve, reject) =>
     server.once("error", reject).listen(flags.count("port") ?? 0, "127.0.0.1", resolve),
   );
   const { port } = server.address() as { port: number };
+  const token = proxy === undefined ? "" : `  token: ${proxy.token}\n`;
   terminal.print(
-    `The console of ${seed}, ${mayWrite ? "with writes" : "read-only"}. Ctrl-C ends it.\n  http://127.0.0.1:${port}/console/\n`,
+    `The console of ${seed}, ${mayWrite ? "with writes" : "read-only"}. Ctrl-C ends it.\n${token}  http://127.0.0.1:${port}/console/\n`,
   );
 }
 
@@ -58,7 +78,7 @@ export function main(words: readonly string[]): Promise<void> {
   const terminal = systemTerminal(words);
   return serve(terminal).catch((error: Error) => {
     terminal.complain(
-      `zerohop console: ${error.message}\n${error instanceof Refusal ? `  ${error.advice}\n` : ""}`,
+      `zerohop console: ${fromPath(error.message)}\n${error instanceof Refusal ? `  ${error.advice}\n` : ""}`,
     );
     terminal.exit(1);
   });

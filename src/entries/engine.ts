@@ -4,6 +4,7 @@ import { StoreBroken, StoreError } from "../api/errors.ts";
 import { serverCommands } from "../commands/all.ts";
 import { openReplicaStore } from "../embed/node/open-replica.ts";
 import { openStore } from "../embed/open.ts";
+import { ensureFolderServer } from "../folder/ensure-server.ts";
 import { SUBSYSTEMS } from "../node/subsystems.ts";
 import { runThread } from "../server/threads/worker.ts";
 import { startCluster } from "../testing/cluster.ts";
@@ -15,6 +16,7 @@ import { startServer } from "../testing/server.ts";
 export {
   dropInServer,
   endIdleServers,
+  ensureFolderServer,
   openReplicaStore,
   openStore,
   runLocalCluster,

@@ -1,7 +1,8 @@
 /**
- * The package as an application imports it: the embedded store. The reference goes into its
- * declarations, which speak of Buffer: since TypeScript 6 no types are taken up unless somebody
- * names them, and a Buffer that nobody knows counts as any, without a word under skipLibCheck.
+ * The package as an application imports it: the embedded store, and a folder's server. The
+ * reference goes into its declarations, which speak of Buffer: since TypeScript 6 no types are
+ * taken up unless somebody names them, and a Buffer that nobody knows counts as any, without a word
+ * under skipLibCheck.
  */
 /// <reference types="node" preserve="true" />
 
@@ -89,6 +90,8 @@ import type {
   StoreHandle,
   StoreOptions,
 } from "../embed/types.ts";
+import { ensureFolderServer } from "../folder/ensure-server.ts";
+import type { FolderServer, FolderServerOptions } from "../folder/types.ts";
 
 let commands: CommandTable | null = null;
 
@@ -109,6 +112,17 @@ export function open(options: OpenOptions = {}): Store {
 export function openReplica(url: string, options: ReplicaOptions = {}): Promise<Store> {
   commands ??= serverCommands();
   return openReplicaStore(url, options, commands);
+}
+
+/**
+ * The one server of the folder `dir`, for any number of processes. It is started if none runs, is
+ * restarted if it dies, and ends a few seconds after its last user. Resolves once the data is
+ * loaded. Further options are directives in camelCase. Rejects with a StoreError.
+ */
+export async function ensureServer(options: FolderServerOptions): Promise<FolderServer> {
+  // `zerohop/register` puts a server in memory here, so that tests touch no folder.
+  const replacement: unknown = Reflect.get(globalThis, Symbol.for("zerohop.ensureServer"));
+  return typeof replacement === "function" ? replacement(options) : ensureFolderServer(options);
 }
 
 export type {
@@ -132,6 +146,8 @@ export type {
   ExpiryOptions,
   Field,
   FilterChunk,
+  FolderServer,
+  FolderServerOptions,
   Found,
   GeoaddOptions,
   GeosearchOptions,

@@ -4,12 +4,14 @@ import { fileURLToPath } from "node:url";
 import { loadCached } from "../env/code-cache.ts";
 import { COMMANDS_VERSION, REDIS_VERSION, VERSION } from "../version.ts";
 
-type Program = { main(words: readonly string[]): Promise<void> };
+type Program = { main(words: readonly string[], name: string): Promise<void> };
 
 const SPEAKS = `the commands of Redis ${COMMANDS_VERSION}, reported as ${REDIS_VERSION}`;
 const HELP = `ZeroHop, a server with ${SPEAKS}.
 
   zerohop [FILE] [--NAME VALUE ...]     start a server; FILE is a redis.conf, NAME a directive
+  zerohop run [--dir DIR] -- COMMAND    run a program with a server in REDIS_URL
+  zerohop status|stop --dir DIR         show or end the server of a folder
   zerohop cluster                       start a whole cluster on this machine
   zerohop cluster VERB ADDRESS ...      look after a Redis, Valkey or ZeroHop cluster
   zerohop console [ADDRESS]             look at a server or a cluster in the browser
@@ -20,8 +22,9 @@ const HELP = `ZeroHop, a server with ${SPEAKS}.
 
 In the environment: ZEROHOP_PORT=6379. From standard input: zerohop -
 The command line overrides the environment, which overrides files.
-More: zerohop cluster --help, zerohop console --help, zerohop cli --help, zerohop --version
+More: zerohop cluster --help, and likewise for run, console and cli; zerohop --version
 `;
+const TOOLS = ["cli", "console", "cluster", "run", "status", "stop"];
 const HELP_WORDS = ["-h", "--help", "help"];
 
 function load(bundle: string): Promise<Program> {
@@ -32,19 +35,19 @@ function load(bundle: string): Promise<Program> {
 /** `zerohop cluster` starts a cluster, unless a verb or a request for help follows. */
 function clusterBundle([first]: readonly string[]): string {
   const starts = first === undefined || (first.startsWith("-") && !HELP_WORDS.includes(first));
-  return starts ? "local-cluster.cjs" : "cluster-tool";
+  return starts ? "local-cluster.cjs" : "tools";
 }
 
 const [first = "", ...rest] = process.argv.slice(2);
-if (first === "help" && ["cli", "console", "cluster"].includes(rest[0] ?? "")) {
-  await (await load(rest[0] === "cluster" ? "cluster-tool" : rest[0]!)).main(["--help"]);
+if (first === "help" && TOOLS.includes(rest[0] ?? "")) {
+  await (await load("tools")).main(["--help"], rest[0]!);
 } else if (HELP_WORDS.includes(first)) {
   process.stdout.write(HELP);
 } else if (first === "-v" || first === "--version") {
   const { node } = process.versions;
   process.stdout.write(`ZeroHop server v=${VERSION} redis=${REDIS_VERSION} node=${node}\n`);
-} else if (first === "cli" || first === "console" || first === "cluster") {
-  await (await load(first === "cluster" ? clusterBundle(rest) : first)).main(rest);
+} else if (TOOLS.includes(first)) {
+  await (await load(first === "cluster" ? clusterBundle(rest) : "tools")).main(rest, first);
 } else {
   const url = (name: string): URL => new URL(name, import.meta.url);
   const server = loadCached<typeof import("./server.ts")>(fileURLToPath(url("server.cjs")));

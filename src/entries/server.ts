@@ -10,7 +10,7 @@ import { COMMAND_NAMES } from "../commands/names.ts";
 import { CommandNames } from "../commands/renames.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigSource } from "../config/host.ts";
-import { load } from "../config/load.ts";
+import { type Loaded, load } from "../config/load.ts";
 import { evictionLimit, heapLimit } from "../config/memory-budget.ts";
 import { applyOomScore } from "../config/oom-score.ts";
 import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
@@ -36,6 +36,7 @@ import { hasFastPath, ioSettingError } from "../env/sockets/io-path.ts";
 import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../env/system.ts";
 import { makeWasmMemory } from "../env/webassembly.ts";
 import { systemWorld } from "../env/world.ts";
+import { serveFolder } from "../folder/folder-process.ts";
 import {
   CHUNKS_MAX,
   CLIENT_ROWS,
@@ -46,8 +47,9 @@ import {
   THREAD_ADDRESS_BYTES,
   THREAD_ADDRESS_BYTES_22,
 } from "../limits.ts";
-import { type Bootstrapped, bootstrap, lockFiles, StartError } from "../node/bootstrap.ts";
+import { type Bootstrapped, bootstrap, lockFiles } from "../node/bootstrap.ts";
 import { planMember, watchAlone } from "../node/member.ts";
+import { StartError } from "../node/start-error.ts";
 import { BindError } from "../server/threads/listeners.ts";
 import { logo } from "../server/threads/logo.ts";
 import { SAMPLE_MS, Scaler } from "../server/threads/scaler.ts";
@@ -83,13 +85,23 @@ function failStarting(config: Config, reason: string): never {
   fail(`zerohop: ${reason}`);
 }
 
+type Settings = Extract<Loaded, { kind: "start" }> & { readonly names: CommandNames };
+
+function readSettings(source: ConfigSource): Settings {
+  const names = new CommandNames(COMMAND_NAMES.filter((name) => !name.includes("|")));
+  const loaded = load(source, (from, to) => names.rename(from, to));
+  if (loaded.kind === "error") fail(loaded.message);
+  if (isDenied("worker")) fail("zerohop: Node's --permission denies threads: add --allow-worker");
+  const ioError = ioSettingError() ?? forcedPathError();
+  if (ioError !== null) fail(`zerohop: ${ioError}`);
+  return { ...loaded, names };
+}
+
 /** With `daemonize`, it starts the server in the background and ends this process. */
-async function loadConfig(
-  names: CommandNames,
-): Promise<{ config: Config; warnings: readonly string[]; hasDefaultSave: boolean }> {
+async function loadConfig(): Promise<Settings> {
   const host = systemConfigHost();
   let stdin = "";
-  const source: ConfigSource = {
+  const settings = readSettings({
     ...host,
     argv: process.argv.slice(2).map((word) => Buffer.from(word, "utf8").toString("latin1")),
     env: process.env,
@@ -98,20 +110,15 @@ async function loadConfig(
       if (read.ok) stdin = read.text;
       return read;
     },
-  };
-  const loaded = load(source, (from, to) => names.rename(from, to));
-  if (loaded.kind === "error") fail(loaded.message);
-  if (isDenied("worker")) fail("zerohop: Node's --permission denies threads: add --allow-worker");
-  const ioError = ioSettingError() ?? forcedPathError();
-  if (ioError !== null) fail(`zerohop: ${ioError}`);
-  const { config } = loaded;
+  });
+  const { config } = settings;
   // A service manager watches the process that it started.
   if (config.flag("daemonize") && !isDaemon && serviceManager(config.text("supervised")) === "no") {
     const failure = await startDaemon(stdin);
     if (failure !== null) fail(failure);
     process.exit(0);
   }
-  return loaded;
+  return settings;
 }
 
 /** Goes to `dir` and makes sure that the log can be written. */
@@ -198,9 +205,13 @@ function scalingOf(config: Config): Plan["scaling"] {
 }
 
 /** Locks the node's files, and allocates the memory that threads share beside the heap. */
-async function startNode(config: Config, clientRows: number): Promise<Bootstrapped> {
+async function startNode(
+  config: Config,
+  clientRows: number,
+  ownsDir: boolean,
+): Promise<Bootstrapped> {
   try {
-    const locks = await lockFiles(config);
+    const locks = await lockFiles(config, { ownsDir });
     process.on("exit", () => locks.release());
     for (const warning of locks.warnings) writeLog(config, "warning", warning);
     return bootstrap(config, {
@@ -399,14 +410,18 @@ async function serve(supervisor: Supervisor, config: Config): Promise<void> {
   );
 }
 
-export async function main(bundles: Bundles): Promise<void> {
-  const names = new CommandNames(COMMAND_NAMES.filter((name) => !name.includes("|")));
-  const { config, hasDefaultSave, warnings } = await loadConfig(names);
+/** Resolves once the data is loaded. */
+async function start(
+  bundles: Bundles,
+  settings: Settings,
+  isOfFolder: boolean,
+): Promise<Supervisor> {
+  const { config, hasDefaultSave, names, warnings } = settings;
   prepareFiles(config);
   shareWithThreads();
   const places = clientPlaces(config);
   const clientRows = Math.min(Math.max(config.maxclients, CLIENT_ROWS), places.most);
-  const { status, nodeId, shared } = await startNode(config, clientRows);
+  const { status, nodeId, shared } = await startNode(config, clientRows, isOfFolder);
   const log = (level: string, text: string): void => writeLog(config, level, text);
   const world = systemWorld(0, log);
   const member = planMember(config, world, log);
@@ -437,6 +452,7 @@ export async function main(bundles: Bundles): Promise<void> {
       tuneCompilers();
     },
     hasDataset: () => config.flag("appendonly") || existsSync(toPath(config.text("dbfilename"))),
+    holdsClients: isOfFolder,
     bound() {
       writePidFile(config);
       reportStart(null);
@@ -452,4 +468,21 @@ export async function main(bundles: Bundles): Promise<void> {
   await serve(supervisor, config);
   exitDespiteLookups();
   if (member === null) watchAlone(config, world, shared, log);
+  return supervisor;
+}
+
+export async function main(bundles: Bundles): Promise<void> {
+  await start(bundles, await loadConfig(), false);
+}
+
+/** The server of `ensureServer`. */
+export async function folderMain(bundles: Bundles, dir: string): Promise<void> {
+  try {
+    await serveFolder(dir, (argv) => {
+      const settings = readSettings({ ...systemConfigHost(), argv, env: {} });
+      return { config: settings.config, start: () => start(bundles, settings, true) };
+    });
+  } catch (error) {
+    fail(`zerohop: ${errorText(error)}`);
+  }
 }

@@ -64,7 +64,8 @@ export function toPath(text: string): string {
   return Buffer.from(text, "latin1").toString("utf8");
 }
 
-function fromPath(path: string): string {
+/** Text as a binary string. */
+export function fromPath(path: string): string {
   return Buffer.from(path, "utf8").toString("latin1");
 }
 

@@ -10,7 +10,7 @@ import { loadCached } from "./code-cache.ts";
 import { isNode } from "./runtime.ts";
 
 /** Of the package's bundles. It is `__dirname` there, which a user's own bundle may lack. */
-function ownFolder(): string {
+export function ownFolder(): string {
   try {
     return import.meta.dirname ?? "";
   } catch {

@@ -4,7 +4,7 @@
  *
  *   4711:M 30 Nov 2026 04:22:10.123 * Ready to accept connections
  */
-import { closeSync, openSync, writeSync } from "node:fs";
+import { closeSync, openSync, renameSync, statSync, writeSync } from "node:fs";
 import { toPath } from "./config-host.ts";
 
 export type LogLevel = "debug" | "verbose" | "notice" | "warning" | "nothing";
@@ -58,6 +58,20 @@ export function writeLog(
 export function writeLogPicture(settings: LogSettings, lines: string): void {
   if ((settings.logFormat ?? "legacy") !== "legacy") return;
   if (LEVELS.indexOf("notice") >= LEVELS.indexOf(settings.logLevel)) append(settings, lines);
+}
+
+/** Renames a log that has grown past `bytesMax`. The next line begins a new file. */
+export function rotateLog(path: string, oldPath: string, bytesMax: number): void {
+  try {
+    if (statSync(path).size > bytesMax) renameSync(path, oldPath);
+  } catch {
+    // There is no log yet, or another program holds it. The next call tries again.
+  }
+}
+
+/** For a problem in the background of an application, whose standard output is not ours. */
+export function warnApplication(text: string): void {
+  process.emitWarning(text, "ZeroHopWarning");
 }
 
 /** The file is opened each time, as Redis does, so that it may be moved away. */

@@ -43,6 +43,9 @@ export function onDemand<Question, Answer>(
     });
 }
 
+/** This is the worker's side. */
+export const isOnDemand: boolean = parentPort !== null;
+
 const BUSY_SIGN_MS = 10_000;
 
 /** The worker's side; does nothing in a main thread. The worker stays as long as it `isBusy`. */

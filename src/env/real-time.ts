@@ -30,6 +30,11 @@ export const realTime = {
   sleep: (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms)),
 };
 
+/** Keeps the process alive until `work` has settled. */
+export function keepingAlive<Result>(work: Promise<Result>): Promise<Result> {
+  return work.finally(realTime.hold(2 ** 30, () => {}));
+}
+
 /** Keeps the process alive until SIGINT or SIGTERM. A second signal ends it at once. */
 export function endSignal(): Promise<void> {
   const timer = setInterval(() => {}, 2 ** 30);

@@ -2,6 +2,8 @@
 export const isNode: boolean =
   process.versions["bun"] === undefined && process.versions["deno"] === undefined;
 
+export const isWindows: boolean = process.platform === "win32";
+
 /** Whether Node's --permission denies this. Older versions do not restrict the network. */
 export function isDenied(scope: "net" | "worker"): boolean {
   const { permission } = process as { permission?: { has(scope: string): boolean } };

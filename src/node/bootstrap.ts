@@ -11,6 +11,7 @@ import type { ServerStatus } from "../commands/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
 import { toPath } from "../env/config-host.ts";
+import { hasAddress } from "../env/files/folder-address.ts";
 import { type FolderLock, lockFolder, lockPlace } from "../env/files/folder-lock.ts";
 import { lockFolderSync } from "../env/files/folder-lock-sync.ts";
 import type { ProcessInfo } from "../env/process/process-info.ts";
@@ -23,9 +24,8 @@ import {
 } from "../server/threads/shared-state.ts";
 import { loadOrMakeNodeId } from "../topology/identity-file.ts";
 import { REDIS_VERSION, VERSION } from "../version.ts";
-
-/** The node must not start. The message is one line for the user. */
-export class StartError extends Error {}
+import { checkLogIsRead, folderManifest } from "./folder-log.ts";
+import { StartError } from "./start-error.ts";
 
 /** Another node uses the same files. */
 export class LockedError extends StartError {
@@ -130,12 +130,15 @@ function clusterFileLock(config: Config): WantedLock {
   };
 }
 
+/** Throws a StartError if the node would ignore the log of a folder's server. */
 function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
   const locks: WantedLock[] = [];
+  const hasFolderServer = hasAddress(toPath(config.dir));
+  if (hasFolderServer) checkLogIsRead(config, folderManifest(config));
   // Two servers with one identity would be one node with two addresses.
   if (keepsIdentity(config)) {
     locks.push(dirLock(config, config.owners > 0 ? "shard-owners" : "quorum-peers", DIR_LOCK));
-  } else if (ownsDir) locks.push(dirLock(config, "files", DIR_LOCK));
+  } else if (ownsDir || hasFolderServer) locks.push(dirLock(config, "files", DIR_LOCK));
   if (config.flag("cluster-enabled")) locks.push(clusterFileLock(config));
   // A rewrite by one server would remove the file that the other one still appends to.
   if (config.flag("appendonly")) {
@@ -168,9 +171,12 @@ export class FileLocks {
 }
 
 /** Of several nodes that start at the same moment, exactly one gets the locks. */
-export function lockFiles(config: Config): Promise<FileLocks> {
+export function lockFiles(
+  config: Config,
+  { ownsDir = false }: { ownsDir?: boolean } = {},
+): Promise<FileLocks> {
   const locks = new FileLocks();
-  return locksOf(config, false).reduce(
+  return locksOf(config, ownsDir).reduce(
     (before, wanted) =>
       before
         .then(() => lockFolder(wanted.folder, wanted.name))

@@ -23,8 +23,9 @@ import type { Sandbox } from "../env/sandbox.ts";
 import type { StartableLink } from "../env/sockets/net-link.ts";
 import { atExit, block, holdProcess } from "../env/system.ts";
 import type { World } from "../env/world.ts";
-import { LockedError, lockFilesSync } from "../node/bootstrap.ts";
+import { lockFilesSync } from "../node/bootstrap.ts";
 import { cannotListen, InlineNode, portsOf } from "../node/inline-node.ts";
+import { StartError } from "../node/start-error.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { beginExchange, exchange, type Request, type Value } from "./exchange.ts";
 import { LiveTime } from "./machine/live-time.ts";
@@ -234,7 +235,7 @@ export class LocalRunner implements Runner {
         locks.release();
       };
     } catch (error) {
-      throw error instanceof LockedError ? new StoreError(`DATA ${error.message}`) : error;
+      throw error instanceof StartError ? new StoreError(`DATA ${error.message}`) : error;
     }
   }
 

@@ -16,7 +16,7 @@ import { SLOTS } from "../../src/limits.ts";
 import { executable } from "../support/build.ts";
 import { requireTool } from "../support/environment.ts";
 
-export type Served = { readonly url: string; stop(): void };
+export type Served = { readonly url: string; token: string; stop(): void };
 
 /** Runs `zerohop console`. */
 export async function startConsole(...words: (string | number)[]): Promise<Served> {
@@ -28,8 +28,11 @@ export async function startConsole(...words: (string | number)[]): Promise<Serve
     process.off("exit", stop);
   };
   process.on("exit", stop);
-  for await (const line of createInterface(child.stdout))
-    if (line.includes("http://")) return { url: line.trim(), stop };
+  let token = "";
+  for await (const line of createInterface(child.stdout)) {
+    token = /token: (\w+)/.exec(line)?.[1] ?? token;
+    if (line.includes("http://")) return { url: line.trim(), token, stop };
+  }
   throw new Error("the console ended without a link");
 }
 

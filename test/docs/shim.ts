@@ -176,7 +176,7 @@ async function npm(words: readonly string[]): Promise<void> {
 }
 
 function commandLine(program: string, before: readonly string[], words: readonly string[]): never {
-  const own = words.some((word) => word === "-p" || word === "-s");
+  const own = words.some((word) => ["-p", "-s", "--dir"].includes(word));
   // The block's own output is a file.
   const isPlain = fstatSync(1).isFIFO() || words.includes("--json");
   const asTerminal = isPlain ? [] : ["--no-raw"];
@@ -194,6 +194,8 @@ async function main([name = "", ...words]: readonly string[]): Promise<void> {
     commandLine(process.execPath, [world.main, "cli"], words.slice(2));
   }
   if (name === "npx" && words[1] === "cluster" && /^(\w|--help)/.test(words[2] ?? ""))
+    real(process.execPath, [world.main, ...words.slice(1)]);
+  if (name === "npx" && ["run", "status", "stop"].includes(words[1] ?? ""))
     real(process.execPath, [world.main, ...words.slice(1)]);
   if (name === "npx" && words[0] === "zerohop") return startServer(words.slice(1));
   if (name === "node" && words[0] === "dist/main.js") return startServer(words.slice(1));

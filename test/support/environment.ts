@@ -89,6 +89,20 @@ export function needsOurs(): { skip?: string } {
   return subjectRedis === undefined ? {} : { skip: "ZEROHOP_TEST_SUBJECT names a redis-server" };
 }
 
+/** Options for a test of something that Windows lacks, such as "SIGSTOP". */
+export function needsPosix(what: string): { skip?: string } {
+  return process.platform === "win32" ? { skip: `not on Windows: ${what}` } : {};
+}
+
+/** Options for a test that reads /proc. */
+export function needsLinux(): { skip?: string } {
+  return process.platform === "linux" ? {} : { skip: "only Linux has /proc" };
+}
+
+export function needsWindows(): { skip?: string } {
+  return process.platform === "win32" ? {} : { skip: "only on Windows" };
+}
+
 /** Options for a test that takes minutes or gigabytes. */
 export function needsLong(): { skip?: string } {
   return isLong ? {} : { skip: "takes minutes or gigabytes: set ZEROHOP_LONG=1" };
@@ -96,6 +110,7 @@ export function needsLong(): { skip?: string } {
 
 /** Options for a test that makes a PID namespace and changes its user, as root can on Linux. */
 export function needsNamespaces(): { skip?: string } {
+  if (process.platform !== "linux") return { skip: "only Linux has namespaces" };
   const isAble = isCi || spawnSync("unshare", ["--pid", "--fork", "setpriv", "-d"]).status === 0;
   return isAble ? {} : { skip: "needs root, unshare and setpriv" };
 }

@@ -183,6 +183,14 @@ export const PROCESS: readonly DirectiveSpec[] = [
     summary: "Who may CONFIG SET the protected directives; local is a client on this host.",
   },
   {
+    name: "immutable-configs",
+    type: optionalText,
+    default: "",
+    set: "fixed",
+    hidden: true,
+    summary: "Directives that CONFIG SET refuses, separated by blanks. ensureServer sets it.",
+  },
+  {
     name: "enable-debug-command",
     type: allowed,
     default: "no",

@@ -5,7 +5,7 @@ import "./documents.css";
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { counted } from "../../tool/wording.ts";
-import { type Denial, STATUS } from "../picture.ts";
+import { type Denial, STATUS, TOKEN_CODE } from "../picture.ts";
 import { CommandTab } from "./command-tab.tsx";
 import { IndexesTab } from "./indexes-tab.tsx";
 import { KeysTab } from "./keys-tab.tsx";
@@ -78,6 +78,28 @@ function Login({ reason, retry }: { reason: string; retry(): void }) {
   );
 }
 
+function TokenLogin({ reason, retry }: { reason: string; retry(): void }) {
+  const send = (field: (name: string) => string): void => {
+    logIn("", field("token").trim());
+    retry();
+  };
+  return (
+    <main>
+      <Form class="card login" onSend={send}>
+        <h2>Enter the token</h2>
+        <p class="soft">zerohop console has printed it in its terminal.</p>
+        <label>
+          Token <input name="token" type="password" autocomplete="off" />
+        </label>
+        {reason !== TOKEN_CODE && <p role="alert">{reason.slice(TOKEN_CODE.length + 1)}</p>}
+        <button type="submit" class="button">
+          Log in
+        </button>
+      </Form>
+    </main>
+  );
+}
+
 function Health({ seen: { findings, mayWrite }, isStale }: { seen: Seen; isStale: boolean }) {
   const problems = findings.filter(({ level }) => level === "problem").length;
   const fine = findings.length === 0 ? "ok" : `ok, ${counted(findings.length, "finding")}`;
@@ -127,6 +149,7 @@ function App() {
   const panel = seen && { seen, showKeys, showIndex, showPlan };
   const needsLogin =
     failure?.status === STATUS.login || (seen === null && failure?.message.includes("ACL rule"));
+  const LoginForm = failure?.message.startsWith(TOKEN_CODE) ? TokenLogin : Login;
   return (
     <>
       <header>
@@ -158,7 +181,7 @@ function App() {
           </button>
         </div>
       </header>
-      {needsLogin && <Login reason={failure!.message} retry={retry} />}
+      {needsLogin && <LoginForm reason={failure!.message} retry={retry} />}
       {failure && !needsLogin && (
         <p class="card outage" role="alert">
           {failure.message} <span class="soft">Trying again…</span>

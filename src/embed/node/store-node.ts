@@ -8,6 +8,7 @@ import { StoreError } from "../../api/errors.ts";
 import { busPortOf } from "../../config/bus-port.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/files/disk.ts";
+import { hasAddress } from "../../env/files/folder-address.ts";
 import { MemoryDisk } from "../../env/files/memory-disk.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
@@ -15,6 +16,7 @@ import { RETRY_MS } from "../../journal/aof/append-file.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
 import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
+import { StartError } from "../../node/start-error.ts";
 import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { OFFSET } from "../../replication/waits.ts";
@@ -134,7 +136,14 @@ export class StoreNode {
       const locks = lockFilesSync(config, { ownsDir: true, joins });
       this.releases.push(() => locks.release());
     } catch (error) {
-      if (!(error instanceof LockedError)) throw error;
+      if (!(error instanceof StartError)) throw error;
+      if (!(error instanceof LockedError)) throw new StoreError(`DATA ${toPath(error.message)}`);
+      if (hasAddress(toPath(config.dir))) {
+        const way = "call ensureServer here too, or stop that process";
+        throw new StoreError(
+          `DATA ${toPath(config.dir)} is in use by process ${error.processId}: ${way}`,
+        );
+      }
       const user = `a store of process ${error.processId}`;
       const way = "close it, share it with open({ handle }), or use another dir";
       throw new StoreError(`DATA ${toPath(config.dir)} is in use by ${user}: ${way}`);

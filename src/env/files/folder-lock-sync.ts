@@ -3,18 +3,24 @@
  * socket of its own, so the folder stays locked until the last one closes or its thread ends. Two
  * stores that open at the same moment may both be refused, but never both admitted.
  */
-import { readdirSync, symlinkSync, unlinkSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { Worker } from "node:worker_threads";
 import { FOLDER_LOCK_ANSWER_MS } from "../../limits.ts";
 import { errorText } from "../config-host.ts";
-import { randomHex } from "../entropy.ts";
-import { type FolderLock, HOLDING, NAME } from "./folder-lock.ts";
+import type { FolderLock } from "./folder-lock.ts";
+import {
+  addEntry,
+  GONE_CODES,
+  HOLDING,
+  hasEntry,
+  lockNames,
+  lockServer,
+  newLockName,
+  processIdOf,
+  removeEntry,
+  socketAddress,
+} from "./lock-socket.ts";
 
-/** The longest path of a socket on macOS, which allows the least. */
-const PATH_BYTES_MAX = 103;
-/** Another process's lock may have a longer name, by its process id. */
-const SPARE_BYTES = 7;
 /** Includes the start of a thread on a busy machine. */
 const PROBE_MS = 4 * FOLDER_LOCK_ANSWER_MS;
 const GONE = 1;
@@ -25,7 +31,7 @@ const PROBE = `
   const { paths, states } = require("node:worker_threads").workerData;
   paths.forEach((path, i) => {
     const tell = (error) => {
-      const isGone = error?.code === "ECONNREFUSED" || error?.code === "ENOENT";
+      const isGone = ${JSON.stringify(GONE_CODES)}.includes(error?.code);
       Atomics.store(states, i, isGone ? ${GONE} : ${THERE});
       Atomics.notify(states, i);
       peer.destroy();
@@ -34,59 +40,49 @@ const PROBE = `
   });`;
 
 /** With `joins`, the caller shares a lock that its store holds already. */
-export function lockFolderSync(folder: string, what: string, joins: boolean): FolderLock {
-  const absolute = resolve(folder);
-  const own = `${what}.lock.${process.pid}.${randomHex(6)}`;
-  const server = process.getBuiltinModule("node:net").createServer((peer) => {
-    peer.on("error", () => undefined);
-    peer.unref().end(HOLDING);
-  });
-  // `listening` tells of a failure at once.
-  server.on("error", () => undefined).unref();
-  const release = (): void => {
-    server.close();
-    remove(join(absolute, own));
-  };
-  const isLong = Buffer.byteLength(join(absolute, own)) + SPARE_BYTES > PATH_BYTES_MAX;
-  const short = isLong ? `/tmp/zerohop.${randomHex(6)}` : absolute;
+export function lockFolderSync(path: string, what: string, joins: boolean): FolderLock {
+  const folder = resolve(path);
+  const own = newLockName(what);
+  const { close, server } = lockServer(folder, own, (peer) => peer.end(`${HOLDING}\n`));
+  const isIntact = (): boolean => hasEntry(folder, own);
+  let holder: string | undefined;
   try {
-    if (isLong) symlinkSync(absolute, short);
-    server.listen({ path: join(short, own), exclusive: true });
+    const address = socketAddress(folder, own);
+    server.listen({ path: address.path, exclusive: true });
+    address.release();
     if (!server.listening) throw new Error("No socket can be made there");
-    const holder = joins ? undefined : holderOf(short, what, own);
-    if (holder === undefined) return { kind: "held", release };
-    release();
-    return { kind: "used", processId: NAME.exec(holder)![2]! };
+    addEntry(folder, own);
+    holder = joins ? undefined : holderOf(folder, what, own);
   } catch (error) {
-    release();
+    close();
     return { kind: "impossible", error: errorText(error) };
-  } finally {
-    if (isLong) remove(short);
   }
+  if (holder === undefined && isIntact()) return { kind: "held", release: close, isIntact };
+  close();
+  // A rival that connected between bind and listen has taken the entry for a leftover.
+  if (holder === undefined) return lockFolderSync(folder, what, joins);
+  return { kind: "used", processId: processIdOf(holder) };
 }
 
 /** The name of another lock that somebody listens on. Removes those of ended processes. */
 function holderOf(folder: string, what: string, own: string): string | undefined {
-  const names = readdirSync(folder).filter((name) => NAME.exec(name)?.[1] === what && name !== own);
+  const names = lockNames(folder, what).filter((name) => name !== own);
   if (names.length === 0) return undefined;
-  const paths = names.map((name) => join(folder, name));
+  const addresses = names.map((name) => socketAddress(folder, name));
+  const paths = addresses.map(({ path }) => path);
   const states = new Int32Array(new SharedArrayBuffer(4 * names.length));
-  // Without the application's flags and preloads, which might need this thread.
-  new Worker(PROBE, { eval: true, execArgv: [], env: {}, workerData: { paths, states } })
-    .on("error", () => undefined)
-    .unref();
-  for (const [i, path] of paths.entries()) {
-    Atomics.wait(states, i, 0, PROBE_MS);
-    if (Atomics.load(states, i) !== GONE) return names[i];
-    remove(path);
-  }
-  return undefined;
-}
-
-function remove(path: string): void {
   try {
-    unlinkSync(path);
-  } catch {
-    // A socket that nobody listens on locks nothing.
+    // Without the application's flags and preloads, which might need this thread.
+    new Worker(PROBE, { eval: true, execArgv: [], env: {}, workerData: { paths, states } })
+      .on("error", () => undefined)
+      .unref();
+    for (const [i, name] of names.entries()) {
+      Atomics.wait(states, i, 0, PROBE_MS);
+      if (Atomics.load(states, i) !== GONE) return name;
+      removeEntry(folder, name);
+    }
+    return undefined;
+  } finally {
+    for (const address of addresses) address.release();
   }
 }

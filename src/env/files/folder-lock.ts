@@ -1,91 +1,174 @@
 /**
  * A folder that one process has to itself for as long as it lives. Node has no flock, so the lock
- * is a unix socket in the folder that its process listens on: it ends with the process however that
- * ends, and no number of a process that came later can be taken for it.
+ * is a socket that the process listens on (`lock-socket.ts`): it ends with the process however that
+ * ends, and a later process with the same id cannot be taken for its holder.
  *
- *   zerohop.lock.<process id>.<12 random hex digits>
+ * A process that wants the lock listens first, and then looks at the others. Of two that look at
+ * the same moment each sees the other, and the one with the lesser name goes on. A socket tells
+ * each peer whether its process holds the lock or is still looking.
  *
- * Names are never used twice, so that what a killed process left can be removed by anybody at any
- * time. Who wants the lock listens first and looks at the others then: of two that look at the same
- * moment each sees the other, and the one with the lesser name goes on. A socket tells whoever
- * connects whether its process has the lock or is still looking.
- *
- * It holds between the processes of one machine, whatever containers they are in.
+ * It holds between the processes of one machine; on Linux, whatever containers they are in.
  */
-import { lstatSync, readdirSync, realpathSync, rmSync } from "node:fs";
-import type { Server } from "node:net";
-import { basename, dirname, join, relative, resolve } from "node:path";
+import type { Socket } from "node:net";
+import { basename, dirname, resolve } from "node:path";
 import { FOLDER_LOCK_ANSWER_MS, FOLDER_LOCK_POLL_MS } from "../../limits.ts";
 import { errorText } from "../config-host.ts";
-import { randomHex } from "../entropy.ts";
+import { realTime } from "../real-time.ts";
+import { LineSocket } from "./line-socket.ts";
+import {
+  addEntry,
+  GONE_CODES,
+  HOLDING,
+  hasEntry,
+  LOOKING,
+  lockNames,
+  lockServer,
+  newLockName,
+  processIdOf,
+  removeEntry,
+  socketAddress,
+} from "./lock-socket.ts";
+
+export type HeldLock = {
+  kind: "held";
+  release(): void;
+  /** False once the lock's entry has been removed, as with its folder. Then it excludes nobody. */
+  isIntact(): boolean;
+};
 
 export type FolderLock =
-  | { kind: "held"; release(): void }
+  | HeldLock
   | { kind: "used"; processId: string }
   /** No socket can be made there. */
   | { kind: "impossible"; error: string };
-
-type Other = "gone" | "looking" | "holding";
-
-export const NAME: RegExp = /^(.+)\.lock\.(\d+)\.[0-9a-f]{12}$/;
-const LOOKING = "looking\n";
-export const HOLDING = "holding\n";
-
-/** The path as it is shortest: that of a socket may have a hundred bytes. */
-function socketPath(folder: string, name: string): string {
-  return relative(process.cwd(), join(realpathSync(folder), name));
-}
 
 /** The folder and the name of the lock that stands for a file. */
 export function lockPlace(path: string): { folder: string; name: string } {
   return { folder: dirname(path), name: basename(path) };
 }
 
-/** `what` names the lock, where a folder has several. */
-export async function lockFolder(folder: string, what = "zerohop"): Promise<FolderLock> {
-  const own = `${what}.lock.${process.pid}.${randomHex(6)}`;
-  const path = resolve(folder, own);
+/**
+ * `what` names the lock, where a folder has several. While the lock is held, `serve` gets the
+ * connections of `reachHolder`, and those of other processes that want the lock.
+ */
+export async function lockFolder(
+  path: string,
+  what = "zerohop",
+  serve: (peer: LineSocket) => void = (peer) => peer.end(),
+): Promise<FolderLock> {
+  const folder = resolve(path);
+  const own = newLockName(what);
   let isHeld = false;
-  const server = process.getBuiltinModule("node:net").createServer((peer) => {
-    // It may be gone already.
-    peer.on("error", () => undefined);
-    peer.end(isHeld ? HOLDING : LOOKING);
-  });
-  const release = (): void => {
-    server.close();
-    rmSync(path, { force: true });
-  };
+  let lock: HeldLock | undefined;
   try {
-    await listen(server, socketPath(folder, own));
+    lock = await listen(folder, own, (peer) => {
+      peer.send(isHeld ? HOLDING : LOOKING);
+      if (isHeld) serve(peer);
+      else peer.end();
+    });
     for (;;) {
       const other = await strongest(folder, what, own);
       if (other === null) break;
-      if (other.state === "holding" || other.name < own) {
-        release();
-        return { kind: "used", processId: NAME.exec(other.name)?.[2] ?? "" };
+      if (other.isHolding || other.name < own) {
+        lock.release();
+        return { kind: "used", processId: processIdOf(other.name) };
       }
       // It sees this one and gives up, or has looked before and holds.
-      await pause(FOLDER_LOCK_POLL_MS);
+      await realTime.sleep(FOLDER_LOCK_POLL_MS);
     }
   } catch (error) {
-    release();
+    lock?.release();
     return { kind: "impossible", error: errorText(error) };
   }
+  // A rival that connected between bind and listen has taken the entry for a leftover.
+  if (!lock.isIntact()) {
+    lock.release();
+    return lockFolder(folder, what, serve);
+  }
   isHeld = true;
-  return { kind: "held", release };
+  return lock;
 }
 
-function listen(server: Server, path: string): Promise<void> {
-  return new Promise((listening, reject) => {
-    server.once("error", reject);
-    server.listen(path, () => {
-      server.off("error", reject);
-      // A connection that found no descriptor; whoever asks takes the lock for held.
-      server.on("error", () => undefined);
-      server.unref();
-      listening();
+/** A lock that any number of processes hold at once. Rejects with the system's error. */
+export function shareFolder(folder: string, what: string): Promise<HeldLock> {
+  return listen(resolve(folder), newLockName(what), (peer) => peer.close());
+}
+
+/** The ids of the processes that share a lock. Removes what ended processes have left. */
+export async function sharersOf(folder: string, what: string): Promise<number[]> {
+  const names = lockNames(folder, what);
+  const alive = await Promise.all(names.map((name) => isListening(folder, name)));
+  for (const [i, name] of names.entries()) if (!alive[i]) removeEntry(folder, name);
+  return [...new Set(names.filter((_, i) => alive[i]).map((name) => Number(processIdOf(name))))];
+}
+
+/**
+ * Connects to the process that holds a lock, or returns null if none does. `peer` is null if that
+ * process does not answer within `limitMs`. The connection does not keep this process alive.
+ */
+export async function reachHolder(
+  folder: string,
+  what: string,
+  limitMs: number,
+): Promise<{ processId: string; peer: LineSocket | null } | null> {
+  let silent: string | undefined;
+  for (const name of lockNames(folder, what)) {
+    const peer = connect(folder, name).unref();
+    const line = await peer.next(limitMs);
+    if (line === HOLDING) return { processId: processIdOf(name), peer };
+    peer.close();
+    if (line === undefined || (line === null && isOutOfReach(peer))) silent = name;
+  }
+  return silent === undefined ? null : { processId: processIdOf(silent), peer: null };
+}
+
+async function listen(
+  folder: string,
+  name: string,
+  accepted: (peer: LineSocket) => void,
+): Promise<HeldLock> {
+  const { path, release } = socketAddress(folder, name);
+  const { close, server } = lockServer(folder, name, (peer) => accepted(new LineSocket(peer)));
+  try {
+    await new Promise<void>((listening, reject) => {
+      // In a worker of node:cluster, the primary would otherwise hold the socket.
+      server.once("error", reject).listen({ path, exclusive: true }, listening);
     });
+    addEntry(folder, name);
+  } catch (error) {
+    close();
+    throw error;
+  } finally {
+    release();
+  }
+  return { kind: "held", release: close, isIntact: () => hasEntry(folder, name) };
+}
+
+function dial(folder: string, name: string): Socket {
+  const { path, release } = socketAddress(folder, name);
+  const socket = process.getBuiltinModule("node:net").connect({ path });
+  return socket.once("connect", release).once("close", release);
+}
+
+function connect(folder: string, name: string): LineSocket {
+  return new LineSocket(dial(folder, name));
+}
+
+/** Needs no answer, so a busy process costs no wait. */
+function isListening(folder: string, name: string): Promise<boolean> {
+  return new Promise((answer) => {
+    const socket = dial(folder, name);
+    const end = (error?: NodeJS.ErrnoException): void => {
+      answer(!GONE_CODES.includes(error?.code ?? ""));
+      socket.destroy();
+    };
+    socket.setTimeout(FOLDER_LOCK_ANSWER_MS, end).on("connect", end).on("error", end);
   });
+}
+
+/** The connection failed, but not because its process is gone or has just given up. */
+function isOutOfReach({ errorCode }: LineSocket): boolean {
+  return errorCode !== undefined && ![...GONE_CODES, "ECONNRESET", "EPIPE"].includes(errorCode);
 }
 
 /** Of the others in the folder one that holds the lock, else the one with the least name. */
@@ -93,45 +176,24 @@ async function strongest(
   folder: string,
   what: string,
   own: string,
-): Promise<{ name: string; state: Other } | null> {
+): Promise<{ name: string; isHolding: boolean } | null> {
   let least: string | null = null;
-  for (const name of readdirSync(folder).sort()) {
-    if (NAME.exec(name)?.[1] !== what || name === own) continue;
+  for (const name of lockNames(folder, what)) {
+    if (name === own) continue;
     const state = await stateOf(folder, name);
-    if (state === "holding") return { name, state };
+    if (state === "holding") return { name, isHolding: true };
     if (state === "looking") least ??= name;
+    else removeEntry(folder, name);
   }
-  return least === null ? null : { name: least, state: "looking" };
+  return least === null ? null : { name: least, isHolding: false };
 }
 
-async function stateOf(folder: string, name: string): Promise<Other> {
-  const found = lstatSync(join(folder, name), { throwIfNoEntry: false });
-  if (found === undefined || !found.isSocket()) return "gone";
-  const state = await ask(socketPath(folder, name));
-  if (state === "gone") rmSync(join(folder, name), { force: true });
-  return state;
-}
-
-/** Only a refusal says that nobody listens. Who does not answer is busy and not to be passed. */
-function ask(path: string): Promise<Other> {
-  return new Promise((answer) => {
-    let text = "";
-    const peer = process.getBuiltinModule("node:net").connect({ path });
-    peer.setTimeout(FOLDER_LOCK_ANSWER_MS, () => {
-      peer.destroy();
-      answer("holding");
-    });
-    peer.on("data", (chunk) => {
-      text += chunk.toString("latin1");
-    });
-    peer.once("end", () => answer(text === HOLDING ? "holding" : "looking"));
-    peer.once("error", ({ code }: NodeJS.ErrnoException) => {
-      if (code === "ECONNREFUSED" || code === "ENOENT") answer("gone");
-      else answer(code === "ECONNRESET" || code === "EPIPE" ? "looking" : "holding");
-    });
-  });
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((over) => setTimeout(over, ms));
+/** A process that does not answer is busy, and must not be passed. */
+async function stateOf(folder: string, name: string): Promise<"gone" | "looking" | "holding"> {
+  const peer = connect(folder, name);
+  const line = await peer.next(FOLDER_LOCK_ANSWER_MS);
+  peer.close();
+  if (line !== null) return line === LOOKING ? "looking" : "holding";
+  if (GONE_CODES.includes(peer.errorCode ?? "")) return "gone";
+  return isOutOfReach(peer) ? "holding" : "looking";
 }

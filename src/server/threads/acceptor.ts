@@ -171,6 +171,7 @@ export class Acceptor {
 
   /** Leaves accepting to the only thread, unless it is stuck. Called many times a second. */
   poll(): void {
+    if (!this.isOpen) return;
     const { senders } = this;
     const isNeeded = senders.length > 1 || this.changes > 0 || this.parts.isStuck(0);
     for (const listener of this.standby) {

@@ -92,6 +92,8 @@ export type Plan = {
   nodes(ownerPorts: number[]): TopologyNode[] | null;
   /** There is a dataset to load. */
   hasDataset(): boolean;
+  /** Clients wait until the dataset is loaded, and never get -LOADING. */
+  holdsClients: boolean;
   /** Called once all ports are bound, before any client is served. */
   bound(): void;
   /** Every thread has started, though the dataset may still be loading. */
@@ -130,6 +132,7 @@ export class Supervisor {
   private isCollecting = false;
   /** Null, or why the dataset cannot be loaded. */
   private loaded: (problem: string | null) => void = () => {};
+  private shutdownRefused: () => void = () => {};
   private plainClosed: () => void = () => {};
   private admin: AdminPort | null = null;
   private adminPort = 0;
@@ -263,13 +266,14 @@ export class Supervisor {
       busPort: this.busPort,
     });
     // Not sooner: only the member tells the threads which node this is.
-    this.acceptor.open(this.workers.pipes);
+    if (!this.plan.holdsClients) this.acceptor.open(this.workers.pipes);
     this.watchThreads();
     const addresses = this.addresses(this.acceptor.ownerPorts());
     const problem = isLoading ? await loaded : null;
     // As in Redis: a server that cannot read its dataset must not begin with an empty one.
     if (problem !== null)
       this.refuseStart(`Fatal error loading the DB, ${problem}, in ${this.config.dir}. Exiting.`);
+    if (this.plan.holdsClients) this.acceptor.open(this.workers.pipes);
     this.isReady = true;
     this.showTitle();
     this.log("notice", `Ready to accept connections ${addresses}`);
@@ -363,6 +367,7 @@ export class Supervisor {
     if (message.kind === "refused") this.refuseStart(message.reason);
     if (message.kind === "loaded") this.loaded(message.problem);
     if (message.kind === "shutdown") this.end("User requested shutdown...");
+    if (message.kind === "shutdown-refused") this.shutdownRefused();
     if (message.kind === "roused") this.watchThreads();
     if (message.kind === "closed") this.plainClosed();
     if (message.kind === "answer") this.coordinator.first.answered(message.answer);
@@ -521,16 +526,24 @@ export class Supervisor {
   }
 
   /** Handles a shutdown signal: the first thread saves if needed, then requests the shutdown. */
-  prepareEnd(signal: string): void {
-    this.log("warning", `Received ${signal} scheduling shutdown...`);
+  prepareEnd(signal: string, reason = `Received ${signal}`): void {
+    this.log("warning", `${reason} scheduling shutdown...`);
     if (!this.isReady) {
-      this.end(`Received ${signal} before it was ready`);
+      this.end(`${reason} before it was ready`);
       return;
     }
     if (this.standing.replication.primary !== null || this.plan.member !== null) this.freeFirst();
     this.signals.received(signal, (options) =>
-      this.workers.order(0, { kind: "prepare-end", options, reason: `Received ${signal}` }),
+      this.workers.order(0, { kind: "prepare-end", options, reason }),
     );
+  }
+
+  /** Shuts down as for SIGTERM. Resolves only if that is refused, as when a save fails. */
+  shutDown(reason: string): Promise<void> {
+    return new Promise((resolve) => {
+      this.shutdownRefused = resolve;
+      this.prepareEnd("SIGTERM", reason);
+    });
   }
 
   /**

@@ -85,6 +85,8 @@ export type ToSupervisor =
   /** Loading has finished; `problem` says why if it failed. */
   | { kind: "loaded"; problem: string | null }
   | { kind: "shutdown" }
+  /** The answer to "prepare-end" if the server must go on. */
+  | { kind: "shutdown-refused" }
   /** Its last reply is out. The thread itself may linger, while a name lookup is in flight. */
   | { kind: "ended" }
   | { kind: "question"; question: Question }

@@ -571,8 +571,10 @@ class WorkerThread implements ThreadHost {
   private prepareEnd(options: EndOptions, reason: string): void {
     if (this.server === null) return;
     const { context, persistence } = this.server;
-    const refuse = (): void =>
+    const refuse = (): void => {
       this.log("warning", `${reason} but errors trying to shut down the server, check the logs`);
+      this.post({ kind: "shutdown-refused" });
+    };
     // A hand-over may just have taken the slots away.
     if (context.controlLog.isBehind()) context.controlLog.take();
     if (isUnsafe(context, options)) refuse();

@@ -1,7 +1,9 @@
 /** `zerohop cli`: one command, lines from standard input, or a conversation. */
 import { errorOf } from "../../client/connection.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
+import { fromPath } from "../../env/config-host.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
+import { useFolder } from "../../folder/folder-user.ts";
 import { VERSION } from "../../version.ts";
 import { Caller } from "./caller.ts";
 import { commandHelp } from "./command-help.ts";
@@ -30,12 +32,23 @@ function bytes(text: string): Buffer {
 export async function runCli(terminal: Terminal, words: Words): Promise<void> {
   try {
     const options = readOptions(terminal);
+    await takeFolder(options);
     terminal.exit(await new Cli(terminal, words, options).run());
   } catch (error) {
     const hint = error instanceof UsageError ? "; see zerohop cli --help" : "";
     terminal.complain(`${(error as Error).message}${hint}\n`);
     terminal.exit(1);
   }
+}
+
+/** With `--dir`, this process is a user of the folder's server until it ends. */
+async function takeFolder(options: CliOptions): Promise<void> {
+  if (options.dir === null || options.mode === "help" || options.mode === "version") return;
+  const { host, password, port } = await useFolder(options.dir, null).catch((error: Error) => {
+    throw new Error(fromPath(error.message));
+  });
+  Object.assign(options, { host, port });
+  if (options.user === "" && options.passwordFrom !== "command line") options.password = password;
 }
 
 class Cli {

@@ -5,6 +5,7 @@ from standard input, or talks with you. "help COMMAND" explains a command.
 
   -h HOST  -p PORT  -n DATABASE     127.0.0.1, 6379 and 0 if not said
   -s PATH                           a unix socket instead
+  --dir DIR                         the server of a folder instead, started if none runs
   -u redis://USER:PASSWORD@HOST:PORT/DATABASE
   -a PASSWORD  --user NAME          better: the password in REDISCLI_AUTH or ZEROHOP_PASSWORD
   --tls  [--cacert FILE or --ca FILE] [--cert FILE --key FILE]

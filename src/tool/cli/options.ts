@@ -7,6 +7,8 @@ export type CliOptions = {
   port: number;
   /** The path of a unix socket, which overrides both; or empty. */
   socket: string;
+  /** A folder whose server is meant, in place of all three; or null. */
+  dir: string | null;
   user: string;
   password: string;
   db: number;
@@ -54,6 +56,7 @@ const WITH_VALUE: Readonly<Record<string, Setter>> = {
   "-h": (options, value) => (options.host = value),
   "-p": (options, value) => (options.port = number(value)),
   "-s": (options, value) => (options.socket = value.includes("/") ? value : `./${value}`),
+  "--dir": (options, value) => (options.dir = value),
   "-a": setPassword,
   "--pass": setPassword,
   "--user": (options, value) => (options.user = value),
@@ -119,6 +122,7 @@ export function readOptions({ variable, words }: Terminal): CliOptions {
     host: "127.0.0.1",
     port: 6379,
     socket: "",
+    dir: null,
     user: "",
     password: variable(passwordFrom) ?? "",
     db: 0,
@@ -140,9 +144,11 @@ export function readOptions({ variable, words }: Terminal): CliOptions {
     count: 0,
     command: [],
   };
+  const given: string[] = [];
   let at = 0;
   for (; at < words.length && words[at]!.startsWith("-"); at++) {
     const word = words[at]!;
+    given.push(word);
     const setter = WITH_VALUE[word];
     if (setter !== undefined) {
       const value = words[++at];
@@ -155,6 +161,10 @@ export function readOptions({ variable, words }: Terminal): CliOptions {
     }
   }
   options.command = words.slice(at);
+  if (options.dir === "") throw new UsageError("--dir needs a value");
+  const place = given.find((word) => ["-h", "-p", "-s", "-u", "--tls"].includes(word));
+  if (options.dir !== null && place !== undefined)
+    throw new UsageError(`--dir names the server, so ${place} does not apply`);
   if (["pipe", "rdb", "latency"].includes(options.mode) && at < words.length)
     throw new UsageError(`--${options.mode} takes no command`);
   if (options.proto === 0) options.proto = options.format === "json" ? 3 : 2;

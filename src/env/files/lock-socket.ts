@@ -1,0 +1,105 @@
+/**
+ * The socket behind a folder's lock, which has an entry in the folder:
+ *
+ *   <what>.lock.<process id>.<12 random hex digits>
+ *
+ * The entry is a Unix socket. On Windows it is an empty file, which names a pipe. Names are never
+ * used twice, so any process may remove the entry of a socket that refuses connections.
+ */
+import {
+  lstatSync,
+  readdirSync,
+  realpathSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
+import type { Server, Socket } from "node:net";
+import { join, relative, resolve } from "node:path";
+import { randomHex } from "../entropy.ts";
+import { isWindows, UNIX_PATH_BYTES_MAX } from "../runtime.ts";
+
+const NAME = /^(.+)\.lock\.(\d+)\.[0-9a-f]{12}$/;
+
+/** What a socket says first. Earlier releases expect these lines too. */
+export const LOOKING = "looking";
+export const HOLDING = "holding";
+
+export function newLockName(what: string): string {
+  return `${what}.lock.${process.pid}.${randomHex(6)}`;
+}
+
+export function processIdOf(name: string): string {
+  return NAME.exec(name)![2]!;
+}
+
+/** The entries for one lock, sorted. Their processes may have ended. */
+export function lockNames(folder: string, what: string): string[] {
+  const names = readdirSync(folder).filter((name) => NAME.exec(name)?.[1] === what);
+  return names.filter((name) => hasEntry(folder, name)).sort();
+}
+
+export function hasEntry(folder: string, name: string): boolean {
+  try {
+    const found = lstatSync(join(folder, name));
+    return isWindows ? found.isFile() && found.size === 0 : found.isSocket();
+  } catch {
+    return false;
+  }
+}
+
+/** Call this once the socket listens. */
+export function addEntry(folder: string, name: string): void {
+  if (isWindows) writeFileSync(join(folder, name), "", { flag: "wx" });
+}
+
+export function removeEntry(folder: string, name: string): void {
+  try {
+    unlinkSync(join(folder, name));
+  } catch {
+    // An entry without a listener locks nothing.
+  }
+}
+
+/** Only these errors of a connection prove that nobody listens. */
+export const GONE_CODES: readonly string[] = ["ECONNREFUSED", "ENOENT"];
+
+export type SocketAddress = {
+  readonly path: string;
+  /** Call this once the socket is bound or connected. */
+  release(): void;
+};
+
+/** The path of a Unix socket has about a hundred bytes, so a deep folder needs a shortcut. */
+export function socketAddress(folder: string, name: string): SocketAddress {
+  const plain = (path: string): SocketAddress => ({ path, release() {} });
+  const fits = (path: string): boolean => Buffer.byteLength(path) <= UNIX_PATH_BYTES_MAX;
+  if (isWindows) return plain(`\\\\.\\pipe\\zerohop.${name}`);
+  const absolute = resolve(folder, name);
+  if (fits(absolute)) return plain(absolute);
+  const real = realpathSync(folder);
+  const nearby = `./${relative(process.cwd(), join(real, name))}`;
+  if (fits(nearby)) return plain(nearby);
+  const link = `zerohop.${randomHex(6)}`;
+  symlinkSync(real, join("/tmp", link));
+  return { path: join("/tmp", link, name), release: () => removeEntry("/tmp", link) };
+}
+
+/** A server that keeps no process alive. `close` removes its entry. */
+export function lockServer(
+  folder: string,
+  name: string,
+  accepted: (peer: Socket) => void,
+): { server: Server; close(): void } {
+  const server = process.getBuiltinModule("node:net").createServer((peer) => {
+    // The peer may be gone already.
+    accepted(peer.on("error", () => undefined).unref());
+  });
+  // If a connection finds no descriptor, its process takes the lock for held.
+  server.on("error", () => undefined).unref();
+  const close = (): void => {
+    removeEntry(folder, name);
+    server.close();
+  };
+  return { server, close };
+}

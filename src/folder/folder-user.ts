@@ -1,0 +1,129 @@
+/** This process as a user of a folder's server: it restarts the server until its callers leave. */
+import { StoreError } from "../api/errors.ts";
+import { toPath } from "../env/config-host.ts";
+import { type FolderAddress, hasAddress } from "../env/files/folder-address.ts";
+import { absolutePath } from "../env/files/paths.ts";
+import { makePrivateFolder } from "../env/files/private-files.ts";
+import { warnApplication } from "../env/log.ts";
+import { keepingAlive, realTime } from "../env/real-time.ts";
+import { atExit } from "../env/system.ts";
+import { folderError, join, type Membership, type Wishes } from "./join.ts";
+import { HOST } from "./protocol.ts";
+import { serverProgram } from "./starter.ts";
+import type { FolderServer } from "./types.ts";
+
+/** The pause after a failed restart doubles from the first to the second. */
+const PAUSE_MS_MIN = 1000;
+const PAUSE_MS_MAX = 30_000;
+
+/** By folder, so that any number of calls costs a process two sockets. */
+const users = new Map<string, FolderUser>();
+
+function isSame(a: FolderAddress, b: FolderAddress): boolean {
+  return a.port === b.port && a.password === b.password;
+}
+
+function leave({ control, lock }: Membership): void {
+  lock.release();
+  control.close();
+}
+
+class FolderUser {
+  private readonly dir: string;
+  private membership: Membership;
+  private callers = 0;
+  private readonly forget: () => void = atExit(() => this.membership.lock.release());
+
+  constructor(dir: string, membership: Membership) {
+    this.dir = dir;
+    this.membership = membership;
+    void this.watch(membership);
+  }
+
+  static of(dir: string, membership: Membership): FolderUser {
+    let user = users.get(dir);
+    if (user !== undefined && isSame(user.membership.address, membership.address)) {
+      user.adopt(membership);
+    } else {
+      user = new FolderUser(dir, membership);
+      users.set(dir, user);
+    }
+    return user;
+  }
+
+  /** Adds a caller. */
+  open(): FolderServer {
+    const { port } = this.membership.address;
+    const password = toPath(this.membership.address.password);
+    const url = `redis://default:${encodeURIComponent(password)}@${HOST}:${port}`;
+    let isOpen = true;
+    const close = async (): Promise<void> => {
+      if (isOpen && --this.callers === 0) this.end();
+      isOpen = false;
+    };
+    this.callers++;
+    return { url, host: HOST, port, password, close, [Symbol.asyncDispose]: close };
+  }
+
+  private end(): void {
+    if (users.get(this.dir) === this) users.delete(this.dir);
+    this.forget();
+    leave(this.membership);
+  }
+
+  private adopt(membership: Membership): void {
+    leave(this.membership);
+    this.membership = membership;
+    void this.watch(membership);
+  }
+
+  /** Replaces `membership` when its server has ended. Its lock holds the address meanwhile. */
+  private async watch(membership: Membership): Promise<void> {
+    const isWanted = (): boolean => this.callers > 0 && this.membership === membership;
+    await membership.control.closed();
+    let told = "";
+    for (let ms = PAUSE_MS_MIN; isWanted(); ms = Math.min(2 * ms, PAUSE_MS_MAX)) {
+      try {
+        await this.rejoin(isWanted);
+      } catch (error) {
+        const { message } = folderError(this.dir, error);
+        if (isWanted() && message !== told) warnApplication(message);
+        told = message;
+        await new Promise<void>((resolve) => realTime.wake(ms, resolve));
+      }
+    }
+  }
+
+  private async rejoin(isWanted: () => boolean): Promise<void> {
+    const removed = new StoreError(`DATA ${this.dir} was removed or emptied while it was in use`);
+    if (!hasAddress(this.dir)) throw removed;
+    const next = await join(this.dir, null, isWanted);
+    if (isWanted() && isSame(next.address, this.membership.address)) return this.adopt(next);
+    leave(next);
+    if (isWanted()) throw removed;
+  }
+}
+
+/** Calls that are under way, by folder and options. */
+const joining = new Map<string, Promise<unknown>>();
+
+/** Rejects with a StoreError. */
+export async function useFolder(path: string, wishes: Wishes | null): Promise<FolderServer> {
+  const dir = absolutePath(path);
+  // Calls of one process take turns, so that a thousand of them do not all contend for the locks.
+  const attempt = async (): Promise<FolderServer> => {
+    serverProgram();
+    makePrivateFolder(dir);
+    return FolderUser.of(dir, await join(dir, wishes)).open();
+  };
+  const key = JSON.stringify([dir, wishes?.directives]);
+  const call = joining.get(key)?.then(attempt) ?? attempt();
+  joining.set(key, call);
+  try {
+    return await keepingAlive(call);
+  } catch (error) {
+    throw folderError(dir, error);
+  } finally {
+    if (joining.get(key) === call) joining.delete(key);
+  }
+}

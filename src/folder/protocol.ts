@@ -1,0 +1,45 @@
+/**
+ * How the processes of a folder find each other: by three locks (`env/files/folder-lock.ts`).
+ *
+ *   server  The server holds it. Its socket is the control connection, so a process that answers
+ *           there is this folder's server, whoever else may listen on the port.
+ *   start   The caller that starts the server holds it, and tells the others if that fails.
+ *   user    Every user shares it, also while no server runs. The port and the options stay as long
+ *           as one does.
+ *
+ * On a control connection the server sends a `Status`, and another once it is ready. The peer then
+ * sends USE or STOP. No secret crosses it. Other versions of the package speak it too.
+ */
+
+export const SERVER_LOCK = "server";
+export const START_LOCK = "start";
+export const USER_LOCK = "user";
+
+export const HOST = "127.0.0.1";
+export const LOG_FILE = "zerohop.log";
+
+export type Status = {
+  readonly isReady: boolean;
+  readonly version: string;
+  readonly processId: number;
+  /** See `networkId`. */
+  readonly network: string;
+};
+
+/** Answered by ACCEPTED. The peer is a user until the connection closes. */
+export const USE = "use";
+export const ACCEPTED = "accepted";
+/** Answered by IN_USE or CANNOT_SAVE, or by the end of the process. */
+export const STOP = "stop";
+export const IN_USE = "in use";
+export const CANNOT_SAVE = "cannot save";
+
+/** The standard input of a new server, as JSON. */
+export type StartRequest = {
+  /** Null for those of the last start. */
+  readonly directives: Readonly<Record<string, string>> | null;
+};
+
+/** The one line that a new server prints, unless it fails. */
+export const STARTED = "started";
+export const NOT_NEEDED = "another server runs";

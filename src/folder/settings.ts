@@ -1,0 +1,34 @@
+/** The directives of a folder's server: its defaults, and those that a caller may not set. */
+import type { DirectiveName } from "../config/directive-name.ts";
+import { HOST, LOG_FILE } from "./protocol.ts";
+
+/** Where a folder's server differs from a plain one. */
+export const DEFAULTS: Readonly<Partial<Record<DirectiveName, string>>> = {
+  appendonly: "yes",
+  bind: HOST,
+  logfile: LOG_FILE,
+  port: "auto",
+  // A backup is a full sync, and no other replica is worth waiting for.
+  "repl-diskless-sync-delay": "0",
+  // CONFIG SET could otherwise move the server, expose it, or leave a stale log for the next start.
+  "immutable-configs": "appendonly bind dir http-port http-tls-port port requirepass tls-port",
+};
+
+const PRIVATE = `a folder's server has one port, on ${HOST}, and always a password`;
+const ALONE = "a folder's server runs on its own; for more nodes, start servers yourself";
+const MANAGED = "a folder's server sets this itself";
+
+/** These must keep their defaults. */
+const REFUSED: readonly (readonly [RegExp, string])[] = [
+  [/^(?:cluster-enabled|quorum-.*|scopes|shard-owners.*|sentinel-port)$/, ALONE],
+  [/^(?:(?:admin|http|http-tls|tls)-port|(?:admin-)?bind|unixsocket)$/, PRIVATE],
+  [/^(?:aclfile|user|protected-mode)$/, PRIVATE],
+  [/^(?:daemonize|supervised|logfile|immutable-configs)$/, MANAGED],
+];
+
+/** Why a caller may not give this value, or null. */
+export function refusalOf(name: string, text: string, isDefault: boolean): string | null {
+  if (name === "requirepass" && text === "") return PRIVATE;
+  if (name === "port" && text === "0") return PRIVATE;
+  return isDefault ? null : (REFUSED.find(([names]) => names.test(name))?.[1] ?? null);
+}

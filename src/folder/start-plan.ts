@@ -1,0 +1,78 @@
+/** The port, password and directives with which a folder's server starts. */
+import { fromPath } from "../env/config-host.ts";
+import { entropy, randomHex } from "../env/entropy.ts";
+import { type FolderAddress, readAddress } from "../env/files/folder-address.ts";
+import { sharersOf } from "../env/files/folder-lock.ts";
+import { realTime } from "../env/real-time.ts";
+import { listenTcp } from "../env/sockets/listen.ts";
+import { StartError } from "../node/start-error.ts";
+import { HOST, type StartRequest, USER_LOCK } from "./protocol.ts";
+import { DEFAULTS } from "./settings.ts";
+
+/** Below the ephemeral ports, so that no outgoing connection takes ours during a restart. */
+const PORTS_FROM = 10_240;
+const PORTS_TO = 16_000;
+const PORT_TRIES = 100;
+const PORT_WAITS = 25;
+const PORT_WAIT_MS = 20;
+const PASSWORD_BYTES = 24;
+
+export type StartPlan = Omit<FolderAddress, "log">;
+
+async function isFree(port: number): Promise<boolean> {
+  try {
+    (
+      await listenTcp({ host: HOST, port, backlog: 1, ipv6Only: false }, (peer) => peer.close())
+    ).close();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+async function freePort(): Promise<number> {
+  for (let tries = 0; tries < PORT_TRIES; tries++) {
+    const port = PORTS_FROM + entropy.below(PORTS_TO - PORTS_FROM);
+    if (await isFree(port)) return port;
+  }
+  throw new StartError(`found no free port on ${HOST}`);
+}
+
+/** The port of a server that was just killed may outlast its lock by a moment. */
+async function comesFree(port: number): Promise<boolean> {
+  for (let waits = 0; !(await isFree(port)); waits++) {
+    if (waits === PORT_WAITS) return false;
+    await realTime.sleep(PORT_WAIT_MS);
+  }
+  return true;
+}
+
+async function demand(port: number, why: string): Promise<void> {
+  if (!(await comesFree(port)))
+    throw new StartError(`port ${port} on ${HOST} is in use by another program, and ${why}`);
+}
+
+/** The caller holds the server's lock. Throws a StartError, or the system's error. */
+export async function planStart(dir: string, request: StartRequest): Promise<StartPlan> {
+  const last = readAddress(dir);
+  if (last !== null && (await sharersOf(dir, USER_LOCK)).length > 0) {
+    await demand(last.port, "the folder's users still connect to it");
+    return last;
+  }
+  const directives = request.directives ?? last?.directives ?? {};
+  const password = directives["requirepass"] ?? last?.password ?? randomHex(PASSWORD_BYTES);
+  if (directives["port"] !== undefined) {
+    const port = Number(directives["port"]);
+    await demand(port, "the option port asks for it");
+    return { port, password, directives };
+  }
+  const port = last !== null && (await comesFree(last.port)) ? last.port : await freePort();
+  return { port, password, directives };
+}
+
+/** The plan as the words of a command line, in binary strings. They never leave this process. */
+export function wordsOf(dir: string, { directives, password, port }: StartPlan): string[] {
+  const path = fromPath(dir);
+  const all = { dir: path, ...DEFAULTS, ...directives, port: String(port), requirepass: password };
+  return Object.entries(all).flatMap(([name, text]) => [`--${name}`, text]);
+}

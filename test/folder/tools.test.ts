@@ -1,0 +1,150 @@
+/** `zerohop run`, `status` and `stop`, and `--dir` of the other tools. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { createInterface } from "node:readline";
+import { describe, type TestContext, test } from "node:test";
+import { button, openBrowser, openPage, startConsole } from "../console/stage.ts";
+import { executable } from "../support/build.ts";
+import { needs, needsPosix, needsWindows } from "../support/environment.ts";
+import { runZeroHop } from "../support/servers.ts";
+import { ask, Folder } from "./support.ts";
+
+const node = process.execPath;
+const main = await executable();
+/** A program that sends its arguments to REDIS_URL. */
+const CLI = `process.argv.splice(1, 0, "", "cli", "-u", process.env.REDIS_URL, "--no-auth-warning");
+  import(require("url").pathToFileURL(${JSON.stringify(main)}))`;
+
+/** Runs a program under `zerohop run`, in a new process group. It prints REDIS_URL first. */
+async function started(t: TestContext, program: string) {
+  const source = `${program}; process.stdin.resume(); console.log(process.env.REDIS_URL)`;
+  const child = spawn(node, [main, "run", "--", node, "-e", source], { detached: true });
+  t.after(() => child.stdin.end());
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  const next = async (): Promise<string> => (await lines.next()).value;
+  const { hostname: host, password, port } = new URL(await next());
+  return { child, next, server: { host, password, port: Number(port) } };
+}
+
+describe("zerohop run", () => {
+  test("gives each program a fresh server, and writes no file", async (t) => {
+    const { root } = new Folder(t);
+    for (const dashes of [["--"], []]) {
+      const words = ["run", ...dashes, node, "-e", CLI, "incr", "n"];
+      const { code, stderr, stdout } = await runZeroHop(words, { folder: root });
+      assert.deepEqual([code, stderr, stdout], [0, "", "1\n"]);
+    }
+    assert.deepEqual(readdirSync(root), []);
+  });
+
+  test("with --dir uses the folder's server", async (t) => {
+    const { dir } = new Folder(t);
+    for (const n of [1, 2]) {
+      const run = await runZeroHop(["run", "--dir", dir, "--", node, "-e", CLI, "incr", "n"]);
+      assert.equal(run.stdout, `${n}\n`);
+    }
+  });
+
+  test("passes on arguments, input and the exit code", async () => {
+    const words = ["a b", '"', "$HOME", "%PATH%", "--dir", ""];
+    const source = `console.log(JSON.stringify(process.argv.slice(1)));
+      process.stdin.pipe(process.stderr); process.exitCode = 42`;
+    const run = await runZeroHop(["run", "--", node, "-e", source, ...words], { stdin: "in" });
+    assert.deepEqual([run.code, run.stderr, JSON.parse(run.stdout)], [42, "in", words]);
+  });
+
+  test("runs a .cmd file by its bare name", needsWindows(), async (t) => {
+    const { root } = new Folder(t);
+    writeFileSync(path.join(root, "tool.cmd"), "@echo %REDIS_URL% %1\r\n@exit /b 3\r\n");
+    const run = await runZeroHop(["run", "--", "tool", "word"], { folder: root });
+    assert.match(run.stdout, /^redis:\/\/default:\w+@127\.0\.0\.1:\d+ "word"/);
+    assert.equal(run.code, 3);
+  });
+
+  test("says what is wrong with its command line", async () => {
+    const missing = await runZeroHop(["run", "--", "no-such-program"]);
+    assert.equal(missing.code, 127);
+    assert.match(missing.stderr, /no-such-program: command not found/);
+    for (const words of [[], ["--dri", "x", "--", node], ["--dir", "", "--", node]]) {
+      const run = await runZeroHop(["run", ...words]);
+      assert.equal(run.code, 1);
+      assert.match(run.stderr, /See: zerohop run --help/);
+    }
+  });
+
+  test("delivers each signal once, and keeps the server", needsPosix("signals"), async (t) => {
+    const heard = "for (const s of ['SIGINT', 'SIGHUP']) process.on(s, () => console.log(s))";
+    const { child, next, server } = await started(t, heard);
+    for (const target of [child.pid!, -child.pid!, child.pid!]) {
+      process.kill(target, "SIGINT");
+      assert.equal(await next(), "SIGINT");
+      assert.equal(await ask(server, "PING"), "+PONG");
+      child.kill("SIGHUP");
+      assert.equal(await next(), "SIGHUP");
+    }
+    child.kill("SIGTERM");
+    assert.deepEqual(await once(child, "exit"), [null, "SIGTERM"]);
+  });
+});
+
+test("cli, status and stop take --dir", async (t) => {
+  const folder = new Folder(t);
+  const tool = (name: string, ...words: string[]) =>
+    runZeroHop([name, "--dir", folder.dir, ...words]);
+  assert.deepEqual([(await tool("status")).code, (await tool("stop")).code], [1, 0]);
+  assert.match((await tool("cli", "-p", "1", "ping")).stderr, /-p does not apply/);
+  assert.ok(!existsSync(folder.dir));
+  const server = await folder.ensure({ databases: 32 });
+  assert.equal((await tool("cli", "-n", "31", "set", "k", "v")).stdout, "OK\n");
+  const { stdout } = await tool("status");
+  assert.match(stdout, new RegExp(`address +127.0.0.1:${server.port}\n.*databases\n`));
+  assert.ok(stdout.includes(`1 (process ${process.pid})`) && !stdout.includes(server.password));
+  const refused = await tool("stop");
+  assert.equal(refused.code, 1);
+  assert.ok(refused.stderr.includes(`has users: 1 (process ${process.pid})`));
+  await server.close();
+  assert.match((await tool("stop")).stdout, /has stopped/);
+  assert.equal(await folder.serverId(), 0);
+  // The server starts with its last options, without which it could not load this log.
+  assert.equal((await tool("cli", "-n", "31", "get", "k")).stdout, "v\n");
+});
+
+describe("the console of a folder", () => {
+  test("answers only with its token", async (t) => {
+    const folder = new Folder(t);
+    const { password } = await folder.ensure();
+    const { stop, token, url } = await startConsole("--dir", folder.dir);
+    try {
+      for (const given of ["", "wrong", password, token]) {
+        const headers = { "X-ZeroHop-Login": `:${given}` };
+        const response = await fetch(`${url}view`, { method: "POST", headers });
+        assert.equal(response.status, given === token ? 200 : 401);
+        assert.ok(!(await response.text()).includes(password));
+      }
+    } finally {
+      stop();
+    }
+  });
+
+  test("asks for it in the browser", needs("chromium"), async (t) => {
+    const { stop, token, url } = await startConsole("--dir", new Folder(t).dir);
+    const browser = await openBrowser();
+    try {
+      const page = await openPage(t, browser, url);
+      for (const [given, shown] of [
+        ["wrong", "The token is wrong."],
+        [token, "What happened"],
+      ] as const) {
+        await page.getByLabel("Token").fill(given);
+        await button(page, "Log in").click();
+        await page.getByText(shown).waitFor();
+      }
+    } finally {
+      stop();
+      t.after(() => browser.close());
+    }
+  });
+});
