@@ -9,7 +9,9 @@ const NAMES = `
   @array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget
   armset arnext arop arring arscan arseek arset
   vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
-  @bloom @cms @cuckoo @tdigest @timeseries @topk
+  @timeseries ts.add ts.alter ts.create ts.createrule ts.decrby ts.del ts.deleterule ts.get
+  ts.incrby ts.info ts.madd ts.mget ts.mrange ts.mrevrange ts.queryindex ts.range ts.revrange
+  bf.debug cf.debug
   client|import-source cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations
   cluster|migrateslots
 `;
