@@ -4,7 +4,7 @@
  */
 import type { Args } from "../../base/args.ts";
 import { hashed, M_HIGH, M_LOW, modulo64, murmur64 } from "../../base/murmur.ts";
-import { dataError } from "../../protocol/data-errors.ts";
+import { itemError } from "../../protocol/item-errors.ts";
 import type { Extent } from "../filter-chunks.ts";
 import { type Failure, type FlatBytes, type FlatValue, TOO_BIG } from "../flat-value.ts";
 
@@ -30,7 +30,7 @@ const TIGHTENING = 0.5;
 /** Enough for the smallest error rate that a double can hold. */
 const HASHES_MAX = 1100;
 
-export const FULL: string = dataError("ERR non scaling filter is full");
+export const FULL: string = itemError("ERR non scaling filter is full");
 
 export type SubFilter = Record<(typeof DESCRIPTION)[number], number>;
 export type Description = { options: number; expansion: number; filters: SubFilter[] };

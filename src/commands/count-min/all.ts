@@ -1,5 +1,6 @@
 import type { Args } from "../../base/args.ts";
 import { dataError } from "../../protocol/data-errors.ts";
+import { itemError } from "../../protocol/item-errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import {
   badArity,
@@ -34,7 +35,7 @@ const MISSING = dataError("CMS: key does not exist");
 const EXISTS = dataError("CMS: key already exists");
 const OTHER_SHAPE = dataError("CMS: width/depth is not equal");
 const MERGE_OVERFLOW = dataError("CMS: MERGE overflow");
-const INCREMENT_OVERFLOW = dataError("CMS: INCRBY overflow");
+const INCREMENT_OVERFLOW = itemError("CMS: INCRBY overflow");
 const PER_ITEM = "O(D) for each item, with a depth of D.";
 const BY_SIZE = "O(N) for N counters.";
 

@@ -1,5 +1,6 @@
 import type { Args } from "../../base/args.ts";
 import { dataError } from "../../protocol/data-errors.ts";
+import { itemError } from "../../protocol/item-errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import {
   badArity,
@@ -15,6 +16,7 @@ import {
 } from "../flat-command.ts";
 import type { FlatBytes, FlatValue } from "../flat-value.ts";
 import { block, double, int, multiple, opt, str, token } from "../grammar.ts";
+import { propagateRequest } from "../propagate.ts";
 import { type GroupedCommand, group } from "../spec.ts";
 import {
   add,
@@ -37,8 +39,9 @@ const DEFAULTS = { width: 8, depth: 7, decay: 0.9 };
 const INCREMENT_MAX = 100_000;
 /** The heap is read and saved in one piece. */
 const K_MAX = 1_000_000;
-const BAD_INCREMENT =
-  "TopK: increment must be an integer greater or equal to 0 and smaller or equal to 100,000";
+const BAD_INCREMENT = itemError(
+  "TopK: increment must be an integer greater or equal to 0 and smaller or equal to 100,000",
+);
 const PER_ITEM = "O(K + D) for each item, with a depth of D.";
 
 function reserve(value: FlatValue, args: Args, reply: Reply): Outcome {
@@ -57,7 +60,10 @@ function reserve(value: FlatValue, args: Args, reply: Reply): Outcome {
   done(value, reply);
 }
 
-/** With a step of 2, an increment follows each item. A bad one is the reply's last element. */
+/**
+ * With a step of 2, an increment follows each item. A bad one is the reply's last element, and only
+ * the items before it are propagated.
+ */
 function addAll(value: FlatValue, args: Args, step: number, reply: Reply): Outcome {
   if (args.count % step !== 0) return badArity(args);
   let bytes = 0;
@@ -66,7 +72,8 @@ function addAll(value: FlatValue, args: Args, step: number, reply: Reply): Outco
   if (failure !== undefined) return failure;
   const mark = reply.beginArray();
   let replies = 0;
-  for (let i = 2; i < args.count; i += step) {
+  let i = 2;
+  for (; i < args.count; i += step) {
     const increment = step === 1 ? 1 : integerAt(args, i + 1);
     replies++;
     if (!(increment >= 0 && increment <= INCREMENT_MAX)) {
@@ -78,7 +85,8 @@ function addAll(value: FlatValue, args: Args, step: number, reply: Reply): Outco
     else reply.bulk(expelled, 0, expelled.length);
   }
   reply.endArray(mark, replies);
-  value.changed();
+  if (i < args.count) propagateRequest(value.db, args, "TOPK.INCRBY", i, []);
+  if (i > 2) value.changed();
 }
 
 function list(value: FlatValue, args: Args, reply: Reply): Outcome {

@@ -5,6 +5,7 @@ import { latin1 } from "../../base/bytes.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { DIRTY } from "../../keyspace/changes.ts";
 import { statIndex } from "../../observe/counters.ts";
+import { isItemError } from "../../protocol/item-errors.ts";
 import {
   COMPLETE,
   FAILED,
@@ -68,6 +69,8 @@ export class LogApplier {
   private isInNote = false;
   /** The current request's errors. */
   private readonly errors: string[] = [];
+  /** The errors about single items that the server's log has named. */
+  private readonly namedItemErrors: Set<string> = new Set();
 
   constructor(parts: ApplyParts) {
     const { dispatcher, session } = parts;
@@ -239,9 +242,12 @@ export class LogApplier {
     while (outcome === AGAIN) outcome = dispatcher.execute(session, request, reply);
     reply.errorLog = null;
     if (outcome !== DONE) return false;
-    this.parts.ran?.(this.errors.length > 0);
+    this.parts.ran?.(!this.errors.every(isItemError));
     if (this.errors.length > 0)
-      for (const error of this.errors.splice(0)) this.fail(request, error);
+      for (const error of this.errors.splice(0)) {
+        if (isItemError(error)) this.passItemError(request, error);
+        else this.fail(request, error);
+      }
     if (this.problem !== "" && stats.own(DIRTY) !== dirty) this.parts.overran?.();
     this.lastNote = "";
     reply.discard();
@@ -250,6 +256,14 @@ export class LogApplier {
     this.hasRequest = false;
     if (!this.isInTransaction && this.problem === "") this.applied = this.before + bytes;
     return this.problem === "";
+  }
+
+  /** A full counter refuses each further increment, so every error is named only once. */
+  private passItemError(request: Args, text: string): void {
+    if (this.namedItemErrors.has(text)) return;
+    this.namedItemErrors.add(text);
+    const name = request.head(0, SHOWN_BYTES).toUpperCase();
+    this.parts.session.server.log("notice", `A replayed ${name} has refused an item: ${text}`);
   }
 
   private fail(request: Args, text: string): void {

@@ -2,6 +2,7 @@
  * Which errors a replay may skip. A logged write has succeeded once, so an error means that it
  * is lost here, and the replay stops. The exceptions are errors that come from the data alone: the
  * clients of a writable replica can cause them, in its stream and so in its append-only file.
+ * An error about a single item is no failure at all: see `protocol/item-errors.ts`.
  */
 import type { Command } from "../../commands/command.ts";
 import { isDataError } from "../../protocol/data-errors.ts";
