@@ -5,6 +5,7 @@ import { int64 } from "../base/int64.ts";
 import { makeBigBlock } from "../keyspace/big-string.ts";
 import { type Database, SAVED, type ValueType } from "../keyspace/database.ts";
 import {
+  LOAD_ABOVE_LIMIT,
   LOAD_BAD,
   LOAD_NO_MEMORY,
   LOADED,
@@ -38,11 +39,15 @@ export const MODULE_DEFAULTS: Pick<ValueType, "encoding" | "kinds" | "rdbType" |
   rdbType: () => RDB_MODULE_VALUE,
 };
 
+const FLAT_VALUE_LIMIT = `${FLAT_VALUE_BYTES_MAX >> 20} MiB for a filter or sketch`;
+
 class LoadFailure {
   readonly outcome: number;
+  readonly limit: string;
 
-  constructor(outcome: number) {
+  constructor(outcome: number, limit = "") {
     this.outcome = outcome;
+    this.limit = limit;
   }
 }
 
@@ -56,6 +61,11 @@ export class FieldReader {
 
   check(isSound: boolean): void {
     if (!isSound) throw new LoadFailure(this.#from.problem === "full" ? LOAD_NO_MEMORY : LOAD_BAD);
+  }
+
+  /** For a bound that Redis does not have. */
+  checkLimit(isWithin: boolean, limit: string): void {
+    if (!isWithin) throw new LoadFailure(LOAD_ABOVE_LIMIT, limit);
   }
 
   unsigned(least = 0, most: number = Number.MAX_SAFE_INTEGER): number {
@@ -90,7 +100,7 @@ export class FieldReader {
 
   /** Zeros, outside the heap. */
   allocate(length: number): FlatBytes {
-    this.check(length <= FLAT_VALUE_BYTES_MAX);
+    this.checkLimit(length <= FLAT_VALUE_BYTES_MAX, FLAT_VALUE_LIMIT);
     const source = tryBytes(length);
     if (source === null) throw new LoadFailure(LOAD_NO_MEMORY);
     return FlatBytes.of(source);
@@ -167,8 +177,9 @@ function load(db: Database, type: FlatType, from: RdbReader, into: LoadedValue):
     into.next = from.at;
     return keep(db, type, value, into);
   } catch (error) {
-    if (error instanceof LoadFailure) return error.outcome;
-    throw error;
+    if (!(error instanceof LoadFailure)) throw error;
+    into.limit = error.limit;
+    return error.outcome;
   }
 }
 

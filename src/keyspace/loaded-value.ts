@@ -12,6 +12,8 @@ export const LOAD_MORE = 1;
 /** The bytes are not a valid value. */
 export const LOAD_BAD = 2;
 export const LOAD_NO_MEMORY = 3;
+/** The value may be sound, but is above the limit that `LoadedValue.limit` names. */
+export const LOAD_ABOVE_LIMIT = 4;
 
 /** The result of `load` when its reader has failed. */
 export function loadFailure(from: RdbReader): number {
@@ -20,6 +22,8 @@ export function loadFailure(from: RdbReader): number {
 }
 
 export class LoadedValue {
+  /** After `LOAD_ABOVE_LIMIT`: "64 MiB for a JSON document". */
+  limit = "";
   /** Kind of the record; 0 before the first step. */
   kind = 0;
   /** Value area of a small value. */

@@ -1,10 +1,12 @@
-/** Features of a primary that make every sync fail: arrays, vector sets and modules. */
+/** Features of a primary that make every sync fail: arrays, vector sets, modules, huge values. */
 
 /** Names the feature that made a snapshot or a replicated command fail, or returns null. */
 export function unsupportedIn(reason: string): string | null {
   const moduleType = /a value of the module type ([\w-]+)/.exec(reason)?.[1];
   if (moduleType === "vectorset") return "vector sets";
   if (moduleType !== undefined) return `the module type ${moduleType}`;
+  const limit = /a value above the limit of [^:]+/.exec(reason)?.[0];
+  if (limit !== undefined) return limit;
   if (reason.includes("has an array")) return "arrays";
   const command = /([\w.-]+): -ERR (?:unknown command|FT\S+ is not supported)/
     .exec(reason)?.[1]

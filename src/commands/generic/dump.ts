@@ -11,7 +11,13 @@ import type { Args } from "../../base/args.ts";
 import { addInt64, fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
-import { LOAD_BAD, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import {
+  LOAD_ABOVE_LIMIT,
+  LOAD_BAD,
+  LOAD_NO_MEMORY,
+  LOADED,
+  LoadedValue,
+} from "../../keyspace/loaded-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { beginValue } from "../../keyspace/save-key.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
@@ -170,7 +176,9 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
     return true;
   }
   dropLoaded(db, shard, loaded);
-  reply.error(outcome === LOAD_NO_MEMORY ? OOM : BAD_FORMAT);
+  if (outcome === LOAD_ABOVE_LIMIT)
+    reply.error(`ERR the value is above the limit of ${loaded.limit}`);
+  else reply.error(outcome === LOAD_NO_MEMORY ? OOM : BAD_FORMAT);
   return false;
 }
 

@@ -2,9 +2,11 @@ import type { ByteRange } from "../../base/byte-range.ts";
 import { copyLong } from "../../base/bytes.ts";
 import { decodeCbor } from "../../json/cbor.ts";
 import { normalize } from "../../json/text.ts";
+import { tooLong } from "../../json/text-buffer.ts";
 import { bigCapacity } from "../../keyspace/big-string.ts";
 import { type Database, SAVED, type ValueType } from "../../keyspace/database.ts";
 import {
+  LOAD_ABOVE_LIMIT,
   LOAD_BAD,
   LOAD_NO_MEMORY,
   LOADED,
@@ -12,6 +14,7 @@ import {
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
 import { TAG_BYTES, tagNamed } from "../../keyspace/module-value.ts";
+import { JSON_BYTES_MAX } from "../../limits.ts";
 import { FIELD_END, FIELD_STRING, readModuleId, writeModuleId } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
@@ -46,6 +49,10 @@ function loadDocument(db: Database, from: RdbReader, into: LoadedValue): number 
   const isCbor = readModuleId(from).version === CBOR_VERSION;
   if (!readJsonFields(from)) return loadFailure(from);
   const doc = isCbor ? decodeCbor(from) : normalize(from.source, from.start, from.end);
+  if (doc === tooLong()) {
+    into.limit = `${JSON_BYTES_MAX >> 20} MiB for a JSON document`;
+    return LOAD_ABOVE_LIMIT;
+  }
   if (typeof doc === "string") return LOAD_BAD;
   into.next = from.at;
   const length = doc.end - doc.start;

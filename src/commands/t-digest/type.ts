@@ -20,6 +20,8 @@ import {
   widen,
 } from "./centroids.ts";
 
+const COMPRESSION_LIMIT = `${TDIGEST_COMPRESSION_MAX} for the compression of a t-digest`;
+
 /**
  * Redis does not save the centroid of a single observation, and loads one of no weight instead.
  * Merges of those, and overflows, make means NaN. Such weight is kept, at an extreme that no
@@ -43,11 +45,10 @@ export const T_DIGEST_TYPE: ValueType = flatType({
   },
   read(from) {
     const [compression, min, max] = [from.double(), from.double(), from.double()];
-    from.check(
-      Number.isInteger(compression) && compression >= 1 && compression <= TDIGEST_COMPRESSION_MAX,
-    );
+    from.check(Number.isInteger(compression) && compression >= 1);
     const capacity = capacityFor(compression);
     from.unsigned(capacity, capacity);
+    from.checkLimit(compression <= TDIGEST_COMPRESSION_MAX, COMPRESSION_LIMIT);
     const count = from.unsigned(0, capacity - 1);
     const unmerged = from.unsigned(0, capacity);
     const value = from.allocate(bytesFor(compression));

@@ -3,7 +3,13 @@ import { Args } from "../../base/args.ts";
 import type { Database, ValueType } from "../../keyspace/database.ts";
 import { outdateIndexes } from "../../keyspace/index-hooks.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
-import { LOAD_MORE, LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import {
+  LOAD_ABOVE_LIMIT,
+  LOAD_MORE,
+  LOAD_NO_MEMORY,
+  LOADED,
+  LoadedValue,
+} from "../../keyspace/loaded-value.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { SLOTS } from "../../limits.ts";
 import type { KeyHead } from "../../rdb/file.ts";
@@ -74,6 +80,8 @@ export class KeyLoader {
     const outcome = type.load!(db, shard, rdbType, from, value);
     if (outcome === LOADED) return this.link(db, shard);
     if (outcome === LOAD_MORE) from.at = value.next;
+    else if (outcome === LOAD_ABOVE_LIMIT)
+      this.reject(`it has a value above the limit of ${value.limit}: ${this.shownName}`);
     else this.reject(outcome === LOAD_NO_MEMORY ? NO_MEMORY : undefined);
     return false;
   }
@@ -81,8 +89,11 @@ export class KeyLoader {
   /** Abandons the current value. The default reason is that it is corrupt. */
   reject(problem?: string): void {
     this.release();
-    const name = JSON.stringify(this.args.head(KEY, SHOWN_BYTES));
-    this.problem ||= problem ?? `it has a value that makes no sense: ${name}`;
+    this.problem ||= problem ?? `it has a value that makes no sense: ${this.shownName}`;
+  }
+
+  private get shownName(): string {
+    return JSON.stringify(this.args.head(KEY, SHOWN_BYTES));
   }
 
   /** Frees a value whose end will never come. */
