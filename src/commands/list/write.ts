@@ -113,7 +113,7 @@ export const LSET: CommandSpec = {
   flags: ["write", "denyoom"],
   args: [key(["RW", "update"]), int("index"), str("element")],
   locks: "keys",
-  run(db, args, reply) {
+  run(db, args, reply, session) {
     const p = db.findWrite(args, 1);
     if (p === 0) {
       reply.error(NO_SUCH_KEY);
@@ -125,7 +125,8 @@ export const LSET: CommandSpec = {
     }
     if (!int64OrReply(args, 2, reply)) return;
     const length = listLength(db, p);
-    const wanted = int64ToNumber(int64.hi, int64.lo);
+    // Redis keeps only the low 32 bits of the index, and logs the request as it was sent.
+    const wanted = session.isApplying ? int64.lo | 0 : int64ToNumber(int64.hi, int64.lo);
     const index = wanted < 0 ? length + wanted : wanted;
     if (index < 0 || index >= length) {
       reply.error(INDEX_OUT_OF_RANGE);

@@ -86,7 +86,8 @@ function addValues(value: FlatValue, args: Args, reply: Reply): Outcome {
 
 type MergeOptions = { count: number; compression: number | null; overrides: boolean };
 
-function mergeOptions(args: Args): MergeOptions | string {
+/** Redis passes over unknown words beside a known one, so a replay must do that too. */
+function mergeOptions(args: Args, isApplying: boolean): MergeOptions | string {
   const options: MergeOptions = { count: integerAt(args, 2), compression: null, overrides: false };
   if (Number.isNaN(options.count)) return error("error parsing numkeys");
   if (options.count < 1) return error("numkeys needs to be a positive integer");
@@ -96,7 +97,10 @@ function mergeOptions(args: Args): MergeOptions | string {
       options.overrides = true;
       continue;
     }
-    if (!args.is(i, "COMPRESSION")) return WRONG_KEYWORD;
+    if (!args.is(i, "COMPRESSION")) {
+      if (isApplying) continue;
+      return WRONG_KEYWORD;
+    }
     const compression = ++i < args.count ? compressionAt(args, i) : badArity(args);
     if (typeof compression === "string") return compression;
     options.compression = compression;
@@ -110,7 +114,7 @@ function* centroidsInTurn(parts: readonly (FlatBytes | Centroid[])[]): Iterable<
 }
 
 function merge(value: FlatValue, args: Args, reply: Reply): Outcome {
-  const options = mergeOptions(args);
+  const options = mergeOptions(args, value.session.isApplying);
   if (typeof options === "string") return options;
   const sources: FlatBytes[] = [];
   for (let i = 3; i < 3 + options.count; i++) {
