@@ -5,7 +5,6 @@ import { NOT_FOUND } from "./filter-chunks.ts";
 import { type FlatCommand, type Outcome, READ_KEY } from "./flat-command.ts";
 import type { FlatBytes, FlatValue } from "./flat-value.ts";
 import { multiple, str } from "./grammar.ts";
-import { propagateRequest } from "./propagate.ts";
 
 /** Whether an item has changed the filter; or an error, with nothing changed. */
 export type Change = boolean | string;
@@ -41,6 +40,24 @@ export function existsCommands(
   ];
 }
 
+/** An option of BF.INSERT or CF.INSERT, and the words that Redis takes for it. */
+export type InsertOption = readonly [name: string, spellings: RegExp];
+
+/**
+ * The name of the option in argument `i`, or "". Redis looks only at a letter or two, and logs the
+ * request as it was sent. So a replay accepts such words too, although a client may not use them.
+ */
+export function insertOptionAt(
+  value: FlatValue,
+  args: Args,
+  i: number,
+  options: readonly InsertOption[],
+): string {
+  for (const [name] of options) if (args.is(i, name)) return name;
+  if (!value.session.isApplying) return "";
+  return options.find(([, spellings]) => spellings.test(args.head(i, 3)))?.[0] ?? "";
+}
+
 /** Ends a write of one item. */
 export function replyChange(value: FlatValue, change: Change, reply: Reply): Outcome {
   if (typeof change === "string") return change;
@@ -50,7 +67,8 @@ export function replyChange(value: FlatValue, change: Change, reply: Reply): Out
 
 /**
  * Adds the arguments from `first` on. `addOne` replies for its item unless it returns an error,
- * which ends the array as in Redis. Replicas then get only the items before it.
+ * which ends the array as in Redis. Returns the index of that item, or else the argument count: the
+ * caller must propagate only the items before it.
  */
 export function addEach(
   value: FlatValue,
@@ -58,7 +76,7 @@ export function addEach(
   first: number,
   reply: Reply,
   addOne: (value: FlatValue, args: Args, i: number, reply: Reply) => Change,
-): void {
+): number {
   const mark = reply.beginArray();
   let hasChanged = false;
   let i = first;
@@ -71,7 +89,6 @@ export function addEach(
     hasChanged ||= change;
   }
   reply.endArray(mark, Math.min(i + 1, args.count) - first);
-  if (!hasChanged) return;
-  if (i < args.count) propagateRequest(value.db, args, args.text(0), i, []);
-  value.changed();
+  if (hasChanged) value.changed();
+  return i;
 }

@@ -103,6 +103,10 @@ export class FlatValue {
     return this.#db!;
   }
 
+  get session(): Session {
+    return this.#session!;
+  }
+
   begin(db: Database, args: Args, session: Session): void {
     this.#db = db;
     this.#args = args;

@@ -97,4 +97,20 @@ export function propagateRequest(
   for (const word of more) words.text(word);
 }
 
+/** `name`, the key in argument 1, `options`, and then the arguments from `first` up to `end`. */
+export function propagateWithOptions(
+  db: Database,
+  args: Args,
+  name: string,
+  options: readonly (string | number)[],
+  first = 0,
+  end = 0,
+): void {
+  const words = db.store.effects?.command(name, 2 + options.length + end - first);
+  if (words === undefined) return;
+  put(words, args, 1);
+  for (const word of options) words.text(String(word));
+  for (let i = first; i < end; i++) put(words, args, i);
+}
+
 const NONE: ReadonlyMap<number, number> = new Map();

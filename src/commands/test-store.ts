@@ -12,6 +12,7 @@ import { assert } from "../base/assert.ts";
 import { equalBytes, latin1, latin1Bytes } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
 import { Random } from "../base/random.ts";
+import { findDirective } from "../config/table.ts";
 import type { Clock } from "../env/env.ts";
 import { bigStart, makeBigBlock } from "../keyspace/big-string.ts";
 import type { Database } from "../keyspace/database.ts";
@@ -39,7 +40,7 @@ const NO_SESSION = {
   user: { isFree: true },
   server: {
     cluster: null,
-    config: { maxmemory: 0 },
+    config: { maxmemory: 0, number: (name: string) => Number(findDirective(name)!.row.default) },
     slotUsec: new Float64Array(SLOTS),
     services: { persistence: { flushed() {} } },
   },

@@ -227,7 +227,6 @@ describe("what is refused, with its place", () => {
     started({ ...two, env: { ...first, ZEROHOP_IMPORT_MODE: "no" } });
     started({ argv: ["--slaveof", "a", "1"] });
     started({ argv: ["--slaveof", "no", "one"] });
-    refused(withFile("loadmodule x.so"), "r.conf line 1: loadmodule: not supported yet");
     refused(
       withFile("sentinel monitor mymaster 127.0.0.1 6379 2"),
       "r.conf line 1: sentinel: ZeroHop does not run as a Sentinel: the members of a quorum " +
@@ -393,5 +392,35 @@ describe("the image's defaults", () => {
     const argv = ["redis-server", "r.conf"];
     assert.equal(started({ argv, files: { "r.conf": "port 1" } }).port, 1);
     assert.equal(started({ argv: ["redis-server"], files: { "redis-server": "port 2" } }).port, 2);
+  });
+});
+
+describe("loadmodule", () => {
+  test("of a module that is built in gives a warning, and its arguments set directives", () => {
+    const file = [
+      "cf-max-expansions 3",
+      "loadmodule /opt/lib/redisbloom.so INITIAL_SIZE 400 error_rate 0.5 CF_MAX_EXPANSIONS 9",
+      "loadmodule ./librejson.so",
+      "loadmodule redisearch.Linux-x86_64.2.10.5.so",
+    ];
+    const loaded = load(new FakeSource(withFile(file.join("\n"))));
+    assert.ok(loaded.kind === "start");
+    assert.deepEqual(loaded.config.get(["bf-initial-size", "bf-error-rate", "cf-max-expansions"]), [
+      ...["bf-initial-size", "400", "bf-error-rate", "0.25", "cf-max-expansions", "3"],
+    ]);
+    assert.equal(loaded.warnings.filter((line) => line.includes("is built in")).length, 3);
+  });
+
+  test("is refused by the name of the module, or of the argument", () => {
+    for (const [words, reason] of [
+      [
+        "x.so",
+        "x.so is not built in, and modules cannot be loaded; remove the line if you do not need it",
+      ],
+      ["redisearch.so MINPREFIX 1", "the argument MINPREFIX of RediSearch is not supported"],
+      ["redisbloom.so ERROR_RATE", "the argument ERROR_RATE of RedisBloom needs a value"],
+      ["", "wrong number of arguments"],
+    ])
+      refused(withFile(`loadmodule ${words}`), `r.conf line 1: loadmodule: ${reason}`);
   });
 });

@@ -13,9 +13,10 @@ import { INCLUDE_DEPTH_MAX } from "../limits.ts";
 import { checkConfig } from "./checks.ts";
 import { type CommandLine, parseCommandLine } from "./command-line.ts";
 import { Config } from "./config.ts";
-import { NOT_YET, parseWords, refusal } from "./directive.ts";
+import { parseWords, refusal } from "./directive.ts";
 import { environmentSettings, PREFIX, variableName } from "./environment.ts";
 import type { ConfigSource } from "./host.ts";
+import { readModuleLine } from "./load-module.ts";
 import { hasWildcard, matchingPaths } from "./path-glob.ts";
 import { splitWords, trimLine } from "./quoting.ts";
 import { directiveNames, findDirective, IGNORED_DIRECTIVES, type Named } from "./table.ts";
@@ -169,8 +170,7 @@ function finish(state: State): void {
   const ignored: string[] = [];
   for (const [name, place] of places) {
     const row = findDirective(name)?.row;
-    const missing = name === "sentinel" ? NO_SENTINEL : NOT_YET;
-    const reason = row === undefined ? missing : refusal(row, config.text(row.name));
+    const reason = row === undefined ? NO_SENTINEL : refusal(row, config.text(row.name));
     if (reason !== null) note(state, `${place}: ${name}: ${reason}`);
     if (row?.support === "accepted" && config.text(row.name) !== row.default) ignored.push(name);
   }
@@ -231,6 +231,7 @@ function setByWords(state: State, place: Origin, words: readonly string[], depth
       if (values.length !== 2) return `${place}: rename-command: wrong number of arguments`;
       return rename(state, place, values[0]!, values[1]!);
     case "loadmodule":
+      return loadModule(state, place, values);
     case "sentinel":
       setOrigin(state, name, place);
       return null;
@@ -306,6 +307,16 @@ function include(state: State, place: Origin, path: string, depth: number): Outc
     const error = readFile(state, each, depth + 1, place);
     if (error !== null) return error;
   }
+  return null;
+}
+
+/** As in Redis, a directive outranks the module's argument, wherever its line is. */
+function loadModule(state: State, place: Origin, words: readonly string[]): Outcome {
+  const module = readModuleLine(words);
+  if (typeof module === "string") return `${place}: loadmodule: ${module}`;
+  state.warnings.push(`${place}: loadmodule: ${module.title} is built in, so no file is loaded`);
+  for (const [name, value] of module.settings)
+    if (!state.texts.has(name)) note(state, setByWords(state, place, [name, value], 0));
   return null;
 }
 

@@ -159,3 +159,9 @@ test("all directives can be written, and read again", () => {
   const again = loaded(new FakeSource({ argv: ["r.conf"], files: { "r.conf": text } }));
   assert.deepEqual(again.get(["*"]), config.get(["*"]));
 });
+
+test("a default is written if an argument of a module would override it", () => {
+  const text = rewritten(loaded(new FakeSource()), "loadmodule redisbloom.so INITIAL_SIZE 400\n");
+  assert.match(text, /^bf-initial-size 100$/m);
+  assert.doesNotMatch(text, /bf-error-rate/);
+});

@@ -7,6 +7,7 @@
 import { lowerText } from "../base/bytes.ts";
 import { withoutByteOrderMark } from "../base/text.ts";
 import type { Config } from "./config.ts";
+import { readModuleLine } from "./load-module.ts";
 import { splitWords, trimLine } from "./quoting.ts";
 import { DIRECTIVES, findDirective } from "./table.ts";
 
@@ -36,6 +37,7 @@ export function rewriteFile(config: Config, all = false): string | null {
 /** What the file becomes; with `all`, directives that have their default are in it too. */
 export function rewritten(config: Config, old: string, all = false): string {
   const { lines, places } = oldLines(old);
+  const ofModules = setByModules(lines);
   for (const row of DIRECTIVES) {
     const free = places.get(row.name) ?? [];
     // Whom the node of a cluster follows is in nodes.conf, and the directive would refuse the
@@ -46,7 +48,7 @@ export function rewritten(config: Config, old: string, all = false): string {
       const at = free.shift();
       if (at !== undefined) {
         lines[at] = line;
-      } else if (force || all) {
+      } else if (force || all || ofModules.includes(row.name)) {
         if (!lines.includes(SIGNATURE)) lines.push(SIGNATURE);
         lines.push(line);
       }
@@ -76,6 +78,15 @@ function oldLines(old: string): { lines: string[]; places: Map<string, number[]>
     }
   }
   return { lines, places };
+}
+
+/** The directives that arguments of `loadmodule` set. Only a line of their own overrides those. */
+function setByModules(lines: readonly string[]): string[] {
+  return lines.flatMap((line) => {
+    const [name = "", ...words] = splitWords(line) ?? [];
+    const module = lowerText(name) === "loadmodule" ? readModuleLine(words) : "";
+    return typeof module === "string" ? [] : module.settings.map(([directive]) => directive);
+  });
 }
 
 function joined(lines: readonly string[]): string {

@@ -5,6 +5,7 @@
 import { lowerText } from "../base/bytes.ts";
 import type { Directive, DirectiveSpec } from "./directive.ts";
 import { CLUSTER, CORES, OWNERS, QUORUM, SCOPES } from "./directives/cluster.ts";
+import { FILTERS } from "./directives/filters.ts";
 import { ENCODING, LATENCY, MEMORY } from "./directives/memory.ts";
 import { NETWORK, TLS } from "./directives/network.ts";
 import { NEWER } from "./directives/newer.ts";
@@ -24,6 +25,7 @@ export const FAMILIES: readonly Family[] = [
   family("Shard owners", OWNERS),
   family("Memory, expiry and eviction", MEMORY),
   family("Encodings", ENCODING),
+  family("Bloom and Cuckoo filters", FILTERS),
   family("Process and logs", PROCESS),
   family("Latency", LATENCY),
   family("Users", SECURITY),

@@ -87,6 +87,13 @@ export class FileStatus {
     return this.values[INDEX.get(name)!]!;
   }
 
+  /** A load of so many bytes begins. */
+  beginLoad(unixSeconds: number, bytes: number): void {
+    this.set("loading_bytes", bytes);
+    this.set("loaded_bytes", 0);
+    this.set("loading_since", unixSeconds);
+  }
+
   /** The files of the append-only log hold the dataset. */
   get isLogWhole(): boolean {
     return this.get("log_whole") !== 0 && this.get("log_restarts") === 0;

@@ -1,7 +1,7 @@
 /**
  * Errors about one item of a write, such as a counter at its maximum. Redis, and ZeroHop 0.5.0, log
- * such a request as it was sent. An exact copy answers it with the same error, and has lost nothing.
- * An error that depends on this server's memory or limits must never be marked.
+ * such a request as it was sent. An exact copy answers it with the same error, and has lost
+ * nothing. An error that depends on this server's memory or limits must never be marked.
  */
 
 const texts: Set<string> = new Set();

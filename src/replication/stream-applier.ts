@@ -3,6 +3,8 @@
  * match the primary's. A transaction counts only once it has ended.
  */
 
+import { configuredFilterDefaults } from "../commands/filter-defaults.ts";
+import { defaultsNote } from "../journal/aof/defaults-note.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { StreamLog } from "../journal/log/stream-log.ts";
 import { LogApplier } from "../journal/replay/apply.ts";
@@ -38,6 +40,8 @@ export class StreamApplier {
   /** The last command has run, but stays out of the log until earlier local writes are filed. */
   private awaitsOwnWrites = false;
   private receivedBytes = 0;
+  /** The session's defaults for new filters: the version of the configuration, and their note. */
+  private defaults: { readonly generation: number; readonly note: string } | null = null;
   /** Pending `whenApplied` callbacks, each with `receivedBytes` at the time of the call. */
   private readonly waits: { readonly bytes: number; readonly done: () => void }[] = [];
   private state: "waiting" | "running" | "scheduled" | "idle" | "over" = "waiting";
@@ -205,6 +209,7 @@ export class StreamApplier {
     const { replicationStatus: status, store } = this.parts.context;
     const { clock } = store;
     this.parts.context.countFor(-1);
+    this.takeDefaults();
     while (this.next < this.pieces.length && (this.state as string) !== "over") {
       const piece = this.pieces[this.next]!;
       const { bytes, end, run, view } = piece;
@@ -221,6 +226,18 @@ export class StreamApplier {
       if (clock.monotonicMs() > endMs) return 0;
     }
     return -1;
+  }
+
+  /** The log must have every command that has run, so that the note precedes only later ones. */
+  private takeDefaults(): void {
+    const { config } = this.parts.context;
+    if (this.defaults?.generation !== config.generation) {
+      this.logRun();
+      this.session.filterDefaults = configuredFilterDefaults(config);
+      const note = defaultsNote(this.session.filterDefaults);
+      this.defaults = { generation: config.generation, note };
+    }
+    this.log.interleaving?.noteDefaults(this.defaults.note);
   }
 
   /** Appends the applied bytes to the log. */

@@ -3,8 +3,10 @@
  * difference needs fails the test.
  */
 
-/** Names that Redis 8.8 does not show: those of Valkey, and one of older servers. */
+/** Names that Redis 8.8 does not show: those of Valkey and RedisBloom, and one of older servers. */
 export const OTHER_NAMES: readonly string[] = [
+  ...["bf-error-rate", "bf-initial-size", "bf-expansion-factor", "cf-initial-size"],
+  ...["cf-bucket-size", "cf-max-iterations", "cf-expansion-factor", "cf-max-expansions"],
   "commandlog-execution-slower-than",
   "commandlog-slow-execution-max-len",
   "primaryauth",

@@ -2,7 +2,15 @@ import type { Args } from "../../base/args.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ITEM_EXISTS, loadChunk, NOT_FOUND, replyChunk, replyHeader } from "../filter-chunks.ts";
-import { addEach, type Change, existsCommands, replyChange } from "../filter-commands.ts";
+import {
+  addEach,
+  type Change,
+  existsCommands,
+  type InsertOption,
+  insertOptionAt,
+  replyChange,
+} from "../filter-commands.ts";
+import { filterDefaultsOf, STANDARD_FILTER_DEFAULTS } from "../filter-defaults.ts";
 import {
   badArity,
   done,
@@ -18,6 +26,7 @@ import {
 } from "../flat-command.ts";
 import { type Failure, FlatBytes, type FlatValue } from "../flat-value.ts";
 import { double, int, multiple, oneOf, opt, str, token } from "../grammar.ts";
+import { propagateRequest, propagateWithOptions } from "../propagate.ts";
 import { type GroupedCommand, group } from "../spec.ts";
 import {
   add,
@@ -32,7 +41,6 @@ import {
 } from "./filter.ts";
 import { headerOf, parseHeader } from "./type.ts";
 
-const DEFAULTS: Settings = { capacity: 100, error: 0.01, expansion: 2, isScaling: true };
 const PER_ITEM = "O(K) for each item, with K hashes in all sub-filters.";
 const BY_SIZE = "O(N) for N bytes.";
 const BAD_DATA = dataError("ERR received bad data");
@@ -41,6 +49,15 @@ const CHUNK_ERRORS = [
   dataError("ERR invalid chunk - Too big for current filter"),
 ] as const;
 const BAD_ARGUMENT = "Bad argument received";
+const INSERT_OPTIONS: readonly InsertOption[] = [
+  ["ITEMS", /^i/i],
+  ["CAPACITY", /^c/i],
+  ["ERROR", /^er/i],
+  ["EXPANSION", /^e/i],
+  ["NOCREATE", /^n.c/is],
+  ["NONSCALING", /^n/i],
+];
+const NO_SETTINGS: Partial<Settings> = {};
 const FIGURES = ["CAPACITY", "SIZE", "FILTERS", "ITEMS", "EXPANSION"];
 
 function reserve(value: FlatValue, args: Args, reply: Reply): Outcome {
@@ -52,21 +69,72 @@ function reserve(value: FlatValue, args: Args, reply: Reply): Outcome {
   if (capacity <= 0) return "ERR (capacity should be larger than 0)";
   const at = indexOfWord(args, "EXPANSION", 4);
   if (at === args.count - 1) return "ERR no expansion";
-  const expansion = at < 0 ? DEFAULTS.expansion : integerAt(args, at + 1);
+  const isNonScaling = indexOfWord(args, "NONSCALING", 4) >= 0;
+  // BF.RESERVE cannot name the unused expansion of a filter that does not scale, so that is fixed.
+  const defaults = isNonScaling ? STANDARD_FILTER_DEFAULTS : filterDefaultsOf(value.session);
+  const expansion = at < 0 ? defaults["bf-expansion-factor"] : integerAt(args, at + 1);
   if (Number.isNaN(expansion)) return "ERR bad expansion";
   if (expansion < 0) return "ERR expansion should be greater or equal to 1";
-  const isNonScaling = indexOfWord(args, "NONSCALING", 4) >= 0;
   if (isNonScaling && at >= 0 && expansion > 0) return "Nonscaling filters cannot expand";
   const found = value.find("write", NOT_FOUND);
   if (found !== NOT_FOUND) return found ?? ITEM_EXISTS;
   const isScaling = !isNonScaling && expansion > 0;
+  if (at < 0 && !isNonScaling)
+    propagateRequest(value.db, args, "BF.RESERVE", 4, ["EXPANSION", String(expansion)]);
   return create(value, { capacity, error, expansion, isScaling }) ?? done(value, reply);
 }
 
-/** Without `settings`, the filter must exist. */
-function findOrCreate(value: FlatValue, settings: Settings | null): Failure {
+/**
+ * Returns the settings of a new filter, nothing for one that exists, or an error. Without `given`,
+ * the filter must exist.
+ */
+function findOrCreate(value: FlatValue, given: Partial<Settings> | null): Settings | Failure {
   const found = value.find("write", NOT_FOUND);
-  return found === NOT_FOUND && settings !== null ? create(value, settings) : found;
+  if (found !== NOT_FOUND || given === null) return found;
+  const defaults = filterDefaultsOf(value.session);
+  const settings = {
+    capacity: defaults["bf-initial-size"],
+    error: defaults["bf-error-rate"],
+    expansion: defaults["bf-expansion-factor"],
+    isScaling: true,
+    ...given,
+  };
+  settings.isScaling &&= settings.expansion > 0;
+  return create(value, settings) ?? settings;
+}
+
+/** Propagates a new filter with all its settings, and the items from `first` up to `end`. */
+function propagateNew(
+  value: FlatValue,
+  args: Args,
+  of: Settings,
+  first: number,
+  end: number,
+): void {
+  const numbers = ["CAPACITY", of.capacity, "ERROR", of.error, "EXPANSION", of.expansion];
+  const options = [...numbers, ...(of.isScaling ? [] : ["NONSCALING"]), "ITEMS"];
+  propagateWithOptions(value.db, args, "BF.INSERT", options, first, end);
+}
+
+function addSingle(value: FlatValue, args: Args, reply: Reply): Outcome {
+  const created = findOrCreate(value, NO_SETTINGS);
+  if (typeof created === "string") return created;
+  if (created !== undefined) propagateNew(value, args, created, 2, 3);
+  return replyChange(value, add(value, args, 2), reply);
+}
+
+function addMany(
+  value: FlatValue,
+  args: Args,
+  reply: Reply,
+  first: number,
+  given: Partial<Settings> | null,
+): Outcome {
+  const created = findOrCreate(value, given);
+  if (typeof created === "string") return created;
+  const end = addEach(value, args, first, reply, addOne);
+  if (created !== undefined) propagateNew(value, args, created, first, end);
+  else if (end < args.count) propagateWithOptions(value.db, args, "BF.MADD", [], first, end);
 }
 
 function addOne(value: FlatValue, args: Args, i: number, reply: Reply): Change {
@@ -76,15 +144,17 @@ function addOne(value: FlatValue, args: Args, i: number, reply: Reply): Change {
 }
 
 function insert(value: FlatValue, args: Args, reply: Reply): Outcome {
-  const settings = { ...DEFAULTS };
+  const settings: Partial<Settings> = {};
   let creates = true;
   let i = 2;
-  for (; i < args.count && !args.is(i, "ITEMS"); i++) {
-    if (args.is(i, "NOCREATE")) creates = false;
-    else if (args.is(i, "NONSCALING")) settings.isScaling = false;
-    else if (args.is(i, "CAPACITY")) settings.capacity = integerAt(args, ++i);
-    else if (args.is(i, "ERROR")) settings.error = doubleAt(args, ++i);
-    else if (args.is(i, "EXPANSION")) settings.expansion = integerAt(args, ++i);
+  for (; i < args.count; i++) {
+    const option = insertOptionAt(value, args, i, INSERT_OPTIONS);
+    if (option === "ITEMS") break;
+    if (option === "NOCREATE") creates = false;
+    else if (option === "NONSCALING") settings.isScaling = false;
+    else if (option === "CAPACITY") settings.capacity = integerAt(args, ++i);
+    else if (option === "ERROR") settings.error = doubleAt(args, ++i);
+    else if (option === "EXPANSION") settings.expansion = integerAt(args, ++i);
     else return "Unknown argument received";
   }
   const { capacity, error, expansion } = settings;
@@ -92,11 +162,10 @@ function insert(value: FlatValue, args: Args, reply: Reply): Outcome {
   if (Number.isNaN(capacity)) return "Bad capacity";
   if (Number.isNaN(error)) return "Bad error rate";
   if (Number.isNaN(expansion)) return "Bad expansion";
-  if (capacity <= 0 || error <= 0 || error >= 1 || expansion < 0) return BAD_ARGUMENT;
-  settings.isScaling &&= expansion > 0;
-  return (
-    findOrCreate(value, creates ? settings : null) ?? addEach(value, args, i + 1, reply, addOne)
-  );
+  if (capacity !== undefined && capacity <= 0) return BAD_ARGUMENT;
+  if (error !== undefined && (error <= 0 || error >= 1)) return BAD_ARGUMENT;
+  if (expansion !== undefined && expansion < 0) return BAD_ARGUMENT;
+  return addMany(value, args, reply, i + 1, creates ? settings : null);
 }
 
 function info(value: FlatValue, args: Args, reply: Reply): Outcome {
@@ -155,8 +224,7 @@ export const BLOOM_COMMANDS: readonly GroupedCommand[] = group(
       complexity: PER_ITEM,
       flags: ["write", "denyoom"],
       args: [WRITTEN_KEY, str("item")],
-      run: (value, args, reply) =>
-        findOrCreate(value, DEFAULTS) ?? replyChange(value, add(value, args, 2), reply),
+      run: addSingle,
     },
     {
       name: "BF.MADD",
@@ -164,8 +232,7 @@ export const BLOOM_COMMANDS: readonly GroupedCommand[] = group(
       complexity: PER_ITEM,
       flags: ["write", "denyoom"],
       args: [WRITTEN_KEY, multiple(str("item"))],
-      run: (value, args, reply) =>
-        findOrCreate(value, DEFAULTS) ?? addEach(value, args, 2, reply, addOne),
+      run: (value, args, reply) => addMany(value, args, reply, 2, NO_SETTINGS),
     },
     {
       name: "BF.INSERT",

@@ -2,7 +2,15 @@ import type { Args } from "../../base/args.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ITEM_EXISTS, loadChunk, NOT_FOUND, replyChunk, replyHeader } from "../filter-chunks.ts";
-import { addEach, type Change, existsCommands, replyChange } from "../filter-commands.ts";
+import {
+  addEach,
+  type Change,
+  existsCommands,
+  type InsertOption,
+  insertOptionAt,
+  replyChange,
+} from "../filter-commands.ts";
+import { filterDefaultsOf } from "../filter-defaults.ts";
 import {
   badArity,
   done,
@@ -18,11 +26,13 @@ import {
 } from "../flat-command.ts";
 import { type Failure, FlatBytes, type FlatValue } from "../flat-value.ts";
 import { int, multiple, opt, str, token } from "../grammar.ts";
+import { propagateRequest, propagateWithOptions } from "../propagate.ts";
 import { type GroupedCommand, group } from "../spec.ts";
 import {
   add,
   bytesFor,
   CUCKOO_NAME,
+  compactAll,
   count,
   extentsOf,
   FULL,
@@ -34,33 +44,55 @@ import {
 } from "./filter.ts";
 import { headerOf, parseHeader } from "./type.ts";
 
-const DEFAULT_CAPACITY = 1024;
-const DEFAULTS = { bucketSize: 2, iterations: 20, expansion: 1 };
+type Settings = { capacity: number; bucketSize: number; iterations: number; expansion: number };
+
 const OPTIONS = [
   { word: "MAXITERATIONS", name: "iterations", least: 1, most: 65535 },
   { word: "BUCKETSIZE", name: "bucketSize", least: 1, most: 255 },
   { word: "EXPANSION", name: "expansion", least: 0, most: 32768 },
 ] as const;
+const INSERT_OPTIONS: readonly InsertOption[] = [
+  ["ITEMS", /^i/i],
+  ["CAPACITY", /^c/i],
+  ["NOCREATE", /^n/i],
+];
 const PER_ITEM = "O(F) for each item, with F sub-filters.";
 const BY_SIZE = "O(N) for N bytes.";
 const BAD_CAPACITY = "Bad capacity";
 const SMALL_CAPACITY = "Capacity must be at least (BucketSize * 2)";
 const BAD_POSITION = "Invalid position";
 const NO_FILTER = dataError("Not found");
+const NOT_A_FILTER = dataError("Cuckoo filter was not found");
 const BAD_HEADER = dataError("Invalid header");
 const BAD_CHUNK = dataError("Couldn't load chunk!");
 
-function create(value: FlatValue, capacity: number, settings: typeof DEFAULTS): Failure {
-  const buckets = roundedUp(Math.floor(capacity / settings.bucketSize));
+function defaultSettings(value: FlatValue): Settings {
+  const defaults = filterDefaultsOf(value.session);
+  const bucketSize = defaults["cf-bucket-size"];
+  return {
+    capacity: Math.max(defaults["cf-initial-size"], 2 * bucketSize),
+    bucketSize,
+    iterations: defaults["cf-max-iterations"],
+    expansion: defaults["cf-expansion-factor"],
+  };
+}
+
+/** Creates the filter, and propagates that as a CF.RESERVE with all settings. */
+function create(value: FlatValue, args: Args, settings: Settings): Failure {
+  const { bucketSize, capacity, iterations } = settings;
+  const buckets = roundedUp(Math.floor(capacity / bucketSize));
   const expansion = roundedUp(settings.expansion);
-  return install(value, { ...settings, buckets, expansion, filters: 1, items: 0, deletes: 0 });
+  const options = OPTIONS.flatMap(({ name, word }) => [word, settings[name]]);
+  propagateWithOptions(value.db, args, "CF.RESERVE", [capacity, ...options]);
+  const counts = { filters: 1, items: 0, deletes: 0 };
+  return install(value, { bucketSize, iterations, buckets, expansion, ...counts });
 }
 
 function reserve(value: FlatValue, args: Args, reply: Reply): Outcome {
   if (args.count % 2 === 0) return badArity(args);
   const capacity = integerAt(args, 2);
   if (Number.isNaN(capacity)) return BAD_CAPACITY;
-  const settings = { ...DEFAULTS };
+  const settings = { ...defaultSettings(value), capacity };
   for (const { least, most, name, word } of OPTIONS) {
     const at = indexOfWord(args, word, 3);
     if (at >= 0) settings[name] = integerAt(args, at + 1);
@@ -71,13 +103,26 @@ function reserve(value: FlatValue, args: Args, reply: Reply): Outcome {
   if (capacity < 2 * settings.bucketSize) return SMALL_CAPACITY;
   const found = value.find("write", NOT_FOUND);
   if (found !== NOT_FOUND) return found ?? ITEM_EXISTS;
-  return create(value, capacity, settings) ?? done(value, reply);
+  return create(value, args, settings) ?? done(value, reply);
 }
 
-/** With a capacity of 0, the filter must exist. */
-function findOrCreate(value: FlatValue, capacity: number): Failure {
+/**
+ * Returns whether the filter is new, or an error. If it is, the caller must propagate its items.
+ */
+function findOrCreate(
+  value: FlatValue,
+  args: Args,
+  creates: boolean,
+  capacity?: number,
+): boolean | string {
   const found = value.find("write", NOT_FOUND);
-  return found === NOT_FOUND && capacity > 0 ? create(value, capacity, DEFAULTS) : found;
+  const isNew = found === NOT_FOUND && creates;
+  // A replica's bucket size may differ from its primary's, and counts only for a new filter.
+  const checksCapacity = capacity !== undefined && (isNew || !value.session.isApplying);
+  if (checksCapacity && capacity < 2 * defaultSettings(value).bucketSize) return SMALL_CAPACITY;
+  if (!isNew) return found ?? false;
+  const defaults = defaultSettings(value);
+  return create(value, args, { ...defaults, capacity: capacity ?? defaults.capacity }) ?? true;
 }
 
 function addItem(value: FlatValue, args: Args, i: number, isUnique: boolean): Change {
@@ -91,9 +136,12 @@ function addCommand(name: string, summary: string, isUnique: boolean): FlatComma
     complexity: PER_ITEM,
     flags: ["write", "denyoom"],
     args: [WRITTEN_KEY, str("item")],
-    run: (value, args, reply) =>
-      findOrCreate(value, DEFAULT_CAPACITY) ??
-      replyChange(value, addItem(value, args, 2, isUnique), reply),
+    run(value, args, reply) {
+      const isNew = findOrCreate(value, args, true);
+      if (typeof isNew === "string") return isNew;
+      if (isNew) propagateRequest(value.db, args, name, args.count, []);
+      return replyChange(value, addItem(value, args, 2, isUnique), reply);
+    },
   };
 }
 
@@ -116,18 +164,25 @@ function insertCommand(name: string, summary: string, isUnique: boolean): FlatCo
       multiple(str("item")),
     ],
     run(value, args, reply) {
-      let [capacity, creates, i] = [DEFAULT_CAPACITY, true, 2];
-      for (; i < args.count && !args.is(i, "ITEMS"); i++) {
-        if (args.is(i, "NOCREATE")) creates = false;
-        else if (args.is(i, "CAPACITY")) capacity = integerAt(args, ++i);
+      let capacity: number | undefined;
+      let creates = true;
+      let i = 2;
+      for (; i < args.count; i++) {
+        const option = insertOptionAt(value, args, i, INSERT_OPTIONS);
+        if (option === "ITEMS") break;
+        if (option === "NOCREATE") creates = false;
+        else if (option === "CAPACITY") capacity = integerAt(args, ++i);
         else return "Unknown argument received";
       }
       if (i + 1 >= args.count) return badArity(args);
       if (Number.isNaN(capacity)) return BAD_CAPACITY;
-      if (capacity < 2 * DEFAULTS.bucketSize) return SMALL_CAPACITY;
-      return (
-        findOrCreate(value, creates ? capacity : 0) ?? addEach(value, args, i + 1, reply, addOne)
-      );
+      const isNew = findOrCreate(value, args, creates, capacity);
+      if (typeof isNew === "string") return isNew;
+      const end = addEach(value, args, i + 1, reply, addOne);
+      // Another server may refuse the capacity, by its own bucket size.
+      if (isNew || end < args.count || capacity !== undefined)
+        propagateWithOptions(value.db, args, name, ["ITEMS"], i + 1, end);
+      return undefined;
     },
   };
 }
@@ -184,6 +239,18 @@ export const CUCKOO_COMMANDS: readonly GroupedCommand[] = group(
         value.find("write", NO_FILTER) === undefined
           ? replyChange(value, remove(value, args, 2), reply)
           : NO_FILTER,
+    },
+    {
+      name: "CF.COMPACT",
+      summary: "Moves the items of a Cuckoo filter to earlier sub-filters, and drops emptied ones.",
+      differs: "It counts as a write, so a read-only replica refuses it.",
+      complexity: BY_SIZE,
+      flags: ["write"],
+      args: [WRITTEN_KEY],
+      run(value, _args, reply) {
+        if (value.find("write", NOT_A_FILTER) !== undefined) return NOT_A_FILTER;
+        return compactAll(value) ?? done(value, reply);
+      },
     },
     {
       name: "CF.INFO",

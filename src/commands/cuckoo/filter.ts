@@ -29,9 +29,8 @@ const ITERATIONS = 40;
 const EXPANSION = 48;
 const HEAD_BYTES = 8 * HEAD.length;
 
-/** Redis's default of `cf-max-expansions`. */
-const FILTERS_MAX = 32;
-const LOADED_FILTERS_MAX = 65_536;
+/** The highest value of `cf-max-expansions`. */
+const FILTERS_MAX = 65_536;
 /** Deletions of this share of the items make fingerprints move to earlier sub-filters. */
 const COMPACTION_SHARE = 0.1;
 
@@ -60,7 +59,7 @@ export function isSound(head: Head): boolean {
   const { buckets, bucketSize, deletes, expansion, filters, items, iterations } = head;
   return (
     filters >= 1 &&
-    filters <= (expansion === 0 ? 1 : LOADED_FILTERS_MAX) &&
+    filters <= (expansion === 0 ? 1 : FILTERS_MAX) &&
     buckets >= 1 &&
     buckets === roundedUp(buckets) &&
     expansion === roundedUp(expansion) &&
@@ -212,7 +211,10 @@ function displace(filter: FlatBytes, print: number): boolean {
 function grow(value: FlatValue): Failure {
   const head = headOf(value.bytes);
   if (head.expansion === 0) return FULL;
-  if (head.filters++ >= FILTERS_MAX) return TOO_MANY_FILTERS;
+  const { isApplying, server } = value.session;
+  // A logged write has passed the limit of the server that logged it.
+  const most = isApplying ? FILTERS_MAX : server.config.number("cf-max-expansions");
+  if (head.filters++ >= most) return TOO_MANY_FILTERS;
   const failure = value.resize(bytesFor(head), extentsOf(head).at(-1)!.at);
   if (failure === undefined) putHead(value.bytes, head);
   return failure;
@@ -251,11 +253,21 @@ function evacuate(filter: FlatBytes, { at, length }: Extent, n: number): boolean
 }
 
 /** Emptied sub-filters keep their bytes until the filter grows, so that this needs no memory. */
-function compact(filter: FlatBytes): void {
+function compact(filter: FlatBytes, visitsAll: boolean): void {
   const extents = extentsOf(headOf(filter));
-  for (let n = extents.length - 1; n > 0 && evacuate(filter, extents[n]!, n); n--)
-    filter.setF64(FILTERS, n);
+  for (let n = extents.length - 1; n > 0; n--) {
+    const isEmpty = evacuate(filter, extents[n]!, n);
+    if (isEmpty && n === filter.f64(FILTERS) - 1) filter.setF64(FILTERS, n);
+    else if (!visitsAll) break;
+  }
   filter.setF64(DELETES, 0);
+}
+
+/** Unlike a deletion, this goes on below a sub-filter that cannot be emptied. */
+export function compactAll(value: FlatValue): Failure {
+  const failure = value.own();
+  if (failure === undefined) compact(value.bytes, true);
+  return failure;
 }
 
 /** Whether the item was there; or an error. */
@@ -270,6 +282,6 @@ export function remove(value: FlatValue, args: Args, i: number): boolean | strin
   if (bytes.f64(ITEMS) > 0) bytes.addF64(ITEMS, -1);
   bytes.addF64(DELETES, 1);
   const hasShrunk = bytes.f64(DELETES) > bytes.f64(ITEMS) * COMPACTION_SHARE;
-  if (hasShrunk && bytes.f64(FILTERS) > 1) compact(bytes);
+  if (hasShrunk && bytes.f64(FILTERS) > 1) compact(bytes, false);
   return true;
 }

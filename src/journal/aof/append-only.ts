@@ -22,6 +22,7 @@ import { REPLACED } from "../snapshot/snapshot.ts";
 import type { SnapshotFile } from "../snapshot/snapshot-file.ts";
 import { CANCELLED } from "../snapshot/snapshot-job.ts";
 import type { Turnover } from "./append-file.ts";
+import { defaultsOfNote } from "./defaults-note.ts";
 import { LogConsumer } from "./log-consumer.ts";
 import { LogFiles } from "./log-files.ts";
 import { type LogEvent, type LogState, nextLogState } from "./log-state.ts";
@@ -45,6 +46,8 @@ export class AppendOnly {
   /** Good bytes in the last part that was loaded, and bytes of the parts before it. */
   private lastBytes = 0;
   private earlierBytes = 0;
+  /** The last part that was loaded records defaults of new filters. */
+  private hasDefaultsNote = false;
   state: LogState = "off";
   /** The replication position at the end of the loaded log, if it records one. */
   position: Position | null = null;
@@ -81,11 +84,15 @@ export class AppendOnly {
 
   /** Loads all parts in their order. */
   load(done: Done): void {
-    const { context, unixSeconds } = this.parts;
+    const { context, disk, unixSeconds } = this.parts;
     const { files, log, store } = context;
     const left = [...this.files.parts];
     const began = store.clock.monotonicMs();
-    files.set("loading_since", unixSeconds());
+    const bytes = left.reduce(
+      (sum, { name }) => sum + (disk.sizeOf(this.files.pathOf(name)) ?? 0),
+      0,
+    );
+    files.beginLoad(unixSeconds(), bytes);
     [this.earlierBytes, this.lastBytes] = [0, 0];
     store.setApplying(true);
     const next = (problem: string | null): void => {
@@ -115,10 +122,17 @@ export class AppendOnly {
       return;
     }
     const { notes } = this;
+    const session = new ApplySession(context, dispatcher);
+    this.hasDefaultsNote = false;
     const applier = new LogApplier({
-      noted: (line, end) => notes.readLine(line, end),
+      noted: (line, end) => {
+        notes.readLine(line, end);
+        const defaults = defaultsOfNote(line);
+        if (defaults !== null) session.filterDefaults = defaults;
+        this.hasDefaultsNote ||= defaults !== null;
+      },
       dispatcher,
-      session: new ApplySession(context, dispatcher),
+      session,
       parallel: () => this.parts.replay,
       mayDiffer: () => true,
       failed: (command, error, offset) =>
@@ -129,6 +143,7 @@ export class AppendOnly {
       applier,
       notes,
       soon,
+      progressed: (bytes) => context.files.set("loaded_bytes", this.earlierBytes + bytes),
     });
     new FileFeed(opened.file, consumer, (problem) => {
       this.lastBytes = consumer.good;
@@ -191,6 +206,8 @@ export class AppendOnly {
       return;
     }
     journal.openFile(this.parts.disk, this.files.pathOf(last.name), this.lastBytes);
+    // The last note may have been cut off with a torn end.
+    if (this.hasDefaultsNote) journal.defaultsNote = null;
     this.countBytes(journal);
     this.parts.context.files.set("log_base_bytes", this.earlierBytes + this.lastBytes);
     if (this.files.hasDamagedPart) {

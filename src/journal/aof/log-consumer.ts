@@ -16,6 +16,8 @@ export type LogConsumerParts = {
   readonly applier: LogApplier;
   readonly notes: NoteReader;
   soon(run: () => void): void;
+  /** So many bytes of the file have been applied. */
+  progressed(bytes: number): void;
 };
 
 export class LogConsumer implements FileConsumer {
@@ -69,6 +71,7 @@ export class LogConsumer implements FileConsumer {
   ): void {
     const { applier, soon } = this.parts;
     const at = this.stage === "zeros" ? start : applier.take(bytes, view, start, end);
+    this.parts.progressed(this.good);
     if (applier.problem !== "") {
       // After a machine crash, a file may have its full length but lack its last bytes.
       this.stage = "zeros";

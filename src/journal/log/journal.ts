@@ -13,6 +13,7 @@ import { latin1Bytes } from "../../base/bytes.ts";
 import type { Disk, Done } from "../../env/files/disk.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { AppendFile, type SyncPolicy } from "../aof/append-file.ts";
+import { STANDARD_NOTE } from "../aof/defaults-note.ts";
 import { flushedNote, OWN_LINE, type PositionNotes } from "../position-notes.ts";
 import { CommitLimits } from "./commit.ts";
 import { Delegation, type DelegationHost, FOREVER } from "./delegation.ts";
@@ -68,6 +69,8 @@ export class Journal implements Interleaving {
   afterWrites: () => Uint8Array | null = () => null;
   /** Set on a member of a cluster or quorum. */
   notes: PositionNotes | null = null;
+  /** The defaults of new filters at the end of the file; null if they are not known. */
+  defaultsNote: string | null = STANDARD_NOTE;
   readonly leaseCheck: LeaseCheck;
   readonly limits: CommitLimits;
   private stampedAt = 0;
@@ -345,6 +348,12 @@ export class Journal implements Interleaving {
     this.wake();
   }
 
+  noteDefaults(note: string): void {
+    if (note === this.defaultsNote) return;
+    this.defaultsNote = note;
+    this.file?.insert(latin1Bytes(note));
+  }
+
   private get needsSync(): boolean {
     const { config, controlLog } = this.host.context;
     return config.text("appendfsync") === "always" || controlLog.isBehind();
@@ -463,6 +472,8 @@ export class Journal implements Interleaving {
     this.enter(FOREVER);
     this.stampedAt = 0;
     if (this.selectStream()) this.file?.advance();
+    const { defaultsNote } = this;
+    if (defaultsNote !== null && defaultsNote !== STANDARD_NOTE) this.file?.note(defaultsNote);
     if (this.notes !== null) this.file?.note(this.notes.text);
     this.leave();
   }

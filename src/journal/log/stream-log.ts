@@ -49,6 +49,8 @@ export type Interleaving = {
   reserveEarlier(): void;
   /** The command goes into the log now, so later own writes may be taken again. */
   takeLater(): void;
+  /** The stream's next commands create filters with the defaults in this annotation. */
+  noteDefaults(note: string): void;
 };
 
 type Piece = {

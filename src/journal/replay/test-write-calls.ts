@@ -96,6 +96,7 @@ const NEWER_RARE: readonly string[] = [
   "CF.INSERT cf:a ITEMS F F",
   "CF.INSERTNX cf:a ITEMS F N",
   "CF.DEL cf:a F",
+  "CF.COMPACT cf:a",
   "CF.LOADCHUNK cf:a 2 N",
   "CMS.INITBYDIM cms:sum 4 1",
   "CMS.INITBYPROB cms:part 0.5 0.5",

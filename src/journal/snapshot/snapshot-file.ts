@@ -80,8 +80,7 @@ export class SnapshotFile {
     const { context, unixSeconds } = this.parts;
     const { files, log, store } = context;
     const began = store.clock.monotonicMs();
-    files.set("loading_since", unixSeconds());
-    files.set("loading_bytes", file.size);
+    files.beginLoad(unixSeconds(), file.size);
     const auxFields = new Map<string, string>();
     const consumer = this.makeConsumer(locked, this.notes, auxFields);
     new FileFeed(file, consumer, (problem) => {

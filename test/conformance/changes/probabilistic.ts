@@ -38,6 +38,7 @@ export const PROBABILISTIC_CASES: Cases = Object.fromEntries([
     ["CF.INSERT p ITEMS old", "n NOCREATE ITEMS new"],
     ["CF.INSERTNX p ITEMS old new", "p ITEMS old"],
     ["CF.DEL p old", "p new"],
+    ["CF.COMPACT p", "n"],
     ["CF.LOADCHUNK p 2 x", "p 9999 x"],
   ),
   ...cases(

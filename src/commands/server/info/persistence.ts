@@ -8,15 +8,22 @@ function secondsSince(unixSeconds: number, { server }: InfoView): number {
   return Math.max(0, Math.floor(server.store.clock.unixMs / 1000) - unixSeconds);
 }
 
-/** While a file is loaded, as Redis shows it. */
+/** A load of up to so many bytes takes much less than a second. */
+const QUICK_LOAD_BYTES = 4 << 20;
+
+/**
+ * While a file is loaded, as Redis shows it. ioredis sleeps for the time left, or else a second.
+ */
 function loadingLines(view: InfoView): string[] {
-  const { files } = view.server;
+  const { files, gate } = view.server;
   const since = files.get("loading_since");
-  if (since === 0) return [];
+  if (since === 0) return gate.isLoading ? ["loading_eta_seconds:0"] : [];
   const whole = files.get("loading_bytes");
   const loaded = files.get("loaded_bytes");
   const seconds = secondsSince(since, view);
-  const left = loaded === 0 ? 1 : Math.floor((seconds * (whole - loaded)) / loaded);
+  const rest = Math.max(0, whole - loaded);
+  const hasRate = loaded > 0 && seconds > 0;
+  const left = hasRate ? Math.floor((seconds * rest) / loaded) : Number(rest > QUICK_LOAD_BYTES);
   return [
     `loading_start_time:${since}`,
     `loading_total_bytes:${whole}`,
@@ -138,6 +145,10 @@ export const PERSISTENCE: Section = {
       module_fork_last_cow_size: 0,
     }),
     family("aof_<figure>", "While changes are logged, the size of the log.", logLines),
-    family("loading_<figure>", "While a snapshot is loaded, how far it is.", loadingLines),
+    family(
+      "loading_<figure>",
+      "While a snapshot or the append-only file is loaded, how far it is.",
+      loadingLines,
+    ),
   ],
 };
