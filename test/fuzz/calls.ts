@@ -54,13 +54,18 @@ function usualValues({ name, type }: Argument, command: Command): readonly strin
   return type === "integer" ? SMALL : MEMBERS;
 }
 
+/** The values from which an argument is chosen, or undefined for the usual ones. */
+type OwnValues = (argument: Argument) => readonly string[] | undefined;
+
 export class Calls {
   private readonly random: Random;
   private readonly commands: readonly Command[];
+  private readonly ownValues: OwnValues | undefined;
 
-  constructor(random: Random, commands: readonly Command[] = DATA_COMMANDS) {
+  constructor(random: Random, commands: readonly Command[] = DATA_COMMANDS, ownValues?: OwnValues) {
     this.random = random;
     this.commands = commands;
+    this.ownValues = ownValues;
   }
 
   next(): string[] {
@@ -97,6 +102,8 @@ export class Calls {
     if (type === "pure-token") return [];
     if (type === "block") return this.sequence(parts, command);
     if (type === "oneof") return this.sequence([random.pick(parts)], command);
+    const own = this.ownValues?.(argument);
+    if (own !== undefined) return [random.pick(own)];
     const options = tokensOf(command.spec.args ?? []);
     if (options.length > 0 && random.chance(type === "key" ? 0.06 : 0.02))
       return [random.pick(options)];
