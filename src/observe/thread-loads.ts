@@ -1,19 +1,25 @@
 /**
- * How many threads run, and how busy each is: doubles in shared memory. The main thread writes the
- * count, and each thread its own row. The running threads are always those with the lowest numbers.
+ * Which threads run, and how busy each is, in shared memory. The main thread writes the former, and
+ * each thread its own load.
+ *
+ * Any idle thread may end, so the numbers can have gaps. A thread above a gap only serves the
+ * clients that it has, and a new thread fills the lowest gap.
  */
 
-/** One cache line. The first has the count. */
+/** One cache line. The first has two Int32 counts. */
 const ROW = 16;
+const RUNNING = 0;
+const CONTIGUOUS = 1;
 const LOAD = 0;
 const DUE_MS = 1;
 const DOZING = 2;
+const IS_RUNNING = 3;
 /** A thread whose report is this late has not returned to its event loop. */
 const STUCK_MS = 100;
 
 export function makeThreadLoads(threads: number): SharedArrayBuffer {
   const buffer = new SharedArrayBuffer((1 + threads) * ROW * 8);
-  new ThreadLoads(buffer).running = threads;
+  new ThreadLoads(buffer).threads = Array.from({ length: threads }, (_, thread) => thread);
   return buffer;
 }
 
@@ -26,12 +32,31 @@ export class ThreadLoads {
     this.i32 = new Int32Array(buffer);
   }
 
+  /** How many threads run. */
   get running(): number {
-    return this.i32[0]!;
+    return this.i32[RUNNING]!;
   }
 
-  set running(threads: number) {
-    Atomics.store(this.i32, 0, threads);
+  /** All threads below this number run. */
+  get contiguous(): number {
+    return this.i32[CONTIGUOUS]!;
+  }
+
+  /** The numbers of the running threads, in ascending order. */
+  get threads(): number[] {
+    const threads: number[] = [];
+    for (let at = ROW; at < this.f64.length; at += ROW)
+      if (this.f64[at + IS_RUNNING] !== 0) threads.push(at / ROW - 1);
+    return threads;
+  }
+
+  set threads(threads: readonly number[]) {
+    for (let at = ROW; at < this.f64.length; at += ROW)
+      this.f64[at + IS_RUNNING] = Number(threads.includes(at / ROW - 1));
+    let contiguous = 0;
+    while (threads.includes(contiguous)) contiguous++;
+    Atomics.store(this.i32, CONTIGUOUS, contiguous);
+    Atomics.store(this.i32, RUNNING, threads.length);
   }
 
   /** `load` is the busy share of the time since the last report. The next one is due at `dueMs`. */
@@ -48,8 +73,7 @@ export class ThreadLoads {
   }
 
   get areAllDozing(): boolean {
-    for (let thread = 0; thread < this.running; thread++) if (!this.isDozing(thread)) return false;
-    return true;
+    return this.threads.every((thread) => this.isDozing(thread));
   }
 
   isStuck(thread: number, nowMs: number): boolean {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { appendFileSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import path from "node:path";
 import { test } from "node:test";
 import { connect as connectTls } from "node:tls";
@@ -244,6 +244,50 @@ test("an idle pool that cannot move is spread at once", needsOurs(), async () =>
   await until("a second thread", async () => (await figure(watcher, "threads_running")) > 1);
   assert.ok((await inTurn()).every((thread) => thread > 0));
   await server.stop();
+});
+
+test("idle threads end below a client that stays, and come back", needsOurs(), async () => {
+  const server = await start({ "http-port": "auto", bind: "127.0.0.1", loglevel: "verbose" });
+  const watcher = await server.connect();
+  const port = Number(server.listeners.get("http")!.split(":")[1]);
+  const sockets = new Map<Socket, number>();
+  const ask = async (socket: Socket): Promise<number> => {
+    socket.write("GET /client/info HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    return Number(/io-thread=(\d+)/.exec(String(await once(socket, "data")))![1]);
+  };
+  while (![...sockets.values()].includes(2)) {
+    const socket = connect(port, "127.0.0.1").on("error", () => {});
+    sockets.set(socket, await ask(socket));
+  }
+  const [last] = [...sockets].find(([, thread]) => thread === 2)!;
+  for (const socket of sockets.keys()) if (socket !== last) socket.destroy();
+  const hasGap = async () => (await ask(last)) === 2 && /Thread 1 has ended/.test(server.output());
+  await until("a gap", hasGap, 500);
+  for (let i = 0; i < 500; i++) await watcher.call("SET", `k${i}`, "v", "PX", 1);
+  await until("every shard's expiry", async () => (await say(watcher, "DBSIZE")) === ":0");
+  const kill = await occupy(watcher);
+  await until("a new thread", async () => server.output().split("Thread 1 has started").length > 2);
+  await kill(await server.connect());
+  assert.equal(await ask(last), 2);
+  last.destroy();
+  await server.stop();
+});
+
+test("a start that is lost for lack of descriptors is reported", needs("prlimit"), async () => {
+  // At one of these numbers the thread starts, but the main thread cannot accept its connection.
+  const attempt = async (free: number): Promise<void> => {
+    const server = await start({ loglevel: "verbose" });
+    const client = await server.connect();
+    await client.call("PING");
+    const used = new Set(readdirSync(`/proc/${server.pid}/fd`).map(Number));
+    let files = 0;
+    for (let left = free; left > 0 || used.has(files); files++) if (!used.has(files)) left--;
+    await runProgram(toolPath("prlimit")!, ["--pid", String(server.pid), `--nofile=${files}:`]);
+    client.sendRaw("DEBUG SLEEP 600\r\n");
+    await until("an outcome", async () => /no more can start|1 has started/.test(server.output()));
+    await server.end("SIGKILL");
+  };
+  await Promise.all([7, 8, 9].map(attempt));
 });
 
 test("a server that has dozed expires keys, and gets a sibling in time", needsOurs(), async () => {

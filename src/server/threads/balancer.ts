@@ -14,7 +14,7 @@ import type { Workers } from "./workers.ts";
 export type BalancerParts = {
   readonly shared: SharedState;
   readonly policy: ScalingPolicy;
-  readonly workers: Pick<Workers, "growTo" | "mayGrow" | "order" | "retireLast">;
+  readonly workers: Pick<Workers, "growTo" | "mayGrow" | "order" | "retire">;
   readonly clock: Pick<Clock, "monotonicMs">;
   /** Milliseconds of CPU time that the process has used. */
   cpuMs(): number;
@@ -46,11 +46,11 @@ export class Balancer implements Placement {
 
   step(): void {
     const { policy, workers } = this.parts;
-    const { open, sheds, wanted } = policy.step(this.sample());
+    const { open, retired, sheds, wanted } = policy.step(this.sample());
     this.open = open;
     for (const { from, ...order } of sheds) workers.order(from, { kind: "shed", ...order });
-    if (wanted < this.loads.running) workers.retireLast();
-    else workers.growTo(wanted);
+    workers.growTo(wanted);
+    if (retired !== null) workers.retire(retired);
   }
 
   private totals(): Balancer["before"] {
@@ -66,7 +66,8 @@ export class Balancer implements Placement {
     this.before = now;
     const isLoading = files.get("loading_since") !== 0;
     return {
-      threads: Array.from({ length: loads.running }, (_, thread) => ({
+      threads: loads.threads.map((thread) => ({
+        thread,
         load: loads.of(thread, now.atMs),
         isStuck: loads.isStuck(thread, now.atMs),
         clients: stats.of(thread, "connections_current"),

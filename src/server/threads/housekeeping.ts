@@ -57,10 +57,10 @@ export class Housekeeping {
     this.shareStep = context.threads;
   }
 
-  /** Divides the shards among the threads that run now. A joining thread has none yet. */
+  /** Divides the shards among the threads that run. One that joins, or is above a gap, has none. */
   updateShare(): void {
     const { loads, shards, thread } = this.context;
-    const { running } = loads;
+    const running = loads.contiguous;
     if (!this.followsThreads || running === this.shareStep) return;
     this.shareFirst = thread < running ? thread : shards;
     this.shareStep = running;

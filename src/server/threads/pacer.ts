@@ -92,7 +92,7 @@ export class Pacer {
     this.commands = commands;
     this.usedAtMs = nowMs;
     // The commands may have left work in the shards of other threads.
-    for (let other = 0; other < host.loads.running; other++)
+    for (let other = 0; other < host.loads.contiguous; other++)
       if (other !== host.thread && host.loads.isDozing(other)) host.wake(other);
     return false;
   }

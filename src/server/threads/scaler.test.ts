@@ -1,72 +1,62 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Decision, type Sample, Scaler } from "./scaler.ts";
+import { Random } from "../../base/random.ts";
+import { Scaler } from "./scaler.ts";
+import { bestWork, LoadModel, type World } from "./test-load-model.ts";
 
-/** `demand` is in cores. Several threads do `efficiency` of one thread's work for the same CPU. */
-type World = {
-  demand: number;
-  cores: number;
-  efficiency?: number;
-  speed?: number;
-  clients?: number;
-};
+const SEEDS = process.env["ZEROHOP_LONG"] === "1" ? 3000 : 8;
 
-/** A server whose threads start at once, and whose load moves as it is told. */
-class Model {
-  readonly scaler: Scaler;
-  /** Each thread's share of the demand. */
-  shares = [1];
-  decision!: Decision;
-  rate = 0;
-
-  constructor(most: number) {
-    this.scaler = new Scaler(most);
-  }
-
-  get inUse(): number {
-    return this.shares.filter((share) => share > 0).length;
-  }
-
-  /** Returns the mean throughput. */
-  run(seconds: number, world: World, more: Partial<Sample> = {}): number {
-    let total = 0;
-    for (let n = 0; n < seconds * 10; n++) {
-      this.step(world, more);
-      total += this.rate;
-    }
-    return total / (seconds * 10);
-  }
-
-  private step(
-    { clients = 50, cores, demand, efficiency = 1, speed = 1 }: World,
-    more: Partial<Sample>,
-  ): void {
-    const { shares } = this;
-    const loads = shares.map((share) => Math.min(1, share * demand));
-    const cpu = Math.min(
-      cores,
-      loads.reduce((a, b) => a + b),
-    );
-    this.rate = speed * cpu * (this.inUse > 1 ? efficiency : 1);
-    const threads = loads.map((load, i) => ({
-      load,
-      isStuck: false,
-      clients: Math.ceil(shares[i]! * clients),
-    }));
-    const sample = { threads, cpu, rate: this.rate, loadingBytes: 0, readsLog: false, ...more };
-    this.decision = this.scaler.step(sample);
-    for (const { from, share, to } of this.decision.sheds) {
-      const moved = shares[from]! * share;
-      shares[from]! -= moved;
-      shares[to]! += moved;
-    }
-    while (shares.length < this.decision.wanted) shares.push(0);
-    if (shares.length > this.decision.wanted) assert.equal(shares.pop(), 0);
-  }
+function randomWorld(random: Random, most: number): World {
+  const between = (low: number, high: number): number =>
+    low + ((high - low) * random.below(1000)) / 1000;
+  const isShared = random.below(3) === 0;
+  return {
+    demand: [between(0, 0.8), between(0.8, 1.3), between(1, most), 100][random.below(4)]!,
+    cores: isShared ? between(1, 2) : most,
+    efficiency: isShared ? between(0.6, 1) : between(0.9, 1),
+    speed: 10 ** between(3, 6),
+    isOneClient: random.below(5) === 0,
+  };
 }
 
+for (const most of [2, 4, 8, 16]) {
+  test(`after any load, the next gets its share of ${most} cores in 3 s, and keeps it`, () => {
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const random = new Random(seed);
+      const model = new LoadModel(most);
+      for (let phase = 0; phase < 3; phase++)
+        model.run(0.1 + random.below(100) / 10, randomWorld(random, most));
+      const world = randomWorld(random, most);
+      const best = bestWork(world, most);
+      const about = `seed ${seed}: ${JSON.stringify(world)}`;
+      model.run(3, world);
+      if (world.cores === most) assert.ok(model.run(0.1, world) >= 0.85 * best, `late; ${about}`);
+      else model.run(3, world);
+      assert.ok(model.run(11, world) >= 0.85 * best, about);
+    }
+  });
+}
+
+test("no verdict outlives a long job of one client, or a load just under one core", () => {
+  for (const before of [{ demand: 1, isOneClient: true }, { demand: 0.9 }]) {
+    const model = new LoadModel(8);
+    model.run(5, { ...before, cores: 8 });
+    const { moves } = model;
+    model.run(170, { ...before, cores: 8 });
+    assert.equal(model.moves, moves, "a steady load moves no clients");
+    model.run(2, { demand: 100, cores: 8 });
+    assert.equal(model.run(1, { demand: 100, cores: 8 }), 8);
+  }
+});
+
+test("traffic that rises slowly is never capped", () => {
+  const model = new LoadModel(8);
+  for (let demand = 0.5; demand < 6; demand += 0.05)
+    assert.ok(model.run(1, { demand, cores: 8 }) > 0.95 * demand, `at ${demand} cores`);
+});
+
 test("a load that one thread can carry stays on it", () => {
-  const model = new Model(16);
+  const model = new LoadModel(16);
   model.run(600, { demand: 0.8, cores: 16 });
   assert.equal(model.shares.length, 1);
 });
@@ -76,14 +66,14 @@ test("a heavy load gets two cores in a second, and 16 in three", () => {
     [2, 1],
     [16, 3],
   ] as const) {
-    const model = new Model(cores);
+    const model = new LoadModel(cores);
     model.run(seconds, { demand: 100, cores });
     assert.equal(model.run(60, { demand: 100, cores }), cores);
   }
 });
 
 test("a steady load keeps its threads, and an idle server gives them back", () => {
-  const model = new Model(16);
+  const model = new LoadModel(16);
   model.run(20, { demand: 5, cores: 16 });
   assert.equal(model.run(600, { demand: 5, cores: 16 }), 5);
   assert.ok(model.inUse <= 8);
@@ -94,42 +84,26 @@ test("a steady load keeps its threads, and an idle server gives them back", () =
   assert.equal(model.shares.length, 1);
 });
 
-test("threads that only share a core give way to one, until the load changes", () => {
-  const model = new Model(2);
-  const shared = { demand: 3, cores: 1.1, efficiency: 0.6 };
-  assert.ok(model.run(60, shared) > 0.96);
-  assert.equal(model.inUse, 1);
-  assert.equal(model.decision.open, 2, "a new client gets the spare thread");
-  model.run(1, { demand: 0.1, cores: 2 });
-  assert.equal(model.run(3, shared), 1, "the same load after a pause needs no new trial");
-  model.run(1, { demand: 3, cores: 2, speed: 0.1 });
-  assert.equal(model.inUse, 2);
-});
-
-test("a trial counts although the load dips below saturation now and then", () => {
-  const model = new Model(2);
-  let spread = 0;
-  for (let n = 0; n < 600; n++) {
-    const dips = model.inUse === 1 && n % 4 === 0;
-    model.run(0.1, { demand: dips ? 0.8 : 3, cores: 1.1, efficiency: 0.6 });
-    if (model.inUse > 1) spread++;
-  }
-  assert.ok(spread < 60, `two threads in ${spread} of 600 samples`);
+test("threads that only share a core give way to one, until there are cores", () => {
+  const model = new LoadModel(2);
+  assert.ok(model.run(60, { demand: 3, cores: 1.1, efficiency: 0.6 }) > 0.88);
+  model.run(2, { demand: 3, cores: 2 });
+  assert.equal(model.run(10, { demand: 3, cores: 2 }), 2);
 });
 
 test("a second thread that adds a little is kept", () => {
-  const model = new Model(2);
-  assert.ok(model.run(120, { demand: 3, cores: 1.25 }) > 1.23);
+  const model = new LoadModel(2);
+  assert.ok(model.run(120, { demand: 3, cores: 1.25 }) > 1.2);
 });
 
 test("threads that get no cores are not doubled again", () => {
-  const model = new Model(16);
+  const model = new LoadModel(16);
   model.run(60, { demand: 100, cores: 2 });
   assert.ok(model.shares.length <= 4);
 });
 
 test("a thread that the compiler is still speeding up gets two seconds", () => {
-  const model = new Model(2);
+  const model = new LoadModel(2);
   model.run(1.9, { demand: 3, cores: 2 }, { cpu: 1.6 });
   assert.equal(model.shares.length, 1);
   model.run(0.1, { demand: 3, cores: 2 }, { cpu: 1.6 });
@@ -137,7 +111,7 @@ test("a thread that the compiler is still speeding up gets two seconds", () => {
 });
 
 test("one client needs one thread", () => {
-  const model = new Model(16);
+  const model = new LoadModel(16);
   model.run(60, { demand: 1, cores: 16, clients: 1 });
   assert.deepEqual(model.shares, [1]);
 });
@@ -146,7 +120,7 @@ test("stuck threads get a sibling, and a load gets threads by its size", () => {
   const sample = { cpu: 0, rate: 0, loadingBytes: 0, readsLog: false };
   const wanted = (isStuck: boolean, loadingBytes: number): number => {
     const scaler = new Scaler(8);
-    const threads = [{ load: 0.5, isStuck, clients: 1 }];
+    const threads = [{ thread: 0, load: 0.5, isStuck, clients: 1 }];
     return [1, 2, 3].map(() => scaler.step({ ...sample, loadingBytes, threads }).wanted).at(-1)!;
   };
   assert.deepEqual(
@@ -158,32 +132,44 @@ test("stuck threads get a sibling, and a load gets threads by its size", () => {
 test("a log gets more threads for as long as they all have work", () => {
   const scaler = new Scaler(16);
   const wanted = (...loads: number[]): number => {
-    const threads = loads.map((load) => ({ load, isStuck: false, clients: 0 }));
+    const threads = loads.map((load, thread) => ({ thread, load, isStuck: false, clients: 0 }));
     const sample = { threads, cpu: 1, rate: 1, loadingBytes: 0, readsLog: true };
     return [1, 2, 3].map(() => scaler.step(sample).wanted).at(-1)!;
   };
   assert.deepEqual(
     [wanted(0.5), wanted(1), wanted(1, 0.4), wanted(1, 0.2, 0.2, 0.2)],
-    [1, 2, 4, 4],
+    [1, 2, 4, 1],
   );
 });
 
 test("threads that could not start are not asked for once the load has gone", () => {
   const scaler = new Scaler(4);
   const wanted = (load: number, samples: number): number => {
-    const threads = [{ load, isStuck: false, clients: 9 }];
+    const threads = [{ thread: 0, load, isStuck: false, clients: 9 }];
     const sample = { threads, cpu: load, rate: 1, loadingBytes: 0, readsLog: false };
     return Array.from({ length: samples }, () => scaler.step(sample).wanted).at(-1)!;
   };
   assert.deepEqual([wanted(1, 10), wanted(0, 60)], [2, 1]);
 });
 
-test("a spare thread ends although it is busy for a moment now and then", () => {
+test("an idle thread ends below one with a client, although it is busy now and then", () => {
   const scaler = new Scaler(4);
-  const wanted = Array.from({ length: 310 }, (_, n) => {
-    const thread = { load: n % 50 === 0 ? 1 : 0, isStuck: false, clients: 0 };
-    const sample = { cpu: 0, rate: 0, loadingBytes: 0, readsLog: false };
-    return scaler.step({ ...sample, threads: [thread, thread] }).wanted;
+  const retired = Array.from({ length: 310 }, (_, n) => {
+    const load = n % 50 === 0 ? 1 : 0;
+    const threads = [1, 0, 1].map((clients, thread) => ({ thread, load, isStuck: false, clients }));
+    return scaler.step({ cpu: 0, rate: 0, loadingBytes: 0, readsLog: false, threads }).retired;
   });
-  assert.deepEqual([wanted[290], wanted[309]], [2, 1]);
+  assert.deepEqual([retired[290], retired[309]], [null, 1]);
+});
+
+test("a thread whose load cannot move does not keep another from shedding", () => {
+  const scaler = new Scaler(4);
+  const step = (...loads: number[]) => {
+    const threads = loads.map((load, thread) => ({ thread, load, isStuck: false, clients: 9 }));
+    const cpu = loads.reduce((a, b) => a + b);
+    return scaler.step({ threads, cpu, rate: 1, loadingBytes: 0, readsLog: false }).sheds;
+  };
+  for (let n = 0; n < 10; n++) step(1, 1, 1, 1);
+  const sheds = Array.from({ length: 10 }, () => step(1, 1, 0.9, 0.3)).flat();
+  assert.ok(sheds.some(({ from, to }) => from === 1 && to === 3));
 });

@@ -3,7 +3,7 @@
  * end and sessions move at random.
  */
 import type { RandomSource } from "../../env/env.ts";
-import type { Decision, Sample, ScalingPolicy } from "./scaler.ts";
+import { contiguous, type Decision, type Sample, type ScalingPolicy } from "./scaler.ts";
 
 export const SHUFFLE_MS = 2;
 /** The mean number of samples between changes of the number of threads. A start is costly. */
@@ -23,11 +23,15 @@ export class Shuffler implements ScalingPolicy {
   step({ threads }: Sample): Decision {
     const { random } = this;
     if (random.below(RESIZE_EVERY) === 0) this.wanted = 1 + random.below(this.most);
-    const isStuck = threads.every((thread) => thread.isStuck);
-    const open = Math.min(this.wanted, threads.length);
+    const usable = contiguous(threads);
+    const wanted = usable.every(({ isStuck }) => isStuck) ? usable.length + 1 : this.wanted;
+    const open = Math.min(this.wanted, usable.length);
     const sheds = threads
-      .map((_, from) => ({ from, to: random.below(open), share: 1 }))
-      .filter(({ from, to }) => from !== to && threads[from]!.clients > 0);
-    return { wanted: isStuck ? threads.length + 1 : this.wanted, open, sheds };
+      .filter(({ clients }) => clients > 0)
+      .map(({ thread }) => ({ from: thread, to: random.below(open), share: 1 }))
+      .filter(({ from, to }) => from !== to);
+    const spare = threads.filter(({ thread }) => thread >= wanted);
+    const retired = spare.length === 0 ? null : spare[random.below(spare.length)]!.thread;
+    return { wanted, retired, open, sheds };
   }
 }

@@ -203,7 +203,7 @@ export class Supervisor {
   private openWorkers(channel: string | ThreadPort, ports: WorkersHost["ports"]): Workers {
     const { config, renames, scaling, shared, threadUrl } = this.plan;
     const { loads } = this;
-    if (scaling !== null) loads.running = 1;
+    if (scaling !== null) loads.threads = [0];
     const settings = { config: config.changes(), configFile: config.file, renames };
     return new Workers({
       loads,
@@ -240,8 +240,7 @@ export class Supervisor {
     const { files, loads } = this;
     if (!loads.isStuck(thread, this.clock.monotonicMs())) return false;
     if (this.balancer !== null) return true;
-    for (let any = 0; any < loads.running; any++) if (files.blockedCall(any) !== 0) return true;
-    return false;
+    return loads.threads.some((any) => files.blockedCall(any) !== 0);
   }
 
   /** Binds and starts. Rejects with a BindError when something cannot be bound. */

@@ -85,6 +85,7 @@ import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
 import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker-messages.ts";
 
 const STAYING = statIndex("connections_staying");
+const LOST_PIPE = "a thread has lost its connection to the main thread";
 const LEAVE_MS = 5;
 /** More descriptors than this might not fit the pipe, and their handles could close meanwhile. */
 const MOVING_MAX = 64;
@@ -178,6 +179,10 @@ class WorkerThread implements ThreadHost {
       const connected = (pipe: HandlePipe): void => {
         this.pipe = pipe;
         pipe.onHandle = (kind, tag, handle) => this.received(kind, tag, handle);
+        // The main thread drops the connection if it has no descriptor for it.
+        pipe.onEnd = () => {
+          if (this.server === null) this.post({ kind: "failed", reason: LOST_PIPE });
+        };
       };
       connectToHub(start.clients, connected, (reason) => this.post({ kind: "failed", reason }));
     } else {

@@ -1,6 +1,6 @@
 /**
  * The main thread's record of the worker threads. Some start with the server, and with `threads
- * auto` others join and leave later, one at a time and always with the highest number. A worker
+ * auto` others join and leave later, one at a time. A new one gets the lowest free number. A worker
  * that fails before it serves has touched nothing, so only a failure of one that serves is fatal.
  */
 import { Worker } from "node:worker_threads";
@@ -16,6 +16,8 @@ import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./work
 /** The pauses after a thread has failed to start, and after one has refused to end. */
 const GROW_PAUSE_MS = 10_000;
 const SHRINK_PAUSE_MS = 1000;
+/** A thread that has not connected by then has lost its start. */
+const START_MS = 20_000;
 
 export type WorkersHost = {
   readonly loads: ThreadLoads;
@@ -28,7 +30,7 @@ export type WorkersHost = {
   obstacle(): string | null;
   /** The message that brings this worker up to date. */
   joining(worker: number, thread: number): ThreadServe;
-  /** The pipes of the running threads have changed. */
+  /** The pipes of the threads that take connections have changed. */
   changed(pipes: readonly HandlePipe[]): void;
   message(thread: number, message: ToSupervisor, reply: (order: ThreadOrder) => void): void;
   failed(thread: number, text: string): void;
@@ -37,6 +39,7 @@ export type WorkersHost = {
 
 type Member = {
   readonly id: number;
+  readonly spawnedMs: number;
   readonly worker: Worker;
   readonly hub: HandleHub | null;
   pipe: HandlePipe | null;
@@ -64,16 +67,17 @@ export class Workers {
     return this.members.filter(({ state }) => states.includes(state));
   }
 
-  /** By thread. */
+  /** By thread, up to the first that does not serve. */
   get pipes(): HandlePipe[] {
     return this.inState("serving")
       .sort((a, b) => a.thread - b.thread)
+      .filter(({ thread }, index) => thread === index)
       .flatMap(({ pipe }) => pipe ?? []);
   }
 
-  /** A thread is on its way, or `growTo` would start one. */
+  /** A thread is on its way, or `growTo` would start one, if need be in place of one that leaves. */
   get mayGrow(): boolean {
-    if (this.inState("starting", "connected", "joining").length > 0) return true;
+    if (this.inState("starting", "connected", "joining", "leaving").length > 0) return true;
     return this.members.length < this.host.start.shared.threads && this.mayStart;
   }
 
@@ -115,10 +119,18 @@ export class Workers {
     this.members.find((member) => member.thread === thread)?.worker.postMessage(order);
   }
 
-  /** Starts threads until so many run or are on their way. */
+  /** Starts threads until all below `wanted` run or are on their way. */
   growTo(wanted: number): void {
-    const most = Math.min(wanted, this.host.start.shared.threads);
-    while (this.members.length < most && this.mayStart) this.grow();
+    const { host } = this;
+    for (const member of this.inState("starting")) {
+      if (this.phase === "running" && host.nowMs() - member.spawnedMs > START_MS)
+        this.failed(member, `a thread has not connected in ${START_MS / 1000} s`);
+    }
+    const most = Math.min(wanted, host.start.shared.threads);
+    const hasRoom = (): boolean =>
+      this.members.length < host.start.shared.threads &&
+      this.members.filter(({ thread }) => thread < most).length < most;
+    while (hasRoom() && this.mayStart) this.grow();
   }
 
   private grow(): void {
@@ -139,16 +151,16 @@ export class Workers {
     this.growFromMs = host.nowMs() + GROW_PAUSE_MS;
   }
 
-  /** Asks the last thread to end, unless another is joining or leaving. */
-  retireLast(): void {
+  /** Asks a thread to end, unless another is joining or leaving. */
+  retire(thread: number): void {
     const { host, members } = this;
+    assert(thread > 0, "the first thread keeps the journal");
     if (this.phase !== "running" || host.nowMs() < this.shrinkFromMs) return;
-    const last = members.find(({ thread }) => thread === members.length - 1);
-    if (this.inState("serving").length < members.length || last?.pipe?.isIdle !== true) return;
-    assert(last.thread > 0, "the first thread keeps the journal");
-    this.advance(last, "leaving");
+    const member = members.find((one) => one.thread === thread);
+    if (this.inState("serving").length < members.length || member?.pipe?.isIdle !== true) return;
+    this.advance(member, "leaving");
     host.changed(this.pipes);
-    last.worker.postMessage({ kind: "retire" } satisfies ThreadOrder);
+    member.worker.postMessage({ kind: "retire" } satisfies ThreadOrder);
   }
 
   private spawn(): void {
@@ -176,7 +188,15 @@ export class Workers {
       throw error;
     }
     const state = hub === null ? "connected" : "starting";
-    const member: Member = { id, worker, hub, pipe: null, thread: -1, state };
+    const member: Member = {
+      id,
+      spawnedMs: this.host.nowMs(),
+      worker,
+      hub,
+      pipe: null,
+      thread: -1,
+      state,
+    };
     this.members.push(member);
     worker.on("message", (message: ToSupervisor) => this.message(member, message));
     worker.on("error", (error) => this.failed(member, errorText(error)));
@@ -200,11 +220,11 @@ export class Workers {
       this.checkWait();
       return;
     }
-    host.loads.running = this.inState("serving").length;
+    host.loads.threads = this.inState("serving").map(({ thread }) => thread);
     const [next] = this.inState("connected");
     if (next === undefined || this.inState("joining", "leaving").length > 0) return;
     const obstacle = host.obstacle();
-    if (obstacle === null) this.join(next, host.joining(next.id, host.loads.running));
+    if (obstacle === null) this.join(next, host.joining(next.id, host.loads.contiguous));
     else this.failed(next, obstacle);
   }
 
