@@ -45,6 +45,12 @@ export class RestConnection implements HttpConnection, SessionEvents {
     else if (count > REST_PIPELINED_MAX) this.stream.destroy();
   }
 
+  get isAnswering(): boolean {
+    const waitsFor = this.session.client?.waitsFor;
+    if (waitsFor === "event" || waitsFor === "pause" || this.session.isStreaming) return false;
+    return this.responses[0]?.req.complete === true;
+  }
+
   /** The link has closed. */
   closed(): void {
     this.exchange = null;

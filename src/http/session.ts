@@ -54,7 +54,8 @@ export class RestSession implements Link {
   private readonly replies: ReplySplitter = new ReplySplitter();
   /** Bytes that the replies to the current request may still have. */
   private room: number = REST_REPLY_BYTES_MAX;
-  private isStreaming = false;
+  /** The current request has no last reply. */
+  isStreaming = false;
   private isDeliveryDue = true;
 
   constructor(server: ServerThread, link: Link, events: SessionEvents) {

@@ -1,7 +1,7 @@
 /** A server chooses its I/O path, names it, and falls back without a warning. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { KERNEL } from "../../src/env/uring/layouts.ts";
+import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/uring/layouts.ts";
 import { needs, requireTool, restricted } from "../support/environment.ts";
 import { textOf } from "../support/resp-parser.ts";
 import { type Launch, runZeroHop, startZeroHop } from "../support/servers.ts";
@@ -35,6 +35,21 @@ function denying(call: number): NodeJS.ProcessEnv {
 function preloading(code: string): Launch {
   const options = `--import data:text/javascript,${encodeURIComponent(code)}`;
   return { environment: { NODE_OPTIONS: options.replaceAll("'", "%27") } };
+}
+
+/** `code` may replace the functions `c` that the server gets from `ffi`. */
+function changingCalls(code: string): Launch {
+  return preloading(`const get = process.getBuiltinModule;
+    process.getBuiltinModule = (name) => {
+      const ffi = get(name);
+      if (name !== "node:ffi") return ffi;
+      const dlopen = (...words) => {
+        const c = { ...ffi.dlopen(...words).functions };
+        ${code};
+        return { functions: c };
+      };
+      return { ...ffi, dlopen };
+    };`);
 }
 
 for (const path of ["libuv", "portable"]) {
@@ -74,6 +89,37 @@ describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
       process.getBuiltinModule = (name) => name === "node:ffi" ? { open() {} } : get(name);`;
     return assertPath(preloading(change), "libuv", /dlopen/);
   });
+
+  test("a kernel that counts an idle ring as I/O wait gets libuv, unless the ring is forced", async () => {
+    const launch = changingCalls(`const { syscall } = c;
+      c.syscall = (...words) => {
+        const result = syscall(...words);
+        if (words[0] !== ${KERNEL.__NR_io_uring_setup}) return result;
+        const params = new Uint32Array(ffi.toArrayBuffer(words[2], ${STRUCTS.io_uring_params.sizeof}, false));
+        params[${STRUCTS.io_uring_params.features >> 2}] &= ~${NEWER_KERNEL.IORING_FEAT_NO_IOWAIT};
+        return result;
+      };`);
+    await assertPath(launch, "libuv", /I\/O wait/);
+    const environment = { ...launch.environment, ZEROHOP_IO: "io_uring" };
+    await assertPath({ environment }, "io_uring", /ZEROHOP_IO/);
+  });
+
+  const failures: [string, RegExp][] = [
+    ["c.shutdown = () => 0", /end of the input is lost/],
+    ["process._tickCallback = () => {}", /ticks do not run/],
+    ["c.uv_backend_timeout = () => -1", /does not show a timer/],
+    ["c.uv_backend_timeout = () => 5", /does not show an immediate/],
+    [
+      `const fds = new Int32Array(new ArrayBuffer(8));
+      c.socketpair(1, 1, 0, fds);
+      c.uv_backend_fd = () => fds[0]`,
+      /does not show a message/,
+    ],
+  ];
+  for (const [change, reason] of failures) {
+    test(`the self-test leaves libuv: ${reason.source}`, () =>
+      assertPath(changingCalls(change), "libuv", reason));
+  }
 
   test("--permission leaves the portable path", () => {
     const options = [...restricted(), "--allow-fs-write=*", "--allow-worker", "--allow-net"];

@@ -5,10 +5,11 @@ import { describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { clientLoopUse } from "../../src/env/sockets/client-link.ts";
-import { BUFFERS } from "../../src/env/uring/uring.ts";
+import { BUFFERS, Uring } from "../../src/env/uring/uring.ts";
 import { type Kind, needsOf, openPair, type Pair, until } from "./pairs.ts";
 
 const RING: Kind = { base: "io_uring" };
+const UNIX_RING: Kind = { base: "io_uring", isUnix: true };
 
 function echo({ link, peer, seen }: Pair): void {
   seen.afterData = (chunk) => void link.write(chunk, 0, chunk.length);
@@ -28,6 +29,51 @@ describe("a ring", needsOf(RING), () => {
     for (const [n, { heard }] of pairs.entries()) {
       await until(() => heard.bytes > textOf(n).length);
       assert.equal(String(heard.data), `!${textOf(n)}`);
+    }
+  });
+
+  test("serves all sockets that are ready before the loop's next immediate", async (t) => {
+    const pairs: Pair[] = [];
+    for (let n = 0; n < BUFFERS + 100; n++) pairs.push(await openPair(t, UNIX_RING));
+    await until(3);
+    const served = await new Promise((resolve) => {
+      const count = (): void => resolve(pairs.filter(({ seen }) => seen.bytes > 0).length);
+      for (const { peer, seen } of pairs) {
+        seen.afterData = () => setImmediate(count);
+        peer.write("x");
+      }
+    });
+    assert.equal(served, pairs.length);
+  });
+
+  test("gives costly input shorter turns, and keeps its order", async (t) => {
+    const { peer, seen } = await openPair(t, RING);
+    const sent = Buffer.from(Array.from({ length: 10_000 }, (_, n) => n).join());
+    const word = new Int32Array(new SharedArrayBuffer(4));
+    seen.afterData = ({ length }) => void Atomics.wait(word, 0, 0, length / 500);
+    peer.write(sent);
+    await until(() => seen.bytes === sent.length);
+    assert.deepEqual(seen.data, sent);
+    const [first, ...later] = seen.chunks.map(({ length }) => length);
+    assert.ok(first! <= 16384 && Math.max(...later) <= 2048, `turns of ${first},${later}`);
+  });
+
+  test("cancels a receive again, and fails the connection if that never works", async (t) => {
+    const [lucky, unlucky] = [await openPair(t, RING), await openPair(t, RING)];
+    await until(3);
+    const { mock } = t.mock.method(Uring.prototype, "cancelReceive");
+    mock.mockImplementationOnce(() => {});
+    lucky.link.pause();
+    lucky.link.resume();
+    mock.mockImplementation(() => {});
+    unlucky.link.pause();
+    unlucky.link.resume();
+    mock.restore();
+    await until(() => unlucky.seen.closes === 1);
+    const later = await openPair(t, RING);
+    for (const { peer, seen } of [lucky, later]) {
+      peer.write("x");
+      await until(() => seen.bytes === 1);
     }
   });
 

@@ -17,19 +17,21 @@ import { type AcceptedHandle, SocketLink } from "./socket-link.ts";
 const CAUSES: Readonly<Record<number, string>> = {
   [KERNEL.EPERM]: "the container or the kernel forbids io_uring",
   [KERNEL.ENOSYS]: "the container or the kernel lacks io_uring",
-  [KERNEL.EINVAL]: "io_uring needs Linux 6.1 or later",
+  [KERNEL.EINVAL]: "io_uring needs a newer Linux",
 };
 
 let ring: RingLoop | null = null;
 let chosen: IoPath | null = null;
 
 /** A ring that has passed its self-test, or why there is none. */
-function openRing(): RingLoop | string {
+function openRing(isForced: boolean): RingLoop | string {
   if (process.platform !== "linux" || process.arch !== "x64" || !isNode)
     return "io_uring needs Node on Linux x64";
   try {
     const native = Native.load();
-    return native === null ? "this version of Node has no node:ffi" : new RingLoop(native);
+    return native === null
+      ? "this version of Node has no node:ffi"
+      : new RingLoop(native, isForced);
   } catch (error) {
     const text = (error instanceof Error ? error.message : String(error)).split("\n")[0]!;
     const cause = error instanceof SystemCallError ? CAUSES[error.errno] : undefined;
@@ -40,11 +42,14 @@ function openRing(): RingLoop | string {
 function choose(): IoPath {
   const setting = ioSetting();
   const forced = `ZEROHOP_IO is ${setting}`;
+  // The self-test needs a quiet loop, and `hasFastPath` leaves a handle to be closed.
+  const mayUseRing = setting === "auto" || setting === "io_uring";
+  const opened = mayUseRing ? openRing(setting === "io_uring") : forced;
   if (!hasFastPath()) {
+    if (typeof opened !== "string") opened.close();
     const reason = setting === "portable" ? forced : "Node's socket handles are not available";
     return { name: "portable", reason, bufferBytes: 0 };
   }
-  const opened = setting === "libuv" ? forced : openRing();
   if (typeof opened === "string") return { name: "libuv", reason: opened, bufferBytes: 0 };
   ring = opened;
   atExit(() => opened.close());

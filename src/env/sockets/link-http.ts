@@ -2,7 +2,11 @@
 import type { IncomingHttpHeaders, ServerOptions, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Link, LinkHandler } from "../env.ts";
+import { soon, systemTimers } from "../system.ts";
 import { streamOf } from "./link-stream.ts";
+
+/** How often a connection whose input has ended looks for the end of its responses. */
+const ANSWERED_MS = 10;
 
 export type HttpHeaders = IncomingHttpHeaders;
 /** Its `req` is the request. */
@@ -12,6 +16,8 @@ export type HttpStream = Duplex;
 export type HttpConnection = {
   /** The headers of a request have arrived. */
   request(response: HttpResponse): void;
+  /** A whole request has arrived, and its response will end without waiting for an event. */
+  readonly isAnswering: boolean;
   closed(): void;
 };
 
@@ -35,8 +41,15 @@ export function httpOnLinks(options: ServerOptions): ServeHttp {
       if (connections.size === 0) server.close();
     });
     server.emit("connection", stream);
+    // Node drops the responses that are under way when it sees the end of the input.
+    const endInput = (): void => {
+      if (connection.isAnswering) systemTimers.after(ANSWERED_MS, endInput);
+      else handler.onEnd();
+    };
     return {
       ...handler,
+      // The last requests may not have been parsed yet.
+      onEnd: () => soon(endInput),
       onClose() {
         connection.closed();
         handler.onClose();

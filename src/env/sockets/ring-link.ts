@@ -5,6 +5,7 @@
  *
  * A queued send counts as written. It is submitted before any other use of the descriptor.
  */
+import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
 import type { LinkHandler } from "../env.ts";
 import type { StartableLink } from "./net-link.ts";
@@ -16,9 +17,7 @@ import {
   type SocketOwner,
 } from "./ring-sockets.ts";
 import type { AcceptedHandle, SocketLink } from "./socket-link.ts";
-
-/** A handler's own writes can bring in more input, so a turn needs a limit. */
-const TURN_CHUNKS = 16;
+import { nextTurnBytes, TURN_BYTES_MIN, TURN_BYTES_USUAL, turnMs } from "./turn-size.ts";
 
 export class RingLink implements StartableLink {
   readonly remote: string;
@@ -31,6 +30,7 @@ export class RingLink implements StartableLink {
   /** Input that was received and could not be delivered, copied out of the ring's pool. */
   private kept: Uint8Array[] = [];
   private keptBytes = 0;
+  private turnBytes: number = TURN_BYTES_USUAL;
   private input: "paused" | "reading" | "ended" = "paused";
   /** `onData` is under way: what `readNow` would read must not overtake its chunk. */
   private isDelivering = false;
@@ -75,10 +75,30 @@ export class RingLink implements StartableLink {
       return;
     }
     if (socket === null) return;
-    // Pausing and leaving the ring both empty the socket's list.
-    for (let n = 0; n < TURN_CHUNKS && socket.firstBuffer >= 0 && this.keptBytes === 0; n++)
-      this.deliverChunk(sockets.chunk, sockets.take(socket));
+    if (socket.firstBuffer >= 0) {
+      const length = sockets.take(socket, this.turnBytes);
+      if (length < TURN_BYTES_MIN) this.deliverChunk(sockets.chunk, length);
+      else this.deliverLong(socket, length);
+    }
     if (socket.input === "ended" || socket.input === "failed") this.deliverEnd(socket);
+  }
+
+  /** Delivers the chunk that was taken, and more while the turn has room and time. */
+  private deliverLong(socket: RingSocket, firstLength: number): void {
+    const { sockets, turnBytes } = this;
+    const isAlone = sockets.count === 1;
+    const beganMs = performance.now();
+    let bytes = 0;
+    let ms = 0;
+    for (let length = firstLength; length > 0; ) {
+      this.deliverChunk(sockets.chunk, length);
+      bytes += length;
+      ms = performance.now() - beganMs;
+      // Pausing and leaving the ring both empty the socket's list.
+      const mayGoOn = this.keptBytes === 0 && ms < turnMs(isAlone);
+      length = mayGoOn ? sockets.take(socket, turnBytes - bytes) : 0;
+    }
+    this.turnBytes = nextTurnBytes(turnBytes, bytes, ms, isAlone);
   }
 
   private deliverChunk(chunk: Uint8Array, length: number): void {

@@ -8,9 +8,11 @@ import { clearImmediate, setImmediate } from "node:timers";
 import { holdProcess } from "../system.ts";
 import { EventLoop } from "../uring/event-loop.ts";
 import type { Native } from "../uring/native.ts";
-import { testRing } from "../uring/self-test.ts";
-import { Uring } from "../uring/uring.ts";
+import { testLoop, testRing } from "../uring/self-test.ts";
+import { BUFFERS, Uring } from "../uring/uring.ts";
 import { type RingSocket, RingSockets, type SocketOwner } from "./ring-sockets.ts";
+
+const SHOWS_IO_WAIT = "before Linux 6.15, an idle io_uring counts as I/O wait";
 
 export class RingLoop {
   readonly sockets: RingSockets;
@@ -24,12 +26,14 @@ export class RingLoop {
   /** Null while it is not running. Without a handle that keeps it alive, libuv never waits. */
   private releaseLoop: (() => void) | null = null;
 
-  /** Throws if this system cannot run a ring. */
-  constructor(native: Native) {
+  /** Throws if this system cannot run a ring, or only one whose idle time looks like I/O wait. */
+  constructor(native: Native, mayShowIoWait: boolean) {
     this.loop = new EventLoop(native);
     this.ring = new Uring(native);
     try {
+      if (!this.ring.waitsAsIdle && !mayShowIoWait) throw new Error(SHOWS_IO_WAIT);
       testRing(native, this.ring);
+      testLoop(this.loop, this.ring);
     } catch (error) {
       this.ring.close();
       throw error;
@@ -56,8 +60,7 @@ export class RingLoop {
     clearImmediate(setImmediate(this.run));
     let timeoutMs = loop.timeoutMs();
     while (sockets.count > 0) {
-      this.submit(timeoutMs);
-      sockets.deliver();
+      this.serveReady(timeoutMs);
       loop.runTicks();
       this.turns++;
       timeoutMs = loop.timeoutMs();
@@ -71,6 +74,20 @@ export class RingLoop {
       this.releaseLoop = null;
     }
   };
+
+  /** Gives every socket that is ready its turn, so that one commit of the journal covers them all. */
+  private serveReady(timeoutMs: number): void {
+    const { sockets } = this;
+    this.submit(timeoutMs);
+    // More sockets may be ready than the pool has buffers.
+    for (let unserved = sockets.count; !sockets.receiveReady() && unserved > BUFFERS; ) {
+      sockets.deliver();
+      unserved -= BUFFERS;
+      sockets.startReceives();
+      sockets.submit(false);
+    }
+    sockets.deliver();
+  }
 
   /** Submits, and waits up to `timeoutMs` if there is nothing to deliver. */
   private submit(timeoutMs: number): void {

@@ -5,6 +5,7 @@
  * submit too, and the kernel never holds input that a direct read could overtake.
  */
 import { assert } from "../../base/assert.ts";
+import { block } from "../system.ts";
 import { KERNEL } from "../uring/layouts.ts";
 import {
   BUFFERS,
@@ -27,6 +28,10 @@ const SENDS_MAX = 128;
 /** Up to these lengths a loop is the fastest copy. */
 const LOOPED_SEND_BYTES = 32;
 const LOOPED_RECEIVE_BYTES = 256;
+/** A socket that holds this many buffers stops receiving, to leave the pool to the others. */
+const HELD_MAX = 16;
+/** A cancel normally works at once. It is repeated this often, a millisecond apart. */
+const CANCELS_MAX = 100;
 const NONE = -1;
 
 export type SocketOwner = {
@@ -51,8 +56,13 @@ export class RingSocket {
   /** A list of the buffers that it holds. */
   firstBuffer: number = NONE;
   lastBuffer: number = NONE;
+  heldBuffers = 0;
+  /** Bytes of the first buffer that were delivered. */
+  takenBytes = 0;
   /** It is among the readable sockets. */
   isListed = false;
+  /** The kernel may still report a receive, so its tag is never used again. */
+  isAbandoned = false;
   sendAt = 0;
   sendLength = 0;
 
@@ -126,9 +136,10 @@ export class RingSockets {
   remove(socket: RingSocket): void {
     assert(socket.firstBuffer === NONE && socket.sendLength === 0, "a socket leaves with its data");
     assert(socket.input !== "receiving" && socket.input !== "due", "a socket leaves too early");
+    this.count--;
+    if (socket.isAbandoned) return;
     this.byTag[socket.tag] = null;
     this.freeTags.push(socket.tag);
-    this.count--;
   }
 
   /** The thread must not sleep. */
@@ -166,12 +177,33 @@ export class RingSockets {
   /** Submits the socket's send and ends its receive. Afterwards the kernel does not refer to it. */
   settle(socket: RingSocket): void {
     if (socket.input === "due" || socket.input === "full") socket.input = "stopped";
-    if (socket.input === "receiving") {
-      socket.input = "stopping";
+    if (socket.input === "receiving") socket.input = "stopping";
+    for (let cancels = 0; socket.input === "stopping"; cancels++) {
+      if (cancels === CANCELS_MAX) {
+        this.abandon(socket);
+        break;
+      }
+      if (cancels > 1) block(1);
       this.ring.cancelReceive(socket.tag);
+      this.submit(false);
+      // The end of the receive is reported after the sockets that were ready before it.
+      while (socket.input === "stopping" && this.ring.mayHaveMore) this.submit(false);
     }
     if (socket.sendLength > 0) this.submit(false);
-    while (socket.input === "stopping") this.submit(true);
+  }
+
+  /** Fails a connection whose receive cannot be canceled. */
+  private abandon(socket: RingSocket): void {
+    this.ring.shutDown(socket.descriptor);
+    socket.isAbandoned = true;
+    socket.input = "failed";
+    this.list(socket);
+  }
+
+  /** Takes in the sockets that `submit` has left. False if the pool has run out. */
+  receiveReady(): boolean {
+    while (this.freeBuffers > 0 && this.ring.mayHaveMore) this.submit(false);
+    return this.freeBuffers > 0;
   }
 
   /**
@@ -242,12 +274,16 @@ export class RingSockets {
   private received(socket: RingSocket): void {
     const { ring } = this;
     const { buffer, result } = ring;
-    if (result > 0) this.hold(socket, buffer, result);
+    if (result > 0 && !socket.isAbandoned) this.hold(socket, buffer, result);
     else if (buffer >= 0) ring.offer(buffer);
-    if (!ring.isLast) return;
+    if (socket.isAbandoned) return;
+    if (!ring.isLast) {
+      if (socket.heldBuffers === HELD_MAX) ring.cancelReceive(socket.tag);
+      return;
+    }
     if (result > 0 || result === -KERNEL.ENOBUFS || result === -KERNEL.ECANCELED) {
       if (socket.input === "stopping") socket.input = "stopped";
-      else if (socket.isListed) socket.input = "full";
+      else if (socket.firstBuffer !== NONE) socket.input = "full";
       else this.getInLine(socket);
     } else {
       socket.input = result === 0 ? "ended" : "failed";
@@ -258,6 +294,7 @@ export class RingSockets {
   private hold(socket: RingSocket, buffer: number, length: number): void {
     assert(buffer >= 0, "bytes were received into no buffer");
     this.freeBuffers--;
+    socket.heldBuffers++;
     this.lengths[buffer] = length;
     this.following[buffer] = NONE;
     if (socket.firstBuffer === NONE) socket.firstBuffer = buffer;
@@ -284,19 +321,22 @@ export class RingSockets {
     }
   }
 
-  /** Moves as many of a socket's buffers to `chunk` as fit, and returns their length. */
-  take(socket: RingSocket): number {
+  /** Moves up to `most` bytes of a socket's input to `chunk`, and returns their number. */
+  take(socket: RingSocket, most: number): number {
     const { bytes, words } = this.ring;
+    const room = Math.min(most, CHUNK_BYTES);
     let filled = 0;
-    while (socket.firstBuffer !== NONE) {
-      const length = this.lengths[socket.firstBuffer]!;
-      if (filled + length > CHUNK_BYTES) break;
-      const from = bufferAt(socket.firstBuffer);
-      if (filled > 0 || length > LOOPED_RECEIVE_BYTES)
+    while (socket.firstBuffer !== NONE && filled < room) {
+      const { firstBuffer, takenBytes } = socket;
+      const rest = this.lengths[firstBuffer]! - takenBytes;
+      const length = Math.min(rest, room - filled);
+      const from = bufferAt(firstBuffer) + takenBytes;
+      if (filled > 0 || takenBytes > 0 || length > LOOPED_RECEIVE_BYTES)
         bytes.copyWithin(filled, from, from + length);
       else for (let i = 0; 4 * i < length; i++) words[i] = words[(from >> 2) + i]!;
       filled += length;
-      this.freeFirst(socket);
+      if (length === rest) this.freeFirst(socket);
+      else socket.takenBytes += length;
     }
     return filled;
   }
@@ -305,7 +345,10 @@ export class RingSockets {
   takeCopy(socket: RingSocket): Uint8Array | null {
     if (socket.firstBuffer === NONE) return null;
     const from = bufferAt(socket.firstBuffer);
-    const copy = this.ring.bytes.slice(from, from + this.lengths[socket.firstBuffer]!);
+    const copy = this.ring.bytes.slice(
+      from + socket.takenBytes,
+      from + this.lengths[socket.firstBuffer]!,
+    );
     this.freeFirst(socket);
     return copy;
   }
@@ -313,6 +356,8 @@ export class RingSockets {
   private freeFirst(socket: RingSocket): void {
     const buffer = socket.firstBuffer;
     socket.firstBuffer = this.following[buffer]!;
+    socket.heldBuffers--;
+    socket.takenBytes = 0;
     this.freeBuffers++;
     this.ring.offer(buffer);
   }

@@ -18,6 +18,7 @@ type Functions = {
   mmap(at: bigint, bytes: bigint, access: number, flags: number, fd: number, from: bigint): bigint;
   munmap(at: bigint, bytes: bigint): number;
   close(fd: number): number;
+  shutdown(fd: number, how: number): number;
   socketpair(domain: number, type: number, protocol: number, fds: Pointer): number;
   setsockopt(fd: number, level: number, name: number, value: Pointer, bytes: number): number;
   __errno_location(): bigint;
@@ -42,6 +43,7 @@ const SIGNATURES: Record<keyof Functions, Signature> = {
   mmap: signature(LONG, LONG, LONG, INT, INT, INT, LONG),
   munmap: signature(INT, LONG, LONG),
   close: signature(INT, INT),
+  shutdown: signature(INT, INT, INT),
   socketpair: signature(INT, INT, INT, INT, POINTER),
   setsockopt: signature(INT, INT, INT, INT, POINTER, INT),
   __errno_location: signature(POINTER),

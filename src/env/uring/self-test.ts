@@ -1,10 +1,14 @@
-/** Tries a new ring on a pair of sockets, for the properties that `uring.ts` promises. */
+/** Checks what the ring relies on: the promises of `uring.ts`, and how Node runs its loop. */
 import { readSync, writeSync } from "node:fs";
+import { clearImmediate, clearTimeout, setImmediate, setTimeout } from "node:timers";
+import { MessageChannel } from "node:worker_threads";
+import type { EventLoop } from "./event-loop.ts";
 import { KERNEL } from "./layouts.ts";
 import type { Native } from "./native.ts";
-import { bufferAt, RECEIVE, SEND, SENDS_AT, type Uring } from "./uring.ts";
+import { bufferAt, POLL, RECEIVE, SEND, SENDS_AT, type Uring } from "./uring.ts";
 
 const TAG = 7;
+const TIMER_MS = 10_000;
 /** More than the smallest buffer of a socket holds. */
 const LONG_BYTES = 16384;
 
@@ -24,6 +28,7 @@ export function testRing(native: Native, ring: Uring): void {
     native.check("setsockopt", c.setsockopt(own, KERNEL.SOL_SOCKET, KERNEL.SO_SNDBUF, least, 4));
     testReceive(ring, own, peer);
     testSend(ring, own, peer);
+    testEnd(native, ring, own, peer);
   } finally {
     c.close(own);
     c.close(peer);
@@ -56,4 +61,56 @@ function testSend(ring: Uring, own: number, peer: number): void {
   expect(ring.enter(false) && ring.next() && ring.result === -KERNEL.EAGAIN, "a send waits");
   const arrived = readSync(peer, new Uint8Array(LONG_BYTES));
   expect(sent > 0 && arrived === 1 + sent, "a short send has a wrong count");
+}
+
+/** Some kernels lose the end of the input if it arrives together with data. */
+function testEnd(native: Native, ring: Uring, own: number, peer: number): void {
+  ring.receive(own, TAG);
+  expect(ring.enter(false) && !ring.next(), "a receive does not wait");
+  writeSync(peer, Uint8Array.of(1));
+  native.check("shutdown", native.c.shutdown(peer, KERNEL.SHUT_WR));
+  const results: number[] = [];
+  for (let pass = 0; pass < 2; pass++) {
+    ring.enter(false);
+    while (ring.next()) {
+      results.push(ring.result);
+      if (ring.buffer >= 0) ring.offer(ring.buffer);
+    }
+  }
+  expect(results.join() === "1,0" && ring.isLast, "the end of the input is lost");
+}
+
+/** Throws unless the ring can see the work of Node's loop. Otherwise it could sleep through it. */
+export function testLoop(loop: EventLoop, ring: Uring): void {
+  let hasTicked = false;
+  process.nextTick(() => (hasTicked = true));
+  loop.runTicks();
+  expect(hasTicked, "Node's ticks do not run");
+  const timer = setTimeout(() => {}, TIMER_MS);
+  try {
+    const timeoutMs = loop.timeoutMs();
+    // A loop with work to do at once cannot show more. A new server thread has none.
+    if (timeoutMs === 0) return;
+    expect(timeoutMs > 0 && timeoutMs <= TIMER_MS, "Node's loop does not show a timer");
+    testImmediate(loop);
+    testEvent(loop, ring);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function testImmediate(loop: EventLoop): void {
+  const immediate = setImmediate(() => {});
+  const timeoutMs = loop.timeoutMs();
+  clearImmediate(immediate);
+  expect(timeoutMs === 0, "Node's loop does not show an immediate");
+}
+
+function testEvent(loop: EventLoop, ring: Uring): void {
+  const { port1, port2 } = new MessageChannel();
+  port1.postMessage(null);
+  ring.poll(loop.descriptor);
+  const isShown = ring.enter(false) && ring.next() && ring.kind === POLL;
+  port2.close();
+  expect(isShown, "Node's loop does not show a message");
 }

@@ -47,6 +47,7 @@ export const MEMORY_BYTES: number = POOL_AT + BUFFERS * BUFFER_STRIDE;
 const SETUP_FLAGS =
   KERNEL.IORING_SETUP_CQSIZE |
   KERNEL.IORING_SETUP_SUBMIT_ALL |
+  KERNEL.IORING_SETUP_TASKRUN_FLAG |
   KERNEL.IORING_SETUP_SINGLE_ISSUER |
   KERNEL.IORING_SETUP_DEFER_TASKRUN;
 /** With MSG_WAITALL a short send counts as failed, and so has a completion. */
@@ -80,6 +81,8 @@ export class Uring {
   /** The whole mapping. */
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
+  /** Before Linux 6.15, the system counts a thread that waits in the ring as waiting for a disk. */
+  readonly waitsAsIdle: boolean;
   /** The current completion: see `next`. */
   kind = 0;
   tag = 0;
@@ -102,6 +105,7 @@ export class Uring {
   private taken = 0;
   private completed = 0;
   private offered = 0;
+  private hasCompleted = false;
   private isOpen = true;
 
   /** Throws a `SystemCallError`, and then holds nothing. */
@@ -113,10 +117,9 @@ export class Uring {
     const setup = KERNEL.__NR_io_uring_setup;
     const made = native.c.syscall(setup, SUBMISSIONS, native.addressOf(params), 0n, 0, 0n);
     this.descriptor = native.check("io_uring_setup", made);
-    // Without the flag, the system counts a thread that waits for clients as waiting for a disk.
-    const hasFlag = (params[PARAMS.features >> 2]! & NEWER_KERNEL.IORING_FEAT_NO_IOWAIT) !== 0;
+    this.waitsAsIdle = (params[PARAMS.features >> 2]! & NEWER_KERNEL.IORING_FEAT_NO_IOWAIT) !== 0;
     this.enterFlags =
-      KERNEL.IORING_ENTER_GETEVENTS | (hasFlag ? NEWER_KERNEL.IORING_ENTER_NO_IOWAIT : 0);
+      KERNEL.IORING_ENTER_GETEVENTS | (this.waitsAsIdle ? NEWER_KERNEL.IORING_ENTER_NO_IOWAIT : 0);
     const indexOf = (member: keyof typeof PARAMS): number => params[PARAMS[member] >> 2]! >> 2;
     this.at = {
       sqHead: indexOf("sq_off.head"),
@@ -287,7 +290,21 @@ export class Uring {
       throw new SystemCallError("io_uring_enter", native.errno);
     this.submitted = rings[at.sqHead]!;
     this.completed = rings[at.cqTail]!;
+    this.hasCompleted = this.completed !== this.taken;
     return this.unsubmitted === 0 && (rings[at.sqFlags]! & KERNEL.IORING_SQ_CQ_OVERFLOW) === 0;
+  }
+
+  /**
+   * The last `enter` may have left ready sockets unreported: since Linux 6.13 it stops after 20 or
+   * 40. The kernel's flag can be stale, so it counts only if that call has completed something.
+   */
+  get mayHaveMore(): boolean {
+    return this.hasCompleted && (this.rings[this.at.sqFlags]! & KERNEL.IORING_SQ_TASKRUN) !== 0;
+  }
+
+  /** Ends a connection although the ring still refers to its socket. */
+  shutDown(descriptor: number): void {
+    this.native.c.shutdown(descriptor, KERNEL.SHUT_RDWR);
   }
 
   /** Makes the next completion the current one. False if there is none. */
