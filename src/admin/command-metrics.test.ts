@@ -23,20 +23,3 @@ test("only commands that were called have samples", () => {
     assert.deepEqual(seen, ["c1", "c2"], metric.name);
   }
 });
-
-test("the seconds of a command fall only when its calls begin anew", () => {
-  const duration = commandMetrics().find(({ name }) => name.includes("duration"));
-  const steps: [calls: number, usec: number, seconds: number][] = [
-    [1, 1000, 0.001],
-    [63, 63_000, 0.063],
-    // The second call that was timed was short.
-    [65, 32_500, 0.063],
-    [130, 65_000, 0.065],
-    // CONFIG RESETSTAT
-    [2, 500, 0.0005],
-  ];
-  for (const [calls, usec, seconds] of steps) {
-    const use = { calls, usec, rejected: 0, failed: 0 };
-    duration?.read(figuresOf([use]), (_, value) => assert.equal(value, seconds, `${calls}`));
-  }
-});

@@ -71,6 +71,8 @@ export const H_ROOT_UNITS = 20;
 export const H_RESERVED_UNITS = 21;
 /** When usage exceeded `maxmemory`, as nonzero bits of the Unix milliseconds; else 0. */
 export const H_EXCEEDED_SINCE = 22;
+/** Up to when that excess has been counted in the statistics; 0 if there is none. */
+export const H_EXCEEDED_COUNTED = 23;
 /** Lock line of the span pool: the last lock in the order. */
 export const H_POOL_LOCK = 32;
 /** Lock line of the control log and of the client rows' free list. */

@@ -5,19 +5,18 @@ import { CommandStats, commandStatsBytes } from "./command-stats.ts";
 const ROWS = 3;
 const COMMANDS = 2;
 
-test("time is that of the timed calls, carried over to all", () => {
+test("calls and time add up by row", () => {
   const buffer = new SharedArrayBuffer(commandStatsBytes(ROWS, COMMANDS));
   const rows = [0, 1, 2].map((row) => new CommandStats(buffer, ROWS, COMMANDS, row));
   const [first, second] = rows as [CommandStats, CommandStats];
-  for (let i = 0; i < 10; i++) first.called(1);
-  first.timed(1, 4, 1);
-  first.timed(1, 10, 3);
-  second.called(1);
+  for (let i = 0; i < 10; i++) first.called(1, 4);
+  first.addTime(1, 45);
+  second.called(1, 8.5);
   second.failed(1);
   second.rejected(1);
   assert.deepEqual(first.use(1), { calls: 11, usec: 93.5, rejected: 1, failed: 1 });
   assert.deepEqual(first.use(1, 0, 1), { calls: 10, usec: 85, rejected: 0, failed: 0 });
-  // None of this row was timed: the others tell.
+  assert.deepEqual([first.totalUsec(1), first.totalUsec(ROWS)], [85, 93.5]);
   assert.deepEqual(first.use(1, 1, 2), { calls: 1, usec: 8.5, rejected: 1, failed: 1 });
   assert.deepEqual(first.use(0), { calls: 0, usec: 0, rejected: 0, failed: 0 });
   second.reset();
@@ -31,7 +30,7 @@ test("calls while tracking is off are counted and left out of the tracked ones",
     CommandStats,
   ];
   const call = (stats: CommandStats, times: number): void => {
-    for (let i = 0; i < times; i++) stats.called(0);
+    for (let i = 0; i < times; i++) stats.called(0, 0);
   };
   const expect = (calls: number, tracked: number): void => {
     assert.equal(one.use(0).calls, calls);

@@ -1,11 +1,9 @@
 /**
- * Calls and time per command: rows of doubles in shared memory, the same rows as
- * `keyspace/stats.ts`.
+ * Calls and time per command: rows of doubles in shared memory, the same rows as `counters.ts`.
  *
  * Calls are exact. Reading the clock twice costs a tenth of a short command, so that only every
  * SAMPLE_EVERY-th call of a fast command is timed (and its first, and every call that may be slow).
- * A sampled call stands for SAMPLE_EVERY calls: it has that weight. The time shown is the weighted
- * mean of the timed calls times the calls.
+ * Any other call adds the time of the last sample, so the total never falls.
  *
  * While tracking is off (`latency-tracking no`) calls are counted on, and those that came meanwhile
  * are known, so that LATENCY HISTOGRAM can leave them out.
@@ -15,15 +13,13 @@ export const SAMPLE_EVERY = 64;
 
 const FIELDS = 8;
 const CALLS = 0;
-/** Sum of the weights of the timed calls. */
-const TIMED_CALLS = 1;
-const TIMED_USEC = 2;
-const REJECTED = 3;
-const FAILED = 4;
+const USEC = 1;
+const REJECTED = 2;
+const FAILED = 3;
 /** Calls while tracking was off, up to the last time that it was switched on. */
-const UNTRACKED = 5;
+const UNTRACKED = 4;
 /** While tracking is off: the calls at that moment, plus 1. */
-const STOPPED_AT = 6;
+const STOPPED_AT = 5;
 
 export type CommandUse = { calls: number; usec: number; rejected: number; failed: number };
 
@@ -44,15 +40,15 @@ export class CommandStats {
     this.base = row * commands * FIELDS;
   }
 
-  called(command: number): void {
+  called(command: number, usec: number): void {
     const at = this.base + command * FIELDS;
-    this.all[at] = this.all[at]! + 1;
+    this.all[at + CALLS] = this.all[at + CALLS]! + 1;
+    this.all[at + USEC] = this.all[at + USEC]! + usec;
   }
 
-  timed(command: number, usec: number, weight: number): void {
-    const at = this.base + command * FIELDS;
-    this.all[at + TIMED_CALLS] = this.all[at + TIMED_CALLS]! + weight;
-    this.all[at + TIMED_USEC] = this.all[at + TIMED_USEC]! + usec * weight;
+  addTime(command: number, usec: number): void {
+    const at = this.base + command * FIELDS + USEC;
+    this.all[at] = this.all[at]! + usec;
   }
 
   failed(command: number): void {
@@ -71,40 +67,18 @@ export class CommandStats {
     for (let row = first; row < end; row++) {
       const at = (row * this.commands + command) * FIELDS;
       sum.calls += this.all[at + CALLS]!;
+      sum.usec += this.all[at + USEC]!;
       sum.rejected += this.all[at + REJECTED]!;
       sum.failed += this.all[at + FAILED]!;
     }
-    // Most commands are never called.
-    if (sum.calls === 0) return sum;
-    // Rows with few calls may have none that was timed.
-    const mean = this.meanUsec(command, first, end) ?? this.meanUsec(command, 0, this.rows) ?? 0;
-    sum.usec = mean * sum.calls;
     return sum;
   }
 
-  /** Microseconds of all calls of all commands, in so many of the first rows. */
+  /** Microseconds of all calls of all commands in the first `rows` rows. */
   totalUsec(rows: number): number {
-    const { all, commands } = this;
     let usec = 0;
-    for (let command = 0; command < commands; command++) {
-      let calls = 0;
-      for (let row = 0; row < rows; row++)
-        calls += all[(row * commands + command) * FIELDS + CALLS]!;
-      if (calls > 0) usec += calls * (this.meanUsec(command, 0, rows) ?? 0);
-    }
+    for (let at = USEC; at < rows * this.commands * FIELDS; at += FIELDS) usec += this.all[at]!;
     return usec;
-  }
-
-  /** Of the calls that were timed; undefined if none was. */
-  private meanUsec(command: number, first: number, end: number): number | undefined {
-    let calls = 0;
-    let usec = 0;
-    for (let row = first; row < end; row++) {
-      const at = (row * this.commands + command) * FIELDS;
-      calls += this.all[at + TIMED_CALLS]!;
-      usec += this.all[at + TIMED_USEC]!;
-    }
-    return calls === 0 ? undefined : usec / calls;
   }
 
   /** Switches tracking on or off for the row of this object. */

@@ -34,7 +34,7 @@ const TABLE = {
   },
   eviction_exceeded_ms: {
     counter: "eviction_exceeded_milliseconds_total",
-    help: "Milliseconds for which more than maxmemory was in use, once they are over.",
+    help: "Milliseconds for which more than maxmemory was in use.",
   },
   eviction_slice_max_usec: {
     gauge: "eviction_slice_max_usec",
@@ -109,6 +109,8 @@ const TABLE = {
   reads_processed: { counter: "reads_processed_total", help: "Reads from connections." },
   writes_processed: { counter: "writes_processed_total", help: "Writes to connections." },
   error_replies: { counter: "error_replies_total", help: "Error replies." },
+  /** Errors with a code that scripts made up, for which `ErrorNames` had no room. */
+  unnamed_errors: {},
   lazyfreed_objects: {
     counter: "lazyfreed_objects_total",
     help: "Keys of flushed databases that were freed.",

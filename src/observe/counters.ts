@@ -114,9 +114,10 @@ export class Stats {
 
   /** Counts error replies that begin with this word. */
   addErrors(code: string, count: number): void {
-    const cell = ERROR_INDEX.has(code) ? -1 : this.errorNames.cellOf(code);
-    // The share first: a reader of OTHER and then of the shares finds no rest that is none.
-    if (cell >= 0) this.add(statIndex(NAMED_ERRORS[cell]!), count);
+    if (code === "OTHER" || !ERROR_INDEX.has(code)) {
+      const cell = code === "OTHER" ? -1 : this.errorNames.cellOf(code);
+      this.add(statIndex(cell < 0 ? "unnamed_errors" : NAMED_ERRORS[cell]!), count);
+    }
     this.add(errorStatIndex(code), count);
   }
 

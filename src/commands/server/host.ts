@@ -134,6 +134,8 @@ export type MemoryUse = {
   used(): number;
   /** Milliseconds for which that has been more than `maxmemory`, 0 if it is not. */
   exceededForMs(): number;
+  /** Like `exceededForMs`, with all earlier periods since CONFIG RESETSTAT. */
+  exceededInAllMs(): number;
 };
 
 export type ShardsHost = {

@@ -50,6 +50,24 @@ function sampled<Value>(read: () => Value): () => Value {
 const mainThread = sampled(readMainThread);
 const sampledResident = sampled(readResident);
 
+/** Raises a shared count of ticks to `seconds`, and returns it in seconds. */
+function raise(ticks: Int32Array, index: number, seconds: number): number {
+  const own = Math.round(seconds * TICKS_PER_SECOND);
+  let seen = Atomics.load(ticks, index);
+  while (seen < own) seen = Atomics.compareExchange(ticks, index, seen, own);
+  return seen / TICKS_PER_SECOND;
+}
+
+/** Threads sample at different times, so each reports the highest sample of all. */
+function highestOfMainThread(ticks: Int32Array): CpuTime | null {
+  const own = mainThread();
+  if (own === null) return null;
+  return {
+    userSeconds: raise(ticks, 0, own.userSeconds),
+    systemSeconds: raise(ticks, 1, own.systemSeconds),
+  };
+}
+
 let residentBytes = 0;
 
 /** Reading it takes a descriptor; without one, what was read last or its peak is the answer. */
@@ -69,11 +87,13 @@ let machineBytes = 0;
 /** What is asked for is read when it is asked for, and once: each part is a call of the system. */
 class SystemUsage implements Usage {
   readonly #resident: () => number;
+  readonly #readMainThread: () => CpuTime | null;
   #processor: CpuTime | null = null;
   #residentBytes = -1;
   #mainThread: CpuTime | null | undefined;
 
-  constructor(resident: () => number) {
+  constructor(resident: () => number, ofMainThread: () => CpuTime | null) {
+    this.#readMainThread = ofMainThread;
     this.#resident = resident;
   }
 
@@ -96,7 +116,7 @@ class SystemUsage implements Usage {
   }
 
   get mainThread(): CpuTime | null {
-    if (this.#mainThread === undefined) this.#mainThread = mainThread();
+    if (this.#mainThread === undefined) this.#mainThread = this.#readMainThread();
     return this.#mainThread;
   }
 
@@ -111,12 +131,17 @@ class SystemUsage implements Usage {
 
 /** Usage from now on: of a moment, ask for all parts at once. */
 export function systemUsage(): Usage {
-  return new SystemUsage(readResident);
+  return new SystemUsage(readResident, mainThread);
+}
+
+/** The argument of `sampledUsage`, one for all threads. */
+export function makeMainThreadTicks(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(8));
 }
 
 /** Like `systemUsage`, for frequent calls: the resident memory may be `SAMPLE_MS` old. */
-export function sampledUsage(): Usage {
-  return new SystemUsage(sampledResident);
+export function sampledUsage(mainThreadTicks: Int32Array): Usage {
+  return new SystemUsage(sampledResident, () => highestOfMainThread(mainThreadTicks));
 }
 
 /** Files and sockets that the process has open; 0 where that is not known. */

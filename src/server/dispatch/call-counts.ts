@@ -22,8 +22,11 @@ export class CallCounts {
   private readonly context: ThreadContext;
   private readonly locks: DispatchLocks;
   private readonly work: Work;
+  /** See `CallTimes.estimates`. */
+  private readonly estimates: Float64Array;
 
-  constructor(context: ThreadContext, locks: DispatchLocks) {
+  constructor(context: ThreadContext, locks: DispatchLocks, estimates: Float64Array) {
+    this.estimates = estimates;
     this.context = context;
     this.locks = locks;
     this.work = context.store.heap.work;
@@ -56,7 +59,7 @@ export class CallCounts {
     }
     if (this.work.isUsed) this.work.settle(command.isBounded);
     this.commandsRun++;
-    this.context.commandStats.called(command.id);
+    this.context.commandStats.called(command.id, this.estimates[command.id]!);
     return true;
   }
 

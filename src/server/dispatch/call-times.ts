@@ -35,6 +35,8 @@ export class CallTimes {
   /** Sizes above which COMMANDLOG takes a call. */
   largeRequestBytes: number = Number.POSITIVE_INFINITY;
   largeReplyBytes: number = Number.POSITIVE_INFINITY;
+  /** By command: the microseconds that a call is charged before, or without, being timed. */
+  readonly estimates: Float64Array;
   /** The lower of the slow log and LATENCY thresholds. */
   private noticedUsec = Number.POSITIVE_INFINITY;
   private slowUsec = Number.POSITIVE_INFINITY;
@@ -45,6 +47,7 @@ export class CallTimes {
 
   constructor(context: ThreadContext) {
     this.context = context;
+    this.estimates = new Float64Array(context.commands.list.length);
   }
 
   /** True if the sampling rate or the tracking changed. */
@@ -79,9 +82,13 @@ export class CallTimes {
    * log.
    */
   record(command: Command, ms: number, weight: number): boolean {
-    const { context } = this;
+    const { context, estimates } = this;
+    const { id } = command;
     const usec = Math.max(0, ms * 1000);
-    context.commandStats.timed(command.id, usec, weight);
+    const charged = estimates[id]!;
+    if (usec > charged) context.commandStats.addTime(id, usec - charged);
+    // A call that stands only for itself, such as a long one, must not raise the estimate.
+    estimates[id] = weight > 1 ? usec : Math.min(usec, charged);
     if (this.tracks) context.latencyHistograms.record(command.id, usec, weight);
     if (usec < this.noticedUsec) return false;
     context.store.clock.refresh();

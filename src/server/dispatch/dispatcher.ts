@@ -120,7 +120,7 @@ export class Dispatcher implements ShardsHost {
     this.times = parts.times;
     this.hotKeys = new HotKeyCalls(context);
     const each = new EachShard(context, locks);
-    this.counts = new CallCounts(context, locks);
+    this.counts = new CallCounts(context, locks, parts.times.estimates);
     this.nested = new NestedCalls(context, each);
     this.serving = new Serving(context, locks, parts.pause, events);
     const { counts, nested, serving } = this;

@@ -37,6 +37,7 @@ import { usedBytes } from "../../keyspace/roots.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import {
+  H_EXCEEDED_COUNTED,
   H_EXCEEDED_SINCE,
   H_RESERVED_UNITS,
   H_SPANS_LIMIT,
@@ -556,21 +557,38 @@ export class MemoryGate {
     return since === 0 ? 0 : Math.max(0, (this.milliseconds() - since) | 0);
   }
 
+  /** Brings the counter up to date first, so that no later reading is lower. */
+  exceededInAllMs(): number {
+    this.countExceeded();
+    return this.store.stats.sum("eviction_exceeded_ms");
+  }
+
   /** Resets `exceededForMs`, for CONFIG RESETSTAT. */
   resetExceeded(): void {
+    Atomics.store(this.control, H_EXCEEDED_COUNTED, 0);
     Atomics.store(this.control, H_EXCEEDED_SINCE, 0);
   }
 
   private noteExceeded(isExceeded: boolean): void {
     const { control } = this;
-    if (isExceeded) {
-      Atomics.compareExchange(control, H_EXCEEDED_SINCE, 0, this.milliseconds());
-    } else if (control[H_EXCEEDED_SINCE] !== 0) {
-      const ms = this.exceededForMs();
-      if (Atomics.exchange(control, H_EXCEEDED_SINCE, 0) !== 0) {
-        this.store.stats.add(EXCEEDED_MS, ms);
-      }
+    if (!isExceeded && control[H_EXCEEDED_SINCE] === 0 && control[H_EXCEEDED_COUNTED] === 0) return;
+    this.countExceeded();
+    if (!isExceeded) {
+      this.resetExceeded();
+      return;
     }
+    Atomics.compareExchange(control, H_EXCEEDED_SINCE, 0, this.milliseconds());
+    Atomics.compareExchange(control, H_EXCEEDED_COUNTED, 0, this.milliseconds());
+  }
+
+  private countExceeded(): void {
+    const { control } = this;
+    const from = Atomics.load(control, H_EXCEEDED_COUNTED);
+    const now = this.milliseconds();
+    const ms = (now - from) | 0;
+    if (from === 0 || ms <= 0) return;
+    if (Atomics.compareExchange(control, H_EXCEEDED_COUNTED, from, now) === from)
+      this.store.stats.add(EXCEEDED_MS, ms);
   }
 
   /** The unix time in 32 bits, never 0. */

@@ -27,7 +27,7 @@ export class LoopMeter {
   sample(now: LoopUse, cronMs: number): void {
     const stats = this.#stats;
     const cycles = now.cycles - this.#before.cycles;
-    const usec = (now.activeMs - this.#before.activeMs) * 1000;
+    const usec = Math.max(0, now.activeMs - this.#before.activeMs) * 1000;
     const commands = stats.of(stats.row, "commands_processed");
     this.#before = now;
     stats.add(CYCLES, cycles);

@@ -15,6 +15,7 @@ import { abortProcess } from "../../env/process/abort.ts";
 import { cpuMs } from "../../env/process/process-info.ts";
 import { addressSpaceLeft } from "../../env/process/process-limits.ts";
 import { publishReady } from "../../env/process/service-manager.ts";
+import { makeMainThreadTicks } from "../../env/process/usage.ts";
 import type { TlsOptions } from "../../env/sockets/tls-context.ts";
 import {
   collectGarbage,
@@ -212,6 +213,7 @@ export class Supervisor {
         shared,
         channel,
         unseenQuestions: this.unseenQuestions,
+        mainThreadTicks: makeMainThreadTicks(),
         ...settings,
       },
       ports,

@@ -29,6 +29,8 @@ export type ThreadStart = {
   renames: Renames;
   /** Counts the main thread's questions on their way to the first thread. */
   unseenQuestions: Int32Array;
+  /** See `sampledUsage`. */
+  mainThreadTicks: Int32Array;
 };
 
 /** A thread's second message, with the details known only once all ports are bound. */

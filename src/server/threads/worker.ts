@@ -570,7 +570,7 @@ class WorkerThread implements ThreadHost {
   }
 
   usage(): Usage {
-    return sampledUsage();
+    return sampledUsage(this.start.mainThreadTicks);
   }
 
   private prepareEnd(options: EndOptions, reason: string): void {

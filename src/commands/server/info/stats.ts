@@ -75,8 +75,7 @@ export const STATS: Section = {
     field(
       "total_eviction_exceeded_time",
       "Milliseconds for which more than `maxmemory` was in use.",
-      ({ server }) =>
-        server.stats.sum("eviction_exceeded_ms") + server.services.memory.exceededForMs(),
+      ({ server }) => server.services.memory.exceededInAllMs(),
     ),
     field(
       "current_eviction_exceeded_time",

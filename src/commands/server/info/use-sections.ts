@@ -44,8 +44,9 @@ function errorLines(view: InfoView): string[] {
       .filter(([, count]) => count > 0)
       .map(([code, count]) => `errorstat_${code}:count=${count}`);
   const known = ERROR_CODES.map((code, i): [string, number] => [code, view.stat(ERROR_STATS[i]!)]);
+  // A name is stored before it is counted, so `known` has no share of one.
   if (view.server.stats.errorNames.nameOf(0) === "") return lines(known);
-  const counts = new Map(known);
+  const counts = new Map(known).set("OTHER", view.stat("unnamed_errors"));
   for (const [cell, stat] of NAMED_ERRORS.entries()) {
     const name = view.server.stats.errorNames.nameOf(cell);
     if (name === "") continue;
@@ -53,7 +54,6 @@ function errorLines(view: InfoView): string[] {
     const code = name.replace(/[#:\r\n]/g, "_");
     const count = view.stat(stat);
     counts.set(code, (counts.get(code) ?? 0) + count);
-    counts.set("OTHER", counts.get("OTHER")! - count);
   }
   return lines([...counts].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
