@@ -95,7 +95,8 @@ describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
       c.syscall = (...words) => {
         const result = syscall(...words);
         if (words[0] !== ${KERNEL.__NR_io_uring_setup}) return result;
-        const params = new Uint32Array(ffi.toArrayBuffer(words[2], ${STRUCTS.io_uring_params.sizeof}, false));
+        const bytes = ffi.toArrayBuffer(words[2], ${STRUCTS.io_uring_params.sizeof}, false);
+        const params = new Uint32Array(bytes);
         params[${STRUCTS.io_uring_params.features >> 2}] &= ~${NEWER_KERNEL.IORING_FEAT_NO_IOWAIT};
         return result;
       };`);

@@ -1,4 +1,4 @@
-/** No cumulative field of INFO and no counter among the metrics falls, whoever reads it and when. */
+/** No cumulative field of INFO and no counter among the metrics falls between two readings. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { needsOurs } from "../support/environment.ts";
