@@ -71,7 +71,11 @@ export async function runJob(
   rmSync(folder, { recursive: true });
   const report = written === "" ? NO_REPORT : (JSON.parse(written) as Report);
   const isSound = written !== "" && (code === 0 || report.failed.length > 0);
-  const failed = isSound ? report.failed : [`node:test ended with ${signal ?? `status ${code}`}`];
+  const ending =
+    seconds * 1000 >= limitMs
+      ? `it ran out of time after ${Math.round(seconds)} s, with a limit of ${limitMs / 1000} s`
+      : `node:test ended with ${signal ?? `status ${code}`}`;
+  const failed = isSound ? report.failed : [ending];
   // The time that it waits for a core says nothing of its length.
   const own = isBackground && report.cpuSeconds > 0 ? report.cpuSeconds : seconds;
   return { ...report, failed, seconds: own };

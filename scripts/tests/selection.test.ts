@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { repositoryRoot } from "../../test/support/environment.ts";
+import { filesBelow } from "../files.ts";
 import { readDurations } from "./durations.ts";
 import { allJobs, type Job } from "./jobs.ts";
-import { costOf, select } from "./selection.ts";
+import { costOf, RULES, select } from "./selection.ts";
 
 const jobs = allJobs();
 const durations = readDurations();
@@ -36,8 +38,31 @@ test("when everything has changed the run takes no longer, and the newest change
   });
   assert.ok(Math.abs(seconds[0]! - seconds[1]!) < 10, `${seconds}`);
   const { changed, overBudget } = select(jobs, commits, 1, durations);
-  assert.equal(changed[0]!.file, "test/tool/refusals.test.ts");
+  assert.ok(names(changed).includes("test/tool/refusals.test.ts"));
   assert.ok(overBudget.length > 0);
+});
+
+const files = ["src", "deploy", "bench", "scripts"].flatMap((top) =>
+  filesBelow(repositoryRoot, top),
+);
+
+test("a change of one file always draws the main tests of its rules, and the test of its name", () => {
+  const drawn = (path: string, hash: number) =>
+    names(select(jobs, [[path]], hash, durations).changed);
+  for (const [hash, { changed, main }] of RULES.entries()) {
+    const path = files.find((one) => changed.test(one)) ?? assert.fail(`${changed} has no file`);
+    for (const name of main) assert.ok(drawn(path, hash).includes(`${name}.test.ts`), name);
+    const named = drawn("src/server/dispatch/barrier.ts", hash);
+    assert.ok(named.includes("test/threads/barrier.test.ts"));
+  }
+});
+
+test("the main tests of all rules fit into the time of a run", () => {
+  const seconds = [[], [files]].map((commits) => {
+    const { changed, rotation } = select(jobs, commits, 1, durations);
+    return [...changed, ...rotation].reduce((sum, job) => sum + costOf(durations, job), 0);
+  });
+  assert.ok(seconds[1]! < seconds[0]! + 10, `${seconds}`);
 });
 
 test("the same code gets the same jobs, and other code reaches every short job in time", () => {

@@ -17,63 +17,121 @@ const CORES = 2;
 /** What is left of 15 minutes beside the parts that always run. */
 const CHANGED_SECONDS = 120;
 const ROTATION_SECONDS = 45;
+/** The rotation gives up this much for the nearest tests, if the main ones take all the time. */
+const NEAREST_SECONDS = 15;
 
 const ALWAYS: readonly string[] = [
   ...["src/", "test/differential/commands", "test/conformance", "test/compat"],
   "sim/worlds/fresh-seeds",
 ];
 
-type Rule = readonly [changed: RegExp, paths: readonly string[], ...settings: SettingName[]];
+export type Rule = {
+  readonly changed: RegExp;
+  /** The test files, without `.test.ts`, that run for every such change, whatever the budget. */
+  readonly main: readonly string[];
+  /** Further tests, by the start of their paths, and whole settings. They run if there is time. */
+  readonly more?: readonly string[];
+  readonly settings?: readonly SettingName[];
+};
 
-/** What a changed path calls for: tests by the start of their paths, and whole settings. */
-const RULES: readonly Rule[] = [
-  [
-    /^src\/(journal|replication|cluster|quorum|topology)\//,
-    ["sim/worlds", "sim/stories", "sim/quorum"],
-  ],
-  [/^src\/journal\//, ["test/persistence"]],
-  [/^src\/replication\//, ["test/replication"]],
-  [/^src\/(cluster|topology)\//, ["test/cluster"]],
-  [/^src\/(quorum|topology)\//, ["test/quorum"]],
-  [/^src\/topology\//, ["test/owners"]],
-  [/^src\/(commands|lua|rdb|script|pubsub|acl|protocol)\//, ["test/differential", "test/lua"]],
-  [
-    /^src\/(server|memory|keyspace|structures)\//,
-    ["test/threads", "test/abuse", "sim/step"],
-    "16-processors",
-  ],
-  [
-    /^(src\/(env|entries|config|node)\/|package\.json)/,
-    ["test/process", "test/docs/releases"],
-    ...(["portable", "node-20", "node-24"] as const),
-  ],
-  [
-    /^src\/(commands\/)?search\//,
-    ["test/clients/search", "sim/stories/indexes", "test/cluster/indexes"],
-  ],
-  [/^src\/(keyspace|rdb|search|structures)\//, ["test/values"]],
-  [/^src\/(commands\/)?json\//, ["test/values/json-pieces"]],
-  [
-    /^src\/commands\/(bloom|cuckoo|count-min|top-k|t-digest|flat-|module-type)/,
-    ["test/probabilistic"],
-  ],
-  [/^src\/env\/(sockets|uring)\//, ["test/links"], "libuv"],
-  [/^src\/testing\//, ["test/docs/busy-thread"]],
-  [/^deploy\//, ["test/deploy"]],
-  [/^bench\//, ["bench/"]],
-  [/^scripts\//, ["scripts/"]],
+/** What a changed path calls for. */
+export const RULES: readonly Rule[] = [
+  {
+    changed: /^src\/(journal|replication|cluster|quorum|topology|node)\//,
+    main: ["sim/stories/proof-of-service"],
+    more: ["sim/worlds", "sim/stories", "sim/quorum"],
+  },
+  {
+    changed: /^src\/journal\//,
+    main: ["test/persistence/append-only", "sim/replay/replay"],
+    more: ["test/persistence"],
+  },
+  { changed: /^src\/replication\//, main: ["test/replication/primary"] },
+  {
+    changed: /^src\/(cluster|topology)\//,
+    main: ["test/cluster/failover"],
+    more: ["test/cluster"],
+  },
+  { changed: /^src\/(quorum|topology)\//, main: ["test/quorum/elections"], more: ["test/quorum"] },
+  { changed: /^src\/topology\//, main: ["test/owners/routing"], more: ["test/owners"] },
+  { changed: /^src\/commands\//, main: ["sim/replay/replay"] },
+  {
+    changed: /^src\/(commands|lua|rdb|script|pubsub|acl|protocol)\//,
+    main: ["test/lua/scripts", "test/differential/protocol"],
+    more: ["test/differential", "test/lua"],
+  },
+  {
+    changed: /^src\/(server|memory|keyspace|structures)\//,
+    main: ["test/threads/threads", "test/threads/moves"],
+    more: ["test/threads", "test/abuse", "sim/step"],
+    settings: ["16-processors"],
+  },
+  {
+    changed: /^(src\/(env|entries|config|node)\/|package\.json)/,
+    main: ["test/process/package"],
+    more: ["test/process", "test/docs/releases"],
+    settings: ["portable", "node-20", "node-24"],
+  },
+  {
+    changed: /^src\/(commands\/)?search\//,
+    main: ["test/clients/search", "sim/stories/indexes"],
+    more: ["test/cluster/indexes"],
+  },
+  {
+    changed: /^src\/(keyspace|rdb|search|structures)\//,
+    main: ["test/values/values-by-paths"],
+    more: ["test/values"],
+  },
+  { changed: /^src\/(commands\/)?json\//, main: ["test/values/json-pieces"] },
+  {
+    changed: /^src\/commands\/(bloom|cuckoo|count-min|top-k|t-digest|filter-|flat-|module-type)/,
+    main: ["test/probabilistic/properties"],
+    more: ["test/probabilistic"],
+  },
+  {
+    changed: /^src\/env\/(sockets|uring)\//,
+    main: ["test/links/contract"],
+    more: ["test/links"],
+    settings: ["libuv"],
+  },
+  { changed: /^src\/testing\//, main: ["test/testing/kit"], more: ["test/docs/busy-thread"] },
+  { changed: /^src\/folder\//, main: ["test/folder/life"] },
+  { changed: /^deploy\//, main: ["test/deploy/command-lines"], more: ["test/deploy"] },
+  { changed: /^bench\//, main: ["bench/gate-compare"], more: ["bench/"] },
+  { changed: /^scripts\//, main: ["scripts/tests/selection"], more: ["scripts/"] },
 ];
 
+function rulesFor(path: string): Rule[] {
+  return RULES.filter(({ changed }) => changed.test(path));
+}
+
+function isMainFor(path: string, { file, setting }: Job): boolean {
+  const name = file.replace(/\.test\.ts$/, "");
+  return setting === "default" && rulesFor(path).some(({ main }) => main.includes(name));
+}
+
+function wordsOf(path: string): string[] {
+  return path.replace(/\..*$/, "").split(/[/-]/).slice(1);
+}
+
+/** Higher for a test that is the path itself, has its name, or shares words with it. */
+function nearness(path: string, { file, part, setting }: Job): number {
+  if (file === path || part === path) return Number.MAX_SAFE_INTEGER;
+  const [own, others] = [wordsOf(path), wordsOf(file)];
+  const shared = own.filter((word) => others.includes(word)).length;
+  return 2 * (shared + Number(own.at(-1) === others.at(-1))) + Number(setting === "default");
+}
+
 function callsFor(path: string, { file, part, setting }: Job): boolean {
-  const rules = RULES.filter(([changed]) => changed.test(path));
-  if (setting !== "default") return rules.some(([, , ...settings]) => settings.includes(setting));
+  const rules = rulesFor(path);
+  if (setting !== "default") return rules.some(({ settings = [] }) => settings.includes(setting));
   // The folder of the same name in test/; for the support code of tests, the folder around it.
   const [top, folder] = path.split("/");
   const isOwnFolder = !path.endsWith(".test.ts") && file.startsWith(`${top}/${folder}/`);
   return (
     [file, part].includes(path) ||
     (top === "src" ? file.startsWith(`test/${folder}/`) : isOwnFolder) ||
-    rules.some(([, paths]) => startsWithAny(file, paths))
+    rules.some(({ more = [] }) => startsWithAny(file, more))
   );
 }
 
@@ -106,13 +164,24 @@ export function select(
   // CRC-32 is linear, so the hash must go in twice to give another order.
   const drawOf = ({ name }: Job): number => crc32(`${crc32(name, hash)} ${name}`, hash);
   const others = short.filter((job) => !always.includes(job)).sort((a, b) => drawOf(a) - drawOf(b));
-  const wanted = [
-    ...new Set(
-      commits.flatMap((paths) => others.filter((job) => paths.some((path) => callsFor(path, job)))),
-    ),
-  ];
-  const changed = fill(wanted, CHANGED_SECONDS);
-  const spent = changed.reduce((sum, job) => sum + costOf(durations, job), 0);
+  const costOfAll = (some: readonly Job[]): number =>
+    some.reduce((sum, job) => sum + costOf(durations, job), 0);
+  const nearestFirst = (paths: readonly string[]): Job[] =>
+    others
+      .map((job) => ({ job, callers: paths.filter((path) => callsFor(path, job)) }))
+      .filter(({ callers }) => callers.length > 0)
+      .map(({ job, callers }) => ({
+        job,
+        near: Math.max(...callers.map((path) => nearness(path, job))),
+      }))
+      .sort((a, b) => b.near - a.near)
+      .map(({ job }) => job);
+  const allPaths = [...new Set(commits.flat())];
+  const main = others.filter((job) => allPaths.some((path) => isMainFor(path, job)));
+  const wanted = [...new Set(commits.flatMap(nearestFirst))].filter((job) => !main.includes(job));
+  const left = Math.max(CHANGED_SECONDS - costOfAll(main), NEAREST_SECONDS);
+  const changed = [...main, ...fill(wanted, left)];
+  const spent = costOfAll(changed);
   const rest = others.filter((job) => !changed.includes(job));
   const rotation = fill(rest, ROTATION_SECONDS + CHANGED_SECONDS - spent);
   const overBudget = wanted.filter((job) => !changed.includes(job) && !rotation.includes(job));
