@@ -4,7 +4,7 @@
  * new. As on Linux, a failed sync drops its pages, and the next one succeeds without them.
  */
 import type { Random } from "../../src/base/random.ts";
-import type { Disk } from "../../src/env/files/disk.ts";
+import { type Disk, type DiskFile, type Done, mapOpened } from "../../src/env/files/disk.ts";
 import { folderOf, MemoryDisk, MemoryFile } from "../../src/env/files/memory-disk.ts";
 
 /** Small, since the files of a run are. */
@@ -27,6 +27,8 @@ export class FaultyDisk extends MemoryDisk {
   duringWrite: () => void = () => {};
   private readonly random: Random;
   private durable: Map<string, MemoryFile> = new Map();
+  /** Null if the length of a sync does not depend on its bytes. */
+  private throughput: { bytesPerMs: number; freeAtMs: number; nowMs(): number } | null = null;
 
   constructor(random: Random) {
     super();
@@ -41,12 +43,33 @@ export class FaultyDisk extends MemoryDisk {
       link: (from, to) =>
         this.refuses("link", from) || this.refusesAny() ? REFUSED : disk.link(from, to),
       openOutput: (path, kept) =>
-        this.refuses("open", path) || this.refusesAny() ? refused : disk.openOutput(path, kept),
+        this.refuses("open", path) || this.refusesAny()
+          ? refused
+          : mapOpened(disk.openOutput(path, kept), (file) => this.queued(file, path, later)),
       move: (from, to) => (this.refusesAny() ? REFUSED : disk.move(from, to)),
       remove: (path) => (this.refusesAny() ? REFUSED : disk.remove(path)),
       rename: (from, to, done) =>
         this.refusesAny() ? later(() => done(REFUSED)) : disk.rename(from, to, done),
     };
+  }
+
+  /** From now on syncs share the device: each waits for its own bytes, and those of earlier ones. */
+  limit(bytesPerMs: number, nowMs: () => number): void {
+    this.throughput = { bytesPerMs, freeAtMs: 0, nowMs };
+  }
+
+  private queued(output: DiskFile, path: string, later: (run: () => void) => void): DiskFile {
+    const file = this.files.get(path)!;
+    const sync = (done: Done): void => {
+      const { throughput } = this;
+      if (throughput === null) return void output.sync(done);
+      const beginsMs = Math.max(throughput.freeAtMs, throughput.nowMs());
+      const endsMs = beginsMs + (file.size - file.synced) / throughput.bytesPerMs;
+      throughput.freeAtMs = endsMs;
+      const poll = (): void => (throughput.nowMs() < endsMs ? later(poll) : output.sync(done));
+      later(poll);
+    };
+    return { ...output, sync };
   }
 
   private refusesAny(): boolean {
@@ -70,7 +93,7 @@ export class FaultyDisk extends MemoryDisk {
 
   /** Blocking and background syncs take turns. */
   protected override syncsFast(file: MemoryFile): boolean {
-    return this.state === "sound" && file.size % 3 === 0;
+    return this.state === "sound" && this.throughput === null && file.size % 3 === 0;
   }
 
   /** As on ext4 and XFS, the sync of a new file keeps its name too. */

@@ -3,6 +3,7 @@
  * snapshot, so that a restart does not go back to the data from before the sync.
  */
 import type { OutputFile } from "../env/files/disk.ts";
+import { syncedIncrementally } from "../env/files/incremental-sync.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import { NOTES_FACT } from "../journal/position-notes.ts";
 import { FILE_END_BYTES, fileEndWithFact } from "../rdb/file.ts";
@@ -43,7 +44,7 @@ export class ReceivedFile {
   open(size: number): OutputFile | string {
     const opened = this.parts.disk.openOutput(this.path, 0);
     if (!opened.ok) return opened.error;
-    const { file } = opened;
+    const file = this.isKept ? syncedIncrementally(opened.file) : opened.file;
     this.markBytes = size < 0 ? MARK_BYTES : 0;
     return {
       size: 0,

@@ -82,8 +82,7 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     name: "rdb-save-incremental-fsync",
     type: yesNo,
     default: "yes",
-    support: "accepted",
-    summary: "Syncs a snapshot to disk piece by piece.",
+    summary: "Syncs a snapshot to disk every 4 MiB, so that it delays no other sync for long.",
   },
   {
     name: "snapshot-copy-limit",
@@ -198,8 +197,7 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     name: "aof-rewrite-incremental-fsync",
     type: yesNo,
     default: "yes",
-    support: "accepted",
-    summary: "Syncs a rewritten log to disk piece by piece.",
+    summary: "Syncs the base of a rewritten log to disk every 4 MiB.",
   },
   {
     name: "aof-disable-auto-gc",

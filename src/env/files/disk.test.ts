@@ -75,3 +75,22 @@ test("the size of a file is unknown, not 0, if the system refuses to tell it", (
   });
   assert.equal(waitingDisk.sizeOf(path), null);
 });
+
+test("a large file is freed by the thread pool, when it is removed or replaced", {
+  skip: process.platform === "win32" && "Windows cannot replace an open file",
+}, (t) => {
+  const links: number[] = [];
+  t.mock.method(fs, "close", (file: number) => {
+    links.push(fs.fstatSync(file).nlink);
+    fs.closeSync(file);
+  });
+  const small = fileUnderMocks(t);
+  const large = `${small}.large`;
+  for (const drop of [() => waitingDisk.remove(large), () => waitingDisk.move(small, large)]) {
+    fs.writeFileSync(large, new Uint8Array(2 << 20));
+    assert.equal(drop(), null);
+  }
+  assert.equal(fs.readFileSync(large, "latin1"), "kept, torn");
+  assert.equal(waitingDisk.remove(large), null);
+  assert.deepEqual(links, [0, 0]);
+});

@@ -30,6 +30,7 @@ import {
 import { dirname } from "node:path";
 import { performance } from "node:perf_hooks";
 import { errorText, toPath } from "../config-host.ts";
+import { freeInBackground } from "./background-deletion.ts";
 import { type Lendable, systemDescriptors } from "./descriptors.ts";
 import { syncFolder, syncFolderNow } from "./sync-folder.ts";
 
@@ -256,13 +257,17 @@ function openAtEnd(path: string, kept: number): OpenedAtEnd {
   }
 }
 
+function replace(from: string, to: string): void {
+  freeInBackground(toPath(to), () => renameSync(toPath(from), toPath(to)));
+}
+
 function systemDisk(calls: Calls): Disk {
   return {
     readText: (path) => opened(() => readFileSync(toPath(path), "latin1")),
     openInput: (path) => opened(() => new SystemInput(openSync(toPath(path), "r"), calls)),
     openOutput: (path, kept) => opened(() => new SystemOutput(openAtEnd(path, kept), calls)),
     rename(from, to, done) {
-      const error = errorOf(() => renameSync(toPath(from), toPath(to)));
+      const error = errorOf(() => replace(from, to));
       if (error !== null) {
         done(error);
         return;
@@ -278,11 +283,11 @@ function systemDisk(calls: Calls): Disk {
         return (error as { code?: string }).code === "ENOTDIR" ? 0 : null;
       }
     },
-    move: (from, to) => errorOf(() => renameSync(toPath(from), toPath(to))),
+    move: (from, to) => errorOf(() => replace(from, to)),
     link: (from, to) => errorOf(() => linkSync(toPath(from), toPath(to))),
     remove(path) {
       try {
-        unlinkSync(toPath(path));
+        freeInBackground(toPath(path), () => unlinkSync(toPath(path)));
       } catch (error) {
         if ((error as { code?: string }).code !== "ENOENT") return errorText(error);
       }

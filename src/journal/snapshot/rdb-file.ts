@@ -2,6 +2,7 @@
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { Disk, Done, OutputFile } from "../../env/files/disk.ts";
+import { syncedIncrementally } from "../../env/files/incremental-sync.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { emptyDatabase } from "../../keyspace/flush.ts";
 import { SNAPSHOT_REPLACED } from "../../keyspace/kept-values.ts";
@@ -47,6 +48,18 @@ export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean)
       context.log("warning", `Redis's record cannot hold the search index ${oneLine(name)}`);
   }
   for (const { text } of services.functions.libraries()) writeLibrary(to, latin1Bytes(text));
+}
+
+/**
+ * The file of a snapshot, or of the base of an append-only log, as the directives say to sync it.
+ */
+export function syncedAsConfigured(
+  { config }: ThreadContext,
+  file: OutputFile,
+  isBase: boolean,
+): OutputFile {
+  const directive = isBase ? "aof-rewrite-incremental-fsync" : "rdb-save-incremental-fsync";
+  return config.flag(directive) ? syncedIncrementally(file) : file;
 }
 
 /**

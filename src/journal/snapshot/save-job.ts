@@ -3,7 +3,7 @@ import type { Done } from "../../env/files/disk.ts";
 import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
-import { beginRdb, NewRdbFile, newRdbWriter } from "./rdb-file.ts";
+import { beginRdb, NewRdbFile, newRdbWriter, syncedAsConfigured } from "./rdb-file.ts";
 import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
 
 /** Bytes per write. */
@@ -44,7 +44,8 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
     return;
   }
   const writer = newRdbWriter(context.store);
-  const file = new NewRdbFile(disk, path, temporary, opened.file, writer);
+  const output = syncedAsConfigured(context, opened.file, isBase);
+  const file = new NewRdbFile(disk, path, temporary, output, writer);
   const end: Done = (error) => {
     if (error !== null) file.giveUp();
     done(error);

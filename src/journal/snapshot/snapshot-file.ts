@@ -10,7 +10,7 @@ import { RdbLoader } from "../load/rdb-loader.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { FIRST_NOTES, flushedNote, NOTES_FACT, NoteReader, notesAt } from "../position-notes.ts";
 import { type Locate, positionOfAuxFields, writePosition } from "../saved-position.ts";
-import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter } from "./rdb-file.ts";
+import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, syncedAsConfigured } from "./rdb-file.ts";
 import { saveAll } from "./rdb-saver.ts";
 import { type SavePlan, saveSnapshot, temporaryOf } from "./save-job.ts";
 import { REPLACED } from "./snapshot.ts";
@@ -237,7 +237,8 @@ export class SnapshotFile {
       return;
     }
     const writer = newRdbWriter(store);
-    const file = new NewRdbFile(disk, path, temporary, opened.file, writer);
+    const output = syncedAsConfigured(context, opened.file, isBase);
+    const file = new NewRdbFile(disk, path, temporary, output, writer);
     let problem: string | null = null;
     const flushed = (error: string | null): void => {
       problem ??= error;

@@ -9,8 +9,10 @@
  * The prefixes, in hex and with commas, say which keys it replaces, since `scopes` may have changed
  * by then. With "!" those are the keys outside them.
  */
+
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { Done, InputFile, OutputFile } from "../../env/files/disk.ts";
+import { syncedIncrementally } from "../../env/files/incremental-sync.ts";
 import type { Journal } from "../../journal/log/journal.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { LogApplier } from "../../journal/replay/apply.ts";
@@ -95,13 +97,17 @@ export class CopyFile {
     const header = latin1Bytes(
       `#ZH-COPY ${generation} ${offset} ${bytes} ${filterText(filter)}\r\n`,
     );
-    this.fill(opened.file, [header, ...pieces.filter(({ length }) => length > 0)], (error) => {
-      opened.file.close();
-      if (error === null) {
-        this.uses++;
-        disk.rename(temporary, path, end);
-      } else end(error);
-    });
+    this.fill(
+      syncedIncrementally(opened.file),
+      [header, ...pieces.filter(({ length }) => length > 0)],
+      (error) => {
+        opened.file.close();
+        if (error === null) {
+          this.uses++;
+          disk.rename(temporary, path, end);
+        } else end(error);
+      },
+    );
   }
 
   private fill(file: OutputFile, pieces: readonly Uint8Array[], done: Done): void {
