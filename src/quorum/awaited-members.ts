@@ -11,6 +11,8 @@ export type Candidacy = {
   readonly missing: readonly string[];
   /** The last primary, if the candidate has long been behind it: see `primary-trail.ts`. */
   readonly farAhead?: string | undefined;
+  /** Its majority would need a voter that has lost its files, and so cannot know who is ahead. */
+  readonly lacksWitness?: boolean;
   /** The group has had an owner, so some member may have data. */
   readonly wasOwned: boolean;
   /** With `min-sync-replicas`, the voters vouch for the data themselves. */
@@ -32,6 +34,8 @@ export function awaitedMembers(candidacy: Candidacy): AwaitedMembers | null {
     // A member that never had a copy does not replace an owner that may return with the data.
     const lacksCopy = wasOwned && rank.generation <= 0;
     if (lacksCopy && missing.length > 0) return { reason: "missing", ids: missing };
+    if (!isSync && candidacy.lacksWitness === true && missing.length > 0)
+      return { reason: "missing", ids: missing };
     if (!isSync && farAhead !== undefined && missing.includes(farAhead))
       return { reason: "missing", ids: [farAhead] };
   }

@@ -410,6 +410,7 @@ export class ElectionGroup implements ElectionHost {
     const mayLackData =
       (this.wasOwned && this.known.generation === 0) ||
       this.loadingIds.length > 0 ||
+      this.election.lacksWitness ||
       this.election.trail.isBelowFloor(this.known);
     const isWaiting = (mayLackData && !this.acceptsLoss) || isSync || this.isGathering;
     if (!isWaiting || this.election.hasPrimary) return false;

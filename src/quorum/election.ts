@@ -368,6 +368,15 @@ export class Election {
     return [...this.peers].filter(([, { heardMs }]) => now - heardMs < this.settings.downAfterMs);
   }
 
+  /** See `Candidacy`. A member without files is in epoch 0 until it votes or hears a primary. */
+  get lacksWitness(): boolean {
+    const now = this.host.clock.monotonicMs();
+    if (this.host.rank().generation <= 0 || this.trail.isRecent(now)) return false;
+    const live = this.livePeers(now);
+    const witnesses = 1 + live.filter(([, { epoch }]) => epoch > 0).length;
+    return witnesses < this.majority && 1 + live.length >= this.majority;
+  }
+
   /** The members that a candidate must wait for. The default candidate is this member. */
   awaited(
     candidate: string = this.settings.id,
@@ -384,6 +393,7 @@ export class Election {
       loading: loadingIds,
       missing: others.filter((id) => !live.some(([liveId]) => liveId === id)),
       farAhead: this.trail.isBelowFloor(rank) ? this.trail.floor!.id : undefined,
+      lacksWitness: candidate === this.settings.id && this.lacksWitness,
       wasOwned,
       isSync: Boolean(syncReplicas),
       acceptsLoss,

@@ -4,6 +4,7 @@
  * last heard. Sentinel has the same bound for a replica whose link is down.
  *
  * A voter applies the bound too, so it holds for a candidate that was down and has heard nothing.
+ * A voter that has lost its folder cannot, so such a candidate needs a majority without it.
  */
 import { compareRanks, type Rank } from "../replication/rank.ts";
 
@@ -23,6 +24,7 @@ export class PrimaryTrail {
   private readonly timeoutMs: number;
   /** Those after the floor, oldest first. */
   private samples: Sample[] = [];
+  private notedMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(timeoutMs: number, floor: Landmark | null) {
     this.timeoutMs = timeoutMs;
@@ -31,6 +33,7 @@ export class PrimaryTrail {
 
   /** The primary, which may be this member, has this rank now. */
   note(id: string, rank: Rank, nowMs: number): void {
+    this.notedMs = nowMs;
     const latest = this.samples.at(-1) ?? this.floor;
     // An election has given up the rest already.
     if (latest !== null && compareRanks(rank, latest.rank) < 0) this.clear();
@@ -40,6 +43,11 @@ export class PrimaryTrail {
     let least = this.floor?.rank;
     while (nowMs - samples[0]!.atMs >= LOSS_TIMEOUTS * timeoutMs) least = samples.shift()!.rank;
     if (least !== undefined) this.floor = { id, rank: least };
+  }
+
+  /** This member has heard a primary so lately that the bound holds by its own knowledge. */
+  isRecent(nowMs: number): boolean {
+    return nowMs - this.notedMs < LOSS_TIMEOUTS * this.timeoutMs;
   }
 
   clear(): void {
