@@ -130,6 +130,11 @@ export class GroupMap {
     return this.view.rows[group]!.owner === this.roster.self.id;
   }
 
+  /** This member owns a group, and no other can have been elected for it since. */
+  get isElected(): boolean {
+    return this.view.rows.some((_, group) => this.isOwn(group) && this.leaseLeftMs(group) > 0);
+  }
+
   mayWrite(group: number): boolean {
     return this.view.rows[group]!.isOpen && this.leaseLeftMs(group) > 0;
   }

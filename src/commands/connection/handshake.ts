@@ -18,6 +18,7 @@ import {
 } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, int, opt, since, str, token } from "../grammar.ts";
+import { shownPrimary } from "../server/shown-role.ts";
 import type { Session } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import { DEFAULT_USER, nameError } from "./client-names.ts";
@@ -171,7 +172,7 @@ export const HELLO: CommandSpec = {
     const mode = session.node >= 0 ? "cluster" : "standalone";
     reply.text(session.isSentinel === true ? "sentinel" : mode);
     reply.text("role");
-    reply.text(session.server.replication.primary === null ? "master" : "replica");
+    reply.text(shownPrimary(session.server) === null ? "master" : "replica");
     reply.text("modules");
     reply.array(0);
     if (zone === "") return;

@@ -4,6 +4,7 @@ import { replyWhole } from "../generic/integer-arguments.ts";
 import type { Server } from "../session.ts";
 import type { CommandSpec } from "../spec.ts";
 import type { ShownPrimary } from "./replication-host.ts";
+import { shownPrimary } from "./shown-role.ts";
 
 function replyAsReplica(server: Server, primary: ShownPrimary, reply: Reply): void {
   const isUp = primary.state === "connected";
@@ -32,8 +33,9 @@ export const ROLE: CommandSpec = {
       return;
     }
     const { replication, replicationStatus: status } = server;
-    if (replication.primary !== null) {
-      replyAsReplica(server, replication.primary, reply);
+    const primary = shownPrimary(server);
+    if (primary !== null) {
+      replyAsReplica(server, primary, reply);
       return;
     }
     const online = replication.replicas.filter(({ state }) => state === "online");

@@ -1,4 +1,5 @@
 /** The section Replication: what this server follows, and who follows it. */
+import { shownPrimary } from "../shown-role.ts";
 import { family, field, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
@@ -23,17 +24,18 @@ function syncLines(view: InfoView): string[] {
 
 function primaryLines(view: InfoView): string[] {
   const { config, replication, replicationStatus: status } = view.server;
-  const { primary } = replication;
+  const primary = shownPrimary(view.server);
   if (primary === null) return [];
   const isUp = primary.state === "connected";
   const isSyncing = primary.state === "sync";
   const downSince = status.get("primary_down_since");
   const offset = status.get("log_end");
+  const isHeard = isUp && replication.primary !== null;
   return [
     `master_host:${primary.host}`,
     `master_port:${primary.port}`,
     `master_link_status:${isUp ? "up" : "down"}`,
-    `master_last_io_seconds_ago:${isUp ? secondsSince(status.get("primary_heard_at"), view) : -1}`,
+    `master_last_io_seconds_ago:${isHeard ? secondsSince(status.get("primary_heard_at"), view) : -1}`,
     `master_sync_in_progress:${isSyncing ? 1 : 0}`,
     `slave_read_repl_offset:${offset}`,
     `slave_repl_offset:${offset}`,
@@ -90,8 +92,10 @@ export const REPLICATION: Section = {
   inDefault: true,
   about: "Whom this server follows, and who follows it.",
   entries: [
-    field("role", "`master`, or `slave` while it follows another server.", ({ server }) =>
-      server.replication.primary === null ? "master" : "slave",
+    field(
+      "role",
+      "`master`, or `slave` while it follows another server or is a member of a quorum that is not elected.",
+      ({ server }) => (shownPrimary(server) === null ? "master" : "slave"),
     ),
     family(
       "master_<figure>, slave_<figure>, replica_announced",
