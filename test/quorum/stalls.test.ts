@@ -1,10 +1,13 @@
 /** A primary that cannot serve steps aside, and its probes say so. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Redis } from "ioredis";
 import { until } from "../replication/support.ts";
 import { faultyDisk } from "../support/faulty-disk.ts";
 import { freePort } from "../support/ports.ts";
+import { type RespClient, within } from "../support/resp.ts";
 import { startZeroHop } from "../support/servers.ts";
+import { threadOf } from "../threads/support.ts";
 import { line, planTrio, startTrio, TIMINGS, untilEqual, writerFirst } from "./members.ts";
 
 const DURABLE = { appendonly: "yes", appendfsync: "always" };
@@ -44,6 +47,33 @@ for (const [fault, stall] of [
     assert.equal(await pending, "closed");
     await until("it is ready", async () => (await probe(adminPort, "readyz/data")) === "200 ok");
     await untilEqual(members);
+  });
+}
+
+for (const threads of [1, 2]) {
+  const title = `a member whose ${threads} threads hang closes new connections, so Sentinel clients go on`;
+  test(title, process.platform === "linux" ? {} : { skip: "Linux only" }, async (t) => {
+    const members = await planTrio(t, { appendonly: "yes", threads });
+    const [a, b, c] = members;
+    const disk = faultyDisk(t);
+    await Promise.all([a.start(disk.launch), b.start(), c.start()]);
+    const [first] = await writerFirst(members);
+    if (first !== a) await first.untilSays(`FAILOVER TO 127.0.0.1 ${a.port}`, "+OK");
+    await a.untilSays("SET k kept", "+OK");
+    await a.untilSays("WAIT 2 100", ":2");
+    const onLastThread = async (): Promise<RespClient> => {
+      const client = await a.server.connect();
+      return (await threadOf(client)) === threads - 1 ? client : onLastThread();
+    };
+    const writer = await onLastThread();
+    disk.block();
+    line(writer, "SET", "k", "lost").catch(() => {});
+    await writerFirst([b, c]);
+    const sentinels = members.map(({ port }) => ({ host: "127.0.0.1", port }));
+    const redis = new Redis({ name: "mymaster", sentinels }).on("error", () => {});
+    t.after(() => redis.disconnect());
+    assert.ok(await within(redis.set("after", 1), 30_000), "the client waits for the hung member");
+    disk.heal();
   });
 }
 

@@ -29,6 +29,7 @@ import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.t
 import { systemTimers } from "../../env/system.ts";
 import { destinationOf } from "../../observe/client-moves.ts";
 import { Stats, statIndex } from "../../observe/counters.ts";
+import { ReplicationStatus } from "../../observe/replication-status.ts";
 import { allRows } from "../../observe/rows.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import { scriptRunOn } from "../dispatch/running-script.ts";
@@ -104,6 +105,7 @@ export class Acceptor {
   readonly connected: Connected = (purpose, handle) => this.admit(purpose, handle);
   private readonly parts: AcceptorParts;
   private readonly stats: Stats;
+  private readonly status: ReplicationStatus;
   private readonly control: Int32Array;
   private bound: Bound[] = [];
   private isOpen = false;
@@ -130,6 +132,7 @@ export class Acceptor {
   constructor(parts: AcceptorParts) {
     const { control, owners, stats, threads } = parts.shared;
     this.parts = parts;
+    this.status = new ReplicationStatus(parts.shared.replication);
     // Uses the journal's row, where nothing else counts connections.
     this.stats = new Stats(stats, allRows(threads, owners), threads);
     const spare = Math.floor(parts.spareDescriptors / threads);
@@ -289,6 +292,11 @@ export class Acceptor {
       this.early.push([purpose, handle]);
       return;
     }
+    if (this.isHungMember()) {
+      this.stats.add(REJECTED, 1);
+      handle.close();
+      return;
+    }
     if (this.parts.relay !== null) {
       this.parts.relay(purpose, handle);
       return;
@@ -338,10 +346,23 @@ export class Acceptor {
     this.watched.add(sender);
     systemTimers.after(SCRIPT_WAITS_MAX, () => {
       const isInScript = run !== 0 && run === scriptRunOn(this.control, thread);
-      if (!sender.isIdle && (isInScript || this.hasBetterThan(thread))) sender.recall();
+      if (!sender.isIdle && (isInScript || this.hasBetterThan(thread) || this.isHungMember()))
+        sender.recall();
       if (sender.isIdle) this.watched.delete(sender);
       else this.watchPipe(thread, sender);
     });
+  }
+
+  /**
+   * A hung disk has blocked every thread of this member of a cluster or quorum. It must close new
+   * connections, or their clients would never ask another member.
+   */
+  private isHungMember(): boolean {
+    if (this.status.stall !== "disk") return false;
+    const { config, isStuck, placement } = this.parts;
+    if (!config.flag("cluster-enabled") && config.text("quorum-peers") === "") return false;
+    const areAllStuck = isStuck(0) && this.senders.every((_, thread) => isStuck(thread));
+    return areAllStuck && placement?.growTo(this.senders.length + 1) !== true;
   }
 
   /** The thread is stuck, and another is free or on its way. */
