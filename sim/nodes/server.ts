@@ -307,22 +307,21 @@ export class SimServer {
   /**
    * Sends requests on a connection of the last thread, which must not be the first. Where a script
    * among them logs `STALL`, that thread stands still while `meanwhile` runs; if none does, it runs
-   * afterwards.
+   * afterwards. Each further function is for the next such line.
    */
-  stall(line: Console, requests: readonly Request[], meanwhile: () => void): void {
+  stall(line: Console, requests: readonly Request[], ...meanwhile: (() => void)[]): void {
     const node = this.node!;
     const life = node.lives.at(-1)!;
-    let hasRun = false;
     let failure: unknown = null;
     this.onStall = () => {
       // Real threads have one each.
       const ownBudget = { ...budget };
-      this.onStall = () => {};
+      const run = meanwhile.shift()!;
+      if (meanwhile.length === 0) this.onStall = () => {};
       this.stalled = node;
-      hasRun = true;
       life.pause();
       try {
-        meanwhile();
+        run();
       } catch (error) {
         // The script would take it for an error of its own.
         failure = error;
@@ -334,7 +333,7 @@ export class SimServer {
     this.stalled = null;
     if (failure !== null) throw failure;
     if (this.node === node) life.resume();
-    if (!hasRun) meanwhile();
+    for (const run of meanwhile) run();
   }
 
   /** The first thread runs a long command, until the returned function is called. */

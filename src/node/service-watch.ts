@@ -21,6 +21,8 @@ import type { SharedState } from "../server/threads/shared-state.ts";
 import type { Service } from "../topology/service.ts";
 
 const POLL_MS = 100;
+/** For how long a script that has stalled this node, and then ended, is remembered. */
+const SCRIPT_MEMORY_MS = 3_600_000;
 /** The log tries again every second, so a disk that is full for a moment causes no failover. */
 const AOF_ERROR_MS = 2000;
 
@@ -75,6 +77,9 @@ export class ServiceWatch implements Service {
   private readonly control: Int32Array;
   private readonly seen = new Map(CAUSES.map((cause) => [cause, new Persisting()]));
   private polledMs: number;
+  /** For how long the running script, and the last one that stalled this node, have been overdue. */
+  private scriptMs = 0;
+  private endedScript = { ms: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(parts: WatchParts) {
     const { clock, shared, timers } = parts;
@@ -97,6 +102,15 @@ export class ServiceWatch implements Service {
     return stall === "disk" || stall === "script";
   }
 
+  /**
+   * A script has stalled this node lately and did end, and the running one has not taken twice as
+   * long yet. Its client may send it to every successor, so each node gives up its role only once.
+   */
+  get expectsScriptToEnd(): boolean {
+    const { atMs, ms } = this.endedScript;
+    return this.polledMs - atMs < SCRIPT_MEMORY_MS && this.scriptMs < 2 * ms;
+  }
+
   get committedOffset(): number {
     return this.status.get("log_committed");
   }
@@ -107,6 +121,10 @@ export class ServiceWatch implements Service {
     const stepMs = Math.min(nowMs - this.polledMs, 2 * POLL_MS);
     this.polledMs = nowMs;
     const ages = CAUSES.map((cause) => this.ageOf(cause, stepMs));
+    const scriptMs = ages[CAUSES.indexOf("script")]!;
+    if (scriptMs < this.scriptMs && this.scriptMs >= timeoutMs)
+      this.endedScript = { ms: this.scriptMs, atMs: nowMs };
+    this.scriptMs = scriptMs;
     const stall = CAUSES.find(
       (cause, i) => ages[i]! >= (cause === "aof-error" ? AOF_ERROR_MS : Math.max(timeoutMs, 1)),
     );

@@ -85,6 +85,8 @@ export type RunningParts = {
 };
 
 export class RunningScript implements RunningHost {
+  /** The last script has run past `busy-reply-threshold`. */
+  wasLate = false;
   private readonly parts: RunningParts;
   private readonly control: Int32Array;
   /** The index of this thread's state word. */
@@ -120,7 +122,8 @@ export class RunningScript implements RunningHost {
   end(): void {
     this.args = null;
     const state = Atomics.exchange(this.control, this.word, 0);
-    if ((state & IS_LATE) === 0) return;
+    this.wasLate = (state & IS_LATE) !== 0;
+    if (!this.wasLate) return;
     Atomics.sub(this.control, H_LATE_SCRIPTS, 1);
     if ((state & IS_FUNCTION) !== 0) {
       const { context, tables } = this.parts;

@@ -30,6 +30,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Script, ScriptCaller, ScriptEngine } from "../scripts.ts";
 import type { CallCounts } from "./call-counts.ts";
+import { ForfeitedScript } from "./forfeited-script.ts";
 import { STALE } from "./gate.ts";
 import { groupRefusal } from "./group-check.ts";
 import type { LockedCalls } from "./locked-calls.ts";
@@ -70,6 +71,7 @@ export type ScriptCallsParts = {
 };
 
 export class ScriptCalls implements ScriptCaller {
+  private readonly forfeited: ForfeitedScript;
   private readonly parts: ScriptCallsParts;
   private readonly keys: ScriptKeys;
   // The running script's session.
@@ -84,6 +86,7 @@ export class ScriptCalls implements ScriptCaller {
 
   constructor(parts: ScriptCallsParts) {
     this.parts = parts;
+    this.forfeited = new ForfeitedScript(parts.context);
     this.keys = new ScriptKeys(parts.context);
   }
 
@@ -142,9 +145,11 @@ export class ScriptCalls implements ScriptCaller {
     session.writeEvents?.(reply);
     const { effects } = context.store;
     effects?.open();
+    this.forfeited.begin(reply);
     this.runLocked(session, command, script, args, reply, verdict !== ADMITTED);
     context.mustFinish = false;
     effects?.close();
+    if (running.wasLate) this.forfeited.end(reply);
     if (context.store.ready.length > 0) serving.run(-1);
     locks.release();
     return DONE;

@@ -47,6 +47,8 @@ export function usesData(command: Command): boolean {
 }
 
 export class SyncGuard {
+  /** The reply of the running command has been replaced by an error, which need not wait. */
+  showsNoData = false;
   /** `min-sync-replicas`. */
   needed = 0;
   /** The directive is set, and this server follows no other. */
@@ -172,7 +174,9 @@ export class SyncGuard {
   /** Makes the reply to a read of `slot` (-1: any slot) wait for the changes that it saw. */
   afterRead(slot: number): void {
     const { commitPoint: point, store } = this.context;
-    if (slot === FOLLOWED_KEYS) return;
+    const { showsNoData } = this;
+    this.showsNoData = false;
+    if (slot === FOLLOWED_KEYS || showsNoData) return;
     if (point !== null && (!point.isSlotCommitted(slot) || point.hasAbandoned)) {
       store.needsCommit = true;
     }
