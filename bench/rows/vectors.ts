@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { Random } from "../../src/base/random.ts";
-import { dot } from "../../src/search/vectors.ts";
+import { dot } from "../../src/search/vectors/vectors.ts";
 import type { Reply } from "../control.ts";
 import { type Target, withTargets } from "../measure.ts";
 import type { Options } from "../options.ts";

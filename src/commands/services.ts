@@ -5,7 +5,7 @@
  * A part never uses `Session`, which depends on this type. It takes plain values and callbacks.
  */
 
-import type { Indexes } from "../search/indexes.ts";
+import type { Indexes } from "../search/index/indexes.ts";
 import type { ClusterHost } from "./cluster/host.ts";
 import type { ClientsHost, TrackingHost } from "./connection/host.ts";
 import type { PeersHost } from "./generic/host.ts";

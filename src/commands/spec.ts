@@ -102,7 +102,7 @@ export type EachCommand = CommandMeta & {
   awaitsQuiet?(state: unknown): boolean;
   /**
    * If present, chooses the lock of each part, regardless of the session's scope, until a part
-   * returns "stop". Returns a shard, or UNLOCKED or PAUSE of search/traversal.ts.
+   * returns "stop". Returns a shard, or UNLOCKED or PAUSE of search/query/traversal.ts.
    */
   wantedShard?(state: unknown): number;
   /** Shards without keys of the database may be skipped. */

@@ -25,10 +25,10 @@ export type RowKernels = {
 
 export type KernelSet = RowKernels & {
   /**
-   * Sifts the rows of search/sketches.ts, which have `bytes` of signs, a multiple of 16, then f32
-   * length, f32 bias, a word, and one unused. `query` has its signs, then an f32 cosine for each
-   * number of differing signs, shifted right by `shift`. Writes the estimate `bias - scale *
-   * length * cosine` and the word of each row where that is not above `limit`, and counts them.
+   * Sifts the rows of search/vectors/sketches.ts, which have `bytes` of signs, a multiple of 16,
+   * then f32 length, f32 bias, a word, and one unused. `query` has its signs, then an f32 cosine
+   * for each number of differing signs, shifted right by `shift`. Writes the estimate `bias - scale
+   * * length * cosine` and the word of each row where that is not above `limit`, and counts them.
    */
   siftSketches(
     out: number,

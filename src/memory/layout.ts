@@ -215,7 +215,7 @@ export const S_TRACKED = 20;
 export const S_SAVED_CLAIM = 21;
 /** Root of the table of keys that tracking clients have read. */
 export const S_READERS = 31;
-/** The first of the shard's search indexes; see search/index-memory.ts. */
+/** The first of the shard's search indexes; see search/index/index-memory.ts. */
 export const S_INDEXES = 32;
 /** Incremented to turn all of them into garbage. */
 export const S_INDEX_EPOCH = 33;

@@ -1,5 +1,5 @@
 /** DEBUG INDEX-CHECK. */
-import { checkIndexes } from "../../search/index-check.ts";
+import { checkIndexes } from "../../search/index/index-check.ts";
 import { attempt, Refusal } from "../../search/word-reader.ts";
 import type { DebugSubcommand } from "../server/debug-subcommand.ts";
 

@@ -15,9 +15,13 @@ import {
   fieldNamed,
   parseDefinition,
   readField,
-} from "../../search/definition.ts";
-import { decodeIndexes, type Index, type NamedIndex } from "../../search/index-catalog.ts";
-import type { Indexes } from "../../search/indexes.ts";
+} from "../../search/definitions/definition.ts";
+import {
+  decodeIndexes,
+  type Index,
+  type NamedIndex,
+} from "../../search/definitions/index-catalog.ts";
+import type { Indexes } from "../../search/index/indexes.ts";
 import { attempt, Refusal, refuse, unsupported, WordReader } from "../../search/word-reader.ts";
 import { block, int, multiple, oneOf, opt, str, token } from "../grammar.ts";
 import { propagateDeletions, propagateSelect } from "../server/propagate-databases.ts";

@@ -1,8 +1,8 @@
 /** FT.AGGREGATE. */
-import { Aggregation, readStep, type Step } from "../../search/aggregation.ts";
-import { Columns } from "../../search/columns.ts";
-import type { CursorOptions } from "../../search/cursors.ts";
-import { defaultSettings, parseQuery } from "../../search/query-parser.ts";
+import { Aggregation, readStep, type Step } from "../../search/aggregation/aggregation.ts";
+import type { CursorOptions } from "../../search/aggregation/cursors.ts";
+import { Columns } from "../../search/query/columns.ts";
+import { defaultSettings, parseQuery } from "../../search/query/query-parser.ts";
 import type { Steps } from "../../search/steps.ts";
 import { refuse } from "../../search/word-reader.ts";
 import { block, int, multiple, opt, str, token } from "../grammar.ts";

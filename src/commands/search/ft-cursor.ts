@@ -1,6 +1,6 @@
 /** FT.CURSOR. */
 import type { Reply } from "../../protocol/reply.ts";
-import type { Batch, CursorOptions } from "../../search/cursors.ts";
+import type { Batch, CursorOptions } from "../../search/aggregation/cursors.ts";
 import { attempt, numberOf, Refusal, refuse, WordReader } from "../../search/word-reader.ts";
 import { int, oneOf, opt, str, token } from "../grammar.ts";
 import type { Session } from "../session.ts";

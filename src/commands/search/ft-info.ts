@@ -1,14 +1,19 @@
 /** Commands that describe indexes. */
 import type { Reply } from "../../protocol/reply.ts";
-import { tagsOf } from "../../search/analysis.ts";
-import { type Definition, FIELD_FLAGS, type Field, fieldNamed } from "../../search/definition.ts";
-import type { Document } from "../../search/document.ts";
-import { encodeIndexes } from "../../search/index-catalog.ts";
-import { reportOn } from "../../search/index-report.ts";
-import { ENGLISH } from "../../search/languages.ts";
-import { queryOfAll } from "../../search/query-tree.ts";
+import {
+  type Definition,
+  FIELD_FLAGS,
+  type Field,
+  fieldNamed,
+} from "../../search/definitions/definition.ts";
+import { encodeIndexes } from "../../search/definitions/index-catalog.ts";
+import type { Document } from "../../search/index/document.ts";
+import { reportOn } from "../../search/index/index-report.ts";
+import { queryOfAll } from "../../search/query/query-tree.ts";
 import { Allowance } from "../../search/row-values.ts";
 import type { Steps } from "../../search/steps.ts";
+import { tagsOf } from "../../search/text/analysis.ts";
+import { ENGLISH } from "../../search/text/languages.ts";
 import { attempt, Refusal, refuse } from "../../search/word-reader.ts";
 import { str } from "../grammar.ts";
 import type { CommandSpec } from "../spec.ts";

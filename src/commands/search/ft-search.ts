@@ -1,26 +1,26 @@
 /** FT.SEARCH. */
 import { formatPrecise } from "../../base/double.ts";
 import { SEARCH_ROWS_MAX } from "../../limits.ts";
-import { Columns, type Renaming, readRenamings, withoutAt } from "../../search/columns.ts";
-import { boundOf, circleNode } from "../../search/conditions.ts";
-import { type Definition, fieldNamed } from "../../search/definition.ts";
-import type { Document } from "../../search/document.ts";
+import { readDirection } from "../../search/aggregation/reducers.ts";
+import { type Definition, fieldNamed } from "../../search/definitions/definition.ts";
+import type { Document } from "../../search/index/document.ts";
+import { Columns, type Renaming, readRenamings, withoutAt } from "../../search/query/columns.ts";
+import { boundOf, circleNode } from "../../search/query/conditions.ts";
 import {
   type Highlight,
   Highlighter,
   readHighlight,
   readSummary,
   type Summary,
-} from "../../search/highlighting.ts";
-import { findPage, type Hit, type Page } from "../../search/hits.ts";
+} from "../../search/query/highlighting.ts";
+import { findPage, type Hit, type Page } from "../../search/query/hits.ts";
 import {
   defaultSettings,
   parseQuery,
   type QuerySettings,
   readSlop,
-} from "../../search/query-parser.ts";
-import { allOf, NOTHING, type QueryNode } from "../../search/query-tree.ts";
-import { readDirection } from "../../search/reducers.ts";
+} from "../../search/query/query-parser.ts";
+import { allOf, NOTHING, type QueryNode } from "../../search/query/query-tree.ts";
 import { asText, plain, type Row, type Value } from "../../search/row-values.ts";
 import type { Steps } from "../../search/steps.ts";
 import { refuse, unsupported, type WordReader } from "../../search/word-reader.ts";

@@ -2,8 +2,8 @@
 import { latin1Bytes } from "../../base/bytes.ts";
 import { SLOTS } from "../../limits.ts";
 import { CLUSTERDOWN } from "../../protocol/errors.ts";
-import { type Definition, taggedSlot } from "../../search/definition.ts";
-import type { Index } from "../../search/index-catalog.ts";
+import { type Definition, taggedSlot } from "../../search/definitions/definition.ts";
+import type { Index } from "../../search/definitions/index-catalog.ts";
 import { refuse } from "../../search/word-reader.ts";
 import type { ClusterMap } from "../../topology/cluster-map.ts";
 import type { GroupMap } from "../../topology/group-map.ts";

@@ -1,8 +1,8 @@
 /** The options that FT.SEARCH and FT.AGGREGATE share. */
 import { upperText } from "../../base/bytes.ts";
-import { languageNamed } from "../../search/languages.ts";
-import type { QuerySettings } from "../../search/query-parser.ts";
-import { scorerNamed } from "../../search/scorers.ts";
+import type { QuerySettings } from "../../search/query/query-parser.ts";
+import { scorerNamed } from "../../search/query/scorers.ts";
+import { languageNamed } from "../../search/text/languages.ts";
 import { refuse, unsupported, type WordReader } from "../../search/word-reader.ts";
 import { type Argument, block, int, multiple, opt, str, token } from "../grammar.ts";
 

@@ -18,8 +18,8 @@ import {
 } from "../../rdb/file.ts";
 import { INDEXES_FACT } from "../../rdb/indexes-fact.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
-import { encodeIndexes } from "../../search/index-catalog.ts";
-import { RECORD_VERSION, redisRecordOf } from "../../search/redis-record.ts";
+import { encodeIndexes } from "../../search/definitions/index-catalog.ts";
+import { RECORD_VERSION, redisRecordOf } from "../../search/definitions/redis-record.ts";
 import type { ThreadContext } from "../../server/context.ts";
 
 export const NO_MEMORY = "Cannot allocate memory";

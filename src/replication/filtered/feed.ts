@@ -10,7 +10,7 @@ import { SnapshotJob } from "../../journal/snapshot/snapshot-job.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
-import { encodeIndexes } from "../../search/index-catalog.ts";
+import { encodeIndexes } from "../../search/definitions/index-catalog.ts";
 import { OutputWatch } from "../../server/session/output-limit.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 import { UNSENT_MOST } from "../file-transfer.ts";

@@ -18,7 +18,7 @@ import { threadRows } from "../../observe/rows.ts";
 import type { Channels } from "../../pubsub/channels.ts";
 import { ClientEvents } from "../../pubsub/client-events.ts";
 import { EventQueues } from "../../pubsub/event-queues.ts";
-import { Indexes } from "../../search/indexes.ts";
+import { Indexes } from "../../search/index/indexes.ts";
 import { ThreadContext } from "../context.ts";
 import { yieldingBarrier } from "../dispatch/barrier.ts";
 import { CallTimes } from "../dispatch/call-times.ts";

@@ -1,0 +1,299 @@
+/**
+ * The pipeline of FT.AGGREGATE. Rows stream through it; GROUPBY, SORTBY and LIMIT hold some
+ * back. Shards deliver them in no order, so each row carries the rank of its document.
+ */
+import { lowerText } from "../../base/bytes.ts";
+import { INDEX_FIELDS_MAX, SEARCH_DEPTH_MAX } from "../../limits.ts";
+import { compareRanks, type Document, type Rank } from "../index/document.ts";
+import { BestItems } from "../query/best-items.ts";
+import { type Columns, readRenamings, withoutAt } from "../query/columns.ts";
+import { findPage, inOrder } from "../query/hits.ts";
+import type { ScoreOptions } from "../query/scorers.ts";
+import type { Traversal } from "../query/traversal.ts";
+import { Allowance, identityOf, propertyOrder, type Row, type Value } from "../row-values.ts";
+import { PAUSE, type Steps, UNLOCKED } from "../steps.ts";
+import { badArgument, refuse, WordReader } from "../word-reader.ts";
+import { parseExpression, type Scope } from "./expression.ts";
+import { isTrue } from "./expression-functions.ts";
+import { type Accumulator, parseReducer, readDirection } from "./reducers.ts";
+
+type Stage = {
+  /** False if the row goes no further now. */
+  accept(row: Row, rank: Rank): boolean;
+  /** The rows that it has held back. */
+  drain?(): Steps<Row[]>;
+  /** It neither keeps nor passes on the rows that it accepts. */
+  readonly consumes?: true;
+};
+
+type Ranked = readonly [row: Row, rank: Rank];
+
+type Group = { readonly values: readonly Value[]; readonly states: readonly Accumulator[] };
+
+type Reduction = {
+  readonly name: string;
+  readonly words: readonly string[];
+  readonly alias: string;
+};
+
+/** Redis merges the SORTBY and LIMIT between two GROUPBY into one step. */
+type Arrangement = {
+  readonly kind: "arrange";
+  keys: string[];
+  offset: number;
+  count: number | null;
+};
+
+export type Step =
+  | Arrangement
+  | { readonly kind: "load"; readonly renamings: ReturnType<typeof readRenamings> | "*" }
+  | { readonly kind: "apply"; readonly text: string; readonly alias: string }
+  | { readonly kind: "filter"; readonly text: string }
+  | {
+      readonly kind: "group";
+      readonly keys: readonly string[];
+      readonly reductions: readonly Reduction[];
+    };
+
+/** The rows that a SORTBY without MAX or LIMIT keeps. */
+const SORTED_DEFAULT = 10;
+
+/** Reads one step; false if the next word begins none. */
+export function readStep(reader: WordReader, steps: Step[]): boolean {
+  if (steps.length > SEARCH_DEPTH_MAX)
+    refuse(`ERR a pipeline is limited to ${SEARCH_DEPTH_MAX} steps`);
+  if (reader.take("LOAD"))
+    steps.push({ kind: "load", renamings: reader.take("*") ? "*" : readRenamings(reader, "LOAD") });
+  else if (reader.take("FILTER")) steps.push({ kind: "filter", text: reader.text("FILTER") });
+  else if (reader.take("APPLY")) {
+    const text = reader.text("APPLY");
+    steps.push({ kind: "apply", text, alias: reader.take("AS") ? reader.text("AS") : text });
+  } else if (reader.take("GROUPBY")) steps.push(readGroup(reader));
+  else if (reader.take("SORTBY")) {
+    const step = arrangementOf(steps);
+    if (step.keys.length > 0)
+      refuse("Multiple SORTBY steps are not allowed. Sort multiple fields in a single step");
+    step.keys = reader.list("SORTBY", INDEX_FIELDS_MAX);
+    if (reader.take("MAX")) step.count = reader.integer("MAX") || null;
+  } else if (reader.take("LIMIT")) {
+    const step = arrangementOf(steps);
+    step.offset = reader.integer("LIMIT");
+    step.count = reader.integer("LIMIT");
+  } else return false;
+  return true;
+}
+
+function arrangementOf(steps: Step[]): Arrangement {
+  const last = steps.findLast(({ kind }) => kind === "arrange" || kind === "group");
+  if (last?.kind === "arrange") return last;
+  const step: Arrangement = { kind: "arrange", keys: [], offset: 0, count: null };
+  steps.push(step);
+  return step;
+}
+
+function readGroup(reader: WordReader): Step {
+  const keys = reader.list("GROUPBY", INDEX_FIELDS_MAX);
+  const reductions: Reduction[] = [];
+  while (reader.take("REDUCE")) {
+    const name = reader.keyword("REDUCE");
+    const words = reader.list(name);
+    const made = lowerText(`__generated_alias${name}${words.map(withoutAt).join(",")}`);
+    reductions.push({ name, words, alias: reader.take("AS") ? reader.text("AS") : made });
+  }
+  return { kind: "group", keys, reductions };
+}
+
+export class Aggregation implements Scope {
+  readonly parameters: ReadonlyMap<string, string>;
+  private readonly traversal: Traversal;
+  private readonly columns: Columns;
+  private readonly allowance: Allowance = new Allowance();
+  private readonly stages: Stage[] = [];
+  private readonly computed: Set<string> = new Set();
+  private readonly rows: Ranked[] = [];
+  private isGrouped = false;
+  /** The rows that have reached the SORTBY or LIMIT after the last GROUPBY. */
+  private arranged: { rows: number } | null = null;
+
+  constructor(traversal: Traversal, columns: Columns, parameters: ReadonlyMap<string, string>) {
+    this.traversal = traversal;
+    this.columns = columns;
+    this.parameters = parameters;
+  }
+
+  need(name: string): void {
+    const { columns, computed, isGrouped } = this;
+    if (computed.has(name) || (!isGrouped && columns.readings.has(name))) return;
+    const reading = isGrouped ? null : columns.sortKey(name);
+    if (reading !== null) columns.readings.set(name, reading);
+    else if (isGrouped || !columns.hasAll)
+      refuse(`Property \`${name}\` not loaded nor in pipeline`);
+  }
+
+  private property(written: string): string {
+    this.need(withoutAt(written));
+    return withoutAt(written);
+  }
+
+  add(step: Step): void {
+    const { columns, stages, traversal } = this;
+    if (step.kind === "load") {
+      if (this.isGrouped) refuse("LOAD cannot be applied after projectors or reducers");
+      if (step.renamings === "*") columns.hasAll = true;
+      else for (const renaming of step.renamings) columns.add(renaming);
+    } else if (step.kind === "group") stages.push(this.grouping(step.keys, step.reductions));
+    else if (step.kind === "arrange") stages.push(this.arranging(step));
+    else {
+      const expression = parseExpression(step.text, this);
+      if (step.kind === "apply") this.computed.add(step.alias);
+      stages.push({
+        accept(row) {
+          traversal.spend(step.text.length >> 3);
+          if (step.kind === "filter") return isTrue(expression(row));
+          new Allowance().take(row.set(step.alias, expression(row)));
+          return true;
+        },
+      });
+    }
+  }
+
+  private arranging({ count, keys, offset }: Arrangement): Stage {
+    const { allowance, traversal } = this;
+    const seen = { rows: 0 };
+    this.arranged = seen;
+    const order: { name: string; direction: number }[] = [];
+    for (const reader = new WordReader(keys); reader.hasMore; ) {
+      const name = this.property(reader.text("SORTBY"));
+      order.push({ name, direction: readDirection(reader) });
+    }
+    const ofTies = order.at(-1)?.direction ?? 1;
+    const best = new BestItems<Ranked>(offset + (count ?? SORTED_DEFAULT), (a, b) => {
+      for (const { direction, name } of order) {
+        const result = propertyOrder(a[0].get(name), b[0].get(name), direction);
+        if (result !== 0) return result;
+      }
+      return ofTies * compareRanks(a[1], b[1]);
+    });
+    return {
+      accept(row, rank) {
+        seen.rows++;
+        const dropped = best.add([allowance.take(row), rank]);
+        if (dropped !== undefined) allowance.release(dropped[0]);
+        return false;
+      },
+      *drain() {
+        return (yield* inOrder(traversal, best)).slice(offset).map(([row]) => row);
+      },
+    };
+  }
+
+  private grouping(written: readonly string[], reductions: readonly Reduction[]): Stage {
+    const { allowance, computed, traversal } = this;
+    const keys = written.map((key) => this.property(key));
+    const makers = reductions.map(({ name, words }) => {
+      const reader = new WordReader(words);
+      const make = parseReducer(name, reader, () => this.property(reader.text(name)), allowance);
+      return reader.hasMore ? badArgument(name, "Too many arguments") : make;
+    });
+    const names = [...keys, ...reductions.map(({ alias }) => alias)];
+    this.isGrouped = true;
+    this.arranged = null;
+    computed.clear();
+    for (const name of names) computed.add(name);
+    const groups = new Map<string, Group>();
+    const groupOf = (values: readonly Value[]): Group => {
+      const identity = identityOf(values);
+      let group = groups.get(identity);
+      if (group === undefined) {
+        allowance.take([identity, values, makers.map(() => [])]);
+        groups.set(identity, (group = { values, states: makers.map((make) => make()) }));
+      }
+      return group;
+    };
+    const add = ({ states }: Group, row: Row, rank: Rank): void => {
+      for (const state of states) state.add(row, rank);
+      traversal.spend(names.length);
+    };
+    // With at most one key, a plain value finds its group without an identity.
+    const byValue = new Map<Value, Group>();
+    return {
+      consumes: true,
+      accept(row, rank) {
+        const value = keys.length === 0 ? null : (row.get(keys[0]!) ?? null);
+        if (keys.length > 1 || (typeof value === "object" && value !== null)) {
+          for (const values of combinations(row, keys)) add(groupOf(values), row, rank);
+          return false;
+        }
+        let group = byValue.get(value);
+        if (group === undefined) byValue.set(value, (group = groupOf(keys.map(() => value))));
+        add(group, row, rank);
+        return false;
+      },
+      *drain() {
+        const rows: Row[] = [];
+        for (const { states, values } of groups.values()) {
+          const all = [...values, ...states.map((state) => state.result())];
+          rows.push(allowance.take(new Map(all.map((value, i) => [names[i]!, value]))));
+          if (traversal.spend(2 * names.length)) yield PAUSE;
+        }
+        return rows;
+      },
+    };
+  }
+
+  private push(row: Row, rank: Rank, first: number): void {
+    const { stages } = this;
+    this.traversal.spend(2 + stages.length);
+    for (let n = first; n < stages.length; n++) if (!stages[n]!.accept(row, rank)) return;
+    this.rows.push([this.allowance.take(row), rank]);
+  }
+
+  *run(scoring: ScoreOptions | null): Steps<{ total: number; rows: readonly Row[] }> {
+    const { columns, rows, traversal } = this;
+    const load = columns.load.bind(columns);
+    if (traversal.query.nearest === null) {
+      const spare = this.stages[0]?.consumes && new Map();
+      const visit = (document: Document, score: number): void =>
+        this.push(columns.load(document, score, spare), document.rank, 0);
+      yield traversal.run({ visit, reach: () => Infinity }, scoring);
+    } else {
+      const page = yield* findPage(traversal, {
+        offset: 0,
+        count: Infinity,
+        scoring,
+        keys: null,
+        sort: null,
+        load,
+      });
+      for (const [rank, { row }] of page.hits.entries()) {
+        if (traversal.spend(1)) yield PAUSE;
+        this.push(row!, rank, 0);
+      }
+    }
+    yield UNLOCKED;
+    for (const [n, stage] of this.stages.entries()) {
+      for (const [rank, row] of (stage.drain === undefined ? [] : yield* stage.drain()).entries()) {
+        if (traversal.spend(1)) yield PAUSE;
+        this.allowance.release(row);
+        this.push(row, rank, n + 1);
+      }
+    }
+    rows.sort((a, b) => compareRanks(a[1], b[1]));
+    return { total: this.arranged?.rows ?? rows.length, rows: rows.map(([row]) => row) };
+  }
+}
+
+/** A row with a list in a key belongs to the group of each element. */
+function combinations(row: Row, keys: readonly string[]): Value[][] {
+  const allowance = new Allowance();
+  let all: Value[][] = [[]];
+  for (const key of keys) {
+    const value = row.get(key) ?? null;
+    if (!Array.isArray(value)) for (const values of all) values.push(allowance.take(value));
+    else
+      all = all.flatMap((values) =>
+        (value.length === 0 ? [null] : value).map((one) => allowance.take([...values, one])),
+      );
+  }
+  return all;
+}

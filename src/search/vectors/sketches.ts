@@ -1,0 +1,260 @@
+/**
+ * Approximate nearest neighbors without a graph. A vector's *sketch* has the signs of its rotated
+ * offset from the shard's center, and the length of that offset. The share of signs in which two
+ * sketches differ estimates their angle, with a known error. A query skips the vectors that are too
+ * far even by a generous estimate, and measures the others exactly. So hard data costs time, not
+ * recall, and a write takes constant time.
+ *
+ *   block   rows, capacity, whether it has a center, unused; f32 center; the rows
+ *   row     signs; f32 length, f32 bias, document, cell of the vector's value in the document
+ */
+import { copyLong } from "../../base/bytes.ts";
+import { BLOCK_BYTES, instanceFor } from "../../kernels/instance.ts";
+import { rowsPerCall } from "../../kernels/measure-rows.ts";
+import type { Field } from "../definitions/definition.ts";
+import {
+  firstWord,
+  type IndexMemory,
+  sketchWord,
+  V_LINK,
+  V_NUMBER,
+} from "../index/index-memory.ts";
+import type { Probe } from "../query/query-tree.ts";
+import { rotated, rotatedLength } from "./rotation.ts";
+import { dot } from "./vectors.ts";
+
+const ROWS = 0;
+const CAPACITY = 1;
+const IS_CENTERED = 2;
+const HEADER_WORDS = 4;
+/** Words of a row, counted back from its end. */
+const R_LENGTH = -4;
+const R_BIAS = -3;
+const R_DOCUMENT = -2;
+const R_VALUE = -1;
+/** The center is the mean of the first so many vectors. */
+const CENTER_ROWS = 64;
+
+function bitsOf({ shape }: Field): number {
+  return rotatedLength(shape!.dimensions);
+}
+
+function rowWords(bits: number): number {
+  return (bits >> 5) + 4;
+}
+
+/** From the start of the block. */
+function rowAt(bits: number, row: number): number {
+  return HEADER_WORDS + bits + row * rowWords(bits);
+}
+
+function floatsAt(memory: IndexMemory, block: number, cell: number, count: number): Float32Array {
+  return new Float32Array(memory.cells(block).buffer, 4 * cell, count);
+}
+
+function centerOf(memory: IndexMemory, block: number, bits: number): Float32Array {
+  return floatsAt(memory, block, firstWord(block) + HEADER_WORDS, bits);
+}
+
+function vectorOf(memory: IndexMemory, block: number, field: Field, row: number): Float32Array {
+  const end = rowAt(bitsOf(field), row + 1);
+  const document = memory.word(block, end + R_DOCUMENT);
+  const at = memory.double(document, memory.word(block, end + R_VALUE) + V_NUMBER);
+  return floatsAt(memory, document, at / 4, field.shape!.dimensions);
+}
+
+/** Writes the signs of `x - center`, and returns its squared length. */
+function writeSigns(x: Float32Array, center: Float32Array, into: Uint8Array, at: number): number {
+  let squared = 0;
+  for (let i = 0; i < x.length; i += 8) {
+    let signs = 0;
+    for (let bit = 0; bit < 8; bit++) {
+      const offset = x[i + bit]! - center[i + bit]!;
+      squared += offset * offset;
+      signs |= +(offset > 0) << bit;
+    }
+    into[at + (i >> 3)] = signs;
+  }
+  return squared;
+}
+
+/** For L2 a distance is |x - q|². For the others it is 1 + (|x - q|² - |x|² - |q|²) / 2. */
+function biasOf({ shape }: Field, vector: Float32Array): number {
+  return shape!.metric === "L2" ? 0 : 1 - dot(vector, vector);
+}
+
+function encode(memory: IndexMemory, block: number, field: Field, row: number): void {
+  const bits = bitsOf(field);
+  const vector = vectorOf(memory, block, field, row);
+  const start = firstWord(block) + rowAt(bits, row);
+  const end = start + rowWords(bits);
+  const squared = writeSigns(
+    rotated(vector),
+    centerOf(memory, block, bits),
+    memory.rows.bytesOf(block),
+    4 * start,
+  );
+  const view = memory.rows.viewOf(block);
+  view.setFloat32(4 * (end + R_LENGTH), Math.sqrt(squared), true);
+  view.setFloat32(4 * (end + R_BIAS), squared + biasOf(field, vector), true);
+}
+
+function setCenter(memory: IndexMemory, block: number, field: Field): void {
+  const mean = new Float32Array(field.shape!.dimensions);
+  for (let row = 0; row < CENTER_ROWS; row++) {
+    const vector = vectorOf(memory, block, field, row);
+    for (let i = 0; i < mean.length; i++) mean[i]! += vector[i]! / CENTER_ROWS;
+  }
+  centerOf(memory, block, bitsOf(field)).set(rotated(mean));
+  memory.setWord(block, IS_CENTERED, 1);
+  for (let row = 0; row < CENTER_ROWS; row++) encode(memory, block, field, row);
+}
+
+/** Moves the rows to a block with room for half as many again. 0 when memory is out. */
+function resize(memory: IndexMemory, shard: number, head: number, field: Field): number {
+  const { heap, rows } = memory;
+  const old = memory.word(head, sketchWord(field.number));
+  const count = old === 0 ? 0 : memory.word(old, ROWS);
+  const capacity = count + (count >> 1) + 8;
+  const block = heap.alloc(shard, rowAt(bitsOf(field), capacity) / 2);
+  if (block === 0) return 0;
+  memory.cells(block).fill(0, firstWord(block), firstWord(block) + HEADER_WORDS);
+  if (old !== 0) {
+    const bytes = 4 * rowAt(bitsOf(field), count);
+    copyLong(
+      rows.bytesOf(block),
+      4 * firstWord(block),
+      rows.bytesOf(old),
+      4 * firstWord(old),
+      bytes,
+    );
+    heap.free(shard, old);
+  }
+  memory.setWord(block, CAPACITY, capacity);
+  memory.setWord(head, sketchWord(field.number), block);
+  return block;
+}
+
+/** False when memory is out. */
+export function addSketch(
+  memory: IndexMemory,
+  shard: number,
+  head: number,
+  field: Field,
+  document: number,
+  value: number,
+): boolean {
+  let block = memory.word(head, sketchWord(field.number));
+  if (block === 0 || memory.word(block, ROWS) === memory.word(block, CAPACITY))
+    block = resize(memory, shard, head, field);
+  if (block === 0) return false;
+  const row = memory.word(block, ROWS);
+  const end = rowAt(bitsOf(field), row + 1);
+  memory.setWord(block, ROWS, row + 1);
+  memory.setWord(block, end + R_DOCUMENT, document);
+  memory.setWord(block, end + R_VALUE, value);
+  memory.cells(document)[value + V_LINK] = row;
+  if (memory.word(block, IS_CENTERED) === 1) encode(memory, block, field, row);
+  else if (row + 1 === CENTER_ROWS) setCenter(memory, block, field);
+  return true;
+}
+
+export function removeSketch(
+  memory: IndexMemory,
+  shard: number,
+  head: number,
+  field: Field,
+  row: number,
+): void {
+  const block = memory.word(head, sketchWord(field.number));
+  const bits = bitsOf(field);
+  const last = memory.word(block, ROWS) - 1;
+  const cells = memory.cells(block);
+  const end = firstWord(block) + rowAt(bits, last + 1);
+  memory.cells(cells[end + R_DOCUMENT]!)[cells[end + R_VALUE]! + V_LINK] = row;
+  cells.copyWithin(firstWord(block) + rowAt(bits, row), end - rowWords(bits), end);
+  memory.setWord(block, ROWS, last);
+  if (last > 0) return;
+  memory.heap.free(shard, block);
+  memory.setWord(head, sketchWord(field.number), 0);
+}
+
+/** How many vectors of the field have sketches in a shard. */
+export function sketchCount(memory: IndexMemory, head: number, field: Field): number {
+  const block = memory.word(head, sketchWord(field.number));
+  return block === 0 || memory.word(block, IS_CENTERED) === 0 ? 0 : memory.word(block, ROWS);
+}
+
+/** Where the query lies among a kernel's results, after the rows that it keeps. */
+const QUERY_AT = BLOCK_BYTES / 2;
+/** The table of cosines has up to 2 to this power entries. */
+const COSINE_BITS = 11;
+
+export class SketchQuery {
+  private readonly field: Field;
+  private readonly vector: Float32Array;
+  private readonly bias: number;
+  private readonly shift: number;
+  /** The signs; then, by the number of differing signs, the greatest plausible cosine. */
+  private readonly operand: Uint8Array;
+
+  constructor({ field, vector }: Probe, effort: number) {
+    const floats = new Float32Array(vector.buffer);
+    const bits = bitsOf(field);
+    // The allowance in standard deviations: 0.75 for the default EF_RUNTIME of 10.
+    const deviations = 0.75 * Math.log10(effort);
+    this.field = field;
+    this.vector = rotated(floats);
+    this.bias = biasOf(field, floats);
+    this.shift = Math.max(32 - Math.clz32(bits) - COSINE_BITS, 0);
+    this.operand = new Uint8Array(bits / 8 + 4 * ((bits >> this.shift) + 1));
+    const cosines = new Float32Array(this.operand.buffer, bits / 8);
+    for (let n = 0; n < cosines.length; n++) {
+      const differing = n << this.shift;
+      const least = differing - deviations * Math.sqrt(differing * (1 - differing / bits) + 1);
+      cosines[n] = Math.cos((Math.PI * Math.max(least, 0)) / bits);
+    }
+  }
+
+  /** Offers the documents that may be within `reach`, which may shrink with each offer. */
+  scan(
+    memory: IndexMemory,
+    head: number,
+    reach: () => number,
+    offer: (document: number) => void,
+  ): void {
+    const { bias, field, operand, shift, vector } = this;
+    const block = memory.word(head, sketchWord(field.number));
+    const bits = vector.length;
+    const stride = 4 * rowWords(bits);
+    const squared = writeSigns(vector, centerOf(memory, block, bits), operand, 0);
+    const scale = field.shape!.metric === "L2" ? 1 : 2;
+    const source = memory.rows.bytesOf(block);
+    const kernels = instanceFor(source);
+    const { floats, resultsAt, run, u8, words } = kernels;
+    const count = memory.word(block, ROWS);
+    const queryAt = resultsAt + QUERY_AT;
+    let limit = scale * reach() - squared - bias;
+    copyLong(u8, queryAt, operand, 0, operand.length);
+    for (let first = 0; first < count; first += rowsPerCall(stride)) {
+      const rows = Math.min(rowsPerCall(stride), count - first);
+      const at = kernels.input(source, 4 * (firstWord(block) + rowAt(bits, first)), rows * stride);
+      const kept = run.siftSketches(
+        resultsAt,
+        queryAt,
+        bits / 8,
+        at,
+        rows,
+        shift,
+        2 * Math.sqrt(squared),
+        limit,
+      );
+      // An offer measures single vectors, which overwrites only the first of these results.
+      for (let n = 0; n < kept; n++) {
+        if (floats[2 * n]! > limit) continue;
+        offer(words[2 * n + 1]!);
+        limit = scale * reach() - squared - bias;
+      }
+    }
+  }
+}
