@@ -57,6 +57,7 @@ const ENTRIES: readonly Entry[] = [
   { name: "client", source: "src/entries/client.ts", commonJs: true, subpath: "./client" },
   { name: "kit", source: "src/entries/kit.ts", commonJs: true },
   kitDoor("testing", { commonJs: true, subpath: "./testing" }),
+  kitDoor("register", { commonJs: true, setupPath: "./register" }),
   kitDoor("ioredis", { commonJs: true, subpath: "./ioredis", wholeExport: "default" }),
   kitDoor("ioredis-register", { commonJs: true, setupPath: "./ioredis/register" }),
   kitDoor("setup", { setupPath: "./setup" }),

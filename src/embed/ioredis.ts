@@ -1,6 +1,7 @@
 /** Gives ioredis connections without a socket, through its option `Connector`. */
 
 import { realTime } from "../env/real-time.ts";
+import type { Defer } from "../env/same-turn.ts";
 import { MemorySocket } from "../env/sockets/memory-socket.ts";
 import type { StartableLink } from "../env/sockets/net-link.ts";
 import type { IoredisOptions } from "./types.ts";
@@ -11,11 +12,12 @@ const DISCONNECT_MS = 2000;
 /**
  * `accept` starts the link, or returns false if the server is down: then ioredis tries again, as
  * after a refused connection. If `accept` throws, the client ends with that error. Without
- * `holds`, an open connection does not keep the process alive.
+ * `holds`, an open connection does not keep the process alive. `defer` schedules the replies.
  */
 export function ioredisOptions(
   accept: (link: StartableLink) => boolean,
   holds = true,
+  defer?: Defer,
 ): IoredisOptions {
   class Connector {
     private socket: MemorySocket | null = null;
@@ -35,7 +37,7 @@ export function ioredisOptions(
       await Promise.resolve();
       // ioredis takes this text for the result of a `disconnect`, and reports no error.
       if (attempt !== this.attempts) throw new Error("Connection is closed.");
-      const socket = new MemorySocket();
+      const socket = new MemorySocket({ defer });
       if (!holds) socket.unref();
       try {
         // ioredis listens for errors only once it has the stream.

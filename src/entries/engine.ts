@@ -9,14 +9,14 @@ import { SUBSYSTEMS } from "../node/subsystems.ts";
 import { runThread } from "../server/threads/worker.ts";
 import { startCluster } from "../testing/cluster.ts";
 import { runLocalCluster } from "../testing/cluster-command.ts";
-import { dropInServer } from "../testing/drop-in/servers.ts";
 import { endIdleServers, startGlobalServer, startReserved } from "../testing/global-server.ts";
+import { memoryServer } from "../testing/redirect/memory-server.ts";
 import { startServer } from "../testing/server.ts";
 
 export {
-  dropInServer,
   endIdleServers,
   ensureFolderServer,
+  memoryServer,
   openReplicaStore,
   openStore,
   runLocalCluster,

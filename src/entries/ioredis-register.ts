@@ -1,8 +1,17 @@
-/** `zerohop/ioredis/register`, a setup file: "ioredis" is the drop-in, also for dependencies. */
+/**
+ * `zerohop/ioredis/register`, a setup file. The project's "ioredis" becomes the drop-in, and the
+ * sockets of every other copy are redirected to the same servers.
+ */
 import { kit } from "./kit.ts";
 
 /** Jest gives it to each module. */
-declare const jest: { doMock(name: string, factory: () => unknown): void } | undefined;
+declare const jest:
+  | { doMock(name: string, factory: () => unknown): void; isEnvironmentTornDown?(): boolean }
+  | undefined;
 
-if (typeof jest === "undefined") kit.replaceIoredis();
-else jest.doMock("ioredis", () => kit.loadIoredis());
+const runner = typeof jest === "undefined" ? null : jest;
+
+if (kit.registerIoredis(() => runner?.isEnvironmentTornDown?.())) {
+  if (runner === null) kit.replaceIoredis();
+  else runner.doMock("ioredis", () => kit.loadIoredis());
+}

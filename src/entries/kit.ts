@@ -6,10 +6,18 @@ import { outsideSandbox, PROGRAM } from "../env/engine-loader.ts";
 import { intoSandbox } from "../env/realm.ts";
 import type { Sandbox } from "../env/sandbox.ts";
 import { globalServer } from "../testing/current-server.ts";
-import { DropIn } from "../testing/drop-in/redirect.ts";
 import { LazyEngine } from "../testing/lazy-engine.ts";
 import { Presets } from "../testing/preset.ts";
-import type { ClusterOptions, ServerOptions, TestCluster, TestServer } from "../testing/types.ts";
+import { DropIn } from "../testing/redirect/drop-in.ts";
+import type { Route } from "../testing/redirect/file-redirect.ts";
+import { type HasEnded, Redirect } from "../testing/redirect/redirect.ts";
+import type {
+  ClusterOptions,
+  RedisAddress,
+  ServerOptions,
+  TestCluster,
+  TestServer,
+} from "../testing/types.ts";
 import { ownEngine } from "./own-engine.ts";
 
 type Kit = {
@@ -18,13 +26,19 @@ type Kit = {
   startGlobalServer(options: ServerOptions): Promise<TestServer>;
   globalServer(): TestServer;
   beginPreset(hasHttp: boolean): Promise<void>;
+  register(hasEnded: HasEnded): void;
+  serverAt(address?: RedisAddress | readonly RedisAddress[]): TestServer;
+  route(addresses: readonly RedisAddress[], route: Route): void;
+  /** True if the project's "ioredis" can be replaced by the drop-in. */
+  registerIoredis(hasEnded: HasEnded): boolean;
   loadIoredis(): unknown;
   replaceIoredis(): void;
 };
 
 const engine = new LazyEngine(ownEngine);
 const presets = new Presets(engine);
-const dropIn = new DropIn(engine);
+const redirect = new Redirect(engine);
+const dropIn = new DropIn();
 
 export function kitFor(sandbox: Sandbox): Kit {
   return intoSandbox<Kit>(sandbox, {
@@ -36,8 +50,18 @@ export function kitFor(sandbox: Sandbox): Kit {
       engine.started("server", await engine.get().startGlobalServer(options, PROGRAM, sandbox)),
     globalServer,
     beginPreset: (hasHttp) => presets.begin(sandbox, hasHttp),
-    loadIoredis: () => dropIn.load(sandbox),
-    replaceIoredis: () => dropIn.replace(sandbox),
+    register: (hasEnded) => redirect.register(sandbox, "all", hasEnded),
+    serverAt: (address) => redirect.activeFile(sandbox, "serverAt", false).servers.forTest(address),
+    route(addresses, route) {
+      const method = route === "memory" ? "intercept" : "passThrough";
+      redirect.activeFile(sandbox, method, true).route(addresses, route);
+    },
+    registerIoredis(hasEnded) {
+      redirect.register(sandbox, "ioredis", hasEnded);
+      return dropIn.isAvailable;
+    },
+    loadIoredis: () => dropIn.load(redirect.fileOf(sandbox)),
+    replaceIoredis: () => dropIn.replace(redirect.fileOf(sandbox)),
   });
 }
 

@@ -6,6 +6,7 @@ import type {
   Data,
   HttpAddress,
   MoveStage,
+  RedisAddress,
   ServerOptions,
   Snapshot,
   TestCluster,
@@ -54,12 +55,32 @@ export function globalServer(): TestServer & WithStore {
   return kit.globalServer() as TestServer & WithStore;
 }
 
+/**
+ * The server in memory that `zerohop/register` or `zerohop/ioredis` gives the clients of an address.
+ * A list is the seeds of a cluster. Without an address it is the file's only server; before the
+ * first connection, the one at `REDIS_URL` or else at localhost:6379.
+ */
+export function serverAt(address?: RedisAddress | readonly RedisAddress[]): TestServer & WithStore {
+  return kit.serverAt(address) as TestServer & WithStore;
+}
+
+/** Keeps connections to these addresses in memory, whatever opens them. "host:*" is every port. */
+export function intercept(...addresses: RedisAddress[]): void {
+  kit.route(addresses, "memory");
+}
+
+/** Lets connections to these addresses reach the network, and `ensureServer` use these folders. */
+export function passThrough(...addresses: RedisAddress[]): void {
+  kit.route(addresses, "network");
+}
+
 export type {
   Address,
   ClusterOptions,
   Data,
   HttpAddress,
   MoveStage,
+  RedisAddress,
   ServerOptions,
   Snapshot,
   TestCluster,

@@ -7,23 +7,17 @@ import { readFileSync } from "node:fs";
 import { createRequire, isBuiltin, Module } from "node:module";
 import { dirname, join } from "node:path";
 import { isContext, Script } from "node:vm";
+import type { Defer } from "./same-turn.ts";
 import type { Sandbox } from "./sandbox.ts";
 
-const { clearImmediate, clearTimeout, setImmediate, setTimeout } =
-  process.getBuiltinModule("node:timers");
+const { clearTimeout, setTimeout } = process.getBuiltinModule("node:timers");
 const REAL = {
-  clearImmediate,
   clearTimeout,
-  setImmediate,
   setTimeout,
   process: Object.create(process, { nextTick: { value: process.nextTick } }) as unknown,
 };
 const PARAMETERS = [
-  "exports",
-  "require",
-  "module",
-  "__filename",
-  "__dirname",
+  ...["exports", "require", "module", "__filename", "__dirname", "setImmediate"],
   ...Object.keys(REAL),
 ];
 
@@ -58,9 +52,16 @@ export function findPackage(name: string, folders: readonly string[]): Package |
 
 /**
  * Runs a new copy in the sandbox's realm, so that what it makes is of the test's own classes.
- * `edit` gets the text of each script when it is first read.
+ * `edit` gets the text of each script when it is first read. `defer` serves as its `setImmediate`.
  */
-export function loadPrivately<Exports>(main: string, sandbox: Sandbox, edit: Edit): Exports {
+export function loadPrivately<Exports>(
+  main: string,
+  sandbox: Sandbox,
+  edit: Edit,
+  defer: Defer,
+): Exports {
+  const setImmediate = (run: (...values: unknown[]) => void, ...values: unknown[]): void =>
+    defer(() => run(...values));
   const modules = new Map<string, { exports: unknown }>();
   const evaluate = evaluatorOf(sandbox);
   const load = (path: string): unknown => {
@@ -76,8 +77,9 @@ export function loadPrivately<Exports>(main: string, sandbox: Sandbox, edit: Edi
       if (!file.resolved.has(name)) file.resolved.set(name, createRequire(path).resolve(name));
       return load(file.resolved.get(name)!);
     };
-    const values = [module.exports, require, module, path, dirname(path), ...Object.values(REAL)];
-    if (file.script !== null) evaluate(file).apply(module.exports, values);
+    const values = [module.exports, require, module, path, dirname(path), setImmediate];
+    if (file.script !== null)
+      evaluate(file).call(module.exports, ...values, ...Object.values(REAL));
     return module.exports;
   };
   return load(main) as Exports;

@@ -21,11 +21,40 @@ export function redirectBunClient(sandbox: Sandbox, url: string): void {
 
 /** Jest's jsdom environment removes globals that Redis clients need. */
 export function restoreNodeGlobals(sandbox: Sandbox): void {
-  const { clearImmediate, setImmediate } = process.getBuiltinModule("node:timers");
   const { TextDecoder, TextEncoder } = process.getBuiltinModule("node:util");
   const globals = { clearImmediate, setImmediate, TextDecoder, TextEncoder };
   for (const [name, value] of Object.entries(globals)) {
     if (!(name in sandbox)) Object.assign(sandbox, { [name]: value });
+  }
+}
+
+const timers = process.getBuiltinModule("node:timers");
+const { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } =
+  timers;
+const FIRST_TIMERS = {
+  clearImmediate,
+  clearInterval,
+  clearTimeout,
+  setImmediate,
+  setInterval,
+  setTimeout,
+};
+const firstNextTick = process.nextTick;
+
+/**
+ * For loading code that keeps the timers it finds. Vitest and node:test fake those of `node:timers`
+ * too, and a test may have done so before its first connection.
+ */
+export function withRealTimers<T>(load: () => T): T {
+  const { nextTick } = process;
+  const faked = Object.keys(FIRST_TIMERS).map((name) => [name, Reflect.get(timers, name)]);
+  Object.assign(timers, FIRST_TIMERS);
+  process.nextTick = firstNextTick;
+  try {
+    return load();
+  } finally {
+    Object.assign(timers, Object.fromEntries(faked));
+    process.nextTick = nextTick;
   }
 }
 
@@ -57,4 +86,8 @@ export function copyOf<T>(value: T): T {
 /** Compares two copies, since a copy has the prototypes of Node's own realm. */
 export function isCopyOf(copy: unknown, value: unknown): boolean {
   return process.getBuiltinModule("node:util").isDeepStrictEqual(copy, copyOf(value));
+}
+
+export function absolutePath(path: string): string {
+  return process.getBuiltinModule("node:path").resolve(path);
 }

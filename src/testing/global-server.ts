@@ -5,6 +5,7 @@
  * the next file uses that client, so it gets the same server, restored. Elsewhere it gets a new
  * one, and the old server runs on for as long as it has clients: some end the process otherwise.
  */
+import { notingListeners } from "../env/kit-listeners.ts";
 import { networkWith } from "../env/network.ts";
 import {
   copyOf,
@@ -66,7 +67,7 @@ export function startReserved(reservation: Reservation, sandbox: Sandbox): TestS
   const origin = startOriginNow(
     { ...options, port: redis.port, ...(http && { httpPort: http.port, httpPageToken: token }) },
     sandbox,
-    networkWith(http === null ? [redis] : [redis, http]),
+    notingListeners(networkWith(http === null ? [redis] : [redis, http])),
   );
   const server = new Server(origin);
   keep({ origin, sandbox, server, options: copyOf(options) });

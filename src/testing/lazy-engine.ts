@@ -1,13 +1,14 @@
 /** The kit's engine: loaded on first use, with a code cache that grows by stages. */
 import { preloadEngine } from "../env/engine-loader.ts";
+import { withRealTimers } from "../env/sandbox.ts";
 import type { startCluster } from "./cluster.ts";
-import type { dropInServer } from "./drop-in/servers.ts";
 import type { endIdleServers, startGlobalServer, startReserved } from "./global-server.ts";
+import type { memoryServer } from "./redirect/memory-server.ts";
 import type { startServer } from "./server.ts";
 
 export type KitEngine = {
-  readonly dropInServer: typeof dropInServer;
   readonly endIdleServers: typeof endIdleServers;
+  readonly memoryServer: typeof memoryServer;
   readonly startCluster: typeof startCluster;
   readonly startGlobalServer: typeof startGlobalServer;
   readonly startReserved: typeof startReserved;
@@ -28,8 +29,10 @@ export class LazyEngine {
   }
 
   get(): KitEngine {
-    if (this.loaded === null) this.save = preloadEngine();
-    this.loaded ??= this.require();
+    this.loaded ??= withRealTimers(() => {
+      this.save = preloadEngine();
+      return this.require();
+    });
     return this.loaded;
   }
 

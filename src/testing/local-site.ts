@@ -15,6 +15,7 @@ import { type SystemConfigHost, systemConfigHost } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { type Disk, deferredDisk, waitingDisk } from "../env/files/disk.ts";
 import { MemoryDisk } from "../env/files/memory-disk.ts";
+import { notingListeners } from "../env/kit-listeners.ts";
 import { writeLog } from "../env/log.ts";
 import { type Listening, type Network, systemNetwork } from "../env/network.ts";
 import { isChecked, processInfo } from "../env/process/process-info.ts";
@@ -76,7 +77,7 @@ export class LocalSite implements Site {
   newRunner(
     dir: string | null,
     nodesFile: string = NODES_FILE,
-    outer: Network = systemNetwork(0, false),
+    outer: Network = notingListeners(systemNetwork(0, false)),
   ): LocalRunner {
     const runner = new LocalRunner(this, dir, nodesFile, outer);
     this.runners.push(runner);
@@ -193,7 +194,7 @@ export class LocalRunner implements Runner {
     return config;
   }
 
-  /** Like `start`, for a first start without a `dir` on a network where binding takes no time. */
+  /** Like `start`, for a server without a `dir` on a network where binding takes no time. */
   startNow(words: readonly string[]): void {
     let problem: string | null | undefined;
     this.boot(this.configure(words), (found) => (problem = found));

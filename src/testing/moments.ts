@@ -60,9 +60,12 @@ export function settingsOf(replies: Value[]): Settings {
   return { directives, users };
 }
 
-/** Changes only what differs, so that clients stay logged in. */
 export async function writeSettings(runner: Runner, wanted: Settings): Promise<void> {
-  const now = await readSettings(runner);
+  await runner.send(requestsToSettings(await readSettings(runner), wanted));
+}
+
+/** Changes only what differs, so that clients stay logged in. */
+export function requestsToSettings(now: Settings, wanted: Settings): Request[] {
   const requests: Request[] = [["CLIENT", "UNPAUSE"]];
   for (const [name, text] of wanted.directives) {
     if (now.directives.get(name) === text || OF_ONE_SERVER.test(name)) continue;
@@ -78,5 +81,5 @@ export async function writeSettings(runner: Runner, wanted: Settings): Promise<v
     if (!now.users.includes(line))
       requests.push(["ACL", "SETUSER", nameOf(line), "reset", ...line.split(" ").slice(2)]);
   }
-  await runner.send(requests);
+  return requests;
 }

@@ -3,6 +3,7 @@
  * engine is loaded, and the server started, at the first connection or `globalServer()`.
  */
 import { randomHex } from "../env/entropy.ts";
+import { noteKitListener } from "../env/kit-listeners.ts";
 import { restoreNodeGlobals, type Sandbox } from "../env/sandbox.ts";
 import { reservePort } from "../env/sockets/reserved-port.ts";
 import { setGlobalServer, setVariables } from "./current-server.ts";
@@ -35,6 +36,7 @@ export class Presets {
     }
     const offer = isKept ? last : await this.reserve(sandbox, hasHttp);
     if (offer !== last && last?.server === null) {
+      noteKitListener(last.reservation.redis.port, "closed");
       last.reservation.redis.close();
       last.reservation.http?.close();
     }
@@ -58,6 +60,7 @@ export class Presets {
       http: hasHttp ? await reservePort(HOST, start) : null,
       token: hasHttp ? randomHex(16) : "",
     };
+    noteKitListener(reservation.redis.port, "open");
     const offer: Offer = { sandbox, reservation, server: null };
     return offer;
   }

@@ -1,5 +1,6 @@
 /** Servers in processes of their own: `process: true`. */
 import { StoreError } from "../api/errors.ts";
+import { noteKitListener } from "../env/kit-listeners.ts";
 import { systemNetwork } from "../env/network.ts";
 import {
   ServerFolder,
@@ -50,11 +51,21 @@ class ProcessRunner implements Runner {
       ["--dir", this.folder.path, ...words],
       () => {
         this.phase = "down";
+        this.noteListeners("closed");
       },
     );
     this.port = Number(/tcp=\S+?:(\d+)/.exec(this.server.listeners)?.[1]);
     this.httpPort = Number(/http=\S+:(\d+)/.exec(this.server.listeners)?.[1] ?? 0);
     this.phase = "running";
+    this.noteListeners("open");
+  }
+
+  private noteListeners(state: "open" | "closed"): void {
+    const listeners = this.server?.listeners ?? "";
+    for (const [, first, last = first] of listeners.matchAll(/=\S+:(\d+)(?:-(\d+))?(?= |$)/g))
+      for (let port = Number(first); port <= Number(last); port++) noteKitListener(port, state);
+    const path = /\bunix=(.+?)(?: admin=\S+)?$/.exec(listeners)?.[1];
+    if (path !== undefined) noteKitListener(path, state);
   }
 
   async send(requests: readonly Request[]): Promise<Value[]> {

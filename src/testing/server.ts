@@ -4,7 +4,7 @@ import { ioredisOptions } from "../embed/ioredis.ts";
 import { directiveOf, textOf } from "../embed/options.ts";
 import type { IoredisOptions } from "../embed/types.ts";
 import { randomHex } from "../env/entropy.ts";
-import type { Network } from "../env/network.ts";
+import type { Endpoint, Network } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
 import type { Sandbox } from "../env/sandbox.ts";
 import { binary, type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
@@ -114,21 +114,24 @@ export function startOriginNow(options: ServerOptions, sandbox: Sandbox, outer: 
 
 /** Clients read every property of a server as an option, so all others are `#private`. */
 export class Server implements TestServer {
-  readonly host: string = HOST;
+  readonly host: string;
   readonly port: number;
   readonly url: string;
   declare readonly password?: string;
   readonly #origin: Origin;
 
-  constructor(origin: Origin) {
+  /** `endpoint` is the address for clients. */
+  constructor(origin: Origin, endpoint: Endpoint = { host: HOST, port: origin.runner.port }) {
     this.#origin = origin;
-    this.port = origin.runner.port;
+    this.host = endpoint.host;
+    this.port = endpoint.port;
     const password = Buffer.from(
       origin.settings.directives.get("requirepass")!,
       "latin1",
     ).toString();
     const login = password && `default:${encodeURIComponent(password)}@`;
-    this.url = `redis://${login}${HOST}:${this.port}`;
+    const host = this.host.includes(":") ? `[${this.host}]` : this.host;
+    this.url = `redis://${login}${host}:${this.port}`;
     if (password !== "") this.password = password;
   }
 
@@ -207,7 +210,7 @@ export class Server implements TestServer {
     await runner.kill();
     for (let tries = 1; ; tries++) {
       try {
-        return await runner.start([...words, "--port", String(this.port), ...http]);
+        return await runner.start([...words, "--port", String(runner.port), ...http]);
       } catch (error) {
         if (tries === REBIND_TRIES || !/already in use/i.test(String(error))) throw error;
         await realTime.sleep(REBIND_MS);

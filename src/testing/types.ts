@@ -17,6 +17,19 @@ export interface Address {
   readonly password?: string;
 }
 
+/**
+ * A server as a client is told of it: a URL, "host:port", a port of localhost, the path of a unix
+ * socket, or the client's options. `dir` is a folder of `ensureServer`.
+ */
+export type RedisAddress =
+  | string
+  | number
+  | { readonly host?: string | undefined; readonly port?: number | undefined }
+  | { readonly path: string }
+  | { readonly url: string }
+  | { readonly dir: string }
+  | { readonly sentinels: readonly unknown[]; readonly name: string };
+
 /** What `@upstash/redis` and `@vercel/kv` connect with. */
 export interface HttpAddress {
   /** http://host:port */

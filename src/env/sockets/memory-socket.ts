@@ -1,26 +1,35 @@
 /**
  * A connection within one thread: a stream for the client, and a link for the server. What the
- * client writes reaches the server at once. What the server writes reaches the client in the next
- * turn of the event loop, so that a client never runs inside the server, and a loop of awaited
- * commands starves no timer.
+ * client writes reaches the server at once. What the server writes reaches the client later, by
+ * default in the next turn of the event loop, so that a client never runs inside the server.
  */
 import { Duplex } from "node:stream";
 import type { LinkHandler } from "../env.ts";
 import { realTime } from "../real-time.ts";
+import type { Defer } from "../same-turn.ts";
 import { feedInput } from "./feed-input.ts";
 import type { StartableLink } from "./net-link.ts";
 
 const { setImmediate } = process.getBuiltinModule("node:timers");
+const { nextTick } = process;
 /** Counts as loopback, for protected mode and the directives that say "local". */
 const ADDRESS = "127.0.0.1:0";
 
+export type MemorySocketOptions = {
+  /** Schedules each delivery to the client. It must let timers run during a loop of commands. */
+  readonly defer?: Defer | undefined;
+  /** The addresses as the server sees them. */
+  readonly ends?: { readonly remote: string; readonly local: string };
+};
+
 /** What Redis clients use of a `net.Socket`. Like one, it keeps the process alive while open. */
 export class MemorySocket extends Duplex {
-  readonly link: MemoryLink = new MemoryLink(this);
+  readonly link: MemoryLink;
   private release: (() => void) | null = null;
 
-  constructor() {
-    super({ allowHalfOpen: false });
+  constructor(options: MemorySocketOptions = {}) {
+    super({ allowHalfOpen: false, emitClose: false });
+    this.link = new MemoryLink(this, options);
     this.ref();
   }
 
@@ -32,6 +41,11 @@ export class MemorySocket extends Duplex {
     this.link.receive(chunk, done);
   }
 
+  /** Corked writes arrive together. */
+  override _writev(writes: { chunk: Buffer }[], done: () => void): void {
+    this._write(Buffer.concat(writes.map(({ chunk }) => chunk)), "buffer", done);
+  }
+
   override _final(done: () => void): void {
     this.link.receive(null, done);
   }
@@ -39,6 +53,8 @@ export class MemorySocket extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.link.destroy();
     done(error);
+    // Unlike other streams, a socket says whether it has failed.
+    nextTick(() => this.emit("close", error !== null));
   }
 
   ref(): this {
@@ -62,11 +78,12 @@ export class MemorySocket extends Duplex {
 }
 
 class MemoryLink implements StartableLink {
-  readonly remote: string = ADDRESS;
-  readonly local: string = ADDRESS;
+  readonly remote: string;
+  readonly local: string;
   readonly descriptor: number = -1;
   handler: LinkHandler | null = null;
   private readonly socket: MemorySocket;
+  private readonly defer: Defer;
   private phase: "paused" | "reading" | "closing" | "closed" = "paused";
   /** The client's write that waits for `resume`. */
   private held: (() => void) | null = null;
@@ -75,8 +92,11 @@ class MemoryLink implements StartableLink {
   private isClientFull = false;
   private isTurnDue = false;
 
-  constructor(socket: MemorySocket) {
+  constructor(socket: MemorySocket, { defer, ends }: MemorySocketOptions) {
     this.socket = socket;
+    this.defer = defer ?? ((run) => void setImmediate(run));
+    this.remote = ends?.remote ?? ADDRESS;
+    this.local = ends?.local ?? ADDRESS;
   }
 
   private get isOpen(): boolean {
@@ -105,7 +125,7 @@ class MemoryLink implements StartableLink {
   private turnSoon(): void {
     if (this.isTurnDue) return;
     this.isTurnDue = true;
-    setImmediate(this.turn);
+    this.defer(this.turn);
   }
 
   private readonly turn = (): void => {

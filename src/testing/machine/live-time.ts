@@ -4,6 +4,7 @@
  */
 import type { Clock } from "../../env/env.ts";
 import { realTime } from "../../env/real-time.ts";
+import type { Defer } from "../../env/same-turn.ts";
 import { type Sandbox, sandboxUnixMs } from "../../env/sandbox.ts";
 import { SystemClock } from "../../env/system.ts";
 import { Scheduler } from "./scheduler.ts";
@@ -16,6 +17,10 @@ export class LiveTime extends Scheduler {
    */
   lateMsMax: number = Number.POSITIVE_INFINITY;
   advancedMs = 0;
+  /** Runs the tasks that are due at once. Without it, they take a turn of the event loop. */
+  defer: Defer | null = null;
+  private isDeferred = false;
+  private isAsleep = false;
   private isAdvancing = false;
   private readMs = realTime.nowMs();
   private wakeMs = Number.POSITIVE_INFINITY;
@@ -85,11 +90,23 @@ export class LiveTime extends Scheduler {
     this.advancedMs = advancedMs;
   }
 
+  /** Asleep, it sets no timer. Tasks that come due meanwhile run when it wakes. */
+  setAsleep(isAsleep: boolean): void {
+    const wakes = this.isAsleep && !isAsleep;
+    this.isAsleep = isAsleep;
+    if (wakes && !this.isRunning) this.run(0);
+  }
+
   /** Asks the event loop for a turn when the next task is due. */
   private arm(): void {
     if (this.isRunning || this.nextMs === Number.POSITIVE_INFINITY) return;
     const ms = this.nextMs - this.nowMs;
-    if (this.readMs + ms >= this.wakeMs) return;
+    if (ms <= 0 && this.defer !== null) {
+      if (!this.isDeferred) this.defer(this.runDeferred);
+      this.isDeferred = true;
+      return;
+    }
+    if (this.isAsleep || this.readMs + ms >= this.wakeMs) return;
     this.cancelWake();
     this.wakeMs = this.readMs + ms;
     this.cancelWake = realTime.wake(ms, () => {
@@ -97,4 +114,9 @@ export class LiveTime extends Scheduler {
       this.run(0);
     });
   }
+
+  private readonly runDeferred = (): void => {
+    this.isDeferred = false;
+    this.run(0);
+  };
 }

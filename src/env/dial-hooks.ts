@@ -1,0 +1,149 @@
+/**
+ * Intercepts the connections and name lookups of this thread. Node's modules are shared by all test
+ * files of a worker, so the hooks are installed once and never removed.
+ */
+import { readFileSync } from "node:fs";
+import type { Socket } from "node:net";
+import { join } from "node:path";
+import type { DialedSocket, DialOptions } from "./sockets/memory-socket-dial.ts";
+
+/** A frame of the stack. Both are empty if unknown. */
+export type Caller = { readonly file: string; readonly name: string };
+
+export type Dial = {
+  readonly options: DialOptions;
+  readonly isTls: boolean;
+  /** `Object.prototype` of the caller's realm; null if it has passed no object. */
+  readonly realm: object | null;
+  /** The nearest come first. */
+  callers(): Caller[];
+};
+
+export type DialHooks = {
+  /** Null lets the connection go to the network. */
+  dial(dial: Dial): DialedSocket | null;
+  /** True if this lookup only prepares a connection that `dial` will see, so DNS is not asked. */
+  skipsLookup(host: string, callers: readonly Caller[]): boolean;
+};
+
+type AnyFunction = (this: never, ...values: unknown[]) => unknown;
+
+/** Enough to see past spies and tracing libraries. */
+const CALLERS_MAX = 10;
+const REDIS_PORT = 6379;
+
+export function installDialHooks(hooks: DialHooks): void {
+  hookConnects(hooks);
+  hookLookups(hooks);
+  process.getBuiltinModule("node:module").syncBuiltinESMExports();
+}
+
+/** The `name` in a folder's package.json; empty if there is none. */
+export function packageNameOf(folder: string): string {
+  try {
+    return String(JSON.parse(readFileSync(join(folder, "package.json"), "utf8")).name);
+  } catch {
+    return "";
+  }
+}
+
+function hookConnects(hooks: DialHooks): void {
+  const net = process.getBuiltinModule("node:net");
+  const tls = process.getBuiltinModule("node:tls");
+  // The real `connect` functions call the socket's method, which must not decide again.
+  let isPassing = false;
+  const hook = (holder: object, name: string, isTls: boolean): void =>
+    replace(holder, name, (self, values, callers, real) => {
+      const dial = isPassing ? null : dialOf(values);
+      const isMethod = holder === net.Socket.prototype;
+      const socket = dial && hooks.dial({ ...dial, isTls, callers });
+      if (socket !== null) {
+        const result = isMethod ? socket.backs(self as Socket) : socket;
+        const listener = values.at(-1);
+        if (typeof listener === "function")
+          result.once(isTls ? "secureConnect" : "connect", listener as () => void);
+        return result;
+      }
+      const wasPassing = isPassing;
+      isPassing = true;
+      try {
+        return real();
+      } finally {
+        isPassing = wasPassing;
+      }
+    });
+  hook(net, "connect", false);
+  hook(net, "createConnection", false);
+  hook(tls, "connect", true);
+  hook(net.Socket.prototype, "connect", false);
+}
+
+/** Reads `(options)`, `(path, options?)` and `(port, host?, options?)`. */
+function dialOf(values: readonly unknown[]): Pick<Dial, "options" | "realm"> | null {
+  // Node hands its own parsed arguments to the socket's method as an array.
+  const [first, second] = Array.isArray(values[0]) ? values[0] : values;
+  const given = [first, second, values[2]].find((one) => typeof one === "object" && one !== null);
+  // TLS over a socket that is already connected.
+  if (given?.socket) return null;
+  let realm: object | null = null;
+  for (let from = given; from && (from = Object.getPrototypeOf(from)); ) realm = from;
+  if (given !== undefined && given === first) return { options: given, realm };
+  const isPath = typeof first === "string" && !(Number(first) >= 0);
+  const host = typeof second === "string" ? second : undefined;
+  return { options: { ...(isPath ? { path: first } : { port: first, host }), ...given }, realm };
+}
+
+function hookLookups(hooks: DialHooks): void {
+  const dns = process.getBuiltinModule("node:dns");
+  const hook = (holder: object, name: string, answer: (host: string) => unknown): void =>
+    replace(holder, name, (_, values, callers, real) => {
+      const [host, done] = [values[0], values.at(-1)];
+      if (typeof host !== "string" || !hooks.skipsLookup(host, callers())) return real();
+      const found = Promise.resolve(answer(host));
+      return typeof done === "function" ? void found.then((value) => done(null, value)) : found;
+    });
+  // Cluster clients dial the answer, which must still be their address.
+  hook(dns, "lookup", (host) => host);
+  hook(dns, "resolveSrv", (name) => [{ name, port: REDIS_PORT, priority: 0, weight: 1 }]);
+  hook(dns.promises, "lookup", () => ({ address: "127.0.0.1", family: 4 }));
+}
+
+type Replacement = (
+  self: unknown,
+  values: unknown[],
+  callers: () => Caller[],
+  real: () => unknown,
+) => unknown;
+
+function replace(holder: object, name: string, replacement: Replacement): void {
+  const real = Reflect.get(holder, name) as AnyFunction;
+  function hooked(this: never, ...values: unknown[]): unknown {
+    return replacement(
+      this,
+      values,
+      () => callersOf(hooked),
+      () => real.apply(this, values),
+    );
+  }
+  // `util.promisify` reads symbols of the function.
+  for (const key of ["name", "length", ...Object.getOwnPropertySymbols(real)])
+    Object.defineProperty(hooked, key, Object.getOwnPropertyDescriptor(real, key)!);
+  Reflect.set(holder, name, hooked);
+}
+
+/** Asks for V8's call sites: the text of a stack depends on source maps and on the test runner. */
+function callersOf(callee: AnyFunction): Caller[] {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const holder: { stack?: NodeJS.CallSite[] } = {};
+  try {
+    Error.prepareStackTrace = (_, sites) => sites;
+    Error.stackTraceLimit = CALLERS_MAX;
+    Error.captureStackTrace(holder, callee);
+    return holder.stack!.map((site) => ({
+      file: (site.getFileName() ?? "").replaceAll("\\", "/"),
+      name: site.getFunctionName() ?? "",
+    }));
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  }
+}

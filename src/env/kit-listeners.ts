@@ -1,0 +1,54 @@
+/**
+ * The addresses on which the test kit's own servers listen, so that `zerohop/register` lets their
+ * clients through. A runner's workers learn those of its global setup from an environment variable.
+ */
+import type { Network } from "./network.ts";
+import { workerShared } from "./sandbox.ts";
+
+/** "closed": the server was killed or stopped, and its clients must be refused. */
+type State = "open" | "closed";
+
+const LISTENERS: unique symbol = Symbol.for("zerohop.kitListeners");
+const VARIABLE = "__ZEROHOP_KIT_LISTENERS";
+
+/** The kit's bundle and the engine's share it. */
+function listeners(): Map<string, State> {
+  const holder = workerShared as { [LISTENERS]?: Map<string, State> };
+  const inherited = (): string[] => process.env[VARIABLE]?.split("\n") ?? [];
+  holder[LISTENERS] ??= new Map(inherited().map((address) => [address, "open"]));
+  return holder[LISTENERS];
+}
+
+/** Takes a port of loopback, or the path of a unix socket. */
+export function noteKitListener(at: number | string, state: State): void {
+  const all = listeners().set(typeof at === "number" ? `localhost:${at}` : at, state);
+  const open = [...all.keys()].filter((address) => all.get(address) === "open");
+  if (open.length > 0) process.env[VARIABLE] = open.join("\n");
+  else delete process.env[VARIABLE];
+}
+
+/** Takes "localhost:port", or a path. */
+export function kitListenerAt(address: string): State | undefined {
+  return listeners().get(address);
+}
+
+export function forgetClosedKitListeners(): void {
+  for (const [address, state] of listeners()) if (state === "closed") listeners().delete(address);
+}
+
+/** A network that notes the ports on which it listens. */
+export function notingListeners(network: Network): Network {
+  return {
+    ...network,
+    listen(endpoint, accepted) {
+      const listening = network.listen(endpoint, accepted);
+      const { port } = listening;
+      noteKitListener(port, "open");
+      const close = (): void => {
+        noteKitListener(port, "closed");
+        listening.close();
+      };
+      return { port, close };
+    },
+  };
+}

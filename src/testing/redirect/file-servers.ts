@@ -1,0 +1,141 @@
+/** The servers in memory of one test file, each started when its address is first used. */
+import { StoreError } from "../../api/errors.ts";
+import type { Endpoint } from "../../env/network.ts";
+import { type Defer, deferInSameTurn } from "../../env/same-turn.ts";
+import type { Sandbox } from "../../env/sandbox.ts";
+import type { LazyEngine } from "../lazy-engine.ts";
+import type { RedisAddress, ServerOptions, TestServer } from "../types.ts";
+import {
+  ANY_PORT,
+  addressOf,
+  DEFAULT_PORT,
+  endpointOf,
+  type Place,
+  placeOf,
+  placesInEnvironment,
+} from "./addresses.ts";
+import type { Directory } from "./handshake.ts";
+import type { MemoryServer } from "./memory-server.ts";
+
+/** An address that we tell clients. Nothing resolves its host, so it can never lead elsewhere. */
+type Alias = { readonly endpoint: Endpoint; readonly address: string; readonly isReplica: boolean };
+
+export class FileServers {
+  /** Schedules what the servers send to their clients. */
+  readonly defer: Defer;
+  private readonly engine: LazyEngine;
+  private readonly sandbox: Sandbox;
+  private readonly servers: Map<string, MemoryServer> = new Map();
+  /** By the address of their endpoint. */
+  private readonly aliases: Map<string, Alias> = new Map();
+  /** The only node of each cluster, by the address of each seed and by its own. */
+  private readonly clusters: Map<string, Endpoint> = new Map();
+
+  constructor(engine: LazyEngine, sandbox: Sandbox) {
+    this.engine = engine;
+    this.sandbox = sandbox;
+    this.defer = deferInSameTurn(sandbox);
+  }
+
+  /** `directives` apply if the server has yet to start. */
+  at(place: Place, directives: ServerOptions = {}): MemoryServer {
+    const { defer, engine, sandbox } = this;
+    const address = this.aliases.get(addressOf(place))?.address ?? addressOf(place);
+    let server = this.servers.get(address);
+    if (server === undefined || server.isGone) {
+      const isCluster = this.isClusterNode(place);
+      const dialed = endpointOf(place);
+      const endpoint = address === addressOf(dialed) ? dialed : this.alias(address);
+      const options = { defer, directives, endpoint, isCluster, sandbox };
+      server = engine.started("server", engine.get().memoryServer(options));
+      this.servers.set(address, server);
+    }
+    return server;
+  }
+
+  /** True for an address that exists only here. */
+  isAnnounced(place: Place): boolean {
+    return this.aliases.has(addressOf(place)) || this.isClusterNode(place);
+  }
+
+  isClusterNode(place: Place): boolean {
+    return this.clusters.get(addressOf(place))?.host === endpointOf(place).host;
+  }
+
+  /** Clusters that have a seed in common are one. Nothing resolves the host of its node. */
+  clusterOf(seeds: readonly Place[], fallback?: Endpoint): Endpoint {
+    const addresses = seeds.map(addressOf);
+    const known = addresses.map((address) => this.clusters.get(address)).find(Boolean);
+    const { port } = endpointOf(seeds[0]!);
+    const node = known ?? fallback ?? { host: `cluster-${this.clusters.size}.invalid`, port };
+    for (const address of [...addresses, addressOf(node)]) this.clusters.set(address, node);
+    return node;
+  }
+
+  /**
+   * What a connection to this place tells a cluster or Sentinel client. A client that `takesEither`
+   * asks for slots only to learn what it has reached, and so makes no cluster.
+   */
+  directoryAt(place: Place, takesEither: boolean): Directory {
+    const isSeed = !this.isAnnounced(place) && this.clusters.has(addressOf(place));
+    const leadsToCluster = isSeed || !(takesEither || this.isAnnounced(place));
+    const primary = (name: string): string => addressOf({ name, sentinels: true });
+    return {
+      isSeed,
+      isReplica: this.aliases.get(addressOf(place))?.isReplica ?? false,
+      // A client shows only one of its seeds, chosen at random. So all must lead to one cluster.
+      clusterNode: () =>
+        leadsToCluster ? this.clusterOf([place], [...this.clusters.values()][0]) : null,
+      primary: (name) => this.alias(primary(name)),
+      replica: (name) => this.alias(primary(name), true),
+    };
+  }
+
+  /** What `serverAt` of `zerohop/testing` returns. */
+  forTest(address?: RedisAddress | readonly RedisAddress[]): TestServer {
+    if (address === undefined) return this.onlyServer().forTest();
+    const places = [address].flat().map(placeOf);
+    const [place] = places;
+    if (place === undefined || places.some(({ port }) => port === ANY_PORT))
+      throw new StoreError("OPTION address: must name one server, or the seeds of a cluster");
+    const isSeed =
+      this.clusters.has(addressOf(place)) && !this.servers.get(addressOf(place))?.isUsed;
+    return this.at(Array.isArray(address) || isSeed ? this.clusterOf(places) : place).forTest();
+  }
+
+  /** Empties the servers for a next file that shares their clients. */
+  reset(): void {
+    for (const server of this.servers.values()) server.reset();
+  }
+
+  abandon(): void {
+    for (const server of this.servers.values()) server.abandon();
+  }
+
+  /** Cluster and Sentinel clients also connect to servers that they only ask for the way. */
+  private onlyServer(): MemoryServer {
+    const all = [...this.servers];
+    const announced = [
+      ...[...this.aliases.values()].map(({ address }) => address),
+      ...[...this.clusters.values()].map(addressOf),
+    ];
+    const used = all.filter(([address, server]) => server.isUsed || announced.includes(address));
+    const candidates = used.length > 0 ? used : all;
+    if (candidates.length > 1) {
+      const addresses = candidates.map(([address]) => address).join(", ");
+      throw new StoreError(`OPTION address: name one of this file's servers: ${addresses}`);
+    }
+    return candidates[0]?.[1] ?? this.at(placesInEnvironment(this.sandbox.process.env)[0] ?? {});
+  }
+
+  /** A host and port for a server that has none: one of Sentinels, a unix socket or a folder. */
+  alias(address: string, isReplica = false): Endpoint {
+    const known = [...this.aliases.values()].find(
+      (alias) => alias.address === address && alias.isReplica === isReplica,
+    );
+    if (known !== undefined) return known.endpoint;
+    const endpoint = { host: `server-${this.aliases.size}.invalid`, port: DEFAULT_PORT };
+    this.aliases.set(addressOf(endpoint), { address, endpoint, isReplica });
+    return endpoint;
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * Recognizes Redis clients by the frames that open their sockets. Files are matched by their place
+ * within the package, so that aliases, forks and every package manager's folders match too.
+ */
+import { type Caller, packageNameOf } from "../../env/dial-hooks.ts";
+
+/** "ioredis" is that package alone; its forks, such as iovalkey, are "other". */
+export type ClientKind = "ioredis" | "zerohop" | "other";
+
+const IOREDIS_DIALER = /^(.*)\/built\/connectors\/StandaloneConnector\.js$/;
+/** Counts only as the direct caller: it also emits events, whose listeners may dial anything. */
+const IOREDIS_SENTINEL_DIALER = /^(.*)\/built\/connectors\/SentinelConnector\/index\.js$/;
+const IOREDIS_CLUSTER = /^(.*)\/built\/cluster\/index\.js$/;
+
+const OTHER_DIALERS: readonly (readonly [file: RegExp, name: RegExp])[] = [
+  // node-redis from version 4 on, and before that.
+  [/\/dist\/lib\/client\/socket\.js$/, /^create$|create(?:Net|Tls)Socket$/],
+  [/\/index\.js$/, /(?:^|\.)create_stream$/],
+];
+
+const OWN_CLIENT = /^(.*)\/dist\/client\.cjs$/;
+
+const names = new Map<string, string>();
+
+function nameOf(folder: string): string {
+  if (!names.has(folder)) names.set(folder, packageNameOf(folder));
+  return names.get(folder)!;
+}
+
+function kindOf(folder: string): ClientKind {
+  return nameOf(folder) === "ioredis" ? "ioredis" : "other";
+}
+
+/** The client that is opening a connection, or null. */
+export function dialingClient(callers: readonly Caller[]): ClientKind | null {
+  for (const [depth, { file, name }] of callers.entries()) {
+    const match = IOREDIS_DIALER.exec(file) ?? (depth === 0 && IOREDIS_SENTINEL_DIALER.exec(file));
+    if (match) return kindOf(match[1]!);
+    const own = /^dial\d*$/.test(name) && OWN_CLIENT.exec(file);
+    if (own && nameOf(own[1]!) === "zerohop") return "zerohop";
+    if (OTHER_DIALERS.some(([files, names]) => files.test(file) && names.test(name)))
+      return "other";
+  }
+  return null;
+}
+
+/** The client that is looking up its server, or null. Methods keep their names in a bundle. */
+export function resolvingClient(callers: readonly Caller[]): ClientKind | null {
+  const cluster = callers.find(({ name }) => name === "resolveStartupNodeHostnames");
+  const folder = IOREDIS_CLUSTER.exec(cluster?.file ?? "")?.[1];
+  if (cluster !== undefined) return folder === undefined ? "other" : kindOf(folder);
+  // node-redis wants to know whether its server is on a private network.
+  const isNodeRedis = callers.slice(0, 2).some(({ name }) => name === "getHandshakeCommand");
+  return isNodeRedis ? "other" : null;
+}

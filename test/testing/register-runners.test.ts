@@ -1,0 +1,154 @@
+/** `zerohop/register` and the drop-in under Jest and Vitest: files, leftovers and fake timers. */
+import assert from "node:assert/strict";
+import { before, test } from "node:test";
+import { ioredisSuite, nodeRedisSuite, PRELUDE } from "./client-suites.ts";
+import { MODULES, Project } from "./project.ts";
+
+const project = new Project();
+const REGISTER = { setupFiles: ["zerohop/register"] };
+
+before(async () => {
+  await project.install("ioredis", "redis", "vitest");
+  project.copyIoredis("second");
+  project.write({
+    "by-name.cjs": `module.exports = class {
+      sort(tests) { return tests.sort((a, b) => a.path.localeCompare(b.path)); }
+      cacheResults() {}
+    };`,
+  });
+});
+
+/** Runs the files of a folder in one process, in the order of their names. */
+async function jest(folder: string, settings: object, dials = 0): Promise<string> {
+  const config = {
+    transform: {},
+    cacheDirectory: "cache",
+    testSequencer: "./by-name.cjs",
+    ...settings,
+  };
+  const words = ["-i", "--testTimeout=60000", `--config=${JSON.stringify(config)}`, `/${folder}/`];
+  const output = await project.run([`${MODULES}/jest/bin/jest.js`, ...words], dials);
+  assert.doesNotMatch(output, /did not exit|console\.|Warning/);
+  return output;
+}
+
+function vitest(folder: string, settings: object): Promise<string> {
+  const config = { test: { globals: true, testTimeout: 60_000, maxWorkers: 1, ...settings } };
+  project.write({ "vitest.config.mjs": `export default ${JSON.stringify(config)};` });
+  return project.run([`${MODULES}/vitest/vitest.mjs`, "run", `${folder}/`]);
+}
+
+test("each file starts empty", async () => {
+  const text = [PRELUDE, ioredisSuite("ioredis"), nodeRedisSuite("redis")].join("\n");
+  project.write({ "clients/a.test.js": text, "clients/b.test.js": text });
+  assert.match(await jest("clients", REGISTER), /Tests: +16 passed/);
+  assert.match(await vitest("clients", REGISTER), /Tests +16 passed/);
+});
+
+test("where Vitest keeps modules, their clients stay and the servers are emptied", async () => {
+  const text = `${PRELUDE} it("is clean", async () => {
+    const redis = require("../shared.cjs");
+    assert.equal(await redis.incr("n"), 1);
+    assert.equal((await redis.config("GET", "maxmemory"))[1], "0");
+    await redis.config("SET", "maxmemory", "1gb");
+    serverAt().pause();
+  });`;
+  const shared = 'module.exports = new (require("ioredis"))(Number(process.env.REAL_PORT));';
+  project.write({ "kept/a.test.js": text, "kept/b.test.js": text, "shared.cjs": shared });
+  assert.match(await vitest("kept", { ...REGISTER, isolate: false }), /Tests +2 passed/);
+});
+
+test("a client of a finished file is refused, and a file without the line is left alone", async () => {
+  const head = `${PRELUDE} const Redis = require("ioredis"), shared = require("node:vm");
+    const options = { host: "127.0.0.1", port, lazyConnect: true, retryStrategy: null };`;
+  project.write({
+    "left/a.test.js": `require("zerohop/register"); ${head}
+      it("leaves a client", () => { shared.left = new Redis(options).on("error", (e) => (shared.error = e)); });`,
+    "left/b.test.js": `require("zerohop/register"); ${head}
+      it("refuses it", async () => {
+        await assert.rejects(shared.left.set("k", "v"));
+        assert.match(shared.error.message, /ECONNREFUSED.*test file has ended/);
+        assert.equal(await new Redis(options).get("k"), null);
+      });`,
+    "left/c.test.js": `${head}
+      it("dials", async () => {
+        await assert.rejects(shared.left.connect());
+        await assert.rejects(new Redis(options).on("error", () => {}).connect());
+      });`,
+  });
+  assert.match(await jest("left", {}, 1), /Tests: +3 passed/);
+});
+
+test("zerohop/ioredis/register reaches a second copy", async () => {
+  project.write({
+    "copies/a.test.js": `${PRELUDE} it("shares the server", async () => {
+      await new (require("ioredis"))(port).set("k", "v");
+      assert.equal(await new (require("second"))(port).get("k"), "v");
+    });`,
+  });
+  const setupFiles = ["zerohop/ioredis/register"];
+  assert.match(await jest("copies", { setupFiles }), /Tests: +1 passed/);
+  for (const pool of ["forks", "vmThreads"])
+    assert.match(await vitest("copies", { setupFiles, pool }), /Tests +1 passed/);
+});
+
+/** The timers are fake before the first connection, and so before the engine is loaded. */
+const FAKE_TIMERS = `${PRELUDE}
+const timers = globalThis.vi ?? jest;
+const DropIn = require("zerohop/ioredis"), Redis = require("ioredis"), { createClient } = require("redis");
+afterEach(() => { timers.useRealTimers(); });
+const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
+const CLIENTS = {
+  "the drop-in": async () => new DropIn(),
+  "the drop-in, with automatic pipelines": async () => new DropIn({ enableAutoPipelining: true }),
+  "the drop-in's cluster": async () => new DropIn.Cluster([7000]),
+  ioredis: async () => new Redis(),
+  "node-redis": () => createClient().connect(),
+};
+const DRIVERS = { all: () => timers.runAllTimersAsync(), some: () => timers.advanceTimersByTimeAsync(5000) };
+for (const [name, connect] of Object.entries(CLIENTS)) for (const [how, drive] of Object.entries(DRIVERS))
+  it(name + " asks and then sleeps, while " + how + " timers run", async () => {
+    timers.useFakeTimers();
+    for (const count of [2, 600]) {
+      let isDone = false;
+      const work = (async () => {
+        const redis = await connect();
+        for (let i = 0; i < count; i++) await redis.get("a");
+        await sleep(100);
+        isDone = true;
+      })();
+      await drive();
+      assert.ok(isDone, count + " commands");
+      await work;
+    }
+  });
+
+it("a message and a popped element arrive before the timers run out", async () => {
+  timers.useFakeTimers();
+  let isDone = false;
+  (async () => {
+    const [a, b, c] = [new DropIn(), new DropIn(), new DropIn()];
+    await b.subscribe("news");
+    await Promise.all([next(b, "message"), a.publish("news", "hello"), c.blpop("q", 0), a.rpush("q", 1)]);
+    await sleep(100);
+    isDone = true;
+  })();
+  await timers.runAllTimersAsync();
+  assert.ok(isDone);
+});
+
+it("with the documented timers left real, awaits work and fake time drives expiry", async () => {
+  timers.useFakeTimers(globalThis.vi ? { toFake: ["Date", "setTimeout", "clearTimeout"] } : { doNotFake: ["nextTick", "setImmediate"] });
+  for (const redis of [new Redis(), await createClient().connect()]) {
+    await redis.set("k", "v");
+    await redis.expire("k", 10);
+    timers.advanceTimersByTime(10_001);
+    assert.equal(await redis.get("k"), null);
+  }
+});`;
+
+test("fake timers do not outrun the replies", async () => {
+  project.write({ "timers/a.test.js": FAKE_TIMERS });
+  assert.match(await jest("timers", REGISTER), /Tests: +12 passed/);
+  assert.match(await vitest("timers", REGISTER), /Tests +12 passed/);
+});

@@ -1,0 +1,207 @@
+/** `zerohop/register` in a plain process: what it takes, what it leaves, and how a test reaches it. */
+import assert from "node:assert/strict";
+import path from "node:path";
+import { before, test } from "node:test";
+import { buildSync } from "esbuild";
+import { bullmqSuite, ioredisSuite, nodeRedisSuite, PRELUDE } from "./client-suites.ts";
+import { Project } from "./project.ts";
+
+const project = new Project();
+
+before(async () => {
+  await project.install("bullmq", "ioredis", "redis");
+  project.copyIoredis("second");
+  project.copyIoredis("fork", "fork");
+});
+
+/** No client is closed, and the program must end all the same. */
+async function runs(body: string, dials = 0, entry = "zerohop/register"): Promise<void> {
+  project.write({
+    "program.cjs": `${PRELUDE}
+      const net = require("node:net"), Redis = require("ioredis"), kit = require("zerohop/testing");
+      const ask = async (socket, text = "PING\\r\\n") => {
+        socket.write(text);
+        return String((await once(socket, "data"))[0]);
+      };
+      (async () => { ${body}; console.log("done"); })();`,
+  });
+  assert.equal(await project.run(["--import", entry, "program.cjs"], dials), "done\n");
+}
+
+test("it serves ioredis, a fork of it, node-redis and BullMQ", async () => {
+  const suites = [ioredisSuite("ioredis"), ioredisSuite("fork"), nodeRedisSuite("redis")];
+  project.write({ "all.cjs": [PRELUDE, ...suites, bullmqSuite("bullmq")].join("\n") });
+  const words = ["--import", "zerohop/register", "--test-reporter=tap", "all.cjs"];
+  assert.match(await project.run(words), /# pass 13\n# fail 0/);
+});
+
+test("a file that never connects does not load the engine", () =>
+  runs(
+    `assert.deepEqual(Object.keys(require.cache).filter((file) => /engine\\.cjs$/.test(file)), [])`,
+  ));
+
+test("other traffic is untouched, also from within a client's listener", () =>
+  runs(
+    `const web = require("node:http").createServer((_, reply) => reply.end("web")).listen(0, "127.0.0.1").unref();
+    await once(web, "listening");
+    process.env.REDIS_URL = "http://127.0.0.1:" + web.address().port;
+    assert.equal(await (await fetch(process.env.REDIS_URL)).text(), "web");
+    const found = await require("node:util").promisify(require("node:dns").lookup)("localhost", 4);
+    assert.equal(found.address, "127.0.0.1");
+    const client = require("redis").createClient({ url: "redis://127.0.0.1:" + port });
+    const dialed = new Promise((done) => client.once("connect", () => done(net.connect(port))));
+    await client.connect();
+    assert.equal(await ask(await dialed), "+REAL\\r\\n");
+    assert.equal(await ask(new net.Socket().connect(port, "127.0.0.1")), "+REAL\\r\\n")`,
+    2,
+  ));
+
+test("an unknown client is taken by its address", () =>
+  runs(`
+    const sockets = [
+      net.connect(6379), net.createConnection({ host: "db.invalid", port: "6379" }), net.connect(26379, "db.invalid"),
+      new net.Socket().connect(6379, "db.invalid"), require("node:tls").connect(6379, "db.invalid", {}),
+    ];
+    for (const socket of sockets) assert.equal(await ask(socket), "+PONG\\r\\n");
+    const closed = once(sockets[3], "close");
+    assert.equal(await ask(sockets[3], "QUIT\\r\\n"), "+OK\\r\\n");
+    await closed;
+    await new Promise((done) => sockets[3].connect(6379, done));
+    assert.equal(await ask(sockets[3]), "+PONG\\r\\n");
+    const environments = [
+      { CACHE: "rediss://app:p@ss@127.0.0.1:" + port + "/1" }, { REDIS_URL: "localhost:" + port },
+      { JOBS_REDIS_HOST: "127.0.0.1", JOBS_REDIS_PORT: port }, { VALKEY_PORT: port },
+    ];
+    for (const variables of environments) {
+      Object.assign(process.env, variables);
+      assert.equal(await ask(net.connect(port)), "+PONG\\r\\n");
+      for (const name in variables) delete process.env[name];
+    }
+    kit.intercept(port, "db.invalid:*");
+    for (const socket of [net.connect(port), net.connect(1, "db.invalid")])
+      assert.equal(await ask(socket), "+PONG\\r\\n")`));
+
+test("a bundled client is taken by its address", async () => {
+  project.write({ "app.cjs": 'module.exports = require("ioredis");' });
+  const [from, outfile] = ["app.cjs", "bundle.cjs"].map((name) => path.join(project.folder, name));
+  buildSync({
+    entryPoints: [from!],
+    outfile: outfile!,
+    bundle: true,
+    minify: true,
+    platform: "node",
+  });
+  await runs(`const Bundled = require("./bundle.cjs");
+    process.env.REDIS_URL = "redis://127.0.0.1:" + port;
+    assert.equal(await new Bundled(process.env.REDIS_URL).incr("n"), 1);
+    assert.equal(await new Bundled().incr("n"), 1);
+    assert.equal(await new Bundled.Cluster([{ host: "db.invalid", port: 6379 }]).incr("n"), 1)`);
+});
+
+test("the package's own client stays in memory", () =>
+  runs(`const client = await require("zerohop/client").ClusterClient.connect("127.0.0.1", port, { password: "secret" });
+    await client.set("k", "v");
+    assert.equal(serverAt().store.get("k"), "v")`));
+
+test("the kit's servers and the addresses that a test names are let through", () =>
+  runs(
+    `const cluster = await kit.startCluster({ replicas: 0 });
+    await new Redis.Cluster(cluster.seeds, { slotsRefreshTimeout: 60000, clusterRetryStrategy: null }).on("error", () => {}).set("k", "v");
+    assert.equal(cluster.primaryOf("k").store.get("k"), "v");
+    await cluster.stop();
+    for (const options of [{}, { process: true }]) {
+      const server = await kit.startServer({ ...options, data: { k: "kit" } });
+      const redis = new Redis(server.url, { retryStrategy: () => 1 }).on("error", () => {});
+      assert.equal(await redis.get("k"), "kit");
+      const child = 'new (require("ioredis"))(' + server.port + ').get("k").then((v) => { console.log(v); process.exit(); })';
+      const run = require("node:util").promisify(require("node:child_process").execFile);
+      assert.equal((await run(process.execPath, ["--import", "zerohop/register", "-e", child])).stdout, "kit\\n");
+      await server.stop();
+      while (!/the server is down/.test((await next(redis, "error"))[0].message));
+      redis.disconnect();
+    }
+    kit.passThrough("redis://localhost:" + port);
+    await next(new Redis(port, "127.0.0.1", { retryStrategy: null }).on("error", () => {}), "end")`,
+    1,
+  ));
+
+test("a test seeds, reads, resets and pauses the server", () =>
+  runs(`process.env.REDIS_URL = "redis://cache.invalid:7000";
+    const server = serverAt();
+    assert.equal(server.url, process.env.REDIS_URL);
+    server.store.set("k", "seed", { EX: 60 });
+    const redis = new Redis(server);
+    assert.equal(await redis.get("k"), "seed");
+    const snapshot = await server.snapshot();
+    await server.advance(61_000);
+    assert.equal(await redis.get("k"), null);
+    await server.restore(snapshot);
+    assert.equal(await redis.get("k"), "seed");
+    await redis.config("SET", "maxmemory", "1gb");
+    await server.restore();
+    assert.deepEqual([await redis.dbsize(), (await redis.config("GET", "maxmemory"))[1]], [0, "0"]);
+    server.pause();
+    await assert.rejects(new Redis(server.url, { commandTimeout: 20, retryStrategy: null }).on("error", () => {}).ping());
+    server.resume();
+    assert.equal(serverAt(), server);
+    await new Redis(7001).set("k", "v");
+    assert.throws(() => serverAt(), /name one of this file's servers: cache.invalid:7000, localhost:7001/);
+    for (const bad of ["", "http://db.invalid", 70000, null, {}, [], "db.invalid:*"])
+      assert.throws(() => serverAt(bad), /OPTION address/);
+    const cluster = new Redis.Cluster([{ port: 7002 }], { slotsRefreshTimeout: 60000 }).on("error", () => {});
+    await cluster.set("k", "v");
+    await serverAt(7002).restart();
+    assert.equal(await cluster.get("k"), null)`));
+
+test("logins count once the test has set them", () =>
+  runs(`const admin = new Redis();
+    await admin.acl("SETUSER", "reader", "on", ">pw", "~*", "+@all", "-set");
+    const login = (options) => new Redis({ ...options, retryStrategy: null }).on("error", () => {});
+    await assert.rejects(login({ username: "reader", password: "pw" }).set("k", "v"), /NOPERM/);
+    await admin.config("SET", "requirepass", "right");
+    for (const protocol of [2, 3]) {
+      assert.equal(await login({ protocol, password: "right" }).get("k"), null);
+      for (const username of [undefined, "nobody", "reader"])
+        await assert.rejects(login({ protocol, username, password: "wrong" }).get("k"), /WRONGPASS/);
+    }`));
+
+test("a handshake may arrive in pieces of any size", () =>
+  runs(`const text = "*2\\r\\n$4\\r\\nauth\\r\\n$1\\r\\nx\\r\\n*1\\r\\n$4\\r\\nPING\\r\\n*2\\r\\n$4\\r\\nECHO\\r\\n$3\\r\\nend\\r\\n";
+    for (let size = 1; size <= text.length; size++) {
+      const socket = net.connect(6379);
+      for (let at = 0; at < text.length; at += size) socket.write(text.slice(at, at + size));
+      socket.end();
+      assert.equal((await socket.toArray()).join(""), "+OK\\r\\n+PONG\\r\\n$3\\r\\nend\\r\\n");
+    }
+    assert.match(await ask(net.connect(6379), "*1\\r\\n$x\\r\\nPING\\r\\n"), /^-ERR Protocol error/)`));
+
+test("a loop of awaited commands starves no timer", () =>
+  runs(`for (const redis of [new Redis(), new (require("zerohop/ioredis"))()]) {
+      await redis.ping();
+      let isDue = false;
+      setTimeout(() => (isDue = true), 1);
+      while (!isDue) await redis.incr("n");
+    }`));
+
+test("zerohop/ioredis/register covers every copy of ioredis, and no other client", () =>
+  runs(
+    `const Second = require("second");
+    await new Redis(port, { data: { k: "v" } }).ping();
+    assert.equal(await new Second(port, { password: "x" }).get("k"), "v");
+    await new Redis.Cluster([{ host: "db.invalid", port }]).set("k", "cluster");
+    assert.equal(await new Second.Cluster([{ host: "db.invalid", port }]).get("k"), "cluster");
+    assert.equal(serverAt(port).store.get("k"), "v");
+    assert.throws(() => kit.passThrough(port), /needs "zerohop\\/register"/);
+    await next(new (require("fork"))(port, "127.0.0.1", { retryStrategy: null }).on("error", () => {}), "end");
+    const socket = { host: "127.0.0.1", port, reconnectStrategy: false };
+    await require("redis").createClient({ socket }).on("error", () => {}).connect().catch(() => {})`,
+    2,
+    "zerohop/ioredis/register",
+  ));
+
+test("a plain import of the drop-in redirects nothing else", () =>
+  runs(
+    `await next(new Redis(port, "127.0.0.1", { retryStrategy: null }).on("error", () => {}), "end")`,
+    1,
+    "zerohop/ioredis",
+  ));
