@@ -161,6 +161,19 @@ const lazyEngine: Plugin = {
   },
 };
 
+/** Keeps the stemmers in their own file, which is loaded on first use. */
+const lazyStemmers: Plugin = {
+  name: "lazy-stemmers",
+  setup(builder) {
+    builder.onResolve({ filter: /^\.\/stemmers\.cjs$/ }, ({ path }) => ({ path, external: true }));
+    builder.onLoad({ filter: /env.optional-bundle\.ts$/ }, () => ({
+      contents: `export function loadOptionalBundle() {
+        try { return require("./stemmers.cjs"); } catch { return null; }
+      }`,
+    }));
+  },
+};
+
 const FOR_BROWSERS = {
   banner: {},
   minify: true,
@@ -207,6 +220,7 @@ async function bundle(entry: Entry): Promise<void> {
     platform: "node",
     plugins: [
       computedModule(names),
+      lazyStemmers,
       ...(isCommonJs ? [] : [nodeModules]),
       entry.doorTo === undefined ? lazyEngine : through(entry.doorTo),
     ],

@@ -1,14 +1,10 @@
-/** Loads a bundle of the package that most programs never need. */
-import { basename, join } from "node:path";
+/** Loads the bundle of the package that most programs never need. */
+import { createRequire } from "node:module";
 
-/** `name` is that of a file in `src/entries/`. Null if a bundler has left the file behind. */
-export function loadOptionalBundle(name: string): unknown {
-  try {
-    const folder = import.meta.dirname;
-    const require = process.getBuiltinModule("node:module").createRequire(join(folder, name));
-    // Tests run the compiled sources, and not the bundles.
-    return require(basename(folder) === "env" ? `../entries/${name}.js` : `./${name}.cjs`);
-  } catch {
-    return null;
-  }
+/**
+ * Null if the file is missing. In a bundle, `scripts/build.ts` replaces this by a `require` of a
+ * fixed path, which the user's bundler can follow.
+ */
+export function loadOptionalBundle(name: "stemmers"): unknown {
+  return createRequire(import.meta.url)(`../entries/${name}.js`);
 }

@@ -252,6 +252,16 @@ test("where Vitest keeps modules, their clients keep a server that is clean for 
   return runThree("shared", text, [`${MODULES}/vitest/vitest.mjs`, ...options]);
 });
 
+test("a bundled store has its stemmers", async () => {
+  const contents = `import { open } from "zerohop";
+    console.log(open().call("FT.CREATE", "i", "LANGUAGE", "german", "SCHEMA", "t", "TEXT"));`;
+  const outfile = path.join(folder, "stemmers.mjs");
+  const stdin = { contents, resolveDir: folder };
+  await build({ stdin, outfile, bundle: true, platform: "node", format: "esm", logLevel: "error" });
+  const { stdout, stderr } = await runProgram(process.execPath, [outfile]);
+  assert.equal(stdout + stderr, "OK\n");
+});
+
 test("the kit runs from an ES module bundle, and says what process: true lacks there", async () => {
   const contents = `import { startServer } from "zerohop/testing";
     console.log((await startServer()).store.set("k", "v"));
