@@ -47,7 +47,7 @@ export class Database {
   /** @internal */
   constructor(caller: Caller) {
     Object.defineProperties(this, {
-      caller: { value: caller },
+      caller: { value: caller, configurable: true },
       [INSPECT]: { value: () => this.shown() },
     });
   }
