@@ -87,7 +87,3 @@ export function copyOf<T>(value: T): T {
 export function isCopyOf(copy: unknown, value: unknown): boolean {
   return process.getBuiltinModule("node:util").isDeepStrictEqual(copy, copyOf(value));
 }
-
-export function absolutePath(path: string): string {
-  return process.getBuiltinModule("node:path").resolve(path);
-}

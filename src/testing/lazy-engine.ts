@@ -1,6 +1,7 @@
 /** The kit's engine: loaded on first use, with a code cache that grows by stages. */
 import { preloadEngine } from "../env/engine-loader.ts";
 import { withRealTimers } from "../env/sandbox.ts";
+import type { ensureFolderServer } from "../folder/ensure-server.ts";
 import type { startCluster } from "./cluster.ts";
 import type { endIdleServers, startGlobalServer, startReserved } from "./global-server.ts";
 import type { memoryServer } from "./redirect/memory-server.ts";
@@ -8,6 +9,7 @@ import type { startServer } from "./server.ts";
 
 export type KitEngine = {
   readonly endIdleServers: typeof endIdleServers;
+  readonly ensureFolderServer: typeof ensureFolderServer;
   readonly memoryServer: typeof memoryServer;
   readonly startCluster: typeof startCluster;
   readonly startGlobalServer: typeof startGlobalServer;

@@ -312,6 +312,11 @@ export class LocalRunner implements Runner {
     if (opened.ok) opened.file.append(bytes, () => opened.file.close());
   }
 
+  /** Only for files in memory. */
+  removeFile(name: string): void {
+    this.world.lockedDisk.remove(this.pathOf(name));
+  }
+
   pause(): void {
     if (this.phase === "running") this.phase = "paused";
     this.node?.life.pause();

@@ -6,7 +6,8 @@ const { once } = require("node:events");
 const { serverAt } = require("zerohop/testing");
 const it = globalThis.it ?? require("node:test").it;
 const port = Number(process.env.REAL_PORT);
-const next = (emitter, event) => new Promise((done) => emitter.once(event, (...values) => done(values)));
+const next = (emitter, event) =>
+  new Promise((done) => emitter.once(event, (...values) => done(values)));
 `;
 
 /** For ioredis and its forks. */
@@ -84,7 +85,8 @@ export function nodeRedisSuite(name: string): string {
   });
   if (createSentinel) it("${name}: Sentinels", async () => {
     const sentinelRootNodes = [{ host, port: 26379 }, { host: "127.0.0.1", port }];
-    const sentinel = await connect(createSentinel({ name: "${name}", sentinelRootNodes, replicaPoolSize: 1 }));
+    const options = { name: "${name}", sentinelRootNodes, replicaPoolSize: 1 };
+    const sentinel = await connect(createSentinel(options));
     assert.equal(await sentinel.incr("n"), 1);
     assert.equal(await sentinel.get("n"), "1");
     assert.equal(serverAt({ name: "${name}", sentinels: sentinelRootNodes }).store.get("n"), "1");
@@ -92,7 +94,8 @@ export function nodeRedisSuite(name: string): string {
   });
   it("${name}: a server that goes down and comes back", async () => {
     const server = serverAt(host + ":7100");
-    const redis = await connect(createClient({ socket: { host, port: 7100, reconnectStrategy: () => 1 } }));
+    const socket = { host, port: 7100, reconnectStrategy: () => 1 };
+    const redis = await connect(createClient({ socket }));
     await redis.set("k", "v");
     await server.kill();
     while ((await next(redis, "error"))[0].code !== "ECONNREFUSED");
@@ -105,7 +108,8 @@ export function nodeRedisSuite(name: string): string {
 export function nodeRedis3Suite(name: string): string {
   return `it("${name}: any address, login and TLS", async () => {
     const { createClient } = require("${name}");
-    const incr = (redis) => new Promise((done, fail) => redis.incr("${name}", (e, n) => (e ? fail(e) : done(n))));
+    const incr = (redis) =>
+      new Promise((done, fail) => redis.incr("${name}", (e, n) => (e ? fail(e) : done(n))));
     assert.equal(await incr(createClient(port, "127.0.0.1", { password: "secret" })), 1);
     assert.equal(await incr(createClient({ port, tls: {} })), 2);
     assert.equal(await incr(createClient()), 1);

@@ -25,8 +25,10 @@ const isLocal = (host) => !host || host === "localhost" || host === "127.0.0.1";
 const { connect } = net.Socket.prototype;
 net.Socket.prototype.connect = function (...values) {
   const [first, second] = values.flat();
-  const { host, path, port } = typeof first === "object" ? first : { port: first, host: typeof second === "string" && second };
-  if (!path && !(isLocal(host) && port >= 32768)) stop(host + ":" + port);
+  const { host, path, port } =
+    typeof first === "object" ? first : { port: first, host: typeof second === "string" && second };
+  const isOwn = isLocal(host) && (port >= 32768 || port === globalThis.ownPort);
+  if (!path && !isOwn) stop(host + ":" + port);
   return connect.apply(this, values);
 };
 for (const [holder, name] of [[dns, "lookup"], [dns, "resolveSrv"], [dns.promises, "lookup"]]) {

@@ -105,8 +105,12 @@ const CLIENTS = {
   ioredis: async () => new Redis(),
   "node-redis": () => createClient().connect(),
 };
-const DRIVERS = { all: () => timers.runAllTimersAsync(), some: () => timers.advanceTimersByTimeAsync(5000) };
-for (const [name, connect] of Object.entries(CLIENTS)) for (const [how, drive] of Object.entries(DRIVERS))
+const DRIVERS = {
+  all: () => timers.runAllTimersAsync(),
+  some: () => timers.advanceTimersByTimeAsync(5000),
+};
+for (const [name, connect] of Object.entries(CLIENTS))
+for (const [how, drive] of Object.entries(DRIVERS))
   it(name + " asks and then sleeps, while " + how + " timers run", async () => {
     timers.useFakeTimers();
     for (const count of [2, 600]) {
@@ -151,4 +155,56 @@ test("fake timers do not outrun the replies", async () => {
   project.write({ "timers/a.test.js": FAKE_TIMERS });
   assert.match(await jest("timers", REGISTER), /Tests: +12 passed/);
   assert.match(await vitest("timers", REGISTER), /Tests +12 passed/);
+});
+
+test("the kit's objects keep their identity, and print briefly in a failed assertion", async () => {
+  project.write({
+    "objects/a.test.js": `${PRELUDE} const { startCluster } = require("zerohop/testing");
+      let cluster;
+      beforeAll(async () => { cluster = await startCluster({ replicas: 0 }); }, 60000);
+      afterAll(() => cluster.stop());
+      it("keeps them", async () => {
+        const { store } = cluster.primaryOf("q");
+        expect(cluster.nodes).toBe(cluster.nodes);
+        expect(cluster.primaryOf("q").store).toBe(store);
+        const controller = new AbortController();
+        const popped = store.blpop("q", { signal: controller.signal }).catch((error) => error);
+        controller.abort();
+        expect(await popped).toBe(controller.signal.reason);
+      });
+      it("prints them", async () => {
+        const [a, b, c] = cluster.nodes;
+        const pairs = [[a, b], [a.store, b.store], [a.store.db(0), b.store], [cluster, {}], [a, c]];
+        await c.kill();
+        for (const [left, right] of pairs) for (const matcher of ["toBe", "toEqual"])
+          assert.throws(() => expect(left)[matcher](right), (error) => {
+            assert.match(error.message, /expect/);
+            assert.ok(error.message.length < 2000, error.message);
+            return true;
+          });
+      });`,
+  });
+  assert.match(await jest("objects", {}), /Tests: +2 passed/);
+  assert.match(await vitest("objects", {}), /Tests +2 passed/);
+});
+
+test("ensureServer gives a server in memory for each folder, and touches none", async () => {
+  const text = `${PRELUDE} const { ensureServer } = require("zerohop"), Redis = require("ioredis");
+    it("stays in memory", async () => {
+      const server = await ensureServer({ dir: "data", maxmemory: "64mb", threads: 2, appendonly: true });
+      const redis = new Redis(server);
+      assert.equal(await redis.incr("files"), 1);
+      assert.equal((await redis.config("GET", "maxmemory"))[1], String(64 << 20));
+      await server.close();
+      const { url } = await ensureServer({ dir: process.cwd() + "/./data/" });
+      assert.equal(await (await require("redis").createClient({ url }).connect()).get("files"), "1");
+      assert.equal(serverAt({ dir: "data" }).store.get("files"), "1");
+      assert.equal(await new Redis(await ensureServer({ dir: "other" })).get("files"), null);
+      await assert.rejects(ensureServer({}), /OPTION dir/);
+      await assert.rejects(ensureServer({ dir: "bad", maxmemry: 1 }), /maxmemry/);
+      assert.ok(!require("node:fs").existsSync("data"));
+    });`;
+  project.write({ "folders/a.test.js": text, "folders/b.test.js": text });
+  assert.match(await jest("folders", REGISTER), /Tests: +2 passed/);
+  assert.match(await vitest("folders", REGISTER), /Tests +2 passed/);
 });

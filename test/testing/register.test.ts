@@ -1,4 +1,4 @@
-/** `zerohop/register` in a plain process: what it takes, what it leaves, and how a test reaches it. */
+/** `zerohop/register` in a plain process: what it takes and leaves, and its servers. */
 import assert from "node:assert/strict";
 import path from "node:path";
 import { before, test } from "node:test";
@@ -106,14 +106,16 @@ test("the package's own client stays in memory", () =>
 test("the kit's servers and the addresses that a test names are let through", () =>
   runs(
     `const cluster = await kit.startCluster({ replicas: 0 });
-    await new Redis.Cluster(cluster.seeds, { slotsRefreshTimeout: 60000, clusterRetryStrategy: null }).on("error", () => {}).set("k", "v");
+    const patient = { slotsRefreshTimeout: 60000, clusterRetryStrategy: null };
+    await new Redis.Cluster(cluster.seeds, patient).on("error", () => {}).set("k", "v");
     assert.equal(cluster.primaryOf("k").store.get("k"), "v");
     await cluster.stop();
     for (const options of [{}, { process: true }]) {
       const server = await kit.startServer({ ...options, data: { k: "kit" } });
       const redis = new Redis(server.url, { retryStrategy: () => 1 }).on("error", () => {});
       assert.equal(await redis.get("k"), "kit");
-      const child = 'new (require("ioredis"))(' + server.port + ').get("k").then((v) => { console.log(v); process.exit(); })';
+      const child = 'new (require("ioredis"))(' + server.port + ').get("k")' +
+        '.then((v) => { console.log(v); process.exit(); })';
       const run = require("node:util").promisify(require("node:child_process").execFile);
       assert.equal((await run(process.execPath, ["--import", "zerohop/register", "-e", child])).stdout, "kit\\n");
       await server.stop();
@@ -124,6 +126,62 @@ test("the kit's servers and the addresses that a test names are let through", ()
     await next(new Redis(port, "127.0.0.1", { retryStrategy: null }).on("error", () => {}), "end")`,
     1,
   ));
+
+test("a folder that a test names is let through", () =>
+  runs(`kit.passThrough({ dir: "real" });
+    const server = await require("zerohop").ensureServer({ dir: "real" });
+    globalThis.ownPort = server.port;
+    const redis = new Redis(server);
+    const pid = Number(/process_id:(\\d+)/.exec(await redis.info("server"))[1]);
+    assert.notEqual(pid, process.pid);
+    assert.ok(require("node:fs").existsSync("real/appendonlydir"));
+    await redis.quit();
+    await server.close();
+    process.kill(pid, "SIGKILL")`));
+
+test("a server without clients sets no timer, and expires its keys when one returns", () =>
+  runs(`const redis = new Redis(7000);
+    await redis.set("k", "v", "PX", 1);
+    await Promise.all([redis.quit(), next(redis, "end")]);
+    const { setTimeout: sleep } = require("node:timers/promises");
+    let timers = 0;
+    const init = (_, type) => void (timers += type === "Timeout");
+    const hook = require("node:async_hooks").createHook({ init }).enable();
+    await sleep(350);
+    hook.disable();
+    assert.equal(timers, 1);
+    assert.equal(await new Redis(7000).get("k"), null)`));
+
+test("servers that have long had no client free their memory, and keep their state", () =>
+  runs(`require("node:v8").setFlagsFromString("--expose-gc");
+    const gc = require("node:vm").runInNewContext("gc");
+    const DropIn = require("zerohop/ioredis");
+    const visit = async (port, use) => {
+      const redis = new (port % 2 ? Redis : DropIn)(port);
+      await use(redis);
+      await Promise.all([redis.quit(), next(redis, "end")]);
+    };
+    let sha;
+    await visit(7000, async (redis) => (sha = await redis.script("LOAD", "return 1")));
+    for (let port = 7001; port <= 7040; port++)
+      await visit(port, async (redis) => {
+        await redis.multi().select(1).set("k", port, "EX", 3600).exec();
+        await redis.config("SET", "maxmemory", port + "mb");
+      });
+    // Each running server has reserved about 100 MiB.
+    const running = () => process.memoryUsage().arrayBuffers / (100 << 20);
+    for (const endMs = Date.now() + 30_000; running() > 15 && Date.now() < endMs; gc())
+      await require("node:timers/promises").setTimeout(10);
+    assert.ok(running() <= 15, running() + " servers");
+    await visit(7000, async (redis) => assert.equal(await redis.evalsha(sha, 0), 1));
+    assert.equal(serverAt(7001).store.db(1).get("k"), "7001");
+    for (let port = 7001; port <= 7040; port++)
+      await visit(port, async (redis) => {
+        await redis.select(1);
+        assert.equal(await redis.get("k"), String(port));
+        assert.ok((await redis.ttl("k")) > 0);
+        assert.equal((await redis.config("GET", "maxmemory"))[1], String(port * 2 ** 20));
+      })`));
 
 test("a test seeds, reads, resets and pauses the server", () =>
   runs(`process.env.REDIS_URL = "redis://cache.invalid:7000";
@@ -141,14 +199,16 @@ test("a test seeds, reads, resets and pauses the server", () =>
     await server.restore();
     assert.deepEqual([await redis.dbsize(), (await redis.config("GET", "maxmemory"))[1]], [0, "0"]);
     server.pause();
-    await assert.rejects(new Redis(server.url, { commandTimeout: 20, retryStrategy: null }).on("error", () => {}).ping());
+    const impatient = { commandTimeout: 20, retryStrategy: null };
+    await assert.rejects(new Redis(server.url, impatient).on("error", () => {}).ping());
     server.resume();
     assert.equal(serverAt(), server);
     await new Redis(7001).set("k", "v");
     assert.throws(() => serverAt(), /name one of this file's servers: cache.invalid:7000, localhost:7001/);
     for (const bad of ["", "http://db.invalid", 70000, null, {}, [], "db.invalid:*"])
       assert.throws(() => serverAt(bad), /OPTION address/);
-    const cluster = new Redis.Cluster([{ port: 7002 }], { slotsRefreshTimeout: 60000 }).on("error", () => {});
+    const cluster = new Redis.Cluster([{ port: 7002 }], { slotsRefreshTimeout: 60000 });
+    cluster.on("error", () => {});
     await cluster.set("k", "v");
     await serverAt(7002).restart();
     assert.equal(await cluster.get("k"), null)`));

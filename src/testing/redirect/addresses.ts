@@ -1,7 +1,7 @@
 /** The forms in which clients, tests and environment variables name a server. */
 import { StoreError } from "../../api/errors.ts";
+import { absolutePath } from "../../env/files/paths.ts";
 import type { Endpoint } from "../../env/network.ts";
-import { absolutePath } from "../../env/sandbox.ts";
 import { PORT_MAX } from "../../limits.ts";
 import type { RedisAddress } from "../types.ts";
 

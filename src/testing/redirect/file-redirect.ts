@@ -90,7 +90,7 @@ export class FileRedirect {
     return !isPassed && this.covers(resolvingClient(callers));
   }
 
-  private routeOf(place: Place): Route | undefined {
+  routeOf(place: Place): Route | undefined {
     return (
       this.routes.get(addressOf(place)) ?? this.routes.get(addressOf({ ...place, port: ANY_PORT }))
     );

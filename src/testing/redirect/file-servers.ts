@@ -17,6 +17,9 @@ import {
 import type { Directory } from "./handshake.ts";
 import type { MemoryServer } from "./memory-server.ts";
 
+/** A running server takes about 2 MiB, and some suites use a new address for each test. */
+const IDLE_KEPT = 8;
+
 /** An address that we tell clients. Nothing resolves its host, so it can never lead elsewhere. */
 type Alias = { readonly endpoint: Endpoint; readonly address: string; readonly isReplica: boolean };
 
@@ -43,6 +46,8 @@ export class FileServers {
     const address = this.aliases.get(addressOf(place))?.address ?? addressOf(place);
     let server = this.servers.get(address);
     if (server === undefined || server.isGone) {
+      const idle = [...this.servers.values()].filter((other) => other.isIdle);
+      for (const other of idle.slice(0, -IDLE_KEPT)) other.swapOut();
       const isCluster = this.isClusterNode(place);
       const dialed = endpointOf(place);
       const endpoint = address === addressOf(dialed) ? dialed : this.alias(address);

@@ -1,7 +1,8 @@
 /** `ensureServer` under `zerohop/register`: a server in memory in place of each folder. */
 import { StoreError } from "../../api/errors.ts";
 import { intoSandbox } from "../../env/realm.ts";
-import type { ServerOptions } from "../types.ts";
+import type { FolderServer, FolderServerOptions } from "../../folder/types.ts";
+import type { LazyEngine } from "../lazy-engine.ts";
 import { addressOf, folderPlace } from "./addresses.ts";
 import type { FileRedirect } from "./file-redirect.ts";
 
@@ -12,14 +13,19 @@ const PASSWORD = "zerohop";
 /** These are about a process, and there is none. */
 const IGNORED: readonly string[] = ["dir", "logfile", "pidfile", "port", "process", "threads"];
 
-export function provideFolderServers(file: FileRedirect): void {
-  const ensureServer = async (options: ServerOptions): Promise<object> => {
+export function provideFolderServers(file: FileRedirect, engine: LazyEngine): void {
+  const ensureServer = async (options: FolderServerOptions): Promise<FolderServer> => {
     const dir = options?.dir;
     if (typeof dir !== "string" || dir === "")
       throw new StoreError("OPTION dir: must be the path of a folder");
     if (file.isFinished) throw new StoreError("CLOSED The caller's test file has ended");
-    const directives = Object.entries(options).filter(([name]) => !IGNORED.includes(name));
     const place = folderPlace(dir);
+    if (file.routeOf(place) === "network") {
+      const real = await engine.get().ensureFolderServer(options);
+      file.route([real], "network");
+      return real;
+    }
+    const directives = Object.entries(options).filter(([name]) => !IGNORED.includes(name));
     file.servers.at(place, Object.fromEntries(directives));
     const { host, port } = file.servers.alias(addressOf(place));
     const url = `redis://default:${PASSWORD}@${host}:${port}`;

@@ -23,6 +23,15 @@ import { type Directory, Handshake } from "./handshake.ts";
 const POLL_MS = 10;
 /** `Date` has whole milliseconds, so it may seem to run ahead by this much. */
 const JITTER_MS = 2;
+const SNAPSHOT_FILE = "dump.rdb";
+/**
+ * V8 does not count shared buffers when it plans a collection, so it would keep those of ended
+ * servers. A plain buffer of this size asks for one, and costs no memory while it is untouched.
+ */
+const COLLECTION_BYTES = 128 << 20;
+const SWAPS_PER_COLLECTION = 16;
+
+let swaps = 0;
 
 export type MemoryServerOptions = {
   readonly sandbox: Sandbox;
@@ -46,9 +55,11 @@ export class MemoryServer {
   isUsed = false;
   private readonly options: MemoryServerOptions;
   private readonly started: Started;
-  private readonly runner: LocalRunner;
   private testServer: TestServer | null = null;
   private firstSettings: Settings | null = null;
+  /** Set while the server is swapped out: its data is then in its snapshot file. */
+  private swappedSettings: Settings | null = null;
+  private maySwap: boolean;
   private clients = 0;
   /** How far `Date` was ahead of real time when it was last read. */
   private leadMs = 0;
@@ -56,8 +67,8 @@ export class MemoryServer {
 
   constructor(options: MemoryServerOptions) {
     this.options = options;
+    this.maySwap = !options.isCluster && Object.keys(options.directives).length === 0;
     this.started = startDetached(options);
-    this.runner = this.started.runner;
     this.started.site.time.defer = options.defer;
     const accept = (link: StartableLink): boolean => this.accept(link, null);
     this.Connector = ioredisOptions(accept, false, options.defer).Connector;
@@ -65,8 +76,49 @@ export class MemoryServer {
     this.sleepIfUnneeded();
   }
 
+  /** Swaps the server in. */
+  private get runner(): LocalRunner {
+    const { runner } = this.started;
+    const settings = this.swappedSettings;
+    this.swappedSettings = null;
+    if (settings !== null) {
+      this.startAgain();
+      this.applySettings(settings);
+      // Or a later kill and restart would bring this data back.
+      runner.removeFile(SNAPSHOT_FILE);
+    }
+    return runner;
+  }
+
   get isDown(): boolean {
-    return this.runner.phase === "down";
+    return this.swappedSettings === null && this.started.runner.phase === "down";
+  }
+
+  /** It runs, but has no client, and no test has it. */
+  get isIdle(): boolean {
+    return (
+      this.clients === 0 && this.testServer === null && this.started.runner.phase === "running"
+    );
+  }
+
+  /** Frees an idle server until its next use, unless it has state that a snapshot would lose. */
+  swapOut(): void {
+    if (!this.maySwap) return;
+    const { runner } = this;
+    const [info, ...settings] = runner.sendNow([
+      ["INFO", "memory", "replication"],
+      ...ASK_SETTINGS,
+    ]);
+    const isPlain =
+      fieldOf(info, "number_of_cached_scripts") === "0" && fieldOf(info, "role") === "master";
+    const hasFiles =
+      runner.server.context.config.flag("appendonly") || runner.readFile(SNAPSHOT_FILE) !== "";
+    this.maySwap = isPlain && !hasFiles;
+    if (!this.maySwap) return;
+    runner.sendNow([["SAVE"]]);
+    this.swappedSettings = settingsOf(settings);
+    void runner.kill();
+    if (++swaps % SWAPS_PER_COLLECTION === 0) void new ArrayBuffer(COLLECTION_BYTES);
   }
 
   /** True after a SHUTDOWN, unless a test has the server and so can restart it. */
@@ -77,7 +129,12 @@ export class MemoryServer {
   /** The server with the kit's methods. */
   forTest(): TestServer {
     const { endpoint, isCluster } = this.options;
-    const origin = { ...this.started, dataset: NO_DATA, settings: this.settingsAtStart() };
+    const origin = {
+      ...this.started,
+      runner: this.runner,
+      dataset: NO_DATA,
+      settings: this.settingsAtStart(),
+    };
     const restarted = (): void => void (isCluster && this.serveAllSlots());
     this.testServer ??= new RedirectedServer(origin, endpoint, restarted);
     this.isUsed = true;
@@ -107,14 +164,17 @@ export class MemoryServer {
 
   /** Like `restore()`, but at once, and whatever state the server is in. Its clients stay. */
   reset(): void {
-    const { runner, site, words } = this.started;
+    const { runner } = this;
     runner.resume();
-    if (this.isDown) runner.startNow([...words, "--port", String(runner.port)]);
+    if (this.isDown) this.startAgain();
     if (this.options.isCluster) this.serveAllSlots();
-    site.wall.advancedMs = 0;
+    this.started.site.wall.advancedMs = 0;
+    this.applySettings(this.settingsAtStart());
     runner.sendNow([
-      ...requestsToSettings(settingsOf(runner.sendNow(ASK_SETTINGS)), this.settingsAtStart()),
-      ...[["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"], ["CONFIG", "RESETSTAT"]],
+      ["FLUSHALL"],
+      ["FUNCTION", "FLUSH"],
+      ["SCRIPT", "FLUSH"],
+      ["CONFIG", "RESETSTAT"],
     ]);
     this.isUsed = false;
   }
@@ -122,7 +182,7 @@ export class MemoryServer {
   /** Falls silent, so that forgotten clients neither wake nor reconnect. It holds no resource. */
   abandon(): void {
     this.cancelPoll?.();
-    this.runner.pause();
+    this.started.runner.pause();
   }
 
   /** False if the server is down. An unchanged client needs a `directory` for its handshake. */
@@ -154,6 +214,16 @@ export class MemoryServer {
     return true;
   }
 
+  private startAgain(): void {
+    const { runner, words } = this.started;
+    runner.startNow([...words, "--port", String(runner.port)]);
+  }
+
+  private applySettings(wanted: Settings): void {
+    const { runner } = this.started;
+    runner.sendNow(requestsToSettings(settingsOf(runner.sendNow(ASK_SETTINGS)), wanted));
+  }
+
   /** Housekeeping stops while nobody could see its effect. */
   private sleepIfUnneeded(): void {
     this.started.site.time.setAsleep(this.clients === 0 && this.testServer === null);
@@ -180,7 +250,7 @@ export class MemoryServer {
   }
 
   private get hasTimeouts(): boolean {
-    const { runner } = this;
+    const { runner } = this.started;
     return (
       runner.phase === "running" && runner.server.context.stats.sum("clients_in_timeout_table") > 0
     );

@@ -53,7 +53,7 @@ export class Redirect {
       file.reset();
     }
     if (file.reach !== "all") file.reach = reach;
-    if (reach === "all") provideFolderServers(file);
+    if (reach === "all") provideFolderServers(file, this.engine);
     this.hasEnded = hasEnded;
     if (!this.isHooked) {
       installDialHooks({
