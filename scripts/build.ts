@@ -23,6 +23,7 @@ import {
 import { dirname, join } from "node:path";
 import { build, type Plugin, transformSync } from "esbuild";
 import { buildKernels } from "./build-kernels.ts";
+import { writeStamp } from "./build-stamp.ts";
 import {
   declarationPath,
   type Entry,
@@ -183,7 +184,7 @@ const FOR_BROWSERS = {
 
 /** Large bundles go without layout and comments. Names stay, since bug reports show them. */
 const COMPACT = { lineLimit: 200, minifySyntax: true, minifyWhitespace: true } as const;
-const READABLE_BYTES_MAX = 400_000;
+const READABLE_BYTES_MAX = 200_000;
 
 /** The dead code from which Node's `import` learns the names of a CommonJS module. */
 const EXPORTED_NAMES = /^0 && \(module\.exports = \{[^}]*\}\);$/m;
@@ -310,11 +311,15 @@ if (entries.length === 0) {
   fail(["none of the entries of scripts/entries.ts exists"]);
 }
 await buildKernels(root);
+// Later than the kernels' module, which counts as a source. File times have fractions of a ms.
+const startedAt = new Date(Date.now() + 1);
 const names = await computed(COMPUTED);
 await Promise.all(entries.map(bundle));
 pruneBundles(entries);
+writeStamp(root, "bundles", startedAt);
 if (!bundlesOnly && entries.some((entry) => entry.subpath !== undefined)) {
   declarations();
   pruneDeclarations(entries);
   replaceIfChanged(join(dist, "types/package.json"), Buffer.from('{"type":"commonjs"}\n'), false);
+  writeStamp(root, "package", startedAt);
 }

@@ -11,7 +11,9 @@ export function hasWildcard(path: string): boolean {
 
 /** Empty if nothing matches, which is no error. */
 export function matchingPaths(source: ConfigSource, base: string, pattern: string): string[] {
-  const parts = pattern.split("/");
+  // On Windows a backslash separates folders; elsewhere it escapes the next character.
+  const isSeparator = source.resolvePath(base, "a\\b") === source.resolvePath(base, "a/b");
+  const parts = pattern.split(isSeparator ? /[/\\]/ : "/");
   let paths = [""];
   for (const [i, part] of parts.entries()) {
     const last = i === parts.length - 1;

@@ -11,7 +11,7 @@ import { type Directive, refusal } from "../config/directive.ts";
 import { ENCODING, LATENCY, MEMORY } from "../config/directives/memory.ts";
 import { DIRECTIVES, findDirective } from "../config/table.ts";
 import { tlsProblem } from "../config/tls.ts";
-import { systemConfigHost } from "../env/config-host.ts";
+import { fromPath, systemConfigHost } from "../env/config-host.ts";
 import { PORT_MAX } from "../limits.ts";
 import type { OptionValue } from "./types.ts";
 
@@ -191,7 +191,12 @@ function changeOf(config: Config, option: string, value: OptionValue): Change {
     const hint = instead === undefined ? "" : `; ${instead}`;
     throw refused(option, `the embedded store does not support the directive ${row.name}${hint}`);
   }
-  return { name: row.name, text: optionText(config, option, row, value) };
+  // The configuration keeps paths as the bytes of their UTF-8.
+  const isPath = typeof value === "string" && /^(?:dir|tls-.*-file)$/.test(row.name);
+  return {
+    name: row.name,
+    text: optionText(config, option, row, isPath ? fromPath(value) : value),
+  };
 }
 
 /** The directive that an option names. Otherwise throws, and suggests one of `known`. */

@@ -30,7 +30,7 @@ import {
   startDaemon,
 } from "../env/process/service-manager.ts";
 import { tuneCompilers } from "../env/process/v8-flags.ts";
-import { isDenied } from "../env/runtime.ts";
+import { END_SIGNALS, isDenied } from "../env/runtime.ts";
 import { forcedPathError } from "../env/sockets/client-link.ts";
 import { hasFastPath, ioSettingError } from "../env/sockets/io-path.ts";
 import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../env/system.ts";
@@ -355,10 +355,10 @@ async function openAdmin(
 }
 
 function takeSignals(supervisor: Supervisor): void {
-  for (const signal of ["SIGTERM", "SIGINT"]) {
+  for (const signal of END_SIGNALS) {
     process.on(signal, () => supervisor.prepareEnd(signal));
   }
-  // As in Redis: whoever closes the terminal ends no server.
+  // As in Redis, a server outlives its terminal. Windows does not allow that.
   process.on("SIGHUP", () => undefined);
   // Node would open its debugger, through which every user of the machine could run code in here.
   process.on("SIGUSR1", () => undefined);

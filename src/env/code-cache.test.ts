@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { needsPosix } from "../../test/support/environment.ts";
 import { removeFolder, temporaryFolder } from "../../test/support/ports.ts";
 import { loadCached } from "./code-cache.ts";
 
@@ -55,17 +56,21 @@ test("a damaged cache is replaced", (t) => {
   }
 });
 
-test("the cache is no more writable than the package, whatever the umask", (t) => {
-  const { cache, caches, folder, run } = bundleIn(t);
-  chmodSync(folder, 0o755);
-  const umask = process.umask(0);
-  t.after(() => process.umask(umask));
-  run(6);
-  assert.deepEqual(
-    [caches, cache()].map((path) => statSync(path).mode & 0o777),
-    [0o755, 0o644],
-  );
-});
+test(
+  "the cache is no more writable than the package, whatever the umask",
+  needsPosix("modes"),
+  (t) => {
+    const { cache, caches, folder, run } = bundleIn(t);
+    chmodSync(folder, 0o755);
+    const umask = process.umask(0);
+    t.after(() => process.umask(umask));
+    run(6);
+    assert.deepEqual(
+      [caches, cache()].map((path) => statSync(path).mode & 0o777),
+      [0o755, 0o644],
+    );
+  },
+);
 
 test("a cache that cannot be written is done without", (t) => {
   const { caches, run } = bundleIn(t);

@@ -9,7 +9,6 @@ import {
   openSync,
   readdirSync,
   readFileSync,
-  renameSync,
   statSync,
   unlinkSync,
   writeFileSync,
@@ -18,6 +17,7 @@ import { availableParallelism } from "node:os";
 import { dirname, resolve } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { randomHex } from "./entropy.ts";
+import { renameFile } from "./files/blocked-files.ts";
 import { isSyncDenied } from "./files/sync-denial.ts";
 import { syncFolderNow } from "./files/sync-folder.ts";
 import { cpuQuota, memoryLimit } from "./process/cgroup.ts";
@@ -95,7 +95,7 @@ function replaceFile(path: string, text: string): void {
     // Unlike writeSync, this continues after a partial write.
     writeFileSync(file, text, "latin1");
     fsyncSync(file);
-    renameSync(temporary, target);
+    renameFile(temporary, target);
   } catch (error) {
     unlinkSync(temporary);
     throw error;

@@ -6,6 +6,7 @@
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import type { RandomSource } from "./env.ts";
+import { isWindows } from "./runtime.ts";
 
 const DEVICE = "/dev/urandom";
 
@@ -18,6 +19,8 @@ export function randomBytes(count: number): Uint8Array {
 
 /** False where there is no device. */
 function readDevice(bytes: Uint8Array): boolean {
+  // There the path names a file that any user can create.
+  if (isWindows) return false;
   let file: number;
   try {
     file = openSync(DEVICE, "r");

@@ -2,8 +2,10 @@
 import assert from "node:assert/strict";
 import dns from "node:dns";
 import { describe, test } from "node:test";
+import { needsPosix } from "../../test/support/environment.ts";
 import type { Link, LinkHandler } from "./env.ts";
-import { type Listening, systemNetwork } from "./network.ts";
+import { type Listening, type Network, systemNetwork } from "./network.ts";
+import { hasFastPath } from "./sockets/io-path.ts";
 
 const network = systemNetwork(0);
 const LOCAL = { host: "127.0.0.1", port: 0 };
@@ -12,9 +14,14 @@ function handler(part: Partial<LinkHandler>): LinkHandler {
   return { onData() {}, onDrain() {}, onEnd() {}, onClose() {}, ...part };
 }
 
+const listen = async (...[place, accepted]: Parameters<Network["listen"]>): Promise<Listening> => {
+  await network.reserve?.(place);
+  return network.listen(place, accepted);
+};
+
 /** A listener that sends back what it gets. */
-function echo(host: string): Listening {
-  return network.listen({ host, port: 0 }, (link) =>
+function echo(host: string): Promise<Listening> {
+  return listen({ host, port: 0 }, (link) =>
     handler({
       onData: (chunk, length) => link.write(chunk.slice(0, length), 0, length),
       onEnd: () => link.end(),
@@ -37,7 +44,7 @@ function dial(place: {
 describe("the system's network", () => {
   for (const host of ["127.0.0.1", "localhost"]) {
     test(`bytes go there and back: ${host}`, async () => {
-      const server = echo("127.0.0.1");
+      const server = await echo("127.0.0.1");
       const got = await new Promise<string>((resolve) => {
         network.connect({ host, port: server.port }, (link) => {
           assert.ok(link !== null);
@@ -57,7 +64,7 @@ describe("the system's network", () => {
   }
 
   test("a port where nobody listens refuses", async () => {
-    const server = network.listen(LOCAL, () => handler({}));
+    const server = await listen(LOCAL, () => handler({}));
     server.close();
     const { link, isRefused } = await dial({ host: "127.0.0.1", port: server.port });
     assert.equal(link, null);
@@ -70,7 +77,7 @@ describe("the system's network", () => {
   });
 
   test("whoever gives up hears nothing", async () => {
-    const server = echo("127.0.0.1");
+    const server = await echo("127.0.0.1");
     const giveUp = network.connect({ host: "127.0.0.1", port: server.port }, () =>
       assert.fail("called after all"),
     );
@@ -83,32 +90,33 @@ describe("the system's network", () => {
   });
 
   test("a link that nobody wants to hear is closed", async () => {
+    let onEnd = (): void => {};
     const closed = new Promise<void>((resolve) => {
-      const server = network.listen(LOCAL, () =>
-        handler({
-          onEnd: () => {
-            server.close();
-            resolve();
-          },
-        }),
-      );
-      network.connect({ host: "127.0.0.1", port: server.port }, () => null);
+      onEnd = resolve;
     });
+    const server = await listen(LOCAL, () => handler({ onEnd }));
+    network.connect({ host: "127.0.0.1", port: server.port }, () => null);
     await closed;
-  });
-
-  test("two listeners cannot have one port, and names are no addresses", () => {
-    const server = network.listen(LOCAL, () => handler({}));
-    const place = { host: "127.0.0.1", port: server.port };
-    assert.throws(() => network.listen(place, () => handler({})), { code: "EADDRINUSE" });
-    assert.throws(() => network.listen({ host: "localhost", port: 0 }, () => handler({})));
     server.close();
   });
+
+  test(
+    "two listeners cannot have one port, and names are no addresses",
+    needsPosix("synchronous binds"),
+    () => {
+      const server = network.listen(LOCAL, () => handler({}));
+      const place = { host: "127.0.0.1", port: server.port };
+      assert.throws(() => network.listen(place, () => handler({})), { code: "EADDRINUSE" });
+      assert.throws(() => network.listen({ host: "localhost", port: 0 }, () => handler({})));
+      server.close();
+    },
+  );
 });
 
 test("every address of a name is tried, and only all of them together refuse", async (t) => {
-  let addresses = ["127.0.0.2", "127.0.0.1"];
-  const server = echo("127.0.0.1");
+  let addresses = ["::1", "127.0.0.1"];
+  const server = await echo("127.0.0.1");
+  t.after(() => server.close());
   const place = { host: "two.test", port: server.port };
   t.mock.method(
     dns,
@@ -117,7 +125,7 @@ test("every address of a name is tried, and only all of them together refuse", a
       setImmediate(
         done,
         null,
-        addresses.map((address) => ({ address })),
+        addresses.map((address) => ({ address, family: address.includes(":") ? 6 : 4 })),
       ),
   );
   const { link } = await dial(place);
@@ -126,6 +134,8 @@ test("every address of a name is tried, and only all of them together refuse", a
   server.close();
   addresses = ["127.0.0.1", "127.0.0.1"];
   assert.deepEqual(await dial(place), { link: null, isRefused: true });
+  // `node:net` drops such an address before it connects.
+  if (!hasFastPath()) return;
   addresses = ["127.0.0.1", "not an address"];
   assert.deepEqual(await dial(place), { link: null, isRefused: false });
 });

@@ -1,5 +1,6 @@
 /** Timers and a clock that go on while a test runner fakes the global ones. */
 import { longDelay } from "./long-delay.ts";
+import { END_SIGNALS } from "./runtime.ts";
 
 const { clearImmediate, clearTimeout, setImmediate, setTimeout } =
   process.getBuiltinModule("node:timers");
@@ -35,15 +36,15 @@ export function keepingAlive<Result>(work: Promise<Result>): Promise<Result> {
   return work.finally(realTime.hold(2 ** 30, () => {}));
 }
 
-/** Keeps the process alive until SIGINT or SIGTERM. A second signal ends it at once. */
+/** Keeps the process alive until one of `END_SIGNALS`. A second signal ends it at once. */
 export function endSignal(): Promise<void> {
   const timer = setInterval(() => {}, 2 ** 30);
   return new Promise((resolve) => {
     const end = (): void => {
       clearInterval(timer);
-      process.off("SIGINT", end).off("SIGTERM", end);
+      for (const signal of END_SIGNALS) process.off(signal, end);
       resolve();
     };
-    process.on("SIGINT", end).on("SIGTERM", end);
+    for (const signal of END_SIGNALS) process.on(signal, end);
   });
 }

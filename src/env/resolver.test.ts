@@ -82,7 +82,9 @@ test("the resolvers of a process take turns at one name, and not at others", asy
 
 for (const open of [systemNetwork, portableNetwork]) {
   test(`${open.name} dials the last known address, whose refusal proves nothing`, async (t) => {
-    const server = systemNetwork(0).listen({ host: "127.0.0.1", port: 0 }, () => null);
+    const [own, place] = [systemNetwork(0), { host: "127.0.0.1", port: 0 }];
+    await own.reserve?.(place);
+    const server = own.listen(place, () => null);
     const lookups = holdLookups(t);
     const network = open(0);
     const dial = (): Promise<string> =>

@@ -2,7 +2,13 @@
 export const isNode: boolean =
   process.versions["bun"] === undefined && process.versions["deno"] === undefined;
 
+export const isMac: boolean = process.platform === "darwin";
 export const isWindows: boolean = process.platform === "win32";
+
+/** These ask a process to end. On Windows, Ctrl-Break and closing the console do too. */
+export const END_SIGNALS: readonly NodeJS.Signals[] = isWindows
+  ? ["SIGTERM", "SIGINT", "SIGBREAK", "SIGHUP"]
+  : ["SIGTERM", "SIGINT"];
 
 /** Whether Node's --permission denies this. Older versions do not restrict the network. */
 export function isDenied(scope: "net" | "worker"): boolean {

@@ -8,6 +8,7 @@ import {
   startServerProcess,
 } from "../env/process/server-process.ts";
 import { realTime } from "../env/real-time.ts";
+import { isWindows } from "../env/runtime.ts";
 import { exchange, type Request, type Value } from "./exchange.ts";
 import { HOST, NODES_FILE, type Phase, type Runner, type Site } from "./runner.ts";
 
@@ -79,6 +80,7 @@ class ProcessRunner implements Runner {
   }
 
   pause(): void {
+    if (isWindows) throw new StoreError("OPTION process: Windows cannot pause() a process");
     if (this.phase !== "running") return;
     this.phase = "paused";
     this.server?.signal("SIGSTOP");

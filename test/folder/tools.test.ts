@@ -9,11 +9,13 @@ import { describe, type TestContext, test } from "node:test";
 import { button, openBrowser, openPage, startConsole } from "../console/stage.ts";
 import { executable } from "../support/build.ts";
 import { needs, needsPosix, needsWindows } from "../support/environment.ts";
+import { httpRequest } from "../support/http-request.ts";
 import { runZeroHop } from "../support/servers.ts";
 import { ask, Folder } from "./support.ts";
 
 const node = process.execPath;
 const main = await executable();
+const NOT_FOUND = "zerohop run: no-such-program: command not found\n";
 /** A program that sends its arguments to REDIS_URL. */
 const CLI = `process.argv.splice(1, 0, "", "cli", "-u", process.env.REDIS_URL, "--no-auth-warning");
   import(require("url").pathToFileURL(${JSON.stringify(main)}))`;
@@ -66,8 +68,9 @@ describe("zerohop run", () => {
 
   test("says what is wrong with its command line", async () => {
     const missing = await runZeroHop(["run", "--", "no-such-program"]);
-    assert.equal(missing.code, 127);
-    assert.match(missing.stderr, /no-such-program: command not found/);
+    // Wine's cmd.exe reports this itself, with a code of its own.
+    if (missing.code === 9009) assert.match(missing.stdout + missing.stderr, /no-such-program/);
+    else assert.deepEqual([missing.code, missing.stderr], [127, NOT_FOUND]);
     for (const words of [[], ["--dri", "x", "--", node], ["--dir", "", "--", node]]) {
       const run = await runZeroHop(["run", ...words]);
       assert.equal(run.code, 1);
@@ -120,9 +123,9 @@ describe("the console of a folder", () => {
     try {
       for (const given of ["", "wrong", password, token]) {
         const headers = { "X-ZeroHop-Login": `:${given}` };
-        const response = await fetch(`${url}view`, { method: "POST", headers });
+        const response = await httpRequest(`${url}view`, { method: "POST", headers });
         assert.equal(response.status, given === token ? 200 : 401);
-        assert.ok(!(await response.text()).includes(password));
+        assert.ok(!response.text.includes(password));
       }
     } finally {
       stop();

@@ -3,18 +3,12 @@
  * files that run at the same time agree on one builder by a lock folder. The build leaves a bundle
  * alone that would not change, so its age says nothing: a stamp file has the time of the build.
  */
-import { execFileSync } from "node:child_process";
-import {
-  cpSync,
-  mkdirSync,
-  readdirSync,
-  rmdirSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+
+import { cpSync, mkdirSync, readdirSync, rmdirSync, statSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import spawn from "cross-spawn";
+import { stampPath, writeStamp } from "../../scripts/build-stamp.ts";
 import { VERSION } from "../../src/version.ts";
 import { repositoryRoot } from "./environment.ts";
 
@@ -76,14 +70,14 @@ async function upToDate(
   sources: readonly string[] = ["src"],
 ): Promise<string> {
   const made = path.join(repositoryRoot, file);
-  const stamp = path.join(repositoryRoot, "build", `.test-${kind}-stamp`);
+  const stamp = stampPath(repositoryRoot, kind);
   const lock = path.join(repositoryRoot, "build", ".test-build-lock");
   mkdirSync(path.dirname(lock), { recursive: true });
   const deadline = Date.now() + BUILD_LIMIT_MS;
   while (isStale(made, stamp, sources)) {
     if (tryLock(lock)) {
       try {
-        if (isStale(made, stamp, sources)) build(stamp, words);
+        if (isStale(made, stamp, sources)) build(kind, words);
       } finally {
         rmdirSync(lock);
       }
@@ -95,18 +89,12 @@ async function upToDate(
   return made;
 }
 
-function build(stamp: string, words: readonly string[]): void {
+function build(kind: string, words: readonly string[]): void {
   const startedAt = new Date();
-  try {
-    execFileSync("npm", words, { cwd: repositoryRoot, stdio: "pipe" });
-  } catch (error) {
-    const { stdout, stderr } = error as { stdout?: Buffer; stderr?: Buffer };
-    throw new Error(`npm ${words.join(" ")} failed:\n${stdout ?? ""}\n${stderr ?? ""}`, {
-      cause: error,
-    });
-  }
-  writeFileSync(stamp, "");
-  utimesSync(stamp, startedAt, startedAt);
+  const { error, status, stderr, stdout } = spawn.sync("npm", words, { cwd: repositoryRoot });
+  if (status !== 0)
+    throw new Error(`npm ${words.join(" ")} failed:\n${stdout}\n${stderr}`, { cause: error });
+  writeStamp(repositoryRoot, kind, startedAt);
 }
 
 function tryLock(lock: string): boolean {

@@ -26,7 +26,8 @@ export const isCi: boolean = process.env["CI"] === "true";
 export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJECT"];
 
 /** CI's machine can run a ring, so there a fallback on a Node with `node:ffi` is a failure. */
-export const expectsRing: boolean = isCi && Number.parseInt(process.versions.node, 10) >= 26;
+export const expectsRing: boolean =
+  isCi && process.platform === "linux" && Number.parseInt(process.versions.node, 10) >= 26;
 
 export type Tool =
   | "cc"
@@ -66,7 +67,7 @@ export function toolPath(tool: Tool): string | undefined {
   if (tool === "redis-server" && oracle !== undefined) return oracle;
   const [variable, program] = REFERENCES[tool] ?? ["PATH", tool];
   for (const folder of process.env[variable]?.split(path.delimiter) ?? []) {
-    const candidate = path.join(folder, program);
+    const candidate = path.join(folder, process.platform === "win32" ? `${program}.exe` : program);
     try {
       accessSync(candidate, constants.X_OK);
       return candidate;

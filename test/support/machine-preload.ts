@@ -5,7 +5,11 @@ import os from "node:os";
 import { isMainThread } from "node:worker_threads";
 import type { Machine } from "./machine.ts";
 
-const { files, processors, stallMs } = JSON.parse(process.env["ZEROHOP_TEST_MACHINE"]!) as Machine;
+const { files, platform, processors, stallMs } = JSON.parse(
+  process.env["ZEROHOP_TEST_MACHINE"]!,
+) as Machine;
+
+if (platform !== undefined) Object.defineProperty(process, "platform", { value: platform });
 
 if (processors !== undefined) {
   const [first] = os.cpus();

@@ -5,6 +5,8 @@ import { testSeed } from "./random.ts";
 
 export type Machine = {
   readonly processors?: number;
+  /** With "darwin", the code takes its paths for macOS, on this machine's kernel. */
+  readonly platform?: NodeJS.Platform;
   /** The files of control groups, by path. They replace all of this machine's. */
   readonly files?: Readonly<Record<string, string>>;
   /** Each turn of the main thread's event loop takes this long, as beside a heavy test. */

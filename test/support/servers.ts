@@ -5,13 +5,15 @@
  * that owns it, with the end of its log.
  */
 
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import path from "node:path";
 import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { launch as launchServer } from "../../src/env/process/launch.ts";
+import spawn from "cross-spawn";
+import { endsWithInput, launch as launchServer } from "../../src/env/process/launch.ts";
+import { isWindows } from "../../src/env/runtime.ts";
 import { executable } from "./build.ts";
 import { expectsRing, requireTool, subjectRedis } from "./environment.ts";
 import { threading } from "./machine.ts";
@@ -116,7 +118,7 @@ export class Server {
   async stop(): Promise<void> {
     for (const client of this.#clients) client.close();
     const early = this.#exit;
-    this.child.kill("SIGTERM");
+    this.#signal("SIGTERM");
     const inTime = await within(this.exited, STOP_LIMIT_MS);
     if (!inTime) this.child.kill("SIGKILL");
     const exit = await this.exited;
@@ -128,7 +130,7 @@ export class Server {
 
   /** For a server that the test itself brings to an end. */
   async end(signal: NodeJS.Signals | undefined, limitMs: number = STOP_LIMIT_MS): Promise<Exit> {
-    if (signal !== undefined) this.child.kill(signal);
+    if (signal !== undefined) this.#signal(signal);
     const inTime = await within(this.exited, limitMs);
     if (!inTime) this.child.kill("SIGKILL");
     const exit = await this.exited;
@@ -136,6 +138,14 @@ export class Server {
     if (this.#ownsFolder) removeFolder(this.folder);
     if (!inTime) throw new Error(`the server did not end in ${limitMs} ms: ${this.#tail(exit)}`);
     return exit;
+  }
+
+  /** On Windows any signal kills, so there the end of the input stands for SIGTERM. */
+  #signal(signal: NodeJS.Signals): void {
+    const { stdin } = this.child;
+    if (isWindows && signal === "SIGTERM" && stdin?.writable)
+      stdin.on("error", () => undefined).end();
+    else this.child.kill(signal);
   }
 
   #tail(exit: Exit): string {
@@ -305,10 +315,13 @@ async function startProcess(
 ): Promise<Started> {
   const ownsFolder = !("dir" in options);
   const folder = ownsFolder ? temporaryFolder() : String(options["dir"]);
-  const words = [...before, ...commandLine({ dir: folder, ...options })];
+  const hasInput = isWindows && program === process.execPath;
+  const flags = hasInput ? endsWithInput("SIGTERM") : [];
+  const words = [...flags, ...before, ...commandLine({ dir: folder, ...options })];
   const { child, exited, output, ready } = launchServer(program, words, {
     cwd: folder,
     env: { ...process.env, ...environment },
+    hasInput,
     keepsOutput: true,
     limitMs: START_LIMIT_MS,
   });

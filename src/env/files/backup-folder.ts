@@ -3,6 +3,8 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { despiteBlocks, renameFile } from "./blocked-files.ts";
+import { syncFolderNow } from "./sync-folder.ts";
 
 export type FileWriter = {
   write(bytes: Uint8Array): void;
@@ -39,7 +41,7 @@ export class BackupFolder {
   }
 
   remove(name: string): void {
-    fs.rmSync(join(this.path, name), { force: true });
+    despiteBlocks(() => fs.rmSync(join(this.path, name), { force: true }));
   }
 
   /** The file must not exist. */
@@ -60,15 +62,9 @@ export class BackupFolder {
 
   /** Returns when the new name is on disk. */
   rename(from: string, to: string): void {
-    fs.renameSync(join(this.path, from), join(this.path, to));
-    // Windows cannot sync a folder.
-    if (process.platform === "win32") return;
-    const folder = fs.openSync(this.path, "r");
-    try {
-      fs.fsyncSync(folder);
-    } finally {
-      fs.closeSync(folder);
-    }
+    renameFile(join(this.path, from), join(this.path, to));
+    const failure = syncFolderNow(this.path);
+    if (failure !== null) throw failure;
   }
 
   async open(name: string): Promise<FileReader> {

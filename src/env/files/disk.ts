@@ -16,14 +16,11 @@ import {
   ftruncateSync,
   linkSync,
   mkdirSync,
-  openSync,
   read,
   readdirSync,
   readFileSync,
   readSync,
-  renameSync,
   statSync,
-  unlinkSync,
   write,
   writeSync,
 } from "node:fs";
@@ -31,6 +28,7 @@ import { dirname } from "node:path";
 import { performance } from "node:perf_hooks";
 import { errorText, toPath } from "../config-host.ts";
 import { freeInBackground } from "./background-deletion.ts";
+import { openFile, renameFile, unlinkFile } from "./blocked-files.ts";
 import { type Lendable, systemDescriptors } from "./descriptors.ts";
 import { syncFolder, syncFolderNow } from "./sync-folder.ts";
 
@@ -245,12 +243,12 @@ function opened<File>(open: () => File): Opened<File> {
 
 /** Opens the file twice, since Windows cannot truncate one that is open for appending. */
 function openAtEnd(path: string, kept: number): OpenedAtEnd {
-  const twin = openSync(toPath(path), constants.O_WRONLY | constants.O_CREAT, FILE_MODE);
+  const twin = openFile(toPath(path), constants.O_WRONLY | constants.O_CREAT, FILE_MODE);
   try {
     const found = fstatSync(twin).size;
     const size = Math.min(found, kept);
     if (size < found) ftruncateSync(twin, size);
-    return { file: openSync(toPath(path), constants.O_WRONLY | constants.O_APPEND), twin, size };
+    return { file: openFile(toPath(path), constants.O_WRONLY | constants.O_APPEND), twin, size };
   } catch (error) {
     closeSync(twin);
     throw error;
@@ -258,13 +256,13 @@ function openAtEnd(path: string, kept: number): OpenedAtEnd {
 }
 
 function replace(from: string, to: string): void {
-  freeInBackground(toPath(to), () => renameSync(toPath(from), toPath(to)));
+  freeInBackground(toPath(to), () => renameFile(toPath(from), toPath(to)));
 }
 
 function systemDisk(calls: Calls): Disk {
   return {
     readText: (path) => opened(() => readFileSync(toPath(path), "latin1")),
-    openInput: (path) => opened(() => new SystemInput(openSync(toPath(path), "r"), calls)),
+    openInput: (path) => opened(() => new SystemInput(openFile(toPath(path), "r"), calls)),
     openOutput: (path, kept) => opened(() => new SystemOutput(openAtEnd(path, kept), calls)),
     rename(from, to, done) {
       const error = errorOf(() => replace(from, to));
@@ -287,7 +285,7 @@ function systemDisk(calls: Calls): Disk {
     link: (from, to) => errorOf(() => linkSync(toPath(from), toPath(to))),
     remove(path) {
       try {
-        freeInBackground(toPath(path), () => unlinkSync(toPath(path)));
+        freeInBackground(toPath(path), () => unlinkFile(toPath(path)));
       } catch (error) {
         if ((error as { code?: string }).code !== "ENOENT") return errorText(error);
       }

@@ -10,9 +10,9 @@ import { errorText } from "../config-host.ts";
 import type { FolderLock } from "./folder-lock.ts";
 import {
   addEntry,
-  GONE_CODES,
   HOLDING,
   hasEntry,
+  isGone,
   lockNames,
   lockServer,
   newLockName,
@@ -23,16 +23,15 @@ import {
 
 /** Includes the start of a thread on a busy machine. */
 const PROBE_MS = 4 * FOLDER_LOCK_ANSWER_MS;
-const GONE = 1;
-const THERE = 2;
+/** The probe reports an error by its place in this list plus 1, and anything else as -1. */
+const CODES = ["ECONNREFUSED", "ENOENT"];
 
 /** Connecting needs an event loop, so a short-lived thread does it while the caller waits. */
 const PROBE = `
   const { paths, states } = require("node:worker_threads").workerData;
   paths.forEach((path, i) => {
     const tell = (error) => {
-      const isGone = ${JSON.stringify(GONE_CODES)}.includes(error?.code);
-      Atomics.store(states, i, isGone ? ${GONE} : ${THERE});
+      Atomics.store(states, i, ${JSON.stringify(CODES)}.indexOf(error?.code) + 1 || -1);
       Atomics.notify(states, i);
       peer.destroy();
     };
@@ -78,7 +77,7 @@ function holderOf(folder: string, what: string, own: string): string | undefined
       .unref();
     for (const [i, name] of names.entries()) {
       Atomics.wait(states, i, 0, PROBE_MS);
-      if (Atomics.load(states, i) !== GONE) return name;
+      if (!isGone(folder, name, CODES[Atomics.load(states, i) - 1])) return name;
       removeEntry(folder, name);
     }
     return undefined;

@@ -1,5 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,10 +35,13 @@ describe("the lock of a folder", () => {
 
   /** A socket that is left as by a process that was killed: closing it removes only its own name. */
   async function leave(name: string): Promise<void> {
+    if (process.platform === "win32") return writeFileSync(join(folder, name), "");
     const server: Server = createServer();
     await new Promise<void>((listening) => server.listen(join(folder, "s"), listening));
     renameSync(join(folder, "s"), join(folder, name));
     await new Promise((closed) => server.close(closed));
+    // From before any process that runs now.
+    utimesSync(join(folder, name), 0, 0);
   }
 
   test("is had by one at a time, and free again when it is released", async () => {

@@ -17,9 +17,9 @@ import { realTime } from "../real-time.ts";
 import { LineSocket } from "./line-socket.ts";
 import {
   addEntry,
-  GONE_CODES,
   HOLDING,
   hasEntry,
+  isGone,
   LOOKING,
   lockNames,
   lockServer,
@@ -41,6 +41,8 @@ export type FolderLock =
   | { kind: "used"; processId: string }
   /** No socket can be made there. */
   | { kind: "impossible"; error: string };
+
+type Other = "gone" | "looking" | "holding";
 
 /** The folder and the name of the lock that stands for a file. */
 export function lockPlace(path: string): { folder: string; name: string } {
@@ -117,7 +119,8 @@ export async function reachHolder(
     const line = await peer.next(limitMs);
     if (line === HOLDING) return { processId: processIdOf(name), peer };
     peer.close();
-    if (line === undefined || (line === null && isOutOfReach(peer))) silent = name;
+    if (line === undefined || (line === null && afterClose(folder, name, peer) === "holding"))
+      silent = name;
   }
   return silent === undefined ? null : { processId: processIdOf(silent), peer: null };
 }
@@ -159,16 +162,18 @@ function isListening(folder: string, name: string): Promise<boolean> {
   return new Promise((answer) => {
     const socket = dial(folder, name);
     const end = (error?: NodeJS.ErrnoException): void => {
-      answer(!GONE_CODES.includes(error?.code ?? ""));
+      answer(!isGone(folder, name, error?.code));
       socket.destroy();
     };
     socket.setTimeout(FOLDER_LOCK_ANSWER_MS, end).on("connect", end).on("error", end);
   });
 }
 
-/** The connection failed, but not because its process is gone or has just given up. */
-function isOutOfReach({ errorCode }: LineSocket): boolean {
-  return errorCode !== undefined && ![...GONE_CODES, "ECONNRESET", "EPIPE"].includes(errorCode);
+/** What a connection that has closed without a line says about the process behind it. */
+function afterClose(folder: string, name: string, { errorCode }: LineSocket): Other {
+  if (isGone(folder, name, errorCode)) return "gone";
+  // It has just given up, or is ending. Any other error leaves it out of reach.
+  return [undefined, "ECONNRESET", "EPIPE"].includes(errorCode) ? "looking" : "holding";
 }
 
 /** Of the others in the folder one that holds the lock, else the one with the least name. */
@@ -189,11 +194,10 @@ async function strongest(
 }
 
 /** A process that does not answer is busy, and must not be passed. */
-async function stateOf(folder: string, name: string): Promise<"gone" | "looking" | "holding"> {
+async function stateOf(folder: string, name: string): Promise<Other> {
   const peer = connect(folder, name);
   const line = await peer.next(FOLDER_LOCK_ANSWER_MS);
   peer.close();
   if (line !== null) return line === LOOKING ? "looking" : "holding";
-  if (GONE_CODES.includes(peer.errorCode ?? "")) return "gone";
-  return isOutOfReach(peer) ? "holding" : "looking";
+  return afterClose(folder, name, peer);
 }

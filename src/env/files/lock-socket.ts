@@ -17,9 +17,11 @@ import {
 import type { Server, Socket } from "node:net";
 import { join, relative, resolve } from "node:path";
 import { randomHex } from "../entropy.ts";
-import { isWindows, UNIX_PATH_BYTES_MAX } from "../runtime.ts";
+import { isMac, isWindows, UNIX_PATH_BYTES_MAX } from "../runtime.ts";
 
 const NAME = /^(.+)\.lock\.(\d+)\.[0-9a-f]{12}$/;
+/** `ps` counts whole seconds, and takes a moment itself. */
+const AGE_ERROR_MS = 2000;
 
 /** What a socket says first. Earlier releases expect these lines too. */
 export const LOOKING = "looking";
@@ -35,7 +37,9 @@ export function processIdOf(name: string): string {
 
 /** The entries for one lock, sorted. Their processes may have ended. */
 export function lockNames(folder: string, what: string): string[] {
-  const names = readdirSync(folder).filter((name) => NAME.exec(name)?.[1] === what);
+  // A lock may be named after a file, and these systems ignore the case of file names.
+  const fold = (text = ""): string => (isWindows || isMac ? text.toLowerCase() : text);
+  const names = readdirSync(folder).filter((name) => fold(NAME.exec(name)?.[1]) === fold(what));
   return names.filter((name) => hasEntry(folder, name)).sort();
 }
 
@@ -61,8 +65,26 @@ export function removeEntry(folder: string, name: string): void {
   }
 }
 
-/** Only these errors of a connection prove that nobody listens. */
-export const GONE_CODES: readonly string[] = ["ECONNREFUSED", "ENOENT"];
+/** Whether this error of a connection proves that nobody listens. */
+export function isGone(folder: string, name: string, code: string | undefined): boolean {
+  if (code !== "ECONNREFUSED") return code === "ENOENT";
+  // macOS also refuses connections to a blocked process once 128 of them wait.
+  return !isMac || !isCreatorAlive(folder, name);
+}
+
+/** A process that began after the entry was made only has the same id. */
+function isCreatorAlive(folder: string, name: string): boolean {
+  const { spawnSync } = process.getBuiltinModule("node:child_process");
+  const words = ["-o", "stat=", "-o", "etime=", "-p", processIdOf(name)];
+  const row = spawnSync("/bin/ps", words, { encoding: "latin1" }).stdout ?? "";
+  // Z and E mark a process that has ended or is ending. Its age is [[days-]hours:]minutes:seconds.
+  const age = /^ *[^ZE\s]+ +(?:(?:(\d+)-)?(\d+):)?(\d+):(\d+)/.exec(row);
+  const entry = lstatSync(join(folder, name), { throwIfNoEntry: false });
+  if (age === null || entry === undefined) return false;
+  const [, days = 0, hours = 0, minutes = 0, seconds = 0] = age.map((part) => Number(part ?? 0));
+  const ageMs = 1000 * (((days * 24 + hours) * 60 + minutes) * 60 + seconds);
+  return Date.now() - ageMs - AGE_ERROR_MS <= entry.mtimeMs;
+}
 
 export type SocketAddress = {
   readonly path: string;

@@ -1,5 +1,6 @@
 /** Writes a file piece by piece, and replaces an older one only when the new one is whole. */
 import * as fs from "node:fs";
+import { despiteBlocks, renameFile } from "./blocked-files.ts";
 
 /** Only its owner may read the file. A device or a named pipe is written to as it is. */
 export async function replaceFile(
@@ -18,8 +19,8 @@ export async function replaceFile(
     } finally {
       fs.closeSync(file);
     }
-    if (!isSpecial) fs.renameSync(fresh, target);
+    if (!isSpecial) renameFile(fresh, target);
   } finally {
-    if (!isSpecial) fs.rmSync(fresh, { force: true });
+    if (!isSpecial) despiteBlocks(() => fs.rmSync(fresh, { force: true }));
   }
 }

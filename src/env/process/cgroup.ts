@@ -2,16 +2,11 @@
  * The limits of the control group this process runs in, versions 1 and 2: what a container may
  * use, which the machine's own numbers do not say. The limits of all its ancestors hold too.
  */
-import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
+import { readKernelFile } from "./kernel-file.ts";
 
 function read(path: string): string {
-  try {
-    return readFileSync(path, "utf8").trim();
-  } catch {
-    // Not Linux, or no control group of this kind.
-    return "";
-  }
+  return readKernelFile(path)?.trim() ?? "";
 }
 
 /** Path of the own group by version: "" for version 2, a controller's name for version 1. */

@@ -1,6 +1,6 @@
 declare module "cross-spawn" {
-  import type { spawn } from "node:child_process";
+  import type { spawn, spawnSync } from "node:child_process";
 
-  const crossSpawn: typeof spawn;
+  const crossSpawn: typeof spawn & { sync: typeof spawnSync };
   export = crossSpawn;
 }

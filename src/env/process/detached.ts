@@ -89,6 +89,7 @@ export const detachedProcess = {
 
 /** Names the network namespace, and so the loopback interface. Empty if it is unknown. */
 export function networkId(): string {
+  if (process.platform !== "linux") return "";
   try {
     return readlinkSync("/proc/self/ns/net");
   } catch {

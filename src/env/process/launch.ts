@@ -25,6 +25,21 @@ export type Launched = {
   readonly output: readonly string[];
 };
 
+/**
+ * Node's flags for a child that takes the end of its standard input for a signal. So it ends with
+ * its parent, however that ends. It is also the only way to stop a child cleanly on Windows.
+ */
+export function endsWithInput(signal: "SIGINT" | "SIGTERM"): string[] {
+  return preload(`import { isMainThread } from "node:worker_threads";
+    const end = () => process.emit("${signal}", "${signal}") || process.exit(1);
+    if (isMainThread) process.stdin.once("end", end).resume();`);
+}
+
+/** Node's flags that run a module before the program. */
+export function preload(source: string): string[] {
+  return ["--import", `data:text/javascript,${encodeURIComponent(source)}`];
+}
+
 /** Redis writes it in lower case for a unix socket. */
 const READY = /[Rr]eady to accept connections ?(.*)\n/;
 

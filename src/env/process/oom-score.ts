@@ -2,8 +2,9 @@
  * How readily the kernel ends the process when memory runs out: a number that Linux keeps for each
  * process, and any thread of it can read and write.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { errorText } from "../config-host.ts";
+import { readKernelFile } from "./kernel-file.ts";
 
 const PATH = "/proc/self/oom_score_adj";
 
@@ -16,13 +17,8 @@ export type OomScoreFile = {
 
 export const systemOomScore: OomScoreFile = {
   read() {
-    try {
-      const score = Number(readFileSync(PATH, "latin1"));
-      return Number.isInteger(score) ? score : null;
-    } catch {
-      // Not Linux, or /proc is not there.
-      return null;
-    }
+    const score = Number(readKernelFile(PATH) ?? Number.NaN);
+    return Number.isInteger(score) ? score : null;
   },
   write(score) {
     try {

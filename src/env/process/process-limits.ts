@@ -1,42 +1,50 @@
 /** What the system lets this process have: open files and address space. Infinite where unknown. */
-import { readFileSync } from "node:fs";
+import { isMac } from "../runtime.ts";
+import { readKernelFile } from "./kernel-file.ts";
 
 const PAGE_BYTES = 4096;
 
 /** A soft limit by its name in /proc. */
 function softLimit(name: string): number {
+  const limits = readKernelFile("/proc/self/limits") ?? "";
+  const limit = Number(new RegExp(`^${name} +(\\S+)`, "m").exec(limits)?.[1]);
+  return Number.isFinite(limit) ? limit : Number.POSITIVE_INFINITY;
+}
+
+let macOpenFiles: number | undefined;
+
+/** Node has no getrlimit, but a shell inherits the limit. The kernel has a second one. */
+function readMacOpenFiles(): number {
+  const script = "ulimit -n; /usr/sbin/sysctl -n kern.maxfilesperproc";
   try {
-    const limits = readFileSync("/proc/self/limits", "latin1");
-    const limit = Number(new RegExp(`^${name} +(\\S+)`, "m").exec(limits)?.[1]);
-    return Number.isFinite(limit) ? limit : Number.POSITIVE_INFINITY;
+    const { spawnSync } = process.getBuiltinModule("node:child_process");
+    const { stdout } = spawnSync("/bin/sh", ["-c", script], { encoding: "latin1" });
+    return Math.min(...(stdout.match(/^\d+$/gm) ?? []).map(Number));
   } catch {
-    // Not Linux.
+    // There is no descriptor left, or Node's --permission denies it.
     return Number.POSITIVE_INFINITY;
   }
 }
 
 /** How many files and sockets may be open; Node has raised the soft limit to the hard one. */
 export function openFilesMax(): number {
-  return softLimit("Max open files");
+  if (!isMac) return softLimit("Max open files");
+  macOpenFiles ??= readMacOpenFiles();
+  return macOpenFiles;
 }
 
 /** Bytes of address space that can still be had, as `ulimit -v` bounds them. */
 export function addressSpaceLeft(): number {
   const most = softLimit("Max address space");
   if (most === Number.POSITIVE_INFINITY) return most;
-  const pages = Number(readFileSync("/proc/self/statm", "latin1").split(" ", 1)[0]);
+  const pages = Number(readKernelFile("/proc/self/statm")?.split(" ", 1)[0] ?? 0);
   return most - pages * PAGE_BYTES;
 }
 
 /** The longest range of free addresses below the main thread's stack. */
 export function largestAddressGap(): number {
-  let maps: string;
-  try {
-    maps = readFileSync("/proc/self/maps", "latin1");
-  } catch {
-    // Not Linux.
-    return Number.POSITIVE_INFINITY;
-  }
+  const maps = readKernelFile("/proc/self/maps");
+  if (maps === null) return Number.POSITIVE_INFINITY;
   let largest = 0;
   let free = 0;
   for (const [line, start, end] of maps.matchAll(/^([\da-f]+)-([\da-f]+) .*/gm)) {

@@ -4,8 +4,9 @@ import type { ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isWindows } from "../runtime.ts";
 import { atExit } from "../system.ts";
-import { launch } from "./launch.ts";
+import { endsWithInput, launch, preload } from "./launch.ts";
 import { READY_CHANNEL } from "./service-manager.ts";
 
 export type ServerProcess = {
@@ -16,15 +17,10 @@ export type ServerProcess = {
   end(signal: "SIGINT" | "SIGKILL"): Promise<void>;
 };
 
-/**
- * Ends the server when its standard input does: with this process, however that ends. Prints the
- * ready line too, since the log may go to a file or leave notices out.
- */
-const LEASH = `import { isMainThread } from "node:worker_threads";
-  import { subscribe } from "node:diagnostics_channel";
+/** Prints the ready line, since the log may go to a file or leave notices out. */
+const READY_LINE = `import { subscribe } from "node:diagnostics_channel";
   import { writeSync } from "node:fs";
-  subscribe("${READY_CHANNEL}", (at) => writeSync(1, "Ready to accept connections " + at + "\\n"));
-  if (isMainThread) process.stdin.once("end", () => process.kill(process.pid)).resume();`;
+  subscribe("${READY_CHANNEL}", (at) => writeSync(1, "Ready to accept connections " + at + "\\n"));`;
 
 /** The folder of a server: a named one, or for null a new one that ends with this process. */
 export class ServerFolder {
@@ -62,7 +58,7 @@ export async function startServerProcess(
 ): Promise<ServerProcess> {
   if (!existsSync(program))
     throw new Error("A server process needs the files of zerohop: leave it out of the bundle");
-  const leash = ["--import", `data:text/javascript,${encodeURIComponent(LEASH)}`];
+  const leash = [...preload(READY_LINE), ...endsWithInput(isWindows ? "SIGINT" : "SIGTERM")];
   const { child, ready } = launch(process.execPath, [...leash, program, ...words], {
     hasInput: true,
   });
@@ -73,13 +69,15 @@ export async function startServerProcess(
     });
   });
   const listeners = await ready;
+  child.stdin!.on("error", () => undefined);
   release(child);
   return {
     listeners,
     signal: (signal) => child.kill(signal),
     end(signal) {
       child.ref();
-      child.kill(signal);
+      if (isWindows && signal === "SIGINT") child.stdin!.end();
+      else child.kill(signal);
       return ended;
     },
   };

@@ -37,6 +37,7 @@ export function startDaemon(stdin: string): Promise<string | null> {
   const words = [...process.execArgv, ...process.argv.slice(1)];
   const child = process.getBuiltinModule("node:child_process").spawn(process.execPath, words, {
     detached: true,
+    windowsHide: true,
     env: { ...process.env, [DAEMON]: "1" },
     stdio: ["pipe", "ignore", "ignore", "pipe"],
   });

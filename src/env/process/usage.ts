@@ -1,6 +1,8 @@
 /** What the process takes, as the system tells. */
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { totalmem } from "node:os";
+import { isMac, isWindows } from "../runtime.ts";
+import { readKernelFile } from "./kernel-file.ts";
 
 export type Usage = {
   readonly userSeconds: number;
@@ -22,17 +24,13 @@ const SYSTEM_AT = 12;
 
 /** The main thread has the number of the process. */
 function readMainThread(): CpuTime | null {
-  try {
-    const stat = readFileSync(`/proc/self/task/${process.pid}/stat`, "latin1");
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    return {
-      userSeconds: Number(fields[USER_AT]) / TICKS_PER_SECOND,
-      systemSeconds: Number(fields[SYSTEM_AT]) / TICKS_PER_SECOND,
-    };
-  } catch {
-    // Not Linux, or there is no descriptor left.
-    return null;
-  }
+  const stat = readKernelFile(`/proc/self/task/${process.pid}/stat`);
+  if (stat === null) return null;
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return {
+    userSeconds: Number(fields[USER_AT]) / TICKS_PER_SECOND,
+    systemSeconds: Number(fields[SYSTEM_AT]) / TICKS_PER_SECOND,
+  };
 }
 
 /** Each read of a file in /proc costs more than all the rest of INFO. Redis samples as often. */
@@ -146,11 +144,12 @@ export function sampledUsage(mainThreadTicks: Int32Array): Usage {
 
 /** Files and sockets that the process has open; 0 where that is not known. */
 export function openFiles(): number {
+  if (isWindows) return 0;
   try {
     // One of them is the folder itself.
-    return readdirSync("/proc/self/fd").length - 1;
+    return readdirSync(isMac ? "/dev/fd" : "/proc/self/fd").length - 1;
   } catch {
-    // Not Linux, or there is none left to look with.
+    // There is no such folder, or no descriptor left to read it with.
     return 0;
   }
 }

@@ -10,11 +10,14 @@ import { existsSync, readdirSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
+import { needsPosix } from "../../../test/support/environment.ts";
 import { connectToHub, HandleHub, type HandlePipe, PASS_CONNECTION } from "./handle-pipe.ts";
 import { listenTcp } from "./listen.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
 
 const PRLIMIT = "/usr/bin/prlimit";
+
+const passing = needsPosix("passing descriptors between threads");
 
 const TEXT = { encoding: "utf8" } as const;
 
@@ -62,7 +65,7 @@ function arrivalOf(count: number, arrivals: readonly unknown[]): Promise<void> {
   });
 }
 
-test("a pipe has a name of its own and leaves nothing on disk", () => {
+test("a pipe has a name of its own and leaves nothing on disk", passing, () => {
   // Others of this machine have folders there whose names begin so.
   const ofThisProcess = (): string[] =>
     readdirSync(tmpdir()).filter((name) => name.startsWith(`zerohop-${process.pid}-`));
@@ -76,39 +79,43 @@ test("a pipe has a name of its own and leaves nothing on disk", () => {
   assert.deepEqual(during, before);
 });
 
-test("a receiver whose hub is gone is told, and throws nothing", async () => {
+test("a receiver whose hub is gone is told, and throws nothing", passing, async () => {
   const hub = new HandleHub(() => {});
   hub.close();
   const reason = await new Promise<string>((failed) => connectToHub(hub.ticket, () => {}, failed));
   assert.match(reason, /^cannot connect to the acceptor: E[A-Z]+$/);
 });
 
-test("handles arrive with their kind and owner, and are descriptors of their own", async () => {
-  const arrivals: Arrival[] = [];
-  const sender = await makePipe((arrival) => arrivals.push(arrival));
-  let sent: AcceptedHandle[] = [];
-  const clients = await accept(3, (handles) => {
-    sent = handles;
-    for (const [n, handle] of handles.entries()) {
-      sender.send(PASS_CONNECTION, n === 0 ? -1 : n * 200, handle, () => handle.close());
-    }
-  });
-  await arrivalOf(3, arrivals);
-  assert.equal(sent.length, 3);
-  assert.deepEqual(
-    arrivals.map(({ kind, owner }) => [kind, owner]),
-    [
-      [PASS_CONNECTION, -1],
-      [PASS_CONNECTION, 200],
-      [PASS_CONNECTION, 400],
-    ],
-  );
-  for (const { handle } of arrivals) assert.ok(handle !== null && (handle.fd ?? -1) >= 0);
-  for (const { handle } of arrivals) handle?.close();
-  for (const client of clients) client.destroy();
-});
+test(
+  "handles arrive with their kind and owner, and are descriptors of their own",
+  passing,
+  async () => {
+    const arrivals: Arrival[] = [];
+    const sender = await makePipe((arrival) => arrivals.push(arrival));
+    let sent: AcceptedHandle[] = [];
+    const clients = await accept(3, (handles) => {
+      sent = handles;
+      for (const [n, handle] of handles.entries()) {
+        sender.send(PASS_CONNECTION, n === 0 ? -1 : n * 200, handle, () => handle.close());
+      }
+    });
+    await arrivalOf(3, arrivals);
+    assert.equal(sent.length, 3);
+    assert.deepEqual(
+      arrivals.map(({ kind, owner }) => [kind, owner]),
+      [
+        [PASS_CONNECTION, -1],
+        [PASS_CONNECTION, 200],
+        [PASS_CONNECTION, 400],
+      ],
+    );
+    for (const { handle } of arrivals) assert.ok(handle !== null && (handle.fd ?? -1) >= 0);
+    for (const { handle } of arrivals) handle?.close();
+    for (const client of clients) client.destroy();
+  },
+);
 
-test("handles that wait in the pipe arrive in one turn of the event loop", async () => {
+test("handles that wait in the pipe arrive in one turn of the event loop", passing, async () => {
   const arrivals: Arrival[] = [];
   let inFirstTurn = 0;
   const sender = await makePipe((arrival) => {
@@ -124,7 +131,7 @@ test("handles that wait in the pipe arrive in one turn of the event loop", async
   assert.equal(inFirstTurn, 10);
 });
 
-const needed = existsSync(PRLIMIT) ? {} : { skip: `no ${PRLIMIT} to set limits with` };
+const needed = existsSync(PRLIMIT) ? passing : { skip: `no ${PRLIMIT} to set limits with` };
 
 test("one that there is no descriptor for is told of", needed, async () => {
   const arrivals: Arrival[] = [];
@@ -155,27 +162,31 @@ test("one that there is no descriptor for is told of", needed, async () => {
   for (const { handle } of arrivals) handle?.close();
 });
 
-test("a peer without the token gets nothing, and does not take the thread's place", async () => {
-  let senders = 0;
-  let connected = (): void => {};
-  const hub = new HandleHub(() => {
-    senders++;
-    connected();
-  });
-  const [wrong, silent] = [connect(hub.path).resume(), connect(hub.path).resume()];
-  const silentClosed = once(silent, "close");
-  wrong.write("0".repeat(32));
-  await once(wrong, "close");
-  assert.equal(senders, 0);
-  await new Promise<void>((resolve) => {
-    connected = resolve;
-    connectToHub(hub.ticket, () => {}, assert.fail);
-  });
-  await silentClosed;
-  assert.equal(senders, 1);
-});
+test(
+  "a peer without the token gets nothing, and does not take the thread's place",
+  passing,
+  async () => {
+    let senders = 0;
+    let connected = (): void => {};
+    const hub = new HandleHub(() => {
+      senders++;
+      connected();
+    });
+    const [wrong, silent] = [connect(hub.path).resume(), connect(hub.path).resume()];
+    const silentClosed = once(silent, "close");
+    wrong.write("0".repeat(32));
+    await once(wrong, "close");
+    assert.equal(senders, 0);
+    await new Promise<void>((resolve) => {
+      connected = resolve;
+      connectToHub(hub.ticket, () => {}, assert.fail);
+    });
+    await silentClosed;
+    assert.equal(senders, 1);
+  },
+);
 
-test("a sender keeps each handle open until it has arrived", async () => {
+test("a sender keeps each handle open until it has arrived", passing, async () => {
   const arrivals: Arrival[] = [];
   const released: Arrival[] = [];
   const sender = await makePipe((arrival) => arrivals.push(arrival));
@@ -196,7 +207,7 @@ test("a sender keeps each handle open until it has arrived", async () => {
   );
 });
 
-test("a handle is either recalled or received", async () => {
+test("a handle is either recalled or received", passing, async () => {
   const arrivals: Arrival[] = [];
   const returns: string[] = [];
   // The first is claimed when the others are recalled.

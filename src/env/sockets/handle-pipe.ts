@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { getSystemErrorName } from "node:util";
 import { randomHex } from "../entropy.ts";
+import { UNIX_PATH_BYTES_MAX } from "../runtime.ts";
 import { type ListeningHandle, listenPath } from "./listen.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
 import { binding, lastRead, lastWriteWasAsync, newWriteRequest } from "./stream-binding.ts";
@@ -280,7 +281,9 @@ function writeText(pipe: PipeHandle, text: string): void {
 
 function hubPath(name: string): string {
   if (process.platform === "linux") return `\0${name}`;
-  return join(tmpdir(), `${name}.sock`);
+  const path = join(tmpdir(), `${name}.sock`);
+  // A longer path would be cut off, and with it the part that makes it unique.
+  return Buffer.byteLength(path) <= UNIX_PATH_BYTES_MAX ? path : `/tmp/${name}.sock`;
 }
 
 /**

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect } from "node:net";
 import { type TestContext, test } from "node:test";
+import { httpRequest } from "../../../test/support/http-request.ts";
 import { HTTP_CONNECTION_REQUESTS_MAX } from "../../limits.ts";
 import { type HttpHandler, makeHttpServer } from "./http-server.ts";
 
@@ -25,12 +26,12 @@ test("an answer that throws is 500, and the server goes on", async (t) => {
     if (answers++ === 0) throw new Error(`no ${path}`);
     return { status: 200, contentType: "text/plain", text: path };
   });
-  const failed = await fetch(`${url}/a`);
+  const failed = await httpRequest(`${url}/a`);
   assert.equal(failed.status, 500);
-  assert.equal(await failed.text(), "internal error, see the log of the server\n");
+  assert.equal(failed.text, "internal error, see the log of the server\n");
   // As Node tells of a connection that could not be accepted.
   emit(new Error("accept EMFILE"));
-  assert.equal(await (await fetch(`${url}/b?c=d`)).text(), "/b");
+  assert.equal((await httpRequest(`${url}/b?c=d`)).text, "/b");
   assert.deepEqual(
     errors.map((error) => (error as Error).message),
     ["no /a", "accept EMFILE"],
@@ -39,9 +40,9 @@ test("an answer that throws is 500, and the server goes on", async (t) => {
 
 test("answers are never kept by anybody, and their length is in bytes", async (t) => {
   const { url } = await serve(t, () => ({ status: 200, contentType: "text/plain", text: "ä\n" }));
-  const { headers } = await fetch(url);
-  assert.equal(headers.get("cache-control"), "no-store");
-  assert.equal(headers.get("content-length"), "3");
+  const { headers } = await httpRequest(url);
+  assert.equal(headers["cache-control"], "no-store");
+  assert.equal(headers["content-length"], "3");
 });
 
 test("requests sent without waiting for answers are answered so often and no more", async (t) => {

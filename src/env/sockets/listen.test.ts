@@ -5,6 +5,8 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import { needsPosix } from "../../../test/support/environment.ts";
+import { hasFastPath } from "./io-path.ts";
 import { type Listener, listenPath, listenTcp, listenUnix, type TcpEndpoint } from "./listen.ts";
 
 const LOCAL: TcpEndpoint = {
@@ -57,12 +59,13 @@ describe("a bare listener", () => {
     );
   });
 
-  test("says what the system says, in the shape of Node's errors", async () => {
+  test("says what the system says, in the shape of Node's errors", async (t) => {
     const listener = await listenTcp(LOCAL, () => {});
+    t.after(() => listener.close());
     const { port } = listener;
     await assert.rejects(
       listenTcp({ ...LOCAL, port }, () => {}),
-      { code: "EADDRINUSE", message: "EADDRINUSE" },
+      { code: "EADDRINUSE", message: hasFastPath() ? "EADDRINUSE" : /^listen EADDRINUSE/ },
     );
     listener.close();
     await assert.rejects(
@@ -79,7 +82,7 @@ describe("a bare listener", () => {
     (await listenTcp({ ...LOCAL, port }, () => {})).close();
   });
 
-  test("on a unix socket, which goes with it", async () => {
+  test("on a unix socket, which goes with it", needsPosix("Unix sockets"), async () => {
     const folder = mkdtempSync(join(tmpdir(), "zh-"));
     const path = join(folder, "socket");
     const place = { path, backlog: 16, permissions: 0o600 };

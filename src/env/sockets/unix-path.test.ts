@@ -12,15 +12,22 @@ import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
+import { needsPosix, needsWindows } from "../../../test/support/environment.ts";
 import { makeWayForSocket, unixUrl } from "./unix-path.ts";
 
-test("the address of a unix socket is absolute, and that of an URL", () => {
+const sockets = needsPosix("Unix sockets");
+
+test("on Windows a unix socket is refused", needsWindows(), async () => {
+  await assert.rejects(makeWayForSocket("a.sock"), /no Unix sockets on Windows/);
+});
+
+test("the address of a unix socket is absolute, and that of an URL", sockets, () => {
   assert.equal(unixUrl("/run/a.sock"), "unix:///run/a.sock");
   assert.equal(unixUrl("/run/a b?.sock"), "unix:///run/a%20b%3F.sock");
   assert.equal(unixUrl("a.sock"), unixUrl(path.resolve("a.sock")));
 });
 
-describe("the path of a unix socket", () => {
+describe("the path of a unix socket", sockets, () => {
   let folder = "";
 
   before(() => {

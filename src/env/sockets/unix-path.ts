@@ -7,6 +7,7 @@
 import { lstatSync, statSync, unlinkSync } from "node:fs";
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
+import { isWindows } from "../runtime.ts";
 
 /** The address of a socket as clients take it: absolute, and with nothing before the path. */
 export function unixUrl(path: string): string {
@@ -15,6 +16,7 @@ export function unixUrl(path: string): string {
 
 /** Removes a socket that an earlier server has left. Rejects when none can be made there. */
 export async function makeWayForSocket(path: string): Promise<void> {
+  if (isWindows) throw new Error("Node has no Unix sockets on Windows; use a port");
   // Node would call a missing folder "permission denied".
   statSync(dirname(path));
   const found = lstatSync(path, { throwIfNoEntry: false });
