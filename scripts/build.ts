@@ -175,6 +175,15 @@ const lazyStemmers: Plugin = {
   },
 };
 
+/** prom-client is CommonJS, so the parts that we never call would be bundled too. */
+const unusedModules: Plugin = {
+  name: "unused-modules",
+  setup(builder) {
+    const filter = /prom-client.lib.(?:cluster|defaultMetrics|pushgateway|summary)\.js$/;
+    builder.onLoad({ filter }, () => ({ contents: "" }));
+  },
+};
+
 const FOR_BROWSERS = {
   banner: {},
   minify: true,
@@ -184,7 +193,7 @@ const FOR_BROWSERS = {
 
 /** Large bundles go without layout and comments. Names stay, since bug reports show them. */
 const COMPACT = { lineLimit: 200, minifySyntax: true, minifyWhitespace: true } as const;
-const READABLE_BYTES_MAX = 200_000;
+const READABLE_BYTES_MAX = 400_000;
 
 /** The dead code from which Node's `import` learns the names of a CommonJS module. */
 const EXPORTED_NAMES = /^0 && \(module\.exports = \{[^}]*\}\);$/m;
@@ -221,6 +230,7 @@ async function bundle(entry: Entry): Promise<void> {
     platform: "node",
     plugins: [
       computedModule(names),
+      unusedModules,
       lazyStemmers,
       ...(isCommonJs ? [] : [nodeModules]),
       entry.doorTo === undefined ? lazyEngine : through(entry.doorTo),
