@@ -87,14 +87,26 @@ export function putEntry(top: FlatBytes, n: number, { count, name, print }: Entr
 export function prepare(value: FlatValue, bytes: number): Failure {
   const top = value.bytes;
   if (top.u32(NAMES_END) + bytes <= top.length) return value.own();
-  const entries = entriesOf(top);
-  const first = entryAt(top, entries.length);
-  const wanted = first + bytes + nameBytes(entries);
-  const failure =
-    wanted <= top.length ? value.own() : value.resize(wanted + bytes + nameBytes(entries), first);
+  const heap = entryAt(top, 0);
+  const first = entryAt(top, top.u32(K));
+  let live = 0;
+  for (let at = heap; at < first; at += ENTRY_BYTES) live += top.u32(at + NAME_BYTES);
+  // Closing the gaps reads every entry, so it must leave room for a number of names that grows
+  // with k.
+  const spare = Math.max(live >> 1, top.u32(K));
+  const old = top.source.slice(top.start + first, top.start + top.u32(NAMES_END));
+  const wanted = first + live + bytes + spare;
+  const failure = wanted <= top.length ? value.own() : value.resize(wanted + bytes + spare, first);
   if (failure !== undefined) return failure;
-  top.setU32(NAMES_END, first);
-  for (const [n, entry] of entries.entries()) putEntry(top, n, entry);
+  let end = first;
+  for (let at = heap; at < first; at += ENTRY_BYTES) {
+    if (top.u32(at + NAME_AT) === 0) continue;
+    const from = top.u32(at + NAME_AT) - first;
+    top.put(end, old.subarray(from, from + top.u32(at + NAME_BYTES)));
+    top.setU32(at + NAME_AT, end);
+    end += top.u32(at + NAME_BYTES);
+  }
+  top.setU32(NAMES_END, end);
   return undefined;
 }
 
