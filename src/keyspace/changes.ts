@@ -8,7 +8,7 @@ import { keySlot } from "../base/crc16.ts";
 import { H_FLUSHES, S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StoreContext } from "./context.ts";
-import { INDEXED, outdateIndexes } from "./index-hooks.ts";
+import { changeOf, INDEXED, outdateIndexes } from "./index-hooks.ts";
 import type { Records } from "./records.ts";
 import { I_FIRST, INTEREST_KEYS } from "./watched-keys.ts";
 
@@ -112,7 +112,8 @@ export class Changes {
       key.view = args.viewOf(i);
       key.start = args.start[i]!;
       key.end = args.end[i]!;
-      if ((interest & INDEXED) !== 0 && this.index === 0) store.indexes!.changed(shard, key, false);
+      if ((interest & INDEXED) !== 0 && this.index === 0)
+        store.indexes!.changed(shard, key, changeOf(event, also));
       if (store.interest.changed(shard, this.index, key)) {
         store.ready.push({ database: this.index, args: args.keep(i) });
       }
@@ -218,7 +219,8 @@ export class Changes {
     key.end = key.start + this.db.keyLength(p);
     if (tracked !== 0) store.tracker?.changed(shard, key, false);
     store.effects?.removed(this.index, slot, key.source, key.start, key.end);
-    if ((interest & INDEXED) !== 0 && this.index === 0) store.indexes!.changed(shard, key, true);
+    if ((interest & INDEXED) !== 0 && this.index === 0)
+      store.indexes!.changed(shard, key, "removal");
     if (hasInterest) store.interest.changed(shard, this.index, key);
     if (event !== "")
       store.listener?.changed(this.index, event, key.source, key.start, key.end, "");

@@ -12,9 +12,20 @@ import {
 /** Bit of S_INTEREST: the shard has an index. */
 export const INDEXED: number = 1 << 4;
 
+/**
+ * A removal is reported before it happens. "expiry" changes only times, of the key or of fields.
+ */
+export type KeyChange = "write" | "expiry" | "removal";
+
+const EXPIRY_EVENTS: ReadonlySet<string> = new Set(["expire", "persist", "hexpire", "hpersist"]);
+
+/** By the key events of a change. */
+export function changeOf(event: string, also: string): KeyChange {
+  return also === "" && EXPIRY_EVENTS.has(event) ? "expiry" : "write";
+}
+
 export type IndexHooks = {
-  /** The key has changed, or with `isGone` is about to be removed. */
-  changed(shard: number, key: ByteRange, isGone: boolean): void;
+  changed(shard: number, key: ByteRange, change: KeyChange): void;
   /** All shards are locked. False if there was no index. */
   dropAll(): boolean;
   /** Frees about `most` blocks of discarded indexes. True if none is left in the shard. */

@@ -224,6 +224,8 @@ export const S_INDEXES_DUE = 34;
 export const S_INDEX_STAMP = 35;
 /** 1 if an index may have to be freed. */
 export const S_INDEX_GARBAGE = 36;
+/** Incremented whenever an index leaves the list of S_INDEXES. */
+export const S_INDEXES_FREED = 37;
 /** The running snapshot's position in this shard: slot, database and hash. */
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;

@@ -90,7 +90,8 @@ const alter: Edit = (change, all) => {
   if (index === undefined) return mayLackIndex(change) ? all : refuse(UNKNOWN_INDEX);
   const { aliases, definition } = index;
   checkAccess(change, definition);
-  if (reader.take("SKIPINITIALSCAN") && !session.isApplying) unsupported("SKIPINITIALSCAN");
+  if (reader.take("SKIPINITIALSCAN") && !session.isApplying)
+    unsupported("SKIPINITIALSCAN of FT.ALTER");
   if (!reader.take("SCHEMA")) refuse("ALTER must be followed by SCHEMA");
   if (!reader.take("ADD")) refuse("Unknown action passed to ALTER SCHEMA");
   const added = words.slice(reader.at);
@@ -112,16 +113,14 @@ const drop: Edit = (change, all) => {
   if (reader.hasMore) refuse(`Unknown argument \`${reader.text(command)}\``);
   if (index === undefined) return isLenient ? all : refuse(NOTHING_TO_DROP);
   checkAccess(change, index.definition);
-  if (deletesKeys) deleteKeys(change, index.definition);
+  if (deletesKeys) deleteKeys(change, index);
   return all.filter((one) => one !== index);
 };
 
 /** The journal gets the names of the keys, since a filtered replica has only some of them. */
-function deleteKeys(
-  { command, db: selected, indexes, session }: Change,
-  definition: Definition,
-): void {
+function deleteKeys({ command, db: selected, indexes, session }: Change, index: Index): void {
   const { db, store } = indexes;
+  const { definition } = index;
   checkPermission(session, command, definition, "delete");
   checkPlacement(session, definition, "delete");
   if (!session.isApplying && isAnyMigrating(store)) refuse("TRYAGAIN Keys are being migrated");
@@ -137,7 +136,7 @@ function deleteKeys(
     ) {
       for (const key of keys) {
         const p = indexes.recordOf(key);
-        if (typeof indexes.analyzeKey(definition, key, 0)?.analysis !== "object") continue;
+        if (!indexes.hasDocument(shard, index, key)) continue;
         const slot = keySlot(db.bytesOf(p), db.keyAt(p), db.keyAt(p) + key.length);
         args.setKey(db, p, slot, store.table.hashOf(p));
         store.kept.keep(db.index, args, 1);
@@ -246,6 +245,8 @@ function command(edit: Edit, meta: Meta, isLenient = false): CommandSpec {
           words: wordsOfRequest(args),
         };
         if (!indexes.define(edit(change, indexes.catalog.all))) return;
+        const created = edit === create ? indexes.catalog.all.at(-1) : undefined;
+        if (created?.definition.skipsInitialScan) indexes.skipFirstPass(created);
         db.changes.withoutKey();
         if (!session.isNested) indexes.settle();
       });
@@ -282,6 +283,7 @@ export const DEFINING_COMMANDS: readonly CommandSpec[] = [
       opt(token("FILTER", str("expression"))),
       opt(token("LANGUAGE", str("language"))),
       countedList("STOPWORDS", "word"),
+      opt(token("SKIPINITIALSCAN")),
       token("SCHEMA"),
       FIELDS,
     ],

@@ -7,12 +7,10 @@ import {
   fieldNamed,
 } from "../../search/definitions/definition.ts";
 import { encodeIndexes } from "../../search/definitions/index-catalog.ts";
-import type { Document } from "../../search/index/document.ts";
 import { reportOn } from "../../search/index/index-report.ts";
 import { queryOfAll } from "../../search/query/query-tree.ts";
-import { Allowance } from "../../search/row-values.ts";
+import { findTagValues } from "../../search/query/tag-values.ts";
 import type { Steps } from "../../search/steps.ts";
-import { tagsOf } from "../../search/text/analysis.ts";
 import { ENGLISH } from "../../search/text/languages.ts";
 import { attempt, Refusal, refuse } from "../../search/word-reader.ts";
 import { str } from "../grammar.ts";
@@ -70,6 +68,12 @@ function describeField(field: Field): Answer {
       distance_metric: shape.metric,
     }),
     ...(shape?.algorithm === "HNSW" && { M: shape.links, ef_construction: shape.construction }),
+    ...(shape?.algorithm === "SVS-VAMANA" && {
+      graph_max_degree: shape.links,
+      construction_window_size: shape.construction,
+      compression: "NO_COMPRESSION",
+      ...shape.hints,
+    }),
   };
   return (reply) =>
     replyFact(
@@ -140,22 +144,15 @@ function replySet(reply: Reply, texts: readonly string[]): void {
 function* tagValues({ index, reader, traverse }: Request): Steps<Answer> {
   const field = fieldNamed(index.definition, reader.text("the field")) ?? refuse("No such field");
   if (field.type !== "TAG") refuse("Not a tag field");
-  const tags = new Set<string>();
-  const allowance = new Allowance();
-  const visit = ({ content }: Document): void => {
-    for (const value of content.values(field).flat())
-      for (const tag of value === null ? [] : tagsOf(field, String(value)))
-        if (!tags.has(tag)) tags.add(allowance.take(tag));
-  };
-  yield* traverse(queryOfAll()).run({ visit, reach: () => Infinity }, null);
-  return (reply) => replySet(reply, [...tags].sort());
+  const tags = yield* findTagValues(traverse(queryOfAll()), field);
+  return (reply) => replySet(reply, tags.sort());
 }
 
 export const FT_TAGVALS: CommandSpec = queryCommand(
   {
     name: "FT.TAGVALS",
     since: "8.0.0",
-    complexity: "O(N) for N documents.",
+    complexity: "O(N) for N values in each shard.",
     summary: "Lists the distinct values of a tag field.",
     args: [str("index"), str("field")],
   },

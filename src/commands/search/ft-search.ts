@@ -119,14 +119,13 @@ export function* search({ index: { definition }, reader, traverse }: Request): S
   const isScored =
     count > 0 && (flags.includes("WITHSCORES") || (sortKey === null && query.nearest === null));
   const hasPayloads = flags.includes("WITHPAYLOADS");
-  const highlighter =
-    (options.highlight ?? options.summary) && new Highlighter(definition, query, options);
+  const traversal = traverse(query);
+  const highlighter = (options.highlight ?? options.summary) && new Highlighter(traversal, options);
   const load = (document: Document, score: number): Row => {
     const row: Row = hasContent ? columns.load(document, score) : new Map();
     highlighter?.apply(row, document);
     return hasPayloads ? row.set(PAYLOAD, settings.payloadOf(document)) : row;
   };
-  const traversal = traverse(query);
   const page = yield* findPage(traversal, {
     offset,
     count,
@@ -134,6 +133,7 @@ export function* search({ index: { definition }, reader, traverse }: Request): S
     scoring: isScored ? settings : null,
     sort: sortKey && {
       direction,
+      field: columns.orderedField(sortBy!),
       quickOrder: columns.quickOrder(sortBy!),
       keyOf: (document) => plain(sortKey(document, 0) ?? null),
     },

@@ -81,7 +81,7 @@ class QueryRun {
     const { catalog } = indexes;
     if (this.wanted === PAUSE) indexes.work = 0;
     if (running.serial !== catalog.serial) {
-      if (!catalog.all.some(({ id }) => id === running.index.id)) throw new Interruption();
+      if (!catalog.has(running.index.id)) throw new Interruption();
       running.serial = catalog.serial;
     }
     const answer = running.steps.step();

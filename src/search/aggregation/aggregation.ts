@@ -7,6 +7,7 @@ import { INDEX_FIELDS_MAX, SEARCH_DEPTH_MAX } from "../../limits.ts";
 import { compareRanks, type Document, type Rank } from "../index/document.ts";
 import { BestItems } from "../query/best-items.ts";
 import { type Columns, readRenamings, withoutAt } from "../query/columns.ts";
+import type { FirstPage } from "../query/first-page.ts";
 import { findPage, inOrder } from "../query/hits.ts";
 import type { ScoreOptions } from "../query/scorers.ts";
 import type { Traversal } from "../query/traversal.ts";
@@ -24,7 +25,14 @@ type Stage = {
   drain?(): Steps<Row[]>;
   /** It neither keeps nor passes on the rows that it accepts. */
   readonly consumes?: true;
+  /** As the first stage, it can turn most documents away before their rows are loaded. */
+  readonly gate?: {
+    admits(document: Document, score: number): boolean;
+    readonly page?: FirstPage | undefined;
+  };
 };
+
+export type Result = { readonly total: number; readonly rows: readonly Row[] };
 
 type Ranked = readonly [row: Row, rank: Rank];
 
@@ -89,6 +97,13 @@ function arrangementOf(steps: Step[]): Arrangement {
   const step: Arrangement = { kind: "arrange", keys: [], offset: 0, count: null };
   steps.push(step);
   return step;
+}
+
+/** Ends the steps with the default LIMIT, unless they have their own. */
+export function withLimit(steps: readonly Step[]): Step[] {
+  const limited = [...steps];
+  arrangementOf(limited);
+  return limited;
 }
 
 function readGroup(reader: WordReader): Step {
@@ -158,7 +173,7 @@ export class Aggregation implements Scope {
   }
 
   private arranging({ count, keys, offset }: Arrangement): Stage {
-    const { allowance, traversal } = this;
+    const { allowance, columns, traversal } = this;
     const seen = { rows: 0 };
     this.arranged = seen;
     const order: { name: string; direction: number }[] = [];
@@ -167,14 +182,39 @@ export class Aggregation implements Scope {
       order.push({ name, direction: readDirection(reader) });
     }
     const ofTies = order.at(-1)?.direction ?? 1;
-    const best = new BestItems<Ranked>(offset + (count ?? SORTED_DEFAULT), (a, b) => {
+    const size = offset + (count ?? SORTED_DEFAULT);
+    const compare = (a: Ranked, b: Ranked): number => {
       for (const { direction, name } of order) {
         const result = propertyOrder(a[0].get(name), b[0].get(name), direction);
         if (result !== 0) return result;
       }
       return ofTies * compareRanks(a[1], b[1]);
-    });
+    };
+    const best = new BestItems<Ranked>(size, compare);
+    const sortKeys: Row = new Map();
+    const admits = (document: Document, score: number): boolean => {
+      const { threshold } = best;
+      // LOAD * may replace any sort key.
+      if (size > 0 && (threshold === undefined || (columns.hasAll && order.length > 0)))
+        return true;
+      for (const { name } of size > 0 ? order : []) {
+        const value = columns.readings.get(name)!(document, score);
+        if (value === undefined) sortKeys.delete(name);
+        else sortKeys.set(name, value);
+      }
+      if (size > 0 && compare([sortKeys, document.rank], threshold!) < 0) return true;
+      seen.rows++;
+      return false;
+    };
+    const page = {
+      size,
+      field: null,
+      direction: 1,
+      last: () => (size === 0 ? "" : best.threshold?.[1]),
+      count: (matches: number) => void (seen.rows += matches),
+    };
     return {
+      gate: { admits, page: order.length === 0 ? page : undefined },
       accept(row, rank) {
         seen.rows++;
         const dropped = best.add([allowance.take(row), rank]);
@@ -248,14 +288,17 @@ export class Aggregation implements Scope {
     this.rows.push([this.allowance.take(row), rank]);
   }
 
-  *run(scoring: ScoreOptions | null): Steps<{ total: number; rows: readonly Row[] }> {
-    const { columns, rows, traversal } = this;
+  *run(scoring: ScoreOptions | null): Steps<Result> {
+    const { columns, traversal } = this;
     const load = columns.load.bind(columns);
     if (traversal.query.nearest === null) {
       const spare = this.stages[0]?.consumes && new Map();
-      const visit = (document: Document, score: number): void =>
-        this.push(columns.load(document, score, spare), document.rank, 0);
-      yield traversal.run({ visit, reach: () => Infinity }, scoring);
+      const gate = this.stages[0]?.gate;
+      const visit = (document: Document, score: number): void => {
+        if (gate === undefined || gate.admits(document, score))
+          this.push(columns.load(document, score, spare), document.rank, 0);
+      };
+      yield traversal.run({ visit, reach: () => Infinity, page: gate?.page }, scoring);
     } else {
       const page = yield* findPage(traversal, {
         offset: 0,
@@ -265,12 +308,19 @@ export class Aggregation implements Scope {
         sort: null,
         load,
       });
-      for (const [rank, { row }] of page.hits.entries()) {
-        if (traversal.spend(1)) yield PAUSE;
-        this.push(row!, rank, 0);
-      }
+      return yield* this.runOn(page.hits.map(({ row }) => row!));
     }
+    return yield* this.runOn([]);
+  }
+
+  /** Sends rows that are loaded already through the pipeline, in their order, and ends it. */
+  *runOn(loaded: readonly Row[]): Steps<Result> {
+    const { rows, traversal } = this;
     yield UNLOCKED;
+    for (const [rank, row] of loaded.entries()) {
+      if (traversal.spend(1)) yield PAUSE;
+      this.push(row, rank, 0);
+    }
     for (const [n, stage] of this.stages.entries()) {
       for (const [rank, row] of (stage.drain === undefined ? [] : yield* stage.drain()).entries()) {
         if (traversal.spend(1)) yield PAUSE;

@@ -37,6 +37,11 @@ export type CursorHost = {
   hasRoom(bytes: number): boolean;
 };
 
+/** A read has asked for more rows than were left. */
+function hasEnded({ page, pages, row }: State): boolean {
+  return page === pages && row > 0;
+}
+
 function parsed<T>(bytes: Uint8Array): T {
   return JSON.parse(latin1(bytes, 0, bytes.length)) as T;
 }
@@ -112,11 +117,11 @@ export class Cursors {
     });
   }
 
-  /** Returns the first batch, and keeps the other rows. */
+  /** Returns the first batch, and keeps the other rows. As in Redis, only a short batch ends it. */
   open(index: string, { rows, total }: Omit<Batch, "id">, options: CursorOptions): Batch {
     const { host } = this;
     const first = rows.slice(0, options.count);
-    if (first.length === rows.length) return { total, rows, id: 0 };
+    if (first.length < options.count) return { total, rows, id: 0 };
     const pages = pagesOf(rows.slice(options.count));
     if (!host.hasRoom(pages.reduce((sum, { text }) => sum + text.length, 0))) refuse(OOM);
     const dueMs = host.nowMs() + options.idleMs;
@@ -177,7 +182,7 @@ export class Cursors {
       }
       state.dueMs = this.host.nowMs() + state.idleMs;
       const text = latin1Bytes(JSON.stringify(state));
-      if (state.page === state.pages) this.remove(id, state);
+      if (hasEnded(state)) this.remove(id, state);
       else if (!tables.changeText(this.find(`${id}`), text)) {
         this.remove(id, state);
         refuse(OOM);
@@ -187,7 +192,7 @@ export class Cursors {
     if (state === null) return null;
     const all = texts.flatMap((text) => parsed<[string, Value][][]>(text));
     const rows = all.slice(skipped, skipped + state.count).map((row) => new Map(row));
-    return { total: state.total, rows, id: state.page === state.pages ? 0 : id };
+    return { total: state.total, rows, id: hasEnded(state) ? 0 : id };
   }
 
   delete(id: number): void {

@@ -1,5 +1,5 @@
 /** The definition of an index, parsed from the arguments of FT.CREATE. */
-import { latin1Bytes } from "../../base/bytes.ts";
+import { latin1Bytes, lowerText, upperText } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { type Path, parsePath } from "../../json/path.ts";
 import { INDEX_FIELDS_MAX, VECTOR_DIMENSIONS_MAX } from "../../limits.ts";
@@ -46,6 +46,8 @@ export type Definition = {
   languageField: Locator | null;
   payloadField: Locator | null;
   filter: Filter | null;
+  /** FT.CREATE leaves out the keys that exist. Any later build includes them, as in Redis. */
+  skipsInitialScan: boolean;
   /** False with NOOFFSETS, NOFREQS and NOFIELDS. */
   hasPositions: boolean;
   hasFrequencies: boolean;
@@ -64,8 +66,17 @@ const duplicateField = dataErrorAbout("Duplicate field in schema - ", "");
 const FLAGS = ["NOOFFSETS", "NOHL", "NOFIELDS", "NOFREQS", "MAXTEXTFIELDS"];
 /** Their values can be read only once the schema is known. */
 const LATE_OPTIONS = ["SCORE_FIELD", "LANGUAGE_FIELD", "PAYLOAD_FIELD", "FILTER"];
-const UNSUPPORTED = ["TEMPORARY", "SKIPINITIALSCAN"];
+/** They tune Redis's own structures, and change no answer. */
+const IGNORED = ["ASYNC", "NOSCOREIDX"];
+const ALGORITHMS = ["FLAT", "HNSW", "SVS-VAMANA"];
 const VECTOR_HINTS = ["INITIAL_CAP", "BLOCK_SIZE", "EPSILON"];
+const COMPRESSIONS = ["LVQ8", "LVQ4", "LVQ4X4", "LVQ4X8", "LEANVEC4X8", "LEANVEC8X8"];
+/** The names that SVS-VAMANA has for the options of HNSW. */
+const VAMANA_NAMES: ReadonlyMap<string, string> = new Map([
+  ["SEARCH_WINDOW_SIZE", "EF_RUNTIME"],
+  ["GRAPH_MAX_DEGREE", "M"],
+  ["CONSTRUCTION_WINDOW_SIZE", "EF_CONSTRUCTION"],
+]);
 
 /** In the order of FT.INFO. */
 export const FIELD_FLAGS: Readonly<Record<FieldType, readonly string[]>> = {
@@ -102,6 +113,7 @@ export function parseDefinition(words: readonly string[]): Definition {
     languageField: null,
     payloadField: null,
     filter: null,
+    skipsInitialScan: false,
     hasPositions: true,
     hasFrequencies: true,
     hasFieldMasks: true,
@@ -161,8 +173,12 @@ function readOption(reader: WordReader, definition: Definition): void {
   else if (option === "LANGUAGE")
     definition.language = languageNamed(reader.text(option), "Invalid language");
   else if (FLAGS.includes(option)) definition.options.push(option);
-  else if (UNSUPPORTED.includes(option)) unsupported(`${option} of FT.CREATE`);
-  else refuse(`Unknown argument \`${word}\``);
+  else if (option === "SKIPINITIALSCAN") definition.skipsInitialScan = true;
+  else if (option === "INDEXALL") {
+    if (!reader.take("ENABLE") && !reader.take("DISABLE"))
+      refuse("Invalid argument for `INDEXALL`, use ENABLE/DISABLE");
+  } else if (option === "TEMPORARY") unsupported(`${option} of FT.CREATE`);
+  else if (!IGNORED.includes(option)) refuse(`Unknown argument \`${word}\``);
 }
 
 /** Whether an update of the index reads the field. */
@@ -219,8 +235,8 @@ function readFieldOption(reader: WordReader, field: Field): boolean {
 
 function readShape(outer: WordReader): VectorShape {
   const algorithm = outer.keyword("vector similarity algorithm");
-  if (algorithm !== "FLAT" && algorithm !== "HNSW")
-    unsupported(`the vector algorithm ${algorithm}`);
+  if (!ALGORITHMS.includes(algorithm)) unsupported(`the vector algorithm ${algorithm}`);
+  const isVamana = algorithm === "SVS-VAMANA";
   const reader = new WordReader(outer.list("vector similarity number of parameters"));
   const shape = {
     algorithm,
@@ -228,12 +244,14 @@ function readShape(outer: WordReader): VectorShape {
     dimensions: 0,
     metric: "",
     effort: 10,
-    links: 16,
+    links: isVamana ? 32 : 16,
     construction: 200,
+    hints: {} as Record<string, string | number>,
   };
   while (reader.hasMore) {
-    const name = reader.keyword(algorithm);
-    const option = `vector similarity ${algorithm} index ${name}`;
+    const written = reader.keyword(algorithm);
+    const name = (isVamana && VAMANA_NAMES.get(written)) || written;
+    const option = `vector similarity ${algorithm} index ${written}`;
     if (name === "TYPE") shape.type = reader.keyword(option);
     else if (name === "DIM") shape.dimensions = reader.integer(option, 1, VECTOR_DIMENSIONS_MAX);
     else if (name === "DISTANCE_METRIC") shape.metric = reader.keyword(option);
@@ -241,6 +259,12 @@ function readShape(outer: WordReader): VectorShape {
     else if (name === "M") shape.links = reader.integer(option);
     else if (name === "EF_CONSTRUCTION") shape.construction = reader.integer(option);
     else if (VECTOR_HINTS.includes(name)) reader.number(option, 0, Infinity);
+    else if (isVamana && name === "COMPRESSION") {
+      shape.hints.compression = reader.text(option);
+      if (!COMPRESSIONS.includes(upperText(shape.hints.compression)))
+        badArgument(option, "Unknown argument");
+    } else if (isVamana && (name === "TRAINING_THRESHOLD" || name === "REDUCE"))
+      shape.hints[lowerText(name)] = reader.integer(option);
     else badArgument(`algorithm ${algorithm}`, name);
   }
   const { dimensions, metric, type } = shape;

@@ -10,6 +10,7 @@ import { OOM } from "../../protocol/errors.ts";
 import type { SavedIndex } from "../../rdb/indexes-fact.ts";
 import { refuse } from "../word-reader.ts";
 import { type Definition, parseDefinition } from "./definition.ts";
+import { PrefixTable } from "./prefix-table.ts";
 
 export type NamedIndex = { readonly definition: Definition; readonly aliases: readonly string[] };
 /** The id is local to the process, and changes with the definition. */
@@ -45,11 +46,35 @@ export function decodeIndexes(text: string): NamedIndex[] {
   return names.size === indexes.length ? indexes : refuse(damaged);
 }
 
+/** The indexes as of one serial number, and the ways to look them up. */
+class Version {
+  readonly serial: number;
+  readonly all: readonly Index[];
+  readonly byId: ReadonlyMap<number, Index>;
+  readonly byName: ReadonlyMap<string, Index>;
+  readonly byAlias: ReadonlyMap<string, Index>;
+  /** Built on the first write of a key. */
+  prefixes: PrefixTable<Index> | null = null;
+
+  constructor(serial: number, all: readonly Index[]) {
+    this.serial = serial;
+    this.all = all;
+    this.byId = new Map(all.map((index) => [index.id, index]));
+    this.byName = new Map(all.map((index) => [index.definition.name, index]));
+    this.byAlias = new Map(
+      all.toReversed().flatMap((index) => index.aliases.map((alias) => [alias, index] as const)),
+    );
+  }
+}
+
+function isSameList(a: readonly string[], b: readonly string[]): boolean {
+  return a === b || (a.length === b.length && a.every((word, n) => word === b[n]));
+}
+
 export class IndexCatalog {
   private readonly control: Int32Array;
   private readonly tables: SideTables;
-  private known: readonly Index[] = [];
-  private knownSerial = 0;
+  private known: Version = new Version(0, []);
 
   constructor(control: Int32Array, tables: SideTables) {
     this.control = control;
@@ -61,17 +86,30 @@ export class IndexCatalog {
     return this.control[H_INDEXES]!;
   }
 
-  get all(): readonly Index[] {
-    if (this.knownSerial !== this.serial) this.read();
+  private get current(): Version {
+    if (this.known.serial !== this.serial) this.read();
     return this.known;
   }
 
+  get all(): readonly Index[] {
+    return this.current.all;
+  }
+
+  get prefixes(): PrefixTable<Index> {
+    const { current } = this;
+    return (current.prefixes ??= new PrefixTable(current.all));
+  }
+
+  has(id: number): boolean {
+    return this.current.byId.has(id);
+  }
+
   named(name: string): Index | undefined {
-    return this.all.find(({ definition }) => definition.name === name);
+    return this.current.byName.get(name);
   }
 
   aliased(alias: string): Index | undefined {
-    return this.all.find(({ aliases }) => aliases.includes(alias));
+    return this.current.byAlias.get(alias);
   }
 
   find(nameOrAlias: string): Index | undefined {
@@ -79,42 +117,46 @@ export class IndexCatalog {
   }
 
   private read(): void {
-    const { tables } = this;
+    const { known, tables } = this;
     let stored: Stored[] = [];
     let bytes: Uint8Array | undefined;
     tables.lock();
-    this.knownSerial = this.serial;
+    const { serial } = this;
     tables.each(SIDE_INDEXES, (p) => {
       bytes = tables.textOf(p);
     });
     tables.unlock();
     if (bytes !== undefined) stored = JSON.parse(latin1(bytes, 0, bytes.length));
-    const parsed = new Map(this.known.map(({ definition, id }) => [id, definition]));
-    this.known = stored.map(({ aliases, id, words }) => ({
+    const all = stored.map(({ aliases, id, words }) => ({
       id,
       aliases,
-      definition: parsed.get(id) ?? parseDefinition(words),
+      definition: known.byId.get(id)?.definition ?? parseDefinition(words),
     }));
+    this.known = new Version(serial, all);
   }
 
   /** Replaces all indexes, or refuses and changes nothing. False if they were the same. */
   write(indexes: readonly NamedIndex[]): boolean {
     const { all, control, tables } = this;
     if (indexes.length > INDEXES_MAX) refuse(`ERR a server is limited to ${INDEXES_MAX} indexes`);
-    const encoded = encodeIndexes(indexes);
-    if (encoded === encodeIndexes(all)) return false;
-    if (encoded.length > INDEX_CATALOG_BYTES_MAX)
-      refuse(`ERR the definitions of indexes are limited to ${INDEX_CATALOG_BYTES_MAX} bytes`);
-    const ids = new Map(all.map(({ definition, id }) => [JSON.stringify(definition.words), id]));
     let serial = this.serial + 1;
-    const stored = indexes.map(
-      ({ aliases, definition: { words } }): Stored => ({
-        id: ids.get(JSON.stringify(words)) ?? ++serial,
-        words,
-        aliases,
-      }),
+    const next = indexes.map(({ aliases, definition }): Index => {
+      const old = this.named(definition.name);
+      return old !== undefined && isSameList(old.definition.words, definition.words)
+        ? { ...old, aliases }
+        : { id: ++serial, definition, aliases };
+    });
+    const isKept = ({ aliases, id }: Index, n: number): boolean =>
+      id === all[n]!.id && isSameList(aliases, all[n]!.aliases);
+    if (next.length === all.length && next.every(isKept)) return false;
+    const json = JSON.stringify(
+      next.map(({ aliases, definition: { words }, id }): Stored => ({ id, words, aliases })),
     );
-    const text = latin1Bytes(JSON.stringify(stored));
+    // The limit is on the form that snapshots have, which is at most twice as long.
+    const mayBeTooLong = 2 * json.length > INDEX_CATALOG_BYTES_MAX;
+    if (mayBeTooLong && encodeIndexes(indexes).length > INDEX_CATALOG_BYTES_MAX)
+      refuse(`ERR the definitions of indexes are limited to ${INDEX_CATALOG_BYTES_MAX} bytes`);
+    const text = latin1Bytes(json);
     const name = rangeOf(latin1Bytes("all"));
     let isWritten = true;
     tables.lock();
@@ -125,6 +167,8 @@ export class IndexCatalog {
         p === 0 ? tables.addText(SIDE_INDEXES, name, 0, text) : tables.changeText(p, text);
     if (isWritten) Atomics.store(control, H_INDEXES, serial);
     tables.unlock();
-    return isWritten || refuse(OOM);
+    if (!isWritten) refuse(OOM);
+    this.known = new Version(serial, next);
+    return true;
   }
 }

@@ -19,6 +19,11 @@ function tokenBytes(entries: number): number {
   return entries < 0x80 ? 1 : entries < 0x8000 ? 2 : 4;
 }
 
+function tokenAt(view: DataView, at: number, width: number): number {
+  if (width === 1) return view.getUint8(at);
+  return width === 2 ? view.getUint16(at, true) : view.getUint32(at, true);
+}
+
 export function tailWords({ columns, terms, tokens }: Analysis): number {
   let bytes = 2;
   for (const text of columns.values()) bytes += 4 + (text?.length ?? 0);
@@ -82,8 +87,7 @@ export function addTermPositions(
   const count = cells[header + D_TOKENS]!;
   let at = 4 * (first + entries);
   for (let n = 0, position = 0; n < count; n++, at += width) {
-    let token = view.getUint8(at);
-    if (width > 1) token = width === 2 ? view.getUint16(at, true) : view.getUint32(at, true);
+    const token = tokenAt(view, at, width);
     if (token === gap) position += GAP_POSITIONS;
     else {
       position += ~token & 1;
@@ -91,6 +95,29 @@ export function addTermPositions(
     }
   }
   return count;
+}
+
+/** The terms of the words that share a position with a stem or sound which the document has. */
+export function wordsOfTerm(
+  memory: IndexMemory,
+  document: number,
+  header: number,
+  term: number,
+): Set<number> {
+  const cells = memory.cells(document);
+  const view = memory.rows.viewOf(document);
+  const first = cells[header + D_ENTRIES_AT]!;
+  const entries = cells[header + D_ENTRIES]!;
+  const sought = 2 * cells.subarray(first, first + entries).indexOf(term) + 1;
+  const width = tokenBytes(entries);
+  const words = new Set<number>();
+  const end = 4 * (first + entries) + width * cells[header + D_TOKENS]!;
+  for (let at = 4 * (first + entries), word = 0; at < end; at += width) {
+    const token = tokenAt(view, at, width);
+    if (token === sought) words.add(cells[first + word]!);
+    else if ((token & 1) === 0) word = token >> 1;
+  }
+  return words;
 }
 
 /** Where the length of a field's column is; 0 if it has none. */

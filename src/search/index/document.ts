@@ -41,6 +41,8 @@ export type Document = {
   eachFitting(pattern: Pattern, visit: (name: string, posting: number) => void): void;
   /** Adds the positions of a term or of the terms that fit a pattern, in no order. */
   addPositions(leaf: Term | Pattern, to: number[]): void;
+  /** Adds the terms of its words that have a stem or a sound. */
+  addWordsOf(term: Term, to: Set<string>): void;
   /** See `Analysis.columns`. Undefined if the field has no value, null if `content` must tell. */
   column(field: Field): string | null | undefined;
   /** The sign of its column's order against a text, if that is quick to tell; else 0. */
@@ -110,6 +112,14 @@ export class ScannedDocument implements Document {
       else if (kindOf(name) === WORD) position++;
       const fits = leaf.kind === "term" ? name === leaf.name : fitsPattern(leaf, name);
       if (fits && isInFields(this.analysis.terms.get(name)!, leaf)) to.push(position);
+    }
+  }
+
+  addWordsOf({ name }: Term, to: Set<string>): void {
+    let word = "";
+    for (const token of this.analysis.tokens) {
+      if (token === name) to.add(word);
+      else if (token !== GAP && kindOf(token) === WORD) word = token;
     }
   }
 

@@ -100,6 +100,7 @@ class ShardCheck {
     const analysis = indexes.analyzeKey(definition, key, 0)?.analysis;
     if (analysis === undefined) return;
     const document = memory.find(memory.word(head, X_DOCUMENTS), key);
+    if (document === 0 && definition.skipsInitialScan) return;
     this.expect(`the presence of ${key}`, document !== 0, true);
     const isIndexed = reader.moveTo(memory.numberOf(document));
     this.expect(`the row of ${key}`, reader.key, key);

@@ -151,6 +151,13 @@ export class IndexMemory {
     return this.rows.find(root, source, view, 0, end);
   }
 
+  /** Moves `termTree` to the first term that is not before the name, and returns it, or 0. */
+  seekTerm(head: number, name: string): number {
+    this.find(0, name);
+    const term = this.termTree.find(this.word(head, X_TERM_TREE), orderOf(name), PROBE);
+    return term !== 0 && this.nameOf(term) === name ? term : this.termTree.next();
+  }
+
   nameOf(row: number): string {
     const { rows } = this;
     const start = rows.nameAt(row);

@@ -140,6 +140,16 @@ export class IndexWriter {
     return true;
   }
 
+  /** False if the key has no document. */
+  setDue(key: string, dueMs: number): boolean {
+    const { head, memory } = this;
+    const document = memory.find(memory.word(head, X_DOCUMENTS), key);
+    if (document === 0) return false;
+    memory.cells(document)[memory.headerOf(document) + D_STAMP] = this.countChange();
+    this.setVersion(memory.numberOf(document), dueMs, rowDouble(memory, head, document, R_WRITE));
+    return true;
+  }
+
   private setVersion(number: number, dueMs: number, write: number): void {
     const { head, memory } = this;
     const block = DOCUMENT_ROWS.block(memory, head);
@@ -240,7 +250,7 @@ export class IndexWriter {
         put(field, UNLINKED, vectorAt);
         vectorAt += vector.byteLength;
         if (
-          field.shape!.algorithm === "HNSW" &&
+          field.shape!.algorithm !== "FLAT" &&
           !addSketch(memory, shard, head, field, document, cell)
         )
           return false;

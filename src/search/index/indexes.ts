@@ -10,24 +10,15 @@ import { keySlot } from "../../base/crc16.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
 import {
-  INDEXED,
   type IndexHooks,
+  type KeyChange,
   markIndexesDue,
   setIndexGarbage,
 } from "../../keyspace/index-hooks.ts";
-import { usedBytes } from "../../keyspace/roots.ts";
 import type { SideTables } from "../../keyspace/side-table.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { INDEXED_BYTES_MAX } from "../../limits.ts";
-import {
-  H_INDEXED_WRITES,
-  S_INDEX_EPOCH,
-  S_INDEX_STAMP,
-  S_INDEXES,
-  S_INDEXES_DUE,
-  S_INTEREST,
-  shardRow,
-} from "../../memory/layout.ts";
+import { H_INDEXED_WRITES, S_INDEXES_DUE, shardRow } from "../../memory/layout.ts";
 import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 import { Cursors } from "../aggregation/cursors.ts";
 import { isTrue } from "../aggregation/expression-functions.ts";
@@ -38,25 +29,14 @@ import {
   IndexCatalog,
   type NamedIndex,
 } from "../definitions/index-catalog.ts";
+import { startsWith } from "../definitions/prefix-table.ts";
 import type { Row } from "../row-values.ts";
 import { type Analysis, analyze, type Content, type Source, sourceOf } from "../text/analysis.ts";
 import { attempt, Refusal } from "../word-reader.ts";
 import type { Rank } from "./document.ts";
 import { R_WRITE, rowDouble } from "./document-rows.ts";
-import {
-  BUILT,
-  firstWord,
-  IndexMemory,
-  treeWord,
-  X_DOCUMENTS,
-  X_EPOCH,
-  X_FIELD_COUNT,
-  X_HASH,
-  X_ID,
-  X_NEXT,
-  X_SLOT,
-  X_UNITS,
-} from "./index-memory.ts";
+import { Heads } from "./heads.ts";
+import { BUILT, IndexMemory, X_DOCUMENTS, X_HASH, X_ID, X_SLOT, X_UNITS } from "./index-memory.ts";
 import { IndexWriter } from "./index-writer.ts";
 import { digestOf } from "./source-digest.ts";
 
@@ -71,6 +51,12 @@ export type ContentReader = (
 
 /** A key that belongs to an index. A string says why it cannot be indexed. */
 export type Analyzed = { readonly content: Content; readonly analysis: Analysis | string };
+
+export type MemoryBudget = {
+  /** More than `maxmemory` is in use. */
+  isExceeded(): boolean;
+  admitsNow(bytes: number): boolean;
+};
 
 export type KeyCursor = { slot: number; hash: number };
 
@@ -89,30 +75,30 @@ export class Indexes implements IndexHooks {
   /** Done in the slice under way. */
   work = 0;
   private readonly read: ContentReader;
-  private readonly config: { readonly maxmemory: number };
+  private readonly budget: MemoryBudget;
   private ownMemory: IndexMemory | null = null;
+  private ownHeads: Heads | null = null;
   private retryAtMs = -Infinity;
 
-  constructor(
-    store: Store,
-    tables: SideTables,
-    config: { readonly maxmemory: number },
-    read: ContentReader,
-  ) {
+  constructor(store: Store, tables: SideTables, budget: MemoryBudget, read: ContentReader) {
     this.catalog = new IndexCatalog(store.control, tables);
     this.cursors = new Cursors(tables, {
       nowMs: () => store.clock.monotonicMs(),
       newId: () => 1 + store.random.below(0x7fffffff),
-      hasRoom: (bytes) => this.hasRoom(bytes),
+      hasRoom: (bytes) => budget.admitsNow(bytes),
     });
     this.store = store;
     this.db = store.databases[0]!;
-    this.config = config;
+    this.budget = budget;
     this.read = read;
   }
 
   get memory(): IndexMemory {
     return (this.ownMemory ??= new IndexMemory(this.store));
+  }
+
+  private get heads(): Heads {
+    return (this.ownHeads ??= new Heads(this.memory));
   }
 
   forgetViews(): void {
@@ -148,13 +134,22 @@ export class Indexes implements IndexHooks {
   }
 
   /** The shard's index, complete or not; 0 if there is none. */
-  headOf(shard: number, { id }: Index): number {
-    const { memory, store } = this;
-    const epoch = store.control[shardRow(shard) + S_INDEX_EPOCH];
-    let head = store.control[shardRow(shard) + S_INDEXES]!;
-    while (head !== 0 && (memory.word(head, X_ID) !== id || memory.word(head, X_EPOCH) !== epoch))
-      head = memory.word(head, X_NEXT);
-    return head;
+  headOf(shard: number, index: Index): number {
+    return this.heads.find(shard, index);
+  }
+
+  /** Makes a new index complete without the keys that are there. All shards are locked. */
+  skipFirstPass(index: Index): void {
+    const [first, last] = this.shardsOf(index.definition);
+    for (let shard = first; shard <= last; shard++) this.heads.add(shard, index, BUILT);
+  }
+
+  /** Whether a query for all documents would find the key, unless it has expired. */
+  hasDocument(shard: number, index: Index, key: string): boolean {
+    const { memory } = this;
+    const head = this.builtHead(shard, index);
+    if (head !== 0 && memory.find(memory.word(head, X_DOCUMENTS), key) === 0) return false;
+    return typeof this.analyzeKey(index.definition, key, 0)?.analysis === "object";
   }
 
   /** 0 if the shard is stale. */
@@ -250,12 +245,13 @@ export class Indexes implements IndexHooks {
     return Math.min(this.db.expiryOf(p) || Infinity, this.db.elementsDue(p) || Infinity);
   }
 
-  changed(shard: number, { end, source, start }: ByteRange, isGone: boolean): void {
-    for (const index of this.catalog.all) {
-      if (!hasPrefix(index.definition, source, start, end)) continue;
-      const head = this.headOf(shard, index);
-      if (head !== 0)
-        this.update(shard, head, index, latin1(source, start, end), isGone ? "removal" : "write");
+  changed(shard: number, { end, source, start }: ByteRange, change: KeyChange): void {
+    if (end - start > INDEXED_BYTES_MAX) return;
+    for (let found = this.catalog.prefixes.find(source, start, end); found; found = found.parent) {
+      for (const index of found.indexes) {
+        const head = this.headOf(shard, index);
+        if (head !== 0) this.update(shard, head, index, latin1(source, start, end), change);
+      }
     }
   }
 
@@ -265,13 +261,14 @@ export class Indexes implements IndexHooks {
     head: number,
     { definition }: Index,
     key: string,
-    cause: "write" | "removal" | "build",
+    cause: KeyChange | "build",
   ): boolean {
     const { memory } = this;
     const { heap } = memory;
     const { balance } = heap;
     const writer = new IndexWriter(memory, shard, head);
     const p = cause === "removal" ? 0 : this.recordOf(key);
+    if (cause === "expiry" && p !== 0 && writer.setDue(key, this.dueOf(p))) return true;
     const content = this.documentOf(definition, key, p, 0);
     let isDone = true;
     if (content === null) {
@@ -315,6 +312,18 @@ export class Indexes implements IndexHooks {
     return { slot: slot < 0 ? this.store.firstSlot(shard) : slot, hash: 0 };
   }
 
+  /** Leaves out the keys without a prefix of the index. */
+  keysByShard(definition: Definition, keys: Iterable<string>): Map<number, string[]> {
+    const groups = new Map<number, string[]>();
+    for (const key of keys) {
+      const { end, source } = this.memory.bytesOf(key);
+      if (!hasPrefix(definition, source, 0, end)) continue;
+      const shard = this.store.shardOf(keySlot(source, 0, end));
+      if (groups.get(shard)?.push(key) === undefined) groups.set(shard, [key]);
+    }
+    return groups;
+  }
+
   /** Advances over a few keys of a shard, and returns those with a prefix. Null at the end. */
   nextKeys(shard: number, definition: Definition, cursor: KeyCursor): string[] | null {
     const { db, store } = this;
@@ -339,8 +348,10 @@ export class Indexes implements IndexHooks {
   build(shard: number, index: Index): "built" | "more" | "no-memory" {
     const { memory, store } = this;
     if (this.builtHead(shard, index) !== 0) return "built";
-    if (!this.hasRoom(0) || store.clock.monotonicMs() < this.retryAtMs) return "no-memory";
-    const head = this.headOf(shard, index) || this.addHead(shard, index);
+    if (this.budget.isExceeded() || store.clock.monotonicMs() < this.retryAtMs) return "no-memory";
+    const head =
+      this.headOf(shard, index) ||
+      this.heads.add(shard, index, this.firstKeys(shard, index.definition).slot);
     if (head === 0) return "no-memory";
     const cursor = { slot: memory.word(head, X_SLOT), hash: memory.word(head, X_HASH) >>> 0 };
     while (this.work < SLICE_WORK) {
@@ -356,71 +367,27 @@ export class Indexes implements IndexHooks {
     return "more";
   }
 
-  private hasRoom(bytes: number): boolean {
-    const { maxmemory } = this.config;
-    return maxmemory === 0 || usedBytes(this.store.heap) + bytes <= maxmemory;
-  }
-
-  private addHead(shard: number, { definition, id }: Index): number {
-    const { memory } = this;
-    const { control, heap } = this.store;
-    const row = shardRow(shard);
-    const words = treeWord(definition.fields.length);
-    const head = heap.alloc(shard, words / 2);
-    if (head === 0) return 0;
-    memory.cells(head).fill(0, firstWord(head), firstWord(head) + words);
-    memory.setWord(head, X_NEXT, control[row + S_INDEXES]!);
-    memory.setWord(head, X_ID, id);
-    memory.setWord(head, X_EPOCH, control[row + S_INDEX_EPOCH]!);
-    memory.setWord(head, X_SLOT, this.firstKeys(shard, definition).slot);
-    memory.setWord(head, X_FIELD_COUNT, definition.fields.length);
-    control[row + S_INDEXES] = head;
-    // The head may lie where a query has seen another.
-    Atomics.add(control, row + S_INDEX_STAMP, 2);
-    control[row + S_INTEREST]! |= INDEXED;
-    return head;
-  }
-
-  private headsOf(shard: number): number[] {
-    const heads: number[] = [];
-    const first = this.store.control[shardRow(shard) + S_INDEXES]!;
-    for (let head = first; head !== 0; head = this.memory.word(head, X_NEXT)) heads.push(head);
-    return heads;
-  }
-
   freeDiscarded(shard: number, most: number): boolean {
-    const { memory } = this;
-    const { control, heap } = this.store;
-    const row = shardRow(shard);
-    const defined = new Set(this.catalog.all.map(({ id }) => id));
+    const { catalog, heads, memory } = this;
     let previous = 0;
-    for (const head of this.headsOf(shard)) {
-      const id = memory.word(head, X_ID);
-      if (defined.has(id) && memory.word(head, X_EPOCH) === control[row + S_INDEX_EPOCH]) {
-        previous = head;
-        continue;
-      }
-      if (!new IndexWriter(memory, shard, head).free(most)) return false;
-      if (previous === 0) control[row + S_INDEXES] = memory.word(head, X_NEXT);
-      else memory.setWord(previous, X_NEXT, memory.word(head, X_NEXT));
-      heap.free(shard, head);
+    for (const head of heads.list(shard)) {
+      this.work++;
+      if (catalog.has(memory.word(head, X_ID)) && heads.isCurrent(shard, head)) previous = head;
+      else if (new IndexWriter(memory, shard, head).free(most)) heads.remove(shard, head, previous);
+      else return false;
     }
-    if (previous === 0) control[row + S_INTEREST]! &= ~INDEXED;
-    setIndexGarbage(control, shard, 0);
+    setIndexGarbage(this.store.control, shard, 0);
     return true;
   }
 
   /** A slice of freeing and building in a locked shard. True if it could go on at once. */
   private tend(shard: number): boolean {
-    const { memory, store } = this;
+    const { store } = this;
     if (!this.freeDiscarded(shard, FREED_PER_SLICE)) {
       this.work += FREED_PER_SLICE;
       return true;
     }
-    const unbuilt = new Map(this.catalog.all.map((index) => [index.id, index]));
-    for (const head of this.headsOf(shard))
-      if (memory.word(head, X_SLOT) === BUILT) unbuilt.delete(memory.word(head, X_ID));
-    for (const index of unbuilt.values()) {
+    for (const index of this.catalog.all) {
       const [first, last] = this.shardsOf(index.definition);
       const state = shard < first || shard > last ? "built" : this.build(shard, index);
       if (state !== "built") return state === "more";
@@ -442,12 +409,11 @@ export class Indexes implements IndexHooks {
   }
 
   eachBlock(shard: number, visit: (block: number) => void): void {
-    for (const head of this.headsOf(shard))
+    for (const head of this.heads.list(shard))
       new IndexWriter(this.memory, shard, head).eachBlock(visit);
   }
 }
 
-/** Makes no string, since it runs for the writes of all keys. */
 function hasPrefix(
   { prefixes }: Definition,
   source: Uint8Array,
@@ -455,11 +421,6 @@ function hasPrefix(
   end: number,
 ): boolean {
   if (end - start > INDEXED_BYTES_MAX) return false;
-  for (const prefix of prefixes) {
-    if (prefix.length > end - start) continue;
-    let same = 0;
-    while (same < prefix.length && prefix.charCodeAt(same) === source[start + same]) same++;
-    if (same === prefix.length) return true;
-  }
+  for (const prefix of prefixes) if (startsWith(prefix, source, start, end)) return true;
   return false;
 }

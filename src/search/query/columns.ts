@@ -94,6 +94,13 @@ export class Columns {
     return isLoaded ? this.stored(name) : firstValueReading(field);
   }
 
+  /** The field whose tree of numbers has the order of `sortKey`, if there is one. */
+  orderedField(name: string): Field | null {
+    const field = fieldNamed(this.definition, name);
+    if (field?.type !== "NUMERIC" || !hasColumn(field) || this.distance(name) !== null) return null;
+    return this.definition.isJson && !field.flags.has("SORTABLE") ? null : field;
+  }
+
   /** Orders a document's `sortKey` against a text without reading it, or gives 0. */
   quickOrder(name: string): (document: Document, text: string) => number {
     const field = fieldNamed(this.definition, name);

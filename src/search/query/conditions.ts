@@ -7,6 +7,7 @@ import type { Language } from "../text/languages.ts";
 import { isOnEarth } from "../text/points.ts";
 import {
   decoded,
+  encoded,
   foldCase,
   fuzzyTest,
   SOUND,
@@ -18,6 +19,7 @@ import {
 } from "../text/terms.ts";
 import { blobBytes, vectorOfBlob } from "../vectors/vectors.ts";
 import { numberOf, refuse } from "../word-reader.ts";
+import { waysToSplit } from "./partial-words.ts";
 import {
   allOf,
   anyOf,
@@ -33,6 +35,7 @@ import {
 export type Form = "exact" | "prefix" | "suffix" | "infix" | "wildcard" | number;
 
 const NOT_ASCII = /[^\0-\x7f]/gu;
+const SIGMAS = [encoded("σ"), encoded("ς")];
 const METRES: Readonly<Record<string, number>> = { m: 1, km: 1000, mi: 1609.34, ft: 0.3048 };
 
 export function countCondition(query: Query): void {
@@ -90,6 +93,13 @@ function leaf(query: Query, { isText, mask, name }: Space, text: string, form: F
   return pattern;
 }
 
+/** The Greek sigma has two lower cases, and a part of a word does not show which one applies. */
+function foldedLeaf(query: Query, space: Space, text: string, form: Form): QueryNode {
+  const isPart = form === "prefix" || form === "infix" || form === "suffix";
+  if (!isPart || !SIGMAS.includes(text.slice(-2))) return leaf(query, space, text, form);
+  return anyOf(SIGMAS.map((sigma) => leaf(query, space, text.slice(0, -2) + sigma, form)));
+}
+
 function spacesOf(kind: number, fields: readonly Field[]): Space[] {
   const spaces: { name: string; mask: number; isText: true }[] = [];
   for (const { bit, group } of fields) {
@@ -109,7 +119,9 @@ function checkEmpty(fields: readonly Field[], text: string, form: Form): void {
 export function tagNode(query: Query, field: Field, tag: string, form: Form): QueryNode {
   if (tag === "") checkEmpty([field], tag, form);
   const space = { name: termOf(TAG, field.number, ""), mask: 1, isText: false };
-  return leaf(query, space, field.flags.has("CASESENSITIVE") ? tag : foldCase(tag), form);
+  return field.flags.has("CASESENSITIVE")
+    ? leaf(query, space, tag, form)
+    : foldedLeaf(query, space, foldCase(tag), form);
 }
 
 /** `word` is in lower case. */
@@ -120,7 +132,34 @@ export function wordNode(
   form: Form,
 ): QueryNode {
   checkEmpty(fields, word, form);
-  return anyOf(spacesOf(WORD, fields).map((space) => leaf(query, space, word, form)));
+  return anyOf(spacesOf(WORD, fields).map((space) => foldedLeaf(query, space, word, form)));
+}
+
+/** As `wordNode`; in a language without blanks, the text may also be several words. */
+export function splitNode(
+  query: Query,
+  fields: readonly Field[],
+  word: string,
+  form: Form,
+  language: Language,
+): QueryNode {
+  return anyOf(splitParts(query, fields, word, form, language));
+}
+
+function splitParts(
+  query: Query,
+  fields: readonly Field[],
+  word: string,
+  form: Form,
+  { split }: Language,
+): QueryNode[] {
+  const parts = [wordNode(query, fields, word, form)];
+  if (split === null || form === "wildcard" || typeof form === "number") return parts;
+  for (const pieces of waysToSplit(word, form, split)) {
+    const nodes = pieces.map((piece) => wordNode(query, fields, piece.text, piece.form));
+    parts.push(form === "exact" ? allOf(nodes) : allOf(nodes, 0, true));
+  }
+  return parts;
 }
 
 /** The word, or another with its stem or its sound, or all the words that it splits into. */
@@ -130,10 +169,7 @@ export function expandedNode(
   word: string,
   language: Language,
 ): QueryNode {
-  const parts = [wordNode(query, fields, word, "exact")];
-  const pieces = language.split?.(word).map((span) => word.slice(...span)) ?? [word];
-  if (pieces.length > 0 && pieces[0] !== word)
-    parts.push(allOf(pieces.map((piece) => wordNode(query, fields, piece, "exact"))));
+  const parts = splitParts(query, fields, word, "exact", language);
   const add = (kind: number, some: readonly Field[], text: string): void => {
     for (const space of spacesOf(kind, some)) parts.push(leaf(query, space, text, "exact"));
   };

@@ -4,16 +4,20 @@ import { type Definition, type Field, fieldNamed } from "../definitions/definiti
 import { type Document, isInFields } from "../index/document.ts";
 import { Allowance, type Row } from "../row-values.ts";
 import { languageOf, termsOfWord } from "../text/analysis.ts";
-import { spansOf } from "../text/terms.ts";
+import { occurrencesIn } from "../text/occurrences.ts";
+import { kindOf, SPACE_BYTES, WORD } from "../text/terms.ts";
 import { refuse, type WordReader } from "../word-reader.ts";
 import { Matcher } from "./matcher.ts";
-import type { Query } from "./query-tree.ts";
+import type { Traversal } from "./traversal.ts";
 
 /** No names means all TEXT fields. */
 export type Highlight = { names: string[]; open: string; close: string };
 export type Summary = { names: string[]; fragments: number; words: number; separator: string };
 
 type Match = { readonly start: number; readonly end: number; readonly at: number; term: string };
+
+/** The terms by which a document matches, and its words that have one of them. */
+type Matched = { readonly terms: ReadonlySet<string>; readonly words: ReadonlySet<string> };
 
 /** Context is measured in words of this many bytes. */
 const WORD_BYTES = 6;
@@ -73,29 +77,24 @@ function changedFields({ fields }: Definition, { highlight, returned, summary }:
 export class Highlighter {
   private readonly definition: Definition;
   private readonly fields: readonly Field[];
-  private readonly query: Query;
+  private readonly traversal: Traversal;
   private readonly matcher: Matcher;
   private readonly highlight: Highlight | null;
   private readonly summary: Summary | null;
 
-  constructor(definition: Definition, query: Query, options: Options) {
+  constructor(traversal: Traversal, options: Options) {
+    const { definition } = traversal.index;
     this.definition = definition;
     this.fields = changedFields(definition, options);
-    this.query = query;
-    this.matcher = new Matcher(definition, query, null);
+    this.traversal = traversal;
+    this.matcher = new Matcher(definition, traversal.query, null);
     this.highlight = options.highlight;
     this.summary = options.summary;
   }
 
   /** Changes the texts of the row that are named like TEXT fields. */
   apply(row: Row, document: Document): void {
-    const terms = new Set<string>();
-    this.matcher.eachMatchedLeaf(this.query.root, document, (leaf) => {
-      if (leaf.kind === "term") terms.add(leaf.name);
-      else
-        document.eachFitting(leaf, (name, posting) => isInFields(posting, leaf) && terms.add(name));
-    });
-    if (terms.size === 0) return;
+    const matched = this.matchedBy(document);
     for (const field of this.fields) {
       const text = row.get(field.name);
       if (typeof text !== "string") continue;
@@ -104,7 +103,7 @@ export class Highlighter {
         appliesTo(this.summary, field),
       ];
       if (highlight === null && summary === null) continue;
-      const matches = this.matchesIn(text, field, terms, document);
+      const matches = this.matchesIn(text, field, matched, document);
       const added = (highlight?.open.length ?? 0) + (highlight?.close.length ?? 0);
       new Allowance().takeBytes(matches.length * (added + (summary?.separator.length ?? 0)));
       const whole = summary === null;
@@ -117,21 +116,45 @@ export class Highlighter {
     }
   }
 
-  private matchesIn(
-    text: string,
-    field: Field,
-    terms: ReadonlySet<string>,
-    document: Document,
-  ): Match[] {
-    const language = languageOf(this.definition, document.content);
-    const matches: Match[] = [];
-    let at = 0;
-    for (const { end, start, word } of spansOf(text, this.definition.stopwords, language.split)) {
-      const term = termsOfWord(field, word, language).findLast((one) => terms.has(one));
-      if (term !== undefined) matches.push({ start, end, at, term });
-      at++;
-    }
-    return matches;
+  private matchedBy(document: Document): Matched {
+    const terms = new Set<string>();
+    const names = new Set<string>();
+    this.matcher.eachMatchedLeaf(this.traversal.query.root, document, (leaf) => {
+      if (leaf.kind === "pattern")
+        document.eachFitting(leaf, (name, posting) => isInFields(posting, leaf) && terms.add(name));
+      else if (!terms.has(leaf.name)) {
+        terms.add(leaf.name);
+        if (kindOf(leaf.name) !== WORD) document.addWordsOf(leaf, names);
+      }
+    });
+    for (const name of terms) if (kindOf(name) === WORD) names.add(name);
+    return { terms, words: new Set([...names].map((name) => name.slice(SPACE_BYTES))) };
+  }
+
+  private matchesIn(text: string, field: Field, matched: Matched, document: Document): Match[] {
+    const { definition, traversal } = this;
+    if (matched.terms.size === 0) return [];
+    const language = languageOf(definition, document.content);
+    const occurrences = occurrencesIn(text, {
+      // The index does not know the words of such a field.
+      words: field.flags.has("NOINDEX") ? null : matched.words,
+      stopwords: definition.stopwords,
+      split: language.split,
+      reach: FRAGMENT_GAP,
+      spend: (bytes) => traversal.spend(bytes >> 2),
+    });
+    const termsByWord = new Map<string, string | undefined>();
+    return occurrences.flatMap(({ at, end, start, word }) => {
+      if (!termsByWord.has(word)) {
+        const terms = termsOfWord(field, word, language);
+        termsByWord.set(
+          word,
+          terms.findLast((one) => matched.terms.has(one)),
+        );
+      }
+      const term = termsByWord.get(word);
+      return term === undefined ? [] : [{ start, end, at, term }];
+    });
   }
 }
 

@@ -4,12 +4,13 @@
  * that the content in a reply always matches the query.
  */
 
+import type { Field } from "../definitions/definition.ts";
 import { compareRanks, type Document, type Rank } from "../index/document.ts";
 import { Allowance, type Row, sortOrder, type Value } from "../row-values.ts";
 import { PAUSE, type Steps, UNLOCKED } from "../steps.ts";
 import { BestItems } from "./best-items.ts";
 import type { ScoreOptions } from "./scorers.ts";
-import type { Traversal } from "./traversal.ts";
+import type { Traversal, Visitor } from "./traversal.ts";
 
 /** What orders the hits. */
 type Standing = { rank: Rank; score: number; distance: number; sortKey: Value };
@@ -29,6 +30,8 @@ export type Selection = {
   readonly keys: ReadonlySet<string> | null;
   readonly sort: {
     readonly direction: number;
+    /** See `Columns.orderedField`. */
+    readonly field: Field | null;
     keyOf(document: Document): Value;
     /** See `Columns.quickOrder`. */
     quickOrder(document: Document, text: string): number;
@@ -66,6 +69,25 @@ function bySortKey(direction: number): Order {
     sortOrder(a.sortKey, b.sortKey, direction) || direction * compareRanks(a.rank, b.rank);
 }
 
+/** The ways in which a query without KNN can count matches that cannot reach the page. */
+function limitsOf(
+  { count, offset, scoring, sort }: Selection,
+  best: BestItems<Hit>,
+  unvisited: (matches: number) => void,
+): Pick<Visitor, "page" | "tally"> {
+  // An infinite floor means that no match is visited, which an infinite score must not cause.
+  if (count === 0) return { tally: { floor: () => Infinity, count: unvisited } };
+  if (sort === null) {
+    const floor = (): number => Math.min(best.threshold?.score ?? -Infinity, Number.MAX_VALUE);
+    return scoring === null ? {} : { tally: { floor, count: unvisited } };
+  }
+  const { direction, field } = sort;
+  const last = (): Value | undefined => best.threshold?.sortKey;
+  return field === null
+    ? {}
+    : { page: { size: offset + count, field, direction, last, count: unvisited } };
+}
+
 function* collect(
   traversal: Traversal,
   selection: Selection,
@@ -82,7 +104,6 @@ function* collect(
   const reach = (): number => best.threshold?.distance ?? Infinity;
   let total = 0;
   const visit = (document: Document, score: number): void => {
-    if (keys !== null && !keys.has(document.key)) return;
     total++;
     if (nearest === null && count === 0) return;
     const { threshold } = best;
@@ -118,15 +139,11 @@ function* collect(
     allowance.release(dropped.sortKey);
     allowance.release(dropped.row);
   };
-  const tally = {
-    // An infinite floor means that no match is visited, which an infinite score must not cause.
-    floor: () =>
-      count === 0 ? Infinity : Math.min(best.threshold?.score ?? -Infinity, Number.MAX_VALUE),
-    count: (matches: number) => void (total += matches),
-  };
-  const isTallied =
-    keys === null && nearest === null && (count === 0 || (sort === null && scoring !== null));
-  yield traversal.run({ visit, reach, tally: isTallied ? tally : undefined }, scoring);
+  const unvisited = (matches: number): void => void (total += matches);
+  yield traversal.run(
+    { visit, reach, ...(nearest === null && limitsOf(selection, best, unvisited)), keys },
+    scoring,
+  );
   yield UNLOCKED;
   const hits = yield* inOrder(traversal, best);
   if (nearest !== null && sorted !== null) hits.sort(sorted);

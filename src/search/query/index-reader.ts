@@ -12,7 +12,12 @@ import {
   R_WRITE,
   ROW_WORDS,
 } from "../index/document-rows.ts";
-import { addTermPositions, compareColumn, readColumn } from "../index/document-tail.ts";
+import {
+  addTermPositions,
+  compareColumn,
+  readColumn,
+  wordsOfTerm,
+} from "../index/document-tail.ts";
 import {
   D_ENTRIES,
   D_ENTRIES_AT,
@@ -124,6 +129,21 @@ export class IndexReader implements Document {
     this.header = 0;
     this.ownTerms = null;
     return this.rowCells[row + R_DOCUMENT] !== 0 && this.rowCells[row + R_LENGTH] !== FAILED;
+  }
+
+  /** The first document from `number` on with a lower rank; `end` if there is none. */
+  nextBefore(rank: Rank | undefined, number: number, end: number): number {
+    const { memory } = this;
+    if (typeof rank === "string") memory.find(0, rank);
+    for (let next = number; next < end; next++) {
+      if (!this.moveTo(next)) continue;
+      if (rank === undefined) return next;
+      const write = this.double(R_WRITE);
+      if (typeof rank === "number") {
+        if (write < rank) return next;
+      } else if (write === 0 && memory.rows.compareMeant(this.document) > 0) return next;
+    }
+    return end;
   }
 
   /** Makes the cache misses of some rows overlap; of their documents too, if it reads those. */
@@ -272,6 +292,12 @@ export class IndexReader implements Document {
   addPositionsOf(row: number, to: number[]): void {
     const tokens = addTermPositions(this.memory, this.document, this.needHeader(), row, to);
     this.indexes.work += tokens >> 6;
+  }
+
+  addWordsOf(term: Term, to: Set<string>): void {
+    const { document, memory } = this;
+    for (const row of wordsOfTerm(memory, document, this.needHeader(), this.rowOf(term)))
+      to.add(memory.nameOf(row));
   }
 
   column({ number }: Field): string | null | undefined {

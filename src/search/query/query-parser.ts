@@ -6,7 +6,7 @@
  *
  * A part that has only stopwords is null, and is left out of its parent.
  */
-import { lowerText } from "../../base/bytes.ts";
+import { lowerText, upperText } from "../../base/bytes.ts";
 import { SEARCH_DEPTH_MAX, SEARCH_ROWS_MAX, SEARCH_TEXT_BYTES_MAX } from "../../limits.ts";
 import {
   type Definition,
@@ -24,6 +24,7 @@ import {
   expandedNode,
   type Form,
   probeOf,
+  splitNode,
   tagNode,
   termNode,
   wordNode,
@@ -45,6 +46,8 @@ export type QuerySettings = ScoreOptions & {
   timeoutMs: number;
   dialect: number;
   isVerbatim: boolean;
+  /** False if tags only filter, and add nothing to a score. */
+  scoresTags: boolean;
   /** For intersections without attributes of their own. */
   slop: number;
   inOrder: boolean;
@@ -58,7 +61,15 @@ type Part = QueryNode | null;
 type Fields = readonly Field[];
 
 const ENDS = ["end", ")", "|", "=>"];
-const VECTOR_HINTS = ["epsilon", "hybrid_policy", "batch_size", "shard_k_ratio"];
+/** They tune Redis's graphs, and have no effect here. */
+const VECTOR_HINTS = [
+  "epsilon",
+  "hybrid_policy",
+  "batch_size",
+  "shard_k_ratio",
+  "use_search_history",
+  "search_buffer_capacity",
+];
 const EDITS_MAX = 3;
 
 export function defaultSettings(definition: Definition): QuerySettings {
@@ -75,6 +86,7 @@ export function defaultSettings(definition: Definition): QuerySettings {
     timeoutMs: 0,
     dialect: 1,
     isVerbatim: false,
+    scoresTags: true,
     slop: Infinity,
     inOrder: false,
     stopwords,
@@ -184,18 +196,25 @@ class QueryParser {
     }
     if (tokens.following === "(" && tokens.takeKeyword("ISMISSING")) return this.missing();
     const [text, form] = this.affixed();
-    if (form !== "exact") return wordNode(this.query, fields, foldCase(text), form);
+    if (form !== "exact")
+      return splitNode(this.query, fields, foldCase(text), form, this.settings.language);
     const parts = [this.word(fields, text)];
     while (this.isFirstDialect && tokens.is("word") && tokens.following !== "*")
       parts.push(this.word(fields, this.value()));
     return this.allOf(parts);
   }
 
-  /** A word, or the value of a parameter. */
+  private get isParameter(): boolean {
+    return !this.isFirstDialect && this.tokens.is("parameter");
+  }
+
+  /** A word, or a parameter that is read as that word would be. */
   private value(): string {
+    return unescaped(this.isParameter ? this.parameter() : this.tokens.expect("word").text);
+  }
+
+  private parameter(): string {
     const { settings, tokens } = this;
-    if (this.isFirstDialect || !tokens.is("parameter"))
-      return unescaped(tokens.expect("word").text);
     const { text } = tokens.advance();
     const value = settings.parameters.get(text) ?? refuse(`No such parameter \`${text}\``);
     this.parameterBytes += value.length;
@@ -222,7 +241,7 @@ class QueryParser {
     const word = foldCase(text);
     if (settings.stopwords.has(word)) return null;
     return settings.isVerbatim || this.isNegated
-      ? wordNode(query, fields, word, "exact")
+      ? splitNode(query, fields, word, "exact", settings.language)
       : expandedNode(query, fields, word, settings.language);
   }
 
@@ -289,11 +308,13 @@ class QueryParser {
     const parts: QueryNode[] = [];
     do {
       let [text, form] = this.affixed();
-      while (form === "exact" && tokens.is("word")) text += ` ${this.value()}`;
+      while (form === "exact" && (tokens.is("word") || this.isParameter))
+        text += ` ${this.value()}`;
       if (field !== null) parts.push(tagNode(this.query, field, text, form));
     } while (tokens.take("|"));
     tokens.expect("}");
-    return anyOf(parts);
+    const part = anyOf(parts);
+    return this.settings.scoresTags ? part : { kind: "weight", part, weight: 0 };
   }
 
   private signed(): string {
@@ -326,7 +347,7 @@ class QueryParser {
   }
 
   private blob(): string {
-    return this.tokens.is("parameter") ? this.value() : this.tokens.fail();
+    return this.isParameter ? this.parameter() : this.tokens.fail();
   }
 
   private ball(name: Token): Part {
@@ -354,7 +375,8 @@ class QueryParser {
     const nearest = { probe, count, effort: field.shape!.effort };
     const set = (name: string, value: WordReader): void => {
       if (name === "as" || name === "yield_distance_as") probe.alias = value.text(name);
-      else if (name === "ef_runtime") nearest.effort = value.integer("EF_RUNTIME", 1);
+      else if (name === "ef_runtime" || name === "search_window_size")
+        nearest.effort = value.integer(upperText(name), 1);
       else if (!VECTOR_HINTS.includes(name)) unsupported(`the KNN option ${name}`);
     };
     while (!tokens.take("]"))

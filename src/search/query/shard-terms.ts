@@ -2,8 +2,7 @@
  * The terms of one shard's index that a query names or fits. A query keeps them from one lock to
  * the next, for as long as no write changes that index.
  */
-import { PROBE } from "../../structures/order-tree.ts";
-import { type IndexMemory, orderOf, X_TERM_TREE, X_TERMS } from "../index/index-memory.ts";
+import { type IndexMemory, X_TERM_TREE, X_TERMS } from "../index/index-memory.ts";
 import { listNumbers, postingCount } from "../index/postings.ts";
 import { SIGNATURE_GROUPS, signatureOf, termsWithBits } from "../index/term-signatures.ts";
 import { SPACE_BYTES } from "../text/terms.ts";
@@ -141,12 +140,8 @@ export class ShardTerms {
     for (const term of terms) memory.rows.table.seen ^= memory.word(term, 0);
   }
 
-  /** Moves the tree to the first term that is not before the name, and returns it, or 0. */
   private seek(name: string): number {
-    const { head, memory } = this;
-    memory.find(0, name);
-    const term = memory.termTree.find(memory.word(head, X_TERM_TREE), orderOf(name), PROBE);
-    return term !== 0 && memory.nameOf(term) === name ? term : memory.termTree.next();
+    return this.memory.seekTerm(this.head, name);
   }
 
   /** Moves the tree to the first term between the names. Returns how many there are. */

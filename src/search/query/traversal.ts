@@ -8,10 +8,11 @@
 import { HASH_END, scanUnordered } from "../../structures/table-walks.ts";
 import type { Index } from "../definitions/index-catalog.ts";
 import { type Document, ScannedDocument } from "../index/document.ts";
-import { X_DOCUMENTS, X_EXPIRING } from "../index/index-memory.ts";
+import { X_DOCUMENTS } from "../index/index-memory.ts";
 import { type Indexes, SLICE_WORK } from "../index/indexes.ts";
 import { PAUSE, type Steps } from "../steps.ts";
 import { Candidates } from "./candidates.ts";
+import { areAllLive, type FirstPage, offerFirstPage } from "./first-page.ts";
 import { IndexReader } from "./index-reader.ts";
 import { Matcher, type Scoring } from "./matcher.ts";
 import { mayMatch, Planner } from "./planner.ts";
@@ -33,6 +34,9 @@ export type Visitor = {
   /** With KNN: the distance beyond which documents are of no use any more. */
   reach(): number;
   readonly tally?: Tally | undefined;
+  readonly page?: FirstPage | undefined;
+  /** Only these keys are visited. */
+  readonly keys?: ReadonlySet<string> | null;
 };
 
 /** The most documents of a plan, whose lists must be followed under one lock. */
@@ -129,6 +133,13 @@ export class Traversal {
     return this.open(shard);
   }
 
+  /** Locks and opens a shard. False if it must be scanned. */
+  *enter(shard: number): Steps<boolean> {
+    if (this.spend(1)) yield* this.rest();
+    yield shard;
+    return this.open(shard) || (yield* this.complete(shard));
+  }
+
   /** Visits the keys of the locked shard that have a prefix of the index. */
   *eachKey(visit: (key: string) => void): Steps {
     const { index, indexes, shard } = this;
@@ -219,7 +230,7 @@ export class Traversal {
     return new ScannedDocument({ key, rank }, found.content, found.analysis, this.query);
   }
 
-  private indexed(number: number): Document | null {
+  indexed(number: number): Document | null {
     const { indexes, reader } = this;
     if (!reader.moveTo(number)) return null;
     return reader.dueMs < indexes.store.now ? this.scanned(reader.key) : reader;
@@ -283,10 +294,14 @@ export class Traversal {
     const { tally } = visitor;
     const sieve =
       tally && canSift(query, scoring) ? new Sieve(reader, query, scoring, tally) : null;
+    const listed = visitor.keys && this.indexes.keysByShard(index.definition, visitor.keys);
     for (const shard of this.promising) {
+      if (listed && !listed.has(shard)) continue;
       if (this.spend(1)) yield* this.rest();
       yield shard;
-      if (!this.open(shard) && !(yield* this.complete(shard))) yield* this.eachKey(testKey);
+      const isIndexed = this.open(shard) || (yield* this.complete(shard));
+      if (listed) yield* this.eachOf(listed.get(shard)!, testKey);
+      else if (!isIndexed) yield* this.eachKey(testKey);
       else if (this.offerCandidates(visitor, sieve, offer)) {
         if (postponed.length > 0) yield* this.eachOf(postponed.splice(0), testKey);
       } else {
@@ -303,19 +318,18 @@ export class Traversal {
 
   /** False if all documents of the shard must be tested instead. */
   private offerCandidates(
-    { reach, tally }: Visitor,
+    { page, reach, tally }: Visitor,
     sieve: Sieve | null,
     offer: (number: number) => void,
   ): boolean {
     const { planner, query } = this;
     const { head, memory } = this.reader;
-    if (
-      query.root.kind === "all" &&
-      tally?.floor() === Infinity &&
-      memory.word(head, X_EXPIRING) === 0
-    ) {
-      tally.count(memory.indexedCount(head));
-      return true;
+    if (query.root.kind === "all") {
+      if (tally?.floor() === Infinity && areAllLive(this.reader)) {
+        tally.count(memory.indexedCount(head));
+        return true;
+      }
+      if (page !== undefined && offerFirstPage(this.reader, page, offer)) return true;
     }
     const plan = planner.planQuery(query, reach);
     const isBounded = plan.kind === "sketches" || plan.count <= PLANNED_MAX;

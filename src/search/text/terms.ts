@@ -30,6 +30,7 @@ export const DEFAULT_STOPWORDS: string =
   "a an and are as at be but by for if in into is it no not of on or such that the their then " +
   "there these they this to was will with";
 
+const SOUNDS_MAX = 4;
 const NOT_ASCII = /[\x80-\xff]/;
 const SEPARATORS = /\\.|[^\w\x80-\xff]/gs;
 
@@ -64,7 +65,7 @@ export function unescaped(text: string): string {
 
 export type Span = readonly [start: number, end: number];
 /** See `Language.split`. */
-type Split = ((run: string) => Span[]) | null;
+export type Split = ((run: string) => Span[]) | null;
 
 /** Splits at blanks and punctuation, unless a backslash precedes them. */
 function eachRun(text: string, visit: (run: string, start: number) => void): void {
@@ -105,9 +106,10 @@ export function spansOf(
   return spans;
 }
 
-/** Empty for a word without a usable sound. */
+/** The first sounds of a word, which are all that Redis compares. Empty if it has no usable one. */
 export function soundOf(word: string): string {
-  return word.length < 3 || word.length > NATURAL_WORD_MAX ? "" : doubleMetaphone(word)[0];
+  if (word.length < 3 || word.length > NATURAL_WORD_MAX) return "";
+  return doubleMetaphone(word)[0].slice(0, SOUNDS_MAX);
 }
 
 /** Tests whether a word is within so many insertions, deletions and replacements of `sought`. */

@@ -12,6 +12,8 @@ export type VectorShape = {
   /** Parameters of a graph, which only FT.INFO uses. */
   readonly links: number;
   readonly construction: number;
+  /** Likewise, those of its compression, by their names in FT.INFO. */
+  readonly hints: Readonly<Record<string, string | number>>;
 };
 
 type ElementType = { readonly bytes: number; read(view: DataView, at: number): number };

@@ -120,6 +120,7 @@ export class MemoryGate {
   private readonly sweep: ExpirySweep;
   /** In bytes, or infinite. With nothing to evict, commands are refused only above this. */
   private maxmemory = Number.POSITIVE_INFINITY;
+  private evicts = false;
   /** The most that the heap can grow to; infinite if no key may be evicted for its sake. */
   private heapBytes = Number.POSITIVE_INFINITY;
   private band = 0;
@@ -195,6 +196,7 @@ export class MemoryGate {
     );
     this.store.readsTouch = !config.maxmemoryPolicy.endsWith("-lrm");
     this.timeLimitMs = evictionTimeMs(config.number("maxmemory-eviction-tenacity"));
+    this.evicts = evicts;
     this.maxmemory = config.maxmemory || Number.POSITIVE_INFINITY;
     this.band = limit / BAND;
     this.smallMax = limit / UNSEEN / this.threads;
@@ -231,6 +233,23 @@ export class MemoryGate {
   /** Whether writes may allocate this much without admission: nothing need be freed or evicted. */
   hasRoom(bytes: number): boolean {
     return (this.isPaused || this.room() >= bytes) && this.store.heap.pool.reserve(bytes);
+  }
+
+  isExceeded(): boolean {
+    return this.maxmemory !== Number.POSITIVE_INFINITY && this.used() > this.maxmemory;
+  }
+
+  /**
+   * Admits memory for a read that is under way, which cannot evict. Under a policy that evicts,
+   * the room is made right afterwards, for up to half of `maxmemory`.
+   */
+  admitsNow(bytes: number): boolean {
+    const beyond = this.used() + bytes - this.maxmemory;
+    if (beyond <= 0) return true;
+    if (!this.evicts || beyond > this.maxmemory / 2) return false;
+    this.allowance = 0;
+    this.goOnSoon();
+    return true;
   }
 
   /** Admits a command; `bytes` is the size of its arguments that are not in the heap yet. */

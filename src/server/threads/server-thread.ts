@@ -281,8 +281,9 @@ export class ServerThread {
   }
 
   private openIndexes(): Indexes {
-    const { config, store } = this.context;
-    return (store.indexes = new Indexes(store, this.sideTables, config, readContent));
+    const { context, dispatcher, sideTables } = this;
+    const { store } = context;
+    return (store.indexes = new Indexes(store, sideTables, dispatcher.memory, readContent));
   }
 
   /** The services for commands. `parts` are those that the thread itself does not need. */
