@@ -31,6 +31,7 @@ const DEPEND_ON_NODE: readonly string[] = [
   ),
   "test/links/contract",
   "test/owners/routing",
+  "test/testing/register.",
 ];
 
 export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
@@ -64,12 +65,13 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
     },
     cores: 2,
   },
-  // The long forms that guard a promise of durability.
+  // The long forms that guard a promise of durability, and those that install other versions.
   long: {
     paths: [
       "test/chaos/bullmq",
       "test/chaos/linearizable",
       "test/cluster/kills",
+      "test/testing/versions",
       "test/upgrade",
       "test/values",
     ],

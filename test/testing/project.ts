@@ -57,6 +57,15 @@ export class Project {
     });
   }
 
+  /** Installs packages from the registry. It must come first, or npm would remove the others. */
+  async download(...packages: string[]): Promise<void> {
+    this.write({ "package.json": "{}" });
+    const words = ["install", "--no-audit", "--no-fund", "--ignore-scripts", ...packages];
+    const options = { folder: this.folder, limitMs: 600_000 };
+    const { code, stderr } = await runProgram("npm", words, options);
+    assert.equal(code, 0, stderr);
+  }
+
   /** Installs the package under test, and links these of the repository's packages. */
   async install(...linked: string[]): Promise<void> {
     this.write({ "package.json": "{}", "guard.cjs": GUARD });
