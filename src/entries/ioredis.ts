@@ -13,15 +13,21 @@ export type RedisOptions = real.RedisOptions & {
   notifyKeyspaceEvents?: string | undefined;
 };
 
-type RedisClass = typeof real.Redis & {
-  new (options: RedisOptions): real.Redis;
-  new (portOrUrl: number | string, options: RedisOptions): real.Redis;
-  new (port: number, host: string, options: RedisOptions): real.Redis;
+/**
+ * ioredis has no export `Redis` before 5.2.5. Its default export is the class for CommonJS, and the
+ * whole module for an ES module.
+ */
+type RealClass = typeof real.default extends { default: infer Class } ? Class : typeof real.default;
+
+type RedisClass = RealClass & {
+  new (options: RedisOptions): Redis;
+  new (portOrUrl: number | string, options: RedisOptions): Redis;
+  new (port: number, host: string, options: RedisOptions): Redis;
 };
 
 const ioredis = kit.loadIoredis() as typeof real;
 
-export type Redis = real.Redis;
+export type Redis = InstanceType<RealClass>;
 export const Redis: RedisClass = ioredis.Redis as RedisClass;
 export type Cluster = real.Cluster;
 export const Cluster: typeof real.Cluster = ioredis.Cluster;

@@ -32,7 +32,7 @@ const OTHERS = {
   "keyv-redis": "@keyv/redis@5",
   keyv: "keyv@5",
 };
-const TOOLS = ["jest@28.0.0", "vitest@1.0.0", "typescript@5.2.2", "@types/node@20.11.0"];
+const TOOLS = ["jest@28.0.0", "vitest@1.0.0", "typescript@5.4.2", "@types/node@20.11.0"];
 
 const LIBRARIES = `it("Bull", async () => {
   const queue = new (require("bull"))("q", { redis: { port } });
