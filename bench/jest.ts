@@ -1,5 +1,5 @@
 /**
- * What a Jest run costs with the drop-in and with the preset, beside ioredis-mock.
+ * What a Jest run costs with the redirect, the drop-in and the preset, beside ioredis-mock.
  * `node build/bench/jest.js [ROUNDS]`, after `npm run build`. It needs the registry.
  */
 import { execFileSync } from "node:child_process";
@@ -10,6 +10,7 @@ import { join } from "node:path";
 const FILES = 20;
 const PEERS = ["jest@30", "ioredis@5", "ioredis-mock@8"];
 const PRESET = ["zerohop/jest"];
+const REGISTER = ["zerohop/register"];
 const WITHOUT_REDIS = 'it("adds", () => expect(1 + 1).toBe(2));';
 /** Preloaded into Jest's process. */
 const METER = `process.on("exit", () => {
@@ -18,7 +19,7 @@ const METER = `process.on("exit", () => {
 });`;
 
 function using(module: string): string {
-  return `const client = new (require("${module}"))(process.env.REDIS_URL);
+  return `const client = new (require("${module}"))(process.env.REDIS_URL ?? "cache.invalid:6379");
     beforeEach(() => client.flushall());
     afterAll(() => client.quit());
     it.each([
@@ -36,6 +37,8 @@ const SUBJECTS = [
   { name: "ioredis, preset", text: using("ioredis"), setupFiles: PRESET, base: 0 },
   { name: "no Redis", text: WITHOUT_REDIS, setupFiles: [], base: 3 },
   { name: "no Redis, preset", text: WITHOUT_REDIS, setupFiles: PRESET, base: 3 },
+  { name: "ioredis, register", text: using("ioredis"), setupFiles: REGISTER, base: 0 },
+  { name: "no Redis, register", text: WITHOUT_REDIS, setupFiles: REGISTER, base: 3 },
 ];
 
 function prepare(cwd: string): void {
@@ -71,7 +74,7 @@ try {
   for (const [index, { base, name }] of SUBJECTS.entries()) {
     const seconds = medians[index]!;
     const ratio = (seconds / medians[base]!).toFixed(2);
-    console.log(`${name.padEnd(18)}${seconds.toFixed(2)} s  ${ratio} of ${SUBJECTS[base]!.name}`);
+    console.log(`${name.padEnd(20)}${seconds.toFixed(2)} s  ${ratio} of ${SUBJECTS[base]!.name}`);
   }
 } finally {
   rmSync(project, { recursive: true, force: true });
