@@ -17,14 +17,14 @@ after(() => overTcp.stop());
 
 const addressOf = ({ host, port }: TestServer) => ({ host, port });
 
-/** The redirect answers these itself, on purpose. */
-const REDIRECTED = /\bAUTH\b|^CLUSTER SLOTS/i;
+/** The redirect answers the first two itself, on purpose. Its servers have no DEBUG. */
+const LEFT_OUT = /\bAUTH\b|^CLUSTER SLOTS|^DEBUG/i;
 
 async function casesOf(file: string): Promise<Case[]> {
   const texts = Object.values(await import(`../differential/corpus/${file}`));
   return texts
     .flatMap((text) => (typeof text === "string" ? parseCorpus(file, text) : []))
-    .filter(({ steps }) => !steps.some(({ args }) => REDIRECTED.test(args.join(" "))));
+    .filter(({ steps }) => !steps.some(({ args }) => LEFT_OUT.test(args.join(" "))));
 }
 
 const corpora = readdirSync(new URL("../differential/corpus", import.meta.url));
