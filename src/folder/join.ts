@@ -36,6 +36,8 @@ export async function join(
   wishes: Wishes | null,
   isWanted: () => boolean = () => true,
 ): Promise<Membership> {
+  // A user without access to the folder gets that error, and not a server that seems silent.
+  readAddress(dir);
   const starter = new Starter(dir, { directives: wishes?.directives ?? null });
   // Only once, or two callers could replace each other's servers forever.
   let mayReplace = wishes !== null;

@@ -7,7 +7,7 @@ import { describe, test } from "node:test";
 import { VERSION } from "../../src/version.ts";
 import { copyPackage } from "../support/build.ts";
 import { needsNamespaces, needsPosix } from "../support/environment.ts";
-import { runZeroHop, startZeroHop } from "../support/servers.ts";
+import { runProgram, runZeroHop, startZeroHop } from "../support/servers.ts";
 import { ask, built, Folder } from "./support.ts";
 
 const stop = (folder: Folder) => runZeroHop(["stop", "--dir", folder.dir]);
@@ -71,6 +71,18 @@ describe("privacy", () => {
     await fresh.ensure();
     assert.equal(fs.statSync(fresh.dir).mode & 0o777, 0o700);
   });
+});
+
+test("another user of the machine is refused at once", needsNamespaces(), async (t) => {
+  const folder = new Folder(t);
+  fs.chmodSync(folder.root, 0o755);
+  fs.mkdirSync(folder.dir, 0o755);
+  await folder.ensure();
+  const program = `const { ensureServer } = require(process.argv[1]); process.setuid(65534);
+    ensureServer({ dir: process.argv[2] }).catch((error) => console.log(error.message))`;
+  const index = path.join(path.dirname(await copyPackage(folder.root)), "index.cjs");
+  const { stdout } = await runProgram(process.execPath, ["-e", program, index, folder.dir]);
+  assert.equal(stdout, `DATA ${folder.dir}: Permission denied\n`);
 });
 
 describe("disagreement", () => {

@@ -2,8 +2,17 @@
  * The file in which the server of a folder keeps its address from one start to the next. It also
  * marks the folder for other servers and stores, which must not ignore the log.
  */
-import { closeSync, existsSync, fstatSync, openSync, readFileSync, statSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+} from "node:fs";
 import { join } from "node:path";
+import { unlinkFile } from "./blocked-files.ts";
 import { replaceFile } from "./replace-file.ts";
 
 export const ADDRESS_FILE = "zerohop.address";
@@ -55,5 +64,9 @@ export async function writeAddress(folder: string, address: FolderAddress): Prom
     `${JSON.stringify({ port, password, directives, log })}\n`;
   const old = readAddress(folder);
   if (old !== null && text(old) === text(address)) return;
+  // A killed server may have left half a file, and in a container its process id comes again.
+  for (const name of readdirSync(folder))
+    if (name.startsWith(`${ADDRESS_FILE}.`) && name.endsWith(".part"))
+      unlinkFile(join(folder, name));
   await replaceFile(join(folder, ADDRESS_FILE), async (write) => write(Buffer.from(text(address))));
 }

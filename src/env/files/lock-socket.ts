@@ -43,12 +43,13 @@ export function lockNames(folder: string, what: string): string[] {
   return names.filter((name) => hasEntry(folder, name)).sort();
 }
 
+/** True also if the system cannot tell, since a lock must not be passed by mistake. */
 export function hasEntry(folder: string, name: string): boolean {
   try {
     const found = lstatSync(join(folder, name));
     return isWindows ? found.isFile() && found.size === 0 : found.isSocket();
-  } catch {
-    return false;
+  } catch (error) {
+    return !["ENOENT", "ENOTDIR"].includes((error as { code: string }).code);
   }
 }
 
