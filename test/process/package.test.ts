@@ -69,6 +69,7 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
       tarball,
       "--no-definitely-typed",
       "--exclude-entrypoints",
+      "register",
       "ioredis/register",
       "setup",
       "jest",
@@ -96,6 +97,8 @@ const USES: Readonly<Record<string, string>> = {
   "./ioredis": 'console.log((await new entry.Redis().incr("n")) === 1)',
   "./ioredis/register":
     'console.log((await new (await import("ioredis")).Redis("x.invalid:1").incr("n")) === 1)',
+  "./register": `const redis = new (await import("ioredis")).Redis(1);
+    console.log((await redis.incr("n")) === 1); redis.disconnect()`,
   "./setup": VITEST,
   "./jest": JEST,
   "./jest/upstash": JEST,
