@@ -45,17 +45,10 @@ export type CachedBundle<Exports> = {
 export function loadCached<Exports>(path: string, purpose = ""): CachedBundle<Exports> {
   const require = createRequire(path);
   if (!isNode) return { exports: require(path) as Exports, save() {} };
-  const bytes = readPadded(path, "(function (module, exports, require, __dirname) {", "\n})");
-  const seed = crc32(bytes, crc32(nodeBuild()));
-  // Node keeps long Latin-1 strings outside the heap, where they cause no collection.
-  const source = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
-  release(bytes);
   const name = `${basename(path)}-${purpose}${cachedDataVersionTag()}`;
   const file = join(dirname(path), ".cache", name);
-  const cache = readCache(file, seed);
-  const script = new Script(source, { filename: path, cachedData: cache?.subarray(DATA_AT) });
-  let savedStage = script.cachedDataRejected === false ? cache![STAGE_AT]! : -1;
-  if (cache !== null) release(cache);
+  const { script, seed, stage: loadedStage } = compile(path, file);
+  let savedStage = loadedStage;
   const module = { exports: {} };
   script.runInThisContext()(module, module.exports, require, dirname(path));
   return {
@@ -66,6 +59,17 @@ export function loadCached<Exports>(path: string, purpose = ""): CachedBundle<Ex
       writeCache(path, file, { seed, stage, script });
     },
   };
+}
+
+/** Its buffers are garbage when it returns, so a collection while the bundle loads frees them. */
+function compile(path: string, cacheFile: string): Contents {
+  const bytes = readPadded(path, "(function (module, exports, require, __dirname) {", "\n})");
+  const seed = crc32(bytes, crc32(nodeBuild()));
+  // Node keeps long Latin-1 strings outside the heap, where they cause no collection.
+  const source = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
+  const cache = readCache(cacheFile, seed);
+  const script = new Script(source, { filename: path, cachedData: cache?.subarray(DATA_AT) });
+  return { script, seed, stage: script.cachedDataRejected === false ? cache![STAGE_AT]! : -1 };
 }
 
 /** V8's own tag can stay the same in an update of Node that makes old caches crash it. */
@@ -79,7 +83,10 @@ function nodeBuild(): string {
   }
 }
 
-/** A file between two ASCII texts, in memory that `release` can give back. */
+/**
+ * A file between two ASCII texts. A resizable buffer has pages of its own, which go back to the
+ * system when it is collected. Never shrink it: V8 treats that like a detach (`memory-grant.ts`).
+ */
 function readPadded(path: string, before = "", after = ""): Buffer<ArrayBuffer> {
   const file = openSync(path, "r");
   try {
@@ -97,11 +104,6 @@ function readPadded(path: string, before = "", after = ""): Buffer<ArrayBuffer> 
   } finally {
     closeSync(file);
   }
-}
-
-/** An idle thread may never collect its garbage. */
-function release(bytes: Buffer<ArrayBuffer>): void {
-  bytes.buffer.resize(0);
 }
 
 function readCache(file: string, seed: number): Buffer<ArrayBuffer> | null {

@@ -2,10 +2,14 @@
  * Asks whether the system would grant a buffer, without making one. From Node 25 on, a worker
  * thread ends when the system refuses it a buffer or a WebAssembly memory, where earlier versions
  * and the main thread throw a RangeError. Only growing a resizable buffer still throws.
+ *
+ * Such a probe must be detached to free it. But once a thread has detached any buffer, V8 checks for
+ * that at every access to a typed array, for good. So the probe is a plain `mmap` where possible.
  */
 import { isMainThread } from "node:worker_threads";
 import { addressSpaceLeft, largestAddressGap } from "./process/process-limits.ts";
 import { isNode } from "./runtime.ts";
+import { Native } from "./uring/native.ts";
 
 type Resizable = { resize(bytes: number): void; transfer(bytes: number): unknown };
 
@@ -27,6 +31,19 @@ export function isSafeToAllocate(bytes: number, addresses: number = bytes): bool
   if (!isRefusalFatal) return true;
   if (!hasAddresses(addresses) || addresses + COLLECTOR_BYTES > largestAddressGap()) return false;
   const most = bytes + COLLECTOR_BYTES;
+  return systemCalls()?.mayMap(most) ?? mayResizeTo(most);
+}
+
+function systemCalls(): Native | null {
+  try {
+    return process.platform === "linux" && process.arch === "x64" ? Native.load() : null;
+  } catch {
+    // `node:ffi` is denied, or has changed.
+    return null;
+  }
+}
+
+function mayResizeTo(most: number): boolean {
   let probe: Resizable | undefined;
   try {
     probe = new ArrayBuffer(0, { maxByteLength: most }) as unknown as Resizable;

@@ -105,6 +105,19 @@ describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
     await assertPath({ environment }, "io_uring", /ZEROHOP_IO/);
   });
 
+  // After that V8 checks at every access to a typed array: see `env/memory-grant.ts`.
+  test("no thread detaches or shrinks a buffer", async () => {
+    const trace = `process.getBuiltinModule("v8")
+      .setFlagsFromString("--trace-protector-invalidation")`;
+    const server = await startZeroHop({ threads: 2, appendonly: "yes" }, preloading(trace));
+    const client = await server.connect();
+    await client.call("EVAL", "return redis.call('SETRANGE', 'k', 2^25, 'x')", 0);
+    await client.call("BITCOUNT", "k");
+    await client.call("SAVE");
+    await server.end("SIGKILL");
+    assert.doesNotMatch(server.output(), /ArrayBufferDetaching/);
+  });
+
   const failures: [string, RegExp][] = [
     ["c.shutdown = () => 0", /end of the input is lost/],
     ["process._tickCallback = () => {}", /ticks do not run/],

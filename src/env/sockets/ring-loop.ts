@@ -35,7 +35,7 @@ export class RingLoop {
       testRing(native, this.ring);
       testLoop(this.loop, this.ring);
     } catch (error) {
-      this.ring.close();
+      this.ring.discard();
       throw error;
     }
     this.sockets = new RingSockets(this.ring);

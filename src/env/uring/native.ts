@@ -1,4 +1,4 @@
-/** The functions of the C library and of libuv that the ring needs, through `node:ffi`. */
+/** The functions of the C library and of libuv that the server needs, through `node:ffi`. */
 import { getSystemErrorName } from "node:util";
 import { withoutWarnings } from "../runtime.ts";
 import { KERNEL } from "./layouts.ts";
@@ -53,7 +53,11 @@ const SIGNATURES: Record<keyof Functions, Signature> = {
   uv_now: signature(INT, LONG),
 };
 
-export type Mapping = { readonly address: bigint; readonly buffer: ArrayBuffer };
+export type Mapping = {
+  readonly address: bigint;
+  readonly bytes: number;
+  readonly buffer: ArrayBuffer;
+};
 
 export class SystemCallError extends Error {
   readonly errno: number;
@@ -64,6 +68,8 @@ export class SystemCallError extends Error {
   }
 }
 
+let loaded: Native | null = null;
+
 /** One for each thread, since `errno` and the event loop belong to a thread. */
 export class Native {
   readonly c: Functions;
@@ -73,8 +79,10 @@ export class Native {
 
   /** Null if Node has no `node:ffi`. Throws if that is denied, or is not as we know it. */
   static load(): Native | null {
+    if (loaded !== null) return loaded;
     const ffi = withoutWarnings(() => process.getBuiltinModule("node:ffi")) as Ffi | undefined;
-    return ffi === undefined ? null : new Native(ffi);
+    loaded = ffi === undefined ? null : new Native(ffi);
+    return loaded;
   }
 
   private constructor(ffi: Ffi) {
@@ -105,13 +113,21 @@ export class Native {
     const flags = descriptor < 0 ? KERNEL.MAP_PRIVATE | KERNEL.MAP_ANONYMOUS : KERNEL.MAP_SHARED;
     const address = this.c.mmap(0n, BigInt(bytes), access, flags, descriptor, BigInt(offset));
     if (address === -1n) throw new SystemCallError("mmap", this.errno);
-    return { address, buffer: this.ffi.toArrayBuffer(address, bytes, false) };
+    return { address, bytes, buffer: this.ffi.toArrayBuffer(address, bytes, false) };
   }
 
-  /** Detaches the buffer first, so that a stale view reads nothing instead of crashing. */
-  unmap({ address, buffer }: Mapping): void {
-    const bytes = BigInt(buffer.byteLength);
-    buffer.transfer(0);
-    this.c.munmap(address, bytes);
+  /** No view of the buffer may be used afterwards. */
+  unmap({ address, bytes }: Mapping): void {
+    this.c.munmap(address, BigInt(bytes));
+  }
+
+  /** Whether the system would grant this much fresh memory. */
+  mayMap(bytes: number): boolean {
+    const access = KERNEL.PROT_READ | KERNEL.PROT_WRITE;
+    const flags = KERNEL.MAP_PRIVATE | KERNEL.MAP_ANONYMOUS;
+    const address = this.c.mmap(0n, BigInt(bytes), access, flags, -1, 0n);
+    if (address === -1n) return false;
+    this.c.munmap(address, BigInt(bytes));
+    return true;
   }
 }

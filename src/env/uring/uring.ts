@@ -147,7 +147,7 @@ export class Uring {
       this.halves = new Uint16Array(buffer);
       this.provideBuffers();
     } catch (error) {
-      this.close();
+      this.discard();
       throw error;
     }
   }
@@ -333,7 +333,17 @@ export class Uring {
     return buffer;
   }
 
+  /** Also detaches the buffers, so that a stale view reads nothing instead of crashing. */
   close(): void {
+    for (const { buffer } of this.mappings) buffer.transfer(0);
+    this.discard();
+  }
+
+  /**
+   * Closes a ring that no link has used. It detaches no buffer, which would slow the thread down for
+   * good: see `memory-grant.ts`.
+   */
+  discard(): void {
     if (!this.isOpen) return;
     this.isOpen = false;
     this.native.c.close(this.descriptor);
