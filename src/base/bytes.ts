@@ -246,10 +246,37 @@ const { latin1Slice, latin1Write } = Buffer.prototype as unknown as Latin1Access
 
 /** The bytes of a range as text. */
 export function latin1(buf: Uint8Array, start: number, end: number): string {
-  if (end - start > 6) return latin1Slice.call(buf, start, end);
-  let text = "";
-  for (let i = start; i < end; i++) text += String.fromCharCode(buf[i]!);
-  return text;
+  const length = end - start;
+  if (length > 12) return latin1Slice.call(buf, start, end);
+  if (length <= 6) return shortLatin1(buf, start, length);
+  return shortLatin1(buf, start, 6) + shortLatin1(buf, start + 6, length - 6);
+}
+
+/** Up to six bytes, without a call into Node and without intermediate strings. */
+function shortLatin1(b: Uint8Array, at: number, length: number): string {
+  switch (length) {
+    case 1:
+      return String.fromCharCode(b[at]!);
+    case 2:
+      return String.fromCharCode(b[at]!, b[at + 1]!);
+    case 3:
+      return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!);
+    case 4:
+      return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!);
+    case 5:
+      return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!, b[at + 4]!);
+    case 6:
+      return String.fromCharCode(
+        b[at]!,
+        b[at + 1]!,
+        b[at + 2]!,
+        b[at + 3]!,
+        b[at + 4]!,
+        b[at + 5]!,
+      );
+    default:
+      return "";
+  }
 }
 
 /** Writes each character's low byte. */

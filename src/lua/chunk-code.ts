@@ -48,6 +48,8 @@ export class ChunkCode {
   readonly constants: LuaValue[] = [];
   /** Counters of loops that nothing assigns, and that are so always numbers. */
   readonly counters: Set<Variable> = new Set();
+  /** Locals that always hold one function with `forSite`, as in `local call = redis.call`. */
+  readonly aliases: Map<Variable, LuaValue> = new Map();
   readonly features: Features;
   readonly #surroundings: Surroundings;
   readonly #names = new Map<Variable, string>();

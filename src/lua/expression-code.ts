@@ -35,6 +35,8 @@ import { LuaTable, type LuaValue } from "./table.ts";
 
 /** JavaScript's parser needs stack for each level, so that longer chains are cut. */
 const NESTED_MAX = 30;
+/** Beyond this many constants, calls get no function of their own: a huge text compiles slowly. */
+const CONSTANTS_MAX = 1000;
 
 export abstract class ExpressionCode implements Writer {
   readonly chunk: ChunkCode;
@@ -46,6 +48,8 @@ export abstract class ExpressionCode implements Writer {
   protected parametersMax = 0;
   /** Most of t1, t2, ... in use at once. */
   protected keptMax = 0;
+  /** The call that is being written as a statement. */
+  protected statementCall: Expression | null = null;
   #kept = 0;
 
   constructor(chunk: ChunkCode, scope: FunctionScope) {
@@ -103,6 +107,8 @@ export abstract class ExpressionCode implements Writer {
       case "constant":
         return constantCode(expression.value);
       case "variable": {
+        const alias = this.chunk.aliases.get(expression.variable);
+        if (alias !== undefined) return this.#known(alias);
         const code = plainCode(this.chunk.variable(expression.variable));
         return this.chunk.counters.has(expression.variable) ? { ...code, type: "number" } : code;
       }
@@ -176,10 +182,21 @@ export abstract class ExpressionCode implements Writer {
 
   /** With `isLast` the call gives its function's place away, and may be left to the caller. */
   protected callCode(call: Call, callee: Code, isLast: boolean): Code {
+    const isResultUsed = call !== this.statementCall;
     const parameters = this.list(call.parameters);
     const name = describe(call.callee, this.scope);
     const site = this.chunk.call(call.line, name, countOf(parameters), isLast);
-    return this.#invoke(callee, parameters, site, isLast);
+    return this.#invoke(this.#forSite(callee, parameters, isResultUsed), parameters, site, isLast);
+  }
+
+  /** The callee's own version for this call, if it offers one. */
+  #forSite(callee: Code, parameters: readonly Code[], isResultUsed: boolean): Code {
+    const { chunk } = this;
+    const forSite = typeof callee.value === "function" ? callee.value.forSite : undefined;
+    if (forSite === undefined || chunk.constants.length >= CONSTANTS_MAX) return callee;
+    const fixed = parameters.filter(({ type }) => type !== "many");
+    const isConstant = fixed.map(({ value }) => value !== undefined);
+    return { ...callee, text: chunk.constant(forSite(isConstant, isResultUsed)) };
   }
 
   protected methodCode(call: MethodCall, object: Code, isLast: boolean): Code {

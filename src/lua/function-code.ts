@@ -1,6 +1,6 @@
 /** Functions and their statements in JavaScript. Names are as in `expression-code.ts`. */
 
-import { type ChunkCode, constantCode, describe, isReadLate } from "./chunk-code.ts";
+import { type ChunkCode, type Code, constantCode, describe, isReadLate } from "./chunk-code.ts";
 import { allOf, ExpressionCode, firstOf } from "./expression-code.ts";
 import { conditionCode } from "./operator-code.ts";
 import type {
@@ -118,6 +118,7 @@ class FunctionCode extends ExpressionCode {
       case "assign":
         return this.#assign(statement);
       case "callStatement": {
+        this.statementCall = statement.call;
         const { text, type } = this.code(statement.call);
         const mayBeLast = type === "many" && !this.chunk.features.canYield;
         return mayBeLast ? `if(${text}===TAIL)settle(TAIL);` : `${text};`;
@@ -152,16 +153,25 @@ class FunctionCode extends ExpressionCode {
   #local(variables: readonly Variable[], values: readonly Expression[]): string {
     // The values do not see the variables yet, so that their code comes first.
     const names = variables.map((variable) => this.chunk.variable(variable));
-    const bindings = this.#bind(names, values);
+    const bindings = this.#bind(names, values, (i, { value }) => {
+      const variable = variables[i];
+      if (typeof value === "function" && value.forSite && variable?.isAssigned === false)
+        this.chunk.aliases.set(variable, value);
+    });
     this.#variables += names.length;
     return `let ${bindings.join()};`;
   }
 
   /** `name=value` for each name, in the order of the values, as for one `let`. */
-  #bind(names: readonly string[], values: readonly Expression[]): string[] {
+  #bind(
+    names: readonly string[],
+    values: readonly Expression[],
+    bound?: (index: number, code: Code) => void,
+  ): string[] {
     const bindings: string[] = [];
     values.forEach((value, i) => {
       const code = this.code(value);
+      bound?.(i, code);
       if (i < values.length - 1 || code.type !== "many" || names.length <= values.length) {
         bindings.push(`${names[i] ?? this.chunk.unique("unused")}=${firstOf(code).text}`);
         return;

@@ -115,10 +115,28 @@ const DECIMAL = /^[ \t-\r]*[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?[ \t-\r]
 const SPECIAL =
   /^[ \t-\r]*([-+]?)(?:0x([0-9a-f.]+(?:p[-+]?\d+)?)|(inf(?:inity)?)|nan(?:\(\w*\))?)[ \t-\r]*$/i;
 
+/** A double holds every number with this many digits. */
+const EXACT_DIGITS = 15;
+
+/** The value of a short run of digits; -1 for any other text. */
+function parseNatural(text: string): number {
+  const { length } = text;
+  if (length === 0 || length > EXACT_DIGITS) return -1;
+  let value = 0;
+  for (let i = 0; i < length; i++) {
+    const digit = text.charCodeAt(i) - 48;
+    if (digit < 0 || digit > 9) return -1;
+    value = value * 10 + digit;
+  }
+  return value;
+}
+
 /**
  * The number that a text spells for Lua, or undefined. What is after a zero byte does not count.
  */
 export function parseNumber(text: string): number | undefined {
+  const natural = parseNatural(text);
+  if (natural >= 0) return natural;
   if (DECIMAL.test(text)) return Number(text);
   const zero = text.indexOf("\0");
   if (zero >= 0) return parseNumber(text.slice(0, zero));

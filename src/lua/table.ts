@@ -22,6 +22,11 @@ export interface LuaFunction {
   readonly native?: "one" | "any";
   /** The function goes through a table in a `for`, which compiled code does itself. */
   readonly loop?: "pairs" | "ipairs";
+  /**
+   * Returns the same function for one call site only. `isConstant` says which of its first
+   * arguments never change. It may return anything if the result is not used.
+   */
+  readonly forSite?: (isConstant: readonly boolean[], isResultUsed: boolean) => LuaFunction;
   /** The same function as a generator, if it may yield. */
   readonly resumable?: (...args: LuaValue[]) => Generator<LuaResult, LuaResult, LuaResult>;
   /** Where its globals are, if a script may change that. */
@@ -203,14 +208,9 @@ export class LuaTable {
     return present;
   }
 
-  /** All entries are in `array`, which has neither holes nor tables. */
-  get isFlatList(): boolean {
-    if (this.#capacity !== 0) return false;
-    const { array } = this;
-    for (let i = 0; i < array.length; i++) {
-      if (array[i] === undefined || array[i] instanceof LuaTable) return false;
-    }
-    return true;
+  /** All entries are in `array`, which has no holes. */
+  get isList(): boolean {
+    return this.#capacity === 0 && !this.array.includes(undefined);
   }
 
   // Places number everything that a traversal can visit: the array part, then the nodes.
@@ -329,6 +329,12 @@ export class LuaTable {
    * than half is in use, the hash part what the other keys need.
    */
   #grow(key: LuaValue, value: LuaValue): void {
+    if (this.#capacity === 0 && this.#extendsList(key)) {
+      spend(this.size >> STEP_SHIFT);
+      this.size = powerAbove(this.size + 1);
+      this.set(key, value);
+      return;
+    }
     /** Keys above 2^(i - 1) and up to 2^i. */
     const counts = new Array<number>(27).fill(0);
     let total = 1;
@@ -364,6 +370,13 @@ export class LuaTable {
     }
     this.#resize(size, total - inArray);
     this.set(key, value);
+  }
+
+  /** The key follows an array part that is full and has no holes. */
+  #extendsList(key: LuaValue): boolean {
+    const { array, size } = this;
+    const isNext = key === size + 1 && size < ARRAY_MAX;
+    return isNext && array.length === size && !array.includes(undefined);
   }
 
   /** Adds all keys again: those that leave the array part, then the hash part, last node first. */

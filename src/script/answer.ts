@@ -14,6 +14,7 @@ import type { Reply } from "../protocol/reply.ts";
 
 /** Redis keeps a table on Lua's stack for each level, and has room for so many. */
 const DEPTH_MAX = 7995;
+const RECURSION_MAX = 16;
 const TOO_DEEP = "ERR reached lua stack limit";
 const INT64 = 2 ** 63;
 
@@ -23,19 +24,25 @@ const INT64 = 2 ** 63;
  * stack allows for calls, so that what is still to be written stands in a list.
  */
 export function writeValue(reply: Reply, value: LuaValue, proto: number): void {
-  if (!(value instanceof LuaTable)) writeScalar(reply, value, proto);
-  else if (value.isFlatList) writeList(reply, value.array, proto);
-  else writeNested(reply, value, proto);
+  writeAtDepth(reply, value, proto, 0);
 }
 
-function writeList(reply: Reply, list: readonly LuaValue[], proto: number): void {
-  reply.array(list.length);
-  for (let i = 0; i < list.length && !reply.isOverflown; i++) writeScalar(reply, list[i], proto);
+function writeAtDepth(reply: Reply, value: LuaValue, proto: number, depth: number): void {
+  if (!(value instanceof LuaTable)) {
+    writeScalar(reply, value, proto);
+  } else if (value.isList && depth < RECURSION_MAX) {
+    const { array } = value;
+    reply.array(array.length);
+    for (let i = 0; i < array.length && !reply.isOverflown; i++)
+      writeAtDepth(reply, array[i], proto, depth + 1);
+  } else {
+    writeNested(reply, value, proto, depth);
+  }
 }
 
-function writeNested(reply: Reply, value: LuaTable, proto: number): void {
+function writeNested(reply: Reply, value: LuaTable, proto: number, firstDepth: number): void {
   const values: LuaValue[] = [value];
-  const depths: number[] = [0];
+  const depths: number[] = [firstDepth];
   while (values.length > 0 && !reply.isOverflown) {
     const next = values.pop();
     const depth = depths.pop()!;

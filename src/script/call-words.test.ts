@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { Random } from "../base/random.ts";
 import type { LuaValue } from "../lua/table.ts";
 import { LuaTable } from "../lua/table.ts";
-import { CallWords } from "./call-words.ts";
+import { CallSite, CallWords } from "./call-words.ts";
 
-function filled(words: CallWords, values: readonly LuaValue[]): string[] {
-  assert.equal(words.fill(values), undefined);
+const ANYWHERE = new CallSite([]);
+
+function filled(words: CallWords, values: readonly LuaValue[], site = ANYWHERE): string[] {
+  assert.equal(words.fill(values, site), undefined);
   return Array.from({ length: words.args.count }, (_, i) => words.args.text(i));
 }
 
@@ -22,9 +25,40 @@ describe("CallWords", () => {
     const words = new CallWords();
     const problem = "Lua redis lib command arguments must be strings or integers";
     for (const value of [undefined, true, new LuaTable()]) {
-      assert.equal(words.fill(["GET", value]), problem);
+      assert.equal(words.fill(["GET", value], new CallSite([true, true])), problem);
     }
-    assert.match(words.fill([]) ?? "", /^Please specify at least one argument/);
+    assert.match(words.fill([], ANYWHERE) ?? "", /^Please specify at least one argument/);
+  });
+
+  it("never confuses the words, commands or keys that it remembers; seed 1", () => {
+    const random = new Random(1);
+    const [words, request] = [new CallWords(), new CallWords()];
+    // Equal lengths and endings share an entry of the cache.
+    const pool = [0, 1, 2, 3, 9, 124, 125, 126, 3000].flatMap((length) =>
+      ["a", "b", "\xff"].flatMap((byte) => [byte.repeat(length), `${byte.repeat(length)}key`]),
+    );
+    const anyWord = (): string => pool[random.below(pool.length)]!;
+    const sites = Array.from({ length: 8 }, () => {
+      const constants = Array.from({ length: 4 }, () => (random.below(2) ? anyWord() : null));
+      return { constants, site: new CallSite(constants.map((word) => word !== null)) };
+    });
+    let recalled = 0;
+    for (let round = 0; round < 1000; round++) {
+      const given = filled(request, [anyWord(), anyWord()]);
+      assert.deepEqual([words.textOf(request.args, 0), words.textOf(request.args, 1)], given);
+      const { constants, site } = sites[random.below(sites.length)]!;
+      const values = [...constants.map((word) => word ?? anyWord()), ...given];
+      assert.deepEqual(filled(words, values, site), values);
+      const { args } = words;
+      const place = pool.indexOf(values[1]!);
+      assert.equal(args.named ?? values[0], values[0]);
+      if (args.isPlaced) assert.deepEqual([args.slot[1], args.hash[1]], [place, -place | 0]);
+      recalled += Number(args.isPlaced);
+      [args.named, args.isPlaced, args.slot[1], args.hash[1]] = [values[0], true, place, -place];
+      words.remember(site);
+      words.shrink();
+    }
+    assert.ok(recalled > 0);
   });
 
   it("grows for a large call and shrinks behind it", () => {
@@ -33,7 +67,7 @@ describe("CallWords", () => {
     assert.deepEqual(filled(words, values), values);
     assert.ok(words.args.buffer.length > 1 << 17);
     words.shrink();
-    assert.equal(words.args.buffer.length, 1024);
+    assert.equal(words.args.buffer.length, 32768);
     assert.deepEqual(filled(words, ["PING"]), ["PING"]);
   });
 });

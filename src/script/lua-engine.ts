@@ -22,6 +22,7 @@ import type {
   ScriptParts,
 } from "../server/scripts.ts";
 import { writeScriptError, writeValue } from "./answer.ts";
+import { CallWords } from "./call-words.ts";
 import { Libraries } from "./libraries.ts";
 import { globalsOf, RedisCalls, redisOfScripts } from "./redis-library.ts";
 import { Registration } from "./registration.ts";
@@ -45,6 +46,7 @@ class LuaEngine implements ScriptEngine {
   private readonly context: ThreadContext;
   private readonly scripts: SharedScripts;
   private readonly libraries: Libraries;
+  private readonly words: CallWords = new CallWords();
   private readonly ofScripts: RedisCalls;
   private readonly ofFunctions: RedisCalls;
   /** Recent SHA-1s as strings, and their bytes one after another. */
@@ -56,8 +58,8 @@ class LuaEngine implements ScriptEngine {
 
   constructor({ context, tables }: ScriptParts) {
     this.context = context;
-    this.ofScripts = new RedisCalls(context);
-    this.ofFunctions = new RedisCalls(context);
+    this.ofScripts = new RedisCalls(context, this.words);
+    this.ofFunctions = new RedisCalls(context, this.words);
     const compile = (text: string): LuaFunction => this.lua().compile(text, "@user_script");
     this.scripts = new SharedScripts(context, tables, compile);
     this.libraries = new Libraries(context, tables, () => this.register());
@@ -142,8 +144,8 @@ class LuaEngine implements ScriptEngine {
     const calls = isFunction ? this.ofFunctions : this.ofScripts;
     const lua = isFunction ? this.register().lua : this.lua();
     const last = KEYS_AT + args.integer(2)!;
-    const keys = wordsOf(args, KEYS_AT, last);
-    const rest = wordsOf(args, last, args.count);
+    const keys = this.wordsOf(args, KEYS_AT, last);
+    const rest = this.wordsOf(args, last, args.count);
     if (!isFunction) {
       lua.setVariable("KEYS", keys);
       lua.setVariable("ARGV", rest);
@@ -163,6 +165,12 @@ class LuaEngine implements ScriptEngine {
     } finally {
       calls.end();
     }
+  }
+
+  private wordsOf(args: Args, from: number, to: number): LuaTable {
+    const words: LuaValue[] = [];
+    for (let i = from; i < to; i++) words.push(this.words.textOf(args, i));
+    return LuaTable.of(words);
   }
 
   load(text: string, isHttp: boolean): { sha: string } | Problem {
@@ -199,12 +207,6 @@ function problemOfKeys(args: Args, notANumber: string): string | null {
   if (keys === null) return notANumber;
   if (keys > args.count - KEYS_AT) return "ERR Number of keys can't be greater than number of args";
   return keys < 0 ? "ERR Number of keys can't be negative" : null;
-}
-
-function wordsOf(args: Args, from: number, to: number): LuaTable {
-  const words: LuaValue[] = [];
-  for (let i = from; i < to; i++) words.push(args.text(i));
-  return LuaTable.of(words);
 }
 
 export const luaScripts: MakeScripts = (parts) => new LuaEngine(parts);

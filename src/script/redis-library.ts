@@ -14,7 +14,7 @@ import { type LuaFunction, LuaTable, type LuaValue } from "../lua/table.ts";
 import { Reply } from "../protocol/reply.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { ScriptCaller } from "../server/scripts.ts";
-import { CallWords } from "./call-words.ts";
+import { CallSite, type CallWords } from "./call-words.ts";
 import { takeValue } from "./reply-value.ts";
 
 const MINUS = 45;
@@ -29,11 +29,12 @@ export class RedisCalls {
   /** What runs the commands; null where there is nothing to call them for. */
   caller: ScriptCaller | null = null;
   private readonly context: ThreadContext;
-  private readonly words: CallWords = new CallWords();
+  private readonly words: CallWords;
   private readonly reply: Reply = new Reply();
 
-  constructor(context: ThreadContext) {
+  constructor(context: ThreadContext, words: CallWords) {
     this.context = context;
+    this.words = words;
   }
 
   /** The protocol whose replies the script sees. */
@@ -52,18 +53,37 @@ export class RedisCalls {
     if (this.reply.buffer.length > KEPT_BYTES) this.reply.renew();
   }
 
-  private run(values: readonly LuaValue[], raises: boolean): LuaValue {
+  /** `redis.call` or `redis.pcall`. */
+  private callFunction(raises: boolean): LuaFunction {
+    const at = (isConstant: readonly boolean[], isResultUsed: boolean): LuaFunction => {
+      const site = new CallSite(isConstant);
+      return (...values) => this.run(values, site, raises, isResultUsed);
+    };
+    return Object.assign(at([], true), { forSite: at });
+  }
+
+  private run(
+    values: readonly LuaValue[],
+    site: CallSite,
+    raises: boolean,
+    isResultUsed: boolean,
+  ): LuaValue {
     const { caller, reply, words } = this;
     if (caller === null) raise("redis.call/pcall can only be called inside a script invocation");
     spend(STEPS_OF_CALL);
-    const problem = words.fill(values);
+    const problem = words.fill(values, site);
     if (problem !== undefined) return failed(textTable(problem), raises);
     if (!caller.call(words.args, reply)) throw new Stop(0);
+    words.remember(site);
     if (reply.isOverflown) {
       reply.discard();
       throw new LuaError("not enough memory", 0);
     }
     const isError = reply.buffer[0] === MINUS;
+    if (!isResultUsed && !isError) {
+      reply.discard();
+      return undefined;
+    }
     const value = takeValue(reply);
     return isError ? failed(value, raises) : value;
   }
@@ -73,8 +93,8 @@ export class RedisCalls {
     const { context } = this;
     return {
       one: {
-        call: (...values) => this.run(values, true),
-        pcall: (...values) => this.run(values, false),
+        call: this.callFunction(true),
+        pcall: this.callFunction(false),
         sha1hex: (...values) => {
           if (values.length !== 1) raise("wrong number of arguments");
           return sha1Hex(latin1Bytes(toText(values[0]) ?? ""));
@@ -119,7 +139,7 @@ export class RedisCalls {
     if (values.length === 0) {
       raise("Please specify at least one argument for this redis lib call");
     }
-    const problem = words.fill(values);
+    const problem = words.fill(values, new CallSite([]));
     if (problem !== undefined) raise(problem);
     if (this.context.commands.resolve(words.args, 0)?.takes(values.length) === false) {
       raise("Wrong number of args for redis.acl_check_cmd()");

@@ -11,6 +11,7 @@ import type { Reply } from "../protocol/reply.ts";
 const CR = 13;
 const DOLLAR = 36;
 const STAR = 42;
+const PLUS = 43;
 const MINUS = 45;
 const ZERO = 48;
 const COLON = 58;
@@ -46,6 +47,7 @@ class ReplyReader {
   value(): LuaValue {
     const mark = this.#reply.buffer[this.#at++]!;
     if (mark === COLON) return this.#integer();
+    if (mark === PLUS) return LuaTable.record(["ok", this.#line()]);
     if (mark !== DOLLAR && mark !== STAR) return this.#other(String.fromCharCode(mark));
     const count = this.#integer();
     if (count < 0) return false;
@@ -55,8 +57,6 @@ class ReplyReader {
   #other(mark: string): LuaValue {
     const line = this.#line();
     switch (mark) {
-      case "+":
-        return LuaTable.record(["ok", line]);
       case "-":
         return errorTable(line);
       case "%":

@@ -19,7 +19,10 @@ export type Script = {
 
 /** What a running script asks of the dispatcher. */
 export type ScriptCaller = {
-  /** Runs one command, leaving only its reply in `reply`. False if the script must end. */
+  /**
+   * Runs one command, leaving only its reply in `reply`. False if the script must end. It trusts
+   * `args.named` and `args.isPlaced`, and sets them for later calls with the same words.
+   */
   call(args: Args, reply: Reply): boolean;
   /** Whether the user may run a command; null if there is none of this name. */
   mayCall(args: Args): boolean | null;

@@ -142,7 +142,9 @@ function unpack(...values: LuaValue[]): readonly LuaValue[] {
   if (last - first + 1 > STACK_SLOTS - Math.max(values.length, 1)) {
     fail("too many results to unpack");
   }
-  return Array.from({ length: last - first + 1 }, (_, i) => table.get(first + i));
+  const elements: LuaValue[] = [];
+  for (let i = first; i <= last; i++) elements.push(table.get(i));
+  return elements;
 }
 
 function error(value: LuaValue, level: LuaValue): never {

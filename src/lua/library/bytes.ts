@@ -38,13 +38,14 @@ export function bytesToInteger(
   for (let i = 0; i < count; i++) {
     value = value * 256 + text.charCodeAt(isLittle ? at + count - 1 - i : at + i);
   }
+  if (!isSigned) return value;
   const limit = 256 ** count;
-  return isSigned && value >= limit / 2 ? value - limit : value;
+  return value >= limit / 2 ? value - limit : value;
 }
 
 function wideInteger(text: string, isLittle: boolean, isSigned: boolean): number {
   const bytes = isLittle ? text : reverseText(text);
-  setBytes(bytes.slice(0, 8).padEnd(8, "\0"));
+  setBytes(bytes.slice(0, 8).padEnd(8, "\0"), 0, 8);
   const integer = view.getBigUint64(0, true);
   return Number(isSigned ? BigInt.asIntN(Math.min(text.length, 8) * 8, integer) : integer);
 }
@@ -59,7 +60,7 @@ export function floatBytes(value: number, type: Float, isLittle: boolean): strin
 }
 
 export function bytesToFloat(text: string, at: number, type: Float, isLittle: boolean): number {
-  setBytes(text.slice(at, at + 8));
+  setBytes(text, at, type === "float32" ? 4 : 8);
   return type === "float32" ? view.getFloat32(0, isLittle) : view.getFloat64(0, isLittle);
 }
 
@@ -69,6 +70,6 @@ function bytesOfView(count: number): string {
   return text;
 }
 
-function setBytes(text: string): void {
-  for (let i = 0; i < text.length; i++) view.setUint8(i, text.charCodeAt(i));
+function setBytes(text: string, at: number, count: number): void {
+  for (let i = 0; i < count; i++) view.setUint8(i, text.charCodeAt(at + i));
 }

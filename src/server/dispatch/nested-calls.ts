@@ -57,16 +57,40 @@ export class NestedCalls {
 
   /** Finds the keys of a request, and the slot and hash of each. */
   findKeys(command: Command, args: Args): void {
+    this.findSlots(command, args);
+    this.hashKeys(args);
+  }
+
+  /** The first half of `findKeys`. */
+  findSlots(command: Command, args: Args): void {
     const { keys } = this;
-    const { table } = this.context.store;
     keys.clear();
     command.keyPositions(args, keys);
     for (let k = 0; k < keys.count; k++) {
       const i = keys.at[k]!;
-      const source = args.source(i);
-      args.slot[i] = keySlot(source, args.start[i]!, args.end[i]!);
+      args.slot[i] = keySlot(args.source(i), args.start[i]!, args.end[i]!);
+    }
+  }
+
+  /** The second half of `findKeys`. */
+  hashKeys(args: Args): void {
+    const { keys } = this;
+    const { table } = this.context.store;
+    for (let k = 0; k < keys.count; k++) {
+      const i = keys.at[k]!;
       args.hash[i] = table.hash(args.viewOf(i), args.start[i]!, args.end[i]!);
     }
+  }
+
+  /** Like `findKeys`, for a direct command. It trusts `args.isPlaced`, and sets it. */
+  findOnlyKey(command: Command, args: Args): void {
+    if (args.isPlaced) {
+      this.keys.clear();
+      command.keyPositions(args, this.keys);
+      return;
+    }
+    this.findKeys(command, args);
+    args.isPlaced = true;
   }
 
   /** Keeps the keys that `findKeys` found for the snapshot under way, before they change. */

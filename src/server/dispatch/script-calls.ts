@@ -93,7 +93,7 @@ export class ScriptCalls implements ScriptCaller {
   run(session: Session, command: Command, args: Args, reply: Reply): number {
     const { context, counts, engine, host, locked, locks, memory, nested, running, serving } =
       this.parts;
-    nested.findKeys(command, args);
+    nested.findSlots(command, args);
     const redirect = nested.redirect(session, command, args);
     if (redirect !== null) {
       counts.refuseNested(command, reply, redirect);
@@ -128,8 +128,11 @@ export class ScriptCalls implements ScriptCaller {
       return AGAIN;
     }
     context.store.heap.pool.sync();
+    const mayBeHeld = context.store.control[H_HELD] !== 0;
+    // Only these two checks look the declared keys up.
+    if (mayBeHeld || context.cluster !== null) nested.hashKeys(args);
     if (
-      context.store.control[H_HELD] !== 0 &&
+      mayBeHeld &&
       nested.areHeld(context.store.databases[session.db]!, command, args, LOCKS_SCRIPT)
     ) {
       locks.release();
@@ -289,8 +292,10 @@ export class ScriptCalls implements ScriptCaller {
 
   private commandOf(args: Args): Command | null {
     const { commands } = this.parts.context;
-    const command = commands.lookup(args.source(0), args.start[0]!, args.end[0]!);
-    if (command === null || command.subcommands.size === 0 || args.count === 1) return command;
+    args.named ??= commands.lookup(args.source(0), args.start[0]!, args.end[0]!);
+    const command = args.named as Command | null;
+    if (command === null || command.isDirect) return command;
+    if (command.subcommands.size === 0 || args.count === 1) return command;
     return commands.lookupSub(command, args.source(1), args.start[1]!, args.end[1]!);
   }
 
@@ -328,6 +333,10 @@ export class ScriptCalls implements ScriptCaller {
   private takeLocks(command: Command, args: Args): boolean {
     const { context, locks, nested } = this.parts;
     const { keys } = nested;
+    if (command.isDirect) {
+      nested.findOnlyKey(command, args);
+      return locks.takeMore(context.store.shardOf(args.slot[1]!));
+    }
     const set = lockSetOf(command, args);
     if (set === LOCKS_KEYS || command.hasKeys) nested.findKeys(command, args);
     else keys.clear();

@@ -51,6 +51,22 @@ EVAL "return redis.call('WATCH', 'c')" 0
 EVAL "return redis.pcall('SAVE')" 0
 EVAL "return redis.call('CONFIG', 'GET', 'port')" 0
 
+# Calls through a local, with constant words, and without a use of the result
+EVAL "local call = redis.call\ncall('INCR', 's')\nreturn 1" 0
+EVAL "local call = redis.call\nlocal function f() return call('INCR', 's') end\nreturn f()" 0
+EVAL "local call = redis.call\nreturn {pcall(function() return call('NOSUCH') end)}" 0
+EVAL "local call, try = redis.call, redis.pcall try('INCR', 's') return {call == redis.call, try('INCR', 's').err}" 0
+EVAL "local call = redis.call call = type return call('GET')" 0
+EVAL "local call = redis.call local function f() call = type end f() return call('GET')" 0
+EVAL "local call = redis.call do local call = type end return call('GET', 's')" 0
+EVAL "local call = redis.call return call.x" 0
+EVAL "redis.call('GET', true)" 0
+EVAL "local r = {} for i, c in ipairs({'GET', 'STRLEN', 'TYPE'}) do r[i] = redis.call(c, 's') end return r" 0
+EVAL "local r = {} for i, c in ipairs({'REFCOUNT', 'NOSUCH'}) do r[i] = type(redis.pcall('OBJECT', c, 'site')) end return r" 0
+EVAL "for i = 1, 3000 do redis.call('HSET', KEYS[i % 2 + 1], 'constant', i, unpack(ARGV)) end return redis.call('HMGET', KEYS[1], 'constant', ARGV[1])" 2 a:site b:site a:site b:site
+HGET b:site constant
+DEL a:site b:site
+
 # What waits does not wait in scripts
 EVAL "return redis.call('BLPOP', 'l', 0)" 0
 EVAL "return redis.call('BLMOVE', 'l', 'm', 'LEFT', 'LEFT', 0)" 0
