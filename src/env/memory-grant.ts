@@ -3,8 +3,8 @@
  * thread ends when the system refuses it a buffer or a WebAssembly memory, where earlier versions
  * and the main thread throw a RangeError. Only growing a resizable buffer still throws.
  *
- * Such a probe must be detached to free it. But once a thread has detached any buffer, V8 checks for
- * that at every access to a typed array, for good. So the probe is a plain `mmap` where possible.
+ * Such a probe must be detached to free it. But once a thread has detached any buffer, V8 checks
+ * for that at every access to a typed array, for good. So the probe is an `mmap` where possible.
  */
 import { isMainThread } from "node:worker_threads";
 import { addressSpaceLeft, largestAddressGap } from "./process/process-limits.ts";

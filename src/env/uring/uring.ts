@@ -340,8 +340,8 @@ export class Uring {
   }
 
   /**
-   * Closes a ring that no link has used. It detaches no buffer, which would slow the thread down for
-   * good: see `memory-grant.ts`.
+   * Closes a ring that no link has used. It detaches no buffer, which would slow the thread down
+   * for good: see `memory-grant.ts`.
    */
   discard(): void {
     if (!this.isOpen) return;
