@@ -79,6 +79,16 @@ test("a client of a finished file is refused, and a file without the line is lef
   assert.match(await jest("left", {}, 1), /Tests: +3 passed/);
 });
 
+test("a preload of Jest's own process keeps its files in memory too", async () => {
+  project.write({
+    "preload/a.test.js": `${PRELUDE} require("zerohop/ioredis");
+      it("connects", async () => assert.equal(await new (require("ioredis"))(port).ping(), "PONG"));`,
+  });
+  const words = [`${MODULES}/jest/bin/jest.js`, "-i", "--transform={}", "--cacheDirectory=cache"];
+  const output = await project.run(["--import", "zerohop/register", ...words, "/preload/"]);
+  assert.match(output, /Tests: +1 passed/);
+});
+
 test("zerohop/ioredis/register reaches a second copy", async () => {
   project.write({
     "copies/a.test.js": `${PRELUDE} it("shares the server", async () => {

@@ -25,11 +25,11 @@ export class Redirect {
     this.engine = engine;
   }
 
-  /** A new sandbox finishes the file before it. */
+  /** A new sandbox finishes the one before it. The worker's own realm never finishes. */
   fileOf(sandbox: Sandbox): FileRedirect {
     const known = this.files.get(sandbox.Object.prototype);
     if (known !== undefined) return known;
-    this.current?.finish();
+    if (this.current?.sandbox !== globalThis) this.current?.finish();
     this.current = new FileRedirect(this.engine, sandbox);
     this.hasEnded = () => undefined;
     this.files.set(sandbox.Object.prototype, this.current);
@@ -73,6 +73,11 @@ export class Redirect {
     const isOtherSandbox = realm !== null && realm !== Object.prototype;
     const hasEnded = this.hasEnded();
     if (hasEnded && !current!.isFinished) current!.finish();
-    return (realm && this.files.get(realm)) ?? ((hasEnded ?? isOtherSandbox) ? null : current);
+    const file =
+      (realm && this.files.get(realm)) ?? ((hasEnded ?? isOtherSandbox) ? null : current);
+    // A preload of the runner's process covers all sandboxes that have no redirect of their own.
+    return file !== null && file.reach !== "none"
+      ? file
+      : (this.files.get(Object.prototype) ?? null);
   }
 }
