@@ -16,7 +16,7 @@ export type Dial = {
   /** `Object.prototype` of the caller's realm; null if it has passed no object. */
   readonly realm: object | null;
   /** The nearest come first. */
-  callers(): Caller[];
+  readonly callers: readonly Caller[];
 };
 
 export type DialHooks = {
@@ -98,7 +98,7 @@ function hookLookups(hooks: DialHooks): void {
   const hook = (holder: object, name: string, answer: (host: string) => unknown): void =>
     replace(holder, name, (_, values, callers, real) => {
       const [host, done] = [values[0], values.at(-1)];
-      if (typeof host !== "string" || !hooks.skipsLookup(host, callers())) return real();
+      if (typeof host !== "string" || !hooks.skipsLookup(host, callers)) return real();
       const found = Promise.resolve(answer(host));
       return typeof done === "function" ? void found.then((value) => done(null, value)) : found;
     });
@@ -111,19 +111,16 @@ function hookLookups(hooks: DialHooks): void {
 type Replacement = (
   self: unknown,
   values: unknown[],
-  callers: () => Caller[],
+  callers: readonly Caller[],
   real: () => unknown,
 ) => unknown;
 
 function replace(holder: object, name: string, replacement: Replacement): void {
   const real = Reflect.get(holder, name) as AnyFunction;
   function hooked(this: never, ...values: unknown[]): unknown {
-    return replacement(
-      this,
-      values,
-      () => callersOf(hooked),
-      () => real.apply(this, values),
-    );
+    // Read here: Bun drops this frame from the stack at the tail call.
+    const callers = callersOf(hooked);
+    return replacement(this, values, callers, () => real.apply(this, values));
   }
   // `util.promisify` reads symbols of the function.
   for (const key of ["name", "length", ...Object.getOwnPropertySymbols(real)])

@@ -68,7 +68,7 @@ export class FileRedirect {
     const route = this.routeOf(place);
     const kit = route === undefined ? kitListenerAt(address) : undefined;
     if (route === "network" || kit === "open") return null;
-    const client = dialingClient(callers());
+    const client = dialingClient(callers);
     if (route === undefined && !this.takes(place, client)) return null;
     // Jest's fake `nextTick` dials within a timer call, which would end for want of a next timer.
     this.servers.defer(setFakeTimer(this.sandbox, () => {}));

@@ -14,7 +14,7 @@ const IOREDIS_CLUSTER = /^(.*)\/built\/cluster\/index\.js$/;
 
 const OTHER_DIALERS: readonly (readonly [file: RegExp, name: RegExp])[] = [
   // node-redis from version 4 on, and before that.
-  [/\/dist\/lib\/client\/socket\.js$/, /^create$|create(?:Net|Tls)Socket$/],
+  [/\/dist\/lib\/client\/socket\.js$/, /^(?:create|#createSocket)$|create(?:Net|Tls)Socket$/],
   [/\/index\.js$/, /(?:^|\.)create_stream$/],
 ];
 
