@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { copyPackage, executable } from "../support/build.ts";
-import { isLong } from "../support/environment.ts";
+import { isLong, repositoryRoot } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
 
@@ -63,6 +63,24 @@ test("one flag gives each file of bun test a server", needsRuntime("bun"), async
   const words = ["test", "--isolate", "--timeout=60000", "--preload", "zerohop/setup"];
   const { stderr } = await runProgram("bun", words, { folder });
   assert.match(stderr, / 2 pass\n 0 fail/);
+});
+
+test("zerohop/register knows clients by Bun's stack frames", needsRuntime("bun"), async (t) => {
+  const folder = temporaryFolder();
+  t.after(() => removeFolder(folder));
+  await copyPackage(join(folder, "node_modules/zerohop"));
+  for (const name of ["ioredis", "redis"])
+    symlinkSync(join(repositoryRoot, "node_modules", name), join(folder, "node_modules", name));
+  const source = `import { Redis } from "ioredis";
+    import { createClient } from "redis";
+    const url = "redis://cache.invalid:7000";
+    await new Redis(url, { retryStrategy: null }).incr("n");
+    const client = await createClient({ url, socket: { reconnectStrategy: false } }).connect();
+    console.log(String(await client.incr("n")));`;
+  writeFileSync(join(folder, "main.js"), source);
+  const words = ["--preload", "zerohop/register", "main.js"];
+  const { stderr, stdout } = await runProgram("bun", words, { folder });
+  assert.equal(stdout + stderr, "2\n");
 });
 
 for (const [runtime, ...words] of [["bun"], ["deno", "run", "-A"]] as const) {
