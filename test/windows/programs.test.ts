@@ -14,9 +14,10 @@ import { ask } from "../cluster/nodes.ts";
 import { startConsole } from "../console/stage.ts";
 import { ask as askAt, built, bundle } from "../folder/support.ts";
 import { executable } from "../support/build.ts";
+import { repositoryRoot } from "../support/environment.ts";
 import { httpRequest } from "../support/http-request.ts";
-import { removeFolder, temporaryFolder } from "../support/ports.ts";
-import { runZeroHop, startZeroHop } from "../support/servers.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
+import { runProgram, runZeroHop, startZeroHop } from "../support/servers.ts";
 
 const { startCluster, startServer }: typeof kit = createRequire(bundle)("./testing.cjs");
 
@@ -111,6 +112,19 @@ test("the kit stops a server's process cleanly", async (t) => {
     assert.equal(await askAt(next, "GET", "k"), "v");
     await next.stop();
   }
+});
+
+test("zerohop/register recognizes clients by their files", async () => {
+  const url = `redis://127.0.0.1:${await freePort()}`;
+  const program = `const redis = new (require("ioredis"))("${url}");
+    redis.incr("n").then(async () => {
+      const other = await require("redis").createClient({ url: "${url}" }).connect();
+      console.log(await other.incr("n"));
+      process.exit();
+    })`;
+  const words = ["--import", "zerohop/register", "-e", program];
+  const run = await runProgram(process.execPath, words, { folder: repositoryRoot });
+  assert.equal(run.stderr + run.stdout, "2\n");
 });
 
 test("the kit's cluster of processes fails over", async () => {
