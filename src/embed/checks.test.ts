@@ -6,6 +6,7 @@ import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
+import { needsPosix } from "../../test/support/environment.ts";
 import { kindOf } from "../api/options.ts";
 import { open, type Store } from "../entries/index.ts";
 import { optionNames } from "./options.ts";
@@ -229,7 +230,9 @@ describe("code of the caller's that runs while a call is put together", () => {
 });
 
 describe("listen", () => {
-  test("refuses what it does not know, and a missing folder by its name", async () => {
+  const sockets = needsPosix("Unix sockets");
+
+  test("refuses what it does not know", async () => {
     const listen = loose["listen"]?.bind(store) as (options: unknown) => Promise<unknown>;
     await assert.rejects(
       listen(7000),
@@ -240,12 +243,14 @@ describe("listen", () => {
     await assert.rejects(listen({ path: 5 }), /^TypeError: option path is a number: a string$/);
     await assert.rejects(listen({ host: null }), /^TypeError: option host is null: a string$/);
     await assert.rejects(listen({ host: "" }), /^TypeError: option host is empty: /);
-    const code = "LISTEN";
-    const missing = { code, message: "LISTEN /nosuch/s: No such file or directory" };
-    await assert.rejects(listen({ path: "/nosuch/s" }), missing);
   });
 
-  test("leaves a file that is no socket where it is", async () => {
+  test("names a missing folder", sockets, async () => {
+    const missing = { code: "LISTEN", message: "LISTEN /nosuch/s: No such file or directory" };
+    await assert.rejects(store.listen({ path: "/nosuch/s" }), missing);
+  });
+
+  test("leaves a file that is no socket where it is", sockets, async () => {
     const folder = mkdtempSync(path.join(tmpdir(), "zh-"));
     const file = path.join(folder, "precious");
     writeFileSync(file, "");
