@@ -1,4 +1,7 @@
-/** Takes the picture of the docs: `node build/test/console/screenshot.js docs/console.png`. */
+/**
+ * Takes the picture of the docs: `node build/test/console/screenshot.js docs/console.png`.
+ * Reduce it to 256 colours afterwards, since it ships in the package.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import { Peers } from "../../src/client/peers.ts";
 import { ClusterClient } from "../../src/entries/client.ts";
