@@ -11,6 +11,7 @@ import { VERBS } from "../tool/cluster/verbs/all.ts";
 import { Flags } from "../tool/flags.ts";
 import type { Chronicle } from "./feed/chronicle.ts";
 import { type Api, Denial, type Running, STATUS } from "./picture.ts";
+import { withUtf8 } from "./shown-text.ts";
 
 /** Commands that change nothing, although the server does not flag them as reads. */
 const HARMLESS = new RegExp(
@@ -72,6 +73,7 @@ export async function runCommand(
   checkCommand(info, rights, confirmed);
   const [key] = keysOf(info, words);
   const owner = key === undefined ? undefined : view.owners[slotOf(key)];
+  const quote = (text: string): string => withUtf8(syntax.quote(text));
   const usual = owner ?? livePrimaries(view)[0] ?? view.members[0]!;
   const nodes =
     node === "all" ? livePrimaries(view) : [node === "key" ? usual : memberNamed(view, node)];
@@ -79,7 +81,7 @@ export async function runCommand(
     nodes.map(async ({ name, address }) => {
       const reply = await peers.ask(address, ...words);
       const format = reply.mark === "$" && HARMLESS.test(info.name) ? "raw" : "formatted";
-      const text = Buffer.from(show(reply, format, syntax.quote), "latin1").toString();
+      const text = Buffer.from(show(reply, format, quote), "latin1").toString();
       return {
         node: name,
         text:

@@ -4,10 +4,14 @@ import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { counted, sum } from "../tool/wording.ts";
-import { keyInfo, shown } from "./key-browser.ts";
+import { keyInfo } from "./key-browser.ts";
 import type { Api, IndexCard, Picture } from "./picture.ts";
+import { shown } from "./shown-text.ts";
 
 const PAGE = 50;
+/** Shown with each result. */
+const FIELDS_MAX = 6;
+const FIELD_BYTES = 80;
 /** Of each node. */
 const INDEXES_MAX = 200;
 /** ZeroHop, and Redis since search 2.10, give the first; older ones only its parts. */
@@ -97,15 +101,21 @@ export function indexFindings(cards: readonly IndexCard[]): Picture["findings"] 
 export async function searchPage(
   peers: Peers,
   { address, id: node }: Member,
-  index: Buffer,
+  index: Pick<IndexCard, "fields"> & { readonly name: Buffer },
   query: string,
   cursor: string,
 ): Promise<Api["search"][1]> {
   const from = Math.max(0, Math.trunc(Number(cursor)) || 0);
-  const words = [index, query, "NOCONTENT", "LIMIT", from, PAGE, "DIALECT", 2];
-  const [count, ...names] = itemsOf(await peers.call(address, "FT.SEARCH", ...words));
+  const wanted = index.fields.filter(({ type }) => type !== "VECTOR").slice(0, FIELDS_MAX);
+  const returned = ["RETURN", wanted.length, ...wanted.map(({ name }) => name)];
+  const words = [index.name, query, ...returned, "LIMIT", from, PAGE, "DIALECT", 2];
+  const [count, ...items] = itemsOf(await peers.call(address, "FT.SEARCH", ...words));
   const total = numberOf(count);
-  const keys = await keyInfo(peers, address, names.map(bytesOf));
+  const names = items.filter((_, n) => wanted.length === 0 || n % 2 === 0).map(bytesOf);
+  const fieldsOf = (n: number): [string, string][] =>
+    [...mapOf(items[2 * n + 1])].map(([name, value]) => [name, shown(bytesOf(value), FIELD_BYTES)]);
+  const fields = new Map(names.map((name, n) => [name.toString("base64"), fieldsOf(n)]));
+  const keys = await keyInfo(peers, address, names);
   const next = names.length > 0 && from + PAGE < total ? String(from + PAGE) : null;
-  return { total, keys: keys.map((key) => ({ ...key, node })), next };
+  return { total, keys: keys.map((key) => ({ ...key, node, fields: fields.get(key.id)! })), next };
 }

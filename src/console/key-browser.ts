@@ -1,31 +1,25 @@
 /** Keys and values, always a page at a time: the console never sends KEYS or HGETALL. */
-import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
 import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
-import { slotOf } from "../client/routing/directory.ts";
 import { counted } from "../tool/wording.ts";
 import { wholeDocument } from "./document-browser.ts";
 import {
   type Api,
   type Binary,
-  Denial,
   type IndexCard,
   JSON_TYPE,
   type KeyInfo,
-  type KeyPage,
-  type Picture,
-  STATUS,
   typeName,
   type ValuePage,
 } from "./picture.ts";
+import { NOT_TEXT, SHOWN_BYTES, shown } from "./shown-text.ts";
+import { sketchPage } from "./sketch-browser.ts";
 import { formatsFor, looksLikeFloats } from "./vector-text.ts";
 
 const PAGE = 100;
-const SCANS_PER_PAGE = 100;
 const STRING_PAGE_BYTES = 16 * 1024;
 const VECTOR_BYTES_MAX = 32 * 1024;
-const SHOWN_BYTES = 1024;
 const LENGTHS = new Map<string, [command: string, one: string, many?: string]>([
   ["string", ["STRLEN", "byte"]],
   ["hash", ["HLEN", "field"]],
@@ -34,21 +28,6 @@ const LENGTHS = new Map<string, [command: string, one: string, many?: string]>([
   ["zset", ["ZCARD", "member"]],
   ["stream", ["XLEN", "entry", "entries"]],
 ]);
-
-const NOT_TEXT = /[\ufffd\x00-\x08\x0e-\x1f]/;
-
-/** Text as it is, anything else with \x escapes. */
-export function shown(bytes: Buffer, most: number = SHOWN_BYTES): string {
-  const head = bytes.subarray(0, most);
-  // A cut may fall into the first or the last character.
-  const inner = head.length < most ? head.toString() : head.toString().slice(3, -1);
-  const text = NOT_TEXT.test(inner)
-    ? head
-        .toString("latin1")
-        .replace(/[^ -~]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`)
-    : head.toString();
-  return bytes.length > most ? `${text}…` : text;
-}
 
 /** The SCAN pattern that matches exactly this text. */
 export function literal(text: string): string {
@@ -98,62 +77,6 @@ export async function describeKey(
   return length?.mark === ":"
     ? `${type}, ${counted(numberOf(length), one!, many)}`
     : typeName(type);
-}
-
-type KeySource = Member & { lists(key: Buffer): boolean };
-
-/** Members with scopes copy each other's keys: the writer lists a key, or else the first member. */
-export function keySources(view: View, scopes: Picture["scopes"]): KeySource[] {
-  const nodes = livePrimaries(view);
-  const longestFirst = scopes.toSorted((a, b) => b["prefix"]!.length - a["prefix"]!.length);
-  const listerOf = (key: string): Member | undefined => {
-    const scope = longestFirst.find(({ prefix }) => key.startsWith(prefix!));
-    const writer = scope?.["owner"] ?? nodes[0]!.info["quorum_primary"];
-    return nodes.find(({ name }) => name === writer) ?? nodes[0];
-  };
-  return nodes.map((node) => ({
-    ...node,
-    lists: (key) => scopes.length === 0 || listerOf(key.toString()) === node,
-  }));
-}
-
-/** The node that takes writes to a key. */
-export function writerOf(view: View, scopes: Picture["scopes"], key: Buffer): Member {
-  const writer =
-    view.owners[slotOf(key)] ?? keySources(view, scopes).find(({ lists }) => lists(key));
-  if (writer === undefined) throw new Denial(STATUS.failed, "No primary answers.");
-  return writer;
-}
-
-/** The cursor is the number of a node and that node's own cursor. */
-export async function keyPage(
-  peers: Peers,
-  nodes: readonly KeySource[],
-  pattern: string,
-  from: string,
-): Promise<KeyPage> {
-  const keys: KeyPage["keys"][number][] = [];
-  const add = async ({ id, address, lists }: KeySource, names: Buffer[]): Promise<void> => {
-    for (const info of await keyInfo(peers, address, names.filter(lists)))
-      keys.push({ ...info, node: id });
-  };
-  const exact = pattern.replace(/\\(.)/g, "$1");
-  if (literal(exact) === pattern) {
-    for (const node of nodes) await add(node, [Buffer.from(exact)]);
-    return { keys, next: null };
-  }
-  let at = Number(from.split(" ")[0]);
-  let cursor = from.split(" ")[1] ?? "0";
-  for (let scans = 0; at < nodes.length && keys.length < PAGE && scans < SCANS_PER_PAGE; scans++) {
-    const count = scans > 0 && keys.length === 0 ? 10 * PAGE : PAGE;
-    const [next, names] = itemsOf(
-      await peers.call(nodes[at]!.address, "SCAN", cursor, "MATCH", pattern, "COUNT", count),
-    );
-    await add(nodes[at]!, itemsOf(names).map(bytesOf));
-    cursor = stringOf(next);
-    if (cursor === "0") at++;
-  }
-  return { keys, next: at < nodes.length ? `${at} ${cursor}` : null };
 }
 
 function rowsOf(reply: ServerReply | undefined, width: number): Buffer[][] {
@@ -259,7 +182,7 @@ async function rowsPage(
     };
   }
   if (type === JSON_TYPE) return wholeDocument(peers, address, key);
-  if (type !== "string") return page([]);
+  if (type !== "string") return { ...page([]), ...(await sketchPage(peers, address, key, type)) };
   const bytes = bytesOf(await ask("GETRANGE", at, at + STRING_PAGE_BYTES));
   return {
     what,

@@ -10,8 +10,19 @@ export const EDITED_BYTES_MAX: number = 32 * 1024;
 /** As TYPE names it. */
 export const JSON_TYPE = "ReJSON-RL";
 
+/** The types that TYPE can name, and what the page calls them. */
+export const TYPE_NAMES: ReadonlyMap<string, string> = new Map([
+  ...["string", "hash", "list", "set", "zset", "stream"].map((type) => [type, type] as const),
+  [JSON_TYPE, "JSON"],
+  ["MBbloom--", "Bloom filter"],
+  ["MBbloomCF", "Cuckoo filter"],
+  ["CMSk-TYPE", "Count-Min Sketch"],
+  ["TopK-TYPE", "Top-K"],
+  ["TDIS-TYPE", "t-digest"],
+]);
+
 export function typeName(type: string): string {
-  return type === JSON_TYPE ? "JSON" : type;
+  return TYPE_NAMES.get(type) ?? type;
 }
 
 export type Picture = {
@@ -111,8 +122,21 @@ export type KeyInfo = {
   readonly type: string;
   readonly bytes: number;
   readonly ttlMs: number;
+  /** Of a search result: some of its fields, with the start of their values. */
+  readonly fields?: readonly (readonly [name: string, text: string])[];
 };
-export type Key = Pick<KeyInfo, "id" | "name"> & { readonly node: string };
+export type Key = Pick<KeyInfo, "id" | "name"> & {
+  readonly node: string;
+  readonly database?: number;
+};
+/** Where a request finds a key. The default database is 0. */
+export type Place = Omit<Key, "name">;
+/** An empty `type` stands for all. */
+export type KeyFilter = {
+  readonly pattern: string;
+  readonly type?: string;
+  readonly database?: number;
+};
 /** `next` is null on the last page. */
 export type KeyPage = {
   readonly keys: readonly (KeyInfo & { readonly node: string })[];
@@ -127,8 +151,30 @@ export type ValuePage = {
   readonly root?: JsonValue;
   /** For each row, the bytes of its last text if they may be a vector. */
   readonly binaries?: readonly (Binary | null)[];
+  /** For a filter or sketch: the label of the input that tests an item. */
+  readonly test?: string;
   readonly next: string | null;
 };
+
+/** A consumer group. `id` is its name's bytes in base64, and `lag` is null if it is unknown. */
+export type StreamGroup = {
+  readonly id: string;
+  readonly name: string;
+  readonly consumers: number;
+  readonly pending: number;
+  readonly lastDelivered: string;
+  readonly lag: number | null;
+};
+export type PendingPage = {
+  readonly entries: readonly { id: string; consumer: string; idleMs: number; deliveries: number }[];
+  readonly next: string | null;
+};
+
+/** The page chooses the id. `channels` is a name or a pattern, and null for commands. */
+export type LiveRequest = { readonly id: string; readonly channels: string | null };
+/** `source` is a client, or a channel. */
+export type LiveLine = { readonly unixMs: number; readonly source: string; readonly text: string };
+export type LivePage = { readonly lines: readonly LiveLine[]; readonly skipped: number };
 
 /** `format` is the type of the elements, if an index names it or the bytes suggest it. */
 export type Binary = { readonly base64: string; readonly format: string | null };
@@ -191,14 +237,26 @@ export type KeyChange =
 export type Api = {
   /** With `after`, the answer waits for another round than that one. */
   view: [{ after?: number }, Picture & { mayWrite: boolean; running: Running | null }];
-  keys: [{ pattern: string; cursor: string }, KeyPage];
-  value: [
-    { node: string; id: string; cursor: string },
-    ValuePage & { type: string; ttlMs: number },
+  /** The number of keys in each database. */
+  databases: [object, number[]];
+  keys: [KeyFilter & { cursor: string }, KeyPage];
+  /** Each goes through some of the keys, and says how many matched. */
+  count: [KeyFilter & { cursor: string }, { count: number; next: string | null }];
+  delete: [
+    KeyFilter & { cursor: string; confirmed: string },
+    { count: number; next: string | null },
   ];
-  change: [{ node: string; id: string } & KeyChange, null];
-  create: [{ name: string } & NewPart, Key];
-  document: [{ node: string; id: string; steps: Steps; cursor: string }, DocumentPage];
+  value: [Place & { cursor: string }, ValuePage & { type: string; ttlMs: number }];
+  change: [Place & KeyChange, null];
+  create: [{ name: string; database?: number } & NewPart, Key];
+  document: [Place & { steps: Steps; cursor: string }, DocumentPage];
+  /** What a filter or sketch says about an item. */
+  test: [Place & { item: string }, string];
+  groups: [Place, StreamGroup[]];
+  pending: [Place & { group: string; cursor: string }, PendingPage];
+  /** The first request of a view has `isFirst`. Each later one gets what has happened since. */
+  live: [LiveRequest & { isFirst: boolean }, LivePage];
+  "live-end": [Pick<LiveRequest, "id">, null];
   /** `id` is that of an index. */
   search: [
     { node: string; id: string; query: string; cursor: string },
@@ -207,7 +265,10 @@ export type Api = {
   /** Names for completion, sorted: "GET", "CLIENT LIST". */
   commands: [object, string[]];
   /** `node` is an id, "key" for the node of the first key, or "all" for all primaries. */
-  command: [{ node: string; line: string; confirmed: string }, { node: string; text: string }[]];
+  command: [
+    { node: string; line: string; confirmed: string; database?: number },
+    { node: string; text: string }[],
+  ];
   /** `words` are those of `zerohop cluster`. */
   plan: [{ words: readonly string[] }, Plan];
   run: [{ words: readonly string[]; confirmed: string }, null];

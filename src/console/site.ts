@@ -5,7 +5,6 @@
  * Only the console of a folder knows a password, and uses it for visitors that have its token.
  */
 import { ConnectionError, ReplyError } from "../client/client-errors.ts";
-import type { Member } from "../client/cluster-view.ts";
 import { type Access, Peers } from "../client/peers.ts";
 import { stringOf } from "../client/reply-values.ts";
 import { nowMs, repeat } from "../env/client-time.ts";
@@ -19,21 +18,12 @@ import { CONSOLE_IDLE_MS } from "../limits.ts";
 import type { Words } from "../tool/cli/cli.ts";
 import { planOf } from "../tool/cluster/job.ts";
 import { Refusal } from "../tool/flags.ts";
-import {
-  checkWrite,
-  commandNames,
-  memberNamed,
-  Operation,
-  type Rights,
-  runCommand,
-} from "./actions.ts";
-import { documentPage, stepsOf } from "./document-browser.ts";
+import { checkWrite, commandNames, Operation, type Rights, runCommand } from "./actions.ts";
 import { CLIENT_NAME } from "./feed/chronicle.ts";
 import { entrances } from "./feed/survey.ts";
 import { KEYS_HIDDEN, reasonOf, Watcher } from "./feed/watcher.ts";
-import { searchPage } from "./index-browser.ts";
-import { keyPage, keySources, shown, valuePage, writerOf } from "./key-browser.ts";
-import { add, changeKey, changeOf, newPartOf } from "./key-editor.ts";
+import { answerAboutKeys, checkSelect, selectOf } from "./key-requests.ts";
+import { LiveViews } from "./live-views.ts";
 import { Denial, STATUS, TOKEN_CODE } from "./picture.ts";
 
 type Visit = Rights & {
@@ -108,6 +98,7 @@ export class Site {
   readonly #files: ReadonlyMap<string, HttpAnswer>;
   /** By address and login, the least recently used first. */
   readonly #watchers = new Map<string, { watcher: Watcher; usedMs: number }>();
+  readonly #live: LiveViews = new LiveViews();
   #job: { operation: Operation; username: string | undefined } | null = null;
 
   constructor(syntax: Words, asset: (name: string) => string) {
@@ -137,12 +128,14 @@ export class Site {
     try {
       if (method !== "POST" || login === undefined)
         throw new Denial(STATUS.forbidden, "This needs POST and the header X-ZeroHop-Login.");
-      peers = new Peers({ ...access(), ...loginOf(visit, login) }, PATIENCE_MS, [GREETING]);
+      const body = Object(JSON.parse(visit.request.body || "{}")) as Record<string, unknown>;
+      const greeting = [GREETING, selectOf(body["database"])].filter((words) => words !== null);
+      peers = new Peers({ ...access(), ...loginOf(visit, login) }, PATIENCE_MS, greeting);
       const watcher = await this.#watcherFor(peers, visit.seed, login);
       return answerOf(
         200,
         "application/json",
-        JSON.stringify((await this.#act(visit, peers, watcher)) ?? null),
+        JSON.stringify((await this.#act(visit, body, peers, watcher)) ?? null),
       );
     } catch (error) {
       return failureOf(error);
@@ -190,9 +183,13 @@ export class Site {
     return !isRefused;
   }
 
-  async #act(visit: Visit, peers: Peers, watcher: Watcher): Promise<unknown> {
+  async #act(
+    visit: Visit,
+    body: Record<string, unknown>,
+    peers: Peers,
+    watcher: Watcher,
+  ): Promise<unknown> {
     const name = visit.request.path.replace("/console/", "");
-    const body = Object(JSON.parse(visit.request.body || "{}")) as Record<string, unknown>;
     const text = (field: string): string => String(body[field] ?? "");
     const words = [body["words"]].flat().map(String);
     const picture = await watcher.pictureAfter(Number(body["after"]));
@@ -204,32 +201,17 @@ export class Site {
         running: this.#job?.operation.running ?? null,
       };
     if (watcher.hidesKeys) throw new Denial(STATUS.forbidden, KEYS_HIDDEN);
-    const key = Buffer.from(text("id"), "base64");
-    const named = (): Member => memberNamed(view, text("node"));
+    const select = selectOf(body["database"]);
+    if (select !== null) await checkSelect(peers, view, select);
     switch (name) {
-      case "keys":
-        return keyPage(
-          peers,
-          keySources(view, picture.scopes),
-          text("pattern") || "*",
-          text("cursor"),
-        );
-      case "value":
-        return valuePage(peers, named().address, key, text("cursor"), picture.indexes);
-      case "document":
-        return documentPage(peers, named().address, key, stepsOf(body["steps"]), text("cursor"));
-      case "search":
-        return searchPage(peers, named(), key, text("query"), text("cursor"));
-      case "change":
-        checkWrite(visit, null);
-        return changeKey(peers, named().address, key, changeOf(body));
-      case "create": {
-        checkWrite(visit, null);
-        const fresh = Buffer.from(text("name"));
-        const node = writerOf(view, picture.scopes, fresh);
-        await add(peers, node.address, fresh, newPartOf(text), true);
-        return { id: fresh.toString("base64"), name: shown(fresh), node: node.id };
-      }
+      case "live":
+        if (body["isFirst"] === true) {
+          const channels = body["channels"] === null ? null : text("channels") || "*";
+          await this.#live.start(peers.access, view, { id: text("id"), channels });
+        }
+        return this.#live.take(peers.access, text("id"));
+      case "live-end":
+        return this.#live.end(peers.access, text("id"));
       case "commands":
         return commandNames(peers, view);
       case "command":
@@ -248,7 +230,7 @@ export class Site {
       case "cancel":
         return this.#jobOf(peers.access).cancel();
       default:
-        throw new Denial(STATUS.missing, "not found");
+        return answerAboutKeys(name, { peers, view, picture, rights: visit, body, text });
     }
   }
 

@@ -66,6 +66,7 @@ describe("the console", needs("chromium"), () => {
         for (const [tab, text] of [
           ["Keys", /keys so far/],
           ["Indexes", /There is no index/],
+          ["Live", /slows a busy server/],
           ["Command", /newest first/],
           ["Overview", /What happened/],
         ] as const) {

@@ -21,8 +21,8 @@ import {
 } from "../../client/reply-values.ts";
 import { unixMs } from "../../env/client-time.ts";
 import { counted, duration } from "../../tool/wording.ts";
-import { shown } from "../key-browser.ts";
 import type { Happening } from "../picture.ts";
+import { shown } from "../shown-text.ts";
 
 const ENTRIES_MAX = 60;
 /** Moves between two nodes with less than this between them are one entry. */

@@ -7,8 +7,9 @@ import type { Peers } from "../../client/peers.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../../client/reply-values.ts";
 import { tagOf } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
-import { describeKey, keyInfo, literal, shown } from "../key-browser.ts";
+import { describeKey, keyInfo, literal } from "../key-browser.ts";
 import type { KeyInfo, KeyLine, Picture } from "../picture.ts";
+import { shown } from "../shown-text.ts";
 
 const KEYS_PER_STEP = 200;
 const GROUPS_MAX = 2000;

@@ -4,8 +4,9 @@ import type { Peers } from "../../client/peers.ts";
 import { SLOTS } from "../../limits.ts";
 import { type Loads, readLoads, slotFiller } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
-import { literal, shown } from "../key-browser.ts";
+import { literal } from "../key-browser.ts";
 import { type Picture, SLOTS_PER_CELL, type SlotPicture } from "../picture.ts";
+import { shown } from "../shown-text.ts";
 
 type By = keyof SlotPicture["heat"];
 type Filler = Awaited<ReturnType<typeof slotFiller>>;

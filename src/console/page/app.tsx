@@ -9,12 +9,13 @@ import { type Denial, STATUS, TOKEN_CODE } from "../picture.ts";
 import { CommandTab } from "./command-tab.tsx";
 import { IndexesTab } from "./indexes-tab.tsx";
 import { KeysTab } from "./keys-tab.tsx";
+import { LiveTab } from "./live-tab.tsx";
 import { Overview } from "./overview.tsx";
 import { Form } from "./parts.tsx";
 import { PlanDialog } from "./plan-dialog.tsx";
 import { logIn, post, type Seen } from "./requests.ts";
 
-const TABS = ["Overview", "Keys", "Indexes", "Command"];
+const TABS = ["Overview", "Keys", "Indexes", "Live", "Command"];
 const RETRY_MS = 750;
 
 function usePicture() {
@@ -137,6 +138,7 @@ function App() {
   const [tab, setTab] = useState("Overview");
   const [pattern, setPattern] = useState("*");
   const [plan, showPlan] = useState<readonly string[] | null>(null);
+  const [database, setDatabase] = useState(0);
   const showKeys = (wanted: string): void => {
     setPattern(wanted);
     setTab("Keys");
@@ -188,9 +190,12 @@ function App() {
         </p>
       )}
       {panel && tab === "Overview" && <Overview {...panel} />}
-      {panel && tab === "Keys" && <KeysTab {...panel} pattern={pattern} />}
+      {panel && tab === "Keys" && (
+        <KeysTab {...panel} pattern={pattern} database={database} setDatabase={setDatabase} />
+      )}
       {panel && tab === "Indexes" && <IndexesTab {...panel} wanted={index} />}
-      {seen && <CommandTab seen={seen} isShown={tab === "Command"} />}
+      {seen && tab === "Live" && <LiveTab />}
+      {seen && <CommandTab seen={seen} database={database} isShown={tab === "Command"} />}
       {seen && plan && <PlanDialog seen={seen} words={plan} close={() => showPlan(null)} />}
     </>
   );

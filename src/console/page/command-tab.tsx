@@ -8,7 +8,15 @@ import { post, type Seen } from "./requests.ts";
 const ANSWERS_MAX = 50;
 const HISTORY_MAX = 200;
 
-export function CommandTab({ seen, isShown }: { seen: Seen; isShown: boolean }) {
+export function CommandTab({
+  seen,
+  database,
+  isShown,
+}: {
+  seen: Seen;
+  database: number;
+  isShown: boolean;
+}) {
   const [answers, setAnswers] = useState<{ node: string; line: string; text: string }[]>([]);
   // In memory only: a line may hold a password.
   const [history, setHistory] = useState<readonly string[]>([]);
@@ -20,6 +28,7 @@ export function CommandTab({ seen, isShown }: { seen: Seen; isShown: boolean }) 
       const replies = await post("command", {
         node: field("node"),
         line,
+        database,
         confirmed: field("confirmed"),
       });
       setAnswers((old) => [
@@ -35,7 +44,7 @@ export function CommandTab({ seen, isShown }: { seen: Seen; isShown: boolean }) 
     <main class="terminal" hidden={!isShown}>
       <Card
         title="Command"
-        hint={seen.mayWrite ? "newest first" : "only commands that read; newest first"}
+        hint={`${database > 0 ? `in database ${database}; ` : ""}${seen.mayWrite ? "" : "only commands that read; "}newest first`}
       >
         <Form class="ask" onSend={send}>
           <select name="node" aria-label="Node">

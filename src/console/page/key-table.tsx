@@ -37,6 +37,11 @@ export function KeyTable({ seen, keys, chosen, choose }: Choice & Pick<KeyPage, 
               <i class="hue" />
               <code class="cut">{key.name}</code>
             </button>
+            {key.fields?.map(([name, text]) => (
+              <small key={name} class="field cut">
+                <b>{name}</b> {text}
+              </small>
+            ))}
           </td>
           <td class="soft wide">{typeName(key.type)}</td>
           <td class="n soft wide">{key.ttlMs < 0 ? "never" : `in ${duration(key.ttlMs)}`}</td>

@@ -1,8 +1,9 @@
 /** Prefixes, keys and one value, each a page at a time. */
 import { useEffect, useState } from "preact/hooks";
-import { counted } from "../../tool/wording.ts";
-import type { Key } from "../picture.ts";
+import { counted, grouped } from "../../tool/wording.ts";
+import { type Key, type KeyFilter, TYPE_NAMES } from "../picture.ts";
 import { AddForm, type Addition } from "./add-form.tsx";
+import { BulkDelete } from "./bulk-delete.tsx";
 import { type Choice, distinctKeys, KeyTable, useValueInView } from "./key-table.tsx";
 import { Button, Card, Form, type Panel, seenShare } from "./parts.tsx";
 import { post, usePages } from "./requests.ts";
@@ -13,8 +14,8 @@ const KEYS_WANTED = 100;
 /** "user:2" comes before "user:10". */
 const ORDER = new Intl.Collator("en", { numeric: true });
 
-function KeyList({ pattern, ...choice }: Choice & { pattern: string }) {
-  const { pages, error, more } = usePages((cursor) => post("keys", { pattern, cursor }));
+function KeyList({ filter, ...choice }: Choice & { filter: KeyFilter }) {
+  const { pages, error, more } = usePages((cursor) => post("keys", { ...filter, cursor }));
   const keys = distinctKeys(pages).sort((a, b) => ORDER.compare(a.name, b.name));
   useEffect(() => {
     if (keys.length < KEYS_WANTED) more?.();
@@ -33,7 +34,77 @@ function KeyList({ pattern, ...choice }: Choice & { pattern: string }) {
   );
 }
 
-export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }) {
+type Databases = { database: number; setDatabase(database: number): void };
+
+/** A new `version` counts the keys again. */
+function DatabaseChoice({ database, setDatabase, version }: Databases & { version: number }) {
+  const [sizes, setSizes] = useState<readonly number[]>([]);
+  useEffect(() => void post("databases", {}).then(setSizes, () => {}), [version]);
+  if (sizes.length < 2) return null;
+  return (
+    <select
+      aria-label="Database"
+      value={database}
+      onChange={(event) => setDatabase(Number(event.currentTarget.value))}
+    >
+      {sizes.map((keys, n) => (
+        <option key={n} value={n}>
+          {`database ${n}${keys > 0 ? ` (${grouped(keys)})` : ""}`}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+function TypeChoice({ type, setType }: { type: string; setType(type: string): void }) {
+  return (
+    <select
+      aria-label="Kind of key"
+      value={type}
+      onChange={(event) => setType(event.currentTarget.value)}
+    >
+      {[["", "all types"], ...TYPE_NAMES].map(([value, name]) => (
+        <option key={value} value={value}>
+          {name}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+function Prefixes({
+  seen,
+  showKeys,
+  pattern,
+}: Pick<Panel, "seen" | "showKeys"> & { pattern: string }) {
+  return (
+    <Card title="Prefixes" hint={seenShare(seen)} missing={seen.missing.keys}>
+      {[{ name: "all keys", pattern: "*", figure: "" }, ...seen.keys.prefixes].map((line) => (
+        <button
+          key={line.name}
+          type="button"
+          class="prefix"
+          aria-current={line.pattern === pattern}
+          onClick={() => showKeys(line.pattern)}
+        >
+          <code class="cut">{line.name}</code>
+          <small>{line.figure}</small>
+        </button>
+      ))}
+    </Card>
+  );
+}
+
+export function KeysTab({
+  seen,
+  showKeys,
+  pattern,
+  database,
+  setDatabase,
+}: Panel & Databases & { pattern: string }) {
+  const [type, setType] = useState("");
+  const filter = { pattern, type, database };
+  const listKey = `${database} ${type} ${pattern}`;
   const [chosen, choose] = useState<Key | null>(null);
   const [searches, setSearches] = useState(0);
   const search = (field: (name: string) => string): void => {
@@ -45,27 +116,14 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
     setSearches(searches + 1);
   };
   const create = async (addition: Addition): Promise<void> => {
-    choose(await post("create", addition));
+    choose(await post("create", { ...addition, database }));
     changed(false);
   };
   const main = useValueInView(chosen);
   return (
     <main class="browser" ref={main}>
-      <Card title="Prefixes" hint={seenShare(seen)} missing={seen.missing.keys}>
-        {[{ name: "all keys", pattern: "*", figure: "" }, ...seen.keys.prefixes].map((line) => (
-          <button
-            key={line.name}
-            type="button"
-            class="prefix"
-            aria-current={line.pattern === pattern}
-            onClick={() => showKeys(line.pattern)}
-          >
-            <code class="cut">{line.name}</code>
-            <small>{line.figure}</small>
-          </button>
-        ))}
-      </Card>
-      <Card title="Keys" hint="of database 0">
+      <Prefixes seen={seen} showKeys={showKeys} pattern={pattern} />
+      <Card title="Keys">
         <Form class="ask" onSend={search}>
           <input
             key={pattern}
@@ -78,13 +136,29 @@ export function KeysTab({ seen, showKeys, pattern }: Panel & { pattern: string }
             Find
           </button>
         </Form>
-        {seen.mayWrite && <AddForm type={null} add={create} />}
+        <p class="ask">
+          <DatabaseChoice
+            database={database}
+            version={searches}
+            setDatabase={(wanted) => {
+              choose(null);
+              setDatabase(wanted);
+            }}
+          />
+          <TypeChoice type={type} setType={setType} />
+        </p>
+        {seen.mayWrite && (
+          <div class="actions">
+            <AddForm type={null} add={create} />
+            <BulkDelete key={listKey} seen={seen} filter={filter} deleted={() => changed(true)} />
+          </div>
+        )}
         <KeyList
-          key={`${searches} ${pattern}`}
+          key={`${searches} ${listKey}`}
           seen={seen}
-          pattern={pattern}
+          filter={filter}
           chosen={chosen}
-          choose={choose}
+          choose={(key) => choose({ ...key, database })}
         />
       </Card>
       <ValueCard seen={seen} of={chosen} version={searches} changed={changed} />

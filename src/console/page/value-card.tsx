@@ -6,6 +6,7 @@ import { indented, jsonValue } from "./json-text.ts";
 import { JsonTree, type Tree, type TreeMemory } from "./json-tree.tsx";
 import { Button, Card, Form } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
+import { ItemTest, StreamGroups } from "./value-extras.tsx";
 import { BinaryValue } from "./vector-value.tsx";
 
 type Props = { seen: Seen; of: Key; changed(isGone: boolean): void };
@@ -78,11 +79,12 @@ function KeyTools({ change, ttlMs }: { change: Change; ttlMs: number }) {
 
 function Value(props: Props & Pick<Tree, "memory">) {
   const { seen, changed } = props;
-  const { id, name, node } = props.of;
-  const { pages, error, more } = usePages((cursor) => post("value", { node, id, cursor }));
+  const { database = 0, id, name, node } = props.of;
+  const place = { database, id, node };
+  const { pages, error, more } = usePages((cursor) => post("value", { ...place, cursor }));
   const [refusal, setRefusal] = useState("");
   const change: Change = (what) =>
-    void post("change", { node, id, ...what }).then(
+    void post("change", { ...place, ...what }).then(
       () => changed(what.kind === "delete"),
       ({ message }) => setRefusal(message),
     );
@@ -91,9 +93,9 @@ function Value(props: Props & Pick<Tree, "memory">) {
   const binaries = pages.flatMap((page) => page.binaries ?? page.rows.map(() => null));
   const tree: Tree = {
     memory: props.memory,
-    load: (steps, cursor) => post("document", { node, id, steps, cursor }),
+    load: (steps, cursor) => post("document", { ...place, steps, cursor }),
     change: seen.mayWrite
-      ? (what) => post("change", { node, id, ...what }).then(() => changed(false))
+      ? (what) => post("change", { ...place, ...what }).then(() => changed(false))
       : null,
   };
   const root = useMemo(
@@ -112,12 +114,14 @@ function Value(props: Props & Pick<Tree, "memory">) {
           <AddForm
             type={first.type}
             add={(part) =>
-              post("change", { node, id, kind: "add", ...part }).then(() => changed(false))
+              post("change", { ...place, kind: "add", ...part }).then(() => changed(false))
             }
           />
         </>
       )}
       {refusal && <p role="alert">{refusal}</p>}
+      {first?.test && <ItemTest place={place} label={first.test} />}
+      {first?.type === "stream" && <StreamGroups place={place} />}
       {root ? (
         <JsonTree tree={tree} root={root} />
       ) : (

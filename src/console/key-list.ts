@@ -1,0 +1,147 @@
+/** Lists, counts and deletes the keys that match a pattern, on all primaries, a page at a time. */
+import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
+import type { Peers } from "../client/peers.ts";
+import {
+  bytesOf,
+  checked,
+  itemsOf,
+  mapOf,
+  numberOf,
+  pairsOf,
+  stringOf,
+} from "../client/reply-values.ts";
+import { slotOf } from "../client/routing/directory.ts";
+import { sum } from "../tool/wording.ts";
+import { keyInfo, literal } from "./key-browser.ts";
+import { type Api, Denial, type KeyFilter, type KeyPage, type Picture, STATUS } from "./picture.ts";
+
+const PAGE = 100;
+const SCANS_PER_PAGE = 100;
+/** One request counts or deletes about so many keys. */
+const BATCH = 5000;
+/** Offered if the server does not tell its number. */
+const USUAL_DATABASES = 16;
+const DATABASES_MAX = 1024;
+
+type KeySource = Member & { lists(key: Buffer): boolean };
+
+/** Members with scopes copy each other's keys: the writer lists a key, or else the first member. */
+export function keySources(view: View, scopes: Picture["scopes"]): KeySource[] {
+  const nodes = livePrimaries(view);
+  const longestFirst = scopes.toSorted((a, b) => b["prefix"]!.length - a["prefix"]!.length);
+  const listerOf = (key: string): Member | undefined => {
+    const scope = longestFirst.find(({ prefix }) => key.startsWith(prefix!));
+    const writer = scope?.["owner"] ?? nodes[0]!.info["quorum_primary"];
+    return nodes.find(({ name }) => name === writer) ?? nodes[0];
+  };
+  return nodes.map((node) => ({
+    ...node,
+    lists: (key) => scopes.length === 0 || listerOf(key.toString()) === node,
+  }));
+}
+
+/** The node that takes writes to a key. */
+export function writerOf(view: View, scopes: Picture["scopes"], key: Buffer): Member {
+  const writer =
+    view.owners[slotOf(key)] ?? keySources(view, scopes).find(({ lists }) => lists(key));
+  if (writer === undefined) throw new Denial(STATUS.failed, "No primary answers.");
+  return writer;
+}
+
+export async function databaseSizes(
+  peers: Peers,
+  view: View,
+  isCluster: boolean,
+): Promise<number[]> {
+  const nodes = livePrimaries(view);
+  const told = mapOf(await peers.ask(view.seed, "CONFIG", "GET", "databases")).get("databases");
+  const used = nodes.flatMap(({ info }) =>
+    Object.keys(info).filter((name) => /^db\d+$/.test(name)),
+  );
+  const count = Math.max(
+    isCluster ? 1 : numberOf(told) || USUAL_DATABASES,
+    ...used.map((name) => 1 + Number(name.slice(2))),
+  );
+  // Outside of a cluster, the primaries hold copies of each other's keys.
+  return Array.from({ length: Math.min(count, DATABASES_MAX) }, (_, n) => {
+    const keysOf = ({ info }: Member): number => Number(pairsOf(info[`db${n}`] ?? "")["keys"] ?? 0);
+    return isCluster ? sum(nodes, keysOf) : Math.max(0, ...nodes.map(keysOf));
+  });
+}
+
+export type Walk = KeyFilter & {
+  readonly nodes: readonly KeySource[];
+  /** The number of a node, and that node's own cursor. */
+  readonly cursor: string;
+};
+
+/** Visits names until `visit` has counted `wanted` of them. Returns the next cursor. */
+async function walk(
+  peers: Peers,
+  { cursor: from, nodes, pattern, type }: Walk,
+  wanted: number,
+  visit: (node: KeySource, names: Buffer[]) => Promise<number>,
+): Promise<string | null> {
+  const exact = pattern.replace(/\\(.)/g, "$1");
+  if (literal(exact) === pattern) {
+    for (const node of nodes) await visit(node, [Buffer.from(exact)].filter(node.lists));
+    return null;
+  }
+  let at = Number(from.split(" ")[0]);
+  let cursor = from.split(" ")[1] ?? "0";
+  for (
+    let scans = 0, found = 0;
+    at < nodes.length && found < wanted && scans < SCANS_PER_PAGE;
+    scans++
+  ) {
+    const node = nodes[at]!;
+    const count = wanted > PAGE || (scans > 0 && found === 0) ? 10 * PAGE : PAGE;
+    const options = ["MATCH", pattern, "COUNT", count, ...(type ? ["TYPE", type] : [])];
+    const [next, names] = itemsOf(await peers.call(node.address, "SCAN", cursor, ...options));
+    found += await visit(node, itemsOf(names).map(bytesOf).filter(node.lists));
+    cursor = stringOf(next);
+    if (cursor === "0") at++;
+  }
+  return at < nodes.length ? `${at} ${cursor}` : null;
+}
+
+export async function keyPage(peers: Peers, of: Walk): Promise<KeyPage> {
+  const keys: KeyPage["keys"][number][] = [];
+  const next = await walk(peers, of, PAGE, async ({ address, id }, names) => {
+    const infos = (await keyInfo(peers, address, names)).filter(
+      ({ type }) => !of.type || type === of.type,
+    );
+    keys.push(...infos.map((info) => ({ ...info, node: id })));
+    return infos.length;
+  });
+  return { keys, next };
+}
+
+/** Leaves out the keys that the list does not show either, such as those the user may not read. */
+export async function countKeys(
+  peers: Peers,
+  of: Walk,
+  deletes: boolean,
+): Promise<Api["count"][1]> {
+  let count = 0;
+  const next = await walk(peers, of, BATCH, async ({ address }, names) => {
+    const types = await peers.send(
+      address,
+      names.map((name) => ["TYPE", name]),
+    );
+    const keys = names.filter((_, n) => {
+      const type = stringOf(types[n]);
+      if (/^NOPERM .* command/.test(type)) checked(types[n]!);
+      return types[n]!.mark === "+" && (of.type ? type === of.type : type !== "none");
+    });
+    const unlinks = deletes
+      ? await peers.send(
+          address,
+          keys.map((key) => ["UNLINK", key]),
+        )
+      : null;
+    count += unlinks === null ? keys.length : sum(unlinks.map(checked), numberOf);
+    return keys.length;
+  });
+  return { count, next };
+}

@@ -1,0 +1,96 @@
+/** The requests of the page that concern keys, in any database. */
+import { isUp, type View } from "../client/cluster-view.ts";
+import type { Peers, Request } from "../client/peers.ts";
+import { checkWrite, memberNamed, type Rights } from "./actions.ts";
+import { documentPage, stepsOf } from "./document-browser.ts";
+import { searchPage } from "./index-browser.ts";
+import { valuePage } from "./key-browser.ts";
+import { add, changeKey, changeOf, newPartOf } from "./key-editor.ts";
+import { countKeys, databaseSizes, keyPage, keySources, type Walk, writerOf } from "./key-list.ts";
+import { Denial, type Picture, STATUS } from "./picture.ts";
+import { shown } from "./shown-text.ts";
+import { testItem } from "./sketch-browser.ts";
+import { pendingPage, streamGroups } from "./stream-browser.ts";
+
+export type KeyRequest = {
+  readonly peers: Peers;
+  readonly view: View;
+  readonly picture: Picture;
+  readonly rights: Rights;
+  readonly body: Readonly<Record<string, unknown>>;
+  /** A field of the body; empty if it is absent. */
+  text(field: string): string;
+};
+
+/**
+ * The connections must begin with `select`. An error in a greeting goes unseen, so it is sent
+ * again.
+ */
+export async function checkSelect(peers: Peers, view: View, select: Request): Promise<void> {
+  for (const { address } of view.members.filter(isUp)) await peers.call(address, ...select);
+}
+
+/** Null for database 0. */
+export function selectOf(database: unknown = 0): Request | null {
+  if (Number.isSafeInteger(database)) return database === 0 ? null : ["SELECT", database as number];
+  throw new Denial(STATUS.bad, "The request is malformed.");
+}
+
+function placeOf({ peers, text, view }: KeyRequest): [peers: Peers, address: string, key: Buffer] {
+  return [peers, memberNamed(view, text("node")).address, Buffer.from(text("id"), "base64")];
+}
+
+function walkOf({ picture, text, view }: KeyRequest): Walk {
+  const nodes = keySources(view, picture.scopes);
+  return { nodes, pattern: text("pattern") || "*", type: text("type"), cursor: text("cursor") };
+}
+
+const ANSWERS: Readonly<Record<string, (request: KeyRequest) => Promise<unknown>>> = {
+  databases: ({ peers, picture, view }) => databaseSizes(peers, view, picture.isCluster),
+  keys: (request) => keyPage(request.peers, walkOf(request)),
+  count: (request) => countKeys(request.peers, walkOf(request), false),
+  delete(request) {
+    checkWrite(request.rights, request.text("confirmed"));
+    return countKeys(request.peers, walkOf(request), true);
+  },
+  value(request) {
+    const indexes = request.body["database"] ? [] : request.picture.indexes;
+    return valuePage(...placeOf(request), request.text("cursor"), indexes);
+  },
+  document: (request) =>
+    documentPage(...placeOf(request), stepsOf(request.body["steps"]), request.text("cursor")),
+  test: (request) => testItem(...placeOf(request), request.text("item")),
+  groups: (request) => streamGroups(...placeOf(request)),
+  pending: (request) =>
+    pendingPage(
+      ...placeOf(request),
+      Buffer.from(request.text("group"), "base64"),
+      request.text("cursor"),
+    ),
+  search({ peers, picture, text, view }) {
+    const fields = picture.indexes.find(({ id }) => id === text("id"))?.fields ?? [];
+    const index = { name: Buffer.from(text("id"), "base64"), fields };
+    return searchPage(peers, memberNamed(view, text("node")), index, text("query"), text("cursor"));
+  },
+  change(request) {
+    checkWrite(request.rights, null);
+    return changeKey(...placeOf(request), changeOf(request.body));
+  },
+  async create({ body, peers, picture, rights, text, view }) {
+    checkWrite(rights, null);
+    const key = Buffer.from(text("name"));
+    const node = writerOf(view, picture.scopes, key);
+    await add(peers, node.address, key, newPartOf(text), true);
+    return {
+      id: key.toString("base64"),
+      name: shown(key),
+      node: node.id,
+      database: body["database"],
+    };
+  },
+};
+
+export function answerAboutKeys(name: string, request: KeyRequest): Promise<unknown> {
+  if (!Object.hasOwn(ANSWERS, name)) throw new Denial(STATUS.missing, "not found");
+  return ANSWERS[name]!(request);
+}

@@ -1,0 +1,165 @@
+/**
+ * Live views of commands (MONITOR) and of channels. Each has connections of its own, with its
+ * visitor's login, and ends when the page stops asking.
+ */
+import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
+import { type Access, Peers } from "../client/peers.ts";
+import type { ServerReply } from "../client/reply-reader.ts";
+import { bytesOf, checked, itemsOf, pairsOf, stringOf } from "../client/reply-values.ts";
+import { nowMs, repeat, unixMs } from "../env/client-time.ts";
+import { CLIENT_NAME } from "./feed/chronicle.ts";
+import { Denial, type LiveLine, type LivePage, type LiveRequest, STATUS } from "./picture.ts";
+import { SHOWN_BYTES, shown, withUtf8 } from "./shown-text.ts";
+
+const VIEWS_MAX = 8;
+/** Between two requests: the lines that are kept, and how many end the view. */
+const KEPT_MAX = 200;
+const FLOOD = 50_000;
+const IDLE_MS = 5000;
+const PATIENCE_MS = 5000;
+const OWN_CLIENTS_MAX = 256;
+const MONITOR_LINE = /^[\d.]+ \[(\d+) (.*?)\] (".*)$/s;
+const OWN_GREETING = `"CLIENT" "SETNAME" "${CLIENT_NAME}"`;
+/** The clients of a unix socket share one address, so there the console's calls go by name. */
+const OWN_COMMANDS =
+  /^"(auth|client|cluster|command|events|ft\._list|ft\.info|hotkeys|info|latency|memory|ping|pttl|quorum|scan|scope|type)"/i;
+
+type Heard = LiveLine & { readonly client: string };
+
+class LiveView {
+  askedMs: number = nowMs();
+  readonly #peers: Peers;
+  #lines: Heard[] = [];
+  #skipped = 0;
+  #failure: string | null = null;
+  /** The console's own clients, by node and address, the oldest first. */
+  readonly #own = new Set<string>();
+
+  constructor(access: Access) {
+    this.#peers = new Peers(access, PATIENCE_MS, [["CLIENT", "SETNAME", CLIENT_NAME]]);
+  }
+
+  async watchCommands(nodes: readonly Member[]): Promise<void> {
+    for (const node of nodes) {
+      const label = nodes.length > 1 ? `${node.name} ` : "";
+      await this.#listen(node, ["MONITOR"], (reply) => this.#heardCommand(node, label, reply));
+      const clients = stringOf(await this.#peers.ask(node.address, "CLIENT", "LIST"));
+      for (const { addr, name } of clients.split("\n").map(pairsOf))
+        if (name === CLIENT_NAME) this.#noteOwn(`${node.id} ${addr}`);
+    }
+  }
+
+  async watchChannels(nodes: readonly Member[], channels: string): Promise<void> {
+    const command = /[*?[]/.test(channels) ? "PSUBSCRIBE" : "SUBSCRIBE";
+    for (const node of nodes)
+      await this.#listen(node, [command, channels], (reply) => {
+        const [source, text] = itemsOf(reply)
+          .slice(-2)
+          .map((item) => shown(bytesOf(item)));
+        this.#add({ unixMs: unixMs(), client: "", source: source!, text: text! });
+      });
+  }
+
+  async #listen(
+    { address, name }: Member,
+    words: string[],
+    heard: (reply: ServerReply) => void,
+  ): Promise<void> {
+    const connection = await this.#peers.open(address);
+    connection.onPush = heard;
+    checked(await connection.request(words, PATIENCE_MS));
+    void connection.ended.then(() => this.close(`The connection to ${name} has ended.`));
+  }
+
+  #heardCommand({ id }: Member, label: string, reply: ServerReply): void {
+    const bytes = bytesOf(reply);
+    const found = MONITOR_LINE.exec(bytes.toString("latin1", 0, 4 * SHOWN_BYTES));
+    if (found === null) return;
+    const [database, address, words] = found.slice(1) as [string, string, string];
+    const isLocal = address.startsWith("unix:");
+    const client = `${id} ${address}`;
+    if (words === OWN_GREETING && !isLocal) this.#noteOwn(client);
+    if (this.#own.has(client) || (isLocal && OWN_COMMANDS.test(words))) return;
+    const source = `${label}${isLocal ? "unix socket" : address}${database === "0" ? "" : ` db ${database}`}`;
+    const text = shown(Buffer.from(withUtf8(words), "latin1"));
+    this.#add({ unixMs: unixMs(), client, source, text });
+  }
+
+  #noteOwn(client: string): void {
+    if (this.#own.add(client).size > OWN_CLIENTS_MAX)
+      this.#own.delete(this.#own.values().next().value!);
+  }
+
+  #add(line: Heard): void {
+    if (this.#lines.push(line) <= KEPT_MAX) return;
+    this.#lines.shift();
+    if (++this.#skipped > FLOOD) this.close("There is too much to show, so the view has stopped.");
+  }
+
+  take(): LivePage {
+    if (this.#failure !== null) throw new Denial(STATUS.failed, this.#failure);
+    // A client logs in before it gives its name.
+    const lines = this.#lines.filter(({ client }) => !this.#own.has(client));
+    const page = { lines: lines.map(({ client: _, ...line }) => line), skipped: this.#skipped };
+    this.#lines = [];
+    this.#skipped = 0;
+    this.askedMs = nowMs();
+    return page;
+  }
+
+  close(reason: string): void {
+    this.#failure ??= reason;
+    this.#peers.close();
+  }
+}
+
+const ENDED = "This view has ended.";
+
+export class LiveViews {
+  /** By login and id, so that no visitor reads another's view. */
+  readonly #views = new Map<string, LiveView>();
+
+  constructor() {
+    repeat(IDLE_MS / 5, () => {
+      for (const [key, { askedMs }] of this.#views) if (nowMs() - askedMs > IDLE_MS) this.#end(key);
+    });
+  }
+
+  async start(access: Access, view: View, { channels, id }: LiveRequest): Promise<void> {
+    const key = keyOf(access, id);
+    this.#end(key);
+    if (this.#views.size >= VIEWS_MAX)
+      throw new Denial(STATUS.refused, `${VIEWS_MAX} live views are open already. Close one.`);
+    const live = new LiveView(access);
+    this.#views.set(key, live);
+    const primaries = livePrimaries(view);
+    if (primaries.length === 0) primaries.push(view.members[0]!);
+    try {
+      // A message reaches every node.
+      if (channels !== null) await live.watchChannels(primaries.slice(0, 1), channels);
+      else await live.watchCommands(primaries);
+    } catch (error) {
+      this.#end(key);
+      throw error;
+    }
+  }
+
+  take(access: Access, id: string): LivePage {
+    const live = this.#views.get(keyOf(access, id));
+    if (live === undefined) throw new Denial(STATUS.missing, ENDED);
+    return live.take();
+  }
+
+  end(access: Access, id: string): void {
+    this.#end(keyOf(access, id));
+  }
+
+  #end(key: string): void {
+    this.#views.get(key)?.close(ENDED);
+    this.#views.delete(key);
+  }
+}
+
+function keyOf({ password, username }: Access, id: string): string {
+  return JSON.stringify([username, password, id]);
+}

@@ -1,0 +1,27 @@
+/** How stored bytes appear on the page. */
+
+export const SHOWN_BYTES = 1024;
+export const NOT_TEXT: RegExp = /[\ufffd\x00-\x08\x0e-\x1f]/;
+
+/** Text as it is, anything else with \x escapes. */
+export function shown(bytes: Buffer, most: number = SHOWN_BYTES): string {
+  const head = bytes.subarray(0, most);
+  // A cut may fall into the first or the last character.
+  const inner = head.length < most ? head.toString() : head.toString().slice(3, -1);
+  const text = NOT_TEXT.test(inner)
+    ? head
+        .toString("latin1")
+        .replace(/[^ -~]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`)
+    : head.toString();
+  return bytes.length > most ? `${text}…` : text;
+}
+
+/** Undoes the \x escapes of printable UTF-8 in a quoted text. Both are binary strings. */
+export function withUtf8(quoted: string): string {
+  return quoted.replace(/\\\\|(?:\\x[89a-f][0-9a-f])+/g, (escapes) => {
+    if (escapes === "\\\\") return escapes;
+    const bytes = Buffer.from(escapes.replaceAll("\\x", ""), "hex");
+    // U+200D joins the parts of an emoji.
+    return /\ufffd|(?!\u200d)\p{C}/u.test(bytes.toString()) ? escapes : bytes.toString("latin1");
+  });
+}

@@ -1,0 +1,47 @@
+/** The consumer groups of a stream, and their pending entries. */
+import type { Peers } from "../client/peers.ts";
+import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
+import type { PendingPage, StreamGroup } from "./picture.ts";
+import { shown } from "./shown-text.ts";
+
+const PAGE = 100;
+const GROUPS_MAX = 500;
+
+export async function streamGroups(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+): Promise<StreamGroup[]> {
+  const groups = itemsOf(await peers.call(address, "XINFO", "GROUPS", key));
+  return groups
+    .slice(0, GROUPS_MAX)
+    .map(mapOf)
+    .map((facts) => ({
+      id: bytesOf(facts.get("name")).toString("base64"),
+      name: shown(bytesOf(facts.get("name"))),
+      consumers: numberOf(facts.get("consumers")),
+      pending: numberOf(facts.get("pending")),
+      lastDelivered: stringOf(facts.get("last-delivered-id")),
+      lag: facts.get("lag")?.mark === ":" ? numberOf(facts.get("lag")) : null,
+    }));
+}
+
+/** The cursor is the id of the last entry so far. */
+export async function pendingPage(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  group: Buffer,
+  cursor: string,
+): Promise<PendingPage> {
+  const reply = await peers.call(address, "XPENDING", key, group, `(${cursor}`, "+", PAGE);
+  const entries = itemsOf(reply)
+    .map(itemsOf)
+    .map(([id, consumer, idle, deliveries]) => ({
+      id: stringOf(id),
+      consumer: shown(bytesOf(consumer)),
+      idleMs: numberOf(idle),
+      deliveries: numberOf(deliveries),
+    }));
+  return { entries, next: entries.length < PAGE ? null : entries.at(-1)!.id };
+}
