@@ -301,8 +301,11 @@ export class Election {
       return;
     }
     if (message.epoch > this.epoch) {
+      const isFirst = this.epoch === 0;
       this.epoch = message.epoch;
       this.votedFor = "";
+      // After a restart, epoch 0 must mean that this member has lost its files.
+      if (isFirst && !this.isSaving) this.save(() => {});
     }
     this.primaryHeardMs = now;
     this.trail.note(from, message.rank, now);
@@ -373,7 +376,8 @@ export class Election {
     const now = this.host.clock.monotonicMs();
     if (this.host.rank().generation <= 0 || this.trail.isRecent(now)) return false;
     const live = this.livePeers(now);
-    const witnesses = 1 + live.filter(([, { epoch }]) => epoch > 0).length;
+    const witnesses =
+      1 + live.filter(([, { epoch, rank }]) => epoch > 0 || rank.generation > 0).length;
     return witnesses < this.majority && 1 + live.length >= this.majority;
   }
 
@@ -470,7 +474,8 @@ export class Election {
   private count(): void {
     if (this.accepted.size < this.majority || !this.isVouchedFor) return;
     if (this.phase === "preCandidate") this.stand(this.lastReason);
-    else this.win();
+    // Votes can arrive after a later election, whose winner may have sent data already.
+    else if (this.host.rank().generation <= this.epoch) this.win();
   }
 
   /** Some voter has each write that `min-sync-replicas` has confirmed. */

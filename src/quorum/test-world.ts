@@ -155,6 +155,8 @@ export class World {
   /** The most of a writer's data that a majority had, not counting who never leads. */
   acknowledged: Position = { generation: 0, offset: 0 };
   private readonly winners = new Map<number, string>();
+  /** Epochs whose votes arrived after a later one was won. Their winners must never write. */
+  private readonly superseded = new Set<number>();
   private events: Event[] = [];
   private order = 0;
 
@@ -225,6 +227,8 @@ export class World {
   check(): void {
     const writers = this.members.filter((member) => member.mayWrite());
     assert(writers.length < 2, `two writers at ${this.nowMs}: ${writers.map(({ id }) => id)}`);
+    for (const { id, leadsFrom } of writers)
+      assert(!this.superseded.has(leadsFrom), `${id} writes in the superseded epoch ${leadsFrom}`);
   }
 
   won(member: Member, epoch: number): void {
@@ -234,8 +238,10 @@ export class World {
     // A primary that is confirmed in a new epoch goes on with its history.
     if (member.leadsFrom !== 0) return;
     this.elections++;
+    if (epoch < Math.max(...this.winners.keys())) this.superseded.add(epoch);
+    assert(member.position.generation <= epoch, `${member.id} won epoch ${epoch} with newer data`);
     assert(
-      compareRanks(member.position, this.acknowledged) >= 0,
+      this.superseded.has(epoch) || compareRanks(member.position, this.acknowledged) >= 0,
       `${member.id} won epoch ${epoch} without data that a majority had`,
     );
     member.leadsFrom = epoch;
