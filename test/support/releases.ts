@@ -2,7 +2,12 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { isCi, repositoryRoot } from "./environment.ts";
 
-export const RELEASES_WITH_CLUSTERS: readonly string[] = ["f5a33ab", "3acce19a", "a72f5cde"];
+export const RELEASES_WITH_CLUSTERS: readonly string[] = [
+  "f5a33ab",
+  "3acce19a",
+  "a72f5cde",
+  "be7b47cb",
+];
 const RELEASES: readonly string[] = ["a1ee14e", ...RELEASES_WITH_CLUSTERS];
 
 function git(...words: string[]): string {
