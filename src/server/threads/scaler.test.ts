@@ -155,7 +155,7 @@ test("threads that could not start are not asked for once the load has gone", ()
 test("an idle thread ends below one with a client, although it is busy now and then", () => {
   const scaler = new Scaler(4);
   const retired = Array.from({ length: 310 }, (_, n) => {
-    const load = n % 50 === 0 ? 1 : 0;
+    const load = n % 100 < 8 ? 1 : 0;
     const threads = [1, 0, 1].map((clients, thread) => ({ thread, load, isStuck: false, clients }));
     return scaler.step({ cpu: 0, rate: 0, loadingBytes: 0, readsLog: false, threads }).retired;
   });
@@ -172,4 +172,14 @@ test("a thread whose load cannot move does not keep another from shedding", () =
   for (let n = 0; n < 10; n++) step(1, 1, 1, 1);
   const sheds = Array.from({ length: 10 }, () => step(1, 1, 0.9, 0.3)).flat();
   assert.ok(sheds.some(({ from, to }) => from === 1 && to === 3));
+});
+
+test("a thread without clients stays while it helps to replay a log", () => {
+  const retired = (readsLog: boolean): number | null => {
+    const scaler = new Scaler(2);
+    const threads = [0, 1].map((thread) => ({ thread, load: 0.2, isStuck: false, clients: 0 }));
+    const sample = { threads, cpu: 0.4, rate: 1, loadingBytes: 0, readsLog };
+    return Array.from({ length: 310 }, () => scaler.step(sample).retired).at(-1)!;
+  };
+  assert.deepEqual([retired(true), retired(false)], [null, 1]);
 });

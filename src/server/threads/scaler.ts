@@ -48,6 +48,8 @@ const HOLD = 16;
 /** Also the pause after a failed trial. */
 const SHRINK_AFTER = 50;
 const GATHER_EVERY = 10;
+/** Saturation for this long keeps the spare threads. */
+const FULL_AFTER = 10;
 const END_AFTER = 300;
 
 export type ThreadSample = {
@@ -105,7 +107,7 @@ export class Scaler implements ScalingPolicy {
   private balancedAt = 0;
   private balancings = 0;
   private stuckFor = 0;
-  /** By thread: when it last had clients or load. */
+  /** By thread: when it was last of use. */
   private usedAt: Map<number, number> = new Map();
 
   constructor(most: number) {
@@ -126,7 +128,7 @@ export class Scaler implements ScalingPolicy {
     const active = usable.slice(0, this.active);
     return {
       wanted,
-      retired: this.longIdle(sample.threads, wanted),
+      retired: this.longIdle(sample, wanted),
       // A client that cannot move later must find the spare threads now.
       open: this.isSaturated(1) ? usable.length : active.length,
       sheds: [...this.balance(active), ...this.gather(sample.threads, active)],
@@ -222,16 +224,15 @@ export class Scaler implements ScalingPolicy {
     return Math.max(forLog, Math.ceil(loadingBytes / LOAD_BYTES_PER_THREAD));
   }
 
-  /** The last thread from `wanted` on that has long had neither clients nor load, or null. */
-  private longIdle(threads: readonly ThreadSample[], wanted: number): number | null {
+  /** The last thread from `wanted` on that has long been of no use, or null. */
+  private longIdle({ readsLog, threads }: Sample, wanted: number): number | null {
     const { now } = this;
-    const isFull = this.isSaturated(WINDOW);
+    const isFull = this.isSaturated(FULL_AFTER);
     const usedAt = threads.map(({ clients, thread }): [number, number] => {
-      // A single sample may show a garbage collection, or a wait for a core.
-      const hasLoad = this.heldFor(WINDOW, (sample) =>
-        sample.threads.some((one) => one.thread === thread && one.load > IDLE),
-      );
-      const isUsed = clients > 0 || hasLoad || isFull;
+      // Any other load of a thread without clients is a garbage collection, or a wait for a core.
+      const helps = (sample: Sample): boolean =>
+        sample.threads.some((one) => one.thread === thread && one.load > IDLE);
+      const isUsed = clients > 0 || isFull || (readsLog && this.heldFor(WINDOW, helps));
       return [thread, isUsed ? now : (this.usedAt.get(thread) ?? now)];
     });
     this.usedAt = new Map(usedAt);
