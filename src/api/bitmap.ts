@@ -1,10 +1,8 @@
-/** Commands on the bits of strings, as methods. Bit 0 is the highest bit of the first byte. */
+/** Bitmap methods. Bit 0 is the highest bit of the first byte. */
 import { asText, type Codecs } from "./codec.ts";
 import type { Text, Word } from "./words.ts";
 
-/**
- * Both ends are included. They count bytes unless the unit is "BIT", negative ones from the end.
- */
+/** An inclusive range of bytes, or of bits with "BIT". Negative indexes count from the end. */
 export type BitRange = [] | [start: number, end: number, unit?: "BYTE" | "BIT"];
 
 /**
@@ -16,26 +14,26 @@ export type BitfieldStep =
   | [verb: "OVERFLOW", rule: "WRAP" | "SAT" | "FAIL"];
 
 export interface BitmapMethods {
-  /** Sets a bit and returns what it was. */
+  /** Sets a bit and returns its old value. */
   setbit(key: Text, offset: number, bit: 0 | 1): 0 | 1;
 
-  /** 0 beyond the end of the string. */
+  /** Returns a bit, or 0 if `offset` is past the end of the string. */
   getbit(key: Text, offset: number): 0 | 1;
 
   /** Counts the bits that are set. */
   bitcount(key: Text, ...range: BitRange): number;
 
-  /** Offset of the first bit with this value, -1 if there is none. */
+  /** Returns the offset of the first bit that equals `bit`, or -1 if there is none. */
   bitpos(key: Text, bit: 0 | 1, ...range: BitRange | [start: number]): number;
 
-  /** Stores the combination of strings and returns its length. */
+  /** Combines strings bitwise and stores the result. Returns its length in bytes. */
   bitop(
     operation: "AND" | "OR" | "XOR" | "NOT" | "DIFF" | "DIFF1" | "ANDOR" | "ONE",
     destination: Text,
     ...keys: Text[]
   ): number;
 
-  /** One result for each step except OVERFLOW; null where the rule FAIL stopped a step. */
+  /** Returns a result for each step except OVERFLOW: null if the step overflowed under FAIL. */
   bitfield(key: Text, ...steps: BitfieldStep[]): (number | bigint | null)[];
 }
 

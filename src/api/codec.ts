@@ -3,7 +3,7 @@ import type { Word } from "./words.ts";
 
 export type Codec<Args extends unknown[], Result> = {
   readonly command: string;
-  /** The strings of the reply reach `decode` as Buffers, not as text. */
+  /** If true, `decode` gets the reply's strings as Buffers. */
   readonly asBuffers: boolean;
   /** Returns the words after the command's name. Throws a TypeError for wrong options. */
   readonly encode: (...args: Args) => readonly Word[];
@@ -11,7 +11,7 @@ export type Codec<Args extends unknown[], Result> = {
   readonly decode: (reply: never, args: readonly unknown[]) => Result;
 };
 
-/** TypeScript can map overloads only by naming each. A method has up to three. */
+/** Lists a method's overloads, up to three, because TypeScript cannot map them otherwise. */
 export type Overloads<A extends unknown[], R, B extends unknown[], S, C extends unknown[], T> = {
   (...args: A): R;
   (...args: B): S;

@@ -1,6 +1,6 @@
 /**
- * What the embedded store throws. A command's own error is Redis's text, whose first word is the
- * code; errors of the store itself have codes of their own.
+ * The errors of the embedded store. A command's error has Redis's message, whose first word is the
+ * code. The store's own errors have their own codes.
  */
 
 import { brand } from "../base/error-brand.ts";
@@ -9,7 +9,7 @@ import { brand } from "../base/error-brand.ts";
 export class StoreError extends Error {
   readonly code: string;
 
-  /** `text` is a code word, a blank and a sentence. */
+  /** `text` is the code, a space and the message. */
   constructor(text: string, options?: { cause?: unknown }) {
     super(text, options);
     const space = text.indexOf(" ");
@@ -19,8 +19,8 @@ export class StoreError extends Error {
 }
 
 /**
- * The store cannot be used any more: a thread was terminated while it changed data, or something
- * failed inside. Every later call on every handle throws it. Its code is "BROKEN".
+ * The store is unusable: a thread was terminated while it changed data, or an internal error
+ * occurred. Every later call on any handle throws this error. Its code is "BROKEN".
  */
 export class StoreBroken extends StoreError {
   constructor(reason: string, options?: { cause?: unknown }) {

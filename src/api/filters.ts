@@ -4,16 +4,16 @@ import { checkOptions, optionKinds } from "./options.ts";
 import type { Text, Word } from "./words.ts";
 
 export type BloomOptions = {
-  /** By how much each further sub-filter is larger. */
+  /** How many times larger each new sub-filter is than the last. */
   EXPANSION?: number;
-  /** A full filter refuses items, instead of growing. */
+  /** Makes a full filter refuse items instead of growing. */
   NONSCALING?: boolean;
 };
 
 export type BloomInsertOptions = BloomOptions & {
-  /** Of a new filter. */
+  /** The capacity, if the filter is created. */
   CAPACITY?: number;
-  /** A new filter's rate of false positives. */
+  /** The false positive rate, if the filter is created. */
   ERROR?: number;
   /** Throws if the filter is missing. */
   NOCREATE?: boolean;
@@ -22,74 +22,74 @@ export type BloomInsertOptions = BloomOptions & {
 export type CuckooOptions = { BUCKETSIZE?: number; MAXITERATIONS?: number; EXPANSION?: number };
 export type CuckooInsertOptions = Pick<BloomInsertOptions, "CAPACITY" | "NOCREATE">;
 
-/** The iterator is 0 after the last chunk. */
+/** A chunk of a dumped filter. `iterator` is 0 when no chunks are left. */
 export type FilterChunk = { iterator: number; chunk: Buffer | null };
 
 export interface FilterMethods {
   /** Creates a Bloom filter. */
   bfReserve(key: Text, errorRate: number, capacity: number, options?: BloomOptions): "OK";
 
-  /** False if the item may have been there. */
+  /** Adds an item. Returns false if it was probably present already. */
   bfAdd(key: Text, item: Text): boolean;
 
-  /** `bfAdd` for each item. */
+  /** Like `bfAdd`, for several items. */
   bfMadd(key: Text, ...items: Text[]): boolean[];
 
-  /** `bfMadd`, with the settings of a new filter. */
+  /** Like `bfMadd`, with options for creating the filter. */
   bfInsert(key: Text, items: readonly Text[], options?: BloomInsertOptions): boolean[];
 
-  /** False is certain; true may be wrong. */
+  /** Returns true if the item is probably present, and false if it is certainly absent. */
   bfExists(key: Text, item: Text): boolean;
 
-  /** `bfExists` for each item. */
+  /** Like `bfExists`, for several items. */
   bfMexists(key: Text, ...items: Text[]): boolean[];
 
-  /** How many items were new to the filter. */
+  /** Returns the number of items that were added as new. */
   bfCard(key: Text): number;
 
-  /** The figures of BF.INFO, by Redis's names. */
+  /** Returns the fields of BF.INFO. */
   bfInfo(key: Text): Record<string, number | null>;
 
-  /** The next chunk of a filter. Begin with 0. */
+  /** Returns the next chunk of a filter's dump. Start with `iterator` 0. */
   bfScanDump(key: Text, iterator: number): FilterChunk;
 
-  /** Takes what `bfScanDump` has returned. */
+  /** Restores a chunk from `bfScanDump`. */
   bfLoadChunk(key: Text, iterator: number, chunk: Text): "OK";
 
   /** Creates a Cuckoo filter. */
   cfReserve(key: Text, capacity: number, options?: CuckooOptions): "OK";
 
-  /** Adds the item, also if it is there. */
+  /** Adds an item, even if it is already present. */
   cfAdd(key: Text, item: Text): boolean;
 
-  /** False if the item may have been there. */
+  /** Adds an item unless it is probably present. Returns true if it was added. */
   cfAddNx(key: Text, item: Text): boolean;
 
-  /** `cfAdd` for each item; false where the filter is full. */
+  /** Adds items. Returns false for each that did not fit. */
   cfInsert(key: Text, items: readonly Text[], options?: CuckooInsertOptions): boolean[];
 
-  /** For each item 1 if it was added, 0 if it may have been there, and -1 if the filter is full. */
+  /** Like `cfAddNx`. Returns for each item 1 (added), 0 (probably present) or -1 (filter full). */
   cfInsertNx(key: Text, items: readonly Text[], options?: CuckooInsertOptions): number[];
 
-  /** False is certain; true may be wrong. */
+  /** Returns true if the item is probably present, and false if it is certainly absent. */
   cfExists(key: Text, item: Text): boolean;
 
-  /** `cfExists` for each item. */
+  /** Like `cfExists`, for several items. */
   cfMexists(key: Text, ...items: Text[]): boolean[];
 
-  /** At least how often the item is in the filter. */
+  /** Returns how many times the item is in the filter. The estimate may be too high. */
   cfCount(key: Text, item: Text): number;
 
-  /** Removes the item once. It must have been added, or another one may go. */
+  /** Removes one copy of an item. Deleting an item that was never added may remove another. */
   cfDel(key: Text, item: Text): boolean;
 
-  /** The figures of CF.INFO, by Redis's names. */
+  /** Returns the fields of CF.INFO. */
   cfInfo(key: Text): Record<string, number>;
 
-  /** Like `bfScanDump`. */
+  /** Like `bfScanDump`, for a Cuckoo filter. */
   cfScanDump(key: Text, iterator: number): FilterChunk;
 
-  /** Takes what `cfScanDump` has returned. */
+  /** Restores a chunk from `cfScanDump`. */
   cfLoadChunk(key: Text, iterator: number, chunk: Text): "OK";
 }
 
@@ -99,7 +99,7 @@ const CUCKOO = { BUCKETSIZE: "number", MAXITERATIONS: "number", EXPANSION: "numb
 
 type Options = Readonly<Record<string, number | boolean | undefined>>;
 
-/** Each option is its name, and its value unless that is true. */
+/** Encodes options as a name and a value, or as the name alone if the value is true. */
 export function optionWords(
   options: Options,
   kinds: Record<string, "number" | "boolean">,
@@ -121,7 +121,7 @@ export function listed<T>(items: readonly T[]): readonly T[] {
 export const asGiven = <Words extends Word[]>(...words: Words): Word[] => words;
 export const asRecord = <T>(map: Map<string, T>): Record<string, T> => Object.fromEntries(map);
 
-/** A reply's errors are its elements. */
+/** Throws the first error among the elements of a reply. */
 export function allOrThrow<T>(replies: (T | Error)[]): T[] {
   for (const reply of replies) if (reply instanceof Error) throw reply;
   return replies as T[];

@@ -1,4 +1,4 @@
-/** Commands on places, which are members of sorted sets, as methods. A position is a pair. */
+/** Geospatial methods. A geospatial index is a sorted set. */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
 import type { Text, Word } from "./words.ts";
@@ -10,7 +10,7 @@ const SEARCH_OPTIONS = optionKinds([...AREA, "BYPOLYGON"], FLAGS);
 const STORE_OPTIONS = optionKinds([...AREA, "BYPOLYGON"], [...FLAGS, "STOREDIST"]);
 const SEARCH_EXAMPLE = '{ FROMMEMBER: "a", BYRADIUS: [5, "KM"] })';
 
-/** In degrees. */
+/** Coordinates in degrees. */
 export type Position = readonly [longitude: number, latitude: number];
 
 /** Positions by member: an object, a Map, or any list of pairs. */
@@ -19,15 +19,15 @@ export type Places = Readonly<Record<string, Position>> | Iterable<readonly [Tex
 export type LengthUnit = "M" | "KM" | "FT" | "MI";
 
 export type GeoaddOptions = {
-  /** Only new members. */
+  /** Only add new members. */
   NX?: boolean | undefined;
-  /** Only members that are there. */
+  /** Only update existing members. */
   XX?: boolean | undefined;
-  /** Count those that moved, too. */
+  /** Count moved members as well as new ones. */
   CH?: boolean | undefined;
 };
 
-/** One of FROMMEMBER and FROMLONLAT, and one of BYRADIUS and BYBOX; or BYPOLYGON alone. */
+/** Give FROMMEMBER or FROMLONLAT together with BYRADIUS or BYBOX, or give BYPOLYGON alone. */
 export type GeosearchOptions = {
   FROMMEMBER?: Text | undefined;
   FROMLONLAT?: Position | undefined;
@@ -39,41 +39,41 @@ export type GeosearchOptions = {
   ASC?: boolean | undefined;
   /** Farthest first. */
   DESC?: boolean | undefined;
-  /** At most so many, the nearest ones. */
+  /** Return at most this many members, by default the nearest. */
   COUNT?: number | undefined;
-  /** With COUNT: the first ones that are found. */
+  /** With COUNT, stop at the first matches, which may not be the nearest. */
   ANY?: boolean | undefined;
 };
 
-/** A member that was found; the distance is in the unit of the search. */
+/** A search result. `distance` is in the unit of the search. */
 export type Found<Member> = { member: Member; distance: number; position: [number, number] };
 
 export interface GeoMethods {
-  /** Gives members their positions; how many of them are new. */
+  /** Sets the positions of members. Returns the number of new members. */
   geoadd(key: Text, places: Places, options?: GeoaddOptions): number;
 
-  /** Positions as they are kept, to within a metre; null for each that is not there. */
+  /** Returns each member's position to within a metre, or null for a missing member. */
   geopos(key: Text, ...members: Text[]): ([longitude: number, latitude: number] | null)[];
 
-  /** Null if one of the members is not there. Default: `unit` "M". */
+  /** Returns the distance in `unit` (default "M"), or null if either member is missing. */
   geodist(key: Text, member: Text, other: Text, unit?: LengthUnit): number | null;
 
-  /** Geohashes of eleven letters; null for each that is not there. */
+  /** Returns each member's 11-character geohash, or null for a missing member. */
   geohash(key: Text, ...members: Text[]): (string | null)[];
 
-  /** Members within a circle, a box or a polygon. */
+  /** Returns the members within a circle, box or polygon. */
   geosearch(key: Text, options: GeosearchOptions): string[];
 
   geosearchBuffer(key: Text, options: GeosearchOptions): Buffer[];
 
-  /** As `geosearch`, with distances and positions. */
+  /** Like `geosearch`, with distances and positions. */
   geosearchWith(key: Text, options: GeosearchOptions): Found<string>[];
 
   geosearchWithBuffer(key: Text, options: GeosearchOptions): Found<Buffer>[];
 
   /**
-   * Makes what `geosearch` finds the sorted set of `destination`; how many members that has. With
-   * STOREDIST their scores are the distances.
+   * Stores the result of `geosearch` in `destination`, and returns its size. With STOREDIST, the
+   * scores are the distances.
    */
   geosearchstore(
     destination: Text,

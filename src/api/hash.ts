@@ -1,6 +1,6 @@
 /**
- * Commands on hashes, as methods. All fields of a hash come as an object without a prototype, whose
- * keys are any texts; methods named ...Buffer give a Map or pairs of bytes.
+ * Hash methods. A whole hash is returned as an object without a prototype, so any field name is
+ * safe. Methods named ...Buffer return a Map or pairs of Buffers.
  */
 import { asBytes, asText, type Codecs, isOne } from "./codec.ts";
 import type { ExpireCondition } from "./keys.ts";
@@ -28,15 +28,15 @@ const SETEX_OPTIONS = optionKinds(EXPIRY, ["KEEPTTL", "FNX", "FXX", "NX", "XX"])
 const SETEX_EXAMPLE = "hsetex(key, { field: value }, { EX: 60 })";
 
 export type HsetexOptions = ExpiryOptions & {
-  /** Leave the fields' times as they are. */
+  /** Keep the fields' expiry times. */
   KEEPTTL?: boolean | undefined;
-  /** Only if none of the fields is there. */
+  /** Only if none of the fields exists. */
   FNX?: boolean | undefined;
-  /** Only if all of the fields are there. */
+  /** Only if all of the fields exist. */
   FXX?: boolean | undefined;
-  /** Only if there is no such key. */
+  /** Only if the key does not exist. */
   NX?: boolean | undefined;
-  /** Only if there is such a key. */
+  /** Only if the key exists. */
   XX?: boolean | undefined;
 };
 
@@ -44,70 +44,73 @@ export type HsetexOptions = ExpiryOptions & {
 export type Field<T> = [field: T, value: T];
 
 export interface HashMethods {
-  /** The value of a field, null without it. */
+  /** Returns the value of a field, or null if it is missing. */
   hget(key: Text, field: Text): string | null;
 
   hgetBuffer(key: Text, field: Text): Buffer | null;
 
-  /** Sets a field, or several of an object, a Map or a list of pairs; how many of them are new. */
+  /** Sets one field, or several from an object, Map or pairs. Returns the number of new fields. */
   hset(key: Text, field: Text, value: Text): number;
 
   hset(key: Text, fields: Pairs): number;
 
-  /** False if the field is there already. */
+  /** Sets a field unless it exists. Returns true if it was set. */
   hsetnx(key: Text, field: Text, value: Text): boolean;
 
-  /** The value of each field, null for one that is not there. */
+  /** Returns the value of each field, or null for a missing field. */
   hmget(key: Text, ...fields: Text[]): (string | null)[];
 
   hmgetBuffer(key: Text, ...fields: Text[]): (Buffer | null)[];
 
-  /** All fields with their values; an empty object without a key. */
+  /** Returns all fields and values, or an empty object if the key is missing. */
   hgetall(key: Text): Record<string, string>;
 
   hgetallBuffer(key: Text): Map<Buffer, Buffer>;
 
+  /** Returns all field names. */
   hkeys(key: Text): string[];
 
   hkeysBuffer(key: Text): Buffer[];
 
+  /** Returns all values. */
   hvals(key: Text): string[];
 
   hvalsBuffer(key: Text): Buffer[];
 
-  /** Removes fields; how many of them there were. The key goes with its last field. */
+  /** Removes fields, and returns how many existed. An emptied hash is deleted. */
   hdel(key: Text, ...fields: Text[]): number;
 
+  /** Returns true if the field exists. */
   hexists(key: Text, field: Text): boolean;
 
-  /** Number of fields, 0 without a key. */
+  /** Returns the number of fields, or 0 if the key is missing. */
   hlen(key: Text): number;
 
-  /** Bytes of a field's value, 0 without it. */
+  /** Returns the length of a field's value in bytes, or 0 if it is missing. */
   hstrlen(key: Text, field: Text): number;
 
-  /** Adds to a whole number, 0 without the field. The new value is a bigint from 2^53 on. */
+  /** Like `incrby`, for a field. */
   hincrby(key: Text, field: Text, increment: number | bigint): number | bigint;
 
-  /** The new value as Redis writes it, up to 17 digits after the point. */
+  /** Like `incrbyfloat`, for a field. */
   hincrbyfloat(key: Text, field: Text, increment: number | string): string;
 
-  /** A field by chance, null without a key. */
+  /** Returns a random field, or null if the key is missing. */
   hrandfield(key: Text): string | null;
 
-  /** Up to so many different ones; with a negative count as many, and some may come again. */
+  /** Returns up to `count` distinct fields. A negative `count` allows repeats. */
   hrandfield(key: Text, count: number): string[];
 
   hrandfieldBuffer(key: Text): Buffer | null;
 
   hrandfieldBuffer(key: Text, count: number): Buffer[];
 
-  /** As `hrandfield` with a count, with the values. */
+  /** Like `hrandfield`, but returns [field, value] pairs. */
   hrandfieldWithValues(key: Text, count: number): Field<string>[];
 
   hrandfieldWithValuesBuffer(key: Text, count: number): Field<Buffer>[];
 
-  /** One step of a walk over the fields, which begins and ends with cursor "0". */
+  /** Like `scan`, for the fields and values of a hash. */
   hscan(
     key: Text,
     cursor: string | number,
@@ -120,7 +123,7 @@ export interface HashMethods {
     options?: ElementScanOptions,
   ): ElementPage<Field<Buffer>>;
 
-  /** Walks over all fields, a few at a time, as `scanIterator` does over keys. */
+  /** Like `scanIterator`, for the fields and values of a hash. */
   hscanIterator(key: Text, options?: ElementScanOptions): Generator<Field<string>, void, undefined>;
 
   hscanBufferIterator(
@@ -129,18 +132,18 @@ export interface HashMethods {
   ): Generator<Field<Buffer>, void, undefined>;
 
   /**
-   * Lets fields expire in so many seconds. For each: 1, or 0 if the condition does not hold, -2
-   * without such a field, 2 if the time has passed and the field is gone.
+   * Sets a time to live on fields. Returns for each field 1 (set), 0 (condition not met), -2 (no
+   * such field) or 2 (deleted, because the time has already passed).
    */
   hexpire(key: Text, seconds: number, fields: Text[], condition?: ExpireCondition): number[];
 
-  /** As `hexpire`, in milliseconds. */
+  /** Like `hexpire`, in milliseconds. */
   hpexpire(key: Text, milliseconds: number, fields: Text[], condition?: ExpireCondition): number[];
 
-  /** As `hexpire`, at a unix time in seconds. */
+  /** Like `hexpire`, with a Unix time in seconds. */
   hexpireat(key: Text, unixSeconds: number, fields: Text[], condition?: ExpireCondition): number[];
 
-  /** As `hexpire`, at a unix time in milliseconds. */
+  /** Like `hexpire`, with a Unix time in milliseconds. */
   hpexpireat(
     key: Text,
     unixMilliseconds: number,
@@ -148,32 +151,32 @@ export interface HashMethods {
     condition?: ExpireCondition,
   ): number[];
 
-  /** Takes the time of fields away. For each: 1, or -1 if it had none, -2 without such a field. */
+  /** Removes each field's expiry. Returns 1 (removed), -1 (had none) or -2 (no such field). */
   hpersist(key: Text, ...fields: Text[]): number[];
 
-  /** Seconds left of each field; -1 if it does not expire, -2 without it. */
+  /** Returns each field's time to live in seconds, -1 if it has none, or -2 if it is missing. */
   httl(key: Text, ...fields: Text[]): number[];
 
-  /** As `httl`, in milliseconds. */
+  /** Like `httl`, in milliseconds. */
   hpttl(key: Text, ...fields: Text[]): number[];
 
-  /** As `httl`: the unix time in seconds at which each field expires. */
+  /** Like `httl`, but returns the Unix time in seconds at which each field expires. */
   hexpiretime(key: Text, ...fields: Text[]): number[];
 
-  /** As `hexpiretime`, in milliseconds. */
+  /** Like `hexpiretime`, in milliseconds. */
   hpexpiretime(key: Text, ...fields: Text[]): number[];
 
-  /** Gets the values of fields, as `hmget`, and removes them. */
+  /** Like `hmget`, but also removes the fields. */
   hgetdel(key: Text, ...fields: Text[]): (string | null)[];
 
   hgetdelBuffer(key: Text, ...fields: Text[]): (Buffer | null)[];
 
-  /** Gets the values of fields, as `hmget`, and changes their times. */
+  /** Like `hmget`, but also sets or removes the fields' expiry. */
   hgetex(key: Text, fields: readonly Text[], options?: GetexOptions): (string | null)[];
 
   hgetexBuffer(key: Text, fields: readonly Text[], options?: GetexOptions): (Buffer | null)[];
 
-  /** Sets fields with a time for all; false if a condition did not hold. */
+  /** Sets fields and their expiry. Returns false if a condition was not met. */
   hsetex(key: Text, fields: Pairs, options?: HsetexOptions): boolean;
 }
 

@@ -1,15 +1,15 @@
-/** Commands on HyperLogLogs, which estimate how many distinct elements they were given. */
+/** HyperLogLog methods. A HyperLogLog estimates the number of distinct elements added to it. */
 import { asText, type Codecs, isOne } from "./codec.ts";
 import type { Text } from "./words.ts";
 
 export interface HyperLogLogMethods {
-  /** True if the estimate may have changed. */
+  /** Adds elements. Returns true if the estimate may have changed. */
   pfadd(key: Text, ...elements: Text[]): boolean;
 
-  /** Estimates the size of the union, with a standard error of 0.81%. */
+  /** Estimates the number of distinct elements in all keys, with a standard error of 0.81%. */
   pfcount(...keys: Text[]): number;
 
-  /** Adds everything that the sources have seen to the destination. */
+  /** Merges the sources into `destination`. */
   pfmerge(destination: Text, ...sources: Text[]): "OK";
 }
 

@@ -1,6 +1,6 @@
 /**
- * Commands on JSON documents. Values pass through `JSON.stringify` and `JSON.parse`. Paths are
- * JSONPath, so that a result has one shape: an entry for each match.
+ * JSON methods. Values pass through `JSON.stringify` and `JSON.parse`. Paths must be JSONPath, so a
+ * result always has one entry for each match, which is null if the match has the wrong type.
  */
 import { asText, type Codecs } from "./codec.ts";
 import { checkOptions, kindOf, optionKinds } from "./options.ts";
@@ -17,57 +17,57 @@ export type JsonValue =
 export type JsonSetOptions = {
   /** Only if the path has no value. */
   NX?: boolean;
-  /** Only if it has one. */
+  /** Only if the path has a value. */
   XX?: boolean;
 };
 
 export interface JsonMethods {
-  /** Replaces the matches, or adds a member; `$` is the whole document. Null if nothing was set. */
+  /** Sets the value at `path`, where `$` is the whole document. Returns null if nothing was set. */
   jsonSet(key: Text, path: string, value: unknown, options?: JsonSetOptions): "OK" | null;
 
-  /** Several `jsonSet` in one atomic step. */
+  /** Like `jsonSet`, for several values atomically. */
   jsonMset(...entries: (readonly [key: Text, path: string, value: unknown])[]): "OK" | null;
 
   /** Applies a merge patch (RFC 7396), in which null removes a member. */
   jsonMerge(key: Text, path: string, patch: unknown): "OK" | null;
 
-  /** The document, or with a path the array of its matches. Null if the key is missing. */
+  /** Returns the document, or an array of the matches of `path`. Null if the key is missing. */
   jsonGet(key: Text, path?: string): JsonValue;
 
-  /** `jsonGet` for each key. */
+  /** Like `jsonGet`, for several keys. */
   jsonMget(keys: readonly Text[], path?: string): JsonValue[];
 
-  /** Returns how many values were removed. */
+  /** Deletes the matching values, and returns their number. */
   jsonDel(key: Text, path?: string): number;
 
-  /** Empties arrays and objects, and sets numbers to 0. Returns how many. */
+  /** Empties arrays and objects, and sets numbers to 0. Returns the number of values cleared. */
   jsonClear(key: Text, path?: string): number;
 
-  /** The type of each match. Null if the key is missing. */
+  /** Returns the type of each match, or null if the key is missing. */
   jsonType(key: Text, path?: string): string[] | null;
 
-  /** Returns the new values. Here and below, a match of another type gives null. */
+  /** Adds to each matching number. Returns the new values, with null for other types. */
   jsonNumIncrBy(key: Text, path: string, by: number | bigint): (number | bigint | null)[];
 
-  /** Returns the new values. */
+  /** Like `jsonNumIncrBy`, but multiplies. */
   jsonNumMultBy(key: Text, path: string, by: number | bigint): (number | bigint | null)[];
 
-  /** Returns the new values. */
+  /** Inverts each matching boolean. Returns the new values, with null for other types. */
   jsonToggle(key: Text, path: string): (boolean | null)[];
 
-  /** Returns the new lengths in bytes. */
+  /** Appends to each matching string. Returns the lengths in bytes, with null for other types. */
   jsonStrAppend(key: Text, path: string, suffix: string): (number | null)[];
 
-  /** Lengths in bytes. */
+  /** Returns the length in bytes of each matching string, with null for other types. */
   jsonStrLen(key: Text, path?: string): (number | null)[];
 
-  /** Returns the new lengths. */
+  /** Appends to each matching array. Returns the new lengths, with null for other types. */
   jsonArrAppend(key: Text, path: string, ...values: unknown[]): (number | null)[];
 
-  /** Inserts before `index`. Returns the new lengths. */
+  /** Like `jsonArrAppend`, but inserts before `index`. */
   jsonArrInsert(key: Text, path: string, index: number, ...values: unknown[]): (number | null)[];
 
-  /** The first index of a value, or -1. `stop` is excluded, and 0 means the end. */
+  /** Returns the first index of `value` in each array, or -1. `stop` is exclusive; 0 is the end. */
   jsonArrIndex(
     key: Text,
     path: string,
@@ -76,19 +76,19 @@ export interface JsonMethods {
     stop?: number,
   ): (number | null)[];
 
-  /** Numbers of elements. */
+  /** Returns the length of each matching array, with null for other types. */
   jsonArrLen(key: Text, path?: string): (number | null)[];
 
   /** Removes and returns an element of each array, by default the last. */
   jsonArrPop(key: Text, path?: string, index?: number): JsonValue[];
 
-  /** Keeps the elements from `start` to `stop`, both included. Returns the new lengths. */
+  /** Trims each array to the inclusive range `start` to `stop`. Returns the new lengths. */
   jsonArrTrim(key: Text, path: string, start: number, stop: number): (number | null)[];
 
-  /** The names of the members. */
+  /** Returns the keys of each matching object, with null for other types. */
   jsonObjKeys(key: Text, path?: string): (string[] | null)[];
 
-  /** Numbers of members. */
+  /** Returns the number of keys in each matching object, with null for other types. */
   jsonObjLen(key: Text, path?: string): (number | null)[];
 }
 

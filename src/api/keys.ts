@@ -1,6 +1,6 @@
 /**
- * Commands on keys of any type and on databases, as methods. Every method is the Redis command of
- * its name: its errors are thrown as StoreError.
+ * Methods for keys of any type, and for databases. Each runs the Redis command of the same name,
+ * and throws its errors as a StoreError.
  */
 import { asBytes, asText, type Codecs, isOne } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
@@ -10,102 +10,102 @@ import type { Text, Word } from "./words.ts";
 const SCAN_OPTIONS = optionKinds(["MATCH", "COUNT", "TYPE"], []);
 const COPY_OPTIONS = optionKinds(["DB"], ["REPLACE"]);
 
-/** When EXPIRE and its like apply: no expiry yet, one already, later than it, earlier than it. */
+/** Set the expiry only if it is absent (NX), present (XX), extended (GT) or shortened (LT). */
 export type ExpireCondition = "NX" | "XX" | "GT" | "LT";
 
 export type ScanOptions = {
   /** A glob pattern. */
   MATCH?: Text | undefined;
-  /** How many keys to look at in one call; 10 if not said. */
+  /** How many keys to examine in one call; 10 by default. */
   COUNT?: number | undefined;
   /** Only keys of this type. */
   TYPE?: string | undefined;
 };
 
-/** `cursor` is "0" when the walk is over. */
+/** One page of a scan. `cursor` is "0" on the last page. */
 export type ScanPage<Key> = { cursor: string; keys: Key[] };
 
 export type CopyOptions = { DB?: number | undefined; REPLACE?: boolean | undefined };
 
 export interface KeyMethods {
-  /** How many of the keys there were. */
+  /** Deletes keys, and returns how many existed. */
   del(...keys: Text[]): number;
 
-  /** As `del`. */
+  /** The same as `del`. */
   unlink(...keys: Text[]): number;
 
-  /** How many of the keys there are; one that is named twice counts twice. */
+  /** Returns how many of the keys exist. A key that is given twice counts twice. */
   exists(...keys: Text[]): number;
 
-  /** Marks keys as used; how many of them there are. */
+  /** Updates the access time of keys, and returns how many exist. */
   touch(...keys: Text[]): number;
 
-  /** "string", or "none" for a key that is not there. */
+  /** Returns the type of a key, such as "string" or "hash", or "none" if it is missing. */
   type(key: Text): string;
 
-  /** All keys that match a glob pattern. Looks at every key: `scanIterator` does it in pieces. */
+  /** Returns all keys that match a glob pattern. On a large database, prefer `scanIterator`. */
   keys(pattern: Text): string[];
 
   keysBuffer(pattern: Text): Buffer[];
 
-  /** One step of a walk over all keys, which begins and ends with cursor "0". */
+  /** Returns a page of keys and the next cursor. A scan starts and ends with the cursor "0". */
   scan(cursor: string | number, options?: ScanOptions): ScanPage<string>;
 
   scanBuffer(cursor: string | number, options?: ScanOptions): ScanPage<Buffer>;
 
   /**
-   * Walks over all keys, a few at a time. Keys that are there all the while come once at least;
-   * others may come or not.
+   * Iterates over all keys, fetching a page at a time. A key that exists throughout is returned at
+   * least once. One that is added or deleted meanwhile may be missed.
    */
   scanIterator(options?: ScanOptions): Generator<string, void, undefined>;
 
   scanBufferIterator(options?: ScanOptions): Generator<Buffer, void, undefined>;
 
-  /** Any key, null if there is none. */
+  /** Returns a random key, or null if the database is empty. */
   randomkey(): string | null;
 
   randomkeyBuffer(): Buffer | null;
 
-  /** Throws if there is no such key. */
+  /** Renames a key, overwriting `newKey`. Throws if `key` is missing. */
   rename(key: Text, newKey: Text): "OK";
 
-  /** False if `newKey` is there already. */
+  /** Like `rename`, but does nothing and returns false if `newKey` exists. */
   renamenx(key: Text, newKey: Text): boolean;
 
-  /** False if there is no source, or a destination and no REPLACE. */
+  /** Copies a key. Returns false if it is missing, or if `destination` exists without REPLACE. */
   copy(source: Text, destination: Text, options?: CopyOptions): boolean;
 
-  /** Moves a key to another database; false if it is not here, or there already. */
+  /** Moves a key to another database. Returns false if it is missing here or exists there. */
   move(key: Text, db: number): boolean;
 
-  /** Lets a key expire in so many seconds; false if there is none or the condition does not hold. */
+  /** Sets a time to live. Returns false if the key is missing or the condition is not met. */
   expire(key: Text, seconds: number, condition?: ExpireCondition): boolean;
 
-  /** As `expire`, in milliseconds. */
+  /** Like `expire`, in milliseconds. */
   pexpire(key: Text, milliseconds: number, condition?: ExpireCondition): boolean;
 
-  /** As `expire`, at a unix time in seconds. */
+  /** Like `expire`, with a Unix time in seconds. */
   expireat(key: Text, unixSeconds: number, condition?: ExpireCondition): boolean;
 
-  /** As `expire`, at a unix time in milliseconds. */
+  /** Like `expire`, with a Unix time in milliseconds. */
   pexpireat(key: Text, unixMilliseconds: number, condition?: ExpireCondition): boolean;
 
-  /** Seconds left; -1 without expiry, -2 without a key. */
+  /** Returns a key's time to live in seconds, -1 if it has none, or -2 if the key is missing. */
   ttl(key: Text): number;
 
-  /** Milliseconds left; -1 without expiry, -2 without a key. */
+  /** Like `ttl`, in milliseconds. */
   pttl(key: Text): number;
 
-  /** Unix time in seconds at which a key expires; -1 without expiry, -2 without a key. */
+  /** Like `ttl`, but returns the Unix time in seconds at which the key expires. */
   expiretime(key: Text): number;
 
-  /** As `expiretime`, in milliseconds. */
+  /** Like `expiretime`, in milliseconds. */
   pexpiretime(key: Text): number;
 
-  /** Takes the expiry away; false if there is none. */
+  /** Removes a key's expiry. Returns false if it had none. */
   persist(key: Text): boolean;
 
-  /** Keys of this database, those that have expired and nobody met included. */
+  /** Returns the number of keys in this database, including expired keys not yet removed. */
   dbsize(): number;
 
   /** Removes all keys of this database; their memory is freed in the background. */
@@ -114,19 +114,19 @@ export interface KeyMethods {
   /** Removes all keys of all databases. */
   flushall(): "OK";
 
-  /** Exchanges two databases. */
+  /** Swaps the contents of two databases. */
   swapdb(a: number, b: number): "OK";
 
-  /** How the value is kept: "int", "embstr", "raw"; null without a key. */
+  /** Returns the value's encoding, such as "int" or "listpack", or null if the key is missing. */
   objectEncoding(key: Text): string | null;
 
-  /** Seconds since the key was used; null without a key. */
+  /** Returns the seconds since the key was last accessed, or null if it is missing. */
   objectIdletime(key: Text): number | null;
 
-  /** How often the key was used, on a logarithmic scale; under an LFU policy only. */
+  /** Returns the key's logarithmic access counter. Requires an LFU eviction policy. */
   objectFreq(key: Text): number | null;
 
-  /** How many refer to the value; null without a key. */
+  /** Returns the value's reference count, or null if the key is missing. */
   objectRefcount(key: Text): number | null;
 }
 

@@ -1,4 +1,4 @@
-/** Commands on lists, as methods. Indices count from 0, negative ones from the end. */
+/** List methods. Indexes start at 0, and negative ones count from the end. */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
 import { countedWords, type Text, type Word } from "./words.ts";
@@ -9,40 +9,40 @@ const LPOS_OPTIONS = optionKinds(["RANK", "COUNT", "MAXLEN"], []);
 export type ListEnd = "LEFT" | "RIGHT";
 
 export type LposOptions = {
-  /** Begin with the second match, and so on; a negative one searches from the end. */
+  /** The match to start with: 2 skips the first. A negative rank searches from the tail. */
   RANK?: number | undefined;
-  /** Return up to so many indices, 0 for all. */
+  /** Return up to this many indexes; 0 returns all. */
   COUNT?: number | undefined;
-  /** Look at so many elements only. */
+  /** Compare at most this many elements. */
   MAXLEN?: number | undefined;
 };
 
-/** What `lmpop` took, and of which key. */
+/** The elements that `lmpop` removed, and the key of their list. */
 export type PoppedElements<Element> = { key: Element; elements: Element[] };
 
 export interface ListMethods {
-  /** Adds elements at the left end, one after another; the length of the list. */
+  /** Prepends elements, one after another. Returns the new length. */
   lpush(key: Text, ...elements: Text[]): number;
 
-  /** Adds elements at the right end; the length of the list. */
+  /** Appends elements. Returns the new length. */
   rpush(key: Text, ...elements: Text[]): number;
 
-  /** As `lpush`, to a list that is there; 0 if none is. */
+  /** Like `lpush`, but does nothing and returns 0 if the key is missing. */
   lpushx(key: Text, ...elements: Text[]): number;
 
-  /** As `rpush`, to a list that is there; 0 if none is. */
+  /** Like `rpush`, but does nothing and returns 0 if the key is missing. */
   rpushx(key: Text, ...elements: Text[]): number;
 
-  /** Takes the first element, null without a key. */
+  /** Removes and returns the first element, or null if the key is missing. */
   lpop(key: Text): string | null;
 
-  /** Takes up to so many. */
+  /** Removes and returns up to `count` elements from the head. */
   lpop(key: Text, count: number): string[];
 
-  /** Takes the last element, null without a key. */
+  /** Removes and returns the last element, or null if the key is missing. */
   rpop(key: Text): string | null;
 
-  /** Takes up to so many, the last one first. */
+  /** Removes and returns up to `count` elements from the tail, last first. */
   rpop(key: Text, count: number): string[];
 
   lpopBuffer(key: Text): Buffer | null;
@@ -54,58 +54,57 @@ export interface ListMethods {
   rpopBuffer(key: Text, count: number): Buffer[];
 
   /**
-   * Takes up to `count` elements at an end of the first of these lists that is there; null if none
-   * is. Default: `count` 1.
+   * Pops up to `count` elements (default 1) from the first non-empty list. Null if all are empty.
    */
   lmpop(keys: readonly Text[], end: ListEnd, count?: number): PoppedElements<string> | null;
 
   lmpopBuffer(keys: readonly Text[], end: ListEnd, count?: number): PoppedElements<Buffer> | null;
 
-  /** Moves an element from an end of one list to an end of another; null if there is none. */
+  /** Moves an element between lists and returns it, or null if `source` is missing. */
   lmove(source: Text, destination: Text, from: ListEnd, to: ListEnd): string | null;
 
   lmoveBuffer(source: Text, destination: Text, from: ListEnd, to: ListEnd): Buffer | null;
 
-  /** `lmove` from the right to the left. */
+  /** Like `lmove` from "RIGHT" to "LEFT". */
   rpoplpush(source: Text, destination: Text): string | null;
 
   rpoplpushBuffer(source: Text, destination: Text): Buffer | null;
 
-  /** Number of elements, 0 without a key. */
+  /** Returns the length of a list, or 0 if the key is missing. */
   llen(key: Text): number;
 
-  /** Elements from `start` to `stop`, both included; `lrange(key, 0, -1)` is the whole list. */
+  /** Returns the elements from `start` to `stop`, inclusive. 0 to -1 is the whole list. */
   lrange(key: Text, start: number, stop: number): string[];
 
   lrangeBuffer(key: Text, start: number, stop: number): Buffer[];
 
-  /** The element at an index, null if there is none. */
+  /** Returns the element at `index`, or null if there is none. */
   lindex(key: Text, index: number): string | null;
 
   lindexBuffer(key: Text, index: number): Buffer | null;
 
-  /** With COUNT: the indices of equal elements. */
+  /** With COUNT, returns the indexes of the matching elements. */
   lpos(key: Text, element: Text, options: LposOptions & { COUNT: number }): number[];
 
-  /** Index of the first equal element, null if there is none. */
+  /** Returns the index of the first matching element, or null if there is none. */
   lpos(key: Text, element: Text, options?: LposOptions): number | null;
 
-  /** Replaces the element at an index; throws if there is none. */
+  /** Replaces the element at `index`. Throws if there is none. */
   lset(key: Text, index: number, element: Text): "OK";
 
   /**
-   * Puts an element beside the first one that is equal to `pivot`; the length of the list, -1 if
-   * there is no such element, 0 without a key.
+   * Inserts an element next to the first occurrence of `pivot`. Returns the new length, -1 if
+   * `pivot` is not found, or 0 if the key is missing.
    */
   linsert(key: Text, where: "BEFORE" | "AFTER", pivot: Text, element: Text): number;
 
   /**
-   * Removes up to `count` elements that are equal to one, with a negative count from the end, with 0
-   * all; how many it removed.
+   * Removes up to `count` occurrences of an element, and returns how many it removed. A negative
+   * `count` starts from the tail, and 0 removes all.
    */
   lrem(key: Text, count: number, element: Text): number;
 
-  /** Keeps the elements from `start` to `stop`, both included, and removes the others. */
+  /** Trims a list to the elements from `start` to `stop`, inclusive. */
   ltrim(key: Text, start: number, stop: number): "OK";
 }
 

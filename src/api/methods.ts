@@ -39,7 +39,7 @@ export interface Methods
     SortMethods,
     KeyMethods {}
 
-/** The methods that stand for one command each. */
+/** The methods that run exactly one command. */
 export type MethodName = Exclude<keyof Methods, `${string}Iterator`>;
 
 export type AnyCodec = Codec<unknown[], unknown>;
@@ -85,7 +85,7 @@ export function prepare(name: MethodName, args: readonly unknown[]): PreparedCal
   return { words, decode: (reply) => decode((asBuffers ? reply : withText(reply)) as never, args) };
 }
 
-/** One step of a scan, of keys or of elements. */
+/** One page of a scan of keys or elements. */
 export type Page = { cursor: string; keys?: unknown[]; elements?: unknown[] };
 
 /** The methods that have an `…Iterator`. */
@@ -93,7 +93,7 @@ export const SCAN_NAMES: readonly MethodName[] = METHOD_NAMES.filter((name) =>
   CODECS[name].command.endsWith("SCAN"),
 );
 
-/** The arguments of an iterator, as those of one of its steps. */
+/** Adds a cursor to an iterator's arguments, for one call of its scan method. */
 export function withCursor(name: MethodName, args: unknown[], cursor: string): unknown[] {
   return args.toSpliced(CODECS[name].command === "SCAN" ? 0 : 1, 0, cursor);
 }

@@ -1,10 +1,10 @@
 /**
- * Checks of the options that callers give. A mistake is a TypeError that says what to write
- * instead; nothing is silently ignored.
+ * Validates callers' options. A mistake throws a TypeError that says what to write instead; nothing
+ * is silently ignored.
  */
 import { nearest } from "../base/nearest.ts";
 
-/** How a value is called in error texts: "null", "a string", "an Array". */
+/** Describes a value for an error message: "null", "a string", "an Array". */
 export function kindOf(value: unknown): string {
   if (value === null || value === undefined) return String(value);
   const { constructor: maker } = Object(value) as { constructor?: { name?: string } };
@@ -12,10 +12,10 @@ export function kindOf(value: unknown): string {
   return `${/^(?!ui)[aeiou]/i.test(name) ? "an" : "a"} ${name}`;
 }
 
-/** Names of options; those that are true must be booleans. */
+/** Maps each option's name to whether it is a boolean flag. */
 export type OptionKinds = ReadonlyMap<string, boolean>;
 
-/** `words` are names of options that have values, `flags` of those that are true or false. */
+/** `words` names the options that take a value, and `flags` the boolean ones. */
 export function optionKinds(words: readonly string[], flags: readonly string[]): OptionKinds {
   return new Map([
     ...words.map((name) => [name, false] as const),
@@ -23,7 +23,7 @@ export function optionKinds(words: readonly string[], flags: readonly string[]):
   ]);
 }
 
-/** `example` is what the caller may have meant: "set(key, value, { EX: 60 })". */
+/** `example` shows a correct call in error messages: "set(key, value, { EX: 60 })". */
 export function checkOptions(options: object, kinds: OptionKinds, example: string): void {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     throw new TypeError(`options are ${kindOf(options)}: write them as in ${example}`);

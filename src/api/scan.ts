@@ -1,18 +1,18 @@
-/** What SCAN, HSCAN, SSCAN and ZSCAN share. */
+/** Types and helpers shared by SCAN, HSCAN, SSCAN and ZSCAN. */
 import { checkOptions, optionKinds } from "./options.ts";
 import type { Text, Word } from "./words.ts";
 
 const OPTIONS = optionKinds(["MATCH", "COUNT"], []);
 
-/** What SSCAN and its like take. */
+/** The options of `hscan`, `sscan` and `zscan`. */
 export type ElementScanOptions = {
   /** A glob pattern. */
   MATCH?: Text | undefined;
-  /** How many elements to look at in one call; 10 if not said. */
+  /** How many elements to examine in one call; 10 by default. */
   COUNT?: number | undefined;
 };
 
-/** `cursor` is "0" when the walk is over. */
+/** One page of a scan. `cursor` is "0" on the last page. */
 export type ElementPage<Element> = { cursor: string; elements: Element[] };
 
 /** @internal The reply to one step. */

@@ -1,4 +1,4 @@
-/** Commands on sets, as methods. Members come as an array, in no order. */
+/** Set methods. Members are returned as an array, in no particular order. */
 import { asBytes, asText, type Codecs, isOne } from "./codec.ts";
 import {
   type ElementPage,
@@ -10,76 +10,77 @@ import {
 import { countedWords, type Text } from "./words.ts";
 
 export interface SetMethods {
-  /** Adds members; how many of them are new. */
+  /** Adds members, and returns how many were new. */
   sadd(key: Text, ...members: Text[]): number;
 
-  /** Removes members; how many of them there were. */
+  /** Removes members, and returns how many existed. */
   srem(key: Text, ...members: Text[]): number;
 
-  /** Number of members, 0 without a key. */
+  /** Returns the number of members, or 0 if the key is missing. */
   scard(key: Text): number;
 
+  /** Returns true if the set contains `member`. */
   sismember(key: Text, member: Text): boolean;
 
-  /** As `sismember`, for several members. */
+  /** Like `sismember`, for several members. */
   smismember(key: Text, ...members: Text[]): boolean[];
 
-  /** All members, none without a key. */
+  /** Returns all members, or an empty array if the key is missing. */
   smembers(key: Text): string[];
 
   smembersBuffer(key: Text): Buffer[];
 
-  /** Moves a member to another set; false if it is not in the first one. */
+  /** Moves a member to another set. Returns false if it is not in `source`. */
   smove(source: Text, destination: Text, member: Text): boolean;
 
-  /** A member by chance, null without a key. */
+  /** Returns a random member, or null if the key is missing. */
   srandmember(key: Text): string | null;
 
-  /** Up to so many different ones; with a negative count as many, and some may come again. */
+  /** Returns up to `count` distinct members. A negative `count` allows repeats. */
   srandmember(key: Text, count: number): string[];
 
   srandmemberBuffer(key: Text): Buffer | null;
 
   srandmemberBuffer(key: Text, count: number): Buffer[];
 
-  /** Takes a member by chance out of the set, null without a key. */
+  /** Removes and returns a random member, or null if the key is missing. */
   spop(key: Text): string | null;
 
-  /** Takes up to so many. */
+  /** Removes and returns up to `count` random members. */
   spop(key: Text, count: number): string[];
 
   spopBuffer(key: Text): Buffer | null;
 
   spopBuffer(key: Text, count: number): Buffer[];
 
-  /** Members that all sets have. */
+  /** Returns the intersection of the sets. */
   sinter(...keys: Text[]): string[];
 
   sinterBuffer(...keys: Text[]): Buffer[];
 
-  /** How many members all sets have; it stops counting at `limit`. Default: `limit` 0. */
+  /** Returns the size of the intersection, counting up to `limit` (default 0: no limit). */
   sintercard(keys: readonly Text[], limit?: number): number;
 
-  /** Members that any set has. */
+  /** Returns the union of the sets. */
   sunion(...keys: Text[]): string[];
 
   sunionBuffer(...keys: Text[]): Buffer[];
 
-  /** Members of the first set that no other one has. */
+  /** Returns the members of the first set that are in none of the others. */
   sdiff(...keys: Text[]): string[];
 
   sdiffBuffer(...keys: Text[]): Buffer[];
 
-  /** Makes what `sinter` finds the set of `destination`; how many members that has. */
+  /** Stores the result of `sinter` in `destination`, and returns its size. */
   sinterstore(destination: Text, ...keys: Text[]): number;
 
-  /** As `sinterstore`, with what `sunion` finds. */
+  /** Stores the result of `sunion` in `destination`, and returns its size. */
   sunionstore(destination: Text, ...keys: Text[]): number;
 
-  /** As `sinterstore`, with what `sdiff` finds. */
+  /** Stores the result of `sdiff` in `destination`, and returns its size. */
   sdiffstore(destination: Text, ...keys: Text[]): number;
 
-  /** One step of a walk over the members, which begins and ends with cursor "0". */
+  /** Like `scan`, for the members of a set. */
   sscan(key: Text, cursor: string | number, options?: ElementScanOptions): ElementPage<string>;
 
   sscanBuffer(
@@ -88,7 +89,7 @@ export interface SetMethods {
     options?: ElementScanOptions,
   ): ElementPage<Buffer>;
 
-  /** Walks over all members, a few at a time, as `scanIterator` does over keys. */
+  /** Like `scanIterator`, for the members of a set. */
   sscanIterator(key: Text, options?: ElementScanOptions): Generator<string, void, undefined>;
 
   sscanBufferIterator(key: Text, options?: ElementScanOptions): Generator<Buffer, void, undefined>;

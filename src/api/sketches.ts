@@ -6,7 +6,7 @@ import type { Text, Word } from "./words.ts";
 export type Increment = readonly [item: Text, increment: number];
 export type TDigestOptions = { COMPRESSION?: number };
 export type TDigestMergeOptions = TDigestOptions & {
-  /** Drops the observations that the destination has. */
+  /** Discard the destination's existing observations. */
   OVERRIDE?: boolean;
 };
 
@@ -14,19 +14,19 @@ export interface SketchMethods {
   /** Creates a Count-Min Sketch. */
   cmsInitByDim(key: Text, width: number, depth: number): "OK";
 
-  /** Creates one whose counts exceed `error`, a share of the total, with that probability. */
+  /** Creates a sketch that overcounts by more than `error` times the total with `probability`. */
   cmsInitByProb(key: Text, error: number, probability: number): "OK";
 
-  /** Returns the new counts. */
+  /** Increments the counts of items, and returns the new counts. */
   cmsIncrBy(key: Text, ...increments: Increment[]): number[];
 
-  /** The counts, which may be too high. */
+  /** Returns each item's estimated count, which may be too high. */
   cmsQuery(key: Text, ...items: Text[]): number[];
 
   /** Sets the destination, which must exist, to the weighted sum of the sources. */
   cmsMerge(destination: Text, sources: readonly Text[], weights?: readonly number[]): "OK";
 
-  /** Width, depth and total count. */
+  /** Returns the width, depth and total count. */
   cmsInfo(key: Text): Record<string, number>;
 
   /** Creates a Top-K. */
@@ -36,25 +36,25 @@ export interface SketchMethods {
     ...shape: [] | [width: number, depth: number, decay: number]
   ): "OK";
 
-  /** For each item, the one that it has pushed out of the list. */
+  /** Adds items. Returns for each the item that it pushed out of the top list, or null. */
   topkAdd(key: Text, ...items: Text[]): (string | null)[];
 
   /** Like `topkAdd`, with increments. */
   topkIncrBy(key: Text, ...increments: Increment[]): (string | null)[];
 
-  /** Whether each item is in the list. */
+  /** Returns whether each item is in the top list. */
   topkQuery(key: Text, ...items: Text[]): boolean[];
 
-  /** The estimated counts. */
+  /** Returns each item's estimated count. */
   topkCount(key: Text, ...items: Text[]): number[];
 
-  /** The items, the most frequent first. */
+  /** Returns the top items, most frequent first. */
   topkList(key: Text): string[];
 
-  /** `topkList` with the counts. */
+  /** Like `topkList`, with the counts. */
   topkListWithCount(key: Text): { item: string; count: number }[];
 
-  /** k, width, depth and decay. */
+  /** Returns k, width, depth and decay. */
   topkInfo(key: Text): Record<string, number>;
 
   /** Creates a t-digest. */
@@ -69,34 +69,34 @@ export interface SketchMethods {
   /** Adds the observations of the sources to the destination. */
   tdigestMerge(destination: Text, sources: readonly Text[], options?: TDigestMergeOptions): "OK";
 
-  /** NaN without observations. */
+  /** Returns the smallest observation, or NaN if there is none. */
   tdigestMin(key: Text): number;
 
-  /** NaN without observations. */
+  /** Returns the largest observation, or NaN if there is none. */
   tdigestMax(key: Text): number;
 
-  /** The values below which these shares of the observations lie. */
+  /** Estimates the value at each quantile, from 0 to 1. */
   tdigestQuantile(key: Text, ...quantiles: number[]): number[];
 
-  /** The shares of the observations that lie below these values. */
+  /** Estimates the fraction of observations below each value. */
   tdigestCdf(key: Text, ...values: number[]): number[];
 
-  /** How many observations lie below each value; -1 below the least, and -2 without any. */
+  /** Estimates each value's rank: -1 if it is below the minimum, -2 if the t-digest is empty. */
   tdigestRank(key: Text, ...values: number[]): number[];
 
-  /** Like `tdigestRank`, from the greatest. */
+  /** Like `tdigestRank`, counting from the largest observation. */
   tdigestRevRank(key: Text, ...values: number[]): number[];
 
-  /** The values with these ranks. */
+  /** Estimates the value at each rank. */
   tdigestByRank(key: Text, ...ranks: number[]): number[];
 
-  /** Like `tdigestByRank`, from the greatest. */
+  /** Like `tdigestByRank`, counting from the largest observation. */
   tdigestByRevRank(key: Text, ...ranks: number[]): number[];
 
-  /** The mean of the observations between two quantiles. */
+  /** Estimates the mean of the observations between two quantiles. */
   tdigestTrimmedMean(key: Text, low: number, high: number): number;
 
-  /** The figures of TDIGEST.INFO, by Redis's names. */
+  /** Returns the fields of TDIGEST.INFO. */
   tdigestInfo(key: Text): Record<string, number>;
 }
 

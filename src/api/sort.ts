@@ -1,31 +1,33 @@
-/** SORT, as methods. */
+/** The methods for SORT. */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
 import type { Text, Word } from "./words.ts";
 
 const OPTIONS = optionKinds(["BY", "GET", "LIMIT"], ["ALPHA", "DESC"]);
 
-/** In patterns `*` stands for the element, and `->` is in front of a field: "user:*->name". */
+/** In a pattern, `*` stands for the element, and `->` selects a hash field: "user:*->name". */
 export type SortOptions = {
-  /** Compare the values of these keys; a pattern without `*` leaves the elements unsorted. */
+  /** Sort by the values of these keys. A pattern without `*` skips sorting. */
   BY?: Text | undefined;
   /** Return the values of these keys instead; "#" is the element itself. */
   GET?: Text | readonly Text[] | undefined;
   /** How many to skip, and how many to return. */
   LIMIT?: readonly [number, number] | undefined;
-  /** Compare texts, not numbers. */
+  /** Sort as strings, not as numbers. */
   ALPHA?: boolean | undefined;
-  /** The greatest first. */
+  /** Sort in descending order. */
   DESC?: boolean | undefined;
 };
 
 export interface SortMethods {
-  /** The elements of a list, set or sorted set in order; null where GET finds nothing. */
+  /**
+   * Returns the sorted elements of a list, set or sorted set, with null where GET finds nothing.
+   */
   sort(key: Text, options?: SortOptions): (string | null)[];
 
   sortBuffer(key: Text, options?: SortOptions): (Buffer | null)[];
 
-  /** Makes what `sort` finds the list of `destination`; how many elements that has. */
+  /** Stores the result of `sort` as a list in `destination`, and returns its length. */
   sortStore(destination: Text, key: Text, options?: SortOptions): number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Commands on sorted sets, as methods. Scores are numbers; members with scores come as pairs, which
- * `new Map` takes. ZRANGE has the options of the commands that it has replaced.
+ * Sorted set methods. Scores are numbers. Members with scores are returned as pairs, which `new
+ * Map` accepts. Use the options of `zrange` in place of ZRANGEBYSCORE and its relatives.
  */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
@@ -23,77 +23,77 @@ export type Scores = Readonly<Record<string, number>> | Iterable<readonly [Text,
 /** A member and its score. */
 export type Scored<Member> = [member: Member, score: number];
 
-/** An index, or a score ("(5" leaves 5 out), or a name ("[a" with a, "(a" without, "-" and "+"). */
+/** An index, a score ("(5" excludes 5), or a BYLEX bound ("[a" inclusive, "(a", "-" or "+"). */
 export type RangeBound = number | Text;
 
 export type ZaddOptions = {
-  /** Only new members. */
+  /** Only add new members. */
   NX?: boolean | undefined;
-  /** Only members that are there. */
+  /** Only update existing members. */
   XX?: boolean | undefined;
-  /** Leave a score that is as high or higher. */
+  /** Only update a score if the new one is greater. */
   GT?: boolean | undefined;
-  /** Leave a score that is as low or lower. */
+  /** Only update a score if the new one is less. */
   LT?: boolean | undefined;
-  /** Count those that got another score, too. */
+  /** Count changed members as well as new ones. */
   CH?: boolean | undefined;
 };
 
-/** By index, if nothing else is said. */
+/** A range is by index unless BYSCORE or BYLEX is set. */
 export type ZrangeOptions = {
   BYSCORE?: boolean | undefined;
-  /** By name, among members with equal scores. */
+  /** A lexicographical range, for members with equal scores. */
   BYLEX?: boolean | undefined;
-  /** From the highest on; `start` is the higher end then. */
+  /** Highest first. With BYSCORE or BYLEX, `start` is then the upper bound. */
   REV?: boolean | undefined;
-  /** With BYSCORE and BYLEX: so many are passed over, and so many come at most. */
+  /** With BYSCORE or BYLEX, skip `offset` members and return at most `count`. */
   LIMIT?: readonly [offset: number, count: number] | undefined;
 };
 
 export type CombineOptions = {
-  /** What the scores of each key are multiplied by. */
+  /** A multiplier for the scores of each key. */
   WEIGHTS?: readonly number[] | undefined;
-  /** What becomes of the scores of one member; their sum if not said. */
+  /** How a member's scores are combined; "SUM" by default. */
   AGGREGATE?: "SUM" | "MIN" | "MAX" | "COUNT" | undefined;
 };
 
 export type WithScores = { WITHSCORES: true };
 
 export interface SortedSetMethods {
-  /** Gives members their scores; how many of them are new. */
+  /** Adds members or updates their scores. Returns the number of new members. */
   zadd(key: Text, scores: Scores, options?: ZaddOptions): number;
 
-  /** Adds to the score of one member: its new score, null if the options leave it. */
+  /** With INCR, increments one score. Returns it, or null if a condition was not met. */
   zadd(key: Text, scores: Scores, options: ZaddOptions & { INCR: true }): number | null;
 
-  /** The new score. */
+  /** Increments a member's score, and returns the new score. */
   zincrby(key: Text, increment: number, member: Text): number;
 
-  /** Removes members; how many of them there were. */
+  /** Removes members, and returns how many existed. */
   zrem(key: Text, ...members: Text[]): number;
 
-  /** Number of members, 0 without a key. */
+  /** Returns the number of members, or 0 if the key is missing. */
   zcard(key: Text): number;
 
-  /** Null if there is no such member. */
+  /** Returns a member's score, or null if it is missing. */
   zscore(key: Text, member: Text): number | null;
 
-  /** As `zscore`, for several members. */
+  /** Like `zscore`, for several members. */
   zmscore(key: Text, ...members: Text[]): (number | null)[];
 
-  /** How many members have a lower score; null if there is no such member. */
+  /** Returns a member's rank, where 0 has the lowest score, or null if it is missing. */
   zrank(key: Text, member: Text): number | null;
 
-  /** How many have a higher one. */
+  /** Like `zrank`, but 0 has the highest score. */
   zrevrank(key: Text, member: Text): number | null;
 
-  /** How many members have scores from `min` to `max`. */
+  /** Returns the number of members with scores from `min` to `max`. */
   zcount(key: Text, min: RangeBound, max: RangeBound): number;
 
-  /** How many names there are from `min` to `max`, among members with equal scores. */
+  /** Like `zcount`, for a lexicographical range of members with equal scores. */
   zlexcount(key: Text, min: Text, max: Text): number;
 
-  /** Members from `start` to `stop`, both included, lowest first. */
+  /** Returns the members from `start` to `stop`, inclusive, lowest score first. */
   zrange(key: Text, start: RangeBound, stop: RangeBound, options?: ZrangeOptions): string[];
 
   zrange(
@@ -112,7 +112,7 @@ export interface SortedSetMethods {
     options: ZrangeOptions & WithScores,
   ): Scored<Buffer>[];
 
-  /** Makes what `zrange` finds the sorted set of `destination`; how many members that has. */
+  /** Stores the result of `zrange` in `destination`, and returns its size. */
   zrangestore(
     destination: Text,
     source: Text,
@@ -121,39 +121,36 @@ export interface SortedSetMethods {
     options?: ZrangeOptions,
   ): number;
 
-  /** Removes members by index, `stop` included; how many those were. */
+  /** Removes the members ranked `start` to `stop`, inclusive. Returns how many it removed. */
   zremrangebyrank(key: Text, start: number, stop: number): number;
 
-  /** As `zremrangebyrank`, by score. */
+  /** Like `zremrangebyrank`, for a range of scores. */
   zremrangebyscore(key: Text, min: RangeBound, max: RangeBound): number;
 
-  /** As `zremrangebyrank`, by name among members with equal scores. */
+  /** Like `zremrangebyrank`, for a lexicographical range of members with equal scores. */
   zremrangebylex(key: Text, min: Text, max: Text): number;
 
-  /** Takes the member with the lowest score out, null without a key. */
+  /** Removes and returns the member with the lowest score, or null if the key is missing. */
   zpopmin(key: Text): Scored<string> | null;
 
-  /** Takes up to so many. */
+  /** Removes and returns up to `count` members, lowest score first. */
   zpopmin(key: Text, count: number): Scored<string>[];
 
   zpopminBuffer(key: Text): Scored<Buffer> | null;
 
   zpopminBuffer(key: Text, count: number): Scored<Buffer>[];
 
-  /** Takes the member with the highest score out, null without a key. */
+  /** Removes and returns the member with the highest score, or null if the key is missing. */
   zpopmax(key: Text): Scored<string> | null;
 
-  /** Takes up to so many. */
+  /** Removes and returns up to `count` members, highest score first. */
   zpopmax(key: Text, count: number): Scored<string>[];
 
   zpopmaxBuffer(key: Text): Scored<Buffer> | null;
 
   zpopmaxBuffer(key: Text, count: number): Scored<Buffer>[];
 
-  /**
-   * Takes up to `count` members out of the first sorted set that is there: its key, and them.
-   * Default: `count` 1.
-   */
+  /** Pops up to `count` members (default 1) from the first non-empty key. Null if all are empty. */
   zmpop(
     keys: readonly Text[],
     end: "MIN" | "MAX",
@@ -166,10 +163,10 @@ export interface SortedSetMethods {
     count?: number,
   ): [key: Buffer, members: Scored<Buffer>[]] | null;
 
-  /** A member by chance, null without a key. */
+  /** Returns a random member, or null if the key is missing. */
   zrandmember(key: Text): string | null;
 
-  /** Up to so many different ones; with a negative count as many, and some may come again. */
+  /** Returns up to `count` distinct members. A negative `count` allows repeats. */
   zrandmember(key: Text, count: number): string[];
 
   zrandmember(key: Text, count: number, options: WithScores): Scored<string>[];
@@ -180,34 +177,34 @@ export interface SortedSetMethods {
 
   zrandmemberBuffer(key: Text, count: number, options: WithScores): Scored<Buffer>[];
 
-  /** Members that any key has, lowest first. The members of a set have score 1. */
+  /** Returns the union, lowest score first. Members of a plain set have the score 1. */
   zunion(keys: readonly Text[], options?: CombineOptions): string[];
 
   zunion(keys: readonly Text[], options: CombineOptions & WithScores): Scored<string>[];
 
-  /** Members that all keys have, as `zunion`. */
+  /** Like `zunion`, for the intersection. */
   zinter(keys: readonly Text[], options?: CombineOptions): string[];
 
   zinter(keys: readonly Text[], options: CombineOptions & WithScores): Scored<string>[];
 
-  /** Members of the first key that no other one has, with their scores there. */
+  /** Returns the members of the first key that are in none of the others. */
   zdiff(keys: readonly Text[]): string[];
 
   zdiff(keys: readonly Text[], options: WithScores): Scored<string>[];
 
-  /** How many members all keys have; it stops counting at `limit`. Default: `limit` 0. */
+  /** Returns the size of the intersection, counting up to `limit` (default 0: no limit). */
   zintercard(keys: readonly Text[], limit?: number): number;
 
-  /** Makes what `zunion` finds the sorted set of `destination`; how many members that has. */
+  /** Stores the result of `zunion` in `destination`, and returns its size. */
   zunionstore(destination: Text, keys: readonly Text[], options?: CombineOptions): number;
 
-  /** As `zunionstore`, with what `zinter` finds. */
+  /** Stores the result of `zinter` in `destination`, and returns its size. */
   zinterstore(destination: Text, keys: readonly Text[], options?: CombineOptions): number;
 
-  /** As `zunionstore`, with what `zdiff` finds. */
+  /** Stores the result of `zdiff` in `destination`, and returns its size. */
   zdiffstore(destination: Text, keys: readonly Text[]): number;
 
-  /** One step of a walk over the members, which begins and ends with cursor "0". */
+  /** Like `scan`, for the members and scores of a sorted set. */
   zscan(
     key: Text,
     cursor: string | number,
@@ -220,7 +217,7 @@ export interface SortedSetMethods {
     options?: ElementScanOptions,
   ): ElementPage<Scored<Buffer>>;
 
-  /** Walks over all members, a few at a time, as `scanIterator` does over keys. */
+  /** Like `scanIterator`, for the members and scores of a sorted set. */
   zscanIterator(
     key: Text,
     options?: ElementScanOptions,
@@ -231,7 +228,7 @@ export interface SortedSetMethods {
     options?: ElementScanOptions,
   ): Generator<Scored<Buffer>, void, undefined>;
 
-  /** As `zscan`, without the scores: NOSCORES. */
+  /** Like `zscan`, without the scores. */
   zscanNoScores(
     key: Text,
     cursor: string | number,
@@ -244,7 +241,7 @@ export interface SortedSetMethods {
     options?: ElementScanOptions,
   ): ElementPage<Buffer>;
 
-  /** As `zscanIterator`, without the scores. */
+  /** Like `zscanIterator`, without the scores. */
   zscanNoScoresIterator(
     key: Text,
     options?: ElementScanOptions,
@@ -370,7 +367,7 @@ function combineWords(
   return words;
 }
 
-/** Members and texts of scores by turns, as pairs. */
+/** Turns alternating members and scores into pairs. */
 function scored<Member extends string | Buffer>(texts: readonly Member[]): Scored<Member>[] {
   return Array.from({ length: texts.length / 2 }, (_, i) => {
     const score = String(texts[2 * i + 1]).replace("inf", "Infinity");

@@ -1,4 +1,4 @@
-/** Commands on groups of streams and their consumers, as methods. */
+/** Methods for the consumer groups of streams. */
 import { asBytes, asText, type Codecs, isOne } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
 import {
@@ -25,47 +25,47 @@ const CLAIM_OPTIONS = optionKinds(["IDLE", "TIME", "RETRYCOUNT", "LASTID"], ["FO
 const PENDING_COUNT = 100;
 
 export type XgroupCreateOptions = {
-  /** Make the stream if it is not there. */
+  /** Create the stream if it is missing. */
   MKSTREAM?: boolean | undefined;
   /** How many entries the group has read. */
   ENTRIESREAD?: number | undefined;
 };
 
 export type XreadgroupOptions = CountOption & {
-  /** What is read counts as acknowledged. */
+  /** Treat the entries as acknowledged once they are read. */
   NOACK?: boolean | undefined;
-  /** First take the entries that were released, or are idle for so many milliseconds. */
+  /** First claim entries that were released, or have been idle for this many milliseconds. */
   CLAIM?: number | undefined;
 };
 
-/** The number of deliveries goes down by one, stays, or becomes the largest there is. */
+/** SILENT decrements the delivery count, FAIL keeps it, and FATAL sets it to the maximum. */
 export type NackMode = "SILENT" | "FAIL" | "FATAL";
 
 export type XnackOptions = Pick<XclaimOptions, "RETRYCOUNT" | "FORCE">;
 
 export type XpendingOptions = CountOption & {
-  /** The first and the last ID, all if not said. */
+  /** START and END limit the range of IDs; by default there is no limit. */
   START?: string | undefined;
   END?: string | undefined;
-  /** Only those that were delivered no later than so many milliseconds ago. */
+  /** Only entries that have been idle for at least this many milliseconds. */
   IDLE?: number | undefined;
-  /** Only those of this consumer. */
+  /** Only this consumer's entries. */
   CONSUMER?: Text | undefined;
 };
 
 export type XclaimOptions = {
-  /** Count them as delivered so many milliseconds ago, or at this unix time. */
+  /** Set the idle time in milliseconds. TIME sets the last delivery as a Unix time instead. */
   IDLE?: number | undefined;
   TIME?: number | undefined;
-  /** Count them as delivered so often. */
+  /** Set the delivery count. */
   RETRYCOUNT?: number | undefined;
-  /** Also entries that are not pending. */
+  /** Include entries that are not pending. */
   FORCE?: boolean | undefined;
-  /** The group has got entries up to this one. */
+  /** Advance the group's last delivered ID to this one. */
   LASTID?: string | undefined;
 };
 
-/** How many entries are pending: all, and by consumer. */
+/** The number of pending entries, in total and for each consumer. */
 export type PendingSummary = {
   count: number;
   firstId: string | null;
@@ -76,10 +76,10 @@ export type PendingSummary = {
 export type PendingEntry = { id: string; consumer: string; idleMs: number; deliveries: number };
 
 export type ClaimedEntries<Entry> = {
-  /** Where to go on, "0-0" at the end. */
+  /** The `start` for the next call, or "0-0" at the end. */
   next: string;
   entries: Entry[];
-  /** Entries that were deleted, and are not pending any more. */
+  /** Entries that had been deleted from the stream, and were dropped from the pending list. */
   deletedIds: string[];
 };
 
@@ -89,7 +89,7 @@ export type StreamInfo = {
   firstId: string;
   /** The greatest ID that was deleted, "0-0" if none was. */
   maxDeletedId: string;
-  /** How many there ever were. */
+  /** The number of entries ever added. */
   entriesAdded: number;
   groups: number;
 };
@@ -99,7 +99,7 @@ export type GroupInfo = {
   consumers: number;
   pending: number;
   lastId: string;
-  /** Null where nothing tells. */
+  /** Null if it cannot be determined, as is `lag`. */
   entriesRead: number | null;
   lag: number | null;
 };
@@ -107,33 +107,33 @@ export type GroupInfo = {
 export type ConsumerInfo = {
   name: string;
   pending: number;
-  /** Since it asked for something. */
+  /** Milliseconds since the consumer last tried to read or claim. */
   idleMs: number;
-  /** Since it got something, -1 if it never did. */
+  /** Milliseconds since it last received an entry, or -1 if it never has. */
   inactiveMs: number;
 };
 
 type Info = Map<string, unknown>;
 
 export interface StreamGroupMethods {
-  /** Makes a group that gets entries after an ID, "$" being the last one. */
+  /** Creates a consumer group that reads the entries after `id`. "$" is the stream's last ID. */
   xgroupCreate(key: Text, group: Text, id: string, options?: XgroupCreateOptions): "OK";
 
-  /** Says which entry the group got last. */
+  /** Sets the group's last delivered ID. */
   xgroupSetid(key: Text, group: Text, id: string): "OK";
 
-  /** False if there is no such group. */
+  /** Deletes a group. Returns false if it does not exist. */
   xgroupDestroy(key: Text, group: Text): boolean;
 
-  /** False if the consumer is there already. */
+  /** Creates a consumer. Returns false if it already exists. */
   xgroupCreateconsumer(key: Text, group: Text, consumer: Text): boolean;
 
-  /** How many pending entries went with the consumer. */
+  /** Deletes a consumer, and returns how many pending entries it had. */
   xgroupDelconsumer(key: Text, group: Text, consumer: Text): number;
 
   /**
-   * Entries for a consumer, by key: new ones for the ID ">", else those that it got after that ID
-   * and has not acknowledged.
+   * Reads entries as a consumer, and returns them by key. The ID ">" reads new entries. Any other
+   * ID reads the consumer's pending entries after that ID.
    */
   xreadgroup(
     group: Text,
@@ -149,13 +149,13 @@ export interface StreamGroupMethods {
     options?: XreadgroupOptions,
   ): Map<string, StreamEntry<BufferFields | null>[]>;
 
-  /** A consumer is done with entries; how many of them were pending. */
+  /** Acknowledges entries, and returns how many were pending. */
   xack(key: Text, group: Text, ...ids: string[]): number;
 
-  /** Acknowledges entries and deletes them. As `xdelex`, with -1 for one that is not pending. */
+  /** Acknowledges and deletes entries. Returns the codes of `xdelex`, with -1 for not pending. */
   xackdel(key: Text, group: Text, policy: DeletePolicy, ...ids: string[]): number[];
 
-  /** Releases pending entries, so that any consumer can claim them at once; how many. */
+  /** Releases pending entries, so that any consumer can claim them at once. Returns how many. */
   xnack(
     key: Text,
     group: Text,
@@ -164,13 +164,13 @@ export interface StreamGroupMethods {
     options?: XnackOptions,
   ): number;
 
-  /** How many entries consumers have not acknowledged. */
+  /** Returns a summary of the entries that were delivered but not acknowledged. */
   xpending(key: Text, group: Text): PendingSummary;
 
-  /** These entries, the first 100 if COUNT does not say another number. */
+  /** Returns up to COUNT pending entries; 100 by default. */
   xpendingRange(key: Text, group: Text, options?: XpendingOptions): PendingEntry[];
 
-  /** Gives a consumer pending entries that were delivered no later than so long ago. */
+  /** Transfers pending entries idle for at least `minIdleMs` to `consumer`, and returns them. */
   xclaim(
     key: Text,
     group: Text,
@@ -180,7 +180,7 @@ export interface StreamGroupMethods {
     options?: XclaimOptions,
   ): StreamEntry<TextFields>[];
 
-  /** As `xclaim`, but it is no delivery; their IDs. */
+  /** Like `xclaim`, but returns only IDs, and does not increment the delivery count. */
   xclaimJustid(
     key: Text,
     group: Text,
@@ -190,10 +190,7 @@ export interface StreamGroupMethods {
     options?: XclaimOptions,
   ): string[];
 
-  /**
-   * As `xclaim`, for entries from `start` on, 100 if COUNT does not say another number. Default:
-   * `start` "0-0".
-   */
+  /** Like `xclaim`, for up to COUNT entries (default 100) from `start` (default "0-0"). */
   xautoclaim(
     key: Text,
     group: Text,
@@ -203,7 +200,7 @@ export interface StreamGroupMethods {
     options?: CountOption,
   ): ClaimedEntries<StreamEntry<TextFields>>;
 
-  /** As `xautoclaim`, but it is no delivery; their IDs. Default: `start` "0-0". */
+  /** Like `xautoclaim`, but returns only IDs, and does not increment the delivery count. */
   xautoclaimJustid(
     key: Text,
     group: Text,
@@ -213,10 +210,13 @@ export interface StreamGroupMethods {
     options?: CountOption,
   ): ClaimedEntries<string>;
 
+  /** Returns a stream's length, IDs and counters. */
   xinfoStream(key: Text): StreamInfo;
 
+  /** Returns the consumer groups of a stream. */
   xinfoGroups(key: Text): GroupInfo[];
 
+  /** Returns the consumers of a group. */
   xinfoConsumers(key: Text, group: Text): ConsumerInfo[];
 }
 

@@ -1,7 +1,6 @@
 /**
- * Commands on the entries of streams, as methods. An entry is its ID and its fields, which are an
- * object as those of a hash; methods named ...Buffer give a Map of bytes, where a name may come
- * twice.
+ * Stream methods. An entry has an ID and an object of fields. Methods named ...Buffer return the
+ * fields as a Map of Buffers, in which a name may occur twice.
  */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
@@ -16,48 +15,52 @@ const COUNT_OPTION = optionKinds(["COUNT"], []);
 const RANGE_EXAMPLE = 'xrange(key, "-", "+", { COUNT: 10 })';
 const SETID_OPTIONS = optionKinds(["ENTRIESADDED", "MAXDELETEDID"], []);
 
-/** Leave a deleted entry pending in groups, remove it from them, or keep it while they need it. */
+/**
+ * KEEPREF leaves a deleted entry pending in its groups, and DELREF removes it from them. ACKED
+ * deletes only entries that every group has acknowledged.
+ */
 export type DeletePolicy = "KEEPREF" | "DELREF" | "ACKED";
 
-/** One of MAXLEN and MINID. */
+/** Give either MAXLEN or MINID. */
 export type TrimOptions = {
-  /** Leave so many of the last entries. */
+  /** Keep this many of the newest entries. */
   MAXLEN?: number | undefined;
-  /** Leave entries from this ID on. */
+  /** Keep the entries with this ID or a greater one. */
   MINID?: string | undefined;
-  /** Leave some more where that is less work. */
+  /** Keep some extra entries if that is faster, like `~` in Redis. */
   APPROXIMATE?: boolean | undefined;
-  /** With APPROXIMATE: most entries that go. */
+  /** With APPROXIMATE, remove at most this many entries. */
   LIMIT?: number | undefined;
-  /** What becomes of entries that groups still refer to; KEEPREF by default. */
+  /** How to treat entries that groups still refer to; "KEEPREF" by default. */
   POLICY?: DeletePolicy | undefined;
 };
 
 export type XaddOptions = TrimOptions & {
   /**
-   * Of the entry, greater than all before: "5-1", or "5-*". One is made from the time if not said.
+   * The entry's ID, such as "5-1" or "5-*". It must exceed all earlier IDs. By default it is
+   * generated from the clock.
    */
   ID?: string | undefined;
-  /** Only if there is such a stream. */
+  /** Do not create the stream if it is missing. */
   NOMKSTREAM?: boolean | undefined;
   /** A repeated call with the same pair adds nothing and returns the first entry's ID. */
   IDMP?: readonly [producer: Text, idempotentId: Text] | undefined;
-  /** As IDMP for this producer, with a hash of the fields as the idempotent ID. */
+  /** Like IDMP for this producer, with a hash of the fields as the idempotent ID. */
   IDMPAUTO?: Text | undefined;
 };
 
 export type XcfgsetOptions = {
   /** Seconds for which an idempotent ID is kept. */
   DURATION?: number | undefined;
-  /** Most idempotent IDs that are kept of one producer. */
+  /** The most idempotent IDs to keep for each producer. */
   MAXSIZE?: number | undefined;
 };
 
-/** An entry; `fields` are null where it was deleted, which only a consumer hears of. */
+/** A stream entry. `fields` is null if `xreadgroup` returns a pending entry that was deleted. */
 export type StreamEntry<Fields> = {
   id: string;
   fields: Fields;
-  /** Only from `xreadgroup` with CLAIM: the time since its last delivery, and those so far. */
+  /** The idle time and the delivery count are set only by `xreadgroup` with CLAIM. */
   idleMs?: number;
   deliveries?: number;
 };
@@ -66,14 +69,14 @@ export type TextFields = Record<string, string>;
 export type BufferFields = Map<Buffer, Buffer>;
 
 export type CountOption = {
-  /** Most entries; for several streams, of each. */
+  /** The most entries to return from each stream. */
   COUNT?: number | undefined;
 };
 
 /** IDs by key: an object, a Map, or any list of pairs. */
 export type StreamIds = Pairs;
 
-/** What an entry is in a reply. */
+/** An entry as it appears in a reply. */
 export type RawEntry = [
   id: string | Buffer,
   texts: (string | Buffer)[] | null,
@@ -142,15 +145,15 @@ function trimWords({ APPROXIMATE, LIMIT, MAXLEN, MINID, POLICY }: TrimOptions): 
 }
 
 export interface StreamMethods {
-  /** Adds an entry. Its ID; null if NOMKSTREAM did not hold. */
+  /** Appends an entry and returns its ID, or null if NOMKSTREAM is set and the key is missing. */
   xadd(key: Text, fields: Pairs, options?: XaddOptions): string | null;
 
-  /** Number of entries, 0 without a key. */
+  /** Returns the number of entries, or 0 if the key is missing. */
   xlen(key: Text): number;
 
   /**
-   * Entries from `start` to `end`, both included: "-" is the first, "+" the last, "(5-1" after it.
-   * Defaults: `start` "-", `end` "+".
+   * Returns the entries from `start` to `end`, inclusive. The defaults, "-" and "+", are the first
+   * and last entries. "(5-1" excludes that ID.
    */
   xrange(key: Text, start?: string, end?: string, options?: CountOption): StreamEntry<TextFields>[];
 
@@ -161,7 +164,7 @@ export interface StreamMethods {
     options?: CountOption,
   ): StreamEntry<BufferFields>[];
 
-  /** As `xrange`, the last one first. Defaults: `end` "+", `start` "-". */
+  /** Like `xrange`, newest first. Note that `end` comes before `start`. */
   xrevrange(
     key: Text,
     end?: string,
@@ -177,26 +180,26 @@ export interface StreamMethods {
   ): StreamEntry<BufferFields>[];
 
   /**
-   * Entries after an ID of each stream, by key: `xread({ key: "0" })`. Only streams with some
-   * come.
+   * Returns the entries after each stream's ID, by key: `xread({ key: "0" })`. Streams without such
+   * entries are left out.
    */
   xread(ids: StreamIds, options?: CountOption): Map<string, StreamEntry<TextFields>[]>;
 
   xreadBuffer(ids: StreamIds, options?: CountOption): Map<string, StreamEntry<BufferFields>[]>;
 
-  /** Removes entries; how many of them there were. */
+  /** Deletes entries, and returns how many existed. */
   xdel(key: Text, ...ids: string[]): number;
 
-  /** For each ID: 1 if it was deleted, -1 if there is no such entry, 2 if a group needs it. */
+  /** Deletes entries. Returns for each 1 (deleted), -1 (no such entry) or 2 (a group needs it). */
   xdelex(key: Text, policy: DeletePolicy, ...ids: string[]): number[];
 
-  /** Removes the first entries; how many. */
+  /** Removes the oldest entries, and returns how many it removed. */
   xtrim(key: Text, options: TrimOptions): number;
 
-  /** Sets the limits of idempotent `xadd`. A change forgets the IDs so far. */
+  /** Sets the limits of idempotent `xadd`. Changing them clears the stored idempotent IDs. */
   xcfgset(key: Text, options: XcfgsetOptions): "OK";
 
-  /** Says which ID was the last one. */
+  /** Sets the stream's last generated ID. */
   xsetid(
     key: Text,
     lastId: string,

@@ -1,7 +1,6 @@
 /**
- * Commands on strings, as methods. Keys and values are text, which is stored as UTF-8, or bytes;
- * methods named ...Buffer return bytes as they are. Integers are numbers while those are exact,
- * else bigint.
+ * String methods. Keys and values are bytes, or strings that are stored as UTF-8. Methods named
+ * ...Buffer return bytes. An integer is a number if that is exact, and otherwise a bigint.
  */
 import { asBytes, asText, type Codecs, isOne } from "./codec.ts";
 import { checkOptions, kindOf, optionKinds } from "./options.ts";
@@ -20,7 +19,7 @@ const INCREX_OPTIONS = optionKinds(
 );
 const GETEX_EXAMPLE = "getex(key, { EX: 60 })";
 
-/** At most one of these. */
+/** When to expire. Give at most one option. */
 export type ExpiryOptions = {
   /** Seconds from now. */
   EX?: number | undefined;
@@ -32,7 +31,7 @@ export type ExpiryOptions = {
   PXAT?: number | undefined;
 };
 
-/** At most one of these. A missing key passes IFNE and IFDNE. */
+/** A condition on the current value. Give at most one. A missing key passes IFNE and IFDNE. */
 export type CompareOptions = {
   /** Only if the value equals this. */
   IFEQ?: Text | undefined;
@@ -40,12 +39,12 @@ export type CompareOptions = {
   IFNE?: Text | undefined;
   /** Only if the value has this digest. */
   IFDEQ?: string | undefined;
-  /** Only if the value has another digest. */
+  /** Only if the value has a different digest. */
   IFDNE?: string | undefined;
 };
 
 export type MsetexOptions = ExpiryOptions & {
-  /** Leave the expiries of the old values. */
+  /** Keep the keys' expiry times. */
   KEEPTTL?: boolean | undefined;
   /** Only if none of the keys exists. */
   NX?: boolean | undefined;
@@ -55,25 +54,25 @@ export type MsetexOptions = ExpiryOptions & {
 
 export type SetOptions = ExpiryOptions &
   CompareOptions & {
-    /** Leave the expiry of the old value. */
+    /** Keep the key's expiry time. */
     KEEPTTL?: boolean | undefined;
-    /** Only if there is no such key. */
+    /** Only if the key does not exist. */
     NX?: boolean | undefined;
-    /** Only if there is such a key. */
+    /** Only if the key exists. */
     XX?: boolean | undefined;
     /** Return the old value. */
     GET?: boolean | undefined;
   };
 
 export type GetexOptions = ExpiryOptions & {
-  /** Take the expiry away. */
+  /** Remove the expiry. */
   PERSIST?: boolean | undefined;
 };
 
 export type IncrexOptions<N> = GetexOptions & {
   /** The increment, 1 by default. */
   BY?: N | undefined;
-  /** A result beyond a bound changes nothing, unless SATURATE caps it there. */
+  /** A result outside LBOUND and UBOUND is not applied, unless SATURATE clamps it to the bound. */
   LBOUND?: N | undefined;
   UBOUND?: N | undefined;
   SATURATE?: boolean | undefined;
@@ -84,35 +83,35 @@ export type IncrexOptions<N> = GetexOptions & {
 /** The value after INCREX, and the increment that was applied. */
 export type Incremented<N> = { value: N; applied: N };
 
-/** What `mset` takes: an object, a Map, or any list of pairs. */
+/** Names with their values: an object, a Map, or any iterable of pairs. */
 export type Pairs = Readonly<Record<string, Text>> | Iterable<readonly [Text, Text]>;
 
 export interface StringMethods {
-  /** The value, or null without a key. */
+  /** Returns the value of a key, or null if it is missing. */
   get(key: Text): string | null;
 
-  /** As `get`, with the bytes as they are. */
+  /** Like `get`, but returns a Buffer. */
   getBuffer(key: Text): Buffer | null;
 
-  /** With GET: the old value, or null. */
+  /** Sets a key. With GET, returns the old value, or null if there was none. */
   set(key: Text, value: Text, options: SetOptions & { GET: true }): string | null;
 
-  /** "OK", or null if a condition did not hold. */
+  /** Sets a key. Returns "OK", or null if a condition was not met. */
   set(key: Text, value: Text, options?: SetOptions & { GET?: false | undefined }): "OK" | null;
 
-  /** "OK", or null if a condition did not hold; with GET, the old value or null. */
+  /** Sets a key. Returns "OK", or null if a condition was not met; with GET, the old value. */
   set(key: Text, value: Text, options?: SetOptions): string | null;
 
-  /** SET with GET: the old value, or null. */
+  /** Like `set` with GET, but returns the old value as a Buffer. */
   setGetBuffer(key: Text, value: Text, options?: SetOptions): Buffer | null;
 
-  /** False if there is such a key already. */
+  /** Sets a key unless it exists. Returns true if it was set. */
   setnx(key: Text, value: Text): boolean;
 
-  /** SET with EX. */
+  /** Sets a key with a time to live in seconds. */
   setex(key: Text, seconds: number, value: Text): "OK";
 
-  /** SET with PX. */
+  /** Sets a key with a time to live in milliseconds. */
   psetex(key: Text, milliseconds: number, value: Text): "OK";
 
   /** Sets a value and returns the old one. */
@@ -120,77 +119,77 @@ export interface StringMethods {
 
   getsetBuffer(key: Text, value: Text): Buffer | null;
 
-  /** Gets a value and removes its key. */
+  /** Like `get`, but also deletes the key. */
   getdel(key: Text): string | null;
 
   getdelBuffer(key: Text): Buffer | null;
 
-  /** Gets a value and changes its expiry; without options, as `get`. */
+  /** Like `get`, but also sets or removes the key's expiry. */
   getex(key: Text, options?: GetexOptions): string | null;
 
   getexBuffer(key: Text, options?: GetexOptions): Buffer | null;
 
-  /** The values of all keys as of one moment; null for each that has no string. */
+  /** Returns the values of keys atomically, with null for a key that is missing or not a string. */
   mget(...keys: Text[]): (string | null)[];
 
   mgetBuffer(...keys: Text[]): (Buffer | null)[];
 
-  /** Sets all pairs in one moment: nobody sees a part of them. */
+  /** Sets several keys atomically. */
   mset(pairs: Pairs): "OK";
 
-  /** As `mset`, unless one of the keys is there already. */
+  /** Like `mset`, but sets nothing and returns false if any of the keys exists. */
   msetnx(pairs: Pairs): boolean;
 
-  /** As `mset`, with an expiry or a condition for all keys. False if the condition did not hold. */
+  /** Like `mset`, with an expiry or a condition. Returns false if the condition was not met. */
   msetex(pairs: Pairs, options?: MsetexOptions): boolean;
 
-  /** Deletes a key if its value passes the comparison. True if it was deleted. */
+  /** Deletes a key if its value passes the comparison. Returns true if it was deleted. */
   delex(key: Text, options: CompareOptions): boolean;
 
-  /** The digest of a value, for IFDEQ and IFDNE; null without a key. */
+  /** Returns a value's digest for IFDEQ and IFDNE, or null if the key is missing. */
   digest(key: Text): string | null;
 
-  /** Adds 1 to a whole number, 0 without a key. The new value is a bigint from 2^53 on. */
+  /** Like `incrby` with an increment of 1. */
   incr(key: Text): number | bigint;
 
-  /** Takes 1 from it, as `incr`. */
+  /** Like `decrby` with a decrement of 1. */
   decr(key: Text): number | bigint;
 
-  /** Adds to a whole number, as `incr`. */
+  /** Adds to an integer, which is 0 if missing. Returns the new value, as a bigint from 2^53. */
   incrby(key: Text, increment: number | bigint): number | bigint;
 
-  /** Takes from a whole number, as `incr`. */
+  /** Like `incrby`, but subtracts. */
   decrby(key: Text, decrement: number | bigint): number | bigint;
 
-  /** The new value as Redis writes it, up to 17 digits after the point. */
+  /** Adds to a decimal number. Returns the new value as a string, with up to 17 decimals. */
   incrbyfloat(key: Text, increment: number | string): string;
 
-  /** Adds to a whole number within bounds and sets its expiry, as a rate limiter does. */
+  /** Increments an integer within bounds and sets its expiry, as a rate limiter needs. */
   increx(key: Text, options?: IncrexOptions<number | bigint>): Incremented<number | bigint>;
 
-  /** As `increx`, for a decimal number. */
+  /** Like `increx`, for a decimal number. */
   increxFloat(key: Text, options?: IncrexOptions<number | string>): Incremented<number>;
 
-  /** Bytes of the value then. */
+  /** Appends to a string, and returns its new length in bytes. */
   append(key: Text, value: Text): number;
 
-  /** Bytes of the value, 0 without a key. */
+  /** Returns the length of a string in bytes, or 0 if the key is missing. */
   strlen(key: Text): number;
 
-  /** Bytes `start` to `end`, both included; negative ones count from the end. */
+  /** Returns the bytes from `start` to `end`, inclusive. Negative offsets count from the end. */
   getrange(key: Text, start: number, end: number): string;
 
   getrangeBuffer(key: Text, start: number, end: number): Buffer;
 
-  /** Writes over a value from byte `offset` on; bytes of the value then. */
+  /** Overwrites a string from byte `offset`, and returns its new length in bytes. */
   setrange(key: Text, offset: number, value: Text): number;
 
-  /** The longest common subsequence of two values. */
+  /** Returns the longest common subsequence of two strings. */
   lcs(key1: Text, key2: Text): string;
 
   lcsBuffer(key1: Text, key2: Text): Buffer;
 
-  /** Its length in bytes. */
+  /** Like `lcs`, but returns the length in bytes. */
   lcsLength(key1: Text, key2: Text): number;
 }
 
@@ -270,7 +269,7 @@ export const STRING_CODECS: Codecs<StringMethods> = {
   lcsLength: asText("LCS", (key1, key2) => [key1, key2, "LEN"]),
 };
 
-/** Options are read before a call begins: to read one may run code of the caller's. */
+/** Options are read before the call begins, because a getter may run the caller's code. */
 function setWords(key: Text, value: Text, options: SetOptions): Word[] {
   checkOptions(options, SET_OPTIONS, SET_EXAMPLE);
   const words: Word[] = [key, value];
@@ -305,7 +304,7 @@ function addComparison(words: Word[], options: CompareOptions): void {
   }
 }
 
-/** Adds the time that options say, if any. */
+/** Appends the expiry option, if there is one. */
 export function addExpiry(words: Word[], options: ExpiryOptions): void {
   for (const name of EXPIRY) {
     const time = options[name];
@@ -321,7 +320,7 @@ function getexWords(key: Text, options: GetexOptions): Word[] {
   return words;
 }
 
-/** Keys or fields with their values, one after the other. */
+/** Flattens pairs into alternating names and values. */
 export function pairWords(pairs: Pairs): Text[] {
   if (typeof pairs !== "object" || pairs === null || ArrayBuffer.isView(pairs)) {
     throw new TypeError(`pairs are ${kindOf(pairs)}: an object, a Map or a list of [key, value]`);

@@ -1,8 +1,8 @@
-/** The bytes of replies as text. */
+/** Decodes the bytes of replies as strings. */
 import { StoreError } from "./errors.ts";
 
 const SHORT_TEXT_MAX = 16;
-/** No shorter text is too long for a string. */
+/** Text below this length always fits in a string. */
 const LONG_TEXT_BYTES = 1 << 28;
 
 type Utf8Slice = { utf8Slice(this: Uint8Array, start: number, end: number): string };
@@ -20,7 +20,7 @@ export function textOf(b: Uint8Array, start: number, end: number): string {
   return shortText(b, start, n);
 }
 
-/** Whether it is too long depends on V8 and on how many characters the bytes make. */
+/** Whether the text fits in a string depends on V8 and on its number of characters. */
 function longText(b: Uint8Array, start: number, end: number): string {
   try {
     return utf8Slice.call(b, start, end);
@@ -33,8 +33,8 @@ function longText(b: Uint8Array, start: number, end: number): string {
 }
 
 /**
- * Up to SHORT_TEXT_MAX bytes of ASCII. One call with all characters takes half of a slice and makes
- * nothing but the string: characters joined by + leave their parts to the collector, and a rope.
+ * Decodes up to SHORT_TEXT_MAX bytes of ASCII. One call with all characters takes half the time of
+ * a slice, and allocates only the string. Joining with + would leave garbage and a rope.
  */
 function shortText(b: Uint8Array, i: number, n: number): string {
   if (n === 0) return "";

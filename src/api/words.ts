@@ -1,14 +1,14 @@
 /** The arguments of a command. */
 import { kindOf } from "./options.ts";
 
-/** A key or a value; text stands for its UTF-8 bytes. */
+/** A key or a value. Strings are stored as UTF-8. */
 export type Text = string | Uint8Array;
-/** What `call` takes: numbers stand for their decimal text. */
+/** An argument of `call`. Numbers are sent as decimal strings. */
 export type Word = Text | number | bigint;
 
 const WORDS = "a string, a number, a Buffer or a Uint8Array";
 
-/** Throws unless `word` can stand at this index of a request. */
+/** Throws unless `word` is a valid argument. `index` is its position, for the error message. */
 export function checkWord(word: unknown, index: number): void {
   const kind = typeof word;
   if (kind === "string" || kind === "number" || kind === "bigint" || isUint8Array(word)) return;
@@ -22,7 +22,7 @@ export function wrongWord(word: unknown, index: number): TypeError {
   return new TypeError(`argument ${index} is ${kind}: ${WORDS}${list}`);
 }
 
-/** A getter of every typed array, whatever its class says of itself. */
+/** Returns a built-in getter of typed arrays, bypassing any override in a subclass. */
 function trueGetter<T>(name: string | symbol): (of: object) => T | undefined {
   const typedArray = Object.getPrototypeOf(Uint8Array.prototype) as object;
   const { get } = Object.getOwnPropertyDescriptor(typedArray, name) as { get(): T | undefined };
@@ -33,8 +33,8 @@ const trueName = trueGetter<string>(Symbol.toStringTag);
 export const trueLength: (of: object) => number | undefined = trueGetter<number>("length");
 
 /**
- * True for one that was made in another context of `node:vm` too, which is no instance of ours.
- * Neither this nor what is read of it runs code of the caller's.
+ * Also true for a Uint8Array from another `node:vm` context, where `instanceof` fails. Neither this
+ * check nor reading the array runs the caller's code.
  */
 export function isUint8Array(word: unknown): word is Uint8Array {
   return typeof word === "object" && word !== null && trueName(word) === "Uint8Array";

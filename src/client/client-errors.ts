@@ -14,8 +14,8 @@ export class ReplyError extends Error {
 }
 
 /**
- * No reply came. With the code "UNREACHABLE" or "CLOSED" the command did not run. With "LOST" it
- * may have run.
+ * No reply arrived. If `code` is "UNREACHABLE" or "CLOSED", the command did not run. If it is
+ * "LOST", the command may have run.
  */
 export class ConnectionError extends Error {
   readonly code: "UNREACHABLE" | "LOST" | "CLOSED";

@@ -10,7 +10,7 @@ export type Access = {
   readonly username?: string | undefined;
   readonly password?: string | undefined;
   readonly tls?: TlsOptions | undefined;
-  /** Turns an announced address, or its host alone, into the one that works from here. */
+  /** Maps an address or host that a node announces to one that this client can reach. */
   readonly addressMap?:
     | Readonly<Record<string, string>>
     | ((address: string) => string)

@@ -1,4 +1,4 @@
-/** Commands that wait until a key has something, as promises. First come, first served. */
+/** Blocking commands, as promises. Waiting calls are served in the order of their arrival. */
 
 import type { ListEnd, PoppedElements } from "../api/list.ts";
 import { type PreparedCall, prepare } from "../api/methods.ts";
@@ -14,9 +14,9 @@ import { waitFor } from "./sessions/wait.ts";
 const WAIT_OPTIONS = optionKinds(["timeout", "signal"], []);
 
 export type WaitOptions = {
-  /** Seconds, with a fraction if need be. Without it, or with 0, the call waits for ever. */
+  /** In seconds, which may be fractional. With 0, the default, the call waits forever. */
   timeout?: number | undefined;
-  /** Rejects the promise with the signal's reason, unless the call has taken something by then. */
+  /** Aborts the wait and rejects with the signal's reason, unless the call already has a result. */
   signal?: AbortSignal | undefined;
 };
 
@@ -24,7 +24,7 @@ export type WaitOptions = {
 export type Keys = Text | readonly Text[];
 
 export interface BlockingMethods {
-  /** Takes the first element of a list as soon as there is one; null when the time is up. */
+  /** Like `lpop`, but waits for an element. Resolves with [key, element], or null on timeout. */
   blpop(keys: Keys, options?: WaitOptions): Promise<[key: string, element: string] | null>;
 
   blpopBuffer(keys: Keys, options?: WaitOptions): Promise<[Buffer, Buffer] | null>;
@@ -51,7 +51,7 @@ export interface BlockingMethods {
     options?: WaitOptions,
   ): Promise<Buffer | null>;
 
-  /** Like `lmpop`, but waits for an element. Default: `count` 1. */
+  /** Like `lmpop`, but waits for an element. */
   blmpop(
     keys: readonly Text[],
     end: ListEnd,
@@ -59,19 +59,19 @@ export interface BlockingMethods {
     options?: WaitOptions,
   ): Promise<PoppedElements<string> | null>;
 
-  /** Takes the member with the lowest score as soon as there is one. */
+  /** Like `zpopmin`, but waits for a member. Resolves with null on timeout. */
   bzpopmin(
     keys: Keys,
     options?: WaitOptions,
   ): Promise<[key: string, member: string, score: number] | null>;
 
-  /** Takes the member with the highest score as soon as there is one. */
+  /** Like `zpopmax`, but waits for a member. Resolves with null on timeout. */
   bzpopmax(
     keys: Keys,
     options?: WaitOptions,
   ): Promise<[key: string, member: string, score: number] | null>;
 
-  /** Like `zmpop`, but waits for a member. Default: `count` 1. */
+  /** Like `zmpop`, but waits for a member. */
   bzmpop(
     keys: readonly Text[],
     end: "MIN" | "MAX",
@@ -79,7 +79,7 @@ export interface BlockingMethods {
     options?: WaitOptions,
   ): Promise<[key: string, members: Scored<string>[]] | null>;
 
-  /** Like `xread`, but waits for an entry; an empty map when the time is up. */
+  /** Like `xread`, but waits for an entry. Resolves with an empty Map on timeout. */
   xreadBlock(
     ids: StreamIds,
     options?: CountOption & WaitOptions,

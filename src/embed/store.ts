@@ -58,14 +58,14 @@ export class Database {
   }
 
   /**
-   * Runs any command. Replies are as of RESP3: strings, numbers (bigint when a number would not be
-   * exact), booleans, null, arrays, and Map for maps. SELECT changes the database of this view.
+   * Runs any command. Returns its RESP3 reply as a string, number (bigint if too large), boolean,
+   * null, array or Map. SELECT changes the database of this view.
    */
   call(command: string, ...words: Word[]): unknown {
     return this.caller.call(command, words, false);
   }
 
-  /** As `call`, with a Buffer for every string, keys of maps included. */
+  /** Like `call`, but returns every string as a Buffer, including the keys of Maps. */
   callBuffer(command: string, ...words: Word[]): unknown {
     return this.caller.call(command, words, true);
   }
@@ -75,7 +75,7 @@ export class Database {
     return withText(await waitFor(this.caller, [command, ...words]));
   }
 
-  /** Runs a Lua script atomically; it is compiled once. Its result is as for `call`. */
+  /** Runs a Lua script atomically, and returns its result as `call` does. It is compiled once. */
   runScript(source: string, keys: readonly Text[] = [], args: readonly Word[] = []): unknown {
     if (!Array.isArray(keys) || !Array.isArray(args))
       throw new TypeError('keys and args are arrays: runScript(source, ["key"], [1])');
@@ -104,7 +104,7 @@ export function databaseOf(thread: CallHost, index: number): Database {
   return new Database(new Caller(thread, index));
 }
 
-/** An open handle of a store; its own methods are for database 0. */
+/** An open handle of a store. Its data methods use database 0. */
 export class Store extends Database {
   /** @internal */
   private closing: Promise<void> | null = null;
@@ -140,8 +140,8 @@ export class Store extends Database {
   }
 
   /**
-   * Calls the listener with every message from now on, never from inside a call of the store.
-   * Returns the function that ends the subscription; until then the process stays alive.
+   * Calls `listener` for each message, never during a call to the store. Returns a function that
+   * unsubscribes. The subscription keeps the process alive.
    */
   subscribe(channel: Text, listener: (message: string, channel: string) => void): () => void {
     return this.subscriber.add("", channel, String, listener);
@@ -161,23 +161,22 @@ export class Store extends Database {
     return this.subscriber.add("s", channel, String, listener);
   }
 
-  /** A view of another database. It is a part of this handle and closed with it. */
+  /** Returns a view of another database, which closes with this handle. */
   db(index: number): Database {
     return databaseOf(this.thread, index);
   }
 
   /**
-   * All databases and functions as of now, as the bytes of a dump.rdb. `open({ data })` makes a
-   * store of them. Other threads wait meanwhile.
+   * Returns all databases and functions as the bytes of a dump.rdb, which `open({ data })` loads.
+   * Other threads wait while it runs.
    */
   snapshot(): Buffer {
     return takeSnapshot(this.thread);
   }
 
   /**
-   * What another thread of this process opens this store with: `open({ handle })`. It goes through
-   * postMessage and workerData any number of times. It holds the store's memory as long as somebody
-   * holds it.
+   * Lets another thread open this store with `open({ handle })`. Send it by postMessage or
+   * workerData, any number of times. The store's memory is not freed while it is referenced.
    */
   get handle(): StoreHandle {
     const { thread } = this;
@@ -186,8 +185,8 @@ export class Store extends Database {
   }
 
   /**
-   * Serves RESP from this thread, on the same data: any Redis client may connect. Several places
-   * may be listened on; all end with the handle.
+   * Serves this store to Redis clients from this thread, and resolves with the address. It may be
+   * called for several addresses. All listeners close with the handle.
    */
   async listen(options: ListenOptions = {}): Promise<ListenAddress> {
     const { thread } = this;
@@ -211,7 +210,7 @@ export class Store extends Database {
 
   /**
    * Connects ioredis to this store without a socket: `new Redis(store.ioredisOptions())`. Each
-   * client, also a `duplicate()`, is a connection of its own, and ends with the handle.
+   * client, including a `duplicate()`, has its own connection, which closes with the handle.
    */
   ioredisOptions(): IoredisOptions {
     const { thread } = this;
@@ -225,10 +224,9 @@ export class Store extends Database {
   }
 
   /**
-   * Closes this handle and what it listens on. The last handle of a store that is closed frees its
-   * memory. Calls on a closed handle throw. It is closed when this returns, or where it listens,
-   * when the promise is fulfilled: clients are answered first, and replicas catch up. With
-   * replicas or in a quorum, writes throw meanwhile.
+   * Closes this handle, after which its calls throw. Closing the last handle frees the store's
+   * memory. A handle that listens is closed only when the promise resolves: it first answers its
+   * clients and lets replicas catch up. With replicas or in a quorum, writes throw meanwhile.
    */
   close(): Promise<void> {
     this.closing ??= this.closeAll().catch((error: unknown) => {
@@ -258,7 +256,7 @@ export class Store extends Database {
     return this.close();
   }
 
-  /** Closes at once; connections are cut. */
+  /** Closes at once, and drops all connections. */
   [Symbol.dispose](): void {
     this.subscriber.close();
     this.thread.close();

@@ -1,6 +1,6 @@
 export type OptionValue = string | number | boolean;
 
-/** Which keys go at `maxmemory`; "noeviction", the default, refuses writes instead. */
+/** Which keys to evict at `maxmemory`. The default, "noeviction", refuses writes instead. */
 export type EvictionPolicy =
   | "noeviction"
   | "allkeys-lru"
@@ -15,30 +15,30 @@ export type EvictionPolicy =
 
 /** Directives in camelCase, with the values and units of redis.conf; yes and no may be booleans. */
 export type StoreOptions = {
-  /** Bytes for data ("256mb"); beyond it `maxmemoryPolicy` decides. 0 or nothing: no bound. */
+  /** The memory limit, such as "256mb", at which `maxmemoryPolicy` applies. 0 (default) is none. */
   maxmemory?: OptionValue | undefined;
   maxmemoryPolicy?: EvictionPolicy | undefined;
   maxmemorySamples?: number | undefined;
-  /** Databases that `db` and SELECT can reach; 16 if not said. */
+  /** The number of databases; 16 by default. */
   databases?: number | undefined;
-  /** Locks over ranges of slots, a power of two from 4 to 1024 or "auto". */
+  /** The number of shards, each with its own lock: a power of two from 4 to 1024, or "auto". */
   shards?: number | "auto" | undefined;
-  /** Bytes of the shared buffers that memory is taken in; a small one gives more back. */
+  /** The size of the buffers in which memory is allocated. Smaller ones are freed more readily. */
   memoryChunk?: OptionValue | undefined;
-  /** Longest string, and longest argument of a connection of `listen`. */
+  /** The size limit of a string, and of an argument from a client of `listen`. */
   protoMaxBulkLen?: OptionValue | undefined;
   /**
-   * Folder of a snapshot of the data: read when the store is opened, written when its first or last
-   * handle is closed, and in between as `save` says. Without it nothing is written.
+   * The folder for the data. A snapshot is loaded on open, and saved when the first or last handle
+   * closes and as `save` specifies. Without `dir`, nothing is written.
    */
   dir?: string | undefined;
-  /** "300 100 60 10000": after so many seconds if there were so many changes; "" is never. */
+  /** When to save, as pairs of seconds and changes: "300 100 60 10000". "" turns this off. */
   save?: string | undefined;
   /** Logs every change in `dir`, so that the data outlives a crash. */
   appendonly?: boolean | "yes" | "no" | undefined;
-  /** With "always" a call returns when its change is on the disk; "everysec" is the default. */
+  /** With "always", a call returns only once its change is on disk. The default is "everysec". */
   appendfsync?: "always" | "everysec" | "no" | undefined;
-  /** "0.0.0.0:6379": serves clients, replicas and other members there from the start. */
+  /** An address, such as "0.0.0.0:6379", on which to serve clients, replicas and quorum members. */
   listen?: string | undefined;
   /** This store's name among `quorumPeers`. A member needs `dir` and `listen`. */
   quorumNodeId?: string | undefined;
@@ -46,13 +46,13 @@ export type StoreOptions = {
   quorumPeers?: string | undefined;
   /** The writer of each prefix, and its fallback: "billing:=a|b". */
   scopes?: string | undefined;
-  /** Connections of `listen`; 1000 if not said. */
+  /** The most connections that `listen` accepts; 1000 by default. */
   maxclients?: number | undefined;
   /** Seconds after which an idle connection of `listen` is closed; 0 is never. */
   timeout?: number | undefined;
   /** False lets `listen` serve clients of other hosts without `requirepass`. */
   protectedMode?: boolean | "yes" | "no" | undefined;
-  /** Whether DEBUG is served; "local": to connections of this machine, of which a handle is one. */
+  /** Whether DEBUG is allowed. "local" allows it for local connections and for direct calls. */
   enableDebugCommand?: boolean | "yes" | "no" | "local" | undefined;
 } & { [name in OtherOption]?: OptionValue | undefined };
 
@@ -150,36 +150,36 @@ export type OtherOption =
   | "latencyTrackingInfoPercentiles";
 
 export type ReplicaOptions = StoreOptions & {
-  /** What the primary's INFO calls this replica. */
+  /** This replica's name in the primary's INFO. */
   name?: string | undefined;
-  /** The first and the longest pause between two attempts to connect: 100 and 5000. */
+  /** The first and the longest delay between connection attempts; 100 and 5000 ms by default. */
   reconnect?: { minMs?: number | undefined; maxMs?: number | undefined } | undefined;
-  /** False resolves at once, with a store that is empty until the primary's data has come. */
+  /** If false, resolves at once, and the store is empty until the primary's data arrives. */
   waitForSync?: boolean | undefined;
   /** How long `waitForSync` tries to reach the primary; 10,000 by default. */
   timeoutMs?: number | undefined;
 };
 
-/** Goes to other threads as it is; what is in it is the store's own business. */
+/** An opaque object to send to another thread, which passes it to `open({ handle })`. */
 export type StoreHandle = {
-  /** Version of the package; threads of one store must have the same. */
+  /** The package's version, which must be the same in all threads that share a store. */
   readonly zerohop: string;
 };
 
 export type OpenOptions =
   | (StoreOptions & {
-      /** What the store begins with: the result of `snapshot()`, or the bytes of a dump.rdb. */
+      /** The initial data: the result of `snapshot()`, or the bytes of a dump.rdb. */
       data?: Uint8Array | undefined;
     })
   | { handle: StoreHandle };
 
-/** Where `listen` is to listen: on `path` if it is given, else on `host` and `port`. */
+/** Where to listen: on `path` if it is given, and otherwise on `host` and `port`. */
 export type ListenOptions = {
-  /** 0, and if not said: a port that the system chooses. */
+  /** With 0, the default, the system chooses a free port. */
   port?: number | undefined;
-  /** "127.0.0.1" if not said. */
+  /** "127.0.0.1" by default. */
   host?: string | undefined;
-  /** Path of a unix socket; one that nobody listens on any more is removed. */
+  /** The path of a Unix socket. A stale socket file is removed. */
   path?: string | undefined;
 };
 
@@ -196,8 +196,8 @@ export type ListenAddress = {
   readonly host: string;
   /** 0 for a unix socket. */
   readonly port: number;
-  /** Of a unix socket only. */
+  /** Set only for a Unix socket. */
   readonly path?: string;
-  /** redis://host:port or unix:///path, as clients take it. */
+  /** The URL for clients: redis://host:port or unix:///path. */
   readonly url: string;
 };

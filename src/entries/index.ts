@@ -1,8 +1,7 @@
 /**
- * The package as an application imports it: the embedded store, and a folder's server. The
- * reference goes into its declarations, which speak of Buffer: since TypeScript 6 no types are
- * taken up unless somebody names them, and a Buffer that nobody knows counts as any, without a word
- * under skipLibCheck.
+ * The main entry: the embedded store, and a folder's server. The reference below is copied into the
+ * declarations, which use Buffer. TypeScript 6 loads only the types that are named, and under
+ * skipLibCheck an unknown Buffer silently becomes `any`.
  */
 /// <reference types="node" preserve="true" />
 
@@ -96,9 +95,8 @@ import type { FolderServer, FolderServerOptions } from "../folder/types.ts";
 let commands: CommandTable | null = null;
 
 /**
- * Makes a store in this process, or with `{ handle }` opens one that another thread has made; both
- * are synchronous. Options are directives in camelCase. Throws StoreError, whose message names what
- * is wrong.
+ * Creates a store in this process, or with `{ handle }` opens another thread's store. Options are
+ * directives in camelCase. It is synchronous, and throws a StoreError if it fails.
  */
 export function open(options: OpenOptions = {}): Store {
   commands ??= serverCommands();
@@ -106,8 +104,8 @@ export function open(options: OpenOptions = {}): Store {
 }
 
 /**
- * Makes a store that follows the server at `url` (Redis, Valkey, ZeroHop, or a store that listens)
- * and refuses writes. It reconnects by itself, and keeps the process alive until it is closed.
+ * Creates a read-only replica of the server at `url`: Redis, Valkey, ZeroHop, or a store that
+ * listens. It reconnects automatically, and keeps the process alive until it is closed.
  */
 export function openReplica(url: string, options: ReplicaOptions = {}): Promise<Store> {
   commands ??= serverCommands();
@@ -115,9 +113,9 @@ export function openReplica(url: string, options: ReplicaOptions = {}): Promise<
 }
 
 /**
- * The one server of the folder `dir`, for any number of processes. It is started if none runs, is
- * restarted if it dies, and ends a few seconds after its last user. Resolves once the data is
- * loaded. Further options are directives in camelCase. Rejects with a StoreError.
+ * Finds or starts the server of the folder `dir`, which any number of processes can share. It is
+ * restarted if it dies, and stops a few seconds after its last user. Other options are directives
+ * in camelCase. Resolves once the data is loaded, or rejects with a StoreError.
  */
 export async function ensureServer(options: FolderServerOptions): Promise<FolderServer> {
   // `zerohop/register` puts a server in memory here, so that tests touch no folder.

@@ -29,7 +29,7 @@ export function startServer(options: ServerOptions = {}): Promise<TestServer> {
   return kit.startServer(options);
 }
 
-/** Like `startServer`, for a cluster. It resolves when all nodes serve and replicas are in step. */
+/** Like `startServer`, for a cluster. Resolves when all nodes serve and replicas are in sync. */
 export function startCluster(
   options?: ClusterOptions & InThread,
 ): Promise<TestCluster<TestNode & WithStore>>;
@@ -50,21 +50,21 @@ export function startGlobalServer(options: ServerOptions = {}): Promise<TestServ
   return kit.startGlobalServer(options);
 }
 
-/** The server that the setup file has started for this test file. `process` leaves it no store. */
+/** Returns the server that the setup file started. With `process`, its `store` is null. */
 export function globalServer(): TestServer & WithStore {
   return kit.globalServer() as TestServer & WithStore;
 }
 
 /**
- * The server in memory that `zerohop/register` or `zerohop/ioredis` gives the clients of an address.
- * A list is the seeds of a cluster. Without an address it is the file's only server; before the
- * first connection, the one at `REDIS_URL` or else at localhost:6379.
+ * Returns the in-memory server that `zerohop/register` or `zerohop/ioredis` provides for an
+ * address, or for an array of cluster seeds. The default is the test file's only server or, before
+ * the first connection, the one at `REDIS_URL` or localhost:6379.
  */
 export function serverAt(address?: RedisAddress | readonly RedisAddress[]): TestServer & WithStore {
   return kit.serverAt(address) as TestServer & WithStore;
 }
 
-/** Keeps connections to these addresses in memory, whatever opens them. "host:*" is every port. */
+/** Redirects all connections to these addresses to in-memory servers. "host:*" is every port. */
 export function intercept(...addresses: RedisAddress[]): void {
   kit.route(addresses, "memory");
 }

@@ -1,12 +1,12 @@
-/** What tests see of the kit. Imports nothing of the inside: its declarations are published. */
+/** The public types of the test kit. They are published, so this file imports no internals. */
 
 import type { Text } from "../api/words.ts";
 import type { Database } from "../embed/store.ts";
 import type { IoredisOptions, OptionValue, StoreOptions } from "../embed/types.ts";
 
 /**
- * Where a server listens. Constructors of clients take it as it is, so nothing here may have a name
- * that is one of their options: `name`, `path`, `db`, `role`.
+ * A server's address. It can be passed to a client's constructor, so no property may share a name
+ * with a client option such as `name`, `path`, `db` or `role`.
  */
 export interface Address {
   readonly host: string;
@@ -18,8 +18,8 @@ export interface Address {
 }
 
 /**
- * A server as a client is told of it: a URL, "host:port", a port of localhost, the path of a unix
- * socket, or the client's options. `dir` is a folder of `ensureServer`.
+ * A server's address as a client takes it: a URL, "host:port", a port on localhost, the path of a
+ * Unix socket, or the client's options. `dir` is a folder of `ensureServer`.
  */
 export type RedisAddress =
   | string
@@ -30,14 +30,14 @@ export type RedisAddress =
   | { readonly dir: string }
   | { readonly sentinels: readonly unknown[]; readonly name: string };
 
-/** What `@upstash/redis` and `@vercel/kv` connect with. */
+/** The connection options for `@upstash/redis` and `@vercel/kv`. */
 export interface HttpAddress {
   /** http://host:port */
   readonly url: string;
   readonly token: string;
 }
 
-/** An RDB file; a real dump.rdb will do. */
+/** The bytes of an RDB file, from `snapshot()` or from a dump.rdb. */
 export type Snapshot = Uint8Array;
 
 export type Data = Snapshot | Keys;
@@ -57,12 +57,13 @@ type Item = Text | number | bigint;
 
 /** Every directive of redis.conf in camelCase, and the kit's own options. */
 export interface ServerOptions extends StoreOptions {
-  /** The system chooses if this is missing. The nodes of a cluster count up from it. */
+  /** A free port by default. The nodes of a cluster use consecutive ports from this one. */
   port?: number | undefined;
+  /** The initial data: a snapshot, or an object of keys and values. */
   data?: Data | undefined;
   /** Serves Upstash's REST protocol too, on a free port. */
   http?: boolean | undefined;
-  /** A process of its own for each server, instead of the test's thread. */
+  /** Runs each server in its own process, instead of in the test's thread. */
   process?: boolean | undefined;
   [directive: string]: OptionValue | Data | undefined;
 }
@@ -82,57 +83,66 @@ export interface TestStore extends Database {
 }
 
 export interface TestServer extends Address {
-  /** The data without a client; null with `process`. */
+  /** Reads and writes the data directly, without a client. Null with `process`. */
   readonly store: TestStore | null;
-  /** Throws unless it was started with `http: true`. */
+  /** The address of the REST API. Throws unless the server was started with `http: true`. */
   readonly http: HttpAddress;
   /** Connects ioredis without a socket: `new Redis(server.ioredisOptions())`. Not with `process`. */
   ioredisOptions(): IoredisOptions;
+  /** Captures the current data, for `restore` or the `data` option. */
   snapshot(): Promise<Snapshot>;
-  /** Data, functions, settings and users as in a snapshot, or as at the start. Clients stay. */
+  /**
+   * Resets data, functions, settings and users to a snapshot, or by default to their initial state.
+   * Clients stay connected.
+   */
   restore(snapshot?: Snapshot): Promise<void>;
-  /** Moves the clock, which all nodes of a cluster share. What is due on the way happens in order. */
+  /** Advances the clock, which a cluster's nodes share. Timers that fall due fire in order. */
   advance(ms: number): Promise<void>;
-  /** Answers nobody and closes nothing, as after SIGSTOP. */
+  /** Stops answering but keeps connections open, as after SIGSTOP. */
   pause(): void;
+  /** Undoes `pause`. */
   resume(): void;
   /** Drops all connections and saves nothing, as SIGKILL does. */
   kill(): Promise<void>;
-  /** Kills the server if it runs, and starts it on the same port with the files that it has left. */
+  /** Kills the server if it is running, and starts it again with the same port and files. */
   restart(): Promise<void>;
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
 export interface TestNode extends TestServer {
-  /** As CLUSTER MYID has it. */
+  /** The node ID, as CLUSTER MYID returns it. */
   readonly id: string;
-  /** What the node itself believes, or believed when it was killed. */
+  /** Whether the node considers itself a primary, or did when it was killed. */
   readonly isPrimary: boolean;
 }
 
-/** At "half" the named key has moved, and the other keys of its slot have not. */
+/**
+ * A stage of a slot migration. At "half", the given key has moved but the rest of its slot has not.
+ */
 export type MoveStage = "importing" | "migrating" | "half" | "done";
 
 export interface TestCluster<Node extends TestNode = TestNode> {
-  /** What cluster clients start with: `new Cluster(seeds)`, `createCluster({ rootNodes: seeds })`. */
+  /** Addresses for clients: `new Cluster(seeds)`, `createCluster({ rootNodes: seeds })`. */
   readonly seeds: Address[];
-  /** The first primaries, then their replicas. */
+  /** All nodes: the initial primaries, then their replicas. */
   readonly nodes: readonly Node[];
   primaryOf(key: Text): Node;
   replicasOf(key: Text): Node[];
   /**
-   * Resolves when the running nodes agree, serve every slot, and replicas have everything; in a
-   * partition, those of the majority. Rejects with the reason if that cannot happen.
+   * Resolves when the running nodes agree, every slot is served and replicas have caught up. In a
+   * partition, only the majority counts. Rejects with the reason if that cannot happen.
    */
   settled(): Promise<void>;
-  /** Moves the slot of a key. Stop on the way to see ASK and TRYAGAIN; call it again to go on. */
+  /** Migrates a key's slot. Stop at `until` to see ASK and TRYAGAIN, and call again to continue. */
   move(key: Text, to: TestNode, until?: MoveStage): Promise<void>;
   /** Makes a replica the primary without losing a write. */
   failover(to: TestNode): Promise<void>;
-  /** Nodes reach only their own group; the rest form one more. Clients still reach all nodes. */
+  /** Splits the network into these groups, and one of all other nodes. Clients reach every node. */
   partition(...groups: TestNode[][]): void;
+  /** Undoes `partition`. */
   heal(): void;
+  /** Captures the data of the whole cluster, for `restore` or the `data` option. */
   snapshot(): Promise<Snapshot>;
   /** Heals, resumes and restarts all nodes, then restores them. Roles and slots stay as they are. */
   restore(snapshot?: Snapshot): Promise<void>;

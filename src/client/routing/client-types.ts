@@ -9,7 +9,7 @@ export type ClientOptions = Access & {
   readonly retries?: number | undefined;
   /** How long a call keeps retrying, and how long it waits for a silent node; 20 s by default. */
   readonly timeoutMs?: number | undefined;
-  /** With "replica", reads may miss the latest writes; `session()` sees its own. */
+  /** With "replica", reads may miss the latest writes. A `session()` always sees its own writes. */
   readonly readFrom?: "primary" | "replica" | undefined;
   /** More addresses to ask when the first one does not answer. */
   readonly seeds?: readonly string[] | undefined;
@@ -33,7 +33,7 @@ export type RemoteMethods = {
     : never;
 };
 
-/** Commands over the keys of one slot that run together, or not at all. */
+/** A transaction. All of its keys must be in one slot. */
 export type ClientTransaction<Results extends unknown[] = [], Failure = never> = {
   [Name in MethodName]: Methods[Name] extends Overloads<
     infer A,
@@ -54,15 +54,18 @@ export type ClientTransaction<Results extends unknown[] = [], Failure = never> =
     : never;
 } & {
   call(...words: Word[]): ClientTransaction<[...Results, unknown], Failure>;
-  /** If a command fails, the others still run, and this rejects with the first error. */
+  /**
+   * Resolves with the results. If a command fails, the rest still run, and this rejects with the
+   * first error.
+   */
   exec(): Promise<Results | Failure>;
 };
 
 /** Keys that are watched for one transaction. It holds a connection until `exec` or `unwatch`. */
 export type ClientWatch = {
   /**
-   * Its `exec` runs nothing and resolves with null if a watched key has changed, or if the watch was
-   * lost to a broken connection, a failover or a moved slot. Then start again with `watch()`.
+   * Begins the transaction. Its `exec` runs nothing and resolves with null if a watched key has
+   * changed, or if a disconnect, failover or slot migration ended the watch. Then `watch()` again.
    */
   multi(): ClientTransaction<[], null>;
   /** Ends the watch without a transaction. Does nothing after `exec`. */

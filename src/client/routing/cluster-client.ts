@@ -78,7 +78,7 @@ class Queue {
 
 export interface ClientSession extends RemoteMethods {}
 
-/** Everything that sends commands: a client, or one of its sessions. */
+/** The command methods, which a client and its sessions share. */
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the static block adds these methods.
 export class ClientSession {
   readonly #sender: Sender;
@@ -202,7 +202,7 @@ export class ClusterClient extends ClientSession {
     }
   }
 
-  /** A session reads from replicas, and still sees everything that it wrote itself. */
+  /** Returns a session, which reads from replicas but always sees its own writes. */
   session(): ClientSession {
     return new ClientSession(this.#sender.session());
   }
@@ -230,7 +230,7 @@ export class ClusterClient extends ClientSession {
     return this.#listen("keyspace", patterns, listener);
   }
 
-  /** Ends all connections and subscriptions. Calls that still wait reject. */
+  /** Closes all connections and subscriptions. Pending calls reject. */
   close(): void {
     this.#sender.router.close();
   }

@@ -47,8 +47,8 @@ export class Writers<Client> {
   }
 
   /**
-   * Calls `run` with the client of the scope's writer, and again whenever the server turns it away.
-   * So `run` must send one command, or one transaction.
+   * Calls `run` with the client of the scope's writer, and retries if the server redirects or
+   * defers the write. So `run` must send only one command or one transaction.
    */
   async write<Result>(
     prefix: string,
@@ -81,7 +81,7 @@ export class Writers<Client> {
     }
   }
 
-  /** Calls `end` for every client that was made. */
+  /** Calls `end` for every client that `connect` created. */
   async close(end: (client: Client) => unknown): Promise<void> {
     const clients = [...this.#clients.values()];
     this.#clients.clear();

@@ -36,21 +36,21 @@ type Step<Method, Results extends unknown[], Failure> = Method extends {
     }
   : never;
 
-/** A transaction: has every method of the store that stands for one command, and queues it. */
+/** A transaction. It has each of the store's single-command methods, which queue their command. */
 export type Multi<Results extends unknown[] = [], Failure = never> = {
   [Name in MethodName]: Step<Methods[Name], Results, Failure>;
 } & {
   call(command: string, ...words: Word[]): Multi<[...Results, unknown], Failure>;
   /**
-   * Runs the commands atomically and returns their results. A command that fails has its StoreError
-   * as its result. If the store refuses to queue one, `exec` throws and none runs.
+   * Runs the commands atomically and returns their results, with a StoreError for each that failed.
+   * If a command cannot be queued, `exec` throws and none runs.
    */
   exec(): (Results extends [] ? unknown[] : Results) | Failure;
 };
 
-/** Keys that are watched for one transaction. Each takes memory until `exec` or `unwatch`. */
+/** Keys that are watched for one transaction. They use memory until `exec` or `unwatch`. */
 export type Watch = {
-  /** Its `exec` runs nothing and returns null if a watched key has changed. */
+  /** Begins the transaction. If a watched key has changed, `exec` runs nothing and returns null. */
   multi(): Multi<[], null>;
   /** Ends the watch without a transaction. */
   unwatch(): void;
