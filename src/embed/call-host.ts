@@ -1,4 +1,4 @@
-/** What the methods of a database run on: a handle of an embedded store, or a node of the kit. */
+/** The host on which a database's methods run: a handle of an embedded store, or a test node. */
 import type { Args } from "../base/args.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
@@ -14,16 +14,16 @@ export type CallHost = {
   readonly clientId: number;
   readonly clientRow: number;
   readonly endings: Set<Ending>;
-  /** Runs the request in `args`; its reply is in `reply` then. */
+  /** Runs the request in `args`, and leaves its reply in `reply`. */
   run(session: StoreSession, args: Args): void;
   runTimeless(session: StoreSession, args: Args): void;
-  /** Runs something on the heap that belongs to a call. */
+  /** Runs work on the heap as part of a call. */
   work<T>(run: () => T): T;
   /** Like `work`, for the event loop: returns false instead of throwing. */
   guarded(run: () => void): boolean;
-  /** Throws if no call can run any more. */
+  /** Throws if the host cannot run calls any more. */
   attend(): void;
-  /** Does the work that waits for the event loop, until `isDone` or until none is left. */
+  /** Runs the tasks queued for the event loop, until `isDone` or until none is left. */
   hurry(isDone: () => boolean): void;
   /** Answers the doorbell for as long as there are `endings`. */
   hearBell(): void;

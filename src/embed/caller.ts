@@ -1,6 +1,6 @@
 /**
  * Runs calls for one view of a handle: begin, add words, run, read the reply. Everything is reused,
- * so a call makes nothing but what it returns.
+ * so a call allocates only its result.
  */
 
 import { StoreError } from "../api/errors.ts";
@@ -45,7 +45,7 @@ export class Caller {
     return this.reader.integer();
   }
 
-  /** Runs a command; its reply, with bytes for strings if `asBuffers`. */
+  /** Runs a command and returns its reply, with Buffers for strings if `asBuffers`. */
   reply(name: CommandName, asBuffers: boolean, words: readonly Word[]): unknown {
     this.begin(name);
     for (const word of words) this.request.add(word);
@@ -53,14 +53,14 @@ export class Caller {
     return this.reader.value(asBuffers);
   }
 
-  /** Runs what was written; the reader has the reply then. */
+  /** Runs the request that was built, and leaves its reply in the reader. */
   run(): void {
     const { request, thread } = this;
     if (request.isSpecial) this.runSpecial();
     else thread.run(this.session, request.args);
   }
 
-  /** As `run`, for a command that no time bears on but that of its key's expiry. */
+  /** Like `run`, for a command that needs the clock only to check its key's expiry. */
   runTimeless(): void {
     const { request, thread } = this;
     if (request.isSpecial) this.runSpecial();
@@ -80,7 +80,7 @@ export class Caller {
     }
   }
 
-  /** Any command. */
+  /** Runs any command by its name. */
   call(name: string, words: readonly Word[], asBuffers: boolean): unknown {
     const { request, thread } = this;
     if (typeof name === "string" && name.includes(" ")) throw new TypeError(severalWords(name));

@@ -1,6 +1,6 @@
 /**
- * What callers give that no type has checked: options by name, and the kinds of values. A mistake
- * is a TypeError that says what to write instead; nothing is ignored in silence.
+ * Validates callers' options and values at run time. A mistake throws a TypeError that says what to
+ * write instead; nothing is silently ignored.
  */
 import { kindOf } from "../api/options.ts";
 import type { ListenOptions } from "./types.ts";
@@ -8,7 +8,7 @@ import type { ListenOptions } from "./types.ts";
 /** The method that util.inspect and console.log call. */
 export const INSPECT: symbol = Symbol.for("nodejs.util.inspect.custom");
 
-/** Where to listen. An empty host would be every address of the machine. */
+/** Validates the options of `listen`. An empty host would mean every address of the machine. */
 export function checkPlace({ port, host, path }: ListenOptions): void {
   if (port !== undefined && typeof port !== "number") {
     throw new TypeError(`option port is ${kindOf(port)}: a number`);

@@ -2,14 +2,16 @@ import { collectGarbage, soon } from "../env/system.ts";
 import { SPAN_BYTES } from "../limits.ts";
 import { H_CHUNK_BYTES, H_SPANS_PEAK } from "../memory/layout.ts";
 
-/** What a store takes beside its data, as far as it may be in memory. */
+/** An estimate of a store's resident memory, excluding its data. */
 const TABLE_BYTES = 8 * 1024 * 1024;
-/** A buffer up to this long may be resident as a whole, used or not: malloc may zero it. */
+/** A buffer up to this size may be fully resident even if unused, because malloc may zero it. */
 const MALLOC_BYTES_MAX = 32 * 1024 * 1024;
-/** Memory of closed stores that is worth a collection. */
+/** A garbage collection is requested once closed stores hold this much memory. */
 const COLLECT_FROM_BYTES = 128 * 1024 * 1024;
 
-/** Of stores that this thread closed since the last collection: V8 knows nothing of their size. */
+/**
+ * The size of the stores that this thread has closed since the last collection. V8 cannot see it.
+ */
 let uncollectedBytes = 0;
 
 export function storeClosed(control: Int32Array): void {

@@ -1,7 +1,7 @@
 /**
- * Clients that a handle serves from its own thread, with the sessions that the server has. Nobody
- * is there to catch what goes wrong in a callback of the system's: all of them go through
- * `guarded`, which breaks the store and not the application.
+ * The clients that a handle serves from its own thread, using the server's sessions. No caller can
+ * catch an error in a system callback, so all callbacks go through `guarded`, which breaks the
+ * store rather than the application.
  */
 import type { StartableLink } from "../env/sockets/net-link.ts";
 import { systemTimers } from "../env/system.ts";
@@ -53,7 +53,7 @@ export class Connections implements Ending {
     if (this.links.size === 0) this.allGone();
   }
 
-  /** Takes no more connections, answers what was received and closes those there are. */
+  /** Stops accepting, answers the requests already received, and closes the connections. */
   close(): Promise<void> {
     this.closing ??= this.drain();
     return this.closing;
@@ -88,7 +88,7 @@ export class Connections implements Ending {
 
   protected stopListening(): void {}
 
-  /** Closes all at once. Where the store is broken, sessions are left as they are. */
+  /** Closes all connections at once. If the store is broken, their sessions are left untouched. */
   halt(): void {
     this.stopListening();
     const links = [...this.links];

@@ -1,4 +1,4 @@
-/** What a session writes to: a socket whose callbacks go through `guarded`. */
+/** A session's link: a socket whose callbacks go through `guarded`. */
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { StartableLink } from "../env/sockets/net-link.ts";
 import { PolledOutput } from "../env/sockets/polled-output.ts";
@@ -13,10 +13,12 @@ export class GuardedLink implements Link {
   session: ClientSession | null = null;
   private readonly thread: StoreThread;
   private readonly gone: (link: GuardedLink) => void;
-  /** What is to be called for each write of bytes that stay where they are and are not sent yet. */
+  /** Callbacks of pending zero-copy writes. */
   private readonly lent: Map<number, () => void> = new Map();
   private lentLast = 0;
-  /** Once it carries a replication stream, which must flow while the application computes. */
+  /**
+   * Set once the link carries a replication stream, which must flow while the application is busy.
+   */
   private output: PolledOutput | null = null;
 
   constructor(thread: StoreThread, socket: StartableLink, gone: (link: GuardedLink) => void) {
@@ -69,7 +71,7 @@ export class GuardedLink implements Link {
     );
   }
 
-  /** What goes straight to the socket must not overtake the stream. */
+  /** Hands the queued stream to the socket, so that a direct write cannot overtake it. */
   private passQueueOn(): void {
     for (const bytes of this.output?.takeAll() ?? []) this.socket.write(bytes, 0, bytes.length);
   }
@@ -88,8 +90,8 @@ export class GuardedLink implements Link {
   }
 
   /**
-   * Closes at once, and gives back what writes of long replies hold: the system tells later that
-   * they failed, when the handle may be closed already.
+   * Closes at once, and releases the memory held by pending zero-copy writes. The system reports
+   * their failure only later, when the handle may already be closed.
    */
   cut(): void {
     this.socket.destroy();

@@ -12,7 +12,7 @@ export class GuestHost {
   lastWarning = "";
   /** Listeners, blocked calls and subscriptions, which end with the handle. */
   readonly endings: Set<Ending> = new Set();
-  /** The score is the application's. */
+  /** The OOM score belongs to the application, so the store leaves it alone. */
   readonly oomScore: OomScoreFile = {
     read: () => null,
     write: () => "the process is the application's",
@@ -22,7 +22,7 @@ export class GuestHost {
     block(ms);
   }
 
-  /** The host's application has the standard output. */
+  /** Prints nothing, because standard output belongs to the application. */
   log(level: string, text: string): void {
     if (level === "warning") this.lastWarning = text;
   }
@@ -39,7 +39,7 @@ export class GuestHost {
     return systemUsage();
   }
 
-  /** A client may not end the application; it ends what it can reach. */
+  /** A client must not end the application, so SHUTDOWN closes only the handle's listeners. */
   shutdown(): void {
     soon(() => {
       for (const ending of this.endings) if (ending.isListener) void ending.close();
@@ -48,7 +48,7 @@ export class GuestHost {
 
   protected endListening(): void {
     const endings = [...this.endings];
-    // First, since a broken store comes here again from within.
+    // Cleared first, because a broken store calls this method recursively.
     this.endings.clear();
     for (const ending of endings) ending.halt();
   }

@@ -27,7 +27,7 @@ export type ServerParts = {
   readonly bus: StoreBus;
   readonly waiting: StoreWaiting;
   readonly counters: LockCounters;
-  /** A chunk of the heap was given back. */
+  /** Called when a chunk of the heap has been freed. */
   dropped(): void;
 };
 

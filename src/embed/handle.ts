@@ -1,7 +1,7 @@
 /**
- * What a thread needs to open a store that another one made: a plain object that goes through
- * postMessage and workerData any number of times. It holds the shared memory itself, so the store's
- * memory stays as long as somebody holds a handle object or has the store open.
+ * The object with which a thread opens another thread's store. It is plain data, and can pass
+ * through postMessage and workerData any number of times. It refers to the shared memory, which
+ * therefore stays allocated while any thread holds such an object or has the store open.
  */
 import type { ServerStatus } from "../commands/session.ts";
 import type { ChunkMessage } from "../memory/pool.ts";
@@ -9,15 +9,15 @@ import type { ControlEntry } from "../server/threads/control-entry.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";
 import type { StoreHandle } from "./types.ts";
 
-/** What changes while the store lives; a thread that comes later needs it as of then. */
+/** The store's changing state. A thread that joins later needs the current version. */
 export type StoreState = {
   readonly chunks: { version: number; chunks: ChunkMessage[] };
-  /** What the control log came to, and the H_CONTROL_SERIAL at least up to which. */
+  /** The state that the control log has produced, up to at least `controlSerial`. */
   readonly settings: ControlEntry[];
   readonly controlSerial: number;
 };
 
-/** What stays the same as long as the store lives. */
+/** The parts of a store that never change. */
 export type StoreShared = StoreHandle & {
   readonly shared: SharedState;
   readonly members: SharedArrayBuffer;
@@ -27,13 +27,13 @@ export type StoreShared = StoreHandle & {
 
 export type WholeHandle = StoreShared & StoreState;
 
-/** Without the chunks, which would keep the memory of a closed store. */
+/** Omits the chunks, which would keep a closed store's memory allocated. */
 export function sharedOf(handle: WholeHandle): StoreShared {
   const { zerohop, shared, members, channel, status } = handle;
   return { zerohop, shared, members, channel, status };
 }
 
-/** True for what `Store.handle` gave, here or on another thread. */
+/** True for a value of `Store.handle`, from this thread or another. */
 export function isWholeHandle(value: unknown): value is WholeHandle {
   const handle = value as Partial<WholeHandle> | null;
   return (

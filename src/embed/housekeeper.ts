@@ -1,9 +1,9 @@
 /**
- * What a handle does from its event loop. All handles look after their own connections and for
- * threads that have ended; expiring, freeing and giving pages back is the work of one of them, the
- * one that has the lease. The lease is a word of shared memory and the time at which its holder
- * last kept house; who finds that too long ago takes it. A handle whose thread never comes to its
- * event loop does nothing of this: its calls expire what they meet.
+ * A handle's periodic work, run from its event loop. Every handle tends its own connections and
+ * checks for threads that have ended. Only the holder of the lease expires keys, frees memory and
+ * releases pages. The lease is a word of shared memory, plus the time of its last renewal; any
+ * handle may take over a stale one. A thread that never returns to its event loop does none of
+ * this, but its calls still remove the expired keys that they access.
  */
 import { H_LEASE, H_LEASE_TIME } from "../memory/layout.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
@@ -13,24 +13,24 @@ import type { HandleTasks } from "./node/handle-tasks.ts";
 const KEEPER_BEAT_MS = 100;
 const OTHER_BEAT_MS = 1000;
 const SLOW_BEAT_MS = 1000;
-/** Pause of a keeper that is behind: it gives housekeeping a fourth of its time. */
+/** The pause when housekeeping is behind, which then gets a quarter of the thread's time. */
 const CATCH_UP_MS = 3;
-/** A holder that has not kept house for so long has lost the lease. */
+/** The lease expires if it is not renewed within this time. */
 const LEASE_MS = 1000;
 
-/** The handle that it keeps house for. */
+/** The part of a handle that the housekeeper needs. */
 export type HouseholdHandle = {
   readonly control: Int32Array;
   readonly row: number;
   readonly server: ServerThread;
   readonly members: Members;
-  /** What listens for it. */
+  /** The handle's listeners and connections. */
   readonly endings: ReadonlySet<unknown>;
-  /** Gives back what ended threads had. */
+  /** Releases the resources of threads that have ended. */
   reap(): void;
   readonly node: { readonly tasks: HandleTasks; readonly firstThread: { tick(): void } };
   breakIfCutOff(): void;
-  /** Runs what the event loop asks for. False if it could not be run. */
+  /** Runs a callback from the event loop. False if it could not be run. */
   guarded(run: () => void): boolean;
 };
 
@@ -89,7 +89,7 @@ export class Housekeeper {
     });
   }
 
-  /** Takes the lease if nobody has it or its holder is late, and renews an own one. */
+  /** Takes the lease if it is free or stale, and renews it if this handle holds it. */
   private takeLease(): void {
     const { control, row, server } = this.thread;
     const now = server.context.store.clock;
@@ -105,7 +105,7 @@ export class Housekeeper {
   }
 
   private isLate(unixMs: number): boolean {
-    // As int32, so that it does not matter when the 32 bits turn over; a clock set back counts too.
+    // Subtracts as int32, so that wraparound is harmless. A clock that was set back counts as late.
     return Math.abs((unixMs - Atomics.load(this.thread.control, H_LEASE_TIME)) | 0) > LEASE_MS;
   }
 

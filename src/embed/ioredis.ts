@@ -35,7 +35,7 @@ export function ioredisOptions(
     async connect(): Promise<MemorySocket> {
       const attempt = ++this.attempts;
       await Promise.resolve();
-      // ioredis takes this text for the result of a `disconnect`, and reports no error.
+      // ioredis treats this message as the result of a `disconnect`, and reports no error.
       if (attempt !== this.attempts) throw new Error("Connection is closed.");
       const socket = new MemorySocket({ defer });
       if (!holds) socket.unref();

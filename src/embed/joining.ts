@@ -1,7 +1,7 @@
 /**
- * How a handle that comes late gets what it has missed: it listens to the channel first, compares
- * what the handle object told it with the shared memory, and asks the other handles for the rest.
- * Those answer in their next call or from their event loop.
+ * Brings a joining handle up to date. It subscribes to the channel first, then compares the handle
+ * object with the shared memory, and asks the other handles for anything missing. They answer in
+ * their next call or from their event loop.
  */
 
 import { StoreError } from "../api/errors.ts";

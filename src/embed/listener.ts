@@ -33,7 +33,7 @@ export class Listener extends Connections {
     this.endpoint = endpoint;
   }
 
-  /** Throws a StoreError when the place cannot be had. */
+  /** Throws a StoreError if the address cannot be bound. */
   async open(): Promise<Listening> {
     const { endpoint } = this;
     const name = endpoint.path === "" ? `${endpoint.host}:${endpoint.port}` : endpoint.path;
@@ -53,7 +53,7 @@ export class Listener extends Connections {
     return this.opened(listening);
   }
 
-  /** Like `open`, at once: for a port at an address in numbers. */
+  /** Like `open`, but synchronous. The host must be a numeric IP address. */
   openNow(): void {
     const { endpoint } = this;
     try {

@@ -1,6 +1,6 @@
 /**
- * Every lock of a store, in whichever of its buffers: who has one is looked up when a thread has
- * ended. Each has a number, by which a row says at which of them its handle starves.
+ * All locks of a store, across its buffers, so that their owners can be checked when a thread has
+ * ended. Each lock has a number, with which a handle's row records the lock that it is starving on.
  */
 import {
   H_CONTROL_LOCK,
@@ -58,7 +58,7 @@ export class StoreLocks {
     );
   }
 
-  /** Numbers of the locks that are taken with nobody's name on them. */
+  /** The numbers of the locks that are held but have no recorded owner. */
   ownerless(): number[] {
     const found: number[] = [];
     for (let number = 0; number < this.places.length; number++) {
@@ -67,14 +67,14 @@ export class StoreLocks {
     return found;
   }
 
-  /** True for an instant of every taking and every release, and when its owner ended in that. */
+  /** True briefly during each acquire and release, and forever if the owner ended at that point. */
   isOwnerless(number: number): boolean {
     const { words, line } = this.places[number]!;
     const word = Atomics.load(words, line + LOCK_WORD);
     return word !== FREE && word !== GRANTED && Atomics.load(words, line + LOCK_OWNER) === 0;
   }
 
-  /** Takes a thread that ended out of the count of those that starve at a lock. */
+  /** Removes an ended thread from a lock's count of starving waiters. */
   forgetStarving(number: number): void {
     const { words, line } = this.places[number]!;
     forgetStarving(words, line);

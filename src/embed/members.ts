@@ -1,21 +1,24 @@
 /**
- * The handles of a store: a row of shared memory each, claimed and freed atomically. A row's number
- * is the thread number of its handle: owner of locks, row of the statistics. Words of a row:
+ * The handles of a store. Each has a row of shared memory, claimed and freed atomically. The row's
+ * number is the handle's thread number, as an owner of locks and in the statistics. Its words:
  *
- *   0  thread that has it (env/thread-life), 0 free     1  Node's number of that thread, plus 1
- *   2  not 0 while a call runs                          3  as 1, of a thread known to have ended
- *   4  state of its starving count                      5  number of its lock (locks.ts)
- *   6  units of memory that its request has reserved
- *   7  1 while it has places in the journal's ring that it has not filled
- *   8..31  blocks of big strings that it has pinned; what is more than there is room for would stay
- *          pinned if the thread ended, and with it what it takes
+ *   0      the owning thread (env/thread-life), or 0 if the row is free
+ *   1      Node's ID of that thread, plus 1
+ *   2      nonzero during a call
+ *   3      the same as word 1, once the thread is known to have ended
+ *   4      the state of its count as a starving waiter
+ *   5      the number of the lock that it is starving on (locks.ts)
+ *   6      the units of memory that its request has reserved
+ *   7      1 while it has unfilled places in the journal's ring
+ *   8..31  the blocks of big strings that it has pinned. Any that do not fit here would stay
+ *          pinned, and never be freed, if the thread ended.
  *
- * A thread may end at any instruction. Whoever reaps its handle first takes the row over, so that
- * no two do, and that of a burier who ends as well falls to the next.
+ * A thread may end at any instruction. A reaper first takes over the row, so that no two threads
+ * reap the same handle. If the reaper ends too, the next one takes the row from it.
  */
 import { HANDLES_MAX } from "../limits.ts";
 
-/** A line of 128 bytes a row. */
+/** Each row is one cache line of 128 bytes. */
 const ROW_WORDS = 32;
 const THREAD = 0;
 const NODE_THREAD = 1;
@@ -31,9 +34,9 @@ const PINNED = 8;
 const IN_CALL = 1;
 const SWITCHING_LOG = 2;
 
-/** After the rows: the state of the handle that made the store, whose row 0 may go to another. */
+/** Follows the rows: the state of the handle that created the store, since row 0 may be reused. */
 const CREATOR: number = HANDLES_MAX * ROW_WORDS;
-/** 1 once the handle that has row 0 now has begun a journal. */
+/** 1 once the current owner of row 0 has started a journal. */
 const RING_READER: number = CREATOR + 1;
 const CREATOR_STATES: readonly CreatorState[] = ["open", "closing", "gone"];
 
@@ -55,7 +58,7 @@ export class Members {
     this.words = new Int32Array(buffer);
   }
 
-  /** A row for a handle of this thread, -1 when all are taken. */
+  /** Claims a row for a handle of this thread. Returns -1 if all are taken. */
   claim(thread: number, nodeThread: number): number {
     for (let row = 0; row < HANDLES_MAX; row++) {
       const at = row * ROW_WORDS;
@@ -108,7 +111,7 @@ export class Members {
     return Atomics.load(this.words, row * ROW_WORDS + THREAD);
   }
 
-  /** Node's number of that thread; -1 in the moment between the claim and its being written. */
+  /** Node's ID of that thread; -1 just after the claim, until the ID is written. */
   nodeThreadOf(row: number): number {
     return Atomics.load(this.words, row * ROW_WORDS + NODE_THREAD) - 1;
   }
@@ -135,7 +138,7 @@ export class Members {
     return ended !== 0 && ended === Atomics.load(this.words, at + NODE_THREAD);
   }
 
-  /** Gives the row of a thread that has ended to another one. False if that is not its any more. */
+  /** Transfers an ended thread's row to another thread. False if `from` does not own it. */
   takeOver(row: number, from: number, thread: number, nodeThread: number): boolean {
     const at = row * ROW_WORDS;
     if (Atomics.compareExchange(this.words, at + THREAD, from, thread) !== from) return false;
@@ -148,7 +151,7 @@ export class Members {
     return this.words.subarray(at, at + 1);
   }
 
-  /** The units that are reserved; from now on they are the caller's to give back. */
+  /** Clears the row's reservation and returns its units, which the caller must release. */
   takeReserved(row: number): number {
     return Atomics.exchange(this.words, row * ROW_WORDS + RESERVED, 0);
   }

@@ -1,6 +1,6 @@
 /**
- * Coming and going: a handle takes a row, and the one that gives the last row back closes the store
- * for good, since nobody would be left who knows its chunks.
+ * Joining and leaving a store. Each handle takes a row. Freeing the last row closes the store for
+ * good, because no remaining handle would know its chunks.
  */
 
 import { CLOSED, StoreError } from "../api/errors.ts";
@@ -12,13 +12,13 @@ import type { Members } from "./members.ts";
 import { throwIfBroken } from "./waiting.ts";
 
 const OPEN = 0;
-/** Somebody has given the last row back and looks once more. */
+/** A handle has freed the last row, and is checking that no other has joined. */
 const CLOSING = 1;
 const GONE = 2;
-/** How long a closer may take; after that it has ended. */
+/** If CLOSING lasts longer than this, the closing thread is presumed dead. */
 const CLOSING_MS = 100;
 
-/** Takes a row, or throws. `reap` gives back those of ended threads. */
+/** Takes a row, or throws. `reap` frees the rows of ended threads. */
 export function enter(control: Int32Array, members: Members, reap: () => void): number {
   throwIfBroken(control);
   const thread = ownThread();
@@ -47,12 +47,12 @@ function isGone(control: Int32Array): boolean {
   return Atomics.load(control, H_CLOSED) === GONE;
 }
 
-/** Gives a row back. True if it was the last one: the store is closed then. */
+/** Frees a row. True if it was the last one, which closes the store. */
 export function leave(control: Int32Array, members: Members, row: number): boolean {
   members.free(row);
   if (members.count() > 0) return false;
   if (Atomics.compareExchange(control, H_CLOSED, OPEN, CLOSING) !== OPEN) return false;
-  // Somebody may have come since; from now on, who comes waits for what is decided here.
+  // A handle may have joined meanwhile. Any that joins from now on waits for this decision.
   const isLast = members.count() === 0;
   Atomics.store(control, H_CLOSED, isLast ? GONE : OPEN);
   return isLast;

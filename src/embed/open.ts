@@ -34,7 +34,7 @@ export function openStore(options: OpenOptions, commands: CommandTable): Store {
     throw new TypeError(`options are ${kindOf(options)}: write them as in ${example}`);
   }
   if (options instanceof Store || isWholeHandle(options)) throw new StoreError(WRITE_HANDLE);
-  // A handle that got lost on its way must not make another store, empty and shared by nobody.
+  // An undefined handle must not silently create a new, empty store.
   if ("handle" in options) {
     const thread = new StoreThread(given(options, options.handle), commands);
     thread.node.lockDir(true);

@@ -15,7 +15,10 @@ import { fromPath, systemConfigHost } from "../env/config-host.ts";
 import { PORT_MAX } from "../limits.ts";
 import type { OptionValue } from "./types.ts";
 
-/** Beside those of memory, encodings and latency: what connections of `listen` need. */
+/**
+ * Directives for the connections of `listen`, allowed besides those of memory, encodings and
+ * latency.
+ */
 const ALSO: readonly string[] = [
   "client-output-buffer-limit",
   "client-query-buffer-limit",
@@ -90,7 +93,7 @@ const TAKEN: ReadonlySet<string> = new Set([
 
 const LISTEN = "use store.listen({ port, host, path })";
 
-/** What does the same for a store. */
+/** The store's alternative to each of these server directives. */
 const INSTEAD: ReadonlyMap<string, string> = new Map([
   ["port", LISTEN],
   ["bind", LISTEN],
@@ -99,18 +102,18 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
   ["threads", "each thread opens the store with open({ handle: store.handle })"],
 ]);
 
-/** What is otherwise than in a server: no port is listened on by itself. */
+/** Defaults that differ from a server's. A store does not listen unless it is asked to. */
 const DEFAULTS: readonly Change[] = [
   { name: "port", text: "0" },
   { name: "bind", text: "127.0.0.1" },
   { name: "repl-diskless-sync-delay", text: "0" },
   { name: "repl-diskless-load", text: "on-empty-db" },
-  // Each has a row of 1 KiB from the start.
+  // Each possible client takes a row of 1 KiB from the start.
   { name: "maxclients", text: "1000" },
   // There is no snapshot unless a folder is named for it.
   { name: "dbfilename", text: "" },
 ];
-/** When a snapshot is taken, where there is one: Redis's own times. */
+/** Defaults for a store with `dir`, including Redis's save points. */
 const WITH_DIR: readonly Change[] = [
   { name: "dbfilename", text: "dump.rdb" },
   { name: "save", text: "3600 1 300 100 60 10000" },
@@ -128,7 +131,7 @@ export function camelCase(directive: string): string {
   return directive.replace(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
 }
 
-/** `maxmemoryPolicy` as `maxmemory-policy`. */
+/** Converts `maxmemoryPolicy` to `maxmemory-policy`. */
 export function directiveOf(option: string): string {
   return option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
@@ -137,7 +140,7 @@ export function refused(option: string, reason: string): StoreError {
   return new StoreError(`OPTION ${option}: ${reason}`);
 }
 
-/** The configuration that the options ask for, or throws with the name of the one that is wrong. */
+/** Builds the configuration from the options. Throws an error that names any invalid option. */
 export function configOf(options: Readonly<Record<string, OptionValue | undefined>>): Config {
   const config = new Config(systemConfigHost());
   config.apply(DEFAULTS);
@@ -219,7 +222,7 @@ export function optionText(config: Config, option: string, row: Directive, value
   return parsed.text;
 }
 
-/** A value as redis.conf has it, or null for what is none. */
+/** Formats a value as in redis.conf. Returns null for an unsupported type. */
 export function textOf(value: unknown): string | null {
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (typeof value === "number") return String(value);

@@ -37,7 +37,7 @@ const ZERO = 48;
 
 /** "txt:" in front of verbatim text. */
 const FORMAT_BYTES = 4;
-/** Digits of a number that is certainly safe. */
+/** An integer with at most this many digits is always a safe number. */
 const SAFE_DIGITS = 15;
 const LOOP_BYTES_MAX = 32;
 
@@ -45,7 +45,7 @@ export class ReplyReader {
   private readonly reply: Reply;
   private readonly work: HeapWork;
   private at = 0;
-  /** Of the pieces of the reply that lie in the heap, the next one. */
+  /** The index of the reply's next piece that is stored in the heap. */
   private piece = 0;
 
   constructor(reply: Reply, work: HeapWork) {
@@ -100,7 +100,7 @@ export class ReplyReader {
     try {
       value = this.read(asBuffers);
     } finally {
-      // Lets go of what is pinned.
+      // Releases the pinned blocks.
       if (reply.shared.length > 0) this.work(() => reply.truncate(-1));
       reply.length = 0;
     }
@@ -184,7 +184,7 @@ export class ReplyReader {
     return Number(this.line());
   }
 
-  /** A string of which `piece` is the middle. */
+  /** Assembles a string from the bytes before `piece`, the piece itself, and the bytes after it. */
   private joined(piece: SharedBytes, head: number, length: number): Uint8Array {
     const { buffer } = this.reply;
     const tail = length - head - (piece.end - piece.start);
@@ -226,7 +226,7 @@ export class ReplyReader {
 function bytesOf(source: Uint8Array, start: number, end: number): Buffer {
   const n = end - start;
   const bytes = Buffer.allocUnsafe(n);
-  // A view of the source costs more than a few bytes one by one.
+  // For a few bytes, a loop is cheaper than creating a view.
   if (n > LOOP_BYTES_MAX) bytes.set(source.subarray(start, end));
   else for (let i = 0; i < n; i++) bytes[i] = source[start + i]!;
   return bytes;

@@ -1,10 +1,10 @@
 /**
- * Finds handles whose thread has ended without closing them, and gives back what they had.
+ * Finds handles whose thread ended without closing them, and releases their resources.
  *
- * A thread that was terminated between two calls leaves nothing but its row. One that was in the
- * middle of a call may have held a lock, and then nobody knows what is half done behind it: the
- * store is broken for good. A lock's owner is written right after the lock was taken and cleared
- * right before it is released, so one that is held by nobody for long counts as held by the dead.
+ * A thread that was terminated between calls leaves only its row. One that was in a call may have
+ * held a lock. The data under that lock may be half changed, so the store is broken for good. A
+ * lock's owner is recorded just after the acquire and cleared just before the release, so a lock
+ * that stays held without an owner is attributed to the dead thread.
  */
 
 import { JournalLock } from "../journal/log/journal-lock.ts";
@@ -14,7 +14,7 @@ import { NOT_STARVING, STARVING } from "../memory/lock.ts";
 import type { StoreLocks } from "./locks.ts";
 import type { Members } from "./members.ts";
 
-/** How long a lock without an owner is looked at before it counts as a dead thread's. */
+/** How long a lock may be held without an owner before it is attributed to a dead thread. */
 const OWNERLESS_MS = 100;
 const POLL_AGAIN_MS = 1;
 
@@ -30,9 +30,9 @@ export type Reaper = {
   nodeThread: number;
   hasEnded(thread: number): boolean;
   monotonicMs(): number;
-  /** Stops this thread. */
+  /** Blocks this thread. */
   sleep(ms: number): void;
-  /** Gives back what else a handle has. False if that has to wait: it is asked again. */
+  /** Releases a handle's other resources. False if that must be retried. */
   giveBack(row: number): boolean;
 };
 
@@ -78,12 +78,12 @@ function reap(world: Reaper, row: number): void {
   members.free(row);
 }
 
-/** True if the thread held no lock, wherever it ended: in a call, in open() or keeping house. */
+/** True if the thread held no lock, whether it ended in a call, in open() or in housekeeping. */
 function wasHarmless(world: Reaper, row: number): boolean {
   const { locks, members } = world;
   if (!new JournalLock(world.control, row).recover()) return false;
   if (locks.isHeldBy(row)) return false;
-  // The journal cannot pass a place that nobody will fill.
+  // The journal would wait forever at a place that the thread reserved and never filled.
   if (members.isUnflushed(row)) return false;
   const starving = members.starvingState(row);
   if (starving === STARVING) locks.forgetStarving(members.starvingAt(row));
@@ -91,7 +91,7 @@ function wasHarmless(world: Reaper, row: number): boolean {
   return locks.ownerless().every((lock) => getsOwner(world, lock));
 }
 
-/** True unless the lock stays taken with nobody's name on it. */
+/** False if the lock stays held without a recorded owner. */
 function getsOwner(world: Reaper, lock: number): boolean {
   const began = world.monotonicMs();
   while (world.locks.isOwnerless(lock)) {

@@ -1,12 +1,10 @@
-/**
- * Commands that mean nothing without a connection. What they are for is said instead.
- */
+/** Commands that make no sense without a connection. Each is refused with an explanation. */
 import type { Args } from "../base/args.ts";
 import type { CommandTable } from "../commands/table.ts";
 
 const CONNECTION = "belongs to a connection, and a handle of the embedded store is none";
 
-/** By Redis's names, those of commands that are not in the table included. */
+/** Keyed by Redis's command names, including some that are not in the command table. */
 const REASONS: ReadonlyMap<string, string> = new Map([
   ["auth", CONNECTION],
   ["hello", CONNECTION],

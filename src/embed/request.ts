@@ -36,7 +36,9 @@ const UTF8_BYTES_PER_CHAR = 3;
 const names = new Uint8Array(NAMES_BYTES);
 let namesEnd = 0;
 
-/** Where a command's name stands in every scratch buffer: start in the upper 16 bits, then end. */
+/**
+ * The position of a command's name in every scratch buffer: start in the upper 16 bits, then end.
+ */
 export type CommandName = number;
 
 /** Makes room for a command's name; at module level only. */
@@ -48,14 +50,14 @@ export function commandName(name: string): CommandName {
 }
 
 /**
- * As many bytes as there is room for: another thread may let a growable buffer grow at any time,
- * and what follows the room in the heap belongs to others.
+ * A view of the first `length` bytes. Another thread may grow a growable buffer at any time, and
+ * copying more than was allocated would overwrite other data in the heap.
  */
 function firstOf(bytes: Uint8Array, length: number): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, length);
 }
 
-/** Runs what takes from the heap or gives back to it. */
+/** Runs work that allocates or frees heap memory. */
 export type HeapWork = <T>(run: () => T) => T;
 
 export class RequestWriter {
@@ -63,8 +65,8 @@ export class RequestWriter {
   /** The heap had no room for an argument. */
   outOfMemory = false;
   /**
-   * Something was made for this call that `finish` must give back. It is true when a call begins if
-   * the one before was never run, since something was thrown while its arguments were added.
+   * This call has allocated something that `finish` must free. It is still true at the next call if
+   * adding the arguments threw, so that this one never ran.
    */
   isSpecial = false;
   private readonly heap: Heap;
@@ -95,7 +97,7 @@ export class RequestWriter {
     args.end[0] = name & 0xffff;
   }
 
-  /** As `begin`, for a command whose name is the first word to be added. */
+  /** Like `begin`, but the command's name is added as the first word. */
   beginUnnamed(): void {
     if (this.isSpecial) this.finish();
     this.at = NAMES_BYTES;
@@ -214,7 +216,7 @@ export class RequestWriter {
     this.args.buffer.set(buffer.subarray(0, this.at));
   }
 
-  /** After a call: frees the blocks that no handler took over, and what a long call made large. */
+  /** After a call, frees the blocks that no handler took over, and any oversized buffers. */
   finish(): void {
     const { args } = this;
     this.outOfMemory = false;

@@ -1,6 +1,6 @@
 /**
- * The session of one view of a handle: what handlers see where a connection would be. It always
- * speaks RESP3, has no address, and cannot be put off, since a call returns its reply.
+ * The session of one view of a handle, which handlers see in place of a connection. It always uses
+ * RESP3, has no address, and cannot be postponed, because a call must return its reply.
  */
 import { APPLICATION } from "../acl/users.ts";
 import { assert } from "../base/assert.ts";
@@ -42,7 +42,9 @@ export class StoreSession implements Session {
   noEvict = false;
   readonly isMonitoring: boolean = false;
   readonly isApplying: boolean = false;
-  /** CLIENT PAUSE is for connections: a call would keep its thread from ever ending it. */
+  /**
+   * CLIENT PAUSE applies only to connections: a paused call would block its thread from ending it.
+   */
   readonly isPausable: boolean = false;
   replica: ReplicaOptions | null = null;
   readonly user: SessionUser = APPLICATION;
@@ -85,7 +87,7 @@ export class StoreSession implements Session {
     this.held = null;
   }
 
-  /** Writes the reply of a command that has put it off, if `hurry` can bring it about. */
+  /** Writes a command's deferred reply, if `hurry` can make it arrive. */
   awaitHeld(hurry: (isDone: () => boolean) => void): void {
     this.deferHeld();
     const { held } = this;
@@ -133,7 +135,7 @@ export class StoreSession implements Session {
     this.server.clients.setState({ row, db, flags: 0, kind: CLASS_NORMAL, proto, ...text });
   }
 
-  /** Shows the handle among the clients. */
+  /** Publishes the handle's row in the client table. */
   publishAll(): void {
     const { row, id, createdMs, db, proto, remote, local, name, libName, libVersion } = this;
     const { thread } = this.server;

@@ -61,7 +61,7 @@ export function loadSnapshot(thread: CallHost, data: Uint8Array): void {
 
 type Send = (name: string, ...words: (Uint8Array | string | number | bigint)[]) => void;
 
-/** Returns what is wrong with the file, or null. */
+/** Returns the file's error, or null. */
 function eachCommand(data: Uint8Array, databases: number, send: Send): string | null {
   const file = new RdbFileReader();
   file.modules = VALUE_TYPES;

@@ -1,6 +1,6 @@
 /**
- * One handle's end of the store's channel: what the threads of a server have in common, and what a
- * handle that came late asks of the others. Messages keep their order within each kind.
+ * One handle's end of the store's channel. It carries the same messages as between a server's
+ * threads, and a joining handle's requests for state. Messages of each kind keep their order.
  */
 import type { ThreadChannel } from "../env/channel.ts";
 import { Bus, type BusMessage } from "../server/threads/bus.ts";
@@ -8,7 +8,7 @@ import type { StoreState } from "./handle.ts";
 
 export type StoreMessage =
   | BusMessage
-  /** Somebody lacks chunks or settings; H_WANTED says so too. */
+  /** A joining handle lacks chunks or settings. It also sets H_WANTED. */
   | { to: "wanted" }
   | { to: "state"; state: StoreState };
 
@@ -16,7 +16,7 @@ export class StoreBus {
   /** Chunks and the control log. */
   readonly common: Bus;
   private readonly channel: ThreadChannel<StoreMessage>;
-  /** While this handle joins: what others gave that it asked. */
+  /** The states that other handles have sent while this one joins; null afterwards. */
   private states: StoreState[] | null = [];
 
   constructor(channel: ThreadChannel<StoreMessage>) {
@@ -42,7 +42,7 @@ export class StoreBus {
     this.states.push(state);
   }
 
-  /** The next message that is for the common part. */
+  /** The next message for `common`. */
   private takeCommon(): BusMessage | null {
     for (;;) {
       const message = this.channel.take();
@@ -51,13 +51,13 @@ export class StoreBus {
     }
   }
 
-  /** What others gave since the last call. */
+  /** Returns the states received since the last call. */
   takeStates(): StoreState[] {
     this.common.drain();
     return this.states?.splice(0) ?? [];
   }
 
-  /** From now on, what others ask for is not for this handle. */
+  /** Stops collecting states: later ones answer other handles' requests. */
   joined(): void {
     this.states = null;
   }

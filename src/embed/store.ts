@@ -38,10 +38,10 @@ export class Database {
     defineMethods(Database.prototype, [...TYPED_METHODS, ...Object.entries(BLOCKING_METHODS)]);
   }
 
-  /** @internal A symbol cannot be cloned: to post a store itself fails with these words. */
+  /** @internal Symbols cannot be cloned, so posting a store fails with this text in the error. */
   protected readonly posted: symbol = Symbol("a store goes to a thread as store.handle");
 
-  /** @internal What prints, compares or serializes objects must not walk through the heap. */
+  /** @internal Not enumerable, so that printing, comparing or serializing skips the heap. */
   declare protected readonly caller: Caller;
 
   /** @internal */
@@ -230,7 +230,7 @@ export class Store extends Database {
    */
   close(): Promise<void> {
     this.closing ??= this.closeAll().catch((error: unknown) => {
-      // What could not be saved may be saved by another try.
+      // If saving has failed, the caller may try `close` again.
       this.closing = null;
       throw error;
     });
@@ -242,7 +242,7 @@ export class Store extends Database {
     const { thread } = this;
     const { endings } = thread;
     this.subscriber.close();
-    // Without them, the handle is closed when this returns.
+    // Without listeners or connections, the handle closes synchronously.
     if (endings.size > 0) {
       thread.breakIfCutOff();
       thread.node.links.catchUp();

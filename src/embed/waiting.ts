@@ -1,6 +1,6 @@
 /**
- * How a handle waits for a lock, or for anything else in shared memory: in slices, so that a broken
- * store ends every wait. Who has waited for long looks for threads that have ended.
+ * How a handle waits for a lock, or for anything else in shared memory. It waits in short slices,
+ * so that it notices a broken store. After a long wait, it checks for threads that have ended.
  */
 
 import { StoreBroken } from "../api/errors.ts";
@@ -33,7 +33,7 @@ export class StoreWaiting implements Waiting {
   private readonly members: Members;
   private readonly row: number;
   private readonly reap: () => void;
-  /** When to look next; 0 while the call has not waited. */
+  /** When to check next for ended threads; 0 until the call has waited. */
   private lookAt = 0;
 
   constructor(

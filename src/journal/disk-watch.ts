@@ -1,7 +1,7 @@
 /**
- * Shows the main thread whether this thread's calls on the disk return. A blocking call has a
- * number in shared memory for as long as it lasts. Background calls are judged here instead: while
- * this thread runs a long command, a call that has returned looks like one that hangs.
+ * Tells the main thread whether this thread's disk calls hang. A blocking call publishes a number
+ * in shared memory while it lasts. Background calls are judged on this thread instead, because
+ * during a long command, a finished call would look hung from outside.
  */
 import type { Descriptors } from "../env/files/descriptors.ts";
 import { type Disk, type DiskFile, type Done, mapOpened } from "../env/files/disk.ts";

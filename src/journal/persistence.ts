@@ -120,7 +120,7 @@ export class FilePersistence implements Persistence {
     this.appendOnly.start(this.journals.subscribe("file"), done);
   }
 
-  /** No election can rank what a single server has added to the files of a member. */
+  /** Elections cannot rank writes that a standalone server has added to a member's files. */
   private resumeLog(notes: NoteReader, done: Done): void {
     const begin = (): void =>
       this.beginLog((error) => {

@@ -1,4 +1,4 @@
-/** How far a journal has made writes safe, as one thread sees it. */
+/** One thread's view of how far the journal has committed. */
 export type CommitPoint = {
   /** The place after all changes so far, of every thread. */
   readonly tail: number;

@@ -1,6 +1,6 @@
 /**
- * What the tests of server commands run on: a whole server in this process, its threads stepped by
- * hand, with links that keep what is sent. No sockets, a clock that moves when told to.
+ * A whole server in this process, for the tests of server commands. Tests step its threads and its
+ * clock by hand. It has no sockets: its links record the output.
  */
 
 import { assert } from "../base/assert.ts";
@@ -30,11 +30,11 @@ export class TestLink extends TakingLink {
   override readonly descriptor = 7;
   sent = "";
   isClosed = false;
-  /** What `pending` says is on its way. */
+  /** The value that `pending` returns. */
   unfinished = 0;
-  /** Of that, what `unsent` says. */
+  /** The part of `unfinished` that `unsent` returns. */
   untaken = 0;
-  /** The peer takes nothing: all that is written stays on its way. */
+  /** The peer reads nothing, so all output stays pending. */
   isStuck = false;
   isPaused = false;
   /** What `readNow` finds: bytes, then the end if the peer has closed. */
@@ -73,7 +73,7 @@ export class TestLink extends TakingLink {
     this.isPaused = false;
   }
 
-  /** The peer takes all that is on its way. */
+  /** Makes the peer read all pending output. */
   drain(): void {
     this.unfinished = 0;
     this.untaken = 0;
@@ -227,8 +227,8 @@ export class TestServer {
   }
 
   /**
-   * Takes the lock of a shard as some other thread would. Returns what gives it up, which makes the
-   * sessions go on that were parked behind it.
+   * Locks a shard as another thread would. Returns a function that releases the lock and resumes
+   * the sessions parked on it.
    */
   holdShard(shard: number): () => void {
     const control = new Int32Array(this.host.shared.control);
@@ -253,12 +253,12 @@ export class TestServer {
     this.#monotonicMs += ms;
   }
 
-  /** Somebody sets the system's clock. */
+  /** Simulates a change of the system clock. */
   setClock(unixMs: number): void {
     this.clock.unixMs = unixMs;
   }
 
-  /** What threads do once a second. */
+  /** Runs the threads' once-a-second work. */
   slowTick(): void {
     for (const server of this.host.servers) server.slowTick();
   }

@@ -6,7 +6,7 @@ import type { CallHost } from "../call-host.ts";
 
 /** After this wait a write fails. */
 export const PATIENCE_MS = 10_000;
-/** A longer round of waiting means that this thread has stood still too. */
+/** A longer gap between two checks means that this thread was stalled too. */
 const ROUND_MS_MAX = 200;
 
 export class FirstThread {

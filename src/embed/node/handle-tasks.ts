@@ -1,6 +1,6 @@
 /**
- * The tasks that a handle has given to its event loop. Calls are synchronous, and an application
- * may make millions without a turn of that loop, so a call can run them too.
+ * The tasks that a handle has scheduled on its event loop. An application may make millions of
+ * synchronous calls without returning to that loop, so a call can run the tasks too.
  */
 import { soon, systemTimers, systemWaiting } from "../../env/system.ts";
 

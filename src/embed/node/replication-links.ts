@@ -11,12 +11,12 @@ import { blockingBarrier } from "../../server/dispatch/barrier.ts";
 import { CLOSING } from "../../server/dispatch/gate.ts";
 import type { CallHost } from "../call-host.ts";
 
-/** For a stream that cannot be applied, as in a pause. */
+/** Bounds the wait for a stream that cannot be applied, as during a pause. */
 const CATCH_UP_MS = 10_000;
 const IS_CLOSING = "CLOSED The store is closing, and its replicas would not get this write";
 
 export class ReplicationLinks {
-  /** To replicas and the followers of scopes. */
+  /** The links to replicas and to the followers of scopes. */
   readonly streams: { readonly link: Link; readonly output: PolledOutput }[] = [];
   private readonly handle: CallHost;
   private readonly life: OwnedWorld;
@@ -30,7 +30,7 @@ export class ReplicationLinks {
     for (const { output } of this.streams) output.poll();
   }
 
-  /** One that is not heard times out, or never gets the stream after its snapshot. */
+  /** Reads replicas' input. Otherwise they time out, or never get the stream after a snapshot. */
   hearReplicas(): void {
     for (const { link } of this.streams) link.deliverNow?.();
   }
@@ -62,7 +62,9 @@ export class ReplicationLinks {
     blockingBarrier(store, dispatcher.locks).afterInFlightWrites(() => {});
   }
 
-  /** The journal has ended. If the handles that stay must not write, LOG_FAILS says so by now. */
+  /**
+   * Called once the journal has ended. By then, LOG_FAILS is set if other handles must not write.
+   */
   endClosing(): void {
     const { context, settings } = this.handle.server;
     if ((context.gate.reasons & CLOSING) !== 0) settings.setReason(CLOSING, false);

@@ -1,7 +1,7 @@
 /**
- * What makes a store a node among others: its files, its links and its member. The handle that made
- * the store does this work, as the first thread of a server does, and is its main thread too; every
- * other handle only feeds the journal and commits.
+ * A store's persistence, replication links and quorum membership. The handle that created the store
+ * runs them, acting as both the first thread and the main thread of a server. Every other handle
+ * only appends to the journal and commits.
  */
 
 import { StoreError } from "../../api/errors.ts";
@@ -54,9 +54,9 @@ const STILL_SWITCHING = "DATA The store could not be saved: a thread is switchin
 
 export type NodeHandle = CallHost & {
   readonly members: Members;
-  /** Gives back what ended threads had. */
+  /** Releases the resources of threads that have ended. */
   reap(): void;
-  /** The nodes of all handles that this thread has of the store. */
+  /** The nodes of all of this thread's handles of the store. */
   neighbours(): StoreNode[];
 };
 
@@ -72,7 +72,7 @@ export class StoreNode {
   private readonly coordinator: Coordinator;
   private readonly commitLease: SharedCommitLease;
   private readonly releases: (() => void)[] = [];
-  /** Holds the reply of a call while other work uses the thread's. */
+  /** Keeps a call's reply while other work uses the thread's reply buffer. */
   private spare: Reply | null = null;
   private turnMs = 0;
   /** The journal's tail at the last read. */
@@ -93,7 +93,7 @@ export class StoreNode {
     this.firstThread = new FirstThread(handle);
     this.subsystems = {
       ...SUBSYSTEMS,
-      // Without a folder, a full sync must leave no file in the application's.
+      // Without `dir`, a full sync must leave no file in the application's working directory.
       makeReplication: (parts) => {
         const hasFolder = parts.context.config.text("dbfilename") !== "";
         return SUBSYSTEMS.makeReplication(
@@ -120,7 +120,7 @@ export class StoreNode {
     } else journal.ask(TO_MAIN, question, (answer) => main.answered(answer));
   }
 
-  /** For the handle in the first row, which gets the mail of the others. */
+  /** Called on the handle in row 0, which answers the other handles' mail. */
   answerOthers(): void {
     this.handle.server.rpcServer.on(TO_MAIN, (question, done, thread) =>
       this.coordinator.asked(thread, question, done),
@@ -150,7 +150,7 @@ export class StoreNode {
     }
   }
 
-  /** For the handle that has made the store: loads the data and begins to talk to others. */
+  /** Called on the handle that created the store: loads the data and connects to other nodes. */
   begin(): void {
     const { coordinator, handle, releases } = this;
     const { context, replication } = handle.server;
@@ -159,7 +159,7 @@ export class StoreNode {
     if (typeof plan === "string") throw new StoreError(`DATA ${plan}`);
     const place = { port: context.tcpPort, busPort: plan === null ? 0 : busPortOf(plan, config) };
     const places = (plan?.bind ?? []).map((host) => ({ host, port: place.busPort }));
-    // The client port is bound and the quorum port is not: so the other members know of the load.
+    // With only the client port bound, the other members can tell that this one is loading.
     const problem = this.load();
     if (problem !== null) throw new StoreError(`DATA ${problem}`);
     for (const { host, port } of places) {
@@ -185,7 +185,7 @@ export class StoreNode {
     return this.finish((done) => persistence.load(done));
   }
 
-  /** The process exits without `close`. */
+  /** Called when the process exits without `close`. */
   private finishLog(): void {
     const { config, controlLog, replication } = this.handle.server.context;
     if (!this.handle.guarded(() => controlLog.take())) return;
@@ -199,7 +199,7 @@ export class StoreNode {
     this.sync();
   }
 
-  /** Runs the tasks of this thread's handles until `isDone`, or until none has come for long. */
+  /** Runs the tasks of this thread's handles until `isDone`, or until none has come for a while. */
   hurry(isDone: () => boolean, pause = (): void => block(POLL_MS)): void {
     const { handle } = this;
     this.aside(() => {
@@ -237,7 +237,7 @@ export class StoreNode {
     return isBusy;
   }
 
-  /** Begins something and waits in place for its end. Returns its error, or null. */
+  /** Starts an operation and blocks until it ends. Returns its error, or null. */
   private finish(begin: (done: Done) => void): string | null {
     let result: string | null | undefined;
     this.handle.work(() => begin((error) => (result = error)));
@@ -245,7 +245,7 @@ export class StoreNode {
     return result === undefined ? "it does not come to an end" : result;
   }
 
-  /** Of the first handle: waits until all changes are on the disk. Returns the error, or null. */
+  /** On the first handle, waits until all changes are on disk. Returns the error, or null. */
   private sync(): string | null {
     const { context, persistence } = this.handle.server;
     const untilMs = systemWaiting.now() + REOPEN_MS;
@@ -319,12 +319,12 @@ export class StoreNode {
     return handle.row === 0 || handle.neighbours().some((node) => node.handle.row === 0);
   }
 
-  /** That takes the event loop of the very thread that would wait for it. */
+  /** Renewal needs the first handle's event loop, which a wait on that thread would block. */
   private get cannotRenewLease(): boolean {
     return this.commitLease.hasLapsed(this.world.clock) && this.isOnFirstThread;
   }
 
-  /** Replicas, rewrites and some commits wait for the first thread, which may do nothing but read. */
+  /** Replicas, rewrites and some commits depend on the first thread, even if it only ever reads. */
   private afterRead(): null {
     const { handle } = this;
     const { commitPoint: point, replication } = handle.server.context;
@@ -381,7 +381,7 @@ export class StoreNode {
     return this.handle.members.creator === "open";
   }
 
-  /** A creator whose thread has ended could not tell the others that nobody logs any more. */
+  /** Cleans up after a creator whose thread ended without announcing that logging has stopped. */
   endOrphanedJournal(): void {
     const { members, server } = this.handle;
     if (members.creator !== "gone") return;
@@ -411,7 +411,7 @@ export class StoreNode {
     if ((context.gate.reasons & LOG_FAILS) === 0) this.lastRing.finish();
   }
 
-  /** The creator saves for those that close before it. Those that stay may never be closed. */
+  /** The creator saves for handles that close before it. Those that outlive it may never close. */
   private owesSnapshot(isLast: boolean): boolean {
     const { config, files, stats } = this.handle.server.context;
     if (config.text("dbfilename") === "" || config.text("save") === "") return false;
@@ -424,7 +424,7 @@ export class StoreNode {
     return members.creator !== "open" && stats.sum("dirty") !== files.get("saved_changes");
   }
 
-  /** Writes what the handle owes to the files. Throws if that fails, and the handle stays open. */
+  /** Writes the handle's unsaved data. If that fails, it throws, and the handle stays open. */
   save(isLast: boolean): void {
     const { members } = this.handle;
     this.links.catchUp();

@@ -1,4 +1,6 @@
-/** A handle hears its doorbell while it has sessions, and the first one always: for the journal. */
+/**
+ * A handle listens for its doorbell while it has sessions. The first always does, for the journal.
+ */
 import { whenWoken } from "../../env/system.ts";
 import { BELL_WORDS, takeBellBack } from "../../memory/doorbell.ts";
 import type { CallHost } from "../call-host.ts";

@@ -27,7 +27,7 @@ export type LocalEvents = {
 const scratch = new Reply();
 const reader = new ReplyReader(scratch, (run) => run());
 
-/** Throws a TypeError for what is no word. */
+/** Throws a TypeError for an invalid argument. */
 export function requestOf(words: readonly Word[]): Uint8Array {
   words.forEach(checkWord);
   return requestBytes(
@@ -40,13 +40,13 @@ export class LocalConnection implements Link, Ending {
   readonly local: string = "";
   readonly descriptor: number = -1;
   wasInterrupted = false;
-  /** What a call rejects with if the store closes the connection. */
+  /** The error with which a call rejects if the store closes the connection. */
   closeError = "KILLED The wait was ended by CLIENT KILL";
   private readonly thread: CallHost;
   private readonly events: LocalEvents;
   private readonly session: ClientSession;
   private readonly received: Uint8Array[] = [];
-  /** What must happen when it closes; null once it has. */
+  /** Callbacks to run on close; null once it has closed. */
   private onClose: (() => void)[] | null = null;
 
   /** Keeps the process alive until it is closed. */
@@ -67,7 +67,7 @@ export class LocalConnection implements Link, Ending {
     thread.hearBell();
   }
 
-  /** The command has run, or waits for its event, when this returns. */
+  /** When this returns, the command has either run or blocked. */
   send(request: Uint8Array): void {
     const { session, thread } = this;
     thread.work(() => {
@@ -83,7 +83,7 @@ export class LocalConnection implements Link, Ending {
     thread.guarded(() => thread.server.registry.blocked.interrupt(session));
   }
 
-  /** Lets a call that waits have its reply first: it may have taken an element. */
+  /** Lets a blocked call get its reply first, since it may have popped an element. */
   async close(): Promise<void> {
     const { onClose } = this;
     if (onClose === null) return;
@@ -147,7 +147,7 @@ export class LocalConnection implements Link, Ending {
   resume(): void {}
 }
 
-/** A microtask, by a promise: the fake timers of test runners replace `queueMicrotask`. */
+/** Queues a microtask by a promise, because fake timers replace `queueMicrotask`. */
 export function later(run: () => void): void {
   void Promise.resolve().then(run);
 }

@@ -6,7 +6,7 @@ import type { Text } from "../../api/words.ts";
 import type { StoreThread } from "../store-thread.ts";
 import { LocalConnection, later, requestOf } from "./local-connection.ts";
 
-/** What stands before "subscribe" and "message": channels, patterns, shard channels. */
+/** The prefix of "subscribe" and "message" for channels, patterns and shard channels. */
 export type Prefix = "" | "p" | "s";
 
 type Listener = (message: Buffer, channel: Buffer) => void;
@@ -14,7 +14,7 @@ type Subscription = { readonly request: Uint8Array; readonly listeners: Set<List
 
 export class Subscriber {
   private readonly thread: StoreThread;
-  /** By the first two words of their messages. */
+  /** Keyed by the first two words of their messages. */
   private readonly subscriptions: Map<string, Subscription> = new Map();
   private connection: LocalConnection | null = null;
 
@@ -80,7 +80,7 @@ export class Subscriber {
     const words = value as Buffer[];
     const listeners = this.subscriptions.get(keyOf(`${words[0]}`, words[1]!))?.listeners;
     for (const listener of listeners ?? []) {
-      // Each in a task of its own: one that throws takes no message from the others.
+      // Each listener gets its own task, so that one that throws does not affect the others.
       later(() => listeners!.has(listener) && listener(words.at(-1)!, words.at(-2)!));
     }
   }

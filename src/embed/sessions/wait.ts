@@ -6,8 +6,8 @@ import type { Caller } from "../caller.ts";
 import { LocalConnection, requestOf } from "./local-connection.ts";
 
 /**
- * The reply, with Buffers for strings; null when the time is up. An abort or the handle's end
- * rejects, unless the command has taken something by then: no element is lost.
+ * Resolves with the reply, with Buffers for strings, or with null on timeout. Rejects on an abort
+ * or when the handle closes, unless the command has popped something, so no element is lost.
  */
 export function waitFor(
   caller: Caller,

@@ -50,9 +50,9 @@ export type Turnover = {
   prepare(done: Done): void;
   /** Whether `replace` may be called. */
   mayReplace(): boolean;
-  /** Instead of `prepare`, if this file fails: makes the log whole up to `offset` without it. */
+  /** Replaces `prepare` if this file fails: completes the log up to `offset` without this file. */
   replace(done: Done): void;
-  /** After either has failed: whether this file may stay the last one. If not, it is retried. */
+  /** After `prepare` or `replace` fails: true to keep this as the last file, false to retry. */
   mayGiveUp(): boolean;
   /** On success, writing moves to the next file; after an error it stays with this one. */
   readonly done: Done;
@@ -65,7 +65,7 @@ type SyncWaiter = { readonly offset: number; readonly notes: number; readonly do
 type Note = { readonly offset: number; bytes: Uint8Array | null };
 
 export class AppendFile implements LogReader {
-  /** Up to here the log is in the file. */
+  /** The file holds the log up to this offset. */
   offset: number;
   readonly mustHaveAll = true;
   readonly hasCopied = true;
@@ -139,7 +139,7 @@ export class AppendFile implements LogReader {
     return this.syncError !== null;
   }
 
-  /** A call that runs in the background closes the file itself, when it comes back. */
+  /** If a background call is running, it closes the file when it returns. */
   private letGoOfFile(): void {
     if (this.state === "idle") this.file?.close();
     this.file = null;
@@ -199,7 +199,7 @@ export class AppendFile implements LogReader {
     return isPlain && this.file !== null ? this.file.lend(recall) : -1;
   }
 
-  /** Other threads have written the log up to `offset`, in so many bytes. */
+  /** Records that other threads have written the log up to `offset`, adding `bytes` to the file. */
   adoptWrites(offset: number, bytes: number): void {
     this.offset = offset;
     this.size += bytes;
@@ -238,7 +238,7 @@ export class AppendFile implements LogReader {
     return 0;
   }
 
-  /** Gives the kernel what the log has for this file, with the notes in their places. */
+  /** Writes this file's pending log bytes, with the notes at their offsets. */
   private writeAll(): void {
     const { log, notes } = this;
     while (this.file !== null && !this.isAtTurnover) {
@@ -256,7 +256,7 @@ export class AppendFile implements LogReader {
     }
   }
 
-  /** The next bytes of the log, less the parts that are for replicas alone. */
+  /** The next bytes of the log, without the parts that are only for replicas. */
   private withoutAsides(bytes: Uint8Array): Uint8Array {
     const { log, offset } = this;
     const end = offset + bytes.length;

@@ -52,7 +52,7 @@ export class AppendOnly {
   /** The replication position at the end of the loaded log, if it records one. */
   position: Position | null = null;
   readonly notes: NoteReader = new NoteReader();
-  /** How often the log was stopped, which ends a rewrite that is under way. */
+  /** Counts the stops of the log. A stop cancels any running rewrite. */
   private stops = 0;
   private triedAt = 0;
 

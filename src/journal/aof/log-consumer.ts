@@ -16,7 +16,7 @@ export type LogConsumerParts = {
   readonly applier: LogApplier;
   readonly notes: NoteReader;
   soon(run: () => void): void;
-  /** So many bytes of the file have been applied. */
+  /** Reports how many bytes of the file have been applied. */
   progressed(bytes: number): void;
 };
 

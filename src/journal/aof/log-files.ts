@@ -101,7 +101,8 @@ export class LogFiles {
   }
 
   /**
-   * Makes the one file of Redis 6 the base. The manifest comes first, so a crash can repeat this.
+   * Adopts Redis 6's single file as the base. The manifest is written first, so this can be
+   * repeated after a crash.
    */
   adoptOld(done: Done): void {
     const { disk, fileName, oldPath } = this;

@@ -25,7 +25,7 @@ import {
 } from "./load-queue.ts";
 
 const NONE = -1;
-/** A batch is sent when this part of it is filled; the rest is room for one large value. */
+/** A batch is sent once this fraction of it is full. The rest is room for one large value. */
 const SENT_AT = 1 / 8;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Each scope reaches its followers by a stream of its own, so they cannot repeat a command that
- * carries data from one scope to another. The journal gets the values that it wrote instead.
+ * Each scope has its own replication stream, so followers cannot replay a command that carries data
+ * from one scope to another. The journal logs the values that it wrote instead.
  */
 import type { Args } from "../../base/args.ts";
 import { payloadOf } from "../../commands/generic/dump.ts";

@@ -45,19 +45,19 @@ import { readAcks } from "./socket-input.ts";
 
 /** With more bytes than this in the shared log, the owner is asked to take them. */
 const ADOPTED_FROM: number = 1 << 20;
-/** For so long, `min-replicas-to-write` may go by the owner's last count. */
+/** How long `min-replicas-to-write` may rely on the owner's last count of replicas. */
 const COUNT_VALID_MS = 1000;
 /** A thread that runs out of heap first stalls for longer than this, to collect all its garbage. */
 const OWNER_ALIVE_MS = 20;
-/** Commits read the sockets of an owner that has not run for that long, at most this often. */
+/** If the owner has not run for OWNER_ALIVE_MS, commits read its sockets, at most this often. */
 const READ_EVERY_MS = 5;
-/** Without commits, ticks do so. An owner that is only idle runs more often than this. */
+/** Without commits, ticks read them after this long. An idle owner runs more often than this. */
 const OWNER_BUSY_MS = 250;
 
 export type CommitterHost = {
   readonly context: ThreadContext;
   readonly descriptors: Descriptors;
-  /** By this thread's settings, the ring is the one that a primary logs to. */
+  /** True if, by this thread's settings, the server is a primary that logs to this ring. */
   isAttached(): boolean;
   wakeOwner(): void;
   wakeAll(mask: number): void;
@@ -172,7 +172,7 @@ export class Committer {
     this.host.wakeAll(waiting | log.takeWanting());
   }
 
-  /** False if something is in the way. */
+  /** False if the commit could not be completed. */
   private commitTo(until: number, needsSync: boolean): boolean {
     const { reader } = this;
     const { fields } = this.log;
@@ -191,7 +191,7 @@ export class Committer {
     return !reader.isBefore(until);
   }
 
-  /** Moves entries from the ring to the log, all of which is in the file. False if none moved. */
+  /** Moves entries from the ring to the log, which must be fully written. False if none moved. */
   private take(until: number): boolean {
     const { lock, log, merge, reader } = this;
     const { fields } = log;

@@ -211,7 +211,7 @@ export class Delegation {
     }
   };
 
-  /** Takes over what the others have done. Returns the number of their turns; 0 if nothing is new. */
+  /** Adopts the other threads' commits. Returns the number of their turns; 0 if nothing is new. */
   adopt(file: AppendFile | null): number {
     const { log, merge, reader } = this.parts;
     const { fields } = this.shared;

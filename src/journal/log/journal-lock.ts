@@ -44,7 +44,7 @@ export class JournalLock {
     Atomics.notify(this.control, H_JOURNAL_LOCK);
   }
 
-  /** Releases the lock for its thread, which has ended. False if entries were lost with that. */
+  /** Releases the lock of a thread that has ended. False if that thread lost entries. */
   recover(): boolean {
     const { control, holder } = this;
     return Atomics.compareExchange(control, H_JOURNAL_LOCK, holder, 0) !== (holder | MERGING);

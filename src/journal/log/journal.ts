@@ -65,7 +65,7 @@ export class Journal implements Interleaving {
   file: AppendFile | null = null;
   /** On a replica, the database that the primary's stream is in; else -1. */
   streamDatabase: () => number = () => -1;
-  /** What replicas get after each turn that has read something, or null. */
+  /** Returns extra bytes for replicas after each turn that has read entries, or null. */
   afterWrites: () => Uint8Array | null = () => null;
   /** Set on a member of a cluster or quorum. */
   notes: PositionNotes | null = null;

@@ -1,7 +1,8 @@
 /**
- * Whether a member of a cluster or quorum may commit what it has given to its replicas' sockets. A
- * write runs under a lease, but the process may stand still before the commit, and a successor that
- * was elected meanwhile lacks that write. So the lease must still hold once the sockets have it.
+ * Decides whether a member of a cluster or quorum may commit the writes that it has sent to its
+ * replicas. A write runs under a lease, but the process may stall before the commit, and a
+ * successor elected meanwhile would lack the write. So the lease must still hold after the write is
+ * sent.
  */
 import type { ThreadContext } from "../../server/context.ts";
 import { SharedCommitLease } from "../../topology/commit-lease.ts";
@@ -32,7 +33,7 @@ export class LeaseCheck {
     this.seenForfeits = this.commitLease.forfeits;
   }
 
-  /** The count of lost leases, none of which concerns a later write; -1 while one may. */
+  /** The number of lost leases, or -1 while a loss may still affect later writes. */
   get settledLosses(): number {
     return this.openLosses === 0 ? this.seenLosses : -1;
   }
@@ -41,7 +42,7 @@ export class LeaseCheck {
   allowsCommit(sentOffset: number): boolean {
     const { store, syncGuard } = this.context;
     if (this.commitLease.isSuspended) return false;
-    // With `min-sync-replicas` the replicas vouch for each write.
+    // With `min-sync-replicas`, the replicas confirm each write instead.
     if (syncGuard.needed === 0) {
       if (this.commitLease.hasLapsed(store.clock)) return false;
       this.leasedOffset = sentOffset;
@@ -51,7 +52,7 @@ export class LeaseCheck {
     return true;
   }
 
-  /** Also many times a second, so that an old loss does not count against writes of a new lease. */
+  /** Also called many times a second, so that an old loss does not affect a new lease's writes. */
   poll(): void {
     const { losses, forfeits } = this.commitLease;
     const isLost = losses !== this.seenLosses && this.context.syncGuard.needed === 0;

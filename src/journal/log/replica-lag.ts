@@ -6,13 +6,13 @@ import type { ThreadContext } from "../../server/context.ts";
 import type { RingWriter } from "./ring.ts";
 
 const PATIENCE_MS = 1000;
-/** A longer time between two requests means that this thread has stood still too. */
+/** A longer gap between two requests means that this thread was stalled too. */
 const ROUND_MS_MAX = 200;
 
 export class ReplicaLag {
   private readonly ring: RingWriter;
   private readonly context: ThreadContext;
-  /** The oldest place whose commit was requested in vain, or null. */
+  /** The oldest place whose requested commit has not happened, or null. */
   private place: number | null = null;
   private waitedMs = 0;
   private lastMs = 0;

@@ -10,9 +10,9 @@ import type { RingWriter } from "./ring.ts";
 export type CommitHost = {
   /** The journal of the ring, if this thread keeps it. */
   journal(): Journal | null;
-  /** Wakes the thread that does. */
+  /** Wakes the thread that keeps the journal. */
   wakeReader(): void;
-  /** Null on that thread, and if it is the only one that can commit. */
+  /** Null on the journal's thread, and wherever only that thread can commit. */
   readonly committer: Committer | null;
   /** Only on the other threads of an embedded store. */
   readonly lag?: ReplicaLag | null;

@@ -56,7 +56,7 @@ export const MORE: number = 1 << 17;
 export const SELECTS: number = 1 << 18;
 /** It is for replicas alone. */
 export const ASIDE: number = 1 << 31;
-/** Both flags, which no other entry has: it is for the file alone. See `own-writes.ts`. */
+/** Marks an entry for the file only. No other entry has both flags. See `own-writes.ts`. */
 export const OWN: number = ASIDE | SELECTS;
 /** It begins with MULTI. */
 export const GROUP: number = 1 << 30;

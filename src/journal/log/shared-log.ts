@@ -34,7 +34,7 @@ export const END = 9;
 /** The state of the `Merge` at END. */
 export const DATABASE = 10;
 export const IS_WITHIN = 11;
-/** The file has the log up to this offset, in so many more bytes. */
+/** The file holds the log up to this offset. The next field counts the bytes added to it. */
 export const FILED = 12;
 export const FILED_BYTES = 13;
 /** The disk has the file up to this offset, or -1. */
@@ -71,7 +71,7 @@ const ERROR_BYTES = 128;
 /** A piece, and a SELECT before it. */
 const ROOM_BYTES: number = PIECE_BYTES + 64;
 
-/** It takes RAM only as far as it fills up between two turns of the owner. */
+/** It uses only as much RAM as is filled between two turns of the owner. */
 export const SHARED_LOG_BYTES: number = 32 << 20;
 
 /** The index of a socket's row in `fields`. */

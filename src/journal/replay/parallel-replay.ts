@@ -42,9 +42,9 @@ import { mayFailOnCopy } from "./replay-errors.ts";
 const BATCHED = statIndex("replay_batched_commands");
 const PARALLEL_USEC = statIndex("replay_parallel_usec");
 
-/** Less of a log is not worth framing. */
+/** A shorter run is not worth splitting into a batch. */
 export const RUN_BYTES_MIN = 4096;
-/** Short requests that are worth waking a thread for, and the bytes that count as one more. */
+/** The number of short requests that justifies waking a thread, and the bytes that count as one. */
 const REQUESTS_PER_THREAD = 128;
 const BYTES_PER_REQUEST = 256;
 /** Several, so that the threads finish at about the same time. */
@@ -159,7 +159,7 @@ export class ParallelReplay {
     return true;
   }
 
-  /** Only the answer under the batch's locks is final. */
+  /** The result is final only while the batch's locks are held. */
   private get mayShare(): boolean {
     const { context, dispatcher, hosting } = this.parts;
     const { control, effects, listener } = context.store;

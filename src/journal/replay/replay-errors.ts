@@ -8,9 +8,9 @@ import type { Command } from "../../commands/command.ts";
 import { isDataError } from "../../protocol/data-errors.ts";
 import { OOM } from "../../protocol/errors.ts";
 
-/** They change no data. Valkey passes CLUSTER SETSLOT on to its replicas. */
+/** Commands that change no data. Valkey passes CLUSTER SETSLOT on to its replicas. */
 const NO_WRITES: ReadonlySet<string> = new Set(["cluster", "replconf", "publish", "spublish"]);
-/** They change no key, and only parts of Redis's search that we lack. */
+/** Commands that change no key, and affect only search features that ZeroHop lacks. */
 const SEARCH_ONLY: ReadonlySet<string> = new Set([
   "ft.synupdate",
   "ft.dictadd",

@@ -11,7 +11,9 @@ import type { Argument } from "../../commands/grammar.ts";
 import { KeyList } from "../../commands/key-specs.ts";
 import { CommandTable } from "../../commands/table.ts";
 
-/** Calls that chance seldom makes valid. F is a field, T a time, N a small number. */
+/**
+ * Calls that are seldom valid when generated at random. F is a field, T a time, N a small number.
+ */
 const RARE: readonly string[] = [
   "HSET hash:a F 1 F 2 F 3",
   "HGETDEL hash:a FIELDS 2 F F",
@@ -182,7 +184,7 @@ export class WriteCalls {
     this.names = [...this.groups.keys()];
   }
 
-  /** Of its command: "xgroup|create". */
+  /** The name of a call's command, such as "xgroup|create". */
   nameOf([first = "", second = ""]: readonly string[]): string {
     const name = first.toLowerCase();
     return this.groups.has(name) ? name : `${name}|${second.toLowerCase()}`;

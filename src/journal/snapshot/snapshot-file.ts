@@ -183,7 +183,7 @@ export class SnapshotFile {
     return problem;
   }
 
-  /** A snapshot under way must not replace the newer one that follows. True if there is one. */
+  /** Keeps a running snapshot from replacing the newer one that follows. True if one is running. */
   private overtake(): boolean {
     const { context, lockedDisk } = this.parts;
     const { files } = context;

@@ -105,7 +105,7 @@ export class Admission {
       breakTransaction(session);
       return DONE;
     }
-    // A Sentinel answers whatever the state of the data.
+    // A Sentinel connection is answered regardless of the state of the data.
     if (session.isSentinel === true) return PASSED;
     // A shard-by-shard command that has already started is allowed to finish.
     const isNew = session.progress === null;

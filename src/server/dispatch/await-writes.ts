@@ -84,7 +84,7 @@ function isQuiet(
   return !session.mayBlock || (place !== null && isInOffset(context, place, hasAsked));
 }
 
-/** A commit is the surest sign, but a server whose disk or replicas stall must be pausable too. */
+/** A commit is the best proof, but a pause must also work while the disk or the replicas stall. */
 function isInOffset(context: ThreadContext, place: number, hasAsked: boolean): boolean {
   const { commitPoint, gate } = context;
   if (commitPoint === null || (gate.reasons & LOG_FAILS) !== 0) return true;

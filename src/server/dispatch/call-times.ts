@@ -23,7 +23,7 @@ const SLOW_MS_MAX = statIndex("slow_commands_ms_max");
 
 /** With a slow log threshold below this, every call is timed. */
 const SAMPLED_USEC = 1000;
-/** A fast command that took longer was interrupted, unlike the calls that its sample represents. */
+/** A fast command that took longer than this was interrupted, so it is not a typical sample. */
 const FAST_USEC_MAX = 20;
 
 /** The client shown for a slow call. */

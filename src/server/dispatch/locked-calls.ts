@@ -264,7 +264,7 @@ export class LockedCalls {
       return DONE;
     }
     setScope(this.context, session, db);
-    // A command that has begun must end by itself, or its progress would stay with the session.
+    // A started command must finish normally, or its progress would remain on the session.
     const mayShortcut = command.spec.shortcut !== undefined && session.progress === null;
     if (mayShortcut && this.takeShortcut(command, db, reply)) return DONE;
     if (lockSet === LOCKS_EACH) {

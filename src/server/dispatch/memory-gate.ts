@@ -104,7 +104,7 @@ export type MemoryHost = {
 export class MemoryGate {
   /** During a pause, nothing is evicted or refused. */
   isPaused = false;
-  /** Changes to followed scopes pass whatever the limit: only their writers can evict them. */
+  /** Changes to followed scopes are admitted over the limit, since only their writers can evict. */
   admitsApplied = false;
   /** Commands from the log or the primary have already happened, so they are never refused. */
   exemptsApplied = false;
@@ -121,7 +121,7 @@ export class MemoryGate {
   /** In bytes, or infinite. With nothing to evict, commands are refused only above this. */
   private maxmemory = Number.POSITIVE_INFINITY;
   private evicts = false;
-  /** The most that the heap can grow to; infinite if no key may be evicted for its sake. */
+  /** The heap's maximum size; infinite if keys may not be evicted to stay within it. */
   private heapBytes = Number.POSITIVE_INFINITY;
   private band = 0;
   /** Bytes above a lowered limit that are yet to be evicted. Until the next change, it only falls. */
@@ -547,7 +547,7 @@ export class MemoryGate {
     if (this.isPaused) return;
     const outcome = this.makeRoom(0);
     this.lowerExcess();
-    // Where nothing could be freed the next tick tries again.
+    // If nothing could be freed, the next tick tries again.
     if (outcome === TIME_IS_UP && this.hasFreed) this.goOnSoon();
     if (this.leastWanted === Number.POSITIVE_INFINITY) return;
     const room = this.room() + this.held * UNIT_BYTES + this.band + this.excess;

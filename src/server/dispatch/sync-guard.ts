@@ -164,7 +164,7 @@ export class SyncGuard {
   readRefusal(command: Command, slot: number): string | null {
     const { commitPoint } = this.context;
     if (slot === FOLLOWED_KEYS) return null;
-    // Tools ask every node for these, and INFO tells their numbers anyway.
+    // Tools send these to every node, and INFO reveals the same numbers anyway.
     if (!this.holdsLease && command.name !== "dbsize" && !showsFunctions(command))
       return UNCONFIRMED;
     const mustWait = commitPoint !== null && !commitPoint.isSlotCommitted(slot);

@@ -15,7 +15,7 @@ export function newServer(settings: Record<string, string>, threads = 2): TestSe
   return new TestServer({ threads, settings });
 }
 
-/** Makes the monotonic clock go on by so much each time that it is looked at. */
+/** Makes the monotonic clock advance by a fixed step on each read. */
 export function tickingServer(settings: Record<string, string>, msPerLook: number): TestServer {
   const server = newServer(settings, 2);
   let now = 0;

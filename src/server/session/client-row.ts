@@ -107,7 +107,7 @@ export class SessionRow {
     this.publishFlags();
   }
 
-  /** Adds the session, as its row shows it, to the numbers of INFO clients, or takes it out. */
+  /** Adds the session to the totals of INFO clients, or subtracts it, according to its row. */
   countAmongAll(sign: 1 | -1): void {
     const { counts } = this;
     const { stats } = this.session.server;
@@ -176,7 +176,7 @@ export class SessionRow {
       argumentBytes,
     );
     const bytes = queryBytes + free + argumentBytes + outputBytes + held;
-    // Watches are left out of `maxmemory`: they would evict the keys that they are about.
+    // Watches do not count toward `maxmemory`, or they would evict the keys that they watch.
     const requests = parser.buffered + session.transaction.queueSize + session.subscriptions.bytes;
     this.memory.update(session, bytes, requests);
   }

@@ -82,7 +82,7 @@ export class ClientSession
   readonly isHttp: boolean;
   readonly isSentinel: boolean;
   private mayHaveCertificate: boolean;
-  /** All that follows the client to another thread. The other fields belong to this one. */
+  /** The state that moves with the client to another thread. The other fields stay on this one. */
   state: ConnectionState;
   /** Set while the session should move at its next opportunity. */
   moveOrder: MoveOrder | null = null;
@@ -300,8 +300,7 @@ export class ClientSession
 
   onData(chunk: Uint8Array, length: number): void {
     const { host, server } = this;
-    // A client that has seen the reply to a change elsewhere gets its message before the next
-    // reply.
+    // Delivers mail first: a change acknowledged elsewhere must be announced before the next reply.
     if (this.isSpecial) host.deliverMail();
     server.countFor(this.ownerPort);
     server.stats.add(NET_INPUT, length);
@@ -777,7 +776,7 @@ export class ClientSession
     this.host.parserLimits.unauthenticated = mustLogIn(this);
   }
 
-  /** With the first bytes over TLS, when the handshake is done: see `tls-auth-clients-user`. */
+  /** Called on the first bytes after the TLS handshake: see `tls-auth-clients-user`. */
   private loginByCertificate(): void {
     const { config, services } = this.server;
     this.mayHaveCertificate = false;

@@ -74,7 +74,7 @@ export class HeldReplies {
   private length = 0;
   /** The buffer that replies are written from. A link may keep it. */
   private outgoing: Uint8Array | null = null;
-  /** `deferred`: it was due a turn ago, and is due after this one. */
+  /** `deferred`: the commit was put off in the last turn, and happens after this one. */
   private nextCommit: "none" | "due" | "deferred" = "none";
   /** When replies began waiting for a failing file or missing replicas; -1 if none are. */
   private failingSinceMs = -1;

@@ -22,7 +22,7 @@ const OVERSHOOT = 1.5;
 
 export type ShedOrder = {
   readonly to: number;
-  /** Of the thread's load. 1 means all sessions, idle ones too. */
+  /** The fraction of the thread's load to shed. 1 means all sessions, including idle ones. */
   readonly share: number;
 };
 

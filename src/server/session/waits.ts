@@ -141,7 +141,7 @@ export class SessionWaits {
   hasLeft(): boolean {
     const { session } = this;
     if (session.phase !== "open") return true;
-    // What is read here runs when the block ends. Without a block nothing would run it.
+    // Input read here runs when the block ends. Without a block, nothing would run it.
     if (!session.isBlocked || session.isRunning || session.isReadingPaused) return false;
     for (let room = lookAhead.length; room > 0; ) {
       const length = session.link.readNow?.(lookAhead) ?? 0;

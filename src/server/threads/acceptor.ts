@@ -52,7 +52,9 @@ import { StandbyListener } from "./standby.ts";
 const SCRIPT_WAITS_MAX = 50;
 /** A connection that waits for a new thread looks for it this often. */
 const THREAD_WAIT_MS = 20;
-/** Connections that cannot move get a thread for so many, since their load may come at any time. */
+/**
+ * One thread is started per this many immovable connections, since their load may come at any time.
+ */
 const STAYING_PER_THREAD = 4;
 /** Bounds on the connections in a thread's pipe. The minimum fits in `DESCRIPTORS_PER_THREAD`. */
 export const WINDOW_MIN = 4;
@@ -77,7 +79,7 @@ export type Adoption = {
 export type Placement = {
   /** The threads below this number take new connections, unless they are stuck. */
   readonly open: number;
-  /** Asks for so many threads, which is more than run. False if no more will come. */
+  /** Asks to grow to `threads` threads. False if no more will start. */
   growTo(threads: number): boolean;
 };
 
@@ -110,11 +112,11 @@ export class Acceptor {
   private bound: Bound[] = [];
   private isOpen = false;
   private senders: readonly HandlePipe[] = [];
-  /** Of each pipe, in both directions. */
+  /** The most connections in each pipe, in both directions. */
   readonly window: number;
   /** Connections passed to each thread. */
   private readonly passed: number[];
-  /** Of those in each pipe, the ones over TLS or HTTP. */
+  /** The number of TLS and HTTP connections in each pipe. */
   private readonly stayingInPipe: number[];
   /** Pipes that may have connections in them. */
   private readonly watched: Set<HandlePipe> = new Set();
@@ -122,7 +124,7 @@ export class Acceptor {
   private readonly early: [Purpose, AcceptedHandle][] = [];
   /** Connections waiting for a script to end, or for a new thread. */
   private delayed = 0;
-  /** Connections that there are descriptors for, besides those in the pipes. */
+  /** The most connections that the descriptors allow, excluding those in the pipes. */
   private connectionsMax: number;
   private lastChange: Promise<void> = Promise.resolve();
   /** Changes of the listeners that have not ended. */
@@ -375,7 +377,9 @@ export class Acceptor {
     );
   }
 
-  /** The thread with the fewest connections among the free and open ones, else the free, else all. */
+  /**
+   * Picks the thread with the fewest connections. It prefers free and open threads, then free ones.
+   */
   private choose(avoidsScript: boolean, stays: boolean): number {
     const { isStuck, placement } = this.parts;
     const all = this.senders.map((_, thread) => thread);

@@ -48,7 +48,7 @@ export type ControlEntry =
   | { kind: "failover-pause"; endMs: number }
   /** All nodes of the Redis Cluster, this one first. */
   | { kind: "cluster"; nodes: readonly ClusterRow[] }
-  /** Who writes what among the members of a quorum. */
+  /** Which member of a quorum writes which keys. */
   | { kind: "groups"; view: GroupsView }
   /** This member has lost the primary role, so its clients must find the new primary. */
   | { kind: "close-clients" }

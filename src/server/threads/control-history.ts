@@ -6,7 +6,7 @@ import type { Change } from "../../config/config.ts";
 import { Pause } from "../session/pause.ts";
 import type { ControlEntry } from "./control-entry.ts";
 
-/** A thread derives state from the change of these, which it would miss if it began with them. */
+/** These are replayed as changes, because a thread derives state only when they change. */
 const REPLAYED: readonly string[] = ["port", "requirepass"];
 
 export class ControlHistory {
@@ -20,7 +20,7 @@ export class ControlHistory {
     return [...this.changes.values()];
   }
 
-  /** What it applies afterwards. */
+  /** The entries that a thread applies after it has made its parts. */
   entries(): ControlEntry[] {
     return [...this.latest.values()];
   }

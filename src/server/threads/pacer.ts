@@ -7,7 +7,7 @@ import type { ThreadLoads } from "../../observe/thread-loads.ts";
 import { SAMPLE_MS } from "./scaler.ts";
 
 const DOZE_MS = 1000;
-/** By then the last write is on the disk, and the rates of INFO are 0. */
+/** The idle time before dozing. By then the last write is on disk, and INFO's rates are 0. */
 const DOZE_AFTER_MS = 2500;
 /** A report of the load may wait this long for a tick, which saves a wake-up. */
 const SLACK_MS = 20;

@@ -418,7 +418,7 @@ export class ServerThread {
     return true;
   }
 
-  /** A tick a second will do until a command runs. Ticks drive replication all the time. */
+  /** One tick a second is enough until a command runs. Replication always needs frequent ticks. */
   get mayDoze(): boolean {
     const { cluster, gate, groups, replication } = this.context;
     const isAlone = cluster === null && groups === null && replication.primary === null;
@@ -467,7 +467,7 @@ export class ServerThread {
     this.registry.moves.settle();
     this.settings.lookAtScript();
     this.replication.woken();
-    // Before the parked sessions: they wait for the locks of a batch only once it needs no help.
+    // Runs before the parked sessions, so they wait for a batch's locks only once it needs no help.
     this.persistence.woken();
     this.registry.held.woken();
     this.registry.resumeParked();

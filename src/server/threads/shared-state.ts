@@ -66,7 +66,7 @@ export type SharedState = {
   slots: SharedArrayBuffer;
   bells: SharedArrayBuffer;
   loads: SharedArrayBuffer;
-  /** As many as there may be. */
+  /** The maximum number of threads. */
   threads: number;
   owners: number;
   commands: number;

@@ -79,7 +79,9 @@ export type Plan = {
   shared: SharedState;
   chunks: Chunks;
   threadUrl: URL;
-  /** With `threads auto`, what decides every `ms` how many threads run. Otherwise all do. */
+  /**
+   * With `threads auto`, the policy that sets the number of threads every `ms`. Otherwise all run.
+   */
   scaling: { readonly policy: ScalingPolicy; readonly ms: number } | null;
   /** The files that a new thread would load are not those of the running ones. */
   isReplaced(): boolean;
@@ -115,7 +117,7 @@ export class Supervisor {
   /** The heap's chunks by number, for threads that start. */
   private readonly chunks: Map<number, ChunkMessage>;
   private readonly clock: SystemClock = new SystemClock();
-  /** What all threads are told when they begin to serve. */
+  /** The message that every thread gets when it starts serving. */
   private serveMessage!: Omit<ThreadServe, "chunks" | "thread" | "tls">;
   private tls: TlsOptions | null;
   private readonly acceptor: Acceptor;
@@ -235,8 +237,8 @@ export class Supervisor {
   }
 
   /**
-   * With a fixed number of threads no session moves later, so a mere delay must not change their
-   * spread. There only a hung disk counts, also for a thread that waits for the one in the call.
+   * With a fixed number of threads, sessions never move, so a short delay must not skew their
+   * distribution. Then a thread counts as stuck only while some thread is blocked on the disk.
    */
   private isStuck(thread: number): boolean {
     const { files, loads } = this;
@@ -281,7 +283,7 @@ export class Supervisor {
     publishReady(addresses);
   }
 
-  /** Polls the threads until nothing can happen before one of them says that it is roused. */
+  /** Polls the threads until all are dozing. Polling resumes when one reports that it has woken. */
   private watchThreads(): void {
     if (this.isWatching) return;
     this.isWatching = true;
@@ -293,7 +295,7 @@ export class Supervisor {
       if (balancer !== null) this.acceptor.poll();
       sinceWatchdogMs = (sinceWatchdogMs + ms) % WATCH_MS;
       if (sinceWatchdogMs === 0 && this.isReady) this.watchdog.poll();
-      // Spare threads are still to be ended.
+      // Keeps polling while there are spare threads to retire.
       this.isWatching = (balancer !== null && loads.running > 1) || !loads.areAllDozing;
       if (!this.isWatching) stop();
     });

@@ -21,7 +21,7 @@ export type ThreadStart = {
   channel: string | ThreadPort;
   /** Tells workers apart, since a thread's number may be used again. */
   worker: number;
-  /** As it was when the server started. */
+  /** The configuration at the server's start. */
   config: Change[];
   configFile: string;
   /** Where connections come from: the ticket of a hub, or a port on the portable I/O path. */

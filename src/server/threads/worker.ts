@@ -211,7 +211,7 @@ class WorkerThread implements ThreadHost {
     const world = { clock: new SystemClock(), random, pool };
     const { shared } = this.start;
     const view = viewShared(shared, thread, this.config.databases, world, message.chunks);
-    // Closures keep the message, and the chunks may not last as long.
+    // Closures keep the message alive, so drop its chunks, which may have to be freed sooner.
     message.chunks.chunks.length = 0;
     view.store.heap.pool.sync();
     this.config.clientsMax = view.clients.rows;

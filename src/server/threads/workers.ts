@@ -16,7 +16,7 @@ import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./work
 /** The pauses after a thread has failed to start, and after one has refused to end. */
 const GROW_PAUSE_MS = 10_000;
 const SHRINK_PAUSE_MS = 1000;
-/** A thread that has not connected by then has lost its start. */
+/** A thread that has not connected within this time has failed to start. */
 const START_MS = 20_000;
 
 export type WorkersHost = {
@@ -75,7 +75,9 @@ export class Workers {
       .flatMap(({ pipe }) => pipe ?? []);
   }
 
-  /** A thread is on its way, or `growTo` would start one, if need be in place of one that leaves. */
+  /**
+   * True if a thread is starting, or `growTo` would start one, possibly to replace one that leaves.
+   */
   get mayGrow(): boolean {
     if (this.inState("starting", "connected", "joining", "leaving").length > 0) return true;
     return this.members.length < this.host.start.shared.threads && this.mayStart;
