@@ -1,8 +1,8 @@
 /**
  * Checks what neither the compiler nor the linter does, over every file git knows or would add:
- * sizes, columns, words in comments, imports between layers, machine paths, markdown, tests without
- * their source, and package.json against the entries. Prints `file:line: what is wrong: what to
- * do`.
+ * sizes, columns, words and paths in comments, imports between layers, machine paths, markdown,
+ * tests without their source, and package.json against the entries. Prints `file:line: what is
+ * wrong: what to do`.
  */
 
 import { execFileSync } from "node:child_process";
@@ -11,6 +11,7 @@ import { join, posix } from "node:path";
 import { type Manifest, manifestProblems, presentEntries } from "./entries.ts";
 import { checkInheritance } from "./tidy-inheritance.ts";
 import { checkLayers } from "./tidy-layers.ts";
+import { checkPaths, pathNames } from "./tidy-paths.ts";
 import { checkClientInput, checkSource } from "./tidy-source.ts";
 import { checkMarkdown, checkText } from "./tidy-text.ts";
 
@@ -26,7 +27,7 @@ function listFiles(): string[] {
   return output.split("\0").filter((path) => path !== "" && exists(path));
 }
 
-/** `x.test.ts` stands beside `x.ts`, and `x-more.test.ts` may too. */
+/** A test stands beside its source, and has its name, or that and more words. */
 function checkTestName(path: string, files: ReadonlySet<string>): string | undefined {
   if (!path.startsWith("src/") || !path.endsWith(".test.ts")) {
     return undefined;
@@ -41,7 +42,7 @@ function checkTestName(path: string, files: ReadonlySet<string>): string | undef
   return "no source of that name beside it: name it after what it tests, or move it to test/";
 }
 
-function check(path: string, files: ReadonlySet<string>): string[] {
+function check(path: string, files: ReadonlySet<string>, names: ReadonlySet<string>): string[] {
   const size = statSync(join(root, path)).size;
   if (size > FILE_BYTES_MAX && path !== "package-lock.json") {
     return [`${path}:1: ${size} bytes, ${FILE_BYTES_MAX} at most: generate it, or leave it out`];
@@ -53,7 +54,7 @@ function check(path: string, files: ReadonlySet<string>): string[] {
   const problems = checkText(content);
   if (/\.tsx?$/.test(path)) {
     problems.push(...checkSource(content, exists), ...checkLayers(path, content));
-    problems.push(...checkClientInput(path, content));
+    problems.push(...checkClientInput(path, content), ...checkPaths(content, names));
   } else if (path.endsWith(".md")) {
     problems.push(...checkMarkdown(path, content, { exists, read }));
   }
@@ -67,7 +68,8 @@ function check(path: string, files: ReadonlySet<string>): string[] {
 const files = listFiles();
 const known: ReadonlySet<string> = new Set(files);
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Manifest;
-const problems = files.flatMap((path) => check(path, known));
+const names = pathNames(files);
+const problems = files.flatMap((path) => check(path, known, names));
 const sources = files.filter((path) => /\.tsx?$/.test(path));
 problems.push(...checkInheritance(new Map(sources.map((path) => [path, read(path)]))));
 for (const problem of manifestProblems(manifest, presentEntries(root))) {

@@ -1,6 +1,6 @@
 /**
  * Every maximum and every default that is not a directive. What a user can set is in
- * `server/config/`; what only the code relies on is here, with its unit in the name.
+ * `config/`; what only the code relies on is here, with its unit in the name.
  *
  * Relations between limits are asserted in `limits.test.ts`, not by their readers.
  */

@@ -30,7 +30,7 @@
 export const TYPE_MASK = 31;
 export const FLAG_EXPIRY = 32;
 export const FLAG_LONG = 64;
-/** Which of two times the record is from; see keyspace/age. */
+/** Tells a snapshot whether the record is older than it. */
 export const FLAG_AGE = 128;
 
 export const STRING_BYTES = 1;
@@ -65,7 +65,7 @@ export const FIELD = 25;
 export const KEPT = 26;
 /** A consumer of a stream's group: its value is in commands/stream/groups. */
 export const CONSUMER = 27;
-/** A key that somebody watches or waits for; see keyspace/interest. */
+/** A key that somebody watches or waits for; see keyspace/watched-keys.ts. */
 export const INTEREST = 28;
 /** A member of a sorted set: its score is the f64 in front of its name. */
 export const SCORED = 29;

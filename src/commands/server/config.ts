@@ -1,4 +1,4 @@
-/** CONFIG: reading and changing directives. What a value may be is decided in `server/config/`. */
+/** CONFIG: reading and changing directives. What a value may be is decided in `config/`. */
 
 import type { Args } from "../../base/args.ts";
 import { type Change, setError, splitAtBlanks } from "../../config/config.ts";

@@ -101,7 +101,7 @@ export class NestedCalls {
     for (let k = 0; k < keys.count; k++) kept.keep(db.index, args, keys.at[k]!);
   }
 
-  /** Whether a call with this lock set, whose keys `findKeys` found, must wait: see held.ts. */
+  /** Whether a call with this lock set, whose keys `findKeys` found, must wait for MIGRATE. */
   areHeld(db: Database, command: Command, args: Args, lockSet: number): boolean {
     const { keys } = this;
     if (command.each?.awaitsQuiet) return isAnyMigrating(db.store);
