@@ -28,7 +28,6 @@ import {
 import { acquire, release } from "../memory/lock.ts";
 import { SESSION_GAUGES, statIndex } from "../observe/counters.ts";
 import type { Reply } from "../protocol/reply.ts";
-import { DONE } from "../server/dispatch/outcome.ts";
 import type { ControlEntry } from "../server/threads/control-entry.ts";
 import type { Question } from "../server/threads/rpc.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
@@ -36,6 +35,7 @@ import { newLockCounters } from "../server/threads/shared-state.ts";
 import type { ThreadHost } from "../server/threads/thread-parts.ts";
 import type { CallHost } from "./call-host.ts";
 import { storeClosed } from "./closed-stores.ts";
+import { executeDirect } from "./direct-call.ts";
 import { GuestHost } from "./guest-host.ts";
 import { type StoreShared, type StoreState, sharedOf, type WholeHandle } from "./handle.ts";
 import { makeServer } from "./handle-server.ts";
@@ -184,12 +184,9 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   private runNow(session: StoreSession, args: Args): void {
     const { server, reply } = this;
     if ((++this.calls & (COUNT_EVERY - 1)) === 0) server.dispatcher.count();
-    server.context.store.touches = !session.noTouch;
     server.context.store.needsCommit = false;
     // The last call was cut off before it read its reply.
     if (reply.length !== 0) reply.discard();
-    reply.proto = 3;
-    reply.limit = REPLY_BYTES_MAX;
     reply.errors = 0;
     this.execute(session, args);
     if (reply.errors !== 0) this.relieve(session, args);
@@ -211,17 +208,13 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
   }
 
   private execute(session: StoreSession, args: Args): void {
-    const { dispatcher } = this.server;
     const { words } = this.members;
     if (words[this.busyAt] !== 0) this.failIfCutOff();
     this.waiting.begin();
     words[this.busyAt] = 1;
     try {
-      if (dispatcher.execute(session, args, this.reply) !== DONE) {
-        // A lock that was not had in time: the waiting has seen to it that its owner lives.
-        while (dispatcher.execute(session, args, this.reply) !== DONE);
-        this.server.context.store.blockCopy.finish();
-      }
+      // Each wait for a lock checks that its owner is alive, so a retry needs no further pause.
+      executeDirect(this.server, session, args, this.reply, null);
     } catch (error) {
       this.server.context.store.isTimeless = false;
       // No calls: after a stack overflow there may be no room for one, and other threads must know.

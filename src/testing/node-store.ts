@@ -3,10 +3,9 @@
 import { StoreError } from "../api/errors.ts";
 import type { CallHost } from "../embed/call-host.ts";
 import { Caller } from "../embed/caller.ts";
+import { executeDirect } from "../embed/direct-call.ts";
 import { Database, databaseOf } from "../embed/store.ts";
-import { REPLY_BYTES_MAX } from "../limits.ts";
 import { Reply } from "../protocol/reply.ts";
-import { DONE } from "../server/dispatch/outcome.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { LiveTime } from "./machine/live-time.ts";
 import type { TestStore } from "./types.ts";
@@ -60,18 +59,15 @@ export function callHostOf(server: ServerThread, time: LiveTime, isUp: () => boo
     commitPoint.request(commitPoint.tail, false);
     reply.swap(spare);
   };
+  const wait = (waitedMs: number): void => {
+    if (waitedMs === PATIENCE_MS) throw new StoreError("TIMEOUT The server is busy or paused");
+    time.run(1);
+    dispatcher.readClock();
+  };
   const run: CallHost["run"] = (session, args) => {
     attend();
-    for (let waitedMs = 0; ; waitedMs++) {
-      dispatcher.readClock();
-      store.touches = !session.noTouch;
-      reply.proto = 3;
-      reply.limit = REPLY_BYTES_MAX;
-      if (dispatcher.execute(session, args, reply) === DONE) break;
-      if (waitedMs === PATIENCE_MS) throw new StoreError("TIMEOUT The server is busy or paused");
-      time.run(1);
-    }
-    store.blockCopy.finish();
+    dispatcher.readClock();
+    executeDirect(server, session, args, reply, wait);
     dispatcher.memory.release();
     if (registry.hasTurnHooks) registry.afterTurn();
     if (store.needsCommit && context.syncGuard.isOn) awaitReplicas(server, time, isUp);
