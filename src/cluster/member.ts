@@ -1,6 +1,25 @@
 /**
  * This process as a Redis Cluster node, on the main thread: connects the rules in `state/` and the
  * bus to the configuration, nodes.conf and the other threads.
+ *
+ * One failover, after the process of a primary is killed:
+ *
+ * 1. `cluster/bus/bus.ts` loses its link on every node, and `crash-evidence.ts` finds the ports
+ *    closed.
+ * 2. On each replica, `replication/follower.ts` applies the rest of the stream.
+ *    `cluster/data-rank.ts` then has the final rank, which every bus message carries.
+ * 3. `cluster/state/election.ts` on the best replica takes a new epoch, saves it, and asks for
+ *    votes.
+ * 4. `cluster/state/ballot.ts` on each primary checks its own proof and the ranks, saves its vote,
+ *    and sends it.
+ * 5. With a majority, `cluster/state/role.ts` claims the slots and saves the claim.
+ *    `cluster/member.ts` pauses writes until `replication/progress.ts` reports a first follower.
+ * 6. `replication/replication-manager.ts` begins a history, and with it a generation. With
+ *    `min-sync-replicas`, `cluster/sync/term.ts` now takes a term.
+ * 7. `cluster/state/health.ts` renews the lease, `cluster/slot-rows.ts` gives the threads their
+ *    routes, and writes run. `journal/log/commit.ts` releases their replies.
+ * 8. `cluster/state/claims.ts` makes the other replicas follow the winner, and the old primary when
+ *    it returns.
  */
 
 import type { ClusterAnswer, ClusterOrder } from "../commands/cluster/host.ts";

@@ -1,6 +1,9 @@
 /**
  * Values of module types that are one run of bytes, which commands change in place. A big one is
  * copied first if a snapshot has pinned its block.
+ *
+ * Filters and sketches are not cut into smaller blocks: their writes touch random places, so a
+ * snapshot would have all blocks copied anyway.
  */
 import type { Args } from "../base/args.ts";
 import type { ViewedRange } from "../base/byte-range.ts";

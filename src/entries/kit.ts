@@ -1,6 +1,8 @@
 /**
  * What the doors of the test kit share. It is small, and loads the engine only when a server is
  * needed. In a test runner's sandbox it hands out the worker's one copy, which lives outside.
+ *
+ * The kit takes `Date` and the environment from each test file's global object.
  */
 import { outsideSandbox, PROGRAM } from "../env/engine-loader.ts";
 import { intoSandbox } from "../env/realm.ts";

@@ -1,6 +1,10 @@
 /**
  * Intercepts the connections and name lookups of this thread. Node's modules are shared by all test
  * files of a worker, so the hooks are installed once and never removed.
+ *
+ * The kit knows a Redis client by its stack frames, or else by its address, and the client's test
+ * file by the realm of its options. Until the first ordinary command, it rewrites logins and the
+ * questions of cluster and Sentinel clients (`testing/redirect/`).
  */
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";

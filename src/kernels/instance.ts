@@ -6,6 +6,9 @@
  *   chunk      | heap | scratch of thread 0 | scratch of thread 1 | ...
  *   workspace  | input | scratch |
  *   scratch    | results | operand |        each part is one block
+ *
+ * Each WebAssembly memory costs 10 GiB of addresses, so the test kit uses plain buffers. Where
+ * WebAssembly is refused, as under `ulimit -v`, `scalar.ts` gives the same bits.
  */
 import { assert } from "../base/assert.ts";
 import { copyLong } from "../base/bytes.ts";

@@ -2,6 +2,9 @@
  * Module types share two kinds of records: MODULE_SMALL has the bytes of a value, and MODULE_BIG a
  * block with them (see big-string.ts). The last byte is the tag. It names the type, and its lowest
  * bit is the type's own. Tags exist only in memory.
+ *
+ * Files name a type by its id. A new type is a folder of `commands/`, and a line each in
+ * `commands/all.ts`, `value-types.ts` and `modules.ts`.
  */
 import type { ViewedRange } from "../base/byte-range.ts";
 import type { Heap } from "../memory/heap.ts";

@@ -1,4 +1,9 @@
-/** When the primary of a cluster shard or of a quorum asks a replica to take its place. */
+/**
+ * When the primary of a cluster shard or of a quorum asks a replica to take its place.
+ *
+ * It does so before a shutdown, and after a timeout of hung or refused writes. It cannot wait for
+ * threads that hang, so it suspends the commit lease and hands over what it has acknowledged.
+ */
 import type { Config } from "../config/config.ts";
 import type { Timers } from "../env/env.ts";
 import { CLUSTER_MANUAL_FAILOVER_MS } from "../limits.ts";

@@ -7,6 +7,8 @@
  *   nodes.conf, since it may miss a move while it is down;
  * - that it has lost slots. It deletes their keys only when the replicas know, or one that took
  *   over meanwhile would claim the slots without the keys.
+ *
+ * A primary keeps its slots and epoch during a manual failover.
  */
 import { isSlotRange, rangesOf, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
 import type { Header } from "../bus/packet.ts";

@@ -2,6 +2,8 @@
  * The output of a link that its socket has no room for yet. Long writes and values of the heap stay
  * where they are. Short writes are copied together, since each would otherwise keep its caller's
  * whole buffer alive. So the memory behind the queue is close to `bytes`.
+ *
+ * Links that must copy, such as TLS, take 128 KiB at a time.
  */
 
 /** Up to this length a write is copied. Also the size of the blocks that gather such writes. */

@@ -2,6 +2,10 @@
  * Runs a thread's ring beside Node's event loop. While the ring has sockets, the thread waits in
  * the ring, inside of an immediate callback. The loop's descriptor and its next timer are two more
  * operations there, and the callback returns as soon as the loop has anything to do.
+ *
+ * The ring receives, and sends a turn's short writes together. Long writes, full sockets and
+ * replicas stay with libuv, so the kernel never keeps a caller's buffer. Only `env/uring/` handles
+ * addresses.
  */
 import { performance } from "node:perf_hooks";
 import { clearImmediate, setImmediate } from "node:timers";

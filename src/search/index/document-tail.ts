@@ -5,6 +5,8 @@
  *   entries   from the next whole word on: a pointer to each of its terms
  *   tokens    for each: twice the number of its entry, plus 1 if it shares the position of the
  *             token before it; or -1 for a gap. One, two or four bytes, by the number of entries
+ *
+ * With positions and sortable values here, a query reads no key until it replies.
  */
 import { latin1, writeLatin1 } from "../../base/bytes.ts";
 import type { Analysis } from "../text/analysis.ts";

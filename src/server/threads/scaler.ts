@@ -10,6 +10,9 @@
  *
  * A spare thread costs some memory, but a missing one caps the throughput. So a tie goes to more
  * threads, and a trial delays growth by only `HOLD` samples.
+ *
+ * Shared state is sized for the most threads. Any idle thread can end; those above the gap only
+ * serve their remaining clients until a new thread fills it.
  */
 import type { ShedOrder } from "../session/shedding.ts";
 
