@@ -16,7 +16,6 @@ import { blockSize } from "../memory/size-classes.ts";
 import {
   ELEMENT_HEADER_BYTES,
   EXPIRY_BYTES,
-  FLAG_AGE,
   FLAG_EXPIRY,
   FLAG_LONG,
   isLong,
@@ -135,8 +134,7 @@ export class Elements {
    */
   change(shard: number, p: number, kind: number, valueLength: number, expiryMs: number): number {
     const length = this.nameLength(p);
-    const age = this.head(p) & FLAG_AGE;
-    const whole = kind | age | flagsFor(length, valueLength, expiryMs);
+    const whole = kind | flagsFor(length, valueLength, expiryMs);
     const kept = length + Math.min(valueLength, this.valueLength(p));
     const units = recordUnits(whole, length, valueLength);
     const from = this.nameAt(p);

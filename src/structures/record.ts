@@ -2,7 +2,7 @@
  * A record: one key of a database with its value, or one element of a large value, in one block.
  * Byte layout, unaligned after the header, little-endian:
  *
- *   0   u8   kind: low 5 bits type and encoding, then the flags expiry, long, age
+ *   0   u8   kind: low 5 bits type and encoding, then the flags expiry and long
  *   1   u8   key length          (short form)
  *   2   u16  value length        (short form)
  *   4   u24  LRU clock or LFU counter           records of keys only
@@ -30,8 +30,6 @@
 export const TYPE_MASK = 31;
 export const FLAG_EXPIRY = 32;
 export const FLAG_LONG = 64;
-/** Tells a snapshot whether the record is older than it. */
-export const FLAG_AGE = 128;
 
 export const STRING_BYTES = 1;
 export const STRING_INT32 = 2;
