@@ -5,12 +5,21 @@ import { test } from "node:test";
 
 const root = join(import.meta.dirname, "../../..");
 
-test("every mode and disk fault on the page of durability names tests that exist", () => {
-  const page = readFileSync(join(root, "docs/guide/durability.md"), "utf8");
-  const tables = [...page.matchAll(/\| tested in \|\n[-|]+\n((?:\|.*\n)+)/g)];
-  assert.equal(tables.length, 2, "the modes, and the faults of a disk");
-  const rows = tables.flatMap(([, body]) => body!.trimEnd().split("\n"));
-  for (const row of rows) {
+function rowsOf(page: string, head: RegExp): string[] {
+  const tables = readFileSync(join(root, page), "utf8").match(/^(?:\|.*\n)+/gm) ?? [];
+  return tables
+    .filter((table) => head.test(table))
+    .flatMap((table) => table.trimEnd().split("\n").slice(2));
+}
+
+const nameOf = (row: string): string => row.split("|")[1]!.replace(/\[(.*?)\]\(.*?\)/g, "$1");
+
+test("every mode and disk fault on the page of durability has tests that exist", () => {
+  const promised = rowsOf("docs/guide/durability.md", /^\| (mode|the disk) \|/);
+  const tested = rowsOf("CONTRIBUTING.md", /^.*\| tested in \|/);
+  assert.ok(promised.length >= 10);
+  assert.deepEqual(tested.map(nameOf), promised.map(nameOf));
+  for (const row of tested) {
     const files = row.match(/[\w/-]+\.test\.ts/g) ?? [];
     assert.ok(files.length > 0, row);
     for (const file of files) assert.ok(existsSync(join(root, file)), file);

@@ -41,7 +41,7 @@ for (const [tool, words, source] of INSTALLS) {
       writeFileSync(path.join(folder, "example.js"), program);
       printed.push(await run(folder, [process.execPath, "example.js"]));
     }
-    assert.deepEqual(printed, ["42\n", "", "paid\n"]);
+    assert.deepEqual(printed, ["42\n", "paid\n", ""]);
     const program = path.join(folder, "node_modules/.bin/zerohop");
     assert.match(await run(folder, [program, "--version"]), /^ZeroHop server/);
   });
