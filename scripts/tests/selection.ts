@@ -74,7 +74,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     changed: /^src\/(commands\/)?search\//,
-    main: ["test/search/", "test/clients/search", "sim/stories/indexes"],
+    main: ["test/search/small-answers", "test/clients/search", "sim/stories/indexes"],
     more: ["test/cluster/indexes"],
   },
   {
