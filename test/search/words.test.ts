@@ -171,3 +171,17 @@ test("every kind of query gets a summary, and marks the words that it matches", 
     assert.equal(/<b>(.*?)<\/b>/.exec(t)?.[1] ?? null, marked, query);
   }
 });
+
+test("a Chinese summary has context, and whole characters", () => {
+  const db = new Searcher();
+  db.ask("FT.CREATE i LANGUAGE chinese SCHEMA t TEXT");
+  db.ask("HSET d t", utf8(`${"今天天气很好".repeat(50)}北京${"明天也会下雨".repeat(50)}`));
+  const summary = (query: string, length: number): string =>
+    Buffer.from(
+      db.ask("FT.SEARCH i", utf8(query), "SUMMARIZE", "LEN", `${length}`)[2][1],
+      "latin1",
+    ).toString();
+  assert.equal(summary("北京", 4), "天气很好北京明天也会... ");
+  assert.equal(summary("*", 1), "今天天气很好今天");
+  assert.equal(summary("北京", 2 ** 32).length, 606);
+});

@@ -107,17 +107,17 @@ export function wordsOfTerm(
   term: number,
 ): Set<number> {
   const cells = memory.cells(document);
-  const view = memory.rows.viewOf(document);
   const first = cells[header + D_ENTRIES_AT]!;
   const entries = cells[header + D_ENTRIES]!;
   const sought = 2 * cells.subarray(first, first + entries).indexOf(term) + 1;
-  const width = tokenBytes(entries);
+  const Tokens = { 1: Uint8Array, 2: Uint16Array, 4: Uint32Array }[tokenBytes(entries)]!;
+  const start = cells.byteOffset + 4 * (first + entries);
+  const tokens = new Tokens(cells.buffer as ArrayBuffer, start, cells[header + D_TOKENS]!);
   const words = new Set<number>();
-  const end = 4 * (first + entries) + width * cells[header + D_TOKENS]!;
-  for (let at = 4 * (first + entries), word = 0; at < end; at += width) {
-    const token = tokenAt(view, at, width);
-    if (token === sought) words.add(cells[first + word]!);
-    else if ((token & 1) === 0) word = token >> 1;
+  for (let at = tokens.indexOf(sought); at >= 0; at = tokens.indexOf(sought, at + 1)) {
+    // A word's stem comes first, and then its sound.
+    const word = tokens[at - 1]! & 1 ? tokens[at - 2]! : tokens[at - 1]!;
+    words.add(cells[first + (word >> 1)]!);
   }
   return words;
 }

@@ -4,6 +4,7 @@ import { type Definition, type Field, fieldNamed } from "../definitions/definiti
 import { type Document, isInFields } from "../index/document.ts";
 import { Allowance, type Row } from "../row-values.ts";
 import { languageOf, termsOfWord } from "../text/analysis.ts";
+import type { Language } from "../text/languages.ts";
 import { occurrencesIn } from "../text/occurrences.ts";
 import { kindOf, SPACE_BYTES, WORD } from "../text/terms.ts";
 import { refuse, type WordReader } from "../word-reader.ts";
@@ -95,6 +96,8 @@ export class Highlighter {
   /** Changes the texts of the row that are named like TEXT fields. */
   apply(row: Row, document: Document): void {
     const matched = this.matchedBy(document);
+    const { languageField, language: usual } = this.definition;
+    const language = languageField ? languageOf(this.definition, document.content) : usual;
     for (const field of this.fields) {
       const text = row.get(field.name);
       if (typeof text !== "string") continue;
@@ -103,7 +106,7 @@ export class Highlighter {
         appliesTo(this.summary, field),
       ];
       if (highlight === null && summary === null) continue;
-      const matches = this.matchesIn(text, field, matched, document);
+      const matches = this.matchesIn(text, field, matched, language);
       const added = (highlight?.open.length ?? 0) + (highlight?.close.length ?? 0);
       new Allowance().takeBytes(matches.length * (added + (summary?.separator.length ?? 0)));
       const whole = summary === null;
@@ -111,7 +114,13 @@ export class Highlighter {
         field.name,
         whole
           ? marked(text, 0, text.length, matches, highlight)
-          : summarized(text, matches, summary, highlight),
+          : summarized(
+              text,
+              matches,
+              summary,
+              highlight,
+              language.split ? AT_CHARACTERS : AT_WORDS,
+            ),
       );
     }
   }
@@ -131,10 +140,9 @@ export class Highlighter {
     return { terms, words: new Set([...names].map((name) => name.slice(SPACE_BYTES))) };
   }
 
-  private matchesIn(text: string, field: Field, matched: Matched, document: Document): Match[] {
+  private matchesIn(text: string, field: Field, matched: Matched, language: Language): Match[] {
     const { definition, traversal } = this;
     if (matched.terms.size === 0) return [];
-    const language = languageOf(definition, document.content);
     const occurrences = occurrencesIn(text, {
       // The index does not know the words of such a field.
       words: field.flags.has("NOINDEX") ? null : matched.words,
@@ -190,6 +198,37 @@ function bestFragments(matches: readonly Match[], count: number): Match[][] {
     .sort((a, b) => a[0]!.at - b[0]!.at);
 }
 
+/** Where a summary may begin and end. */
+type Cuts = {
+  /** At or after `at`, and at most `limit`. */
+  start(text: string, at: number, limit: number): number;
+  /** At or before `at`, and at least `limit`. */
+  end(text: string, at: number, limit: number): number;
+};
+
+function isWithinCharacter(text: string, at: number): boolean {
+  return (text.charCodeAt(at) & 0xc0) === 0x80;
+}
+
+/** For a language without blanks. */
+const AT_CHARACTERS: Cuts = {
+  start(text, at, limit) {
+    let start = at;
+    while (start < limit && isWithinCharacter(text, start)) start++;
+    return start;
+  },
+  end(text, at, limit) {
+    let end = Math.min(at, text.length);
+    while (end > limit && isWithinCharacter(text, end)) end--;
+    return end;
+  },
+};
+
+const AT_WORDS: Cuts = {
+  start: nextWord,
+  end: (text, at, limit) => AT_CHARACTERS.end(text, previousEnd(text, at, limit), limit),
+};
+
 /** The start of the first word after the one at `at`, but at most `limit`. */
 function nextWord(text: string, at: number, limit: number): number {
   let start = at;
@@ -211,21 +250,22 @@ function summarized(
   matches: readonly Match[],
   { fragments: count, separator, words }: Summary,
   tags: Highlight | null,
+  cuts: Cuts,
 ): string {
   const tidy = (part: string): string => part.replace(/[ \t\r\n\f\v]+/g, " ");
   if (matches.length === 0) {
     const most = (count * words + 1) * WORD_BYTES;
-    return tidy(text.length <= most ? text : text.slice(0, previousEnd(text, most, 0)));
+    return tidy(text.length <= most ? text : text.slice(0, cuts.end(text, most, 0)));
   }
   const fragments = bestFragments(matches, count);
   const parts = fragments.map((fragment, n) => {
     const [first, last] = [fragment[0]!, fragment.at(-1)!];
     const context = words - (last.at - first.at + 1 - fragment.length);
     if (context <= 0) return marked(text, first.start, last.end, fragment, tags);
-    const bytes = (context >> 1) * WORD_BYTES;
+    const bytes = Math.floor(context / 2) * WORD_BYTES;
     const from = Math.max(first.start - bytes, fragments[n - 1]?.at(-1)?.end ?? 0);
     const to = Math.min(last.end + bytes, fragments[n + 1]?.[0]?.start ?? Infinity);
-    const [start, end] = [nextWord(text, from, first.start), previousEnd(text, to, last.end)];
+    const [start, end] = [cuts.start(text, from, first.start), cuts.end(text, to, last.end)];
     return marked(text, start, Math.max(end, last.end), fragment, tags);
   });
   return parts.map((part) => tidy(part) + separator).join("");

@@ -27,8 +27,9 @@ const UNESCAPED = /[a-z0-9\x80-\xff]+/;
 /** Offsets within all occurrences and some other words, the last first. Null if unknown. */
 function likelyOffsets(text: string, words: ReadonlySet<string> | null): number[] | null {
   if (words === null || words.size > SOUGHT_MAX) return null;
-  const folded = foldCase(text);
-  if (folded.length !== text.length || GROWING.test(text)) return null;
+  const isAscii = Buffer.byteLength(text) === text.length;
+  const folded = isAscii ? text.toLowerCase() : foldCase(text);
+  if (!isAscii && (folded.length !== text.length || GROWING.test(text))) return null;
   const offsets: number[] = [];
   for (const word of words) {
     const part = UNESCAPED.exec(word)?.[0];
