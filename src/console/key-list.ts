@@ -1,5 +1,5 @@
 /** Lists, counts and deletes the keys that match a pattern, on all primaries, a page at a time. */
-import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
+import { isUp, livePrimaries, type Member, type View } from "../client/cluster-view.ts";
 import type { Peers } from "../client/peers.ts";
 import {
   bytesOf,
@@ -75,6 +75,16 @@ export type Walk = KeyFilter & {
   readonly cursor: string;
 };
 
+/** A count or deletion must not pass over the keys of a primary that is down. */
+export function checkAllAnswer({ members }: View): void {
+  const silent = members.find((member) => member.slots.length > 0 && !isUp(member));
+  if (silent !== undefined)
+    throw new Denial(
+      STATUS.failed,
+      `${silent.name} does not answer, so its keys are out of reach.`,
+    );
+}
+
 /** Visits names until `visit` has counted `wanted` of them. Returns the next cursor. */
 async function walk(
   peers: Peers,
@@ -131,7 +141,12 @@ export async function countKeys(
     );
     const keys = names.filter((_, n) => {
       const type = stringOf(types[n]);
-      if (/^NOPERM .* command/.test(type)) checked(types[n]!);
+      if (/^(MOVED|ASK) /.test(type))
+        throw new Denial(
+          STATUS.refused,
+          "Some of the keys are moving to another node. Try again afterwards.",
+        );
+      if (!/^NOPERM .*key/.test(type)) checked(types[n]!);
       return types[n]!.mark === "+" && (of.type ? type === of.type : type !== "none");
     });
     const unlinks = deletes

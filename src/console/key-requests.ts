@@ -6,7 +6,15 @@ import { documentPage, stepsOf } from "./document-browser.ts";
 import { searchPage } from "./index-browser.ts";
 import { valuePage } from "./key-browser.ts";
 import { add, changeKey, changeOf, newPartOf } from "./key-editor.ts";
-import { countKeys, databaseSizes, keyPage, keySources, type Walk, writerOf } from "./key-list.ts";
+import {
+  checkAllAnswer,
+  countKeys,
+  databaseSizes,
+  keyPage,
+  keySources,
+  type Walk,
+  writerOf,
+} from "./key-list.ts";
 import { Denial, type Picture, STATUS } from "./picture.ts";
 import { shown } from "./shown-text.ts";
 import { testItem } from "./sketch-browser.ts";
@@ -48,9 +56,13 @@ function walkOf({ picture, text, view }: KeyRequest): Walk {
 const ANSWERS: Readonly<Record<string, (request: KeyRequest) => Promise<unknown>>> = {
   databases: ({ peers, picture, view }) => databaseSizes(peers, view, picture.isCluster),
   keys: (request) => keyPage(request.peers, walkOf(request)),
-  count: (request) => countKeys(request.peers, walkOf(request), false),
+  count(request) {
+    checkAllAnswer(request.view);
+    return countKeys(request.peers, walkOf(request), false);
+  },
   delete(request) {
     checkWrite(request.rights, request.text("confirmed"));
+    checkAllAnswer(request.view);
     return countKeys(request.peers, walkOf(request), true);
   },
   value(request) {

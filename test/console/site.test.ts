@@ -7,13 +7,14 @@ import { get } from "node:http";
 import { type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { type Api, STATUS } from "../../src/console/picture.ts";
-import { startServer } from "../../src/entries/testing.ts";
+import { startCluster, startServer } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { ask, startNode } from "../cluster/nodes.ts";
 import { startTrio } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
 import { needs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { RespClient } from "../support/resp.ts";
 import { startZeroHop } from "../support/servers.ts";
 import { done } from "../tool/driver.ts";
 import { startConsole } from "./stage.ts";
@@ -260,4 +261,28 @@ test("a quorum with scopes is named so, and a copied key is listed once", async 
   assert.equal(keys.biggest.length, 1);
   for (const pattern of ["*", "bill:1"])
     assert.equal((await post("keys", { pattern, cursor: "0" })).keys.length, 1);
+});
+
+test("deleting by pattern does not pass over keys that are moving, or on a primary that is down", async (t) => {
+  const cluster = await startCluster({ replicas: 0, clusterNodeTimeout: 60_000 });
+  const [source, target] = [cluster.primaryOf("{b}"), cluster.primaryOf("{a}")];
+  const { url, stop } = await startConsole(source.port);
+  t.after(() => Promise.all([stop(), cluster.stop()]));
+  const count = () => visitor(url).status("count", { pattern: "*", cursor: "0" });
+  assert.equal(await count(), 200);
+  const slot = String(source.store!.call("CLUSTER", "KEYSLOT", "{b}"));
+  const id = String(source.store!.call("CLUSTER", "MYID"));
+  const client = await RespClient.connect({ host: "127.0.0.1", port: target.port });
+  await client.pipeline([
+    ["CLUSTER", "SETSLOT", slot, "IMPORTING", id],
+    ["ASKING"],
+    ["SET", "{b}", 1],
+  ]);
+  client.close();
+  assert.equal(await count(), STATUS.refused);
+  await target.kill();
+  await eventually(
+    async () => !(await visitor(url).post("view", {})).nodes.every(({ isUp }) => isUp),
+  );
+  assert.equal(await count(), STATUS.failed);
 });

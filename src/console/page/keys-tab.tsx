@@ -1,6 +1,6 @@
 /** Prefixes, keys and one value, each a page at a time. */
 import { useEffect, useState } from "preact/hooks";
-import { counted, grouped } from "../../tool/wording.ts";
+import { counted, grouped, sum } from "../../tool/wording.ts";
 import { type Key, type KeyFilter, TYPE_NAMES } from "../picture.ts";
 import { AddForm, type Addition } from "./add-form.tsx";
 import { BulkDelete } from "./bulk-delete.tsx";
@@ -108,7 +108,7 @@ export function KeysTab({
   const [chosen, choose] = useState<Key | null>(null);
   const [searches, setSearches] = useState(0);
   const search = (field: (name: string) => string): void => {
-    showKeys(field("pattern"));
+    showKeys(field("pattern") || "*");
     setSearches(searches + 1);
   };
   const changed = (isGone: boolean): void => {
@@ -139,7 +139,7 @@ export function KeysTab({
         <p class="ask">
           <DatabaseChoice
             database={database}
-            version={searches}
+            version={sum(seen.nodes, ({ keys }) => keys)}
             setDatabase={(wanted) => {
               choose(null);
               setDatabase(wanted);
