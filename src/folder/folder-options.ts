@@ -12,6 +12,9 @@ import { DEFAULTS, refusalOf } from "./settings.ts";
 import type { FolderServerOptions } from "./types.ts";
 
 const EXAMPLE = 'ensureServer({ dir: ".data/redis" })';
+const APPEND_ONLY = DIRECTIVES.find(({ name }) => name === "appendonly")!;
+const SAVE = DIRECTIVES.find(({ name }) => name === "save")!;
+const REDIS_SAVE_POINTS = "3600 1 300 100 60 10000";
 
 function defaultOf(row: Directive): string {
   return DEFAULTS[row.name] ?? row.default;
@@ -25,6 +28,10 @@ export function readOptions(options: FolderServerOptions): { dir: string; wishes
   if (typeof dir !== "string" || dir === "" || dir.includes("\0"))
     throw refused("dir", `must be the path of a folder, as in ${EXAMPLE}`);
   const named = namedDirectives(others);
+  // Without a log, only snapshots keep the data when the server ends for lack of users.
+  if (named.get(APPEND_ONLY) === "no" && !named.has(SAVE)) named.set(SAVE, REDIS_SAVE_POINTS);
+  // A caller that says nothing relies on the log.
+  if (!named.has(APPEND_ONLY)) named.set(APPEND_ONLY, defaultOf(APPEND_ONLY));
   const changed = [...named].filter(([row, text]) => text !== defaultOf(row));
   const directives = Object.fromEntries(changed.map(([row, text]) => [row.name, text]).sort());
   const conflict: Wishes["conflict"] = (running) => {

@@ -9,7 +9,7 @@ import { rotateLog } from "../env/log.ts";
 import { detachedProcess, networkId } from "../env/process/detached.ts";
 import { processInfo } from "../env/process/process-info.ts";
 import { systemTimers } from "../env/system.ts";
-import { checkLogIsRead, manifestPath } from "../node/folder-log.ts";
+import { checkLogHasManifest, checkLogIsRead, manifestPath } from "../node/folder-log.ts";
 import { StartError } from "../node/start-error.ts";
 import type { Supervisor } from "../server/threads/supervisor.ts";
 import { VERSION } from "../version.ts";
@@ -76,6 +76,7 @@ export async function serveFolder(dir: string, configure: Configure): Promise<vo
   const { config, start } = configure(wordsOf(dir, plan));
   const log = manifestPath(config);
   checkLogIsRead(config, log);
+  checkLogHasManifest(config);
   protectFiles(dir, [config.text("appenddirname"), config.text("dbfilename")].map(toPath), false);
   supervisor = await start();
   // A server that gets this lock must find the data's lock free too.

@@ -152,6 +152,27 @@ describe("files", () => {
     assert.equal(await ask(await folder.ensure(), "GET", "k"), "v");
   });
 
+  test("a log without its manifest is an error", async (t) => {
+    const folder = new Folder(t);
+    await fill(folder);
+    const manifest = path.join(folder.dir, "appendonlydir/appendonly.aof.manifest");
+    fs.renameSync(manifest, `${folder.dir}/aside`);
+    await assert.rejects(folder.ensure(), /manifest is missing/);
+    await folder.ended();
+    fs.renameSync(`${folder.dir}/aside`, manifest);
+    assert.equal(await ask(await folder.ensure(), "GET", "k"), "v");
+  });
+
+  test("without a log the data outlasts a stop, and a caller that expects a log is refused", async (t) => {
+    const folder = new Folder(t);
+    const first = await folder.ensure({ appendonly: false });
+    await ask(first, "SET", "k", "v");
+    await assert.rejects(folder.ensure(), /^StoreError: OPTION appendonly/);
+    await first.close();
+    assert.equal((await stop(folder)).code, 0);
+    assert.equal(await ask(await folder.ensure(), "GET", "k"), "v");
+  });
+
   test("a file in the folder's place is an error", async (t) => {
     const folder = new Folder(t);
     fs.writeFileSync(path.join(folder.root, "file"), "");

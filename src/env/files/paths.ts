@@ -1,5 +1,5 @@
 /** Paths as applications write them, for the layers that do not see Node's modules. */
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 
 export function absolutePath(...parts: string[]): string {
@@ -8,4 +8,15 @@ export function absolutePath(...parts: string[]): string {
 
 export function exists(...parts: string[]): boolean {
   return existsSync(resolve(...parts));
+}
+
+/** The sizes of a folder's files by name; none if it cannot be read. */
+export function fileSizes(...parts: string[]): Map<string, number> {
+  const folder = absolutePath(...parts);
+  try {
+    const sizeOf = (name: string): number => statSync(absolutePath(folder, name)).size;
+    return new Map(readdirSync(folder).map((name) => [name, sizeOf(name)]));
+  } catch {
+    return new Map();
+  }
 }
