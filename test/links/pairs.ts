@@ -5,10 +5,10 @@ import net from "node:net";
 import { join } from "node:path";
 import { after, type TestContext } from "node:test";
 import tls from "node:tls";
-import { MessageChannel } from "node:worker_threads";
 import type { Link, LinkHandler } from "../../src/env/env.ts";
 import { clientLink, clientPath } from "../../src/env/sockets/client-link.ts";
 import { listenAt, listenUnix } from "../../src/env/sockets/listen.ts";
+import { Multiplexer, multiplexerEnds } from "../../src/env/sockets/multiplexer.ts";
 import { linkOf, listenNet, type StartableLink } from "../../src/env/sockets/net-link.ts";
 import { RelayedLink, relayFrom } from "../../src/env/sockets/relay.ts";
 import type { AcceptedHandle } from "../../src/env/sockets/socket-link.ts";
@@ -139,10 +139,15 @@ export async function openPair(t: TestContext, kind: Kind): Promise<Pair> {
     peer = tls.connect({ socket, ca: cert, host: "127.0.0.1" }).on("error", () => {});
     await once(peer, "secureConnect");
   } else if (kind.above === "relay") {
-    const { port1, port2 } = new MessageChannel();
-    base.handler = relayFrom(base, port1, () => base.destroy());
-    const relayed = new RelayedLink(port2, base.remote, base.local);
+    const [near, far] = multiplexerEnds().map((end) => new Multiplexer(end));
+    base.handler = relayFrom(
+      base,
+      (receive) => near!.open(1, receive),
+      () => base.destroy(),
+    );
+    const relayed = new RelayedLink((receive) => far!.open(1, receive), base.remote, base.local);
     relayed.handler = seen;
+    relayed.allowLateDrains();
     relayed.start();
     link = relayed;
   } else {

@@ -7,7 +7,7 @@ const SPARE_BYTES = 16384;
 let spare: Uint8Array | null = null;
 
 /**
- * Gives a handler input that came from no socket: bytes, or text with one character for each.
+ * Gives a handler a copy of some input: bytes, or text with one character for each.
  * Handlers expect a plain array at the start of its buffer, and keep their views of the last one.
  */
 export function feedInput(handler: Pick<LinkHandler, "onData">, input: Uint8Array | string): void {

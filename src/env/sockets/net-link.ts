@@ -3,6 +3,7 @@ import type { ListenOptions, LookupFunction, Server, Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Link, LinkHandler } from "../env.ts";
 import { isDenied, isNode } from "../runtime.ts";
+import { feedInput } from "./feed-input.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { PacedOutput } from "./paced-output.ts";
 import { type AcceptedHandle, addressText, isReset, SocketLink } from "./socket-link.ts";
@@ -138,8 +139,7 @@ class NetLink implements Link {
   }
 
   private deliver(chunk: Buffer): void {
-    // Handlers expect a plain array at the start of its buffer.
-    this.handler?.onData(new Uint8Array(chunk), chunk.length);
+    if (this.handler !== null) feedInput(this.handler, chunk);
   }
 
   /** Node destroys a socket at its first error, with what the kernel and the stream still hold. */

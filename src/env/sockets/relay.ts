@@ -1,25 +1,50 @@
 /**
  * Lets another thread use a link that cannot move: one with TLS, or any on the portable I/O path.
- * Bytes and events go both ways over a channel of their own.
+ * Bytes and events go both ways over a channel: a named one, or one of a `Multiplexer`.
  */
-import type { MessagePort } from "node:worker_threads";
 import { openChannel, type ThreadChannel } from "../channel.ts";
 import type { Link, LinkHandler } from "../env.ts";
-import { PacedOutput } from "./paced-output.ts";
+import { feedInput } from "./feed-input.ts";
+import { PacedOutput, WINDOW_BYTES } from "./paced-output.ts";
+import type { RelayMessage } from "./relay-ring.ts";
 
-/** A number: so many more bytes have been read. */
-type ToLink = Uint8Array | number | "pause" | "resume" | "end" | "destroy";
+/** A number: so many more bytes have been read. "lazy", "eager": how to report sent bytes. */
+type ToLink = Uint8Array | number | "pause" | "resume" | "end" | "destroy" | "lazy" | "eager";
 /** A number: so many more bytes have been sent. "full": the rest waits for the peer. */
 type FromLink = Uint8Array | number | "full" | "end" | "close";
 
 /** The link stops reading while the other thread has this much to catch up on. */
 const UNREAD_MAX = 1 << 20;
+/** With more pending output than this, the writer may be waiting for it to drain. */
+const LAZY_BYTES_MAX = WINDOW_BYTES / 8;
+
+/** Posting copies the bytes. */
+export type RelayChannel = ThreadChannel<RelayMessage> & {
+  /** Like `post`, but the message may wait a moment for another to wake the receiver. */
+  postLazily(message: RelayMessage): void;
+};
+
+/** Borrowed bytes are valid only until the receiver returns, or takes from any channel. */
+export type RelayReceiver = (message: RelayMessage, isBorrowed: boolean) => void;
+
+/** The name of a channel, or a function that opens one. */
+export type RelayRoute = string | ((receive: RelayReceiver) => RelayChannel);
+
+function openRoute(route: RelayRoute, receive: RelayReceiver): RelayChannel {
+  if (typeof route !== "string") return route(receive);
+  const channel = openChannel<RelayMessage>(route, (message) => receive(message, false));
+  // Posting a view would clone its whole buffer.
+  const post = (message: RelayMessage): void =>
+    channel.post(typeof message === "object" ? new Uint8Array(message) : message);
+  return { ...channel, post, postLazily: post };
+}
 
 /** The link's own end. It reads again once the `RelayedLink` at the other end is started. */
-export function relayFrom(link: Link, to: string | MessagePort, destroy: () => void): LinkHandler {
+export function relayFrom(link: Link, to: RelayRoute, destroy: () => void): LinkHandler {
   let unread = 0;
   let isPaused = true;
   let written = 0;
+  let isLazy = false;
   let isClosed = false;
   let isOpen = true;
   const post = (message: FromLink): void => void (isOpen && channel.post(message));
@@ -31,16 +56,19 @@ export function relayFrom(link: Link, to: string | MessagePort, destroy: () => v
     else if (link.pending() > 0) post("full");
   };
   link.pause();
-  const channel: ThreadChannel<ToLink | FromLink> = openChannel(to, (order) => {
+  const channel: RelayChannel = openRoute(to, (order, isBorrowed) => {
     if (order === "destroy") {
       isOpen = false;
       channel.close();
       destroy();
     } else if (isClosed) post("close");
     else if (order === "end") link.end();
+    else if (order === "lazy" || order === "eager") isLazy = order === "lazy";
     else if (typeof order === "object") {
       written += order.length;
-      link.write(order, 0, order.length);
+      // The link may keep the buffer of a write that exceeds its window.
+      const mustCopy = isBorrowed && link.pending() + order.length > WINDOW_BYTES;
+      link.write(mustCopy ? new Uint8Array(order) : order, 0, order.length);
       if (!isWatching) watchSocket();
     } else {
       if (typeof order === "number") unread -= order;
@@ -50,12 +78,13 @@ export function relayFrom(link: Link, to: string | MessagePort, destroy: () => v
   });
   return {
     onData(chunk, length) {
-      post(chunk.slice(0, length));
+      post(chunk.subarray(0, length));
       unread += length;
       if (unread > UNREAD_MAX) link.pause();
     },
     onDrain() {
-      post(written);
+      if (!isLazy) post(written);
+      else if (isOpen && written > 0) channel.postLazily(written);
       written = 0;
     },
     onEnd: () => post("end"),
@@ -72,9 +101,7 @@ export class RelayedLink implements Link {
   readonly descriptor: number = -1;
   declare readonly isSecure?: true;
   handler: LinkHandler | null = null;
-  private channel: ThreadChannel<ToLink | FromLink> | null;
-  /** Closing a port closes both ends, and some runtimes then drop its last messages. */
-  private readonly closesChannel: boolean;
+  private channel: RelayChannel | null;
   /** Received, and not delivered because the link is paused. */
   private readonly input: (Uint8Array | "end")[] = [];
   /** Events that `readNow` took off the channel. */
@@ -86,28 +113,58 @@ export class RelayedLink implements Link {
     buffered: () => this.postedBytes,
     send: (bytes) => {
       this.postedBytes += bytes.length;
-      this.post(new Uint8Array(bytes));
+      if (this.reports === "lazy" && this.postedBytes > LAZY_BYTES_MAX)
+        this.report("until drained");
+      this.post(bytes);
     },
   });
   /** `due`: the end waits for output that is not posted yet. */
   private ending: "no" | "due" | "posted" = "no";
+  /** How soon the other thread reports sent bytes. "until drained": at once, then lazily again. */
+  private reports: "eager" | "lazy" | "until drained" = "eager";
   private isFull = false;
   private isPaused = true;
   private isDelivering = false;
 
-  constructor(from: string | MessagePort, remote: string, local: string, isSecure = false) {
+  constructor(from: RelayRoute, remote: string, local: string, isSecure = false) {
     this.remote = remote;
     this.local = local;
     if (isSecure) this.isSecure = true;
-    this.closesChannel = typeof from === "string";
-    this.channel = openChannel<ToLink | FromLink>(from, (message) => {
-      this.queue(message as FromLink);
+    this.channel = openRoute(from, (message, isBorrowed) => {
+      if (isBorrowed && typeof message === "object") this.receiveBorrowed(message);
+      else this.queue(message as FromLink);
       this.deliver();
     });
   }
 
   start(): void {
     this.resume();
+  }
+
+  /** Saves a wake-up for each short reply, but `onDrain` may come a moment late. */
+  allowLateDrains(): void {
+    this.report("lazy");
+  }
+
+  /** Called for a replication stream. Replies to writes wait until its bytes have been sent. */
+  leaveRing(): void {
+    if (this.reports !== "eager") this.report("eager");
+  }
+
+  private report(reports: RelayedLink["reports"]): void {
+    this.reports = reports;
+    this.post(reports === "lazy" ? "lazy" : "eager");
+  }
+
+  private receiveBorrowed(bytes: Uint8Array): void {
+    if (this.isPaused || this.input.length > 0 || this.handler === null) {
+      this.input.push(new Uint8Array(bytes));
+      return;
+    }
+    this.isDelivering = true;
+    this.consumed(bytes.length);
+    feedInput(this.handler, bytes);
+    this.isDelivering = false;
   }
 
   private queue(message: FromLink): void {
@@ -137,6 +194,7 @@ export class RelayedLink implements Link {
     else if (event > 0) {
       this.isFull = false;
       this.output.feed();
+      if (this.reports === "until drained" && this.pending() === 0) this.report("lazy");
       if (this.ending === "due") this.end();
       else if (this.pending() === 0) this.handler?.onDrain();
     }
@@ -211,7 +269,7 @@ export class RelayedLink implements Link {
   destroy(): void {
     if (this.channel === null) return;
     this.post("destroy");
-    if (this.closesChannel) this.channel.close();
+    this.channel.close();
     this.channel = null;
     setImmediate(() => {
       this.output.close();

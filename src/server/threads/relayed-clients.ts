@@ -5,16 +5,18 @@
  */
 import type { Config } from "../../config/config.ts";
 import { acceptTls } from "../../config/tls.ts";
-import { openPorts, type ThreadPort } from "../../env/channel.ts";
+import type { ThreadPort } from "../../env/channel.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
+import type { Multiplexer } from "../../env/sockets/multiplexer.ts";
 import { linkOf } from "../../env/sockets/net-link.ts";
 import { relayFrom } from "../../env/sockets/relay.ts";
 import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
 import type { Purpose } from "./listeners.ts";
 
 export type RelayedClient = Purpose & {
-  readonly port: ThreadPort;
+  /** Its channel in the multiplexer. */
+  readonly id: number;
   readonly remote: string;
   readonly local: string;
 };
@@ -23,17 +25,27 @@ export type RelayedClient = Purpose & {
 export function relayClient(
   config: Config,
   clients: ThreadPort,
+  multiplexer: Multiplexer,
   { isHttp, isTls, isUnix, owner }: Purpose,
   handle: AcceptedHandle,
 ): void {
   const relay = (link: Link): LinkHandler => {
-    const [own, port] = openPorts();
+    const id = multiplexer.lastId + 1;
     const { local, remote } = link;
-    clients.postMessage(
-      { isHttp, isTls, isUnix, owner, local, remote, port } satisfies RelayedClient,
-      [port],
+    clients.postMessage({
+      isHttp,
+      isTls,
+      isUnix,
+      owner,
+      local,
+      remote,
+      id,
+    } satisfies RelayedClient);
+    return relayFrom(
+      link,
+      (receive) => multiplexer.open(id, receive),
+      () => link.destroy(),
     );
-    return relayFrom(link, own, () => link.destroy());
   };
   const link = linkOf(handle, isUnix ? config.unixsocket : null, config.tcpKeepalive);
   if (!isTls) {

@@ -16,6 +16,7 @@ import { cpuMs } from "../../env/process/process-info.ts";
 import { addressSpaceLeft } from "../../env/process/process-limits.ts";
 import { publishReady } from "../../env/process/service-manager.ts";
 import { makeMainThreadTicks } from "../../env/process/usage.ts";
+import { Multiplexer, multiplexerEnds } from "../../env/sockets/multiplexer.ts";
 import type { TlsOptions } from "../../env/sockets/tls-context.ts";
 import {
   collectGarbage,
@@ -160,12 +161,14 @@ export class Supervisor {
     let relay: Connected | null = null;
     if (plan.isPortable) {
       const [[ownBus, bus], [ownClients, clients]] = [openPorts(), openPorts()];
-      ports = { bus, clients };
+      const [ownRelays, relays] = multiplexerEnds();
+      const multiplexer = new Multiplexer(ownRelays);
+      ports = { bus, clients: { port: clients, relays } };
       channel = ownBus;
       relay = (purpose, handle) => {
         // The connection must see the TLS settings of every CONFIG SET that has been answered.
         this.drainChannel();
-        relayClient(this.config, ownClients, purpose, handle);
+        relayClient(this.config, ownClients, multiplexer, purpose, handle);
       };
     }
     this.channel = openChannel(channel, (message) => this.busMessage(message));

@@ -5,6 +5,7 @@ import type { ServerStatus } from "../../commands/session.ts";
 import type { Change } from "../../config/config.ts";
 import type { ThreadPort } from "../../env/channel.ts";
 import type { Ticket } from "../../env/sockets/handle-pipe.ts";
+import type { MultiplexerEnd } from "../../env/sockets/multiplexer.ts";
 import type { TlsOptions } from "../../env/sockets/tls-context.ts";
 import type { TopologyNode } from "../../topology/slot-map.ts";
 import type { SessionSnapshot } from "../session/moves.ts";
@@ -13,6 +14,9 @@ import type { Adoption } from "./acceptor.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Answer, Question } from "./rpc.ts";
 import type { Chunks, SharedState } from "./shared-state.ts";
+
+/** `port` announces new connections, and `relays` carries their bytes. */
+export type RelayEnds = { readonly port: ThreadPort; readonly relays: MultiplexerEnd };
 
 export type ThreadStart = {
   /** The URL of this thread's bundle. */
@@ -24,8 +28,8 @@ export type ThreadStart = {
   /** The configuration at the server's start. */
   config: Change[];
   configFile: string;
-  /** Where connections come from: the ticket of a hub, or a port on the portable I/O path. */
-  clients: Ticket | ThreadPort;
+  /** Where connections come from: the ticket of a hub, or the portable I/O path's relay. */
+  clients: Ticket | RelayEnds;
   renames: Renames;
   /** Counts the main thread's questions on their way to the first thread. */
   unseenQuestions: Int32Array;

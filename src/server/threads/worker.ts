@@ -49,6 +49,7 @@ import {
   PASS_UNIX_CONNECTION,
 } from "../../env/sockets/handle-pipe.ts";
 import { type ListeningHandle, takeConnections } from "../../env/sockets/listen.ts";
+import { Multiplexer } from "../../env/sockets/multiplexer.ts";
 import type { StartableLink } from "../../env/sockets/net-link.ts";
 import { RelayedLink } from "../../env/sockets/relay.ts";
 import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
@@ -138,6 +139,7 @@ class WorkerThread implements ThreadHost {
   private readonly subsystems: WorkerSubsystems;
   private readonly channel: ThreadChannel<BusMessage>;
   private readonly relayed: ThreadChannel<RelayedClient> | null = null;
+  private readonly multiplexer: Multiplexer | null = null;
   private readonly bus: Bus;
   private readonly bells: Int32Array;
   private readonly control: Int32Array;
@@ -186,7 +188,8 @@ class WorkerThread implements ThreadHost {
       };
       connectToHub(start.clients, connected, (reason) => this.post({ kind: "failed", reason }));
     } else {
-      this.relayed = openChannel(start.clients, (client) => this.connectRelayed(client));
+      this.multiplexer = new Multiplexer(start.clients.relays);
+      this.relayed = openChannel(start.clients.port, (client) => this.connectRelayed(client));
     }
   }
 
@@ -403,7 +406,13 @@ class WorkerThread implements ThreadHost {
       this.early.push(() => this.connectRelayed(client));
       return;
     }
-    const link = new RelayedLink(client.port, client.remote, client.local, client.isTls);
+    const link = new RelayedLink(
+      (receive) => this.multiplexer!.open(client.id, receive),
+      client.remote,
+      client.local,
+      client.isTls,
+    );
+    if (!client.isHttp) link.allowLateDrains();
     link.handler = client.isHttp
       ? this.connectHttp(this.server, link)
       : this.server.connect(link, client.owner, client.isUnix);
@@ -462,7 +471,7 @@ class WorkerThread implements ThreadHost {
   }
 
   sleep(ms: number): void {
-    flushClients();
+    this.flushClients();
     block(ms);
   }
 
@@ -567,6 +576,7 @@ class WorkerThread implements ThreadHost {
 
   flushClients(): void {
     flushClients();
+    this.multiplexer?.flush();
   }
 
   usage(): Usage {
@@ -595,6 +605,7 @@ class WorkerThread implements ThreadHost {
   }
 
   private exit(): never {
+    this.multiplexer?.flush();
     this.post({ kind: "ended" });
     process.exit(0);
   }

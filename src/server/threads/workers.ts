@@ -11,7 +11,13 @@ import { HandleHub, type HandlePipe } from "../../env/sockets/handle-pipe.ts";
 import { THREAD_CODE_MB, THREAD_STACK_MB, THREAD_YOUNG_MB } from "../../limits.ts";
 import { destinationOf } from "../../observe/client-moves.ts";
 import type { ThreadLoads } from "../../observe/thread-loads.ts";
-import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker-messages.ts";
+import type {
+  RelayEnds,
+  ThreadOrder,
+  ThreadServe,
+  ThreadStart,
+  ToSupervisor,
+} from "./worker-messages.ts";
 
 /** The pauses after a thread has failed to start, and after one has refused to end. */
 const GROW_PAUSE_MS = 10_000;
@@ -24,7 +30,7 @@ export type WorkersHost = {
   /** The same for all workers. */
   readonly start: Omit<ThreadStart, "clients" | "worker">;
   /** On the portable I/O path, the one thread's ends of its channels. */
-  readonly ports: { readonly bus: ThreadPort; readonly clients: ThreadPort } | null;
+  readonly ports: { readonly bus: ThreadPort; readonly clients: RelayEnds } | null;
   nowMs(): number;
   /** Why no thread may start now, or null. */
   obstacle(): string | null;
@@ -179,7 +185,7 @@ export class Workers {
       maxYoungGenerationSizeMb: THREAD_YOUNG_MB,
       stackSizeMb: THREAD_STACK_MB,
     };
-    const transferList = Object.values(ports ?? {});
+    const transferList = ports ? [ports.bus, ports.clients.port, ports.clients.relays.port] : [];
     // A thread that dies must not close the append-only file, which the others write to.
     const options = { workerData, resourceLimits, transferList, trackUnmanagedFds: false };
     let worker: Worker;
