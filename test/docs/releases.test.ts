@@ -9,7 +9,7 @@ import { type Block, parseBlocks } from "./pages.ts";
 const isOutgrown = ({ fails, output }: Block) => fails && /is not supported yet/.test(output ?? "");
 
 /** What the releases call themselves. */
-const OWN_VERSIONS = /0\.[14]\.0/g;
+const OWN_VERSIONS = /0\.[145]\.0/g;
 
 for (const page of ownParts(releasedPages())) {
   const blocks = parseBlocks(page, releasedText(page).replaceAll(OWN_VERSIONS, VERSION));
