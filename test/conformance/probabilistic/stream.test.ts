@@ -20,7 +20,8 @@ async function replicaOfStandIn(t: TestContext, settings: Options) {
     const reader = new ReplyReader();
     socket.on("error", () => {});
     socket.on("data", (chunk) => {
-      reader.push(chunk);
+      // While it loads, a replica sends bare line feeds to keep its link.
+      reader.push(Buffer.from(chunk.toString("latin1").replace(/(?<!\r)\n/g, ""), "latin1"));
       for (let next = reader.next(); next !== null; next = reader.next()) {
         const [name, option] = valueOf(next) as string[];
         if (name === "PSYNC") {
