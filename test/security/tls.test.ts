@@ -98,29 +98,34 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
       );
   });
 
-  test("a certificate logs in as its user, if tls-auth-clients-user says so and the user is on", async () => {
-    const options = await directives();
-    const server = await startZeroHop({ ...options, threads: 2 });
-    const whoAmI = async (name: string): Promise<unknown> => {
-      const client = new Redis({
-        port: options["tls-port"],
-        host: "127.0.0.1",
-        tls: clientOptions(name),
-      });
-      return client.call("ACL", "WHOAMI").finally(() => client.disconnect());
-    };
-    await ask(server, "ACL SETUSER first on >secret +@all");
-    await ask(server, "ACL SETUSER second off +@all");
-    assert.equal(await whoAmI("first"), "default");
-    await ask(server, "CONFIG SET tls-auth-clients-user cn");
-    assert.deepEqual(await Promise.all(["first", "second", "live"].map(whoAmI)), [
-      "first",
-      "default",
-      "default",
-    ]);
-    assert.match(await ask(server, "INFO stats"), /acl_access_denied_tls_cert:2\b/);
-    await server.stop();
-  });
+  for (const io of ["auto", "portable"]) {
+    test(`a certificate logs in as its user, if tls-auth-clients-user says so and the user is on (${io})`, async () => {
+      const options = await directives();
+      const server = await startZeroHop(
+        { ...options, threads: 2 },
+        { environment: { ZEROHOP_IO: io } },
+      );
+      const whoAmI = async (name: string): Promise<unknown> => {
+        const client = new Redis({
+          port: options["tls-port"],
+          host: "127.0.0.1",
+          tls: clientOptions(name),
+        });
+        return client.call("ACL", "WHOAMI").finally(() => client.disconnect());
+      };
+      await ask(server, "ACL SETUSER first on >secret +@all");
+      await ask(server, "ACL SETUSER second off +@all");
+      assert.equal(await whoAmI("first"), "default");
+      await ask(server, "CONFIG SET tls-auth-clients-user cn");
+      assert.deepEqual(await Promise.all(["first", "second", "live"].map(whoAmI)), [
+        "first",
+        "default",
+        "default",
+      ]);
+      assert.match(await ask(server, "INFO stats"), /acl_access_denied_tls_cert:2\b/);
+      await server.stop();
+    });
+  }
 
   test("a session resumes on every thread, until the authorities change", async () => {
     const options = await directives();

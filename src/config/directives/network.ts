@@ -231,7 +231,6 @@ export const TLS: readonly DirectiveSpec[] = [
     summary:
       "With CN, a client is logged in as the user that the common name of its certificate names, " +
       "if that user exists and is on.",
-    differs: "Not on the portable I/O path, where such a client stays the default user.",
   },
   {
     name: "tls-auth-clients",

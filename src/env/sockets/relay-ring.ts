@@ -3,7 +3,17 @@
  * record is a header and then any bytes, and never wraps around the end of the buffer.
  */
 
-const SIGNALS = ["pause", "resume", "end", "destroy", "lazy", "eager", "full", "close"] as const;
+const SIGNALS = [
+  "pause",
+  "resume",
+  "end",
+  "destroy",
+  "lazy",
+  "eager",
+  "full",
+  "close",
+  "peer",
+] as const;
 
 /** Bytes, a count of bytes, or a signal. */
 export type RelayMessage = Uint8Array | number | (typeof SIGNALS)[number];

@@ -10,8 +10,11 @@ import type { RelayMessage } from "./relay-ring.ts";
 
 /** A number: so many more bytes have been read. "lazy", "eager": how to report sent bytes. */
 type ToLink = Uint8Array | number | "pause" | "resume" | "end" | "destroy" | "lazy" | "eager";
-/** A number: so many more bytes have been sent. "full": the rest waits for the peer. */
-type FromLink = Uint8Array | number | "full" | "end" | "close";
+/**
+ * A number: so many more bytes have been sent. "full": the rest waits for the peer. "peer": the
+ * next bytes are the name in the peer's certificate, and not input.
+ */
+type FromLink = Uint8Array | number | "full" | "end" | "close" | "peer";
 
 /** The link stops reading while the other thread has this much to catch up on. */
 const UNREAD_MAX = 1 << 20;
@@ -55,6 +58,15 @@ export function relayFrom(link: Link, to: RelayRoute, destroy: () => void): Link
     if (isWatching) setImmediate(watchSocket);
     else if (link.pending() > 0) post("full");
   };
+  let isPeerKnown = false;
+  /** The handshake is over when the first input arrives. */
+  const postPeerName = (): void => {
+    isPeerKnown = true;
+    const name = link.peerName?.();
+    if (name === undefined) return;
+    post("peer");
+    post(Buffer.from(name, "latin1"));
+  };
   link.pause();
   const channel: RelayChannel = openRoute(to, (order, isBorrowed) => {
     if (order === "destroy") {
@@ -78,6 +90,7 @@ export function relayFrom(link: Link, to: RelayRoute, destroy: () => void): Link
   });
   return {
     onData(chunk, length) {
+      if (!isPeerKnown) postPeerName();
       post(chunk.subarray(0, length));
       unread += length;
       if (unread > UNREAD_MAX) link.pause();
@@ -122,6 +135,8 @@ export class RelayedLink implements Link {
   private ending: "no" | "due" | "posted" = "no";
   /** How soon the other thread reports sent bytes. "until drained": at once, then lazily again. */
   private reports: "eager" | "lazy" | "until drained" = "eager";
+  /** Null while the name is the next message. */
+  private peer: string | undefined | null = undefined;
   private isFull = false;
   private isPaused = true;
   private isDelivering = false;
@@ -131,7 +146,8 @@ export class RelayedLink implements Link {
     this.local = local;
     if (isSecure) this.isSecure = true;
     this.channel = openRoute(from, (message, isBorrowed) => {
-      if (isBorrowed && typeof message === "object") this.receiveBorrowed(message);
+      if (isBorrowed && typeof message === "object" && this.peer !== null)
+        this.receiveBorrowed(message);
       else this.queue(message as FromLink);
       this.deliver();
     });
@@ -139,6 +155,10 @@ export class RelayedLink implements Link {
 
   start(): void {
     this.resume();
+  }
+
+  peerName(): string | undefined {
+    return this.peer ?? undefined;
   }
 
   /** Saves a wake-up for each short reply, but `onDrain` may come a moment late. */
@@ -170,7 +190,9 @@ export class RelayedLink implements Link {
   private queue(message: FromLink): void {
     // At once, so that `pending` is right while a script keeps the events from being handled.
     if (typeof message === "number") this.postedBytes -= message;
-    if (typeof message === "object" || message === "end") this.input.push(message);
+    if (message === "peer") this.peer = null;
+    else if (this.peer === null) this.peer = Buffer.from(message as Uint8Array).toString("latin1");
+    else if (typeof message === "object" || message === "end") this.input.push(message);
     else this.events.push(message);
   }
 
