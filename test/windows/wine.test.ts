@@ -20,6 +20,8 @@ import { RespClient } from "../support/resp.ts";
 const nodeFolder = process.env["WINDOWS_NODE"];
 const skip = nodeFolder === undefined && "needs Wine and WINDOWS_NODE, as in .ci/run --full";
 const ROUNDS = 8;
+/** On a busy machine, a round trip can take as long as a rewrite. */
+const PIPELINE = 20;
 
 function windowsPath(file: string): string {
   return `Z:${file.replaceAll("/", "\\")}`;
@@ -96,9 +98,13 @@ describe("under Wine", { skip }, () => {
       const server = await serve(t, dir, [main], ["--appendonly", "yes"]);
       const [writer, saver] = [await server.connect(), await server.connect()];
       const write = async (): Promise<void> => {
-        for (; ; acknowledged++) {
-          const { raw } = await writer.call("SET", `key:${acknowledged}`, value);
-          if (raw.toString() !== "+OK\r\n") return assert.fail(raw.toString());
+        for (;;) {
+          const calls = Array.from({ length: PIPELINE }, async (_, i) => {
+            const { raw } = await writer.call("SET", `key:${acknowledged + i}`, value);
+            assert.equal(raw.toString(), "+OK\r\n");
+            acknowledged++;
+          });
+          await Promise.all(calls);
         }
       };
       const save = async (): Promise<void> => {
@@ -106,7 +112,9 @@ describe("under Wine", { skip }, () => {
       };
       const ended = Promise.allSettled([write(), save()]);
       const goal = acknowledged + random.between(200, 600);
-      await eventually(() => acknowledged >= goal && /rewrite finished/.test(server.output()));
+      await eventually(() => /rewrite finished/.test(server.output()));
+      await eventually(() => /DB saved on disk/.test(server.output()));
+      await eventually(() => acknowledged >= goal);
       server.child.kill("SIGKILL");
       await server.exited;
       for (const result of await ended)

@@ -3,9 +3,10 @@ import { once } from "node:events";
 import { readSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { test } from "node:test";
+import { needsPosix } from "../../../test/support/environment.ts";
 import { type AcceptedHandle, SocketLink } from "./socket-link.ts";
 
-const onPosix = { skip: process.platform === "win32" };
+const onPosix = needsPosix("descriptors of sockets");
 
 test("the peer has the end of a link together with its last reply", onPosix, async (t) => {
   const server = createServer({ pauseOnConnect: true }).listen(0, "127.0.0.1");
