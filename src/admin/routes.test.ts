@@ -7,6 +7,7 @@ function pages(reason: string | null): AdminPages {
   return {
     notReady: () => reason,
     lacksData: () => null,
+    stall: () => null,
     hasConsole: () => false,
     console: () => assert.fail("the console is off"),
     metrics: async (format) => ({ contentType: `type/${format}`, text: format }),
@@ -27,6 +28,15 @@ test("alive says that the process is there, ready that it serves", async () => {
     assert.equal(ready.status, reason === null ? 200 : 503);
     assert.equal(ready.text, `${reason ?? "ok"}\n`);
   }
+});
+
+test("the data probe names a stall, also while a deposed primary is syncing", async () => {
+  const deposed = { ...pages("syncing"), lacksData: () => "syncing", stall: () => "stalled: disk" };
+  const probe = (path: string) =>
+    answer(deposed, { method: "GET", path, host: "localhost", accept: "" }, "127.0.0.1");
+  const { status, text } = await probe("/readyz/data");
+  assert.deepEqual([status, text], [503, "stalled: disk\n"]);
+  assert.equal((await probe("/readyz")).text, "syncing\n");
 });
 
 test("metrics in the format that is asked for, whether or not clients are served", async () => {

@@ -15,6 +15,8 @@ export type AdminPages = {
   notReady(): string | null;
   /** Null when there is current data to serve, else why there is none. */
   lacksData(): string | null;
+  /** Null unless the server is stalled. A stall needs an operator, so no other reason hides it. */
+  stall(): string | null;
   metrics(format: Format): Promise<{ contentType: string; text: string }>;
   /** False while the console is switched off. */
   hasConsole(): boolean;
@@ -40,7 +42,7 @@ const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ["/", index],
   ["/livez", () => plain(200, "ok\n")],
   ["/readyz", (pages) => readiness(pages.notReady())],
-  ["/readyz/data", (pages) => readiness(pages.notReady() ?? pages.lacksData())],
+  ["/readyz/data", (pages) => readiness(pages.stall() ?? pages.notReady() ?? pages.lacksData())],
   ["/metrics", metrics],
 ]);
 

@@ -62,7 +62,8 @@ export function openAdmin(world: AdminWorld): AdminPort {
     console: (request: HttpRequest) =>
       askConsole({ request, ...wayIn(config), mayWrite: config.text("admin-console") === "write" }),
     notReady: () => world.notReady() ?? readiness.lacksFirstSync(),
-    lacksData: () => readiness.stall() ?? readiness.lacksData(),
+    lacksData: () => readiness.lacksData(),
+    stall: () => readiness.stall(),
     async metrics(format: Format): Promise<{ contentType: string; text: string }> {
       const page = pageOf(format);
       return { contentType: page.contentType, text: await page.text() };
