@@ -262,9 +262,12 @@ export class QuorumMember {
       send: (to, message) => this.mesh.send(to, group, message),
       order: (order, done) => {
         if (this.isStopped) return;
+        const isDemotion = group === PRIMARY_GROUP && order.kind === "follow";
+        // A hung thread may never let the order finish, and the other threads' clients must move.
+        if (isDemotion && this.parts.service.isHung) this.sentinel.demoted();
         threads.ask(GROUP_DATA, { group, order }, (holding) => {
           if (this.isStopped) return;
-          if (group === PRIMARY_GROUP && order.kind === "follow") this.sentinel.demoted();
+          if (isDemotion) this.sentinel.demoted();
           done(holding);
         });
       },

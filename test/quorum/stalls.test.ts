@@ -8,7 +8,15 @@ import { freePort } from "../support/ports.ts";
 import { type RespClient, within } from "../support/resp.ts";
 import { startZeroHop } from "../support/servers.ts";
 import { threadOf } from "../threads/support.ts";
-import { line, planTrio, startTrio, TIMINGS, untilEqual, writerFirst } from "./members.ts";
+import {
+  line,
+  type Member,
+  planTrio,
+  startTrio,
+  TIMINGS,
+  untilEqual,
+  writerFirst,
+} from "./members.ts";
 
 const DURABLE = { appendonly: "yes", appendfsync: "always" };
 const TIMEOUT_MS = Number(TIMINGS["quorum-down-after-ms"]);
@@ -16,6 +24,11 @@ const TIMEOUT_MS = Number(TIMINGS["quorum-down-after-ms"]);
 async function probe(port: number, page: string): Promise<string> {
   const response = await fetch(`http://127.0.0.1:${port}/${page}`);
   return `${response.status} ${(await response.text()).trim()}`;
+}
+
+async function connectTo(member: Member, thread: number): Promise<RespClient> {
+  const client = await member.server.connect();
+  return (await threadOf(client)) === thread ? client : connectTo(member, thread);
 }
 
 for (const [fault, stall] of [
@@ -61,11 +74,7 @@ for (const threads of [1, 2]) {
     if (first !== a) await first.untilSays(`FAILOVER TO 127.0.0.1 ${a.port}`, "+OK");
     await a.untilSays("SET k kept", "+OK");
     await a.untilSays("WAIT 2 100", ":2");
-    const onLastThread = async (): Promise<RespClient> => {
-      const client = await a.server.connect();
-      return (await threadOf(client)) === threads - 1 ? client : onLastThread();
-    };
-    const writer = await onLastThread();
+    const writer = await connectTo(a, threads - 1);
     disk.block();
     line(writer, "SET", "k", "lost").catch(() => {});
     await writerFirst([b, c]);
@@ -109,9 +118,13 @@ test("an endless script is killed if it has only read, and costs the role otherw
     );
   assert.match(await loop("GET"), /^-ERR Script killed/);
   assert.equal(await primary.say("INCR k"), ":2");
+  const bystanders = [await connectTo(primary, 0), await connectTo(primary, 1)];
   loop("INCR").catch(() => {});
   const [successor] = await writerFirst(others);
   assert.equal(await successor.say("GET k"), "2");
+  // Sentinel clients look for the new primary only when they lose their connection.
+  await until("its clients are closed", async () => bystanders.every((one) => one.isClosed));
+  assert.match(await primary.say("SCRIPT KILL"), /^-UNKILLABLE/);
 });
 
 test("a slow command that outlasts two timeouts deposes nobody", async (t) => {

@@ -13,6 +13,7 @@ import { endTransaction } from "../../commands/transactions/watch.ts";
 import { splitInline } from "../../protocol/inline.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
+import type { SharedCommitLease } from "../../topology/commit-lease.ts";
 import { ABORTED, breakTransaction } from "../dispatch/admission.ts";
 import { refusalFor } from "../dispatch/permissions.ts";
 import { isHttp } from "../dispatch/resolve-command.ts";
@@ -27,6 +28,28 @@ export class BusyResponder {
   private readonly buffer: Uint8Array = new Uint8Array(READ_BYTES);
   private readonly args: Args = new Args();
   private readonly reply: Reply = new Reply();
+  private readonly lease: SharedCommitLease;
+  private losses: number;
+
+  constructor(lease: SharedCommitLease) {
+    this.lease = lease;
+    this.losses = lease.losses;
+  }
+
+  /** True if this node has lost its lease or its role since the last call. */
+  takeDemotion(): boolean {
+    const seen = this.losses;
+    this.losses = this.lease.losses;
+    return this.losses !== seen;
+  }
+
+  /** Closes an idle session, as QUIT does. */
+  close(session: ClientSession): void {
+    if (!session.isBetweenRequests || session.outputBytes > 0) return;
+    session.closeAfterReply();
+    session.link.end();
+    free(session);
+  }
 
   /** `busy` is the error for commands that must not run. */
   serve(session: ClientSession, busy: string): void {

@@ -20,6 +20,7 @@ import { threadRows } from "../../observe/rows.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import type { ParserLimits } from "../../protocol/parser.ts";
 import { type ClientEvents, EVENT_SERVED } from "../../pubsub/client-events.ts";
+import { SharedCommitLease } from "../../topology/commit-lease.ts";
 import type { ThreadContext } from "../context.ts";
 import { yieldingBarrier } from "../dispatch/barrier.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
@@ -78,6 +79,11 @@ export type RegistryParts = {
   readonly clientMemory: SharedArrayBuffer;
   readonly host: RegistryHost;
 };
+
+/** False for subscribers, Sentinel clients, replicas and the embedding program. */
+function isOrdinary(session: ClientSession): boolean {
+  return session.kind === CLASS_NORMAL && !session.isSentinel && session.user !== APPLICATION;
+}
 
 export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost {
   readonly context: ThreadContext;
@@ -432,13 +438,17 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   serveWhileBusy(busy: string): void {
     this.moves.callOffAll();
     if (this.responder === null) {
-      this.responder = new BusyResponder();
+      this.responder = new BusyResponder(new SharedCommitLease(this.context.store.control));
       this.host.soon(() => {
         this.responder = null;
         for (const session of this.sessions.values()) session.resume();
       });
     }
     for (const session of this.sessions.values()) this.responder.serve(session, busy);
+    // The script may never end, and clients look for the new primary only when they are closed.
+    if (!this.responder.takeDemotion()) return;
+    for (const session of this.sessions.values())
+      if (isOrdinary(session)) this.responder.close(session);
   }
 
   beforeTurn(session: ClientSession): void {
@@ -520,11 +530,9 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (!this.isInTurn) this.held.commit();
   }
 
-  /** Like `end`, but keeps subscribers, Sentinel clients, replicas and the embedding program. */
+  /** Like `end`, but only for ordinary clients. */
   closeOrdinary(): void {
-    for (const session of this.sessions.values())
-      if (session.kind === CLASS_NORMAL && !session.isSentinel && session.user !== APPLICATION)
-        session.end();
+    for (const session of this.sessions.values()) if (isOrdinary(session)) session.end();
   }
 
   /** Warns at most once a minute, to avoid flooding the log. */
