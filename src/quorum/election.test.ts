@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { ElectionMessage } from "./message.ts";
 import { type Member, type Times, World } from "./test-world.ts";
 
 const SLOW: Times = { heartbeatMs: 200, downAfterMs: 5000, electionTimeoutMs: 3000 };
@@ -279,4 +280,40 @@ test("the member with the best copy is awaited if its disk is full for two timeo
     world.run(4 * FAST.downAfterMs);
     assert.equal(world.writer(), best);
   });
+});
+
+test("a late winner does not outrank the writes of a primary that stood again meanwhile", () => {
+  const world = elected(1, 3, { ...FAST, electionTimeoutMs: 4 * FAST.downAfterMs });
+  const primary = world.writer()!;
+  const [late, voter] = world.members.filter((member) => member !== primary) as [Member, Member];
+  const until = (isSo: () => boolean) => assert.ok(world.runUntil(world.nowMs + 5000, isSo));
+  const delayed: ElectionMessage[] = [];
+  let [isPrimaryHeard, isLateHeard] = [false, true];
+  world.loses = (from, to, message) => {
+    if (from === primary.id) return to === late.id || !isPrimaryHeard;
+    if (from === late.id) return !isLateHeard;
+    const isVote = message.verb === "ACCEPT" && !message.isTrial;
+    return to === late.id && (isVote || delayed.length > 0) && delayed.push(message) > 0;
+  };
+  until(() => world.writer() === undefined);
+  late.position = voter.position = primary.position;
+  until(() => late.election!.phase === "candidate");
+  // One heartbeat renews the lease, so the primary stands again when it hears of the new epoch.
+  [isPrimaryHeard, isLateHeard] = [true, false];
+  until(() => primary.mayWrite());
+  [isPrimaryHeard, isLateHeard] = [false, true];
+  until(() => primary.election!.phase === "candidate");
+  until(() => !primary.mayWrite());
+  late.position = voter.position = primary.position;
+  late.follows = null;
+  until(() => delayed.length > 0);
+  isPrimaryHeard = true;
+  const before = primary.position;
+  until(() => world.acknowledged.offset > before.offset);
+  const { acknowledged } = world;
+  primary.crash();
+  world.loses = () => false;
+  for (const message of delayed) late.receive(voter.id, message);
+  until(() => world.writer() !== undefined);
+  assert.ok(world.writer()!.position.offset >= acknowledged.offset);
 });

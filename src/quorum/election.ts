@@ -18,7 +18,8 @@
  * votes from intact members, at least the member count minus N, or else from every member.
  *
  * A primary that sees a higher epoch while its lease holds stands again, in an even higher one.
- * This brings a member that lost an election back under the current primary.
+ * This brings a member that lost an election back under the current primary. Its history goes on,
+ * so it gives up if its lease ends first: a member elected meanwhile would outrank its later writes.
  *
  * A primary that resigns drops its lease first, which releases the promises: its target may be
  * elected at once, but only in the very next epoch, in which nobody else can have been promised.
@@ -473,7 +474,9 @@ export class Election {
 
   private count(): void {
     if (this.accepted.size < this.majority || !this.isVouchedFor) return;
+    const isLapsedPrimary = this.primary === this.settings.id && !this.lease.holds();
     if (this.phase === "preCandidate") this.stand(this.lastReason);
+    else if (isLapsedPrimary) this.yieldTo(null);
     // Votes can arrive after a later election, whose winner may have sent data already.
     else if (this.host.rank().generation <= this.epoch) this.win();
   }

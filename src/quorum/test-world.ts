@@ -240,8 +240,9 @@ export class World {
     this.elections++;
     if (epoch < Math.max(...this.winners.keys())) this.superseded.add(epoch);
     assert(member.position.generation <= epoch, `${member.id} won epoch ${epoch} with newer data`);
+    // A late winner may lack only a later history, whose copies still outrank its own.
     assert(
-      this.superseded.has(epoch) || compareRanks(member.position, this.acknowledged) >= 0,
+      this.acknowledged.generation > epoch || compareRanks(member.position, this.acknowledged) >= 0,
       `${member.id} won epoch ${epoch} without data that a majority had`,
     );
     member.leadsFrom = epoch;
