@@ -118,7 +118,8 @@ test("an endless script is killed if it has only read, and costs the role otherw
     );
   assert.match(await loop("GET"), /^-ERR Script killed/);
   assert.equal(await primary.say("INCR k"), ":2");
-  const bystanders = [await connectTo(primary, 0), await connectTo(primary, 1)];
+  const lastThread = Number(await primary.figure("threads")) - 1;
+  const bystanders = [await connectTo(primary, 0), await connectTo(primary, lastThread)];
   loop("INCR").catch(() => {});
   const [successor] = await writerFirst(others);
   assert.equal(await successor.say("GET k"), "2");
