@@ -19,7 +19,7 @@
  *
  * A primary that sees a higher epoch while its lease holds stands again, in an even higher one.
  * This brings a member that lost an election back under the current primary. Its history goes on,
- * so it gives up if its lease ends first: a member elected meanwhile would outrank its later writes.
+ * so it gives up if its lease ends first: a member elected meanwhile would outrank its new writes.
  *
  * A primary that resigns drops its lease first, which releases the promises: its target may be
  * elected at once, but only in the very next epoch, in which nobody else can have been promised.
