@@ -17,6 +17,7 @@ import { ControlServer } from "./control-server.ts";
 import {
   LOG_FILE,
   NOT_NEEDED,
+  OLD_LOG_FILE,
   SERVER_LOCK,
   STARTED,
   type StartRequest,
@@ -27,9 +28,7 @@ import { planStart, wordsOf } from "./start-plan.ts";
 const TICK_MS = 1000;
 /** How long the server stays after its last user, so that a reload finds it running. */
 const LINGER_TICKS = 5;
-/** A longer log replaces the one older file. */
 const LOG_BYTES_MAX = 512 * 1024;
-const OLD_LOG_FILE = `${LOG_FILE}.old`;
 
 /** Reads a command line, as every server does. */
 export type Configure = (words: readonly string[]) => {

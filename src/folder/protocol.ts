@@ -17,6 +17,8 @@ export const USER_LOCK = "user";
 
 export const HOST = "127.0.0.1";
 export const LOG_FILE = "zerohop.log";
+/** A log that has grown too long replaces this file. */
+export const OLD_LOG_FILE: string = `${LOG_FILE}.old`;
 
 export type Status = {
   readonly isReady: boolean;

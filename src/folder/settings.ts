@@ -1,6 +1,8 @@
 /** The directives of a folder's server: its defaults, and those that a caller may not set. */
 import type { DirectiveName } from "../config/directive-name.ts";
-import { HOST, LOG_FILE } from "./protocol.ts";
+import { ADDRESS_FILE } from "../env/files/folder-address.ts";
+import { IGNORE_FILE } from "../env/files/private-files.ts";
+import { HOST, LOG_FILE, OLD_LOG_FILE } from "./protocol.ts";
 
 /** Where a folder's server differs from a plain one. */
 export const DEFAULTS: Readonly<Partial<Record<DirectiveName, string>>> = {
@@ -26,9 +28,18 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
   [/^(?:daemonize|supervised|logfile|immutable-configs)$/, MANAGED],
 ];
 
+/** Some file systems ignore letter case. */
+function isOwnFile(name: string): boolean {
+  const lower = name.toLowerCase();
+  const names = [ADDRESS_FILE, IGNORE_FILE, LOG_FILE, OLD_LOG_FILE];
+  return names.includes(lower) || lower.includes(".lock.");
+}
+
 /** Why a caller may not give this value, or null. */
 export function refusalOf(name: string, text: string, isDefault: boolean): string | null {
   if (name === "requirepass" && text === "") return PRIVATE;
   if (name === "port" && text === "0") return PRIVATE;
+  if ((name === "dbfilename" || name === "appenddirname") && isOwnFile(text))
+    return "the folder uses this name for a file of its own";
   return isDefault ? null : (REFUSED.find(([names]) => names.test(name))?.[1] ?? null);
 }

@@ -3,6 +3,8 @@ import { chmodSync, lstatSync, mkdirSync, readdirSync, writeFileSync } from "nod
 import { dirname, join } from "node:path";
 import { isWindows } from "../runtime.ts";
 
+export const IGNORE_FILE = ".gitignore";
+
 /** The system, the administrators and the owner. */
 const TRUSTED_SIDS = ["S-1-5-18", "S-1-5-32-544", "S-1-3-4"];
 
@@ -15,7 +17,7 @@ export function makePrivateFolder(path: string): void {
     if ((error as { code?: string }).code === "EEXIST") return;
     throw error;
   }
-  writeFileSync(join(path, ".gitignore"), "*\n", { mode: 0o600 });
+  writeFileSync(join(path, IGNORE_FILE), "*\n", { mode: 0o600 });
 }
 
 /**
