@@ -317,3 +317,43 @@ test("a late winner does not outrank the writes of a primary that stood again me
   until(() => world.writer() !== undefined);
   assert.ok(world.writer()!.position.offset >= acknowledged.offset);
 });
+
+test("a primary that stands again does not count a voter that may have backed a rival", () => {
+  const world = elected(1, 5, { ...FAST, electionTimeoutMs: 8 * FAST.downAfterMs });
+  const primary = world.writer()!;
+  const [late, both, loyal, last] = world.members.filter((member) => member !== primary);
+  const until = (isSo: () => boolean) => assert.ok(world.runUntil(world.nowMs + 5000, isSo));
+  const only = (...links: Member[][]) => {
+    const isOpen = (from: string, to: string) =>
+      links.some((group) => [from, to].every((id) => group.some((member) => member.id === id)));
+    world.loses = (from, to) => !isOpen(from, to);
+  };
+  const level = () => {
+    for (const member of world.members) member.position = primary.position;
+  };
+  only();
+  until(() => world.writer() === undefined);
+  level();
+  only([late!, both!, last!]);
+  until(() => late!.election!.phase === "candidate");
+  // The rival gets one vote, while two other members renew the lease.
+  for (const member of world.members) member.follows = null;
+  const { epoch } = late!.election!;
+  only([late!, both!], [primary, loyal!, last!]);
+  until(() => both!.election!.epoch === epoch && primary.mayWrite());
+  world.run(2 * FAST.heartbeatMs);
+  for (const member of [loyal!, both!]) member.position = primary.position;
+  only([primary, both!, loyal!]);
+  world.run(FAST.downAfterMs);
+  until(() => world.writer() !== undefined);
+  world.run(FAST.downAfterMs);
+  const { acknowledged } = world;
+  // The rival's third vote comes only now.
+  last!.position = late!.position;
+  only([primary, both!, loyal!], [late!, last!]);
+  until(() => late!.election!.phase === "leader");
+  world.writer()!.crash();
+  only(world.members);
+  until(() => world.writer() !== undefined);
+  assert.ok(world.writer()!.position.offset >= acknowledged.offset);
+});

@@ -19,7 +19,8 @@
  *
  * A primary that sees a higher epoch while its lease holds stands again, in an even higher one.
  * This brings a member that lost an election back under the current primary. Its history goes on,
- * so it gives up if its lease ends first: a member elected meanwhile would outrank its new writes.
+ * and a member elected in an epoch between the two would outrank its new writes. So it counts only
+ * voters that are still promised to it, and gives up if its lease ends first.
  *
  * A primary that resigns drops its lease first, which releases the promises: its target may be
  * elected at once, but only in the very next epoch, in which nobody else can have been promised.
@@ -474,11 +475,18 @@ export class Election {
 
   private count(): void {
     if (this.accepted.size < this.majority || !this.isVouchedFor) return;
-    const isLapsedPrimary = this.primary === this.settings.id && !this.lease.holds();
     if (this.phase === "preCandidate") this.stand(this.lastReason);
-    else if (isLapsedPrimary) this.yieldTo(null);
+    else if (this.primary === this.settings.id) this.countAsPrimary();
     // Votes can arrive after a later election, whose winner may have sent data already.
     else if (this.host.rank().generation <= this.epoch) this.win();
+  }
+
+  /** A voter that is still promised has voted for nobody else since this member's last epoch. */
+  private countAsPrimary(): void {
+    const now = this.host.clock.monotonicMs();
+    const promised = [...this.accepted.keys()].filter((id) => this.lease.promiseEnd(id) > now);
+    if (!this.lease.holds()) this.yieldTo(null);
+    else if (1 + promised.length >= this.majority) this.win();
   }
 
   /** Some voter has each write that `min-sync-replicas` has confirmed. */
