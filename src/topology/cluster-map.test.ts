@@ -72,6 +72,15 @@ describe("before the locks", () => {
     assert.equal(decide(2, ROUTE_WRITES, true), "MOVED 2 10.0.0.1:7001");
   });
 
+  test("a replaced primary redirects even while a script keeps its slots from changing", () => {
+    const { decide, map, serveUntil } = cluster({}, row(0, 1));
+    assert.equal(map.shownOwner(map.slots[1]!), 1);
+    serveUntil(NOW);
+    assert.equal(decide(1, ROUTE_WRITES), "MOVED 1 10.0.0.1:7001");
+    assert.equal(decide(1), "MOVED 1 10.0.0.1:7001");
+    assert.equal(decide(2), DOWN);
+  });
+
   test("a cluster that is down serves what the directives allow", () => {
     const strict = cluster();
     strict.serveUntil(NOW);

@@ -136,12 +136,24 @@ export class ClusterMap implements Router {
     return node!;
   }
 
+  /**
+   * The node that clients should ask. A replaced primary names its successor, since its own rows
+   * cannot change while a hung thread holds their shard.
+   */
+  shownOwner(row: number): number {
+    const owner = rowNode(row);
+    return owner === 0 ? Math.max(this.nodes[0]?.primary ?? 0, 0) : owner;
+  }
+
   explain(viewer: Viewer, slot: number, row: number, routing: number): string | null {
     const state = rowState(row);
     if (state === SLOT_NOBODY) return CLUSTERDOWN_UNBOUND;
     const down = this.isUp || (routing & ROUTE_FINISHING) !== 0 ? null : this.#downRefusal(routing);
-    if (down !== null) return down;
     const owner = rowNode(row);
+    if (down !== null) {
+      const shown = this.shownOwner(row);
+      return shown === owner ? down : this.#lead(viewer, moved, slot, shown);
+    }
     // One that is given away is decided under its lock, by the keys that are here.
     if (owner === 0) return null;
     if (state === SLOT_IMPORTING && (routing & (ROUTE_ASKING | ROUTE_MIGRATE)) !== 0) return null;

@@ -7,7 +7,7 @@ import { SLOTS } from "../../limits.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ClusterMap, ClusterRow } from "../../topology/cluster-map.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
-import { rowNode, rowState, SLOT_NOBODY } from "../../topology/slot-map.ts";
+import { rowState, SLOT_NOBODY } from "../../topology/slot-map.ts";
 import type { Session } from "../session.ts";
 
 type Range = { readonly first: number; readonly last: number; readonly owner: number };
@@ -26,20 +26,21 @@ function encodedOnce(name: string, write: typeof writeSlots): Run {
   };
 }
 
-function ownerOf(row: number): number {
-  return rowState(row) === SLOT_NOBODY ? NOBODY : rowNode(row);
+function ownerOf(cluster: ClusterMap, row: number): number {
+  return rowState(row) === SLOT_NOBODY ? NOBODY : cluster.shownOwner(row);
 }
 
 /** Runs of slots with one owner, in order. */
-function rangesOf({ slots }: ClusterMap): Range[] {
+function rangesOf(cluster: ClusterMap): Range[] {
+  const { slots } = cluster;
   const ranges: Range[] = [];
   let first = 0;
   let row = slots[0]!;
-  let owner = ownerOf(row);
+  let owner = ownerOf(cluster, row);
   for (let slot = 1; slot <= SLOTS; slot++) {
     if (slot < SLOTS && slots[slot] === row) continue;
     row = slots[slot] ?? 0;
-    const next = slot < SLOTS ? ownerOf(row) : NOBODY - 1;
+    const next = slot < SLOTS ? ownerOf(cluster, row) : NOBODY - 1;
     if (next === owner) continue;
     if (owner !== NOBODY) ranges.push({ first, last: slot - 1, owner });
     first = slot;
