@@ -103,7 +103,8 @@ for (const mode of Object.keys(MODES)) {
         successor();
         stage.time.run(500);
         assert.deepEqual([other.values, other.isDestroyed], [[], true]);
-        assert.match(String(primary.ask("SET", "{b}", "x")), /^-(CLUSTERDOWN|READONLY|MISDIR)/);
+        const refusal = mode === "cluster" ? /^-MOVED 3300 / : /^-(READONLY|MISDIR)/;
+        assert.match(String(primary.ask("SET", "{b}", "x")), refusal);
       });
       assert.ok(hasBlocked);
       converge();
