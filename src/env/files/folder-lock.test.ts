@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, beforeEach, describe, test } from "node:test";
 import { type FolderLock, lockFolder } from "./folder-lock.ts";
+import { addEntry, isGone, LOOKING, lockServer, socketAddress } from "./lock-socket.ts";
 
 describe("the lock of a folder", () => {
   let root = "";
@@ -61,6 +62,23 @@ describe("the lock of a folder", () => {
       assert.equal(locks.filter(({ kind }) => kind === "used").length, 7);
       held(lock as FolderLock)();
     }
+  });
+
+  test("is not refused because of a rival that then gives up too", async () => {
+    const name = "zerohop.lock.1.000000000000";
+    const rival = lockServer(folder, name, (peer) => {
+      peer.end(`${LOOKING}\n`);
+      rival.close();
+    });
+    const { path, release } = socketAddress(folder, name);
+    await new Promise<void>((listening) => rival.server.listen(path, listening));
+    release();
+    addEntry(folder, name);
+    held(await lockFolder(folder))();
+  });
+
+  test("whose entry has been removed is gone, whatever error a connection to it gets", () => {
+    assert.equal(isGone(folder, "zerohop.lock.1.000000000000", "UNKNOWN"), true);
   });
 
   test("is no longer that of a process that was killed", async () => {

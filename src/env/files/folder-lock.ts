@@ -73,7 +73,9 @@ export async function lockFolder(
       if (other === null) break;
       if (other.isHolding || other.name < own) {
         lock.release();
-        return { kind: "used", processId: processIdOf(other.name) };
+        const holder = other.isHolding ? other.name : await awaitWinner(folder, what);
+        if (holder === null) return await lockFolder(folder, what, serve);
+        return { kind: "used", processId: processIdOf(holder) };
       }
       // It sees this one and gives up, or has looked before and holds.
       await realTime.sleep(FOLDER_LOCK_POLL_MS);
@@ -176,11 +178,20 @@ function afterClose(folder: string, name: string, { errorCode }: LineSocket): Ot
   return [undefined, "ECONNRESET", "EPIPE"].includes(errorCode) ? "looking" : "holding";
 }
 
+/** The rival that gets the lock, or null if all have given up or ended. */
+async function awaitWinner(folder: string, what: string): Promise<string | null> {
+  for (;;) {
+    await realTime.sleep(FOLDER_LOCK_POLL_MS);
+    const other = await strongest(folder, what);
+    if (other === null || other.isHolding) return other?.name ?? null;
+  }
+}
+
 /** Of the others in the folder one that holds the lock, else the one with the least name. */
 async function strongest(
   folder: string,
   what: string,
-  own: string,
+  own?: string,
 ): Promise<{ name: string; isHolding: boolean } | null> {
   let least: string | null = null;
   for (const name of lockNames(folder, what)) {

@@ -68,7 +68,9 @@ export function removeEntry(folder: string, name: string): void {
 
 /** Whether this error of a connection proves that nobody listens. */
 export function isGone(folder: string, name: string, code: string | undefined): boolean {
-  if (code !== "ECONNREFUSED") return code === "ENOENT";
+  // A pipe that is being closed can give any error, but its entry is removed first.
+  if (code !== "ECONNREFUSED")
+    return code === "ENOENT" || (code !== undefined && !hasEntry(folder, name));
   // macOS also refuses connections to a blocked process once 128 of them wait.
   return !isMac || !isCreatorAlive(folder, name);
 }
