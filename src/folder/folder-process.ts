@@ -19,6 +19,7 @@ import {
   NOT_NEEDED,
   OLD_LOG_FILE,
   SERVER_LOCK,
+  START_LOCK,
   STARTED,
   type StartRequest,
   USER_LOCK,
@@ -45,6 +46,13 @@ function readRequest(): StartRequest {
   }
 }
 
+/** Also removes the locks that killed callers have left, since the server may be about to end. */
+async function hasUsers(dir: string): Promise<boolean> {
+  const holders = (lock: string): Promise<number[]> => sharersOf(dir, lock).catch(() => []);
+  await holders(START_LOCK);
+  return (await holders(USER_LOCK)).length > 0;
+}
+
 function watch(dir: string, lock: HeldLock, control: ControlServer): void {
   const [log, oldLog] = [absolutePath(dir, LOG_FILE), absolutePath(dir, OLD_LOG_FILE)];
   rotateLog(log, oldLog, LOG_BYTES_MAX);
@@ -62,7 +70,7 @@ export async function serveFolder(dir: string, configure: Configure): Promise<vo
   let supervisor: Supervisor | null = null;
   const control = new ControlServer({
     identity: { version: VERSION, processId: processInfo().processId, network: networkId() },
-    hasUsers: async () => (await sharersOf(dir, USER_LOCK).catch(() => [])).length > 0,
+    hasUsers: () => hasUsers(dir),
     shutDown: async () => supervisor?.shutDown("The folder has no users,"),
   });
   protectFiles(dir, [ADDRESS_FILE, LOG_FILE, OLD_LOG_FILE], !hasAddress(dir));

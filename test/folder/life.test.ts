@@ -1,6 +1,14 @@
 /** A folder's server starts, restarts and ends by itself. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { Redis } from "ioredis";
@@ -38,6 +46,18 @@ describe("a folder's server", { concurrency: 2 }, () => {
     assert.deepEqual(readdirSync(folder.dir).sort(), names);
     const next = await folder.ensure();
     assert.deepEqual([next.url, await ask(next, "GET", "k")], [first.url, "v"]);
+  });
+
+  test("removes the lock of a caller that was killed while it started the server", async (t) => {
+    const folder = new Folder(t);
+    const user = folder.user();
+    await user.next();
+    await killed(user);
+    const locks = () => readdirSync(folder.dir).filter((name) => name.includes(".lock."));
+    const left = locks().find((name) => name.startsWith("user."))!;
+    renameSync(path.join(folder.dir, left), path.join(folder.dir, left.replace("user", "start")));
+    await folder.ended();
+    assert.deepEqual(locks(), []);
   });
 
   test("comes back for an unchanged client, with its options and never loading", async (t) => {

@@ -55,8 +55,19 @@ export class Folder {
     t.after(async () => {
       await Promise.all([...this.#servers.map((one) => one.close()), ...this.#users.map(killed)]);
       await eventually(async () => (await this.processes()).map(kill).length === 0);
-      removeFolder(this.root);
+      await eventually(() => this.#tryToRemove());
     });
+  }
+
+  /** On Windows, a server keeps its folder busy until its process has ended. */
+  #tryToRemove(): boolean {
+    try {
+      removeFolder(this.root);
+      return true;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "EBUSY") return false;
+      throw error;
+    }
   }
 
   async ensure(options: Options = {}): Promise<zerohop.FolderServer> {
