@@ -36,9 +36,12 @@ async function judge(folder: Folder, written: string): Promise<string> {
   assert.ok(Number(await ask(last, "GET", "n")) >= highest);
   await last.close();
   await folder.ended();
-  const writers = folder.log().match(/^\d+(?=:M )/gm)!;
-  const turns = writers.filter((pid, i) => pid !== writers[i - 1]);
-  assert.equal(new Set(turns).size, turns.length, "the lines of two servers are interleaved");
+  // Windows soon reuses a process id, so each server is known by its first line.
+  const turns = folder.log().split(/^(?=\d+:M .* \* ZeroHop \S+ \(Redis )/m);
+  for (const turn of turns) {
+    const writers = new Set(turn.match(/^\d+(?=:M )/gm));
+    assert.equal(writers.size, 1, `the lines of two servers are interleaved:\n${turn}`);
+  }
   assert.deepEqual(
     readdirSync(folder.dir).filter((name) => name.includes(".lock.")),
     [],
