@@ -195,18 +195,16 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
   const command = program === undefined ? [] : [...before, node];
   // With `auto`, a small machine may serve all of a test's clients on one thread.
   const { threads, environment } = threading(options["threads"] ?? availableParallelism());
+  // Another entry may be an earlier release, which refuses variables that it does not know.
+  const testVariables =
+    launch.entry === undefined
+      ? { ZEROHOP_CHECK: process.env["ZEROHOP_CHECK"] ?? "roles" }
+      : { ZEROHOP_IO: undefined };
   const started = await startProcess(
     program ?? node,
     [...command, main, ...(launch.configFile === undefined ? [] : [launch.configFile])],
     launch.configFile === undefined ? { ...withPort, threads } : withPort,
-    // Earlier releases know fewer values.
-    launch.entry !== undefined && process.env["ZEROHOP_IO"] === "libuv"
-      ? { ...environment, ...launch.environment, ZEROHOP_IO: "auto" }
-      : {
-          ZEROHOP_CHECK: process.env["ZEROHOP_CHECK"] ?? "roles",
-          ...environment,
-          ...launch.environment,
-        },
+    { ...testVariables, ...environment, ...launch.environment },
   );
   if (Object.keys(launch).length === 0) assertIoPath(started);
   return new Server(started, addressOf(started, options));
