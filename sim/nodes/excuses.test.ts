@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { excuseOf, mostDoubtful, POLL_MS, RETURN_MS } from "./excuses.ts";
+import { excuseOf, IN_FLIGHT_MS, mostDoubtful, POLL_MS, pollsHeldUp, RETURN_MS } from "./excuses.ts";
 
 const ASKED_MS = 10_000;
 
@@ -49,6 +49,21 @@ test("holder just back: only until it can have been heard", () => {
   assert.equal(judge("away", [[5000, RETURN_MS - 100]]), "holder just back");
   assert.equal(judge("away", [[5000, RETURN_MS + 100]]), null);
   assert.equal(judge("dead", [[5000, RETURN_MS + 100]], true), null);
+});
+
+test("a cut holds up an earlier write only if that was in flight, and is known to be late", () => {
+  const link = Array.from({ length: 100 }, (_, poll) => {
+    const atMs = poll * POLL_MS;
+    return { atMs, isCut: atMs >= 1000 && atMs < 2000 };
+  });
+  const cut = link.filter(({ isCut }) => isCut).map(({ atMs }) => atMs);
+  const heldUp = (sentMs: number, cameLate: boolean) =>
+    pollsHeldUp(link, { sentMs, cameLate, wasCutOff: false });
+  assert.deepEqual(heldUp(1010, false), cut);
+  assert.deepEqual(heldUp(988, true), cut);
+  assert.deepEqual(heldUp(988, false), []);
+  assert.deepEqual(heldUp(1000 - IN_FLIGHT_MS, true), []);
+  assert.deepEqual(heldUp(2010, true), []);
 });
 
 test("a write has the most doubtful excuse of its copies", () => {

@@ -6,6 +6,8 @@
  */
 
 export const POLL_MS = 25;
+/** What a server has sent may still be under way for this long. */
+export const IN_FLIGHT_MS = 50;
 /** Timeouts count from the last heartbeat, which precedes the fault by up to this share of one. */
 const HEARTBEAT_SHARE = 0.3;
 /** A server that has returned needs this long to rebuild its links, and to be heard. */
@@ -77,6 +79,32 @@ function endOfLastRun(
     if (run > 0 && run * POLL_MS >= leastMs) endMs = state.atMs;
   }
   return endMs;
+}
+
+/** The link from a primary to the holder of a copy, at one poll. */
+export type LinkState = { readonly atMs: number; readonly isCut: boolean };
+
+/** A write on its way over that link. */
+export type Transit = {
+  readonly sentMs: number;
+  /** The link was cut when the write was made, which a poll may not have seen yet. */
+  readonly wasCutOff: boolean;
+  /** The holder was read after the election, and did not have the write yet. */
+  readonly cameLate: boolean;
+};
+
+/** The times of the polls at which a cut kept a write from its holder. */
+export function pollsHeldUp(link: readonly LinkState[], transit: Transit): number[] {
+  const { cameLate, sentMs, wasCutOff } = transit;
+  const cutAt = (ms: number): number[] => {
+    const sent = link.findLastIndex(({ atMs }) => atMs < ms);
+    const first = link.findLastIndex(({ isCut }, i) => i <= sent && !isCut) + 1;
+    const end = link.findIndex(({ isCut }, i) => i > sent && !isCut);
+    if (first > sent && !wasCutOff) return [];
+    return link.slice(first, end < 0 ? undefined : end).map(({ atMs }) => atMs);
+  };
+  // A cut also holds up a write that was in flight when it began.
+  return [...cutAt(sentMs), ...(cameLate ? cutAt(sentMs + IN_FLIGHT_MS) : [])];
 }
 
 export function mostDoubtful(excuses: readonly Excuse[]): Excuse {

@@ -15,14 +15,13 @@ import {
   excusedBy,
   excuseOf,
   type HolderState,
+  IN_FLIGHT_MS,
   mostDoubtful,
   POLL_MS,
+  pollsHeldUp,
 } from "./excuses.ts";
 import type { SimServer } from "./server.ts";
 import type { Election, Stage } from "./stage.ts";
-
-/** What a killed server has sent may still be under way for this long. */
-const IN_FLIGHT_MS = 50;
 
 export type SurvivalRules = {
   readonly timeoutMs: number;
@@ -283,7 +282,6 @@ export class Survival {
     assert(knownMs <= this.rules.lossMsMax, `${what}, ${knownMs} ms behind its primary`);
   }
 
-  /** `cameLate`: the holder was read after the election, and did not have the write yet. */
   private excuse(
     holder: SimServer,
     { own, previous }: Takeover,
@@ -292,12 +290,12 @@ export class Survival {
     cameLate: boolean,
   ): Excuse | null {
     const { moments, rules } = this;
-    const underWay = write.server === previous ? this.whileUnderWay(write, holder) : [];
-    // A cut also holds up a write that was in flight when it began.
-    if (cameLate && write.server === previous)
-      underWay.push(
-        ...this.whileUnderWay({ ...write, sentMs: write.sentMs + IN_FLIGHT_MS }, holder),
-      );
+    const link = moments.map(({ atMs: polledMs, blocked }) => ({
+      atMs: polledMs,
+      isCut: blocked.some(([from, to]) => from === write.server && to === holder),
+    }));
+    const transit = { sentMs: write.sentMs, wasCutOff: write.cutOff.includes(holder), cameLate };
+    const underWay = write.server === previous ? pollsHeldUp(link, transit) : [];
     // A process that lives through a single poll has had no time for a heartbeat.
     const isBetweenDeaths = (i: number): boolean =>
       [i - 1, i + 1].every((at) => moments[at]?.dead.includes(holder));
@@ -321,19 +319,6 @@ export class Survival {
     // A write that came after the votes was lost when the winner began to write.
     const [askedMs, wonMs] = write.atMs < atMs ? [atMs - tookMs, atMs] : [own.atMs, own.atMs];
     return excuseOf(history, { askedMs, wonMs, timeoutMs: rules.timeoutMs, skipsDead });
-  }
-
-  /** The moments of the cut behind which a write was made, and waited on its way to `holder`. */
-  private whileUnderWay({ cutOff, server, sentMs }: Acknowledged, holder: SimServer): number[] {
-    const { moments } = this;
-    const isOpen = ({ blocked }: Moment): boolean =>
-      !blocked.some(([from, to]) => from === server && to === holder);
-    const sent = moments.findLastIndex(({ atMs }) => atMs < sentMs);
-    const first = moments.findLastIndex((moment, i) => i <= sent && isOpen(moment)) + 1;
-    const end = moments.findIndex((moment, i) => i > sent && isOpen(moment));
-    // The cut may have begun between the last look and the write.
-    if (first > sent && !cutOff.includes(holder)) return [];
-    return moments.slice(first, end < 0 ? undefined : end).map(({ atMs }) => atMs);
   }
 }
 
