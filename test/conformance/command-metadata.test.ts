@@ -31,13 +31,13 @@ describe("command metadata against redis-server", needs("redis-8", "valkey-9"), 
     client = await redis.connect();
     await client.call("HELLO", 3);
     const all = plainReply((await client.call("COMMAND")).reply) as Plain[][];
-    info = new Map(all.flatMap(withSubcommands).map((one) => [one[0] as string, one]));
+    info = byName(all);
     docs = allDocs(plainReply((await client.call("COMMAND", "DOCS")).reply) as PlainMap);
     const valkey = await startValkey();
     const other = await valkey.connect();
     await other.call("HELLO", 3);
     const its = plainReply((await other.call("COMMAND")).reply) as Plain[][];
-    valkeyInfo = new Map(its.flatMap(withSubcommands).map((one) => [one[0] as string, one]));
+    valkeyInfo = byName(its);
     valkeyDocs = allDocs(plainReply((await other.call("COMMAND", "DOCS")).reply) as PlainMap);
     await valkey.stop();
   });
@@ -112,8 +112,15 @@ function withSubcommands(info: Plain[]): Plain[][] {
   return [info, ...(info[9] as Plain[][]).flatMap(withSubcommands)];
 }
 
+/** Redis lists the commands of vector sets in capitals. */
+function byName(infos: Plain[][]): Map<string, Plain[]> {
+  return new Map(infos.flatMap(withSubcommands).map((one) => [String(one[0]).toLowerCase(), one]));
+}
+
 function allDocs(docs: PlainMap): PlainMap {
-  const all = { ...docs };
+  const all = Object.fromEntries(
+    Object.entries(docs).map(([name, one]) => [name.toLowerCase(), one]),
+  );
   for (const one of Object.values(docs)) Object.assign(all, (one as PlainMap)["subcommands"] ?? {});
   return all;
 }

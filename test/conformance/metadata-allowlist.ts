@@ -13,6 +13,10 @@ export type Allowed = {
   reason: string;
 };
 
+export const VECTOR_SETS: readonly string[] = VECTOR_SET_COMMANDS.map(({ name }) =>
+  name.toLowerCase(),
+);
+
 export const ALLOWED: readonly Allowed[] = [
   { commands: "*", path: "docs.differs", reason: "where we do otherwise, COMMAND DOCS says so" },
   { commands: ["increx"], path: "docs.arguments*.summary", reason: "arguments have no summaries" },
@@ -35,6 +39,26 @@ export const ALLOWED: readonly Allowed[] = [
     reason: "STATUS needs ID or ALL",
   },
   { commands: ["cluster|syncslots"], path: "docs.*", reason: "the protocol between nodes is ours" },
+  { commands: VECTOR_SETS, path: "info.name", reason: "all names are in lower case" },
+  {
+    commands: VECTOR_SETS,
+    path: "info.categories",
+    reason: "without any, -@write would allow VADD",
+  },
+  {
+    commands: VECTOR_SETS,
+    path: "info.key_specs[0].flags",
+    reason: "Redis has the default of modules, by which even a read writes its key",
+  },
+  { commands: ["vrandmember"], path: "info.tips", reason: "its reply is random" },
+  { commands: VECTOR_SETS, path: "docs.group", reason: "each type has its group" },
+  { commands: VECTOR_SETS, path: "docs.module", reason: "the type is built in" },
+  { commands: VECTOR_SETS, path: "docs.complexity", reason: "Redis states none" },
+  {
+    commands: ["vadd", "vsim"],
+    path: "docs.arguments*",
+    reason: "VALUES takes a count and numbers, where Redis shows one word",
+  },
 ];
 
 /** Commands and containers that no data server of Redis or Valkey has. */
@@ -70,10 +94,8 @@ export function isOfValkey(name: string): boolean {
 
 /** Whether a command, as COMMAND LIST names it, is one that Redis does not have. */
 export function isBeyondOracle(name: string): boolean {
-  // The commands of modules have a dot in their names, and the reference loads none. It lists those
-  // of vector sets in capitals and without categories: test/differential compares them.
-  const isOfModule =
-    name.includes(".") || VECTOR_SET_COMMANDS.some((spec) => spec.name === name.toUpperCase());
+  // The commands of modules have a dot in their names, and the reference loads none.
+  const isOfModule = name.includes(".");
   return isOfModule || isOfValkey(name) || isAmong([...OUR_COMMANDS, ...NEWER_COMMANDS], name);
 }
 

@@ -4,7 +4,7 @@
  * version differences is in `allowlist.ts`.
  */
 
-import { isBeyondOracle } from "../conformance/metadata-allowlist.ts";
+import { isBeyondOracle, VECTOR_SETS } from "../conformance/metadata-allowlist.ts";
 import { FOOTER_BYTES } from "../support/payload.ts";
 import { itemsOf, type Reply, show, textOf } from "../support/resp-parser.ts";
 
@@ -295,6 +295,12 @@ export const rules: readonly Rule[] = [
     same: byText((reply) => [reply.mark, String(Number(textOf(reply)) > 50)]),
   },
   {
+    command: /^COMMAND LIST FILTERBY ACLCAT\b/i,
+    reason: "as COMMAND LIST, and in Redis the commands of vector sets are in no category",
+    same: (oracle, ours) =>
+      withError(oracle.reply, ours.reply, () => isSubset(ours.reply, oracle.reply, VECTOR_SETS)),
+  },
+  {
     command: /^COMMAND LIST\b/,
     reason: "we have fewer commands, in an order of our own: ours must be among Redis's",
     same: (oracle, ours) =>
@@ -451,7 +457,10 @@ function clients(side: Side): string[] {
     .map((fields) => CLIENT_FIELDS_KEPT.map((name) => `${name}=${fields.get(name)}`).join(" "));
 }
 
-function isSubset(smaller: Reply, larger: Reply): boolean {
-  const names = new Set(itemsOf(larger).map(show));
-  return itemsOf(smaller).every((name) => names.has(show(name)) || isBeyondOracle(textOf(name)));
+function isSubset(smaller: Reply, larger: Reply, extra: readonly string[] = []): boolean {
+  // Redis lists the commands of vector sets in capitals.
+  const names = new Set(itemsOf(larger).map((name) => show(name).toLowerCase()));
+  return itemsOf(smaller).every(
+    (name) => names.has(show(name)) || isBeyondOracle(textOf(name)) || extra.includes(textOf(name)),
+  );
 }
