@@ -295,7 +295,8 @@ export const ARRAY_RANGE_MAX = 1_000_000;
 export const ARRAY_PREDICATES_MAX = 250;
 export const ARRAY_REGEX_BYTES_MAX = 2048;
 
-/** M, as in Redis; the entries of REDUCE's matrix; and the text of a FILTER. */
+/** Dimensions and M, as in Redis; the entries of REDUCE's matrix; and the text of a FILTER. */
+export const VECTOR_SET_DIMENSIONS_MAX = 65_536;
 export const VECTOR_SET_LINKS_MAX = 4096;
 export const VECTOR_SET_PROJECTION_MAX: number = 1 << 24;
 export const VECTOR_SET_FILTER_BYTES_MAX: number = 1 << 20;

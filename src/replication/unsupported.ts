@@ -4,8 +4,8 @@
 export function unsupportedIn(reason: string): string | null {
   const moduleType = /a value of the module type ([\w-]+)/.exec(reason)?.[1];
   if (moduleType !== undefined) return `the module type ${moduleType}`;
-  const limit = /a value above the limit of [^:]+/.exec(reason)?.[0];
-  if (limit !== undefined) return limit;
+  const limit = /(?:a value|TSDB:) above the limit of ([^:]+)/.exec(reason)?.[1];
+  if (limit !== undefined) return `a value above the limit of ${limit}`;
   const command = /([\w.-]+): -ERR (?:unknown command|FT\S+ is not supported)/
     .exec(reason)?.[1]
     ?.toUpperCase();

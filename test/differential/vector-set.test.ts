@@ -106,6 +106,39 @@ describe("vector sets", needs("redis-8"), () => {
     });
   }
 
+  test("vectors of up to 65,536 dimensions, also in the other's payload", async () => {
+    const seed = testSeed(8815);
+    const random = new Random(seed);
+    const clients = await connect(2);
+    for (const length of [32_769, 65_536, 65_537]) {
+      for (const quantization of ["NOQUANT", "Q8", "BIN"]) {
+        const key = `${quantization}${length}`;
+        const vector = (): Argument[] => {
+          const values = new Float32Array(length);
+          for (const at of [0, 9, 32_767, 32_768, length - 1])
+            values[at] = random.between(-999, 999);
+          return ["FP32", Buffer.from(values.buffer)];
+        };
+        const adds = [..."abc"].map((name) => ["VADD", key, ...vector(), name, quantization]);
+        // The scores of signs have ties.
+        const queries = quantization === "BIN" ? [] : [vector(), ["ELE", "a"]];
+        const reads = [
+          ["VDIM", key],
+          ...queries.map((query) => ["VSIM", key, ...query, "WITHSCORES"]),
+        ];
+        await compare(clients, [...adds, ...reads], seed);
+        if (length > 65_536) continue;
+        const dumps = await Promise.all(clients.map((client) => client.call("DUMP", key)));
+        for (const [n, { reply }] of dumps.entries()) {
+          const payload = Buffer.from(textOf(reply), "latin1");
+          const restored = await clients[1 - n]!.call("RESTORE", key, 0, payload, "REPLACE");
+          assert.equal(show(restored.reply), "+OK");
+        }
+        await compare(clients, reads, seed);
+      }
+    }
+  });
+
   test("each server follows the other, and searches well in the other's graph", async () => {
     const seed = testSeed(8814);
     const random = new Random(seed);

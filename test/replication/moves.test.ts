@@ -183,7 +183,16 @@ for (const { tool, format, lacks } of REFERENCES) {
 
 describe("a primary with what is not supported", needs("redis-8"), () => {
   for (const [call, name, isInSnapshot] of [
-    [`VADD v FP32 ${"abcd".repeat(32_769)} x`, "a value above the limit of 32768 dimensions", true],
+    [
+      `VADD v REDUCE 257 FP32 ${"abcd".repeat(65_536)} x`,
+      "a value above the limit of 16777216 entries for a projection",
+      true,
+    ],
+    [
+      "DEBUG REPLICATE TS.ADD k 9007199254740992 1",
+      "a value above the limit of 2^53 - 1 for a timestamp",
+      false,
+    ],
     ["DEBUG REPLICATE OTHER.ADD a", "the module command OTHER.ADD", false],
   ] as const) {
     test(`the replica names ${name} and backs off`, async () => {

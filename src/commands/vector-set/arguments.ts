@@ -4,6 +4,7 @@ import type { ViewedRange } from "../../base/byte-range.ts";
 import { parseDouble } from "../../base/double.ts";
 import { orReason, refuse } from "../../json/refuse.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { VECTOR_SET_DIMENSIONS_MAX } from "../../limits.ts";
 import { dataErrorAbout } from "../../protocol/data-errors.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -61,15 +62,18 @@ export function doubleIn(args: Args, i: number, error: string): number {
 export function vectorIn(args: Args, i: number): [vector: Float32Array, next: number] {
   if (i + 1 >= args.count) refuse(BAD_VECTOR);
   if (args.is(i, "FP32")) {
-    if (args.length(i + 1) === 0 || args.length(i + 1) % 4 !== 0) refuse(BAD_VECTOR);
-    const vector = new Float32Array(args.length(i + 1) / 4);
+    const length = args.length(i + 1) / 4;
+    if (!Number.isInteger(length) || length === 0 || length > VECTOR_SET_DIMENSIONS_MAX)
+      refuse(BAD_VECTOR);
+    const vector = new Float32Array(length);
     new Uint8Array(vector.buffer).set(
       args.source(i + 1).subarray(args.start[i + 1]!, args.end[i + 1]!),
     );
     return [vector, i + 2];
   }
   if (!args.is(i, "VALUES")) refuse(BAD_VECTOR);
-  const count = integerIn(args, i + 1, 1, args.count - i - 2, BAD_VECTOR);
+  const most = Math.min(args.count - i - 2, VECTOR_SET_DIMENSIONS_MAX);
+  const count = integerIn(args, i + 1, 1, most, BAD_VECTOR);
   const vector = new Float32Array(count).map((_, n) => doubleIn(args, i + 2 + n, BAD_VECTOR));
   return [vector, i + 2 + count];
 }

@@ -1,5 +1,5 @@
 /** Cosine distances between one vector and the nodes of a set, from 0 to 2. */
-import { instanceFor, type KernelInstance } from "../../kernels/instance.ts";
+import { BLOCK_BYTES, instanceFor, type KernelInstance } from "../../kernels/instance.ts";
 import type { RowKernel } from "../../kernels/kernel-set.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { BITS, BYTES, type Encoded, type Quantization } from "./encoding.ts";
@@ -52,6 +52,7 @@ export class Distances {
   }
 
   to(node: number): number {
+    if (this.#bytes > BLOCK_BYTES) return distanceOf(this.#productInBlocks(node));
     const chunk = node >>> CHUNK_SHIFT;
     if (chunk !== this.#chunk) this.#enter(chunk);
     const kernels = this.#kernels;
@@ -65,8 +66,22 @@ export class Distances {
     } else if (this.#quantization === BITS) {
       return fround((2 * result) / this.#set.dimensions);
     }
-    // A vector with an infinity or a NaN is far from all.
-    return result >= 1 ? 0 : result > -1 ? fround(1 - result) : FARTHEST;
+    return distanceOf(result);
+  }
+
+  /** For vectors that exceed the input of a kernel. Only those of floats can. */
+  #productInBlocks(node: number): number {
+    const u8 = this.#set.heap.u8[node >>> CHUNK_SHIFT]!;
+    const kernels = instanceFor(u8);
+    this.#outside ??= this.#set.vectorOf(this.#node).bytes;
+    let product = 0;
+    for (let start = 0; start < this.#bytes; start += BLOCK_BYTES) {
+      const block = this.#outside.subarray(start, start + BLOCK_BYTES);
+      const at = kernels.input(u8, vectorAt(node) + start, block.length);
+      kernels.run.dotFloats(kernels.resultsAt, kernels.constant(block), block.length, at, 1, 0);
+      product = fround(product + kernels.floats[0]!);
+    }
+    return product;
   }
 
   #enter(chunk: number): void {
@@ -88,4 +103,9 @@ export class Distances {
 
 function vectorAt(node: number): number {
   return ((node & UNIT_MASK) << 3) + 4 * VECTOR;
+}
+
+/** A vector with an infinity or a NaN is far from all. */
+function distanceOf(product: number): number {
+  return product >= 1 ? 0 : product > -1 ? fround(1 - product) : FARTHEST;
 }

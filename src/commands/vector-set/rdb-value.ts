@@ -19,7 +19,7 @@ import {
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
 import {
-  VECTOR_DIMENSIONS_MAX,
+  VECTOR_SET_DIMENSIONS_MAX,
   VECTOR_SET_LINKS_MAX,
   VECTOR_SET_PROJECTION_MAX,
 } from "../../limits.ts";
@@ -106,7 +106,10 @@ function loadHead(db: Database, shard: number, from: FieldReader, into: LoadedVa
   const inputDimensions = flags & HAS_PROJECTION ? from.unsigned(1) : 0;
   const [quantization, links] = [QUANTIZATIONS[config & 0xff], config >> 8 || LINKS_DEFAULT];
   from.check(quantization !== undefined && links >= LINKS_MIN && links <= VECTOR_SET_LINKS_MAX);
-  from.checkLimit(dimensions <= VECTOR_DIMENSIONS_MAX, `${VECTOR_DIMENSIONS_MAX} dimensions`);
+  from.checkLimit(
+    dimensions <= VECTOR_SET_DIMENSIONS_MAX,
+    `${VECTOR_SET_DIMENSIONS_MAX} dimensions`,
+  );
   const entries = dimensions * inputDimensions;
   from.checkLimit(
     entries <= VECTOR_SET_PROJECTION_MAX,

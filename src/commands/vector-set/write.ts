@@ -6,11 +6,7 @@ import { refuse } from "../../json/refuse.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { settleValue } from "../../keyspace/large-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
-import {
-  VECTOR_DIMENSIONS_MAX,
-  VECTOR_SET_LINKS_MAX,
-  VECTOR_SET_PROJECTION_MAX,
-} from "../../limits.ts";
+import { VECTOR_SET_LINKS_MAX, VECTOR_SET_PROJECTION_MAX } from "../../limits.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, wrongArity } from "../../protocol/errors.ts";
 import { block, double, int, key, multiple, oneOf, opt, str, token } from "../grammar.ts";
@@ -84,8 +80,6 @@ function checkShape(set: VectorSet, { shape, vector }: Addition): void {
 
 function newSet(db: Database, shard: number, shape: Shape): VectorSet {
   const { dimensions, inputDimensions } = shape;
-  if (dimensions > VECTOR_DIMENSIONS_MAX)
-    refuse(`${ABOVE_LIMIT} ${VECTOR_DIMENSIONS_MAX} dimensions`);
   if (dimensions * inputDimensions > VECTOR_SET_PROJECTION_MAX)
     refuse(`${ABOVE_LIMIT} ${VECTOR_SET_PROJECTION_MAX} entries for a projection`);
   const set = VectorSet.create(db.store, shard, shape) ?? refuse(OOM);
