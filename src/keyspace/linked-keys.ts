@@ -16,10 +16,13 @@ const KEPT_BYTES = 256;
 
 export class LinkedKeys {
   count = 0;
+  /** The argument with the key whose links are being added. */
+  origin = 1;
   readonly #store: StoreContext;
   readonly #keys: Args[] = [];
   /** By key: the command would create it. */
   readonly #areNew: boolean[] = [];
+  readonly #origins: number[] = [];
 
   constructor(store: StoreContext) {
     this.#store = store;
@@ -33,10 +36,15 @@ export class LinkedKeys {
     return this.#areNew[n]!;
   }
 
+  originOf(n: number): number {
+    return this.#origins[n]!;
+  }
+
   /** Copies a name. The result is valid until `clear`. */
   add(source: Uint8Array, start: number, end: number, isNew = false): Args {
     const length = end - start;
     const key = (this.#keys[this.count] ??= new Args(LINKED + 1));
+    this.#origins[this.count] = this.origin;
     this.#areNew[this.count++] = isNew;
     if (length > key.buffer.length) {
       key.buffer = new Uint8Array(Math.max(length, KEPT_BYTES));
@@ -55,5 +63,6 @@ export class LinkedKeys {
     for (let n = 0; n < this.count && n < keys.length; n++)
       if (n === KEPT_KEYS || keys[n]!.buffer.length > KEPT_BYTES) keys.length = n;
     this.count = 0;
+    this.origin = 1;
   }
 }

@@ -152,7 +152,7 @@ function renameOrReply(
   args: Args,
   isOnlyNew: boolean,
   reply: Reply,
-  { server }: Session,
+  session: Session,
 ): boolean {
   const p = db.findWrite(args, 1);
   if (p === 0) {
@@ -171,8 +171,10 @@ function renameOrReply(
   const { rename } = db.typeOf(p);
   // Links do not reach into another scope, so they end with a move there.
   const isMoved =
-    rename !== undefined && areInOneScope(server, args, 1, args, 2)
-      ? rename(db, args, p, () => moveRecord(args, db, 1, p, db, 2, db.findStored(args, 2)))
+    rename !== undefined
+      ? rename(db, args, p, areInOneScope(session, args, 1, args, 2), () =>
+          moveRecord(args, db, 1, p, db, 2, db.findStored(args, 2)),
+        )
       : moveRecord(args, db, 1, p, db, 2, old);
   if (!isMoved) {
     reply.error(OOM);

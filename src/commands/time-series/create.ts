@@ -173,7 +173,7 @@ export function createForSample(call: Call, args: Args, session: Session): void 
   for (const rule of rules) {
     const key = addDefaultDestination(args, rule, call.keys);
     const isNear = session.server.cluster === null || key.slot[LINKED] === args.slot[1];
-    if (!isNear || !areInOneScope(session.server, args, 1, key, LINKED)) continue;
+    if (!isNear || !areInOneScope(session, args, 1, key, LINKED)) continue;
     if (db.find(key, LINKED) !== 0) continue;
     const { aggregator, alignment, duration, retention } = rule;
     const name = aggregatorName(aggregator).toUpperCase();

@@ -59,12 +59,12 @@ export const TS_CREATERULE: CommandSpec = seriesCommand(
       addLinks(db, args, 2, into);
     },
   },
-  (call, args, reply, { server }) => {
+  (call, args, reply, session) => {
     const { db, own, peer } = call;
     const rule = ruleIn(args);
     if (args.isSame(1, 2))
       refuse("ERR TSDB: the source key and destination key should be different");
-    if (!areInOneScope(server, args, 1, args, 2))
+    if (!areInOneScope(session, args, 1, args, 2))
       refuse("CROSSSCOPE The source and the destination of a rule must be in one scope");
     const source = db.findWrite(args, 1);
     call.open(args, 1, source);

@@ -150,6 +150,12 @@ export function openSource(call: Call): number {
   return peer === null || peer.head === own.head ? 0 : ruleFor(peer, own.args!, own.i);
 }
 
+/** Leaves their other ends broken. */
+export function removeLinks(series: Series): void {
+  setSource(series, null);
+  for (const rule of rulesOf(series.heap, series.head)) removeRule(series, rule);
+}
+
 /** Removes the broken links of `call.own`. */
 export function removeBrokenLinks(call: Call): void {
   const { own } = call;

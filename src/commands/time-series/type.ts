@@ -12,7 +12,7 @@ import { DATA, dataOf, readHeader, SIZE, storeChunk } from "./chunk.ts";
 import { labelsOf, list, setLabels, unlist } from "./labels.ts";
 import { loadSeries } from "./rdb-load.ts";
 import { SERIES_NAME, saveSeries, VERSION } from "./rdb-save.ts";
-import { addDestinations, DESTINATION, renameLinks, rulesOf } from "./rules.ts";
+import { addDestinations, DESTINATION, removeLinks, renameLinks, rulesOf } from "./rules.ts";
 import { DIRECTORY, HEAD_UNITS, LABELS, Series, SOURCE } from "./series.ts";
 
 export const TIME_SERIES_TYPE: ValueType = {
@@ -104,10 +104,17 @@ function copy(db: Database, head: number, shard: number): number {
   return 0;
 }
 
-function rename(db: Database, args: Args, p: number, move: () => boolean): boolean {
+function rename(
+  db: Database,
+  args: Args,
+  p: number,
+  keepsLinks: boolean,
+  move: () => boolean,
+): boolean {
   const call = callOf(db);
   call.open(args, 1, p);
-  const isMoved = orReason(() => renameLinks(call, args, 2)) === undefined && move();
+  const relink = (): void => (keepsLinks ? renameLinks(call, args, 2) : removeLinks(call.own));
+  const isMoved = orReason(relink) === undefined && move();
   if (isMoved) call.commit();
   else call.rollBack();
   return isMoved;

@@ -54,7 +54,10 @@ function linksOfAdd(db: Database, args: Args, into: LinkedKeys, session: Session
 /** For keys at every third argument. */
 function linksOfEach(db: Database, args: Args, into: LinkedKeys): void {
   if (db.store.control[H_HAS_LINKS] === 0) return;
-  for (let i = 1; i < args.count; i += 3) destinationsOf(db, db.findStored(args, i), into);
+  for (let i = 1; i < args.count; i += 3) {
+    into.origin = i;
+    destinationsOf(db, db.findStored(args, i), into);
+  }
 }
 
 function sampleTimeAt({ db }: Call, args: Args, i: number): number {

@@ -11,6 +11,7 @@
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/command.ts";
 import { FLAG_WRITE } from "../../commands/flags.ts";
+import { areInOneScope } from "../../commands/links.ts";
 import type { Session } from "../../commands/session.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { LINKED, LinkedKeys } from "../../keyspace/linked-keys.ts";
@@ -22,6 +23,9 @@ import type { DispatchLocks } from "./shard-locks.ts";
 
 /** Only if the same transaction or script has restored the store's first link. */
 const NOT_LOCKED = "TRYAGAIN The key has just been linked to another one";
+const REMEDY = "DUMP and RESTORE it to drop its rules";
+const OTHER_SLOT = `CROSSSLOT The key has a compaction rule with a key of another slot. ${REMEDY}`;
+const OTHER_SCOPE = `CROSSSCOPE The key has a compaction rule with a key of another scope. ${REMEDY}`;
 
 function writesLinks({ flagBits, followsLinks }: Command): boolean {
   return followsLinks && (flagBits & FLAG_WRITE) !== 0;
@@ -89,21 +93,32 @@ export class Links {
     return false;
   }
 
-  /** While a slot moves key by key, a write would take a key on the other node for deleted. */
-  redirect(session: Session, command: Command, db: Database): string | null {
-    const { context, keys } = this;
-    if (context.cluster === null || session.isApplying || !writesLinks(command)) return null;
+  /**
+   * Why a write cannot follow the found links, or null. Slots and scopes are replicated and moved
+   * one by one, so a link must not leave them; data from before they were set up may have one that
+   * does. While a slot moves key by key, a write would take a key on the other node for deleted.
+   */
+  refusal(session: Session, command: Command, db: Database, args: Args): string | null {
+    if (!writesLinks(command) || session.isApplying) return null;
+    const { keys } = this;
+    const { cluster } = this.context;
     for (let n = 0; n < keys.count; n++) {
+      if (keys.isNew(n)) continue;
       const key = keys.at(n);
-      if (keys.isNew(n) || !context.cluster.isOpen(key.slot[LINKED]!)) continue;
-      if (db.findStored(key, LINKED) === 0) return TRYAGAIN;
+      const origin = keys.originOf(n);
+      if (!areInOneScope(session, args, origin, key, LINKED)) return OTHER_SCOPE;
+      if (cluster === null) continue;
+      if (key.slot[LINKED] !== args.slot[origin]) return OTHER_SLOT;
+      if (cluster.isOpen(key.slot[LINKED]!) && db.findStored(key, LINKED) === 0) return TRYAGAIN;
     }
     return null;
   }
 
   /** Why a call within a transaction or script cannot run, or null. */
   refusalWithin(session: Session, command: Command, db: Database, args: Args): string | null {
-    return this.find(session, command, db, args) ? this.redirect(session, command, db) : NOT_LOCKED;
+    return this.find(session, command, db, args)
+      ? this.refusal(session, command, db, args)
+      : NOT_LOCKED;
   }
 
   /** Whether a found key is in another slot than this one. */

@@ -347,7 +347,8 @@ export class LockedCalls {
     }
     locks.recordAll(command.id);
     const redirect = isForKeys(command, lockSet)
-      ? (this.nested.lockedRedirect(session, command, args) ?? links.redirect(session, command, db))
+      ? (this.nested.lockedRedirect(session, command, args) ??
+        links.refusal(session, command, db, args))
       : null;
     if (redirect === null) {
       const began = lockSet === LOCKS_ALL ? this.waiting.now() : 0;

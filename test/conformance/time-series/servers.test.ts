@@ -143,3 +143,31 @@ test("in a cluster, queries cover all primaries, and rules move with their keys"
   say(b, "TS.ADD {b} 10 1");
   assert.equal(say(b, "TS.RANGE {b}:sum - +"), "0,3");
 });
+
+test("a rule that came from outside a cluster does not write into another slot", () => {
+  const stage = new Stage("time series");
+  const alone = new SimServer(stage, 1, {}, 1);
+  const node = new SimServer(stage, 2, { "cluster-enabled": "yes" }, 1);
+  stage.until(() => unlinked([alone, node]));
+  say(node, "CLUSTER ADDSLOTSRANGE 0 16383");
+  stage.until(() => discord([node]));
+  for (const line of [
+    "TS.CREATE a",
+    "TS.CREATE b",
+    "TS.CREATERULE a b AGGREGATION sum 10",
+    "TS.ADD a 1 1",
+  ])
+    say(alone, line);
+  for (const key of "ab")
+    assert.equal(say(alone, `MIGRATE ${node.host} ${PORT} ${key} 0 1000`), "OK");
+  for (const line of [
+    "TS.ADD a 10 1",
+    "TS.MADD a 10 1",
+    "TS.DEL a 0 5",
+    "RENAME b {b}2",
+    "EVAL return(redis.call('TS.INCRBY',KEYS[1],1)) 1 a",
+  ])
+    assert.match(say(node, line), /^-CROSSSLOT The key has a compaction rule/, line);
+  for (const line of ["COPY a {a}2", "RENAME {a}2 a", "TS.ADD a 10 2"]) say(node, line);
+  assert.equal(say(node, "TS.RANGE a - +"), "1,1,10,2");
+});
