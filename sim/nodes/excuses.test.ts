@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { excuseOf, IN_FLIGHT_MS, mostDoubtful, POLL_MS, pollsHeldUp, RETURN_MS } from "./excuses.ts";
+import {
+  excuseOf,
+  IN_FLIGHT_MS,
+  mostDoubtful,
+  POLL_MS,
+  pollsHeldUp,
+  RETURN_MS,
+} from "./excuses.ts";
 
 const ASKED_MS = 10_000;
 

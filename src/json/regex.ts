@@ -24,13 +24,17 @@ const STATE_COST = 16;
 const TEST_COST = 100_000;
 
 const WORD = "\\p{Alphabetic}\\p{M}\\p{Nd}\\p{Pc}";
-const BOUNDARY = `(?<=[${WORD}])(?![${WORD}])|(?<![${WORD}])(?=[${WORD}])`;
+const WORD_START = `(?<![${WORD}])(?=[${WORD}])`;
+const WORD_END = `(?<=[${WORD}])(?![${WORD}])`;
+const BOUNDARY = `${WORD_END}|${WORD_START}`;
 const ASSERTIONS: Readonly<Record<string, string>> = {
   "^": "^",
   $: "$",
   "\\A": "(?<![^])",
   "\\z": "(?![^])",
   "\\b": BOUNDARY,
+  "\\b{start}": WORD_START,
+  "\\b{end}": WORD_END,
   "\\B": `(?!${BOUNDARY})`,
 };
 const CLASSES: Readonly<Record<string, string>> = {
@@ -126,7 +130,7 @@ class Compiler {
   #atom(depth: number): Part {
     if (this.#take(/\(/y)) return this.#group(depth + 1);
     if (this.#take(/[*+?{]/y)) throw new SyntaxError("nothing to repeat");
-    const assertion = this.#take(/[$^]|\\[AzbB]/y);
+    const assertion = this.#take(/[$^]|\\b\{(?:start|end)\}|\\[AzbB]/y);
     const any = this.#flags.includes("s") ? "\\p{Any}" : "[^\\n]";
     const source = assertion
       ? ASSERTIONS[assertion[0]]!

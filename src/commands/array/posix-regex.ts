@@ -5,10 +5,11 @@ import { ARRAY_REGEX_BYTES_MAX } from "../../limits.ts";
 
 /** Bytes beyond ASCII become private characters, which are no letters and have no case. */
 const PRIVATE = 0xe000;
-const TOKEN = /\[\^?\]?(?:\[:[a-z]*:\]|[^\]])*\]|\\x[\da-fA-F]{0,2}|\\.?|\{,|./gs;
+const TOKEN = /\[\^?\]?(?:\[:[^:\]]*:\]|[^\]])*\]|\\Q.*?(?:\\E|$)|\\x[\da-fA-F]{0,2}|\\.?|\{,|./gs;
+const CLASS = /^\[:(?:alnum|alpha|blank|cntrl|x?digit|graph|lower|print|punct|space|upper):\]$/;
 const REWRITTEN: ReadonlyMap<string, string> = new Map([
-  ["\\<", "\\b"],
-  ["\\>", "\\b"],
+  ["\\<", "\\b{start}"],
+  ["\\>", "\\b{end}"],
   ["\\a", "\\x07"],
   ["\\e", "\\x1b"],
   ["{,", "{0,"],
@@ -28,8 +29,9 @@ function literal(code: number): string {
 function bracket(token: string): string {
   const [, opening, inner] = /^(\[\^?)(.*)\]$/s.exec(token)!;
   if (inner === "") invalid("Missing ']'");
-  const items = inner!.replace(/\[:[a-z]*:\]|(.)(?:-(.))?/gs, (item, from, to = from) => {
-    if (from === undefined) return item;
+  const items = inner!.replace(/\[:[^:\]]*:\]|(.)(?:-(.))?/gs, (item, from, to = from) => {
+    if (from === undefined)
+      return CLASS.test(item) ? item : invalid("Unknown character class name");
     if (from > to) invalid("Invalid character range");
     return `${literal(from.charCodeAt(0))}-${literal(to.charCodeAt(0))}`;
   });
@@ -41,6 +43,8 @@ function rewrite(token: string): string {
   if (token === "\\") invalid("Trailing backslash");
   if (/^\\\d/.test(token)) refuse("ERR regular expression backreferences are not supported");
   if (token[0] === "[") return bracket(token);
+  if (token.startsWith("\\Q"))
+    return token.replace(/^\\Q|\\E$/g, "").replace(/./gs, (byte) => literal(byte.charCodeAt(0)));
   if (token.startsWith("\\x")) return literal(Number.parseInt(`0${token.slice(2)}`, 16));
   if (/^\\[bBdDsSwWfnrt]|^[ -[\]-~]/.test(token)) return REWRITTEN.get(token) ?? token;
   return REWRITTEN.get(token) ?? literal(token.charCodeAt(token.length - 1));
