@@ -102,6 +102,12 @@ test("other traffic, the kit's servers and named addresses are let through", asy
   );
 });
 
+test("an intercepted port stays in memory when the rest of its host is let through", () =>
+  runs(`assert.equal(node(["read.cjs", port]), "null")`, [
+    ...["--pass-through", "localhost:*"],
+    ...["--intercept", String(project.realPort)],
+  ]));
+
 test("REDIS_URL leads other programs to the same data, and only with its password", () =>
   runs(`await new Redis().set("k", "v");
     assert.equal(await new Redis(process.env.REDIS_URL).get("k"), "v");

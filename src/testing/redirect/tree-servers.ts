@@ -39,12 +39,14 @@ const NEWLINE = 10;
 export async function serveTree(engine: LazyEngine, options: TreeOptions): Promise<Tree> {
   const { directives, env } = options;
   const passThrough = options.passThrough.map(placeOf);
+  const intercepted = options.intercept.map(placeOf);
   const routes = new Routes("all");
+  routes.set(intercepted, "memory");
   routes.set(passThrough, "network");
-  const isKept = (place: Place): boolean => routes.of(place) === undefined;
+  const isKept = (place: Place): boolean => routes.of(place) !== "network";
   // A child that lacks these variables may still dial their addresses.
   const named = placesInEnvironment(env);
-  const intercept = [...named, ...options.intercept.map(placeOf)].filter(isKept);
+  const intercept = [...named, ...intercepted].filter(isKept);
   const main = named[0] ?? {};
   const db = databaseOf(main);
   const servers = new FileServers(engine, globalThis, { directives });
