@@ -35,7 +35,10 @@ const NEWEST: Partial<Record<Service, string>> = {
 /** Valkey began as this Redis, and still reports it. */
 export const VALKEY_FORK = "7.2.4";
 
-/** A connection of this name, and a script that begins with it as a comment, are the test kit's. */
+/**
+ * A connection of this name, and a script that begins with it as a comment, are the test kit's or
+ * manage a folder's server.
+ */
 export const UNRESTRICTED = "zerohop-test-kit";
 
 export function targetWords(text: string): string[] {

@@ -7,6 +7,7 @@ import {
   removePartialAddresses,
   writeAddress,
 } from "../env/files/folder-address.ts";
+import { markCarrier } from "../env/files/folder-carrier.ts";
 import { type HeldLock, lockFolder, sharersOf } from "../env/files/folder-lock.ts";
 import { ADDRESS_FILE, DATA_NAMES } from "../env/files/folder-names.ts";
 import { becomeOwner } from "../env/files/folder-owner.ts";
@@ -33,7 +34,7 @@ import {
   type StartRequest,
   USER_LOCK,
 } from "./protocol.ts";
-import { carrierOf, endRunningServer } from "./replacement.ts";
+import { carrierOf, endRunningServer, removeCarrier } from "./replacement.ts";
 import { planStart, withPending, wordsOf } from "./start-plan.ts";
 
 const TICK_MS = 1000;
@@ -139,11 +140,12 @@ export async function serveFolder(dir: string, configure: Configure): Promise<vo
   const replaced = request.replaces ? readAddress(dir) : null;
   // Options that this version refuses must not cost the running server its life.
   if (replaced !== null) configure(wordsOf(dir, withPending(replaced)));
-  const removeCarrier = replaced && carrierOf(dir, withPending(replaced));
+  const carrier = replaced && carrierOf(dir, withPending(replaced));
   const lock = await takeLock(dir, request, control);
   if (lock === null) return detachedProcess.answer(NOT_NEEDED);
   detachedProcess.lastAtExit(lock.release);
   watch(dir, lock, control);
+  if (carrier !== null) markCarrier(dir, carrier);
   const plan = await planStart(dir, request);
   const { config, start } = configure(wordsOf(dir, plan));
   const log = manifestPath(config);
@@ -156,7 +158,7 @@ export async function serveFolder(dir: string, configure: Configure): Promise<vo
   // Not sooner: a start that fails leaves the folder as it was.
   removePartialAddresses(dir);
   await writeAddress(dir, { ...plan, log });
-  removeCarrier?.();
+  removeCarrier(dir, plan);
   control.ready();
   detachedProcess.answer(STARTED);
 }

@@ -4,13 +4,16 @@
  */
 import { toPath } from "../env/config-host.ts";
 import type { FolderAddress } from "../env/files/folder-address.ts";
+import { CARRIER_FILE, isCarrier } from "../env/files/folder-carrier.ts";
 import { exists, removeFile } from "../env/files/paths.ts";
 import { StartError } from "../node/start-error.ts";
 import { Control } from "./control.ts";
 import { LOG_FILE } from "./protocol.ts";
 import { CommandError, ServerCommands } from "./server-commands.ts";
 
-function isUnlogged({ directives }: Pick<FolderAddress, "directives">): boolean {
+type Plan = Pick<FolderAddress, "directives">;
+
+function isUnlogged({ directives }: Plan): boolean {
   return directives["appendonly"] === "no";
 }
 
@@ -31,12 +34,24 @@ export async function endRunningServer(dir: string): Promise<void> {
   );
 }
 
+/** The snapshot's name if the server keeps no data on disk, or else null. */
+function unusedSnapshot(plan: Plan): string | null {
+  const { dbfilename = "dump.rdb", save = "" } = plan.directives;
+  return isUnlogged(plan) && save === "" ? toPath(dbfilename) : null;
+}
+
 /**
  * With an empty `save`, a snapshot only carries the data over the restart: a later start must not
- * find it. Returns what removes it once it is loaded, unless the folder has one of its own.
+ * find it. Returns its name, or null if the folder has or takes snapshots of its own.
  */
-export function carrierOf(dir: string, plan: Pick<FolderAddress, "directives">): () => void {
-  const name = toPath(plan.directives["dbfilename"] ?? "dump.rdb");
-  const keepsNothing = isUnlogged(plan) && (plan.directives["save"] ?? "") === "";
-  return keepsNothing && !exists(dir, name) ? () => removeFile(dir, name) : () => {};
+export function carrierOf(dir: string, plan: Plan): string | null {
+  const name = unusedSnapshot(plan);
+  return name === null || exists(dir, name) ? null : name;
+}
+
+/** For every server that has loaded its data, since the one that marked the carrier may fail. */
+export function removeCarrier(dir: string, plan: Plan): void {
+  const name = unusedSnapshot(plan);
+  if (name !== null && isCarrier(dir, name)) removeFile(dir, name);
+  removeFile(dir, CARRIER_FILE);
 }

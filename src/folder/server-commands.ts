@@ -2,6 +2,7 @@
  * Commands to a folder's server on its port. Every version obeys these, whereas the control
  * connection of 0.6.0 can neither save, nor change an option, nor end a server that has callers.
  */
+import { UNRESTRICTED } from "../config/target.ts";
 import type { FolderAddress } from "../env/files/folder-address.ts";
 import { realTime } from "../env/real-time.ts";
 import { type ClientSocket, openSocket } from "../env/sockets/client-socket.ts";
@@ -38,7 +39,7 @@ export class ServerCommands {
 
   /** Logs in, runs `work`, and closes the connection. */
   static async with<Result>(
-    { password, port }: FolderAddress,
+    { directives, password, port }: FolderAddress,
     work: (server: ServerCommands) => Promise<Result>,
   ): Promise<Result> {
     const socket = await openSocket({ host: HOST, port }, undefined, LOGIN_MS);
@@ -46,6 +47,7 @@ export class ServerCommands {
     const cancel = realTime.wake(LOGIN_MS, () => socket.destroy());
     try {
       await server.call("AUTH", password).finally(cancel);
+      if ("target" in directives) await server.liftTarget();
       return await work(server);
     } finally {
       socket.destroy();
@@ -54,16 +56,8 @@ export class ServerCommands {
 
   /** Rejects with a CommandError, or with a plain one if the connection closes. */
   async call(...words: string[]): Promise<string> {
-    const parts = words.map((word) => `$${word.length}\r\n${word}\r\n`);
-    this.socket.write(Buffer.from(`*${words.length}\r\n${parts.join("")}`, "latin1"));
-    for (;;) {
-      const reply = this.takeReply();
-      if (reply !== null) return reply;
-      if (this.isClosed) throw new Error("the server has closed the connection");
-      await new Promise<void>((resolve) => {
-        this.changed = resolve;
-      });
-    }
+    this.send(words);
+    return this.until(() => this.takeReply());
   }
 
   /** The value that the server runs with; empty if it does not know the directive. */
@@ -80,6 +74,31 @@ export class ServerCommands {
         if (!(error as Error).message.includes("in progress")) throw error;
         await realTime.sleep(SAVE_RETRY_MS);
       }
+    }
+  }
+
+  /** A service's target forbids CONFIG, SAVE and SHUTDOWN, and may forbid CLIENT SETNAME too. */
+  private async liftTarget(): Promise<void> {
+    this.send(["HELLO", "2", "SETNAME", UNRESTRICTED]);
+    // HELLO's reply is nested, so the next one marks its end.
+    this.send(["PING"]);
+    await this.until(() => (/(?:\+PONG|\n-.*)\r\n$/.test(this.unread) ? "" : null));
+    this.unread = "";
+  }
+
+  private send(words: readonly string[]): void {
+    const parts = words.map((word) => `$${word.length}\r\n${word}\r\n`);
+    this.socket.write(Buffer.from(`*${words.length}\r\n${parts.join("")}`, "latin1"));
+  }
+
+  private async until(read: () => string | null): Promise<string> {
+    for (;;) {
+      const reply = read();
+      if (reply !== null) return reply;
+      if (this.isClosed) throw new Error("the server has closed the connection");
+      await new Promise<void>((resolve) => {
+        this.changed = resolve;
+      });
     }
   }
 

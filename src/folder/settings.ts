@@ -1,5 +1,6 @@
 /** The directives of a folder's server: its defaults, and those that a caller may not set. */
 import type { DirectiveName } from "../config/directive-name.ts";
+import { CARRIER_FILE } from "../env/files/folder-carrier.ts";
 import { ADDRESS_FILE } from "../env/files/folder-names.ts";
 import { IGNORE_FILE } from "../env/files/private-files.ts";
 import { HOST, LOG_FILE, OLD_LOG_FILE } from "./protocol.ts";
@@ -31,7 +32,7 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
 /** Some file systems ignore letter case. */
 function isOwnFile(name: string): boolean {
   const lower = name.toLowerCase();
-  const names = [ADDRESS_FILE, IGNORE_FILE, LOG_FILE, OLD_LOG_FILE];
+  const names = [ADDRESS_FILE, CARRIER_FILE, IGNORE_FILE, LOG_FILE, OLD_LOG_FILE];
   return names.includes(lower) || lower.includes(".lock.");
 }
 

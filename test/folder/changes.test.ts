@@ -1,6 +1,6 @@
 /** Versions and options change under a folder's callers, and `zerohop restart` follows. */
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { Redis } from "ioredis";
@@ -95,6 +95,44 @@ describe("changes", { concurrency: 2 }, () => {
     assert.match(stderr, /cannot start: Fatal error loading the DB/);
     await isBack(server);
     assert.equal((await folder.tool("cli", "-n", "9", "get", "k")).stdout, "v\n");
+  });
+
+  test("with an empty save, a failed restart leaves no snapshot for later starts", async (t) => {
+    const folder = new Folder(t);
+    const options = { appendonly: false, save: "" };
+    const server = await folder.ensure(options);
+    await ask(server, "SET", "k", "v");
+    await ask(server, "COPY", "k", "k", "DB", 9);
+    const user = folder.user({ ...options, databases: 2 });
+    await user.next();
+    assert.equal((await folder.tool("restart")).code, 1);
+    assert.equal((await folder.tool("cli", "get", "k")).stdout, "v\n");
+    await folder.killServer();
+    assert.equal(await ask(await folder.ensure(options), "EXISTS", "k"), ":0");
+  });
+
+  test("with an empty save, restart keeps a snapshot that a client has asked for", async (t) => {
+    const folder = new Folder(t);
+    await ask(await folder.ensure({ appendonly: false, save: "" }), "SAVE");
+    // As after a failed restart, if a server of 0.6.0 has loaded that restart's snapshot.
+    writeFileSync(path.join(folder.dir, "zerohop.carrier"), "of another snapshot");
+    assert.equal((await folder.tool("restart")).code, 0);
+    assert.ok(existsSync(path.join(folder.dir, "dump.rdb")));
+  });
+
+  test("a target restricts clients, but not options, restart or the last snapshot", async (t) => {
+    const folder = new Folder(t);
+    const options = { appendonly: false, target: "elasticache memorystore" };
+    const server = await folder.ensure(options);
+    const user = folder.user({ ...options, hz: 20 });
+    assert.deepEqual((await user.next()).warnings, []);
+    await user.end();
+    assert.equal((await folder.tool("restart")).stderr, "");
+    assert.match(await ask(server, "SAVE"), /^-ERR unknown command/);
+    await ask(server, "SET", "k", "v");
+    await server.close();
+    await folder.killServer();
+    assert.equal(await ask(await folder.ensure(options), "GET", "k"), "v");
   });
 
   test("restart leaves a server that cannot save", async (t) => {
