@@ -22,6 +22,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { build, type Plugin, transformSync } from "esbuild";
+import { WRAPPER, WRAPPER_FOLDER } from "../src/testing/redirect/node-wrapper.ts";
 import { buildKernels } from "./build-kernels.ts";
 import { writeStamp } from "./build-stamp.ts";
 import {
@@ -347,6 +348,7 @@ const startedAt = new Date(Date.now() + 1);
 const names = await computed(COMPUTED);
 await Promise.all(entries.map(bundle));
 pruneBundles(entries);
+replaceIfChanged(join(dist, WRAPPER_FOLDER, "node"), Buffer.from(WRAPPER), true);
 writeStamp(root, "bundles", startedAt);
 if (!bundlesOnly && entries.some((entry) => entry.subpath !== undefined)) {
   declarations();

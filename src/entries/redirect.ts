@@ -1,14 +1,21 @@
 /** The preload of `zerohop run --redirect`. npm, compilers and test workers all load it. */
 import { installDivertHooks } from "../env/divert-hooks.ts";
+import { addToChildEnvironments } from "../env/process/child-environments.ts";
 import { addressOf } from "../testing/redirect/addresses.ts";
 import { dialingClient } from "../testing/redirect/known-clients.ts";
 import { Routes } from "../testing/redirect/routes.ts";
-import { type Header, settingsIn } from "../testing/redirect/tree-protocol.ts";
+import { type Header, settingsIn, treeVariables } from "../testing/redirect/tree-protocol.ts";
 
 const settings = settingsIn(process.env["NODE_OPTIONS"] ?? "");
 const routes = new Routes("all");
 routes.set(settings?.intercept ?? [], "memory");
 routes.set(settings?.passThrough ?? [], "network");
+
+if (settings !== null)
+  addToChildEnvironments((env) =>
+    // The child may be the first process of a nested tree.
+    treeVariables(import.meta.dirname, settingsIn(env["NODE_OPTIONS"] ?? "") ?? settings, env),
+  );
 
 installDivertHooks({
   skipsLookup: (host, callers) => routes.skipsLookup(host, callers),

@@ -1,7 +1,7 @@
 /** `zerohop run --redirect`: a tree of processes that shares its servers, and dials nothing. */
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import { needs, requireTool } from "../support/environment.ts";
+import { needs, needsPosix, requireTool } from "../support/environment.ts";
 import { PRELUDE } from "./client-suites.ts";
 import { MODULES, Project } from "./project.ts";
 
@@ -80,6 +80,24 @@ test("children and threads share the servers, and need only NODE_OPTIONS", () =>
     assert.equal(String(await once(thread.stdout, "data")), "v\\n");
     assert.equal(node(["-p", "process.moduleLoadList.includes('NativeModule tls')"]), "false")`));
 
+test("a child or thread with an environment of its own is redirected too", () =>
+  runs(`await new Redis(port, "localhost").set("k", "v");
+    assert.equal(node(["read.cjs", port], {}), "v");
+    assert.equal(node(["-p", "process.title + process.env.A"], { NODE_OPTIONS: "--title=own", A: "=b" }), "own=b");
+    const execFile = require("node:util").promisify(require("node:child_process").execFile);
+    assert.equal((await execFile(process.execPath, ["read.cjs", port], { env: {} })).stdout, "v\\n");
+    assert.equal((await execFile(process.execPath, ["-p", "process.env.A"], { env: { A: "=b" } })).stdout, "=b\\n");
+    const { Worker } = await import("node:worker_threads");
+    const thread = new Worker("./read.cjs", { argv: [port], stdout: true, env: {} });
+    assert.equal(String(await once(thread.stdout, "data")), "v\\n")`));
+
+test("a script that replaces NODE_OPTIONS is redirected too", needsPosix("a shell"), async () => {
+  const script = `NODE_OPTIONS=--title=own node -p 'require("./read.cjs"), process.title' - $REAL_PORT`;
+  assert.equal(await underRun(["sh", "-c", script]), "null\nown\n");
+  project.write({ "own/package.json": JSON.stringify({ scripts: { test: `cd ..; ${script}` } }) });
+  assert.equal(await underRun(["npm", "test", "--silent", "--prefix=own"]), "null\nown\n");
+});
+
 test("other traffic, the kit's servers and named addresses are let through", async () => {
   const dial = `await next(new Redis(port, "127.0.0.1", { retryStrategy: null }).on("error", () => {}), "end")`;
   await runs(
@@ -108,16 +126,20 @@ test("an intercepted port stays in memory when the rest of its host is let throu
     ...["--intercept", String(project.realPort)],
   ]));
 
-test("REDIS_URL leads other programs to the same data, and only with its password", () =>
-  runs(`await new Redis().set("k", "v");
+test(
+  "REDIS_URL leads other programs to the same data, and only with its password",
+  needsPosix("env"),
+  () =>
+    runs(`await new Redis().set("k", "v");
     assert.equal(await new Redis(process.env.REDIS_URL).get("k"), "v");
     const url = new URL(process.env.REDIS_URL);
-    assert.equal(node(["read.cjs", url.port], {}).includes("v"), false);
+    const other = (words, env) => String(execFileSync("env", ["-u", "NODE_OPTIONS", process.execPath, ...words], { env })).trim();
+    assert.equal(other(["read.cjs", url.port], {}).includes("v"), false);
     const cli = ["node_modules/zerohop/dist/main.js", "cli", "-p", url.port, "get", "k"];
-    assert.equal(node(cli, { ZEROHOP_PASSWORD: url.password }), "v");
+    assert.equal(other(cli, { ZEROHOP_PASSWORD: url.password }), "v");
     const { path } = JSON.parse(Buffer.from(/tree=([\\w-]+)/.exec(process.env.NODE_OPTIONS)[1], "base64url"));
-    if (process.platform !== "win32")
-      assert.equal(require("node:fs").statSync(require("node:path").dirname(path)).mode & 0o777, 0o700)`));
+    assert.equal(require("node:fs").statSync(require("node:path").dirname(path)).mode & 0o777, 0o700)`),
+);
 
 test("a process that outlives it is refused", async () => {
   const options = (await underRun([process.execPath, "-p", "process.env.NODE_OPTIONS"])).trim();

@@ -7,7 +7,9 @@
  *
  * A redirected connection goes to the socket of `run`. It begins with a line of JSON, the `Header`.
  */
+import { isWindows } from "../../env/runtime.ts";
 import type { Place } from "./addresses.ts";
+import { PRELOAD_VARIABLE, WRAPPER_FOLDER } from "./node-wrapper.ts";
 
 export type TreeSettings = {
   /** Of the socket. */
@@ -25,11 +27,27 @@ export type Header = {
 
 const MARK = "zerohop-tree=";
 
-/** `folder` holds the package's bundles. */
-export function preloadOption(folder: string, settings: TreeSettings): string {
+function preloadOption(folder: string, settings: TreeSettings): string {
   const text = Buffer.from(JSON.stringify(settings)).toString("base64url");
   const path = `${folder}/${MARK}${text}/../redirect.cjs`;
   return `--require "${path.replace(/["\\]/g, "\\$&")}"`;
+}
+
+/** The variables that make a process with `env` part of a tree. `folder` holds the bundles. */
+export function treeVariables(
+  folder: string,
+  settings: TreeSettings,
+  env: NodeJS.ProcessEnv,
+): Record<string, string> {
+  const option = preloadOption(folder, settings);
+  const options = env["NODE_OPTIONS"] ?? "";
+  const variables = {
+    NODE_OPTIONS: options.includes(option) ? options : `${options} ${option}`.trim(),
+  };
+  if (isWindows || !env["PATH"]) return variables;
+  const wrapper = `${folder}/${WRAPPER_FOLDER}`;
+  const others = env["PATH"].split(":").filter((one) => one !== wrapper);
+  return { ...variables, [PRELOAD_VARIABLE]: option, PATH: [wrapper, ...others].join(":") };
 }
 
 /** Those of the innermost `run`. Null if a program has taken them out of the variable. */

@@ -16,7 +16,7 @@ import type { ServerOptions } from "../types.ts";
 import { addressOf, databaseOf, type Place, placeOf, placesInEnvironment } from "./addresses.ts";
 import { FileServers } from "./file-servers.ts";
 import { Routes } from "./routes.ts";
-import { type Header, preloadOption } from "./tree-protocol.ts";
+import { type Header, treeVariables } from "./tree-protocol.ts";
 
 export type TreeOptions = {
   /** For every server. */
@@ -69,7 +69,7 @@ export async function serveTree(engine: LazyEngine, options: TreeOptions): Promi
   const url = `redis://${login}@${HOST}:${door.port}${db === 0 ? "" : `/${db}`}`;
   return {
     variables: {
-      NODE_OPTIONS: `${env["NODE_OPTIONS"] ?? ""} ${preloadOption(ownFolder(), settings)}`.trim(),
+      ...treeVariables(ownFolder(), settings, env),
       ...(isKept(main) && { REDIS_URL: url }),
     },
     async close() {

@@ -1,0 +1,45 @@
+/** Lets a preload change the environment of every process and thread that this thread starts. */
+import childProcess from "node:child_process";
+import threads from "node:worker_threads";
+import { replace } from "../dial-hooks.ts";
+
+/** The variables to set in an environment. */
+export type Additions = (env: NodeJS.ProcessEnv) => Readonly<Record<string, string>>;
+
+type Options = { readonly env?: NodeJS.ProcessEnv };
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+export function addToChildEnvironments(additions: Additions): void {
+  const extended = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => {
+    const copy: NodeJS.ProcessEnv = {};
+    // Node passes inherited properties on too.
+    for (const name in env) copy[name] = env[name];
+    return Object.assign(copy, additions(copy));
+  };
+  // All asynchronous functions end here, also in their promisified forms.
+  replace(childProcess.ChildProcess.prototype, "spawn", (_child, [first], _callers, real) => {
+    const options = first as { envPairs?: string[] } | undefined;
+    if (options?.envPairs !== undefined) {
+      const env = Object.fromEntries(options.envPairs.map((pair) => pair.split(/(?!^)=(.*)/s)));
+      options.envPairs = Object.entries(extended(env)).map((pair) => pair.join("="));
+    }
+    return real();
+  });
+  for (const name of ["spawnSync", "execFileSync", "execSync"])
+    replace(childProcess, name, (_module, values, _callers, real) => {
+      const at = name === "execSync" || isObject(values[1]) ? 1 : 2;
+      const options = values[at] as Options | undefined;
+      values[at] = { ...options, env: extended(options?.env ?? process.env) };
+      return real();
+    });
+  threads.Worker = new Proxy(threads.Worker, {
+    construct(real, [file, options], target): object {
+      // Without an environment of its own, a thread inherits the preloads.
+      const own = isObject(options?.env) ? { ...options, env: extended(options.env) } : options;
+      return Reflect.construct(real, [file, own], target);
+    },
+  });
+}
