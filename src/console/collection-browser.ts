@@ -91,7 +91,7 @@ const array: Reader = async (ask, cursor, isReversed) => {
   const from = cursor === "0" ? first : cursor.slice(1);
   const pairs = itemsOf(await ask("ARSCAN", from, last, "LIMIT", PAGE + 1)).map(itemsOf);
   const rows = pairs.map(([index, value]) =>
-    rowOf([Buffer.from(stringOf(index)), bytesOf(value)], 1, `=${stringOf(index)}`, false),
+    rowOf([Buffer.from(stringOf(index)), bytesOf(value)], 2, `=${stringOf(index)}`, false),
   );
   return { rows: rows.slice(0, PAGE), next: rows[PAGE] ? `=${rows[PAGE].cells[0]}` : null };
 };

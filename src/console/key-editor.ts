@@ -65,7 +65,12 @@ async function edit(
   const type = stringOf(await peers.call(address, "TYPE", key));
   const [read, write] = requestsFor(type, key, name, text);
   const current = await peers.call(address, ...read);
-  if (current.mark !== "$" || stringOf(current) !== old) throw new Denial(STATUS.refused, CHANGED);
+  // VGETATTR answers nil for an element without attributes too.
+  const exists =
+    type === "vectorset"
+      ? numberOf(await peers.call(address, "VISMEMBER", key, name)) === 1
+      : current.mark === "$";
+  if (!exists || stringOf(current) !== old) throw new Denial(STATUS.refused, CHANGED);
   const writes = [write];
   if (type === "hash") {
     // Older servers answer with an error: their fields have no expiry.
@@ -155,7 +160,6 @@ export async function add(
 }
 
 const REMOVALS: Readonly<Record<string, string>> = {
-  array: "ARDEL",
   hash: "HDEL",
   set: "SREM",
   stream: "XDEL",
@@ -172,18 +176,17 @@ async function removeRow(
   const ask = askerOf(peers, address, key);
   const type = stringOf(await ask("TYPE"));
   // Only an index means another element after a change.
-  if (type === "list") await ask("WATCH");
+  if (type === "list" || type === "array") await ask("WATCH");
   const [name] = (await findRow(ask, type, reference))?.cells ?? [];
   if (name === undefined) throw new Denial(STATUS.refused, CHANGED);
-  if (type !== "list") {
-    await peers.call(address, REMOVALS[type]!, key, name);
-    return;
-  }
-  const mark = `removed ${reference}`;
-  await commit(peers, address, [
-    ["LSET", key, name, mark],
-    ["LREM", key, 1, mark],
-  ]);
+  if (type === "list") {
+    const mark = `removed ${reference}`;
+    await commit(peers, address, [
+      ["LSET", key, name, mark],
+      ["LREM", key, 1, mark],
+    ]);
+  } else if (type === "array") await commit(peers, address, [["ARDEL", key, name]]);
+  else await peers.call(address, REMOVALS[type]!, key, name);
 }
 
 /** Overwrites nothing. Where one command cannot reach both names, it copies and then deletes. */

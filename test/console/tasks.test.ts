@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, type TestContext, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
+import { CHANGED } from "../../src/console/picture.ts";
 import { startServer } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { needs } from "../support/environment.ts";
@@ -33,6 +34,21 @@ describe("daily tasks in the console", needs("chromium"), () => {
     assert.equal(await page.locator("img").count(), 0);
     const folder = process.env["SCREENSHOTS"];
     if (folder) await page.screenshot({ path: `${folder}/${name}.png` });
+  }
+
+  async function editFirstRow(page: Page, text: string): Promise<void> {
+    await button(page, "Edit").click();
+    await page.getByLabel("New value").fill(text);
+    await button(page, "Save").click();
+  }
+
+  async function removeRowWith(page: Page, text: string): Promise<void> {
+    await page.getByLabel("Search within the key").fill(text);
+    await button(page, "Search").click();
+    await page.locator(".value").first().getByText(text).waitFor();
+    await button(page, "Remove").click();
+    await button(page, "Remove for good").click();
+    await page.getByText("Nothing has this text.").waitFor();
   }
 
   test("filters and sketches show their names and figures, and test an item", async (t) => {
@@ -74,6 +90,77 @@ describe("daily tasks in the console", needs("chromium"), () => {
     await look(page, "series");
     await button(page, "More").click();
     await page.getByText("1700000799000").waitFor();
+  });
+
+  test("an array is paged, reversed, searched and changed, up to its last index", async (t) => {
+    const last = "18446744073709551614";
+    const lines = Array.from({ length: 120 }, (_, n) => `ARSET seats ${7 * n} guest-${n}`);
+    lines.push(`ARSET seats ${last} ${MARKUP}`);
+    const { call, page } = await visit(t, "Keys", lines, "--allow-writes");
+    const rows = page.locator(".value");
+    await button(page, "seats").click();
+    await page.getByText("array, 121 elements").waitFor();
+    await button(page, "More").click();
+    await rows.getByText(MARKUP).waitFor();
+    assert.equal(await rows.count(), 121);
+    await page.getByLabel("Order").selectOption("highest index first");
+    await rows.first().getByText(last).waitFor();
+    await look(page, "array");
+    await editFirstRow(page, "Très");
+    await rows.getByText("Très").waitFor();
+    assert.equal(call(`ARGET seats ${last}`), "Très");
+    await removeRowWith(page, "guest-0");
+    assert.deepEqual([call("ARGET seats 0"), call("ARCOUNT seats")], [null, 120]);
+  });
+
+  test("removing from a ring spares a newer element at the same index", async (t) => {
+    const { call, page } = await visit(t, "Keys", ["ARRING ring 2 a b"], "--allow-writes");
+    await button(page, "ring").click();
+    await button(page, "Remove").click();
+    call("ARRING ring 2 c");
+    await button(page, "Remove for good").click();
+    await page.getByText(CHANGED).or(page.getByText("array, 1 element")).waitFor();
+    assert.equal(call("ARGET ring 0"), "c");
+  });
+
+  test("renaming starts from the old name only if the input holds it exactly", async (t) => {
+    const names = ["a:Très", "b:\x00\x05", "c:two\nlines", `d:${"x".repeat(2000)}`];
+    const lines = names.map((name) => `SET ${name} value-${name[0]}`);
+    const { page } = await visit(t, "Keys", lines, "--allow-writes");
+    for (const [n, name] of names.entries()) {
+      await page.locator("table.keys button").nth(n).click();
+      await page.getByText(`value-${name[0]}`).waitFor();
+      await button(page, "Rename…").click();
+      assert.equal(await page.getByLabel("New name").inputValue(), n === 0 ? name : "");
+    }
+  });
+
+  test("a vector set is paged and searched, and its attributes are changed", async (t) => {
+    const lines = Array.from({ length: 120 }, (_, n) => `VADD films VALUES 2 1 ${n} f${100 + n}`);
+    lines.push(`VSETATTR films f102 {"title":"${MARKUP}"}`);
+    const { call, page } = await visit(t, "Keys", lines, "--allow-writes");
+    const rows = page.locator(".value");
+    await button(page, "films").click();
+    await page.getByText("vector set, 120 elements").waitFor();
+    await rows.getByText(`"title": "${MARKUP}"`).waitFor();
+    await look(page, "vector-set");
+    await button(page, "More").click();
+    await rows.getByText("f219").waitFor();
+    assert.equal(await rows.count(), 120);
+
+    call("VREM films f100");
+    await editFirstRow(page, "{}");
+    await page.getByRole("alert").getByText(CHANGED).waitFor();
+    await panel(page, "Value").getByRole("button", { name: "Refresh" }).click();
+    await page.getByText("vector set, 119 elements").waitFor();
+    // The first edit is of an element without attributes.
+    for (const year of [1959, 1960]) {
+      await editFirstRow(page, `{"year":${year}}`);
+      await rows.getByText(`"year": ${year}`).or(page.getByRole("alert")).waitFor();
+      assert.equal(call("VGETATTR films f101"), `{"year":${year}}`);
+    }
+    await removeRowWith(page, "f219");
+    assert.deepEqual([call("VEMB films f219"), call("VCARD films")], [null, 118]);
   });
 
   test("a stream shows its groups and their pending entries", async (t) => {

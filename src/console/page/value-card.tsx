@@ -28,6 +28,12 @@ const ORDERS: Readonly<Record<string, readonly [string, string]>> = {
   zset: ["lowest score first", "highest score first"],
 };
 
+/** Empty if the name is shown cut or with escapes, or if an input would drop its line breaks. */
+function editableName(name: string, id: string): string {
+  const isExact = btoa(String.fromCharCode(...new TextEncoder().encode(name))) === id;
+  return isExact && !/[\r\n]/.test(name) ? name : "";
+}
+
 function Renaming(props: { change: Change; name: string; close(): void }) {
   const input = useFocus<HTMLInputElement>();
   return (
@@ -157,7 +163,7 @@ function Value(props: Props & Pick<Tree, "memory"> & { wish: Wish; setWish(wish:
       </p>
       {seen.mayWrite && first && first.type !== "none" && (
         <>
-          <KeyTools change={change} name={first.name} ttlMs={first.ttlMs} />
+          <KeyTools change={change} name={editableName(first.name, id)} ttlMs={first.ttlMs} />
           <AddForm type={first.type} add={(part) => send({ kind: "add", ...part })} />
         </>
       )}
