@@ -25,6 +25,7 @@ import { assert } from "../base/assert.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 import { copyBytes, copyLong } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
+import { mayFill } from "../base/headroom.ts";
 import {
   CHUNK_SHIFT,
   H_KEPT_MAX,
@@ -226,10 +227,13 @@ export class KeptValues implements Keeping {
     const { writer } = this;
     writer.clear();
     writer.isCompressing = false;
+    writer.keepsHeadroom = true;
     write(writer);
     const { length } = writer;
-    const block = writer.isFull ? 0 : heap.alloc(shard, (length + 7) >>> 3);
+    const fits = !writer.isFull && mayFill(0, 0, length);
+    const block = fits ? heap.alloc(shard, (length + 7) >>> 3) : 0;
     if (block === 0) {
+      writer.clear();
       this.abandon(SNAPSHOT_NO_MEMORY);
       return;
     }

@@ -35,6 +35,7 @@ import { MESSAGE_PACK } from "./library/message-pack.ts";
 import { STRING } from "./library/string.ts";
 import { STRUCT } from "./library/struct.ts";
 import { TABLE } from "./library/tables.ts";
+import { claim } from "./memory.ts";
 import { toText } from "./operate.ts";
 import { type LuaFunction, LuaTable, type LuaValue } from "./table.ts";
 
@@ -119,7 +120,11 @@ export class LuaState {
       return first(callee(...parameters));
     } catch (thrown) {
       forgetCoroutine();
-      throw asLuaError(thrown) ?? thrown;
+      const error = asLuaError(thrown);
+      // The host reads the message.
+      const message = error?.value instanceof LuaTable ? error.value.get("err") : error?.value;
+      if (typeof message === "string") claim(message.length);
+      throw error ?? thrown;
     }
   }
 

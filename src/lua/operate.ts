@@ -5,6 +5,7 @@
 
 import { callBack, first } from "./call.ts";
 import { fail, failType } from "./errors.ts";
+import { claim, claimText } from "./memory.ts";
 import { handlerOf, typeOf } from "./metatable.ts";
 import { numberText, parseNumber } from "./number-text.ts";
 import { LuaObject, LuaTable, type LuaValue } from "./table.ts";
@@ -12,7 +13,7 @@ import { LuaObject, LuaTable, type LuaValue } from "./table.ts";
 /** The number that a value stands for in arithmetic, or undefined. */
 export function toNumber(value: LuaValue): number | undefined {
   if (typeof value === "number") return value;
-  return typeof value === "string" ? parseNumber(value) : undefined;
+  return typeof value === "string" ? parseNumber(claimText(value)) : undefined;
 }
 
 /** The text that a string or number stands for, or undefined. */
@@ -116,6 +117,7 @@ export function concatenate(a: LuaValue, b: LuaValue, site: number): LuaValue {
 }
 
 export function isEqual(a: LuaValue, b: LuaValue, site: number): boolean {
+  if (typeof a === "string" && typeof b === "string" && a.length === b.length) claim(2 * a.length);
   if (a === b) return true;
   const areTables = a instanceof LuaTable && b instanceof LuaTable;
   const areObjects = a instanceof LuaObject && b instanceof LuaObject && a.type === b.type;
@@ -127,17 +129,22 @@ export function isEqual(a: LuaValue, b: LuaValue, site: number): boolean {
 
 export function isLess(a: LuaValue, b: LuaValue, site: number): boolean {
   if (typeof a === "number" && typeof b === "number") return a < b;
-  if (typeof a === "string" && typeof b === "string") return a < b;
+  if (typeof a === "string" && typeof b === "string") return isTextLess(a, b);
   return compareByHandler("__lt", a, b, site) ?? failOrder(a, b, site);
 }
 
 export function isAtMost(a: LuaValue, b: LuaValue, site: number): boolean {
   if (typeof a === "number" && typeof b === "number") return a <= b;
-  if (typeof a === "string" && typeof b === "string") return a <= b;
+  if (typeof a === "string" && typeof b === "string") return !isTextLess(b, a);
   const answer = compareByHandler("__le", a, b, site);
   if (answer !== undefined) return answer;
   const opposite = compareByHandler("__lt", b, a, site);
   return opposite === undefined ? failOrder(a, b, site) : !opposite;
+}
+
+function isTextLess(a: string, b: string): boolean {
+  claim(a.length + b.length);
+  return a < b;
 }
 
 function compareByHandler(

@@ -163,6 +163,7 @@ export class LuaTable {
       }
       return;
     }
+    if (typeof key === "string") claim(key.length);
     const at = this.#find(key);
     if (at < 0) {
       this.#add(key, value);

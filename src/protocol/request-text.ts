@@ -1,5 +1,6 @@
 /** Commands as requests of RESP, in a buffer that is used again and again. */
 import { copyBytes, copyLong, decimalDigits, writeDecimal } from "../base/bytes.ts";
+import { headroom, LARGE_BYTES } from "../base/headroom.ts";
 import type { CommandWriter } from "../keyspace/effects.ts";
 
 const INITIAL_BYTES = 4096;
@@ -98,9 +99,12 @@ export class RequestText implements CommandWriter {
   reserve(bytes: number): void {
     const wanted = this.length + bytes;
     if (wanted <= this.bytes.length) return;
+    // The write was admitted, but it may need the room of the buffers that it has outgrown.
+    if (this.length >= LARGE_BYTES) headroom?.hasSpare(this.length);
     const more = new Uint8Array(Math.max(wanted, 2 * this.bytes.length));
     more.set(this.bytes.subarray(0, this.length));
     this.setBuffer(more);
+    if (this.length >= LARGE_BYTES) headroom?.hasSpare(this.length);
   }
 
   /** Begins a command of so many words. */

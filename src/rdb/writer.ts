@@ -8,6 +8,7 @@
 
 import { tryBytes } from "../base/allocate.ts";
 import { copyLong, copyWords } from "../base/bytes.ts";
+import { LARGE_BYTES, mayFill } from "../base/headroom.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../base/int64.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 import { withBackLengths } from "./back-lengths.ts";
@@ -50,6 +51,8 @@ export class RdbWriter {
   padsListpacks = true;
   /** Values are written with their links to other keys. DUMP leaves those out. */
   keepsLinks = true;
+  /** In a container, it is full before the memory runs out. The owner must check `isFull`. */
+  keepsHeadroom = false;
   private view: DataView = new DataView(this.bytes.buffer);
   private readonly sum: Crc64 = { hi: 0, lo: 0 };
   /** Up to here the bytes are in `sum`. */
@@ -97,8 +100,14 @@ export class RdbWriter {
     this.view = new DataView(bytes.buffer);
   }
 
+  /** False if the container has no room for so many more bytes. */
+  private mayWrite(bytes: number): boolean {
+    return !this.keepsHeadroom || mayFill(this.length, this.bytes.length, bytes);
+  }
+
   /** Makes room for so many bytes; false when there is no memory for them. */
   private reserve(bytes: number): boolean {
+    this.isFull ||= !this.mayWrite(bytes);
     if (this.isFull) return false;
     const wanted = this.length + bytes;
     if (wanted <= this.bytes.length) return true;
@@ -189,9 +198,12 @@ export class RdbWriter {
   /** Writes a string compressed; false if that saves nothing. */
   private lzf(source: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
-    if (!this.reserve(RDB_LZF_HEADER_BYTES_MAX + length)) return true;
+    // The stream may fit where the text does not.
+    let most = length - SAVED_MIN;
+    while (most > LARGE_BYTES && !this.mayWrite(most + LARGE_BYTES)) most >>>= 1;
+    if (!this.reserve(RDB_LZF_HEADER_BYTES_MAX + most + SAVED_MIN)) return true;
     const at = this.length + RDB_LZF_HEADER_BYTES_MAX;
-    const bytes = lzfCompress(viewOf(source), start, end, this.view, at, length - SAVED_MIN);
+    const bytes = lzfCompress(viewOf(source), start, end, this.view, at, most);
     if (bytes === 0) return false;
     // The header tells the length of the stream, so it is written when that is known.
     const first = writeRdbLzfHeader(this.bytes, this.length, bytes, length);

@@ -81,16 +81,16 @@ function writeInteger(reply: Reply, value: number): void {
 function writeHead(reply: Reply, table: LuaTable): LuaValue[] {
   const error = table.get("err");
   if (typeof error === "string") {
-    writeError(reply, error, table.get("ignore_error_stats_update") === true);
+    writeError(reply, claimText(error), table.get("ignore_error_stats_update") === true);
     return [];
   }
   const status = table.get("ok");
   const double = table.get("double");
   const bigNumber = table.get("big_number");
   const verbatim = table.get("verbatim_string");
-  if (typeof status === "string") reply.simple(oneLine(status));
+  if (typeof status === "string") reply.simple(oneLine(claimText(status)));
   else if (typeof double === "number") reply.double(double);
-  else if (typeof bigNumber === "string") reply.bigNumber(singleLine(bigNumber));
+  else if (typeof bigNumber === "string") reply.bigNumber(singleLine(claimText(bigNumber)));
   else if (verbatim instanceof LuaTable && writeVerbatim(reply, verbatim)) return [];
   else return writeAggregate(reply, table);
   return [];
@@ -100,7 +100,7 @@ function writeVerbatim(reply: Reply, verbatim: LuaTable): boolean {
   const format = verbatim.get("format");
   const text = verbatim.get("string");
   if (typeof format !== "string" || typeof text !== "string") return false;
-  reply.verbatim(text, format.slice(0, 3).padEnd(3, "\0"));
+  reply.verbatim(claimText(text), claimText(format).slice(0, 3).padEnd(3, "\0"));
   return true;
 }
 

@@ -10,6 +10,7 @@ import type { Target } from "../config/target.ts";
 import { STEPS, spend } from "../lua/budget.ts";
 import { LuaError } from "../lua/errors.ts";
 import { type Library, libraryTable } from "../lua/library/library.ts";
+import { claim, claimText } from "../lua/memory.ts";
 import { toText } from "../lua/operate.ts";
 import { Stop } from "../lua/stop.ts";
 import { type LuaFunction, LuaTable, type LuaValue } from "../lua/table.ts";
@@ -100,12 +101,14 @@ export class RedisCalls {
         pcall: this.callFunction(false),
         sha1hex: (...values) => {
           if (values.length !== 1) raise("wrong number of arguments");
-          return sha1Hex(latin1Bytes(toText(values[0]) ?? ""));
+          const text = toText(values[0]) ?? "";
+          claim(2 * text.length);
+          return sha1Hex(latin1Bytes(text));
         },
         error_reply: (...values) => {
           const [text] = values;
           if (values.length !== 1 || typeof text !== "string") return wrongArguments();
-          return errorReply(text);
+          return errorReply(claimText(text));
         },
         status_reply: (...values) => {
           const [text] = values;

@@ -50,6 +50,14 @@ async function transaction(client: RespClient, megabytes: number, name = "SET"):
   return outcomeOf(client.call("EXEC"));
 }
 
+async function fillSet(client: RespClient, megabytes: number): Promise<number> {
+  await client.call("CONFIG", "SET", "auto-aof-rewrite-percentage", 0);
+  let size = 0;
+  for (; size * 1e4 < megabytes * MB; size += 50)
+    await client.call("SADD", "s", ...Array.from({ length: 50 }, () => randomBytes(10_000)));
+  return size;
+}
+
 /** Sends without reading, until the server closes the connection. */
 async function flood({ socket }: RespClient, head: string, piece: string): Promise<string> {
   const bytes = Buffer.from(piece.repeat(2 ** 20 / piece.length));
@@ -132,6 +140,43 @@ const SCENES: readonly Scene[] = [
     "a joined string",
     "local t, s = {}, string.rep('x', 2^20) for i = 1, 480 do t[i] = s end return #table.concat(t)",
   ),
+  ...Object.entries({
+    compares: "t[i] = s .. i local _ = t[i] < s",
+    "tests for equality": "t[i] = s .. i local _ = t[i] == t[i - 1]",
+    "uses as keys": "t[i .. s] = 1",
+    hashes: "redis.sha1hex(s:rep(480))",
+    "returns as errors": "return { err = s:rep(480) }",
+    raises: "error(s:rep(480))",
+  }).map(([use, body]) =>
+    scriptScene(
+      `concatenations that it ${use}`,
+      `local t, s = {}, string.rep('x', 2^20) for i = 1, 900 do ${body} end`,
+    ),
+  ),
+  {
+    title: "a set of 230 whose reply to SPOP, SORT or DUMP needs a copy",
+    wanted: /^:1$/,
+    async act(client) {
+      const size = (await fillSet(client, 250)) - 2000;
+      assert.equal(await outcomeOf(client.call("SPOP", "s", 2000)), "*2000");
+      for (const request of [`SPOP s ${size - 1}`, `SPOP s ${size / 2}`, "SORT s ALPHA", "DUMP s"])
+        assert.match(await outcomeOf(client.call(...request.split(" "))), /^-OOM /, request);
+      assert.equal(await outcomeOf(client.call("SCARD", "s")), `:${size}`);
+      return outcomeOf(client.call("DEL", "s"));
+    },
+  },
+  {
+    title: "a script that overwrites 250 during a snapshot, without declaring the key",
+    wanted: OK,
+    async act(client) {
+      await client.call("SETRANGE", "big", 250 * MB, "x");
+      const script = "return redis.call('SET', 'big', 'x')";
+      await client.call("CONFIG", "SET", "rdb-key-save-delay", 100_000);
+      await fill(client, 10);
+      await client.call("BGSAVE");
+      return run(client, script);
+    },
+  },
   {
     title: "a client that sends without reading",
     wanted: /^closed$/,

@@ -8,6 +8,7 @@
  */
 
 import type { Args } from "../../base/args.ts";
+import { mayFill } from "../../base/headroom.ts";
 import { addInt64, fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
@@ -66,6 +67,7 @@ function writePayload(db: Database, p: number, hasAppendix: boolean): void {
   const version = Math.max(db.store.rdbWriteVersion, versionOfType(rdbType));
   writer.clear();
   writer.isCompressing = db.store.rdbCompression;
+  writer.keepsHeadroom = true;
   writer.keepsLinks = hasAppendix;
   writer.byte(rdbType);
   for (let at = 0; at !== SAVED; ) at = type.save!(db, p, writer, at);
@@ -76,7 +78,8 @@ function writePayload(db: Database, p: number, hasAppendix: boolean): void {
 /** The payload of a record, with its appendix; null when there is no memory for it. */
 export function payloadOf(db: Database, p: number): Uint8Array | null {
   writePayload(db, p, true);
-  const payload = writer.isFull ? null : writer.bytes.slice(0, writer.length);
+  const fits = !writer.isFull && mayFill(0, 0, writer.length);
+  const payload = fits ? writer.bytes.slice(0, writer.length) : null;
   writer.clear();
   return payload;
 }

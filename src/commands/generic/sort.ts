@@ -7,7 +7,7 @@
 import type { Args } from "../../base/args.ts";
 import type { Database, ValueType } from "../../keyspace/database.ts";
 import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
-import { LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
+import { LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -140,6 +140,7 @@ function buildList(
   const value = new Texts();
   let outcome = LOADED;
   const append = (text: Texts): void => {
+    if (text.isFull) outcome = LOAD_NO_MEMORY;
     if (outcome === LOADED) outcome = appendText(db, shard, list, text);
   };
   list.begin();

@@ -5,6 +5,7 @@
 import { tryBytes } from "../../base/allocate.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { compareBytes, copyLong, copyShort } from "../../base/bytes.ts";
+import { mayFill } from "../../base/headroom.ts";
 import type { Reply } from "../../protocol/reply.ts";
 
 /** Two numbers below it fit a double. */
@@ -32,7 +33,8 @@ export class Texts implements ViewedRange {
   add(source: Uint8Array, start: number, end: number): void {
     const length = end - start;
     const at = this.startOf(this.count);
-    if (at + length > this.source.length) this.growBytes(at + length);
+    if (this.isFull || !mayFill(at, this.source.length, length)) this.isFull = true;
+    else if (at + length > this.source.length) this.growBytes(at + length);
     if (this.count === TEXTS_MAX) this.isFull = true;
     if (this.isFull) return;
     copyText(this.source, at, source, start, end);

@@ -3,6 +3,7 @@
 import { escapeText } from "../../base/text.ts";
 import { spend } from "../budget.ts";
 import { fail } from "../errors.ts";
+import { claim } from "../memory.ts";
 import { typeOf } from "../metatable.ts";
 import { generalText, numberText } from "../number-text.ts";
 import { LuaTable, type LuaValue } from "../table.ts";
@@ -44,6 +45,7 @@ export class JsonWriter {
 
   #text(text: string): string {
     spend(text.length >> 5);
+    claim(text.length);
     return `"${NEEDS_ESCAPE.test(text) ? escapeText(text, ESCAPES) : text}"`;
   }
 
