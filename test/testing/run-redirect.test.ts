@@ -133,7 +133,8 @@ test(
     runs(`await new Redis().set("k", "v");
     assert.equal(await new Redis(process.env.REDIS_URL).get("k"), "v");
     const url = new URL(process.env.REDIS_URL);
-    const other = (words, env) => String(execFileSync("env", ["-u", "NODE_OPTIONS", process.execPath, ...words], { env })).trim();
+    const other = (words, env) => String(
+      execFileSync("env", ["-u", "NODE_OPTIONS", process.execPath, ...words], { env })).trim();
     assert.equal(other(["read.cjs", url.port], {}).includes("v"), false);
     const cli = ["node_modules/zerohop/dist/main.js", "cli", "-p", url.port, "get", "k"];
     assert.equal(other(cli, { ZEROHOP_PASSWORD: url.password }), "v");
