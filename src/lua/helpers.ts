@@ -23,6 +23,7 @@ import {
   remainder,
   subtract,
 } from "./operate.ts";
+import { inParts } from "./memory.ts";
 import { LuaTable, type LuaValue } from "./table.ts";
 
 /** At the beginning of a function, when its call is too deep or steps have run out. */
@@ -65,6 +66,7 @@ export const HELPERS: Readonly<Record<string, unknown>> = {
     divide,
     ELEMENT,
     enter,
+    inParts,
   },
   ...{ first, frames, index, isAtLeast, isAtMost, isEqual, isLess, isMore, iterator, lastCall },
   ...{ leaving, lengthOf, limitOf, listTable, LuaTable, mixedTable, multiply, negate, NONE, pause },

@@ -14,10 +14,13 @@ export class OutOfMemory extends Stop {}
 /** Bytes that the running script has claimed, and the last text that it has claimed them for. */
 let claimed = 0;
 let lastText = "";
+/** At most this many bytes of its texts are still in parts, which V8 joins at the first read. */
+let unjoined = 0;
 
 export function resetClaims(): void {
   claimed = 0;
   lastText = "";
+  unjoined = 0;
 }
 
 /** Call it before allocating this much. */
@@ -27,9 +30,18 @@ export function claim(bytes: number): void {
   if (claimed >= LARGE_BYTES && !headroom.grants(bytes, 0, true)) throw new OutOfMemory(0);
 }
 
-/** Call it before reading a text. V8 joins the parts of a concatenation only then. */
+/** Call it with the result of a concatenation. */
+export function inParts(text: string): string {
+  if (text.length >= CLAIMED_FROM) unjoined += text.length;
+  return text;
+}
+
+/** Call it before reading a text. A loop over one text claims it once. */
 export function claimText(text: string): string {
-  if (headroom === null || text.length < CLAIMED_FROM || text === lastText) return text;
+  if (headroom === null || text.length < CLAIMED_FROM) return text;
+  // An equal text may be another copy, and the comparison would join it.
+  if (unjoined >= text.length) unjoined -= text.length;
+  else if (text === lastText) return text;
   claim(text.length);
   lastText = text;
   return text;

@@ -5,7 +5,7 @@
 
 import { callBack, first } from "./call.ts";
 import { fail, failType } from "./errors.ts";
-import { claim, claimText } from "./memory.ts";
+import { claim, claimText, inParts } from "./memory.ts";
 import { handlerOf, typeOf } from "./metatable.ts";
 import { numberText, parseNumber } from "./number-text.ts";
 import { LuaObject, LuaTable, type LuaValue } from "./table.ts";
@@ -109,7 +109,7 @@ export function lengthOf(a: LuaValue, site: number): LuaValue {
 export function concatenate(a: LuaValue, b: LuaValue, site: number): LuaValue {
   const left = toText(a);
   const right = toText(b);
-  if (left !== undefined && right !== undefined) return left + right;
+  if (left !== undefined && right !== undefined) return inParts(left + right);
   const handler = handlerOf(a, "__concat") ?? handlerOf(b, "__concat");
   if (handler !== undefined) return first(callBack(site, handler, a, b));
   const isSecond = left !== undefined;

@@ -108,7 +108,8 @@ function operationCode(
   const isOrder = name.startsWith("is");
   const type = isOrder ? "boolean" : "any";
   const unknown = [a, b].filter((code) => code.type !== expected);
-  const simple = sign === "%" ? moduloCode(a, b) : `${a.text}${sign}${b.text}`;
+  const native = sign === "%" ? moduloCode(a, b) : `${a.text}${sign}${b.text}`;
+  const simple = operator === ".." ? `inParts(${native})` : native;
   if (sign === "") return { text: slow(name), type };
   if (unknown.length === 0) return { text: `(${simple})`, type: isOrder ? type : expected };
   const canTest = isShort(a) && isShort(b) && unknown.every((code) => code.type === "any");

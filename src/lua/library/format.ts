@@ -2,7 +2,7 @@
 
 import { escapeText, TextBuilder } from "../../base/text.ts";
 import { fail, failArgument } from "../errors.ts";
-import { claim } from "../memory.ts";
+import { claim, inParts } from "../memory.ts";
 import { exponentText, fixedText, generalText } from "../number-text.ts";
 import type { LuaValue } from "../table.ts";
 import { numberArgument, textArgument, toInt64 } from "./arguments.ts";
@@ -48,7 +48,7 @@ export function format(...values: LuaValue[]): string {
     at = ITEM.lastIndex;
     result.add(formatted(item, values[n - 1], n));
   }
-  return result.text() + template.slice(at);
+  return inParts(result.text() + template.slice(at));
 }
 
 function itemAt(template: string, at: number): Item {

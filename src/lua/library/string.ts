@@ -5,7 +5,7 @@ import { reverseText } from "../../base/text.ts";
 import { spend } from "../budget.ts";
 import { NONE } from "../call.ts";
 import { fail, failArgument } from "../errors.ts";
-import { claim } from "../memory.ts";
+import { claim, inParts } from "../memory.ts";
 import { STRING_METATABLE } from "../metatable.ts";
 import type { LuaResult, LuaTable, LuaValue } from "../table.ts";
 import { functionArgument, intArgument, integerArgument, textArgument } from "./arguments.ts";
@@ -53,7 +53,7 @@ function rep(text: LuaValue, count: LuaValue): string {
   const part = textArgument(text, 1);
   const times = Math.max(intArgument(count, 2), 0);
   spend((part.length * times) / STEP_CHARACTERS);
-  return part === "" ? "" : part.repeat(times);
+  return part === "" ? "" : inParts(part.repeat(times));
 }
 
 function textToCopy(text: LuaValue): string {
