@@ -16,7 +16,7 @@ const nameOf = (row: string): string => row.split("|")[1]!.replace(/\[(.*?)\]\(.
 
 test("every mode and disk fault on the page of durability has tests that exist", () => {
   const promised = rowsOf("docs/guide/durability.md", /^\| (mode|the disk) \|/);
-  const tested = rowsOf("CONTRIBUTING.md", /^.*\| tested in \|/);
+  const tested = rowsOf("test/README.md", /^.*\| tested in \|/);
   assert.ok(promised.length >= 10);
   assert.deepEqual(tested.map(nameOf), promised.map(nameOf));
   for (const row of tested) {
