@@ -23,6 +23,14 @@ is_program() {
   esac
 }
 
+# Debian's sh would stay process 1 and drop SIGTERM, so a stop would kill the server before it saves.
+# Bash gives its place to its last command. The options keep braces and echo as they are in sh.
+case "${1-} ${2-}" in
+  "sh -c" | "/bin/sh -c")
+    case ${3-} in *redis-server* | *valkey-server*) shift && exec bash +B -O xpg_echo "$@" ;; esac
+    ;;
+esac
+
 case ${1-} in
   cli | cluster | console | help | restart | run | status | stop) set -- node "$main" "$@" ;;
   redis-server | valkey-server)
