@@ -175,11 +175,12 @@ test("no thread starts from a package that was replaced", needsOurs(), async () 
 
 test("a thread that has no descriptors costs no client anything", needs("prlimit"), async () => {
   const server = await start();
-  const [other, busy] = [await server.connect(), await server.connect()];
-  await Promise.all([other.call("PING"), busy.call("PING")]);
   const limit = (files: number) =>
     runProgram(toolPath("prlimit")!, ["--pid", String(server.pid), `--nofile=${files}:`]);
-  await limit(readdirSync(`/proc/${server.pid}/fd`).length + 2);
+  // On a busy machine, the first connection can start a second thread.
+  await limit(readdirSync(`/proc/${server.pid}/fd`).length + 4);
+  const [other, busy] = [await server.connect(), await server.connect()];
+  await Promise.all([other.call("PING"), busy.call("PING")]);
   const kill = await occupy(busy);
   await until("a warning", async () => /no more can start/.test(server.output()));
   await kill(other);
