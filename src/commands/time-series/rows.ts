@@ -1,5 +1,5 @@
 /** The results of a query. A *row* is a time, and a value for each aggregator or the one sample. */
-import { writeDecimal, writeLatin1 } from "../../base/bytes.ts";
+import { writeDecimal, writeDigits, writeLatin1 } from "../../base/bytes.ts";
 import { DOUBLE_CHARS_MAX, writeDouble } from "../../base/double.ts";
 import { SERIES_QUERY_NUMBERS_MAX } from "../../limits.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -8,7 +8,7 @@ import { lengthFor, makeNumbers } from "./samples.ts";
 
 const QUERY_LIMIT: string = `${SERIES_QUERY_NUMBERS_MAX} timestamps and values for a query`;
 
-const [CR, LF, STAR, PLUS, COMMA, COLON] = [13, 10, 42, 43, 44, 58];
+const [CR, LF, STAR, PLUS, COMMA, POINT, ZERO, COLON] = [13, 10, 42, 43, 44, 46, 48, 58];
 const TEXT_BYTES = 8192;
 const PLAIN_MAX: number = 2 ** 52;
 
@@ -41,6 +41,22 @@ function valueText(value: number): string {
   return isPlain ? String(value) : value.toExponential().replace(/e\+?/, "E");
 }
 
+/** Writes `valueText`; for whole numbers and those with few decimals, without a string. */
+function writeValue(bytes: Uint8Array, at: number, value: number): number {
+  const size = Math.abs(value);
+  if (size >= 1 && size < PLAIN_MAX && Number.isInteger(size))
+    return writeDecimal(bytes, at, value);
+  const thousandths = Math.floor(size * 1000 + 0.5);
+  if (size < 1 || size >= 1e6 || thousandths / 1000 !== size)
+    return writeLatin1(bytes, at, valueText(value));
+  const point = writeDecimal(bytes, at, Math.trunc(value));
+  let end = point + 4;
+  bytes[point] = POINT;
+  writeDigits(bytes, point + 1, end, thousandths);
+  while (bytes[end - 1] === ZERO) end--;
+  return end;
+}
+
 let text: Uint8Array | null = null;
 
 function endLine(bytes: Uint8Array, at: number): number {
@@ -71,11 +87,7 @@ export function writeRows(
     for (let k = 1; k < width; k++) {
       const value = numbers[n + k]!;
       bytes[at++] = isResp3 ? COMMA : PLUS;
-      if (isResp3) at = writeDouble(bytes, at, value);
-      else if (value !== 0 && Number.isInteger(value) && Math.abs(value) < PLAIN_MAX)
-        at = writeDecimal(bytes, at, value);
-      else at = writeLatin1(bytes, at, valueText(value));
-      at = endLine(bytes, at);
+      at = endLine(bytes, isResp3 ? writeDouble(bytes, at, value) : writeValue(bytes, at, value));
     }
   }
   reply.raw(bytes.subarray(0, at));
