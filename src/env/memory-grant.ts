@@ -9,7 +9,7 @@
 import { isMainThread } from "node:worker_threads";
 import { addressSpaceLeft, largestAddressGap } from "./process/process-limits.ts";
 import { isNode } from "./runtime.ts";
-import { Native } from "./uring/native.ts";
+import { systemCalls } from "./uring/native.ts";
 
 type Resizable = { resize(bytes: number): void; transfer(bytes: number): unknown };
 
@@ -32,15 +32,6 @@ export function isSafeToAllocate(bytes: number, addresses: number = bytes): bool
   if (!hasAddresses(addresses) || addresses + COLLECTOR_BYTES > largestAddressGap()) return false;
   const most = bytes + COLLECTOR_BYTES;
   return systemCalls()?.mayMap(most) ?? mayResizeTo(most);
-}
-
-function systemCalls(): Native | null {
-  try {
-    return process.platform === "linux" && process.arch === "x64" ? Native.load() : null;
-  } catch {
-    // `node:ffi` is denied, or has changed.
-    return null;
-  }
 }
 
 function mayResizeTo(most: number): boolean {

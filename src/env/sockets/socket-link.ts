@@ -12,6 +12,7 @@
 import { readSync, writeSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
 import type { Link, LinkHandler } from "../env.ts";
+import { systemCalls } from "../uring/native.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { OutputQueue } from "./output-queue.ts";
 import {
@@ -201,6 +202,8 @@ export class SocketLink implements Link {
   readNow(into: Uint8Array): number {
     if (this.state !== "open") return -1;
     if (this.isDelivering) return 0;
+    // A read without input throws, which takes as long as a round trip.
+    if (systemCalls()?.isQuiet(this.descriptor)) return 0;
     try {
       return readSync(this.descriptor, into) || -1;
     } catch (error) {

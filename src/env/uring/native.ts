@@ -18,6 +18,7 @@ type Functions = {
   mmap(at: bigint, bytes: bigint, access: number, flags: number, fd: number, from: bigint): bigint;
   munmap(at: bigint, bytes: bigint): number;
   close(fd: number): number;
+  poll(fds: Pointer, count: bigint, timeoutMs: number): number;
   shutdown(fd: number, how: number): number;
   socketpair(domain: number, type: number, protocol: number, fds: Pointer): number;
   setsockopt(fd: number, level: number, name: number, value: Pointer, bytes: number): number;
@@ -43,6 +44,7 @@ const SIGNATURES: Record<keyof Functions, Signature> = {
   mmap: signature(LONG, LONG, LONG, INT, INT, INT, LONG),
   munmap: signature(INT, LONG, LONG),
   close: signature(INT, INT),
+  poll: signature(INT, POINTER, LONG, INT),
   shutdown: signature(INT, INT, INT),
   socketpair: signature(INT, INT, INT, INT, POINTER),
   setsockopt: signature(INT, INT, INT, INT, POINTER, INT),
@@ -76,6 +78,8 @@ export class Native {
   readonly loop: bigint;
   private readonly ffi: Ffi;
   private readonly errnoCell: Int32Array;
+  /** A `struct pollfd`. */
+  private readonly polled: Int32Array = new Int32Array(new ArrayBuffer(8));
 
   /** Null if Node has no `node:ffi`. Throws if that is denied, or is not as we know it. */
   static load(): Native | null {
@@ -121,6 +125,13 @@ export class Native {
     this.c.munmap(address, BigInt(bytes));
   }
 
+  /** True if a descriptor has no input, end or error to read. */
+  isQuiet(descriptor: number): boolean {
+    this.polled[0] = descriptor;
+    this.polled[1] = KERNEL.POLLIN;
+    return this.c.poll(this.polled, 1n, 0) === 0;
+  }
+
   /** Whether the system would grant this much fresh memory. */
   mayMap(bytes: number): boolean {
     const access = KERNEL.PROT_READ | KERNEL.PROT_WRITE;
@@ -130,4 +141,21 @@ export class Native {
     this.c.munmap(address, BigInt(bytes));
     return true;
   }
+}
+
+let available: Native | null | undefined;
+
+function tryToLoad(): Native | null {
+  try {
+    return process.platform === "linux" && process.arch === "x64" ? Native.load() : null;
+  } catch {
+    // `node:ffi` is denied, or has changed.
+    return null;
+  }
+}
+
+/** For callers that can do without. */
+export function systemCalls(): Native | null {
+  if (available === undefined) available = tryToLoad();
+  return available;
 }
