@@ -8,6 +8,7 @@ import { resumable, settleSteps, stepsOf } from "./coroutine.ts";
 import { frames, withEnvironment } from "./environment.ts";
 import { fail, leaving } from "./errors.ts";
 import { iterator, limitOf, placeAfter, startOf, stepOf, tableToLoop } from "./loops.ts";
+import { inParts } from "./memory.ts";
 import {
   add,
   concatenate,
@@ -23,7 +24,6 @@ import {
   remainder,
   subtract,
 } from "./operate.ts";
-import { inParts } from "./memory.ts";
 import { LuaTable, type LuaValue } from "./table.ts";
 
 /** At the beginning of a function, when its call is too deep or steps have run out. */

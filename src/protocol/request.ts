@@ -1,4 +1,4 @@
-import { latin1Bytes, writeLatin1 } from "../base/bytes.ts";
+import { writeLatin1 } from "../base/bytes.ts";
 
 /** A request as clients send it. Texts have one character per byte. */
 export function requestBytes(words: readonly (Uint8Array | string)[]): Uint8Array {
@@ -9,7 +9,8 @@ export function requestBytes(words: readonly (Uint8Array | string)[]): Uint8Arra
   let at = writeLatin1(bytes, 0, `*${words.length}\r\n`);
   for (const [i, word] of words.entries()) {
     at = writeLatin1(bytes, at, heads[i]!);
-    bytes.set(typeof word === "string" ? latin1Bytes(word) : word, at);
+    if (typeof word === "string") writeLatin1(bytes, at, word);
+    else bytes.set(word, at);
     at = writeLatin1(bytes, at + word.length, "\r\n");
   }
   return bytes;

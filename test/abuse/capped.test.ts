@@ -144,7 +144,8 @@ const SCENES: readonly Scene[] = [
     compares: "t[i] = s .. i local _ = t[i] < s",
     "tests for equality": "t[i] = s .. i local _ = t[i] == t[i - 1]",
     "reads, all equal": "t[i] = s .. 1 t[i]:byte(5)",
-    "reads later, all equal": "t[i] = s .. 'y' if i == 900 then for n = 1, i do t[n]:byte(5) end end",
+    "reads later, all equal":
+      "t[i] = s .. 'y' if i == 900 then for n = 1, i do t[n]:byte(5) end end",
     "uses as keys": "t[i .. s] = 1",
     hashes: "redis.sha1hex(s:rep(480))",
     "returns as errors": "return { err = s:rep(480) }",

@@ -213,12 +213,15 @@ export function askPrimaries(
   command: string,
   words: readonly string[],
 ): Flow<Part[]> {
-  return retrying(caller, MOVING_MS, function* () {
-    const nodes = livePrimaries(caller);
-    const shares = (yield* askNodes(caller, nodes, command, words)) as [string, Packable][];
-    if (!coversOnce(shares.map(([ranges]) => ranges).join(" "))) throw new Failure(MOVING);
-    return shares.map(([, value], n) => ({ node: nodes[n]!, value }));
-  });
+  return retrying(caller, MOVING_MS, () => askOnce(caller, command, words));
+}
+
+/** Not a closure: V8 makes a new prototype for each generator function. */
+function* askOnce(caller: Caller, command: string, words: readonly string[]): Flow<Part[]> {
+  const nodes = livePrimaries(caller);
+  const shares = (yield* askNodes(caller, nodes, command, words)) as [string, Packable][];
+  if (!coversOnce(shares.map(([ranges]) => ranges).join(" "))) throw new Failure(MOVING);
+  return shares.map(([, value], n) => ({ node: nodes[n]!, value }));
 }
 
 /** For an internal command: the user that it acts for, or the error to reply with. */

@@ -18,6 +18,7 @@ import {
   type Flow,
   openShare,
   replyShare,
+  type Share,
 } from "../../cluster/all-primaries.ts";
 import { multiple, opt, str } from "../../grammar.ts";
 import type { Session } from "../../session.ts";
@@ -67,6 +68,10 @@ function* agreedIndex(caller: Caller, { command }: SplitQuery, name: string): Fl
   return refuse(`${noSuchIndex(name)} on this node: ${why}. Put the tag into its name too`);
 }
 
+function* askForParts(caller: Caller, words: readonly string[]): Flow<Packable[]> {
+  return (yield* askPrimaries(caller, "FT._PART", words)).map(({ value }) => value);
+}
+
 function* query(
   session: Session,
   caller: Caller,
@@ -85,10 +90,7 @@ function* query(
       return yield* split.merge({
         caller,
         request: requestOf(session, index, words),
-        *ask(hint = null) {
-          const parts = yield* askPrimaries(caller, "FT._PART", [...head, pack(hint), ...words]);
-          return parts.map(({ value }) => value);
-        },
+        ask: (hint = null) => askForParts(caller, [...head, pack(hint), ...words]),
       });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
@@ -117,6 +119,11 @@ function spanning(split: SplitQuery): CommandSpec {
   };
 }
 
+function* answerOfPart(share: Share, part: Steps<Packable>): Steps<Answer> {
+  const value = yield* part;
+  return (reply) => replyShare(reply, share, value);
+}
+
 const openPart: Opener = (session, [user, verb, name, digest, hint, ...words]) => {
   const { server } = session;
   const share = openShare(session, user!);
@@ -127,14 +134,7 @@ const openPart: Opener = (session, [user, verb, name, digest, hint, ...words]) =
   const filter = slotFilterOf(server.services.indexes.db, share.slots);
   const request = requestOf(session, index, words, filter);
   const part = split.part(request, unpack(hint!) ?? null);
-  const answer =
-    (value: Packable): Answer =>
-    (reply) =>
-      replyShare(reply, share, value);
-  function* steps(): Steps<Answer> {
-    return answer(yield* part);
-  }
-  return { index, steps: steps() };
+  return { index, steps: answerOfPart(share, part) };
 };
 
 const FT_PART: CommandSpec = steppedCommand(
