@@ -5,12 +5,31 @@ import { WRITES } from "../../sim/replay/bad-calls.ts";
 import { requestsFor } from "../../sim/replay/requests.ts";
 import { needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
+import type { RespClient } from "../support/resp.ts";
 import { startReference, startZeroHop } from "../support/servers.ts";
 import { digests, figure, follow } from "./support.ts";
 
 const SEED = testSeed(1);
 /** Only Valkey has the first. The others would remove the keys of all earlier commands. */
 const LEFT_OUT = ["delifeq", "flushall", "flushdb"];
+
+/** Redis's digest takes a step for every gap of an array, so arrays are compared by their elements. */
+const EACH_ARRAY = `local found = {}
+  for db = 0, 15 do
+    redis.call('SELECT', db)
+    local keys = redis.call('KEYS', '*')
+    for _, key in ipairs(keys) do
+      if redis.call('TYPE', key).ok == 'array' then
+        found[#found + 1] = cjson.encode({ db, key, redis.call(ARGV[1], key, unpack(ARGV, 2)) })
+      end
+    end
+  end
+  return table.concat(found, '\\n')`;
+
+async function arraysOf(client: RespClient): Promise<string[]> {
+  const { raw } = await client.call("EVAL", EACH_ARRAY, 0, "ARSCAN", 0, `${2n ** 64n - 2n}`);
+  return raw.toString("latin1").split(/\r?\n/).sort();
+}
 
 test(
   `a replica follows Redis through every write (${seedText(SEED)})`,
@@ -31,6 +50,11 @@ test(
     await primary.pipeline(
       requests.map((words) => words.map((w) => Buffer.from(`${w}`, "latin1"))),
     );
+    await primary.call("WAIT", 1, 0);
+    const arrays = await arraysOf(primary);
+    assert.ok(arrays.length > 10, `${arrays}`);
+    assert.deepEqual(await arraysOf(replica), arrays);
+    await primary.call("EVAL", EACH_ARRAY, 0, "DEL");
     const [theirs, ours] = await digests(primary, replica);
     assert.equal(await figure(replica, "unexpected_error_replies"), "0", servers[1].output());
     assert.equal(await figure(primary, "sync_full"), "1");

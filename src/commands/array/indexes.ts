@@ -13,7 +13,7 @@ export const INDEX_MAX: bigint = INDEX_END - 1n;
 export const NO_INDEX = -1;
 
 const INVALID = "ERR invalid array index";
-const TEXT_BYTES_MAX = 20;
+const TEXT_BYTES_MAX = 65536;
 
 export function indexOf(value: bigint): Index {
   return value <= Number.MAX_SAFE_INTEGER ? Number(value) : value;
@@ -43,12 +43,19 @@ export function lowHalf(index: Index): number {
   return typeof index === "number" ? index >>> 0 : Number(index & 0xffffffffn);
 }
 
-/** Takes what `strtoull` takes, as Redis does, except for a leading minus. */
+/** As `strtoull` reads a text: it ends at a zero byte, and a minus wraps around. */
+function parseUnsigned(text: string): bigint | null {
+  const [, sign, digits] = /^[\t-\r ]*([+-]?)0*(\d{1,20})(?:\0|$)/.exec(text) ?? [];
+  if (digits === undefined || BigInt(digits) > INDEX_END) return null;
+  return BigInt.asUintN(64, BigInt(`${sign}${digits}`));
+}
+
+/** Takes what Redis takes, since its stream has indexes as they were sent: no negative int64. */
 export function indexOrReply(args: Args, i: number, reply: Reply, most: bigint = INDEX_MAX): Index {
-  if (args.int64(i) && int64.hi >= 0) return fromHalves(int64.hi, int64.lo);
-  const text = args.length(i) <= TEXT_BYTES_MAX ? args.text(i) : "";
-  const digits = /^(?:[\t-\r ]*\+?|-(?=0+$))(\d+)$/.exec(text)?.[1];
-  if (digits !== undefined && BigInt(digits) <= most) return indexOf(BigInt(digits));
+  const isInt64 = args.int64(i);
+  if (isInt64 && int64.hi >= 0) return fromHalves(int64.hi, int64.lo);
+  const value = isInt64 || args.length(i) > TEXT_BYTES_MAX ? null : parseUnsigned(args.text(i));
+  if (value !== null && value <= most) return indexOf(value);
   reply.error(INVALID);
   return NO_INDEX;
 }
