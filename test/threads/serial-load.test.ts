@@ -7,7 +7,7 @@ import { onMachine } from "../support/machine.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import type { RespClient } from "../support/resp.ts";
 import { type Options, startZeroHop } from "../support/servers.ts";
-import { figure, say, text, until } from "./support.ts";
+import { figure, say, until } from "./support.ts";
 
 /** It builds a key's name, as BullMQ's scripts do. */
 const BUILDS_A_KEY =
@@ -24,15 +24,19 @@ async function busyQueues(t: TestContext, options: Options) {
     await Promise.all(loops);
     await server.stop();
   });
-  const keepBusy = async (words: string[], depth: number): Promise<RespClient> => {
-    const client = await server.connect();
-    const loop = async (): Promise<void> => {
-      while (isOn) await client.pipeline(Array.from({ length: depth }, () => words));
+  const keepBusy = async (wordsOf: (n: number) => string[], depth: number) => {
+    // All connect first: a connection that finds every thread held up starts another.
+    const clients = await Promise.all([0, 1, 2, 3].map(() => server.connect()));
+    await Promise.all(clients.map((client) => client.call("PING")));
+    const loop = async (client: RespClient, n: number): Promise<void> => {
+      while (isOn) await client.pipeline(Array.from({ length: depth }, () => wordsOf(n)));
     };
-    loops.push(loop());
-    return client;
+    loops.push(...clients.map(loop));
+    return clients;
   };
-  for (let n = 0; n < 4; n++) await keepBusy(["EVAL", BUILDS_A_KEY, "1", `{q${n}}`], 4);
+  // Before V8 has optimized it, a batch of scripts can take so long that the thread counts as stuck.
+  for (let n = 0; n < 100; n++) await watcher.call("EVAL", BUILDS_A_KEY, 1, "{q0}");
+  await keepBusy((n) => ["EVAL", BUILDS_A_KEY, "1", `{q${n}}`], 4);
   return { keepBusy, watcher };
 }
 
@@ -41,13 +45,10 @@ test(
   needsOurs(),
   async (t) => {
     const { keepBusy, watcher } = await busyQueues(t, {});
-    // Longer than any rule takes to start a thread.
-    await until("four seconds of load", async () => {
-      const info = await text(watcher, "INFO", "server");
-      return Number(/uptime_in_seconds:(\d+)/.exec(info)![1]) >= 4;
-    });
+    // Longer than any rule takes to start a thread. A client that polled would be other traffic.
+    await watcher.call("BLPOP", "nothing", 4);
     assert.equal(await figure(watcher, "threads_running"), 1);
-    const readers = await Promise.all([0, 1, 2, 3].map(() => keepBusy(["GET", "k"], 1)));
+    const readers = await keepBusy(() => ["GET", "k"], 1);
     await until("a move", async () => (await figure(watcher, "moved_clients")) >= readers.length);
     const clients = (await say(watcher, "CLIENT", "LIST")).matchAll(/cmd=eval .*?io-thread=(\d+)/g);
     assert.deepEqual(
