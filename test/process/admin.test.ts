@@ -375,7 +375,7 @@ describe("the port", needsOurs(), () => {
   test("without one its bundle is never read", async () => {
     const folder = temporaryFolder();
     const dist = path.dirname(await executable());
-    for (const file of ["main.js", "server.cjs", "engine.cjs", "thread.cjs"]) {
+    for (const file of ["main.js", "server.cjs", "engine.cjs", "errors.cjs", "thread.cjs"]) {
       copyFileSync(path.join(dist, file), path.join(folder, file));
     }
     writeFileSync(path.join(folder, "package.json"), '{ "type": "module" }');
