@@ -22,6 +22,11 @@ test("messages arrive as they were sent, wherever the stream is cut", () => {
   }
 });
 
+test("a history cannot begin before its base", () => {
+  assert.notEqual(parseMessage("ORIGIN 0 id 2 12 2 12 0".split(" ")), null);
+  assert.equal(parseMessage("ORIGIN 0 id 1 12 2 12 0".split(" ")), null);
+});
+
 test("anything else is refused", () => {
   for (const line of ["GET 0", "toString 0", "COPY", "COPY 0 0", "SUCCEED 0 NaN", "WRITER 0 1 a"]) {
     assert.equal(parseMessage(line.split(" ")), null, line);

@@ -64,7 +64,9 @@ export function parseMessage(
     else message[name] = kind === "flag" ? number() !== 0 : number();
   }
   isValid &&= Math.abs(Number(message["epoch"] ?? 0)) <= EPOCH_MAX;
-  return isValid && at === words.length ? { group, message: message as GroupMessage } : null;
+  const parsed = message as GroupMessage;
+  if (parsed.verb === "ORIGIN") isValid &&= parsed.base.generation <= parsed.start.generation;
+  return isValid && at === words.length ? { group, message: parsed } : null;
 }
 
 /** Cuts a stream into arrays of words. No word of this protocol contains a line break. */
