@@ -130,7 +130,7 @@ test(
     ]);
     assert.ok(refused > 500, `only ${refused} calls were refused`);
     const types = new Set((await Promise.all(primaries.map(persistAll))).flat());
-    assert.equal(types.size, 12, [...types].join());
+    assert.equal(types.size, 15, [...types].join());
     const before = await digestsOf(nodes);
     for (const node of nodes)
       assert.equal(

@@ -85,7 +85,7 @@ describe("a slot move", needsOurs(), () => {
     await ask(source, "CONFIG SET rdb-key-save-delay 100000");
     await ask(source, "BGSAVE");
     await ask(dest, IMPORT);
-    await until("subscribed", async () => /cmd=psync/.test(await say(from, "CLIENT", "LIST")));
+    await until("subscribed", async () => /flags=S/.test(await say(from, "CLIENT", "LIST")));
     assert.equal(await say(to, "FUNCTION", "LOAD", library("destination")), '$"lib"');
     await ask(source, "CONFIG SET rdb-key-save-delay 0");
     await untilStatus(dest, /completed/);
