@@ -1,4 +1,5 @@
 /** Which jobs a run of CI has time for. The choice follows from the commits alone. */
+import { dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import { type Durations, durationOf } from "./durations.ts";
 import { type Job, startsWithAny } from "./jobs.ts";
@@ -20,10 +21,8 @@ const ROTATION_SECONDS = 45;
 /** The rotation gives up this much for the nearest tests, if the main ones take all the time. */
 const NEAREST_SECONDS = 15;
 
-const ALWAYS: readonly string[] = [
-  ...["src/", "test/differential/commands", "test/conformance", "test/compat"],
-  "sim/worlds/fresh-seeds",
-];
+const ALWAYS: readonly string[] = ["test/differential/commands", "test/conformance", "test/compat"];
+const FRESH_SEEDS = "sim/worlds/fresh-seeds.test.ts";
 
 export type Rule = {
   readonly changed: RegExp;
@@ -145,6 +144,16 @@ export function costOf(durations: Durations, job: Job): number {
   return Math.max(cpuSeconds / CORES, seconds / (CORES * JOBS_PER_CORE));
 }
 
+/** The fixed tests, the unit tests beside a changed file, and fresh seeds of every other world. */
+function unbudgeted(jobs: readonly Job[], paths: readonly string[], hash: number): Job[] {
+  const folders = new Set(paths.filter((path) => path.startsWith("src/")).map(dirname));
+  const plain = jobs.filter(({ setting }) => setting === "default");
+  return [
+    ...plain.filter(({ file }) => startsWithAny(file, ALWAYS) || folders.has(dirname(file))),
+    ...plain.filter(({ file }) => file === FRESH_SEEDS).filter((_, n) => (n + hash) % 2 === 0),
+  ];
+}
+
 /** `commits` has the changed paths of each, newest first. */
 export function select(
   jobs: readonly Job[],
@@ -162,9 +171,8 @@ export function select(
     });
   };
   const short = jobs.filter(({ setting }) => setting !== "long");
-  const always = short.filter(
-    (job) => job.setting === "default" && startsWithAny(job.file, ALWAYS),
-  );
+  const allPaths = [...new Set(commits.flat())];
+  const always = unbudgeted(short, allPaths, hash);
   // CRC-32 is linear, so the hash must go in twice to give another order.
   const drawOf = ({ name }: Job): number => crc32(`${crc32(name, hash)} ${name}`, hash);
   const others = short.filter((job) => !always.includes(job)).sort((a, b) => drawOf(a) - drawOf(b));
@@ -180,7 +188,6 @@ export function select(
       }))
       .sort((a, b) => b.near - a.near)
       .map(({ job }) => job);
-  const allPaths = [...new Set(commits.flat())];
   const main = others.filter((job) => allPaths.some((path) => isMainFor(path, job)));
   const wanted = [...new Set(commits.flatMap(nearestFirst))].filter((job) => !main.includes(job));
   const left = Math.max(CHANGED_SECONDS - costOfAll(main), NEAREST_SECONDS);
