@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { createViteServer } from "vitest/node";
 import { buildOutputAround } from "../../src/folder/place.ts";
 import { blocksOf } from "../docs/pages.ts";
 import { copyPackage } from "../support/build.ts";
@@ -72,7 +71,11 @@ test("an executable that runs only its application says so", needsPosix("scripts
   await folder.ended();
 });
 
-test("with the guide's configuration, Vite does not serve the folder", async (t) => {
+const isWine = process.platform === "win32" && "WINEPREFIX" in process.env;
+const needsVite = { skip: isWine && "not under Wine: Vite's native code was installed for Linux" };
+
+test("with the guide's configuration, Vite does not serve the folder", needsVite, async (t) => {
+  const { createViteServer } = await import("vitest/node");
   const folder = new Folder(t, ".data/redis");
   const { password } = await folder.ensure();
   const guide = blocksOf("docs/guide/folder.md").find(({ text }) => text.startsWith("// vite."));
