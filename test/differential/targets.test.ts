@@ -10,9 +10,9 @@ import type { RespClient } from "../support/resp.ts";
 import { show } from "../support/resp-parser.ts";
 import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
 import { CORPORA, TYPES } from "./corpora.ts";
-import { TARGETS } from "./target-calls.ts";
 import { describe, Lane, type Outcome } from "./runner.ts";
 import { type Case, connectionCount, isStateless, parseCorpus } from "./script.ts";
+import { TARGETS } from "./target-calls.ts";
 
 const REAL: Readonly<Record<string, Tool>> = {
   "redis-6.2": "redis-6.2",

@@ -13,7 +13,7 @@ const SEED = testSeed(1);
 /** Only Valkey has the first. The others would remove the keys of all earlier commands. */
 const LEFT_OUT = ["delifeq", "flushall", "flushdb"];
 
-/** Redis's digest takes a step for every gap of an array, so arrays are compared by their elements. */
+/** Redis's digest takes a step for every gap, so arrays are compared by their elements. */
 const EACH_ARRAY = `local found = {}
   for db = 0, 15 do
     redis.call('SELECT', db)

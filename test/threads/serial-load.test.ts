@@ -34,7 +34,7 @@ async function busyQueues(t: TestContext, options: Options) {
     loops.push(...clients.map(loop));
     return clients;
   };
-  // Before V8 has optimized it, a batch of scripts can take so long that the thread counts as stuck.
+  // Until V8 has optimized them, the scripts can take so long that the thread counts as stuck.
   for (let n = 0; n < 100; n++) await watcher.call("EVAL", BUILDS_A_KEY, 1, "{q0}");
   await keepBusy((n) => ["EVAL", BUILDS_A_KEY, "1", `{q${n}}`], 4);
   return { keepBusy, watcher };
