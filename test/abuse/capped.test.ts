@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { figure, follow, until } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
 import { makeMemoryGroup } from "../support/memory-group.ts";
-import type { Argument, RespClient } from "../support/resp.ts";
+import { type Argument, isDisconnect, type RespClient } from "../support/resp.ts";
 import { type Server, startZeroHop } from "../support/servers.ts";
 
 const GROUP_BYTES = (isLong ? 512 : 256) << 20;
@@ -19,7 +19,7 @@ const ENDED = /^(-OOM |-EXECABORT |closed$)/;
 function outcomeOf(call: Promise<{ raw: Buffer }>): Promise<string> {
   return call.then(
     ({ raw }) => raw.toString("latin1", 0, 60).split("\r")[0]!,
-    (error: Error) => (/closed|ECONNRESET|EPIPE/.test(error.message) ? "closed" : error.message),
+    (error: Error) => (isDisconnect(error) ? "closed" : error.message),
   );
 }
 

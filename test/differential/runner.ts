@@ -6,7 +6,7 @@
  *   spread    each command on the next of three connections; only stateless cases
  */
 import type net from "node:net";
-import { type Address, encodeCommand, RespClient } from "../support/resp.ts";
+import { type Address, encodeCommand, isDisconnect, RespClient } from "../support/resp.ts";
 import type { Frame, Reply } from "../support/resp-parser.ts";
 import { integerOf, show } from "../support/resp-parser.ts";
 import { allowed } from "./allowlist.ts";
@@ -25,9 +25,6 @@ export type Mismatch = { where: string; title: string; line: string; ours: strin
 
 const SPREAD_CONNECTIONS = 3;
 const SILENCE_MS = 30_000;
-
-/** What a socket says once the other side has gone. */
-const CLOSED = /connection was closed|ECONNRESET|EPIPE|ended by the other party/;
 
 /** One server with the connections of the case that is running. */
 export class Lane {
@@ -135,7 +132,7 @@ async function outcome(client: RespClient): Promise<Outcome> {
   try {
     return await client.next();
   } catch (error) {
-    if (CLOSED.test((error as Error).message)) return "closed";
+    if (isDisconnect(error as Error)) return "closed";
     return client.isClosed ? "garbage" : "silent";
   }
 }

@@ -3,7 +3,7 @@ import type { TestContext } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { figure, until } from "../replication/support.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
-import type { Argument, RespClient } from "../support/resp.ts";
+import { type Argument, isDisconnect, type RespClient } from "../support/resp.ts";
 import {
   defaultPorts,
   type Launch,
@@ -31,7 +31,7 @@ export async function line(client: RespClient, ...words: Argument[]): Promise<st
 
 /** Stands for the reply on a connection that a demoted primary has closed. */
 export function closed(error: Error): string {
-  if (!/was closed|ECONNRESET|EPIPE/.test(error.message)) throw error;
+  if (!isDisconnect(error)) throw error;
   return "-closed";
 }
 

@@ -31,6 +31,13 @@ export function encodeCommand(command: readonly Argument[]): Buffer {
 }
 
 const CRLF = Buffer.from("\r\n");
+const CLOSED = "the connection was closed";
+
+/** Whether a call failed because the connection went down, however the socket learned of it. */
+export function isDisconnect({ cause }: Error): boolean {
+  const { code = "", message } = (cause ?? {}) as NodeJS.ErrnoException;
+  return message === CLOSED || ["ECONNRESET", "EPIPE"].includes(code);
+}
 
 export class RespClient {
   readonly socket: net.Socket;
@@ -55,7 +62,7 @@ export class RespClient {
     const { promise, resolve } = deferred<void>();
     this.closed = promise;
     socket.on("close", () => {
-      this.#fail(new Error("the connection was closed"));
+      this.#fail(new Error(CLOSED));
       resolve();
     });
   }
@@ -63,8 +70,8 @@ export class RespClient {
   static connect(address: Address): Promise<RespClient> {
     return new Promise((resolve, reject) => {
       const socket = net.connect("path" in address ? { path: address.path } : { ...address });
-      const refuse = (error: Error): void =>
-        reject(new Error(`connect to ${JSON.stringify(address)}: ${error.message}`));
+      const refuse = (cause: Error): void =>
+        reject(new Error(`connect to ${JSON.stringify(address)}: ${cause.message}`, { cause }));
       socket.once("error", refuse);
       socket.once("connect", () => {
         socket.off("error", refuse);
@@ -105,10 +112,10 @@ export class RespClient {
   next(label = "a reply"): Promise<Frame> {
     const ready = this.#unclaimed.shift();
     if (ready !== undefined) return Promise.resolve(ready);
-    if (this.#failure) return Promise.reject(this.#describe(label, this.#failure.message));
+    if (this.#failure) return Promise.reject(this.#describe(label, this.#failure));
     const { promise, resolve, reject } = deferred<Frame>();
     const timer = setTimeout(() => {
-      reject(this.#describe(label, `no complete reply in ${this.timeoutMs} ms`));
+      reject(this.#describe(label, new Error(`no complete reply in ${this.timeoutMs} ms`)));
       this.socket.destroy();
     }, this.timeoutMs);
     this.#waiters.push({ label, resolve, reject, timer });
@@ -172,15 +179,16 @@ export class RespClient {
     this.#failure ??= error;
     for (const waiter of this.#waiters.splice(0)) {
       clearTimeout(waiter.timer);
-      waiter.reject(this.#describe(waiter.label, error.message));
+      waiter.reject(this.#describe(waiter.label, error));
     }
   }
 
-  #describe(label: string, what: string): Error {
+  #describe(label: string, cause: Error): Error {
     const pending = this.#reader.pending().toString("latin1").slice(0, 120);
     const had = pending.length > 0 ? `; incomplete so far: ${JSON.stringify(pending)}` : "";
     const closing = this.#ended ? " (closed by the test)" : "";
-    return new Error(`waiting for ${JSON.stringify(label)}: ${what}${closing}${had}`);
+    const message = `waiting for ${JSON.stringify(label)}: ${cause.message}${closing}${had}`;
+    return new Error(message, { cause });
   }
 }
 
