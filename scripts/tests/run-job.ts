@@ -20,6 +20,9 @@ const LONG_LIMIT_MS = 5_400_000;
 /** node:test reports a late test first; then the watchdog ends its file; last we end node:test. */
 const GRACE_MS = 30_000;
 
+const PRELOADS: readonly string[] =
+  process.platform === "win32" ? ["./watchdog.js", "./plain-imports.js"] : ["./watchdog.js"];
+
 const NO_REPORT: Report = {
   passed: 0,
   failed: [],
@@ -46,7 +49,7 @@ export async function runJob(
   const words = [
     ...(isVerbose ? verbose : []),
     "--expose-gc",
-    `--import=${import.meta.resolve("./watchdog.js")}`,
+    ...PRELOADS.map((file) => `--import=${import.meta.resolve(file)}`),
     "--test",
     `--test-timeout=${limitMs}`,
     `--test-reporter=${import.meta.resolve("./reporter.js")}`,

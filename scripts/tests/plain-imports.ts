@@ -1,0 +1,23 @@
+/**
+ * Loaded into test processes on Windows. Node looks at the file for each import statement, and the
+ * compiled sources have thousands; under Wine that takes longer than most tests. Their relative
+ * imports name a file exactly, so they resolve without a look.
+ */
+import module, { type ResolveHook } from "node:module";
+
+/** Node 20 has no such hooks. */
+type Hooks = { registerHooks?(hooks: { resolve: ResolveHook }): void };
+
+const SOURCES: string = new URL("../../src/", import.meta.url).href;
+
+(module as Hooks).registerHooks?.({
+  resolve(specifier, context, nextResolve) {
+    const { conditions, parentURL } = context;
+    const isPlain =
+      parentURL?.startsWith(SOURCES) &&
+      /^\.\.?\/.*\.js$/.test(specifier) &&
+      [...conditions].includes("import");
+    if (!isPlain) return nextResolve(specifier, context);
+    return { url: new URL(specifier, parentURL).href, format: "module", shortCircuit: true };
+  },
+});
