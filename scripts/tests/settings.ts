@@ -88,7 +88,7 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
 /** These test the choice of an I/O path, or run where libuv's handles cannot be had. */
 const CHOOSE_THEIR_PATH: readonly string[] = [
   ...["test/links/contract", "test/links/ring", "test/links/io-path"],
-  "test/process/portable",
+  ...["test/process/portable", "test/windows/wine"],
   ...["test/process/runtimes", "test/process/start-errors", "test/embed/permission", "bench/"],
 ];
 
