@@ -26,8 +26,8 @@ is_program() {
 # Debian's sh would stay process 1 and drop SIGTERM, so a stop would kill the server before it saves.
 # Bash gives its place to its last command. The options keep braces and echo as they are in sh.
 case "${1-} ${2-}" in
-  "sh -c" | "/bin/sh -c")
-    case ${3-} in *redis-server* | *valkey-server*) shift && exec bash +B -O xpg_echo "$@" ;; esac
+  "sh -"* | "/bin/sh -"* | "/usr/bin/sh -"*)
+    case $* in *redis-server* | *valkey-server*) shift && exec bash +B -O xpg_echo "$@" ;; esac
     ;;
 esac
 

@@ -140,13 +140,16 @@ describe("the images", isPrepared ? {} : { skip: "run .ci/image" }, () => {
     assert.equal(await incrementByRedis(dir), ":3");
   });
 
-  test("a server that a shell has started saves at a stop", async (t) => {
-    const dir = volume(t);
-    await serve(t, "-v", `${dir}:/data`, LIKE_REDIS, "sh", "-c", "cd /data && redis-server\n");
-    assert.equal(await inside("redis-cli incr n"), "1");
-    await podman("stop", "redis");
-    assert.equal(await incrementByRedis(dir), ":2");
-  });
+  for (const shell of ["sh -c", "/bin/sh -ec", "sh -eu -c"]) {
+    test(`a server that ${shell} has started saves at a stop`, async (t) => {
+      const dir = volume(t);
+      const command = [...shell.split(" "), "cd /data && redis-server\n"];
+      await serve(t, "-v", `${dir}:/data`, LIKE_REDIS, ...command);
+      assert.equal(await inside("redis-cli incr n"), "1");
+      await podman("stop", "redis");
+      assert.equal(await incrementByRedis(dir), ":2");
+    });
+  }
 
   for (const image of [PLAIN, LIKE_REDIS]) {
     test(`${image}, stopped under writes, leaves all that it has acknowledged`, async (t) => {
