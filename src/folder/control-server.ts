@@ -3,7 +3,9 @@ import { CLOSED, type LineSocket } from "../env/files/line-socket.ts";
 import { realTime } from "../env/real-time.ts";
 import { ACCEPTED, CANNOT_SAVE, IN_USE, STOP, type Status, USE } from "./protocol.ts";
 
-const DRAIN_POLL_MS = 50;
+const POLL_MS = 50;
+/** A connection that outlasts its user's lock by this much is not closing: the lock was removed. */
+const CLOSING_MS = 2000;
 
 export type ControlHost = {
   readonly identity: Omit<Status, "isReady">;
@@ -56,7 +58,7 @@ export class ControlServer {
   async drain(limitMs: number): Promise<void> {
     const untilMs = realTime.nowMs() + limitMs;
     while (this.isReady && realTime.nowMs() < untilMs && (await this.isBusy()))
-      await realTime.sleep(DRAIN_POLL_MS);
+      await realTime.sleep(POLL_MS);
   }
 
   /** Connections count first, since each look at the locks connects to every user. */
@@ -85,8 +87,19 @@ export class ControlServer {
   }
 
   private async tryToEnd(): Promise<string> {
-    if ((await this.host.hasUsers()) || this.users.size > 0) return IN_USE;
+    if (await this.isStillUsed()) return IN_USE;
     await this.host.shutDown();
     return CANNOT_SAVE;
+  }
+
+  /** A user that has left has no lock, but a request can overtake the close of its connection. */
+  private async isStillUsed(): Promise<boolean> {
+    const untilMs = realTime.nowMs() + CLOSING_MS;
+    while (!(await this.host.hasUsers())) {
+      if (this.users.size === 0) return false;
+      if (realTime.nowMs() >= untilMs) break;
+      await realTime.sleep(POLL_MS);
+    }
+    return true;
   }
 }
