@@ -136,9 +136,25 @@ function putCopy(
   return out;
 }
 
-/** Length of the text that a stream stands for, -1 if it is none. It reads nothing else. */
-export function lzfLength(from: Uint8Array, start: number, end: number): number {
-  let length = 0;
+/** The offset after the last whole run of literals, or copy, in a piece of a stream. */
+export function lzfItemsEnd(from: Uint8Array, start: number, end: number): number {
+  let at = start;
+  while (at < end) {
+    const control = from[at]!;
+    const copyBytes = control >> 5 === LONG ? 3 : 2;
+    const next = at + (control < LITERALS_MAX ? control + 2 : copyBytes);
+    if (next > end) break;
+    at = next;
+  }
+  return at;
+}
+
+/**
+ * Length of the text that a stream stands for, -1 if it is none. It reads nothing else. For a later
+ * piece of a stream, the length includes the bytes of text `before` it.
+ */
+export function lzfLength(from: Uint8Array, start: number, end: number, before = 0): number {
+  let length = before;
   for (let at = start | 0; at < end; ) {
     const control = from[at++]!;
     if (control < LITERALS_MAX) {

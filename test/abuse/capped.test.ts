@@ -4,12 +4,13 @@
  */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { type TestContext, test } from "node:test";
+import { after, type TestContext, test } from "node:test";
 import { figure, follow, until } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
 import { makeMemoryGroup } from "../support/memory-group.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { type Argument, isDisconnect, type RespClient } from "../support/resp.ts";
-import { type Server, startZeroHop } from "../support/servers.ts";
+import { type Options, type Server, startZeroHop } from "../support/servers.ts";
 
 const GROUP_BYTES = (isLong ? 512 : 256) << 20;
 /** A mebibyte in the long form. The heap of the short one is less than a third as large. */
@@ -212,7 +213,10 @@ const SCENES: readonly Scene[] = [
   },
 ];
 
-async function startCapped(t: TestContext) {
+const FOLDER = temporaryFolder();
+after(() => removeFolder(FOLDER));
+
+async function startCapped(t: TestContext, more: Options = {}) {
   // Before the group's own hook, which waits until the group is empty.
   const started: Server[] = [];
   t.after(() => started[0]?.end("SIGKILL"));
@@ -220,7 +224,7 @@ async function startCapped(t: TestContext) {
   if (typeof group === "string") return void t.skip(group);
   const options = { maxmemory: 300 * MB, appendonly: "yes", threads: "auto" };
   const rest = { "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 };
-  const server = await startZeroHop({ ...options, ...rest }, group);
+  const server = await startZeroHop({ ...options, ...rest, ...more }, group);
   started.push(server);
   const connect = async () => Object.assign(await server.connect(), { timeoutMs: 120_000 });
   return { server, group, connect };
@@ -271,4 +275,37 @@ test("a rewrite that has no room to copy a long string writes it whole", async (
   assert.equal(await outcomeOf(client.call("DEBUG", "LOADAOF")), "+OK");
   assert.ok((await client.call("GET", "big")).raw.subarray(-value.length - 2, -2).equals(value));
   assert.equal(await outcomeOf(client.call("DBSIZE")), ":2");
+});
+
+for (const rdbcompression of ["no", "yes"]) {
+  test(`a string that fits only once loads, with rdbcompression ${rdbcompression}`, async (t) => {
+    const dbfilename = `${rdbcompression}.rdb`;
+    const files = { dir: FOLDER, dbfilename, appendonly: "no", rdbcompression };
+    const first = await startCapped(t, files);
+    if (first === undefined) return;
+    const client = await first.connect();
+    const offset = 280 * MB;
+    assert.equal(await outcomeOf(client.call("SETRANGE", "big", offset, "end")), `:${offset + 3}`);
+    assert.equal(await outcomeOf(client.call("SAVE")), "+OK");
+    await first.server.end("SIGKILL");
+    const [restarted, replica] = [(await startCapped(t, files))!, (await startCapped(t))!];
+    await follow(await replica.connect(), restarted.server);
+    for (const { connect } of [restarted, replica]) {
+      const { raw } = await (await connect()).call("GETRANGE", "big", offset - 1, -1);
+      assert.equal(raw.toString(), "$4\r\n\0end\r\n");
+    }
+  });
+}
+
+test("a long element of a hash loads again", async (t) => {
+  const files = { dir: FOLDER, dbfilename: "hash.rdb", appendonly: "no" };
+  const writer = await startZeroHop(files);
+  t.after(() => writer.end("SIGKILL"));
+  const client = Object.assign(await writer.connect(), { timeoutMs: 120_000 });
+  await client.call("HSET", "h", "f", randomBytes(180 * MB));
+  assert.equal(await outcomeOf(client.call("SAVE")), "+OK");
+  await writer.end("SIGKILL");
+  const capped = await startCapped(t, files);
+  if (capped === undefined) return;
+  assert.equal(await outcomeOf((await capped.connect()).call("HSTRLEN", "h", "f")), `:${180 * MB}`);
 });

@@ -5,6 +5,8 @@ import { INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../../base/int64.ts
 import { bigStart, makeBigBlock } from "../../keyspace/big-string.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import {
+  LOAD_BAD,
+  LOAD_MORE,
   LOAD_NO_MEMORY,
   LOADED,
   type LoadedValue,
@@ -12,6 +14,7 @@ import {
 } from "../../keyspace/loaded-value.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
+import { PartialString } from "../../rdb/partial-string.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import { STRING_BIG, STRING_BYTES, STRING_INT32, STRING_INT64 } from "../../structures/record.ts";
@@ -29,7 +32,11 @@ export function saveString(db: Database, p: number, to: RdbWriter): number {
 }
 
 export function loadString(db: Database, from: RdbReader, into: LoadedValue): number {
-  if (!from.string()) return loadFailure(from);
+  if (into.own !== null) return loadPiece(db, from, into);
+  if (!from.string()) {
+    const isLong = from.problem === "short" && from.bytesLeft > BIG_STRING_BYTES;
+    return isLong ? loadFirstPiece(db, from, into) : loadFailure(from);
+  }
   const { source, view, start, end } = from;
   const length = end - start;
   into.next = from.at;
@@ -55,4 +62,28 @@ export function loadString(db: Database, from: RdbReader, into: LoadedValue): nu
   heap.work.copied(length);
   copyLong(to, bigStart(into.block), source, start, length);
   return LOADED;
+}
+
+function loadFirstPiece(db: Database, from: RdbReader, into: LoadedValue): number {
+  from.rewind(from.at);
+  const partial = new PartialString(from);
+  // `into.next` has not moved, so a small string is read anew once it is whole.
+  if (partial.length <= BIG_STRING_BYTES) return LOAD_MORE;
+  into.own = partial;
+  into.kind = STRING_BIG;
+  into.length = partial.length;
+  into.block = makeBigBlock(db.store.heap, partial.length);
+  return into.block === 0 ? LOAD_NO_MEMORY : loadPiece(db, from, into);
+}
+
+function loadPiece(db: Database, from: RdbReader, into: LoadedValue): number {
+  const { heap } = db.store;
+  const partial = into.own as PartialString;
+  const { written } = partial;
+  const chunk = into.block >>> CHUNK_SHIFT;
+  const outcome = partial.take(from, heap.u8[chunk]!, heap.view[chunk]!, bigStart(into.block));
+  if (outcome === "bad") return LOAD_BAD;
+  heap.work.copied(partial.written - written);
+  into.next = from.at;
+  return outcome === "whole" ? LOADED : LOAD_MORE;
 }

@@ -1,4 +1,5 @@
 /** Feeds a file to a consumer in pieces, at the consumer's pace. */
+import { headroom, LARGE_BYTES } from "../../base/headroom.ts";
 import type { Done, InputFile } from "../../env/files/disk.ts";
 
 /** Bytes per read. The buffer grows if the consumer needs more for a single item. */
@@ -52,6 +53,8 @@ export class FileFeed {
   }
 
   private read(): void {
+    // A long item will need the room of the buffers that it has outgrown.
+    if (this.length >= LARGE_BYTES) headroom?.tend();
     if (this.length + this.pieceBytes > this.buffer.length) this.grow();
     const room = this.buffer.subarray(this.length, this.length + this.pieceBytes);
     this.file.read(room, (bytes, error) => {

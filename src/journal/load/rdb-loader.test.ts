@@ -6,9 +6,11 @@ import { test } from "node:test";
 import { needs } from "../../../test/support/environment.ts";
 import { sealPayload } from "../../../test/support/payload.ts";
 import { removeFolder, temporaryFolder } from "../../../test/support/ports.ts";
+import { type Random, seeded } from "../../../test/support/random.ts";
 import { startRedis } from "../../../test/support/servers.ts";
 import { COMMANDS } from "../../commands/all.ts";
 import { TestStore } from "../../commands/test-store.ts";
+import { BIG_STRING_BYTES } from "../../limits.ts";
 import { writeAuxField, writeFileEnd, writeFileHead } from "../../rdb/file.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
 import { saveAll } from "../snapshot/rdb-saver.ts";
@@ -58,16 +60,23 @@ function fileOf(t: TestStore): Uint8Array {
   return writer.bytes.slice(0, writer.length);
 }
 
-/** Loads a file that comes in pieces of so many bytes. */
-function load(file: Uint8Array, piece: number): TestStore {
-  const t = new TestStore({ commands: COMMANDS, shards: 4 });
-  const loader = loaderOf(t);
+/** Offers a file in pieces of so many bytes. Returns the most bytes that were left waiting. */
+function feed(loader: RdbLoader, file: Uint8Array, piece: number): number {
   let kept = new Uint8Array(0);
-  for (let at = 0; at < file.length; at += piece) {
+  let most = 0;
+  for (let at = 0; at < file.length && loader.problem === ""; at += piece) {
     const input = Buffer.concat([kept, file.subarray(at, at + piece)]);
     const view = new DataView(input.buffer, input.byteOffset, input.length);
     kept = Uint8Array.from(input.subarray(loader.take(input, view, 0, input.length)));
+    most = Math.max(most, kept.length);
   }
+  return most;
+}
+
+function load(file: Uint8Array, piece: number): TestStore {
+  const t = new TestStore({ commands: COMMANDS, shards: 4 });
+  const loader = loaderOf(t);
+  feed(loader, file, piece);
   assert.equal(loader.problem, "");
   assert.equal(loader.isDone, true);
   t.check();
@@ -113,6 +122,68 @@ test("a piece may end at any byte of any value, and many pieces within one eleme
     const loaded = load(fileOf(t), piece);
     assert.deepEqual([digest(loaded), groups(loaded)], [digest(t), groups(t)]);
   }
+});
+
+/** A store with one string, which is saved compressed if it has repeats. */
+function withString(random: Random, length: number, hasRepeats: boolean): TestStore {
+  const text = Buffer.from(random.bytes(length));
+  for (let at = 9000; hasRepeats && at < length; at += random.between(1, 400)) {
+    const from = at - random.between(1, 9000);
+    text.copyWithin(at, from, from + random.between(3, 300));
+  }
+  const t = new TestStore({ commands: COMMANDS, shards: 4 });
+  t.call("SET", "k", text.toString("latin1"), "PX", "1000000000000");
+  assert.equal(fileOf(t).length < length, hasRepeats);
+  return t;
+}
+
+test("a long string loads as it arrives, compressed or not", () => {
+  seeded(1, (random) => {
+    for (const beyond of [-1, 0, 1, 10, 60_000, 400_000]) {
+      for (const hasRepeats of [false, true]) {
+        const t = withString(random, BIG_STRING_BYTES + beyond, hasRepeats);
+        const file = fileOf(t);
+        // The file's end has 9 bytes, so the last size leaves one byte of the string.
+        for (const piece of [random.between(200, 999), 70_000, file.length - 9, file.length - 10]) {
+          const copy = new TestStore({ commands: COMMANDS, shards: 4 });
+          const loader = loaderOf(copy);
+          assert.ok(feed(loader, file, piece) < BIG_STRING_BYTES + 10);
+          assert.equal(loader.isDone, true, loader.problem);
+          assert.equal(digest(copy), digest(t));
+          copy.check();
+        }
+      }
+    }
+  });
+});
+
+test("a long string that is cut or damaged is refused, and its block is freed", () => {
+  seeded(2, (random) => {
+    for (const hasRepeats of [false, true]) {
+      const file = fileOf(withString(random, 400_000, hasRepeats));
+      const t = new TestStore({ commands: COMMANDS, shards: 4 });
+      const largeBlocks = (): number => {
+        let count = 0;
+        t.heap.pages.eachLarge(() => void count++);
+        return count;
+      };
+      feed(loaderOf(t), file, 10_000);
+      t.call("DEL", "k");
+      const before = largeBlocks();
+      for (let round = 0; round < 40; round++) {
+        const at = random.between(100, file.length - 100);
+        const damaged = round % 2 ? file.slice(0, at) : file.slice().fill(0xff, at, at + 40);
+        const loader = loaderOf(t);
+        feed(loader, damaged, 10_000);
+        assert.equal(loader.isDone, false);
+        assert.match(loader.problem, round % 2 ? /^$/ : /makes no sense|check sum/);
+        loader.release();
+        t.call("DEL", "k");
+        t.check();
+        assert.equal(largeBlocks(), before);
+      }
+    }
+  });
 });
 
 test("damaged files are refused with a reason", () => {

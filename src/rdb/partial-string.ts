@@ -1,0 +1,43 @@
+/** A long string that is decoded as its bytes arrive, so that a load never holds it twice. */
+import { assert } from "../base/assert.ts";
+import { copyLong } from "../base/bytes.ts";
+import { lzfDecompress, lzfItemsEnd, lzfLength } from "./lzf.ts";
+import type { RdbReader } from "./reader.ts";
+import { LZF } from "./strings.ts";
+
+export class PartialString {
+  /** Of the whole text. */
+  readonly length: number;
+  /** Bytes of the text that are decoded. */
+  written = 0;
+  private readonly isCompressed: boolean;
+  /** Bytes of the input that are still to come. */
+  private left: number;
+
+  /** Reads the header, which must be whole. */
+  constructor(from: RdbReader) {
+    const { at } = from;
+    this.isCompressed = from.byte() === LZF;
+    if (!this.isCompressed) from.rewind(at);
+    this.left = from.count();
+    this.length = this.isCompressed ? from.count() : this.left;
+    assert(from.problem === "none", "a partial string has no header");
+  }
+
+  /** Decodes what `from` has. The text begins at `textAt` of `to`, and of its `view`. */
+  take(from: RdbReader, to: Uint8Array, view: DataView, textAt: number): "whole" | "short" | "bad" {
+    const { isCompressed, written } = this;
+    const isLast = from.bytesLeft >= this.left;
+    from.raw(isLast ? this.left : from.bytesLeft);
+    const { source, start } = from;
+    const end = isCompressed && !isLast ? lzfItemsEnd(source, start, from.end) : from.end;
+    const length = isCompressed ? lzfLength(source, start, end, written) : written + end - start;
+    if (length < 0 || length > this.length || (isLast && length < this.length)) return "bad";
+    if (isCompressed) lzfDecompress(from.view, start, end, view, textAt + written);
+    else copyLong(to, textAt + written, source, start, end - start);
+    from.rewind(end);
+    this.left -= end - start;
+    this.written = length;
+    return isLast ? "whole" : "short";
+  }
+}
