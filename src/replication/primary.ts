@@ -30,7 +30,7 @@ import { SyncReplicas } from "./sync/sync-replicas.ts";
 import type { SyncSet } from "./sync/topics.ts";
 
 /** In a container, the room that a replica's lag needs until it is checked again. */
-const LAG_BYTES_PER_TICK: number = 24 << 20;
+const LAG_BYTES_PER_TURN: number = 24 << 20;
 const SYNC_FULL = statIndex("sync_full");
 const SYNC_PARTIAL = statIndex("sync_partial_ok");
 const SYNC_REFUSED = statIndex("sync_partial_err");
@@ -258,6 +258,7 @@ export class Primary implements ReplicationLimits {
     journal.streamDatabase = () => this.host.streamDatabase();
     journal.limits.replication = this;
     journal.afterWrites = () => (this.syncReplicas.mustAsk ? GETACK : null);
+    if (headroom !== null) journal.log.grown = () => this.parts.soon(() => this.dropLagging());
     this.watcher.watch(journal.log);
     return journal;
   }
@@ -475,6 +476,7 @@ export class Primary implements ReplicationLimits {
     if (nowMs - this.pingedMs >= periodMs) this.ping();
     const silentMs = config.number("repl-timeout") * 1000;
     for (const replica of [...this.replicas.values()]) this.check(replica, silentMs);
+    this.dropLagging();
     store.clock.refresh();
     this.countGood();
   }
@@ -494,14 +496,25 @@ export class Primary implements ReplicationLimits {
       return;
     }
     if (replica.offset < 0) return;
-    const lacking =
-      this.journal!.log.end - replica.offset + (replica.isStreaming ? client.outputBytes : 0);
-    // As in Redis, a lag within the backlog does not count against the limit.
-    const counted = lacking > config.number("repl-backlog-size") ? lacking : 0;
-    if (replica.watch.isOver(config.replicaLimit, counted, unixMs)) client.closeForLoss();
-    else if (counted > LARGE_BYTES && headroom?.hasSpare(LAG_BYTES_PER_TICK) === false) {
+    if (replica.watch.isOver(config.replicaLimit, this.lagOf(replica), unixMs))
+      client.closeForLoss();
+  }
+
+  /** In a container, closes the replicas whose lag has no room to grow. */
+  private dropLagging(): void {
+    if (headroom === null) return;
+    const { log } = this.parts.context;
+    for (const replica of [...this.replicas.values()]) {
+      const lag = replica.offset < 0 ? 0 : this.lagOf(replica);
+      if (lag <= LARGE_BYTES || headroom.hasSpare(LAG_BYTES_PER_TURN)) continue;
       log("warning", `Memory is running out: disconnecting the lagging replica ${replica.name}`);
-      client.destroy();
+      replica.client.destroy();
     }
+  }
+
+  /** In bytes. As in Redis, a lag within the backlog does not count. */
+  private lagOf({ client, isStreaming, offset }: Replica): number {
+    const lacking = this.journal!.log.end - offset + (isStreaming ? client.outputBytes : 0);
+    return lacking > this.parts.context.config.number("repl-backlog-size") ? lacking : 0;
   }
 }

@@ -211,6 +211,31 @@ const SCENES: readonly Scene[] = [
       return set(client, 1);
     },
   },
+  {
+    title: "250 of data and a lag that grows between two ticks",
+    wanted: OK,
+    async act(client, replica) {
+      await fill(client, 250);
+      await client.call("CONFIG", "SET", "hz", 1, "appendonly", "no");
+      if (replica !== null) process.kill(replica.pid, "SIGSTOP");
+      const write = ["SET", "k", Buffer.alloc(MB / 32)];
+      for (let n = 0; n < 100; n++) await client.pipeline(new Array(100).fill(write));
+      if (replica !== null) process.kill(replica.pid, "SIGCONT");
+      return set(client, 1);
+    },
+  },
+  {
+    title: "data that needs the room of a dropped lag",
+    wanted: OK,
+    async act(client, replica) {
+      await fill(client, 100);
+      if (replica !== null) process.kill(replica.pid, "SIGSTOP");
+      for (let n = 0; n < 4; n++) await fill(client, 100);
+      await fill(client, 250);
+      if (replica !== null) process.kill(replica.pid, "SIGCONT");
+      return set(client, 1);
+    },
+  },
 ];
 
 const FOLDER = temporaryFolder();

@@ -10,12 +10,19 @@
 
 import { assert } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
+import { headroom } from "../../base/headroom.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 
 /** Bytes per allocation. */
 const PIECE_BYTES = 1 << 20;
 /** Enough for all that one turn takes from the ring. */
 const SPARES_MAX = 5;
+/**
+ * glibc may keep freed allocations of up to 32 MiB, and the heap cannot use those. So in a
+ * container, a log that is longer than its backlog by LAG_BYTES cuts its pieces from larger slabs.
+ */
+const SLAB_BYTES: number = 33 * PIECE_BYTES;
+const LAG_BYTES: number = 8 * PIECE_BYTES;
 
 export type LogReader = {
   /** How far the reader has consumed the log. The log advances this. */
@@ -65,7 +72,16 @@ type Piece = {
 };
 
 function newPiece(offset: number, bytes: Uint8Array = new Uint8Array(PIECE_BYTES)): Piece {
-  return { offset, bytes, view: new DataView(bytes.buffer), length: 0, isLent: false };
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return { offset, bytes, view, length: 0, isLent: false };
+}
+
+/** The piece that follows another in its slab, or the first of a new slab. */
+function sliceAfter({ buffer, byteOffset }: Uint8Array): Uint8Array {
+  const at = byteOffset + PIECE_BYTES;
+  return at < buffer.byteLength
+    ? new Uint8Array(buffer, at, PIECE_BYTES)
+    : new Uint8Array(new ArrayBuffer(SLAB_BYTES), 0, PIECE_BYTES);
 }
 
 export class StreamLog {
@@ -77,6 +93,8 @@ export class StreamLog {
   interleaving: Interleaving | null = null;
   /** Set by the journal: makes this the whole log until the next commit. See `delegation.ts`. */
   claim: () => void = () => {};
+  /** Called within `append` whenever the log has taken more memory. */
+  grown: () => void = () => {};
   private readonly pieces: Piece[] = [];
   readonly readers: Set<LogReader> = new Set();
   /** Parts that are for replicas alone, in ascending order; see `asideAt`. */
@@ -195,8 +213,11 @@ export class StreamLog {
   }
 
   private addPiece(): void {
-    this.last = newPiece(this.end, this.spares.pop());
+    const isLong = headroom !== null && this.end - this.start > this.backlogBytes + LAG_BYTES;
+    const spare = isLong ? undefined : this.spares.pop();
+    this.last = newPiece(this.end, isLong ? sliceAfter(this.last.bytes) : spare);
     this.pieces.push(this.last);
+    if (spare === undefined) this.grown();
   }
 
   /** Adds a reader, whose offset must still be within the log. */
@@ -243,8 +264,10 @@ export class StreamLog {
     let dropped = 0;
     while (dropped < pieces.length - 1 && pieces[dropped + 1]!.offset <= needed) dropped++;
     if (dropped === 0) return;
-    for (const { bytes, isLent } of pieces.splice(0, dropped))
-      if (!isLent && this.spares.length < SPARES_MAX) this.spares.push(bytes);
+    for (const { bytes, isLent } of pieces.splice(0, dropped)) {
+      if (bytes.buffer.byteLength === SLAB_BYTES) headroom?.dropped(PIECE_BYTES);
+      else if (!isLent && this.spares.length < SPARES_MAX) this.spares.push(bytes);
+    }
     this.asides.splice(0, this.asidesUpTo(this.start));
     for (const reader of this.readers) {
       if (reader.offset >= this.start) continue;
