@@ -39,7 +39,6 @@ test(`long words, alone and among other commands (${seedText(SEED)})`, async (t)
     const some = [0, 1, 2, 3].map((n) => writes[random.below(writes.length)]!(4 * round + n));
     await primary.pipeline(round % 4 === 0 ? some : [["MULTI"], ...some, ["EXEC"]]);
   }
-  await say(primary, "DEBUG", "SET-ACTIVE-EXPIRE", 1);
   const [ours, theirs] = await digests(primary, replica);
   assert.equal(theirs, ours);
   assert.equal(await figure(primary, "sync_full"), "1");
