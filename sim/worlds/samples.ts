@@ -61,7 +61,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   quorum: {
     fixed: 10,
     fresh: 25,
-    regressions: [400038],
+    regressions: [400038, 3919964641],
     least: { writes: 20, "new writers": 0.2, "slow reads": 0.5 },
     excusedMax: 0.02,
     excuses: CALM,
