@@ -183,3 +183,21 @@ for (const [mode, name, io, threads] of isLong ? ALL : SHORT) {
     });
   });
 }
+
+for (const [io, threads] of isLong ? PATHS : PATHS.slice(0, 2)) {
+  const title = `${io} I/O, threads ${threads}: a client that connects as the disk blocks sees its connection end`;
+  test(title, process.platform === "linux" ? {} : { skip: "Linux only" }, async (t) => {
+    const disk = faultyDisk(t);
+    const launch = { environment: { ...disk.launch.environment, ZEROHOP_IO: io } };
+    const { primary } = await quorum(t, { appendonly: "yes", threads }, launch);
+    const writer = await primary.connect();
+    await writer.call("PING");
+    disk.block();
+    writer.call("INCR", "{k}n").catch(ignore);
+    await until("a thread is blocked", async () => disk.hasBlocked());
+    // Some go to the blocked thread, which does not count as stuck yet.
+    const clients = await Promise.all([1, 2, 3, 4, 5, 6].map(() => primary.connect()));
+    for (const client of clients) client.call("QUIT").catch(ignore);
+    await until("all are closed", async () => clients.every(({ isClosed }) => isClosed));
+  });
+}

@@ -15,6 +15,7 @@ import { getSystemErrorName } from "node:util";
 import { randomHex } from "../entropy.ts";
 import { UNIX_PATH_BYTES_MAX } from "../runtime.ts";
 import { type ListeningHandle, listenPath } from "./listen.ts";
+import { recalled } from "./recalled.ts";
 import type { AcceptedHandle } from "./socket-link.ts";
 import { binding, lastRead, lastWriteWasAsync, newWriteRequest } from "./stream-binding.ts";
 
@@ -29,6 +30,8 @@ export const PASS_HTTPS_CONNECTION = 6;
 export const PASS_SESSION = 7;
 /** The receiver sends the handle back, which gives the sender a copy. */
 export const PASS_ECHO = 8;
+/** Added to the kind for a connection that was recalled earlier. */
+const WAS_RECALLED = 64;
 
 const TAG_BYTES = 6;
 const MESSAGE_BYTES: number = 1 + TAG_BYTES;
@@ -116,8 +119,10 @@ export class HandlePipe {
       const handle = pipe.pendingHandle ?? null;
       pipe.pendingHandle = null;
       const length = lastRead();
+      if (handle !== null && (bytes[0]! & WAS_RECALLED) !== 0) recalled.add(handle);
       if (length < 0) this.close();
-      else if (length > 0) this.take(bytes[0]!, bytes.readIntLE(1, TAG_BYTES), handle);
+      else if (length > 0)
+        this.take(bytes[0]! & ~WAS_RECALLED, bytes.readIntLE(1, TAG_BYTES), handle);
     };
     pipe.readStart();
     pipe.unref();
@@ -181,11 +186,15 @@ export class HandlePipe {
       this.written = (this.written + 1) | 0;
     };
     request.handle = this.pipe;
-    if (this.pipe?.writeLatin1String(request, messageText(kind, tag), handle) !== 0) {
+    const text = messageText(recalled.has(handle) ? kind | WAS_RECALLED : kind, tag);
+    if (this.pipe?.writeLatin1String(request, text, handle) !== 0) {
       returned(false);
       return;
     }
-    this.unconfirmed.push(returned);
+    this.unconfirmed.push((wasRecalled) => {
+      if (wasRecalled) recalled.add(handle);
+      returned(wasRecalled);
+    });
     if (!lastWriteWasAsync()) this.written = (this.written + 1) | 0;
   }
 
@@ -206,9 +215,9 @@ export class HandlePipe {
       if (((written - claimed) | 0) <= 0) return [];
     } while (Atomics.compareExchange(claims, 0, claimed, written) !== claimed);
     const [from, to] = [(claimed - confirmed) | 0, (written - confirmed) | 0];
-    const recalled = unconfirmed.slice(from, to);
+    const taken = unconfirmed.slice(from, to);
     unconfirmed.fill(null, from, to);
-    return recalled;
+    return taken;
   }
 }
 

@@ -15,6 +15,7 @@ import type { Link, LinkHandler } from "../env.ts";
 import { systemCalls } from "../uring/native.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { OutputQueue } from "./output-queue.ts";
+import { closeConnection } from "./recalled.ts";
 import {
   END_OF_STREAM,
   lastRead,
@@ -74,6 +75,8 @@ export class SocketLink implements Link {
   private writingBytes = 0;
   private isEnding = false;
   private isShutDown = false;
+  /** The connection may go on in another thread. */
+  private isGivenAway = false;
   private state: "open" | "closing" | "closed" = "open";
   private input: "paused" | "reading" | "ended" = "paused";
   /** `onData` is under way: what `readNow` would read must not overtake its chunk. */
@@ -245,6 +248,7 @@ export class SocketLink implements Link {
 
   giveAway(): AcceptedHandle {
     this.pause();
+    this.isGivenAway = true;
     return this.handle;
   }
 
@@ -286,7 +290,8 @@ export class SocketLink implements Link {
     this.state = "closing";
     this.beforeClose?.();
     this.handler?.onClosing?.();
-    this.handle.close(() => this.closed());
+    if (this.isGivenAway || this.isWriting) this.handle.close(() => this.closed());
+    else closeConnection(this.handle, () => this.closed());
   }
 
   private closed(): void {

@@ -25,6 +25,7 @@ import {
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
 } from "../../env/sockets/handle-pipe.ts";
+import { closeConnection } from "../../env/sockets/recalled.ts";
 import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
 import { systemTimers } from "../../env/system.ts";
 import { destinationOf } from "../../observe/client-moves.ts";
@@ -296,7 +297,7 @@ export class Acceptor {
     }
     if (this.isHungMember()) {
       this.stats.add(REJECTED, 1);
-      handle.close();
+      closeConnection(handle);
       return;
     }
     if (this.parts.relay !== null) {

@@ -1,0 +1,24 @@
+/**
+ * A connection that was recalled from a stuck thread leaves a descriptor in that thread's pipe.
+ * Until the thread reads it, closing the other descriptors tells the peer nothing.
+ */
+import { newShutdownRequest, type WriteRequest } from "./stream-binding.ts";
+
+type Handle = { close(closed?: () => void): void };
+type Stream = Handle & { readStop(): number; shutdown(request: WriteRequest): number };
+
+/** This thread's handles of such connections. */
+export const recalled: WeakSet<Handle> = new WeakSet();
+
+/** Closes a handle that has no write under way, so that the peer sees the connection end. */
+export function closeConnection(handle: Handle, closed?: () => void): void {
+  if (recalled.has(handle)) {
+    const stream = handle as Stream;
+    const request = newShutdownRequest();
+    request.handle = stream;
+    request.oncomplete = () => stream.close(closed);
+    stream.readStop();
+    if (stream.shutdown(request) === 0) return;
+  }
+  handle.close(closed);
+}
