@@ -1,7 +1,7 @@
 /**
- * Loaded into test processes on Windows. Node looks at the file for each import statement, and the
- * compiled sources have thousands; under Wine that takes longer than most tests. Their relative
- * imports name a file exactly, so they resolve without a look.
+ * Loaded into test processes. Node looks at the file for each import statement, and the compiled
+ * sources have thousands; that takes longer than most unit tests, above all under Wine. Their
+ * relative imports name a file exactly, so they resolve without a look.
  */
 import module, { type ResolveHook } from "node:module";
 

@@ -20,8 +20,11 @@ const LONG_LIMIT_MS = 5_400_000;
 /** node:test reports a late test first; then the watchdog ends its file; last we end node:test. */
 const GRACE_MS = 30_000;
 
-const PRELOADS: readonly string[] =
-  process.platform === "win32" ? ["./watchdog.js", "./plain-imports.js"] : ["./watchdog.js"];
+/** Some tests in `test/` have module hooks of their own, and should meet no others. */
+function preloadsOf({ file }: Job): string[] {
+  const isPlain = process.platform === "win32" || /^(src|sim)\//.test(file);
+  return isPlain ? ["./watchdog.js", "./plain-imports.js"] : ["./watchdog.js"];
+}
 
 const NO_REPORT: Report = {
   passed: 0,
@@ -49,7 +52,7 @@ export async function runJob(
   const words = [
     ...(isVerbose ? verbose : []),
     "--expose-gc",
-    ...PRELOADS.map((file) => `--import=${import.meta.resolve(file)}`),
+    ...preloadsOf(job).map((file) => `--import=${import.meta.resolve(file)}`),
     "--test",
     `--test-timeout=${limitMs}`,
     `--test-reporter=${import.meta.resolve("./reporter.js")}`,

@@ -175,7 +175,11 @@ export function select(
   const always = unbudgeted(short, allPaths, hash);
   // CRC-32 is linear, so the hash must go in twice to give another order.
   const drawOf = ({ name }: Job): number => crc32(`${crc32(name, hash)} ${name}`, hash);
-  const others = short.filter((job) => !always.includes(job)).sort((a, b) => drawOf(a) - drawOf(b));
+  const others = short
+    .filter((job) => !always.includes(job))
+    .map((job) => ({ job, draw: drawOf(job) }))
+    .sort((a, b) => a.draw - b.draw)
+    .map(({ job }) => job);
   const costOfAll = (some: readonly Job[]): number =>
     some.reduce((sum, job) => sum + costOf(durations, job), 0);
   const nearestFirst = (paths: readonly string[]): Job[] =>
