@@ -227,7 +227,7 @@ export class KeptValues implements Keeping {
     const { writer } = this;
     writer.clear();
     writer.isCompressing = false;
-    writer.keepsHeadroom = true;
+    writer.uncheckedBytes = 0;
     write(writer);
     const { length } = writer;
     const fits = !writer.isFull && mayFill(0, 0, length);

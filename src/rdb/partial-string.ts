@@ -1,9 +1,10 @@
 /** A long string that is decoded as its bytes arrive, so that a load never holds it twice. */
-import { assert } from "../base/assert.ts";
+
 import { copyLong } from "../base/bytes.ts";
-import { lzfDecompress, lzfItemsEnd, lzfLength } from "./lzf.ts";
+import { BIG_STRING_BYTES } from "../limits.ts";
+import { LZF_RATIO_MAX, lzfDecompress, lzfItemsEnd, lzfLength } from "./lzf.ts";
 import type { RdbReader } from "./reader.ts";
-import { LZF } from "./strings.ts";
+import { LZF, STRING_MAX } from "./strings.ts";
 
 export class PartialString {
   /** Of the whole text. */
@@ -14,14 +15,17 @@ export class PartialString {
   /** Bytes of the input that are still to come. */
   private left: number;
 
-  /** Reads the header, which must be whole. */
+  /** Reads the header, or leaves a `problem` in the reader. */
   constructor(from: RdbReader) {
     const { at } = from;
     this.isCompressed = from.byte() === LZF;
     if (!this.isCompressed) from.rewind(at);
     this.left = from.count();
     this.length = this.isCompressed ? from.count() : this.left;
-    assert(from.problem === "none", "a partial string has no header");
+    if (from.problem !== "none") return;
+    if (this.length > Math.min(this.left * LZF_RATIO_MAX, STRING_MAX)) from.problem = "bad";
+    // A damaged length in a short payload must not cause an allocation.
+    else if (from.bytesLeft < Math.min(this.left, BIG_STRING_BYTES)) from.problem = "short";
   }
 
   /** Decodes what `from` has. The text begins at `textAt` of `to`, and of its `view`. */

@@ -12,6 +12,7 @@ import { tryBytes } from "../base/allocate.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 import { equalBytes, writeDecimal } from "../base/bytes.ts";
 import { parseDouble } from "../base/double.ts";
+import { headroom, LARGE_BYTES, mayFill } from "../base/headroom.ts";
 import { int64 } from "../base/int64.ts";
 import { withBackLengths } from "./back-lengths.ts";
 import { type Crc64, crc64, writeCrc64 } from "./crc64.ts";
@@ -40,6 +41,8 @@ const DIGITS_MAX = 11;
 const NOT_A_NUMBER = 253;
 const INFINITE = 254;
 const MINUS_INFINITE = 255;
+/** A buffer that has grown beyond this for one string is not kept for the next. */
+export const KEPT_BUFFER_BYTES: number = 8 * LARGE_BYTES;
 
 export class RdbReader implements ViewedRange {
   /** The string that was read last: bytes of the input, or of a buffer that the next one uses. */
@@ -56,6 +59,8 @@ export class RdbReader implements ViewedRange {
   problem: "none" | "short" | "bad" | "full" = "none";
   /** False if whatever is skipped will be read later. */
   checksSkipped = true;
+  /** In a container, it is "full" unless a decompressed string and its copy fit. */
+  keepsHeadroom = false;
   private input: Uint8Array = NO_BYTES;
   private inputView: DataView = NO_VIEW;
   private limit = 0;
@@ -70,6 +75,14 @@ export class RdbReader implements ViewedRange {
     this.at = start;
     this.limit = end;
     this.problem = "none";
+  }
+
+  /** Lets go of the last string, if it took much memory to decompress. */
+  releaseText(): void {
+    if (this.text.length <= KEPT_BUFFER_BYTES) return;
+    headroom?.dropped(this.text.length);
+    this.source = this.text = new Uint8Array(DIGITS_MAX);
+    this.view = this.textView = new DataView(this.text.buffer);
   }
 
   /** Goes back to an earlier place, and forgets a problem after it. */
@@ -195,6 +208,19 @@ export class RdbReader implements ViewedRange {
     return this.went(to);
   }
 
+  /** The length of the next string, which stays unread: below 64 for an integer, -1 on failure. */
+  peekLength(): number {
+    const { at } = this;
+    if (!this.has(1)) return -1;
+    if (this.input[at] === LZF) {
+      this.at++;
+      this.count();
+    }
+    const length = this.count();
+    this.at = at;
+    return length;
+  }
+
   /** Moves past a string without decompressing it. */
   skipString(): boolean {
     if (!this.has(1)) return false;
@@ -209,6 +235,7 @@ export class RdbReader implements ViewedRange {
 
   private makeText(bytes: number): boolean {
     if (this.text.length >= bytes) return true;
+    if (this.keepsHeadroom && !mayFill(0, 0, 2 * bytes)) return false;
     const text = tryBytes(bytes);
     if (text === null) return false;
     this.text = text;

@@ -21,7 +21,7 @@ export const RDB_LZF_HEADER_BYTES_MAX: number = 1 + 2 * RDB_LENGTH_BYTES_MAX;
 export const RDB_INTEGER_BYTES_MAX = 5;
 
 /** Bytes of the longest string that can be kept. */
-const STRING_MAX = CHUNK_BYTES_MAX;
+export const STRING_MAX: number = CHUNK_BYTES_MAX;
 
 const INT8 = 0xc0;
 const INT16 = 0xc1;

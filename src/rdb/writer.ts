@@ -41,6 +41,12 @@ const MOVED_BY_WORDS_MAX = 128;
 /** What is kept of a buffer from one object to the next. */
 export const KEPT_BYTES = 65536;
 
+/** A step of a large value ends with the element that takes it past this size. */
+export const STEP_BYTES: number = 1 << 18;
+
+/** Returns true if it takes charge of writing the string, with its length. */
+export type LongStringHandler = (source: Uint8Array, start: number, end: number) => boolean;
+
 export class RdbWriter {
   bytes: Uint8Array = new Uint8Array(KEPT_BYTES);
   length = 0;
@@ -51,8 +57,10 @@ export class RdbWriter {
   padsListpacks = true;
   /** Values are written with their links to other keys. DUMP leaves those out. */
   keepsLinks = true;
-  /** In a container, it is full before the memory runs out. The owner must check `isFull`. */
-  keepsHeadroom = false;
+  /** Beyond this length, it is full before a container's memory runs out. */
+  uncheckedBytes: number = Number.POSITIVE_INFINITY;
+  /** Is offered each string that is longer than a step. */
+  onLongString: LongStringHandler | null = null;
   private view: DataView = new DataView(this.bytes.buffer);
   private readonly sum: Crc64 = { hi: 0, lo: 0 };
   /** Up to here the bytes are in `sum`. */
@@ -102,7 +110,8 @@ export class RdbWriter {
 
   /** False if the container has no room for so many more bytes. */
   private mayWrite(bytes: number): boolean {
-    return !this.keepsHeadroom || mayFill(this.length, this.bytes.length, bytes);
+    const { length } = this;
+    return length + bytes <= this.uncheckedBytes || mayFill(length, this.bytes.length, bytes);
   }
 
   /** Makes room for so many bytes; false when there is no memory for them. */
@@ -173,6 +182,7 @@ export class RdbWriter {
         return;
       }
     }
+    if (length > STEP_BYTES && this.onLongString?.(source, start, end)) return;
     if (this.isCompressing && length > UNCOMPRESSED_MAX && this.lzf(source, start, end)) return;
     this.count(length);
     this.raw(source, start, end);
@@ -252,7 +262,8 @@ export class RdbWriter {
   /** Memory for a string that is put together first; null when there is none. */
   private packOf(bytes: number): Uint8Array | null {
     if (this.pack.length < bytes) {
-      const more = tryBytes(Math.max(bytes, KEPT_BYTES));
+      const fits = bytes <= this.uncheckedBytes || mayFill(0, 0, bytes);
+      const more = fits ? tryBytes(Math.max(bytes, KEPT_BYTES)) : null;
       if (more === null) this.isFull = true;
       else this.pack = more;
     }

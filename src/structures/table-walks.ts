@@ -40,7 +40,8 @@ const listed = new Int32Array(512);
 /**
  * Calls `visit` for the records with hashes from `from` on, in whole ranges of hashes and in the
  * order of the hashes, until at least `count` were visited. Returns the next hash, HASH_END at the
- * end. Segments of up to WHOLE_MAX entries are visited whole.
+ * end. Segments of up to WHOLE_MAX entries are visited whole. Once `isEnough` is true, the scan
+ * ends after the current hash in any case.
  */
 export function scanTable(
   table: Table,
@@ -48,6 +49,7 @@ export function scanTable(
   from: number,
   count: number,
   visit: (p: number) => void,
+  isEnough?: (last: number) => boolean,
 ): number {
   if (root === 0) return HASH_END;
   const { segments } = table;
@@ -65,8 +67,14 @@ export function scanTable(
     for (let n = 0; n < found; n++) {
       const hash = Math.floor(scanOrder[n]! / PLACES);
       if (hash >= boundary) break;
-      visit(scanRecords[scanOrder[n]! - hash * PLACES]!);
+      const p = scanRecords[scanOrder[n]! - hash * PLACES]!;
+      visit(p);
       visited++;
+      if (isEnough?.(p)) {
+        boundary = hash + 1;
+        visited = count;
+        isLast = true;
+      }
       if (isLast || visited < count) continue;
       boundary = (Math.floor(hash / step) + 1) * step;
       isLast = true;

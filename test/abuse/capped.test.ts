@@ -1,34 +1,17 @@
 /**
  * What a server in a container admits, it survives: with a log and a replica, each request ends in
- * a reply or a closed connection. The short form has half the memory, and scales every size.
+ * a reply or a closed connection.
  */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { after, type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { figure, follow, until } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
-import { makeMemoryGroup } from "../support/memory-group.ts";
-import { removeFolder, temporaryFolder } from "../support/ports.ts";
-import { type Argument, isDisconnect, type RespClient } from "../support/resp.ts";
-import { type Options, type Server, startZeroHop } from "../support/servers.ts";
+import type { Argument, RespClient } from "../support/resp.ts";
+import type { Server } from "../support/servers.ts";
+import { fill, GROUP_BYTES, MB, outcomeOf, startCapped } from "./capped-server.ts";
 
-const GROUP_BYTES = (isLong ? 512 : 256) << 20;
-/** A mebibyte in the long form. The heap of the short one is less than a third as large. */
-const MB = isLong ? 1 << 20 : 300 << 10;
 const ENDED = /^(-OOM |-EXECABORT |closed$)/;
-
-function outcomeOf(call: Promise<{ raw: Buffer }>): Promise<string> {
-  return call.then(
-    ({ raw }) => raw.toString("latin1", 0, 60).split("\r")[0]!,
-    (error: Error) => (isDisconnect(error) ? "closed" : error.message),
-  );
-}
-
-async function fill(client: RespClient, megabytes: number): Promise<void> {
-  const value = "v".repeat(10_000);
-  for (let n = 0; n * 1e6 < megabytes * MB * 0.954; n++)
-    await client.pipeline(Array.from({ length: 100 }, (_, i) => ["SET", `k${n}:${i}`, value]));
-}
 
 const set = (client: RespClient, megabytes: number) =>
   outcomeOf(client.call("SET", "big", randomBytes(megabytes * MB)));
@@ -238,23 +221,6 @@ const SCENES: readonly Scene[] = [
   },
 ];
 
-const FOLDER = temporaryFolder();
-after(() => removeFolder(FOLDER));
-
-async function startCapped(t: TestContext, more: Options = {}) {
-  // Before the group's own hook, which waits until the group is empty.
-  const started: Server[] = [];
-  t.after(() => started[0]?.end("SIGKILL"));
-  const group = makeMemoryGroup(GROUP_BYTES);
-  if (typeof group === "string") return void t.skip(group);
-  const options = { maxmemory: 300 * MB, appendonly: "yes", threads: "auto" };
-  const rest = { "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 };
-  const server = await startZeroHop({ ...options, ...rest, ...more }, group);
-  started.push(server);
-  const connect = async () => Object.assign(await server.connect(), { timeoutMs: 120_000 });
-  return { server, group, connect };
-}
-
 for (const scene of SCENES.filter(({ isShort }) => isLong || isShort)) {
   const writesMuch = !/builds|without|reply|nothing/.test(scene.title);
   for (const hasReplica of writesMuch ? (isLong ? [false, true] : [true]) : [false]) {
@@ -300,37 +266,4 @@ test("a rewrite that has no room to copy a long string writes it whole", async (
   assert.equal(await outcomeOf(client.call("DEBUG", "LOADAOF")), "+OK");
   assert.ok((await client.call("GET", "big")).raw.subarray(-value.length - 2, -2).equals(value));
   assert.equal(await outcomeOf(client.call("DBSIZE")), ":2");
-});
-
-for (const rdbcompression of ["no", "yes"]) {
-  test(`a string that fits only once loads, with rdbcompression ${rdbcompression}`, async (t) => {
-    const dbfilename = `${rdbcompression}.rdb`;
-    const files = { dir: FOLDER, dbfilename, appendonly: "no", rdbcompression };
-    const first = await startCapped(t, files);
-    if (first === undefined) return;
-    const client = await first.connect();
-    const offset = 280 * MB;
-    assert.equal(await outcomeOf(client.call("SETRANGE", "big", offset, "end")), `:${offset + 3}`);
-    assert.equal(await outcomeOf(client.call("SAVE")), "+OK");
-    await first.server.end("SIGKILL");
-    const [restarted, replica] = [(await startCapped(t, files))!, (await startCapped(t))!];
-    await follow(await replica.connect(), restarted.server);
-    for (const { connect } of [restarted, replica]) {
-      const { raw } = await (await connect()).call("GETRANGE", "big", offset - 1, -1);
-      assert.equal(raw.toString(), "$4\r\n\0end\r\n");
-    }
-  });
-}
-
-test("a long element of a hash loads again", async (t) => {
-  const files = { dir: FOLDER, dbfilename: "hash.rdb", appendonly: "no" };
-  const writer = await startZeroHop(files);
-  t.after(() => writer.end("SIGKILL"));
-  const client = Object.assign(await writer.connect(), { timeoutMs: 120_000 });
-  await client.call("HSET", "h", "f", randomBytes(180 * MB));
-  assert.equal(await outcomeOf(client.call("SAVE")), "+OK");
-  await writer.end("SIGKILL");
-  const capped = await startCapped(t, files);
-  if (capped === undefined) return;
-  assert.equal(await outcomeOf((await capped.connect()).call("HSTRLEN", "h", "f")), `:${180 * MB}`);
 });

@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { keySlot } from "../../src/base/crc16.ts";
 import { COMMANDS } from "../../src/commands/all.ts";
 import { flatCommands, integerAt, READ_KEY, WRITTEN_KEY } from "../../src/commands/flat-command.ts";
+import { flatType } from "../../src/commands/flat-type.ts";
 import { freeLocks } from "../../src/commands/generic/test-keys.ts";
 import { int } from "../../src/commands/grammar.ts";
-import { flatType } from "../../src/commands/module-type.ts";
 import { group } from "../../src/commands/spec.ts";
 import { TestStore } from "../../src/commands/test-store.ts";
 import { VALUE_TYPES } from "../../src/commands/value-types.ts";
@@ -30,12 +30,10 @@ const TOY = flatType({
   name: "toy-tally",
   version: 2,
   write: (value, to) => to.bytes(value, 0, value.length),
-  read(from) {
-    const bytes = from.bytes();
-    from.check(bytes.length >= 4);
-    const value = from.allocate(bytes.length);
-    value.put(0, bytes);
-    return value;
+  *read(loader) {
+    const bytes = yield* loader.fields((from) => from.bytes());
+    loader.check(bytes.length >= 4);
+    loader.extend(bytes.length).put(0, bytes);
   },
 });
 

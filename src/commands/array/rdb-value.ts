@@ -19,7 +19,7 @@ import {
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
-import type { RdbWriter } from "../../rdb/writer.ts";
+import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { ARRAY } from "../../structures/record.ts";
 import { addText } from "./add.ts";
 import { fromHalves, highHalf, INDEX_END, type Index, lowHalf, plus } from "./indexes.ts";
@@ -52,7 +52,9 @@ export function saveArray(db: Database, p: number, to: RdbWriter, from: number):
   }
   const end = Math.min(count, from + STEP_ELEMENTS);
   store.indexTree.seek(rootOf(store, head), from);
+  const stop = to.length + STEP_BYTES;
   for (let n = from; n < end; n++, store.indexTree.next()) {
+    if (to.length >= stop) return n;
     const text = textOf(store.heap, store.indexTree.item());
     writeIndex(to, indexHere(store));
     to.count(STRING);

@@ -100,6 +100,22 @@ function plan(capacity: number, error: number): SubFilter {
   return { bits, hashes, items: 0, capacity, error, bitsPerItem };
 }
 
+/** The length of a filter once it has grown to `count` sub-filters. */
+export function bytesAfterGrowth(description: Description, count: number): number {
+  const filters = [...description.filters];
+  // Each sub-filter has one more hash than the last, so no filter grows further.
+  while (filters.length < Math.min(count, HASHES_MAX)) {
+    const { capacity, error } = filters.at(-1)!;
+    filters.push(plan(capacity * description.expansion, error * TIGHTENING));
+  }
+  return bytesFor({ ...description, filters });
+}
+
+/** Where the bits of a further sub-filter begin, or those of the first in an empty value. */
+export function nextBitsAt({ length }: FlatBytes): number {
+  return Math.max(length, HEAD_BYTES) + DESCRIPTION_BYTES;
+}
+
 export function install(value: FlatValue, description: Description): Failure {
   const failure = isSound(description) ? value.resize(bytesFor(description)) : TOO_BIG;
   if (failure === undefined) putDescription(value.bytes, description);

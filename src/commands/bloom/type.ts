@@ -1,18 +1,30 @@
 /** Bloom filters in files, and the header of BF.SCANDUMP. Both are Redis's formats. */
+
 import type { ValueType } from "../../keyspace/database.ts";
 import { setU64, u64 } from "../filter-chunks.ts";
+import { flatType } from "../flat-type.ts";
 import { FlatBytes } from "../flat-value.ts";
-import { flatType } from "../module-type.ts";
+import type { FieldReader } from "../module-type.ts";
 import {
   BLOOM_NAME,
-  bytesFor,
+  bytesAfterGrowth,
   type Description,
   describe,
   isSound,
+  nextBitsAt,
   putDescription,
   type SubFilter,
   sumOf,
 } from "./filter.ts";
+
+/** The number of its items follows its bits. */
+function readSubFilter(from: FieldReader): SubFilter {
+  const [capacity, error, hashes] = [from.unsigned(), from.double(), from.unsigned()];
+  const [bitsPerItem, bits] = [from.double(), from.unsigned()];
+  // The logarithm of a size that was rounded to a power of two.
+  from.unsigned(0, 0);
+  return { capacity, error, hashes, bitsPerItem, bits, items: 0 };
+}
 
 export const BLOOM_TYPE: ValueType = flatType({
   name: BLOOM_NAME,
@@ -31,34 +43,21 @@ export const BLOOM_TYPE: ValueType = flatType({
       to.unsigned(filter.items);
     }
   },
-  read(from) {
-    const [items, count] = [from.unsigned(), from.unsigned()];
-    const description: Description = {
-      options: from.unsigned(),
-      expansion: from.unsigned(),
-      filters: [],
-    };
-    const bitmaps: Uint8Array[] = [];
-    while (bitmaps.length < count) {
-      const [capacity, error, hashes] = [from.unsigned(), from.double(), from.unsigned()];
-      const [bitsPerItem, bits] = [from.double(), from.unsigned()];
-      // The logarithm of a size that was rounded to a power of two.
-      from.unsigned(0, 0);
-      bitmaps.push(from.bytes(bits / 8));
-      description.filters.push({
-        capacity,
-        error,
-        hashes,
-        bitsPerItem,
-        bits,
-        items: from.unsigned(),
-      });
+  *read(loader) {
+    const [items, count, options, expansion] = yield* loader.fields(
+      (from) => [from.unsigned(), from.unsigned(), from.unsigned(), from.unsigned()] as const,
+    );
+    const description: Description = { options, expansion, filters: [] };
+    const { filters } = description;
+    while (filters.length < count) {
+      const filter = yield* loader.fields(readSubFilter);
+      loader.check(isSound({ options, expansion, filters: [filter] }));
+      if (filters.push(filter) === 1) loader.expectedBytes = bytesAfterGrowth(description, count);
+      yield* loader.string(nextBitsAt(loader.value), filter.bits / 8);
+      filter.items = yield* loader.fields((from) => from.unsigned());
     }
-    from.check(isSound(description) && items === sumOf(description, "items"));
-    const value = from.allocate(bytesFor(description));
-    putDescription(value, description);
-    for (const [n, { at }] of describe(value).filters.entries()) value.put(at, bitmaps[n]!);
-    return value;
+    loader.check(isSound(description) && items === sumOf(description, "items"));
+    putDescription(loader.value, description);
   },
 });
 

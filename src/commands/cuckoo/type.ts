@@ -1,8 +1,8 @@
 /** Cuckoo filters in files, and the header of CF.SCANDUMP. Both are Redis's formats. */
 import type { ValueType } from "../../keyspace/database.ts";
 import { setU64, u64 } from "../filter-chunks.ts";
+import { flatType } from "../flat-type.ts";
 import { FlatBytes } from "../flat-value.ts";
-import { flatType } from "../module-type.ts";
 import { bytesFor, CUCKOO_NAME, extentsOf, type Head, headOf, isSound, putHead } from "./filter.ts";
 
 /** A header has these as u64, then those as u16. */
@@ -23,17 +23,18 @@ export const CUCKOO_TYPE: ValueType = flatType({
       to.bytes(value, at, length);
     }
   },
-  read(from) {
-    const head = Object.fromEntries(SAVED_FIELDS.map((name) => [name, from.unsigned()])) as Head;
-    from.check(isSound(head));
-    const tables = extentsOf(head).map(({ at, length }) => {
-      from.check(from.unsigned() === length / head.bucketSize);
-      return { at, slots: from.bytes(length) };
-    });
-    const value = from.allocate(bytesFor(head));
-    putHead(value, head);
-    for (const { at, slots } of tables) value.put(at, slots);
-    return value;
+  *read(loader) {
+    const fields = yield* loader.fields((from) =>
+      SAVED_FIELDS.map((name) => [name, from.unsigned()]),
+    );
+    const head = Object.fromEntries(fields) as Head;
+    loader.check(isSound(head));
+    loader.expectedBytes = bytesFor(head);
+    for (const { at, length } of extentsOf(head)) {
+      yield* loader.fields((from) => from.check(from.unsigned() === length / head.bucketSize));
+      yield* loader.string(at, length);
+    }
+    putHead(loader.value, head);
   },
 });
 

@@ -67,7 +67,7 @@ function writePayload(db: Database, p: number, hasAppendix: boolean): void {
   const version = Math.max(db.store.rdbWriteVersion, versionOfType(rdbType));
   writer.clear();
   writer.isCompressing = db.store.rdbCompression;
-  writer.keepsHeadroom = true;
+  writer.uncheckedBytes = 0;
   writer.keepsLinks = hasAppendix;
   writer.byte(rdbType);
   for (let at = 0; at !== SAVED; ) at = type.save!(db, p, writer, at);
@@ -183,7 +183,9 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   const type = db.typeOfRdb(rdbType, reader);
   const shard = db.store.shardOf(args.slot[1]!);
   loaded.begin();
+  reader.keepsHeadroom = !db.store.isApplying;
   const outcome = type === null ? LOAD_BAD : type.load!(db, shard, rdbType, reader, loaded);
+  reader.releaseText();
   if (outcome === LOADED) {
     const left = end - FOOTER_BYTES - reader.at;
     if (left > 0) type!.loadAppendix?.(db, loaded.block, reader, left);

@@ -24,6 +24,7 @@ import {
   type LoadedValue,
   loadFailure,
 } from "../../keyspace/loaded-value.ts";
+import { saveTableStep } from "../../keyspace/save-table.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
 import { type RdbReader, VALKEY_TYPES, VALKEY_VERSION } from "../../rdb/reader.ts";
@@ -38,7 +39,6 @@ import {
 } from "../../structures/entry.ts";
 import { countEntries } from "../../structures/entry-check.ts";
 import { HASH, HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
-import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 import { makeHead } from "./large-expiry.ts";
 import { addCopy, unpack } from "./large-hash.ts";
 import { FIRST_ENTRY, TIME_BYTES_MAX } from "./packed-hash.ts";
@@ -65,8 +65,6 @@ export const HASH_RDB_TYPES: readonly number[] = [
   TYPE_TIMED_LISTPACK,
 ];
 
-/** Fields of a large hash that one step writes, about. */
-const SAVED_AT_ONCE = 512;
 /** The latest time that Redis knows. */
 const TIME_MS_MAX: number = 2 ** 48 - 1;
 
@@ -103,14 +101,13 @@ export function saveHash(db: Database, p: number, to: RdbWriter, from: number): 
   if (from === 0) to.count(count);
   const { elements, heap } = db.store;
   const root = valueWord(heap, db.blockOf(p), V_TABLE);
-  const next = scanTable(elements.table, root, from, SAVED_AT_ONCE, (field) => {
+  return saveTableStep(db, root, to, from, (field) => {
     const ms = elements.expiryOf(field);
     if (isTimed) to.count(ms === 0 ? 0 : ms - earliest + 1);
     to.string(elements.bytesOf(field), elements.nameAt(field), elements.valueAt(field));
     const { source, start, end } = valueText(db, p, field);
     to.string(source, start, end);
   });
-  return next >= HASH_END ? SAVED : next;
 }
 
 function saveForValkey(db: Database, p: number, to: RdbWriter, from: number): number {
@@ -122,13 +119,12 @@ function saveForValkey(db: Database, p: number, to: RdbWriter, from: number): nu
   if (db.kindOf(p) === HASH) {
     const { elements, heap } = db.store;
     const root = valueWord(heap, db.blockOf(p), V_TABLE);
-    const next = scanTable(elements.table, root, from, SAVED_AT_ONCE, (field) => {
+    return saveTableStep(db, root, to, from, (field) => {
       to.string(elements.bytesOf(field), elements.nameAt(field), elements.valueAt(field));
       const { source, start, end } = valueText(db, p, field);
       to.string(source, start, end);
       saveTime(elements.expiryOf(field));
     });
-    return next >= HASH_END ? SAVED : next;
   }
   const bytes = db.bytesOf(p);
   const end = db.valueAt(p) + db.valueLength(p);

@@ -27,7 +27,7 @@ import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { isDisputedText } from "../../rdb/back-lengths.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
-import type { RdbWriter } from "../../rdb/writer.ts";
+import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import {
   EntryText,
   entryEnd,
@@ -72,7 +72,8 @@ export function saveList(db: Database, p: number, to: RdbWriter, from: number): 
   const end = Math.min(length, from + STEP_ELEMENTS);
   if (from === 0) to.count(countBlocks(db, db.blockOf(p)));
   let index = from;
-  for (; index < end; index += run.count) {
+  const stop = to.length + STEP_BYTES;
+  for (; index < end && to.length < stop; index += run.count) {
     openRun(db, p, index);
     saveRun(db, to);
   }

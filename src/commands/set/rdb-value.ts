@@ -12,6 +12,7 @@ import { type Database, SAVED } from "../../keyspace/database.ts";
 import { addElement } from "../../keyspace/elements.ts";
 import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import { LOAD_BAD, LOADED, type LoadedValue, loadFailure } from "../../keyspace/loaded-value.ts";
+import { saveTableStep } from "../../keyspace/save-table.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
@@ -19,7 +20,6 @@ import { Entry, entryEnd } from "../../structures/entry.ts";
 import { countEntries } from "../../structures/entry-check.ts";
 import { readInt } from "../../structures/intset.ts";
 import { MEMBER, SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
-import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 import { fitsInts, hasTooMany } from "./encoding.ts";
 import { LoadedMembers } from "./loaded-members.ts";
 import { Member } from "./member.ts";
@@ -31,9 +31,6 @@ const TYPE_SET = 2;
 const TYPE_INTSET = 11;
 const TYPE_LISTPACK = 20;
 export const SET_RDB_TYPES: readonly number[] = [TYPE_SET, TYPE_INTSET, TYPE_LISTPACK];
-
-/** Members of a large set that one step writes, about. */
-const SAVED_AT_ONCE = 512;
 
 const members = new SetMembers();
 const member = new Member();
@@ -64,13 +61,11 @@ export function saveSet(db: Database, p: number, to: RdbWriter, from: number): n
     while (members.next(member)) saveMember(to);
     return SAVED;
   }
-  const { elements, heap } = db.store;
-  const root = valueWord(heap, db.blockOf(p), V_TABLE);
-  const next = scanTable(elements.table, root, from, SAVED_AT_ONCE, (element) => {
+  const root = valueWord(db.store.heap, db.blockOf(p), V_TABLE);
+  return saveTableStep(db, root, to, from, (element) => {
     loadMember(db, 0, element, member);
     saveMember(to);
   });
-  return next >= HASH_END ? SAVED : next;
 }
 
 function saveMember(to: RdbWriter): void {

@@ -17,7 +17,7 @@ import { LOAD_BAD, LOADED, type LoadedValue, loadFailure } from "../../keyspace/
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
-import type { RdbWriter } from "../../rdb/writer.ts";
+import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";
 import { countEntries } from "../../structures/entry-check.ts";
 import { ZSET, ZSET_PACK } from "../../structures/record.ts";
@@ -73,7 +73,9 @@ export function saveSortedSet(db: Database, p: number, to: RdbWriter, from: numb
   if (from === 0) to.count(size);
   const end = Math.min(from + SAVED_AT_ONCE, size);
   members.begin(db, p, size - 1 - from, true);
+  const stop = to.length + STEP_BYTES;
   for (let i = from; i < end; i++) {
+    if (to.length >= stop) return i;
     members.next(member);
     member.toText();
     to.string(member.source, member.start, member.end);

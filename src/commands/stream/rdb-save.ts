@@ -30,7 +30,7 @@ import { type Database, SAVED } from "../../keyspace/database.ts";
 import { V_TREE, valueWord } from "../../keyspace/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
-import type { RdbWriter } from "../../rdb/writer.ts";
+import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import {
   entryEnd,
   integerEntryBytes,
@@ -152,7 +152,12 @@ export function saveStream(db: Database, p: number, to: RdbWriter, from: number)
   const blocks = countBlocks(db, head);
   if (from === 0) to.count(blocks);
   if (step.take(blocks, BLOCK_WEIGHT)) {
-    for (let n = step.first; n < step.end; n++) saveBlock(db.store.heap, blockAt(db, head, n), to);
+    const stop = to.length + STEP_BYTES;
+    for (let n = step.first; n < step.end; n++) {
+      // The blocks are the first parts.
+      if (to.length >= stop) return n;
+      saveBlock(db.store.heap, blockAt(db, head, n), to);
+    }
   }
   if (step.take(1)) saveCounters(db, head, to);
   eachNamed(db, head, (element) => {

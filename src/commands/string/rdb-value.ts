@@ -1,6 +1,6 @@
 /** Strings as values of RDB files and DUMP payloads. */
 
-import { copyBytes, copyLong } from "../../base/bytes.ts";
+import { copyBytes } from "../../base/bytes.ts";
 import { INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../../base/int64.ts";
 import { bigStart, makeBigBlock } from "../../keyspace/big-string.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
@@ -33,10 +33,8 @@ export function saveString(db: Database, p: number, to: RdbWriter): number {
 
 export function loadString(db: Database, from: RdbReader, into: LoadedValue): number {
   if (into.own !== null) return loadPiece(db, from, into);
-  if (!from.string()) {
-    const isLong = from.problem === "short" && from.bytesLeft > BIG_STRING_BYTES;
-    return isLong ? loadFirstPiece(db, from, into) : loadFailure(from);
-  }
+  if (from.peekLength() > BIG_STRING_BYTES) return loadFirstPiece(db, from, into);
+  if (!from.string()) return loadFailure(from);
   const { source, view, start, end } = from;
   const length = end - start;
   into.next = from.at;
@@ -49,26 +47,14 @@ export function loadString(db: Database, from: RdbReader, into: LoadedValue): nu
     into.view.setInt32(4, hi, true);
     return LOADED;
   }
-  if (length <= BIG_STRING_BYTES) {
-    into.kind = STRING_BYTES;
-    copyBytes(into.small, into.view, 0, source, view, start, length);
-    return LOADED;
-  }
-  const { heap } = db.store;
-  into.kind = STRING_BIG;
-  into.block = makeBigBlock(heap, length);
-  if (into.block === 0) return LOAD_NO_MEMORY;
-  const to = heap.u8[into.block >>> CHUNK_SHIFT]!;
-  heap.work.copied(length);
-  copyLong(to, bigStart(into.block), source, start, length);
+  into.kind = STRING_BYTES;
+  copyBytes(into.small, into.view, 0, source, view, start, length);
   return LOADED;
 }
 
 function loadFirstPiece(db: Database, from: RdbReader, into: LoadedValue): number {
-  from.rewind(from.at);
   const partial = new PartialString(from);
-  // `into.next` has not moved, so a small string is read anew once it is whole.
-  if (partial.length <= BIG_STRING_BYTES) return LOAD_MORE;
+  if (from.problem !== "none") return loadFailure(from);
   into.own = partial;
   into.kind = STRING_BIG;
   into.length = partial.length;

@@ -2,9 +2,11 @@
  * Top-Ks in files, in Redis's format. An entry of the heap there has u32 fingerprint and length, a
  * pointer, the u32 count and padding. The first entry's padding holds our random state.
  */
+
 import type { ValueType } from "../../keyspace/database.ts";
+import { withSlack } from "../flat-loader.ts";
+import { flatType } from "../flat-type.ts";
 import { FlatBytes } from "../flat-value.ts";
-import { flatType } from "../module-type.ts";
 import {
   BUCKETS,
   bucketBytes,
@@ -49,29 +51,29 @@ export const TOP_K_TYPE: ValueType = flatType({
       to.bytes(terminated, 0, terminated.length);
     }
   },
-  read(from) {
-    const shape = {
+  *read(loader) {
+    const shape = yield* loader.fields((from) => ({
       k: from.unsigned(1),
       width: from.unsigned(1),
       depth: from.unsigned(1),
       decay: from.double(),
-    };
-    from.check(shape.decay > 0 && shape.decay <= 1);
-    const buckets = from.bytes(bucketBytes(shape.width, shape.depth));
-    const heap = FlatBytes.of(from.bytes(ENTRY_BYTES * shape.k));
-    const entries = Array.from({ length: shape.k }, (_, n): Entry => {
-      const at = ENTRY_BYTES * n;
-      const terminated = from.bytes();
+    }));
+    loader.check(shape.decay > 0 && shape.decay <= 1);
+    // The names come last.
+    loader.expectedBytes = withSlack(bytesFor(shape));
+    yield* loader.string(BUCKETS, bucketBytes(shape.width, shape.depth));
+    const heap = FlatBytes.of(yield* loader.fields((from) => from.bytes(ENTRY_BYTES * shape.k)));
+    const entries: Entry[] = [];
+    for (let at = 0; at < heap.length; at += ENTRY_BYTES) {
+      const terminated = yield* loader.fields((from) => from.bytes());
       // Redis cuts a name at its first zero byte, but keeps the length.
       const name = terminated.subarray(0, Math.min(heap.u32(at + LENGTH), terminated.length - 1));
       const [print, count] = [heap.u32(at), heap.u32(at + COUNT)];
-      return { print, count, name: print === 0 && name.length === 0 ? null : name };
-    });
-    const value = from.allocate(bytesFor(shape) + nameBytes(entries));
+      entries.push({ print, count, name: print === 0 && name.length === 0 ? null : name });
+    }
+    const value = loader.extend(bytesFor(shape) + nameBytes(entries));
     putHead(value, shape);
     value.setU32(RANDOM, heap.u32(PADDING));
-    value.put(BUCKETS, buckets);
     for (const [n, entry] of entries.entries()) putEntry(value, n, entry);
-    return value;
   },
 });

@@ -25,7 +25,7 @@ import {
 } from "../../limits.ts";
 import { FIELD_END, readModuleId, writeModuleId } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
-import type { RdbWriter } from "../../rdb/writer.ts";
+import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { VECTOR_SET } from "../../structures/record.ts";
 import { FlatBytes } from "../flat-value.ts";
 import { type FieldReader, FieldWriter, readFields } from "../module-type.ts";
@@ -71,7 +71,11 @@ export function saveVectorSet(db: Database, p: number, to: RdbWriter, from: numb
     }
   }
   const end = Math.min(set.count, from + STEP_ELEMENTS);
-  for (let rank = from; rank < end; rank++) saveNode(set, set.nodeAt(rank), hasAttributes, fields);
+  const stop = to.length + STEP_BYTES;
+  for (let rank = from; rank < end; rank++) {
+    if (to.length >= stop) return rank;
+    saveNode(set, set.nodeAt(rank), hasAttributes, fields);
+  }
   if (end < set.count) return end;
   to.count(FIELD_END);
   return SAVED;

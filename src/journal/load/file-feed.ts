@@ -1,6 +1,8 @@
 /** Feeds a file to a consumer in pieces, at the consumer's pace. */
-import { headroom, LARGE_BYTES } from "../../base/headroom.ts";
+
+import { headroom } from "../../base/headroom.ts";
 import type { Done, InputFile } from "../../env/files/disk.ts";
+import { KEPT_BUFFER_BYTES } from "../../rdb/reader.ts";
 
 /** Bytes per read. The buffer grows if the consumer needs more for a single item. */
 const PIECE_BYTES = 1 << 18;
@@ -27,6 +29,8 @@ export class FileFeed {
   private view: DataView;
   /** Bytes at the start of the buffer that were read and not taken yet. */
   private length = 0;
+  /** The size of a replaced buffer, which the consumer refers to until it gets the next piece. */
+  private outgrownBytes = 0;
   private isReading = false;
   private hasNext = false;
 
@@ -53,9 +57,11 @@ export class FileFeed {
   }
 
   private read(): void {
-    // A long item will need the room of the buffers that it has outgrown.
-    if (this.length >= LARGE_BYTES) headroom?.tend();
-    if (this.length + this.pieceBytes > this.buffer.length) this.grow();
+    // What is loaded next needs the room of the buffers that long items have left behind.
+    headroom?.tend();
+    const { buffer, length, pieceBytes } = this;
+    if (length + pieceBytes > buffer.length) this.resize(2 * buffer.length);
+    else if (length <= pieceBytes && buffer.length > KEPT_BUFFER_BYTES) this.resize(2 * pieceBytes);
     const room = this.buffer.subarray(this.length, this.length + this.pieceBytes);
     this.file.read(room, (bytes, error) => {
       if (error !== null) {
@@ -71,6 +77,8 @@ export class FileFeed {
 
   private taken(bytes: number): void {
     const { consumer } = this;
+    headroom?.dropped(this.outgrownBytes);
+    this.outgrownBytes = 0;
     if (bytes > 0) this.buffer.copyWithin(0, bytes, this.length);
     this.length -= bytes;
     if (consumer.isDone || consumer.problem !== "") this.end(consumer.problem);
@@ -82,9 +90,10 @@ export class FileFeed {
     this.done(problem === "" ? null : problem);
   }
 
-  private grow(): void {
-    const buffer = new Uint8Array(2 * this.buffer.length);
-    buffer.set(this.buffer);
+  private resize(bytes: number): void {
+    const buffer = new Uint8Array(bytes);
+    buffer.set(this.buffer.subarray(0, this.length));
+    this.outgrownBytes = this.buffer.length;
     this.buffer = buffer;
     this.view = new DataView(buffer.buffer);
   }

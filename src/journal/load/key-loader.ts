@@ -15,7 +15,6 @@ import { SLOTS } from "../../limits.ts";
 import type { KeyHead } from "../../rdb/file.ts";
 import { RDB_MODULE_VALUE } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
-import { isLarge } from "../../structures/record.ts";
 
 const KEY = 1;
 const SHOWN_BYTES = 100;
@@ -39,6 +38,8 @@ export class KeyLoader {
   private readonly value: LoadedValue = new LoadedValue();
   private readonly args: Args = new Args();
   private readonly types: (ValueType | null)[] = [];
+  /** A module's id precedes only the first step of its value. */
+  private moduleType: ValueType | null = null;
 
   /** The caller updates `head` for each key. */
   constructor(store: Store, databases: readonly Database[], head: KeyHead) {
@@ -58,6 +59,7 @@ export class KeyLoader {
     args.slot[KEY] = slot;
     args.hash[KEY] = this.store.table.hash(view, start, end);
     this.value.begin();
+    this.moduleType = null;
   }
 
   /** False on error, or if more input is needed; reading then resumes at `from.at`. */
@@ -67,12 +69,9 @@ export class KeyLoader {
     const db = this.databases[database]!;
     const shard = store.shardOf(args.slot[KEY]!);
     const { at } = from;
-    // A module's id precedes only the first step of its value.
     const type =
       rdbType === RDB_MODULE_VALUE
-        ? isLarge(value.kind)
-          ? db.types[value.kind]!
-          : db.typeOfRdb(rdbType, from)
+        ? (this.moduleType ??= db.typeOfRdb(rdbType, from))
         : (this.types[rdbType] ??= db.typeOfRdb(rdbType, from));
     if (type === null) {
       if (from.problem === "short") from.at = at;
@@ -82,6 +81,7 @@ export class KeyLoader {
     // This piece may hold no complete element, and an offset into the last piece is invalid here.
     value.next = from.at;
     const outcome = type.load!(db, shard, rdbType, from, value);
+    from.releaseText();
     if (outcome === LOADED) return this.link(db, shard);
     if (outcome === LOAD_MORE) from.at = value.next;
     else if (outcome === LOAD_ABOVE_LIMIT)

@@ -49,8 +49,8 @@ function filled(): TestStore {
   return t;
 }
 
-function fileOf(t: TestStore): Uint8Array {
-  const writer = new RdbWriter();
+function fileOf(t: TestStore, isCompressing = true): Uint8Array {
+  const writer = Object.assign(new RdbWriter(), { isCompressing });
   writer.clear();
   writeFileHead(writer, 10);
   writeAuxField(writer, "redis-ver", "7.4.2");
@@ -157,10 +157,51 @@ test("a long string loads as it arrives, compressed or not", () => {
   });
 });
 
-test("a long string that is cut or damaged is refused, and its block is freed", () => {
+/** Stores with one filter or sketch of at least this size. */
+function* withFlatValues(random: Random, bytes: number): Generator<TestStore> {
+  const items = Array.from({ length: random.between(600, 3000) }, (_, n) => n + 1);
+  const kinds = [
+    [`BF.RESERVE k 0.01 ${Math.ceil(bytes / 1.3)}`, `BF.MADD k ${items.join(" ")}`],
+    [
+      `BF.RESERVE k 0.01 1 EXPANSION ${Math.ceil(Math.sqrt(bytes))}`,
+      `BF.MADD k ${items.join(" ")}`,
+    ],
+    [`CF.RESERVE k ${bytes}`, `CF.INSERT k ITEMS ${"same ".repeat(9)}${items.join(" ")}`],
+    [`CMS.INITBYDIM k ${bytes >> 2} 1`, `CMS.INCRBY k ${items.join(" 1 ")} 1`],
+    [`TOPK.RESERVE k 2 ${bytes >> 3} 1 0.9`, "TOPK.ADD k a b c"],
+    [`TOPK.RESERVE k 50 ${bytes >> 3} 1 0.9`, `TOPK.ADD k ${items.join(`${"x".repeat(99)} `)}`],
+    [`TDIGEST.CREATE k COMPRESSION ${Math.ceil(bytes / 96)}`, `TDIGEST.ADD k ${items.join(" ")}`],
+  ];
+  for (const lines of kinds) {
+    const t = new TestStore({ commands: COMMANDS, shards: 4 });
+    for (const line of lines) assert.doesNotMatch(t.call(...line.split(" ")), /^-/);
+    yield t;
+  }
+}
+
+test("filters and sketches load as they arrive, compressed or not", () => {
+  seeded(3, (random) => {
+    for (const beyond of [-20, -16, 0, 8, 200_000]) {
+      for (const t of withFlatValues(random, BIG_STRING_BYTES + beyond)) {
+        for (const file of [fileOf(t), fileOf(t, false)]) {
+          const copy = new TestStore({ commands: COMMANDS, shards: 4 });
+          const loader = loaderOf(copy);
+          const piece = random.pick([random.between(200, 999), 70_000, file.length - 10]);
+          assert.ok(feed(loader, file, piece) < BIG_STRING_BYTES + 20);
+          assert.equal(loader.isDone, true, loader.problem);
+          assert.equal(digest(copy), digest(t));
+          copy.check();
+        }
+      }
+    }
+  });
+});
+
+test("a big value that is cut or damaged is refused, and its block is freed", () => {
   seeded(2, (random) => {
-    for (const hasRepeats of [false, true]) {
-      const file = fileOf(withString(random, 400_000, hasRepeats));
+    const strings = [false, true].map((hasRepeats) => withString(random, 400_000, hasRepeats));
+    for (const source of [...strings, ...withFlatValues(random, 400_000)]) {
+      const file = fileOf(source, strings.includes(source) || random.chance(0.5));
       const t = new TestStore({ commands: COMMANDS, shards: 4 });
       const largeBlocks = (): number => {
         let count = 0;
@@ -170,7 +211,7 @@ test("a long string that is cut or damaged is refused, and its block is freed", 
       feed(loaderOf(t), file, 10_000);
       t.call("DEL", "k");
       const before = largeBlocks();
-      for (let round = 0; round < 40; round++) {
+      for (let round = 0; round < (strings.includes(source) ? 40 : 8); round++) {
         const at = random.between(100, file.length - 100);
         const damaged = round % 2 ? file.slice(0, at) : file.slice().fill(0xff, at, at + 40);
         const loader = loaderOf(t);

@@ -36,6 +36,8 @@ const DATA_BYTES_PER_THREAD: number = 16 << 20;
 const START_MS = 500;
 /** Each piece wakes the job's thread twice. */
 const THREAD_PIECE_BYTES: number = 1 << 20;
+/** A container's reserve has room for this much. A longer element may fail the snapshot. */
+const UNCHECKED_BYTES: number = 8 << 20;
 
 export const CANCELLED = "it is not needed any more";
 
@@ -120,6 +122,7 @@ export class SnapshotJob {
     const largeBytes = (store.control[H_LARGE_UNITS]! >>> 0) * UNIT_BYTES;
     const wanted = THREAD_BYTES + 2 * Math.min(largeBytes, store.clientBulkMax);
     this.snapshot.isShortOfMemory = headroom?.hasSpare(wanted) === false;
+    if (this.snapshot.isShortOfMemory) writer.uncheckedBytes = UNCHECKED_BYTES;
     if (choice === ALL_KEYS && most > 0 && !this.snapshot.isShortOfMemory)
       this.threads = new SnapshotThreads(this.threadsHost(most), this.snapshot, writer);
     this.awaitThread(START_MS);

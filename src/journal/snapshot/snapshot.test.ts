@@ -2,6 +2,7 @@
  * A snapshot that is taken while others write has every key as it was when it began, whatever is
  * done to the keys meanwhile and however the steps fall.
  */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Random, seedText, testSeed } from "../../../test/support/random.ts";
@@ -19,7 +20,7 @@ import {
 } from "../../keyspace/flush.ts";
 import { SLOTS } from "../../limits.ts";
 import { writeFileEnd, writeFileHead } from "../../rdb/file.ts";
-import { RdbWriter } from "../../rdb/writer.ts";
+import { RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { RdbLoader } from "../load/rdb-loader.ts";
 import { WriteCalls } from "../replay/test-write-calls.ts";
 import { Snapshot } from "./snapshot.ts";
@@ -182,4 +183,55 @@ test(`snapshots among random writes are of one moment (${seedText(seed)})`, () =
     t.check();
   }
   assert.ok(keysOfThreads > 0);
+});
+
+test(`a step ends after its bytes, whatever the values (${seedText(seed)})`, () => {
+  const random = new Random(seed);
+  const t = new TestStore({ commands: COMMANDS, shards: 4 });
+  const run = (...words: string[]) => assert.doesNotMatch(t.call(...words), /^-/);
+  const add = (name: string): void => {
+    const text = name.padEnd(random.pick([70, 60_000, 70_000, STEP_BYTES, STEP_BYTES + 1]), "x");
+    run("HSET", "hash", name, text);
+    for (let n = 0; n < 10; n++) run("SADD", "set", `${name} ${n}`.padEnd(10_000));
+    run("ZADD", "sorted set", name, text);
+    run("RPUSH", "list", text);
+    run("ARSET", "array", name, text);
+    run("XADD", "stream", "*", "f", text);
+    run("VADD", "vectors", "VALUES", "2", "1", name, name, "SETATTR", `{"a":"${text}"}`);
+    run("SET", `{slot}${name}`, text);
+  };
+  const newWriter = (): RdbWriter => {
+    const writer = Object.assign(new RdbWriter(), { isCompressing: false });
+    writeFileHead(writer, 14);
+    return writer;
+  };
+  const assertSteps = (write: (to: RdbWriter, stepped: () => void) => void): void => {
+    const [before, writer] = [t.call("DEBUG", "DIGEST"), newWriter()];
+    let last = 0;
+    write(writer, () => {
+      assert.ok(writer.length - last < 2.1 * STEP_BYTES, `${writer.length - last} bytes`);
+      last = writer.length;
+    });
+    writeFileEnd(writer);
+    assert.equal(digestOf(writer, t.clock.unixMs), before);
+    while (freeGarbageSlice(t.store, ALWAYS, 512) > 0);
+    t.check();
+  };
+  const shortOfMemory = (to: RdbWriter, stepped: () => void): void => {
+    const snapshot = Object.assign(new Snapshot(t.store, ALWAYS), { isShortOfMemory: true });
+    for (snapshot.begin(1e9); !snapshot.isDone; stepped()) snapshot.step(to);
+  };
+  for (let n = 0; n < 16; n++) add(String(n));
+  run("SETRANGE", "string", "1500000", "x");
+  run("CF.INSERT", "cuckoo", "CAPACITY", "500000", "ITEMS", ..."aaaaaaaaabc");
+  run("TOPK.RESERVE", "top", "3", "50000", "4", "0.9");
+  assertSteps(shortOfMemory);
+  // A write keeps the rest of a value from wherever a step has ended.
+  assertSteps((to) =>
+    shortOfMemory(to, () => {
+      if (!random.chance(0.1)) return;
+      run("DEL", random.pick(["hash", "set", "sorted set", "list", "array", "stream"]));
+      run("CF.ADDNX", "cuckoo", String(to.length));
+    }),
+  );
 });

@@ -11,8 +11,7 @@
 
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/crc16.ts";
-import { bigStart, pin, unpin } from "../../keyspace/big-string.ts";
-import { type Database, SAVED, type ValueType } from "../../keyspace/database.ts";
+import { SAVED } from "../../keyspace/database.ts";
 import { addGarbage, type ShardLocks } from "../../keyspace/flush.ts";
 import {
   KEEPING,
@@ -46,6 +45,7 @@ import { writeDatabase, writeKey, writeSelect } from "../../rdb/file.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import { isBig, isLarge, STRING_BYTES } from "../../structures/record.ts";
 import { dismantle, HASH_END, scanUnordered } from "../../structures/table-walks.ts";
+import { PinnedValues } from "./pinned-values.ts";
 
 export const REPLACED = "the dataset was replaced by a load";
 export const KEEPS_TOO_MUCH = "there is no memory for changed keys";
@@ -60,22 +60,8 @@ const ROWS_PER_LOCK = 512;
 /** With more units kept than this, or than half the limit, the walk pauses to write them. */
 const KEPT_UNITS_HIGH: number = 1 << 20;
 
-/** With `isShortOfMemory`, longer strings are written in steps of this size. */
-const STRING_STEP_BYTES: number = 1 << 20;
-
 /** A large value that is written step by step. Databases are numbered as at the beginning. */
 type Part = { readonly database: number; readonly slot: number; readonly key: ViewedRange };
-
-/** A big string, pinned so that it can be written without holding a lock. */
-type Big = {
-  readonly database: number;
-  readonly expiryMs: number;
-  readonly key: Uint8Array;
-  readonly type: ValueType;
-  readonly rdbType: number;
-  readonly block: number;
-  readonly bytes: number;
-};
 
 /** A snapshot's state between two steps; enough for another thread to continue it. */
 export type Progress = {
@@ -95,12 +81,9 @@ export class Snapshot {
   private left: number[] = [];
   /** The current shard's large values that are waiting to be written. */
   private parts: Part[] = [];
-  private readonly bigs: Big[] = [];
-  /** There is no room for a copy of a long string. Such a snapshot is never handed over. */
+  private readonly pinned: PinnedValues;
+  /** There is no room for a copy of the big values. Such a snapshot is never handed over. */
   isShortOfMemory = false;
-  /** Strings that are written in steps, and so uncompressed; and the bytes written of the first. */
-  private readonly longStrings: Big[] = [];
-  private stringBytes = 0;
   /** The first of `parts` is partly written. */
   isPartBegun = false;
   /** Another thread has begun the snapshot, and will end it. */
@@ -113,6 +96,7 @@ export class Snapshot {
     this.choice = choice;
     this.store = store;
     this.locks = locks;
+    this.pinned = new PinnedValues(store.heap, (database, to) => this.select(database, to));
   }
 
   /** All shards are locked, and no other snapshot is under way. `keptMax` bytes may be kept. */
@@ -193,8 +177,8 @@ export class Snapshot {
 
   /** Writes some keys of one shard. Returns false if the shard is busy, and moves on if it can. */
   step(to: RdbWriter): boolean {
-    if (this.longStrings.length > 0) {
-      this.stepString(this.longStrings[0]!, to);
+    if (!this.pinned.isEmpty) {
+      this.pinned.step(to);
       return true;
     }
     if (!this.hasParts) this.putUrgentFirst();
@@ -213,7 +197,7 @@ export class Snapshot {
       // The next step would retake the lock before a waiting thread wakes up.
       isContended = !isFinished && isAwaited(control, row);
     });
-    if (this.bigs.length > 0) this.writeBigs(to);
+    if (!this.isShortOfMemory) this.pinned.writeAll(to);
     if (isContended) this.turnToNextShard();
     return hasStepped;
   }
@@ -285,7 +269,7 @@ export class Snapshot {
       this.meet(shard, index, pointer, to);
     };
     for (let looks = 0; slot < end && looks < SLOTS_PER_LOCK; looks++) {
-      if (left <= 0 || this.parts.length > 0 || this.bigs.length > 0) break;
+      if (left <= 0 || this.parts.length > 0 || !this.pinned.isEmpty) break;
       hash = scanUnordered(table, kept.tables.rootOf(index, slot), hash, BYTES_PER_SCAN, visit);
       if (hash < HASH_END) continue;
       hash = 0;
@@ -328,7 +312,7 @@ export class Snapshot {
     }
     this.keys++;
     if (isBig(kind)) {
-      this.pinBig(db, database, p, source.slice(start, end));
+      this.pinned.add(db, database, p, source.slice(start, end));
       return;
     }
     this.select(database, to);
@@ -340,49 +324,6 @@ export class Snapshot {
     // thread.
     writeKey(to, db.expiryOf(p), RDB_STRING, source, start, end);
     to.string(source, end, end + db.valueLength(p));
-  }
-
-  private pinBig(db: Database, database: number, p: number, key: Uint8Array): void {
-    const block = db.blockOf(p);
-    pin(this.store.heap, block);
-    const bytes = db.valueLength(p);
-    const type = db.typeOf(p);
-    const rdbType = type.rdbType!(db, p);
-    this.bigs.push({ database, type, rdbType, expiryMs: db.expiryOf(p), key, block, bytes });
-  }
-
-  /** No lock is held. */
-  private writeBigs(to: RdbWriter): void {
-    const { heap } = this.store;
-    for (const big of this.bigs.splice(0)) {
-      const { block, bytes, database, expiryMs, key, rdbType, type } = big;
-      if (this.isShortOfMemory && rdbType === RDB_STRING && bytes > STRING_STEP_BYTES) {
-        this.longStrings.push(big);
-        continue;
-      }
-      this.select(database, to);
-      writeKey(to, expiryMs, rdbType, key, 0, key.length);
-      type.saveBlock!(heap, block, bytes, to);
-      unpin(heap, block);
-    }
-  }
-
-  /** No lock is held. */
-  private stepString({ block, bytes, database, expiryMs, key }: Big, to: RdbWriter): void {
-    const { heap } = this.store;
-    if (this.stringBytes === 0) {
-      this.select(database, to);
-      writeKey(to, expiryMs, RDB_STRING, key, 0, key.length);
-      to.count(bytes);
-    }
-    const start = bigStart(block) + this.stringBytes;
-    const length = Math.min(bytes - this.stringBytes, STRING_STEP_BYTES);
-    to.raw(heap.u8[block >>> CHUNK_SHIFT]!, start, start + length);
-    this.stringBytes += length;
-    if (this.stringBytes < bytes) return;
-    this.stringBytes = 0;
-    this.longStrings.shift();
-    unpin(heap, block);
   }
 
   /** Writes a step of a large value. True at its end. */
@@ -408,7 +349,7 @@ export class Snapshot {
     const p = table.find(kept.tables.rootOf(database, slot), hash, key.view, key.start, key.end);
     let next = SAVED;
     if (isBig(db.kindOf(p))) {
-      this.pinBig(db, database, p, key.source);
+      this.pinned.add(db, database, p, key.source);
     } else {
       // Another thread, with another writer, may have begun it.
       if (this.isPartBegun) beginValue(db, p, to);
@@ -476,8 +417,8 @@ export class Snapshot {
 
   /** Frees the kept values, a few per call. Returns true once all are gone. */
   giveUp(): boolean {
-    const { control, heap } = this.store;
-    for (const { block } of this.longStrings.splice(0)) unpin(heap, block);
+    const { control } = this.store;
+    this.pinned.release();
     const shard = this.left[0];
     if (shard === undefined) return true;
     const row = shardRow(shard);

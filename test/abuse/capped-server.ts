@@ -1,0 +1,44 @@
+/** A server in a container. The short form has half the memory, and scales every size. */
+import type { TestContext } from "node:test";
+import { isLong } from "../support/environment.ts";
+import { makeMemoryGroup } from "../support/memory-group.ts";
+import { isDisconnect, type RespClient } from "../support/resp.ts";
+import { type Options, type Server, startZeroHop } from "../support/servers.ts";
+
+export const GROUP_BYTES: number = (isLong ? 512 : 256) << 20;
+/** A mebibyte in the long form. The heap of the short one is less than a third as large. */
+export const MB: number = isLong ? 1 << 20 : 300 << 10;
+
+export function outcomeOf(call: Promise<{ raw: Buffer }>): Promise<string> {
+  return call.then(
+    ({ raw }) => raw.toString("latin1", 0, 60).split("\r")[0]!,
+    (error: Error) => (isDisconnect(error) ? "closed" : error.message),
+  );
+}
+
+export async function fill(client: RespClient, megabytes: number): Promise<void> {
+  const value = "v".repeat(10_000);
+  for (let n = 0; n * 1e6 < megabytes * MB * 0.954; n++)
+    await client.pipeline(Array.from({ length: 100 }, (_, i) => ["SET", `k${n}:${i}`, value]));
+}
+
+export type Capped = {
+  readonly server: Server;
+  readonly group: { kills(): number };
+  connect(): Promise<RespClient>;
+};
+
+/** Skips the test where no control group can be made. */
+export async function startCapped(t: TestContext, more: Options = {}): Promise<Capped | undefined> {
+  // Before the group's own hook, which waits until the group is empty.
+  const started: Server[] = [];
+  t.after(() => started[0]?.end("SIGKILL"));
+  const group = makeMemoryGroup(GROUP_BYTES);
+  if (typeof group === "string") return void t.skip(group);
+  const options = { maxmemory: 300 * MB, appendonly: "yes", threads: "auto" };
+  const rest = { "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 };
+  const server = await startZeroHop({ ...options, ...rest, ...more }, group);
+  started.push(server);
+  const connect = async () => Object.assign(await server.connect(), { timeoutMs: 120_000 });
+  return { server, group, connect };
+}
