@@ -8,30 +8,25 @@
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
 import { assert } from "../../base/assert.ts";
-import { copyWords } from "../../base/bytes.ts";
+import { copyBytes, copyLong } from "../../base/bytes.ts";
 import { beginTurn, endTurn } from "./end-of-turn.ts";
 import { READ_BYTES, readBuffer, readMemory } from "./read-buffer.ts";
-import { viewToWrite } from "./write-views.ts";
 
 const READS_MAX = 128;
 const WRITES_MAX = 256;
 /** Longer reads and writes are not worth a copy. */
 const COPIED_BYTES_MAX = 16384;
 const OUTPUT_BYTES: number = 4 * COPIED_BYTES_MAX;
-/** Up to this length a loop over bytes is the fastest copy. */
-const LOOPED_BYTES = 32;
-/** Up to this length a loop over words beats `copyWithin`, which is a call into V8's runtime. */
-const WORD_COPY_BYTES = 256;
 /** Finished replies are written after this long, even if more requests wait. */
 const RUN_MS = 0.5;
+/** The clock is read once for this many sockets. */
+const CLOCK_EVERY = 4;
 
 const { nodeTiming } = performance;
 const readView = new DataView(readMemory.buffer);
 
-/** The ranges may overlap only if the bytes move down. */
-function move(bytes: Uint8Array, view: DataView, to: number, start: number, end: number): void {
-  if (end - start <= WORD_COPY_BYTES) copyWords(view, to, view, start, end - start);
-  else bytes.copyWithin(to, start, end);
+function moveInput(to: number, start: number, end: number): void {
+  copyBytes(readMemory, readView, to, readMemory, readView, start, end - start);
 }
 
 export type BatchMember = {
@@ -53,7 +48,6 @@ export class Batch {
   private readonly writeOffsets = new Int32Array(WRITES_MAX + 1);
   private writes = 0;
   private output = new Uint8Array(OUTPUT_BYTES);
-  private outputView = new DataView(this.output.buffer);
 
   /** Runs a chunk now, or with the other reads of this turn. */
   read(reader: BatchMember, chunk: Uint8Array, length: number): void {
@@ -69,7 +63,7 @@ export class Batch {
       setImmediate(this.run);
     }
     const at = this.readOffsets[this.reads]!;
-    if (chunk === readBuffer) move(readMemory, readView, at, 0, length);
+    if (chunk === readBuffer) moveInput(at, 0, length);
     else readMemory.set(chunk.subarray(0, length), at);
     this.readers[this.reads++] = reader;
     this.readOffsets[this.reads] = at + length;
@@ -97,9 +91,9 @@ export class Batch {
       const reader = readers[i] as BatchMember | null;
       if (reader === null) continue;
       readers[i] = null;
-      move(readMemory, readView, 0, readOffsets[i]!, readOffsets[i + 1]!);
+      moveInput(0, readOffsets[i]!, readOffsets[i + 1]!);
       reader.receive(readBuffer, readOffsets[i + 1]! - readOffsets[i]!);
-      if (performance.now() < flushAtMs) continue;
+      if (i % CLOCK_EVERY !== 0 || performance.now() < flushAtMs) continue;
       this.flush();
       flushAtMs = performance.now() + RUN_MS;
     }
@@ -132,10 +126,8 @@ export class Batch {
     const { writeOffsets, writers } = this;
     if (this.writes === WRITES_MAX || writeOffsets[this.writes]! + length > OUTPUT_BYTES)
       this.flush();
-    const { output } = this;
     const at = writeOffsets[this.writes]!;
-    if (length > LOOPED_BYTES) output.set(viewToWrite(source, start, end), at);
-    else for (let i = 0; i < length; i++) output[at + i] = source[start + i]!;
+    copyLong(this.output, at, source, start, length);
     if (this.writes === 0 || writers[this.writes - 1] !== writer) writers[this.writes++] = writer;
     writeOffsets[this.writes] = at + length;
     return true;
@@ -149,11 +141,8 @@ export class Batch {
       const { output } = this;
       const writer = writers[i]!;
       writers[i] = null;
-      // Only a write from the start of a buffer finds its view ready.
-      if (i > 0) move(output, this.outputView, 0, writeOffsets[i]!, writeOffsets[i + 1]!);
-      if (writer.transmit(output, 0, writeOffsets[i + 1]! - writeOffsets[i]!)) continue;
-      this.output = output.slice();
-      this.outputView = new DataView(this.output.buffer);
+      if (!writer.transmit(output, writeOffsets[i]!, writeOffsets[i + 1]!))
+        this.output = output.slice();
     }
   }
 }

@@ -5,7 +5,7 @@
 
 export const READ_BYTES = 65536;
 
-/** `readBuffer`, followed by room for the input of a batch. So `copyWithin` moves between them. */
+/** `readBuffer`, followed by room for the input of a batch. */
 export const readMemory: Uint8Array = new Uint8Array(new ArrayBuffer(4 * READ_BYTES));
 
 export const readBuffer: Uint8Array = readMemory.subarray(0, READ_BYTES);

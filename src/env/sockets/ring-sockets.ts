@@ -5,6 +5,7 @@
  * submit too, and the kernel never holds input that a direct read could overtake.
  */
 import { assert } from "../../base/assert.ts";
+import { copyLong } from "../../base/bytes.ts";
 import { block } from "../system.ts";
 import { KERNEL } from "../uring/layouts.ts";
 import {
@@ -19,14 +20,11 @@ import {
   TIMEOUT,
   type Uring,
 } from "../uring/uring.ts";
-import { viewToWrite } from "./write-views.ts";
 
 /** Longer writes are not worth a copy. */
 export const SEND_BYTES_MAX = 32768;
 /** Leaves room in the submission queue for the other operations of the same `enter`. */
 const SENDS_MAX = 128;
-/** Up to these lengths a loop is the fastest copy. */
-const LOOPED_SEND_BYTES = 32;
 const LOOPED_RECEIVE_BYTES = 256;
 /** A socket that holds this many buffers stops receiving, to leave the pool to the others. */
 const HELD_MAX = 16;
@@ -220,8 +218,7 @@ export class RingSockets {
     const { bytes } = this.ring;
     const at = this.sendsEnd;
     const length = end - start;
-    if (length > LOOPED_SEND_BYTES) bytes.set(viewToWrite(source, start, end), at);
-    else for (let i = 0; i < length; i++) bytes[at + i] = source[start + i]!;
+    copyLong(bytes, at, source, start, length);
     if (socket.sendLength === 0) {
       socket.sendAt = at;
       this.senders.push(socket);

@@ -25,7 +25,7 @@ import {
   newWriteRequest,
   type WriteRequest,
 } from "./stream-binding.ts";
-import { viewToWrite } from "./write-views.ts";
+import { renewWriteBuffer, viewToWrite, WRITE_BUFFER_BYTES } from "./write-buffer.ts";
 
 /** For `deliverNow`, which may be called while another link's chunk is in use. */
 let secondBuffer: Uint8Array | null = null;
@@ -130,7 +130,10 @@ export class SocketLink implements Link {
   write(source: Uint8Array, start: number, end: number): boolean {
     if (this.state === "closed") return true;
     if (this.isWriting) return this.queue.add(source, start, end);
-    return this.send(viewToWrite(source, start, end), null);
+    if (this.send(viewToWrite(source, start, end), null)) return true;
+    if (end - start > WRITE_BUFFER_BYTES) return false;
+    renewWriteBuffer();
+    return true;
   }
 
   writeShared(chunk: Uint8Array, done: () => void): void {

@@ -18,9 +18,15 @@ import { READ_BYTES, readBuffer } from "./read-buffer.ts";
 import { shutDownIfRecalled } from "./recalled.ts";
 import { relayFrom } from "./relay.ts";
 import { isReset, readDescriptor, type SocketLink, type StreamHandle } from "./socket-link.ts";
-import { END_OF_STREAM, lastRead, lastWriteError, newWriteRequest } from "./stream-binding.ts";
+import {
+  END_OF_STREAM,
+  lastRead,
+  lastWriteError,
+  newWriteRequest,
+  type WriteRequest,
+} from "./stream-binding.ts";
 import { commonNameOf, startTls, type TlsRole } from "./tls-handshake.ts";
-import { viewToWrite } from "./write-views.ts";
+import { viewToWrite } from "./write-buffer.ts";
 
 const STALL_CHECK_MS = 500;
 
@@ -50,6 +56,9 @@ export class TlsHandleLink implements Link, InputHost {
   private reading: "on" | "paused" | "ended" = "on";
   /** The length of the write that is under way; 0 if there is none. */
   private writingBytes = 0;
+  /** Two requests take turns, since Node holds one until its callback has returned. */
+  private request: WriteRequest = newWriteRequest();
+  private nextRequest: WriteRequest = newWriteRequest();
   private isDelivering = false;
   private isEnding = false;
   private isRelayed = false;
@@ -188,7 +197,9 @@ export class TlsHandleLink implements Link, InputHost {
   }
 
   private send(bytes: Uint8Array): void {
-    const request = newWriteRequest();
+    const request = this.nextRequest;
+    this.nextRequest = this.request;
+    this.request = request;
     // A write that fails may complete before the call returns.
     request.oncomplete = this.sent;
     this.writingBytes = bytes.length;
