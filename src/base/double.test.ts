@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seeded } from "../../test/support/random.ts";
+import { seeded, testSeed } from "../../test/support/random.ts";
 import { latin1, latin1Bytes } from "./bytes.ts";
 import {
   DOUBLE_CHARS_MAX,
@@ -251,3 +251,13 @@ test("long decimals are rounded as JavaScript rounds them, also at ties", () => 
     }
   });
 });
+
+test("decimals of every length and size are written with the digits of Grisu2", () =>
+  seeded(testSeed(1), (random) => {
+    for (let n = 0; n < 30_000; n++) {
+      const size = 10 ** (random.below(21) - 4);
+      const near = random.pick([random.float(), random.float(), 1 - 1e-15 * random.float()]);
+      const value = Number((near * size).toPrecision(1 + random.below(17))) * random.pick([1, -1]);
+      assert.equal(written(value), formatDouble(value));
+    }
+  }));

@@ -8,9 +8,9 @@
  * or so small that they would come to 0.
  */
 
-import { LOWER, latin1, writeDecimal, writeDigits, writeLatin1 } from "./bytes.ts";
+import { copyShort, LOWER, latin1, writeDecimal, writeLatin1 } from "./bytes.ts";
 import { POWERS_OF_TEN, productError } from "./exact-product.ts";
-import { isInner, shortestDigits } from "./grisu.ts";
+import { isInner, PADDED_DIGITS, shortestDigits, writePaddedDigits } from "./grisu.ts";
 import { scanNumber } from "./number-scan.ts";
 
 const ZERO = 48;
@@ -32,8 +32,7 @@ export function formatDouble(x: number): string {
   if (size >= 1e-6 && size < 1e21) {
     const text = String(size);
     const places = text.length - 1 - text.indexOf(".");
-    const isPlain = places < 7 || (size >= 1e-3 && size < 1e4);
-    if (isPlain && isInner(size, places)) return x < 0 ? `-${text}` : text;
+    if (isPlain(size, places) && isInner(size, places)) return x < 0 ? `-${text}` : text;
   }
   return formatShortest(x);
 }
@@ -47,31 +46,30 @@ export function formatShortest(x: number): string {
 
 /** Longest text of `formatDouble`. */
 export const DOUBLE_CHARS_MAX = 25;
-/** Most digits after the point that `writeDouble` looks for. */
-const PLACES_MAX = 4;
 
-/**
- * Writes what `formatDouble` says and returns the offset after it. Whole numbers, prices and their
- * like are written without a string.
- */
+const padded = new Uint8Array(PADDED_DIGITS);
+
+/** Writes what `formatDouble` says, mostly without a string, and returns the offset after it. */
 export function writeDouble(buf: Uint8Array, at: number, x: number): number {
   if (Number.isSafeInteger(x) && !Object.is(x, -0)) return writeDecimal(buf, at, x);
   const size = Math.abs(x);
-  if (size >= 1e-3 && size < 1e6) {
-    for (let places = 1; places <= PLACES_MAX; places++) {
-      const scale = POWERS_OF_TEN[places]!;
-      const digits = Math.round(size * scale);
-      if (digits / scale === size && isInner(size, places)) {
-        if (x < 0) buf[at] = MINUS;
-        const whole = Math.floor(digits / scale);
-        const point = writeDecimal(buf, x < 0 ? at + 1 : at, whole);
-        buf[point] = POINT;
-        writeDigits(buf, point + 1, point + 1 + places, digits - whole * scale);
-        return point + 1 + places;
-      }
-    }
-  }
-  return writeLatin1(buf, at, formatDouble(x));
+  const places = size >= 1e-3 && size < 1e14 ? writePaddedDigits(padded, size) : -1;
+  if (places < 0) return writeLatin1(buf, at, formatDouble(x));
+  const point = PADDED_DIGITS - places;
+  let first = 0;
+  let end = PADDED_DIGITS;
+  while (first < point - 1 && padded[first] === ZERO) first++;
+  while (padded[end - 1] === ZERO) end--;
+  if (!isPlain(size, end - point)) return writeLatin1(buf, at, formatShortest(x));
+  buf[at] = MINUS;
+  const pointAt = copyShort(buf, x < 0 ? at + 1 : at, padded, first, point);
+  buf[pointAt] = POINT;
+  return copyShort(buf, pointAt + 1, padded, point, end);
+}
+
+/** Whether a fraction is written without an exponent. */
+function isPlain(size: number, places: number): boolean {
+  return places < 7 || (size >= 1e-3 && size < 1e4);
 }
 
 /**

@@ -11,6 +11,7 @@
  * the ends move inwards by one to make up for the error.
  */
 
+import { writeDigits } from "./bytes.ts";
 import { POWERS_OF_TEN, productError } from "./exact-product.ts";
 
 export interface Digits {
@@ -52,20 +53,55 @@ export function shortestDigits(x: number): Digits {
  */
 export function isInner(x: number, places: number): boolean {
   if (places <= 0 || places > 22) return false;
-  // The product of x and the power of ten is exact as the sum of two doubles.
   const scale = POWERS_OF_TEN[places]!;
-  const product = x * scale;
-  const error = productError(x, scale);
-  // The digits are the nearest whole number.
-  const rest = product - Math.round(product) + error;
+  return isWellWithin(restOf(x, scale), halfUnit(x) * scale);
+}
+
+/** The exact `x * scale`, minus the whole number nearest to its rounded value. */
+function restOf(x: number, scale: number): number {
+  return x * scale - Math.round(x * scale) + productError(x, scale);
+}
+
+function isWellWithin(rest: number, radius: number): boolean {
   const distance = Math.abs(rest - Math.round(rest));
+  return distance < 0.49 && distance < 0.98 * radius;
+}
+
+/** The radius of the rounding interval. NaN at a power of two, and for the smallest doubles. */
+function halfUnit(x: number): number {
   float[0] = x;
   const biased = words[1]! >>> 20;
-  // Doubles around a power of two are not evenly spaced; the smallest ones have fewer bits.
-  if (biased < 60 || ((words[1]! & 0xfffff) === 0 && words[0] === 0)) return false;
+  if (biased < 60 || ((words[1]! & 0xfffff) === 0 && words[0] === 0)) return Number.NaN;
   words[0] = 0;
   words[1] = (biased - 53) << 20;
-  return distance < 0.49 && distance < 0.98 * float[0] * scale;
+  return float[0];
+}
+
+/** The length of the result of `writePaddedDigits`. */
+export const PADDED_DIGITS = 20;
+
+/**
+ * For `x` from 0.001 to 10^14: writes its digits as ASCII, with leading and maybe trailing zeros.
+ * Returns how many follow the point, or -1 if it cannot be sure to agree with Grisu2.
+ */
+export function writePaddedDigits(to: Uint8Array, x: number): number {
+  const half = halfUnit(x);
+  // With 15 significant digits, at most one number lies in the rounding interval.
+  let places = 17;
+  while (x * POWERS_OF_TEN[places]! >= 1e15) places--;
+  for (const last = places + 2; places <= last; places++) {
+    const scale = POWERS_OF_TEN[places]!;
+    const rest = restOf(x, scale);
+    if (Math.abs(rest - Math.round(rest)) > 1.02 * half * scale) continue;
+    if (!isWellWithin(rest, half * scale)) break;
+    const high = Math.floor((x * scale) / 1e9);
+    const low = Math.round(x * scale) - high * 1e9 + Math.round(rest);
+    const carry = Math.floor(low / 1e9);
+    writeDigits(to, 0, PADDED_DIGITS - 9, high + carry);
+    writeDigits(to, PADDED_DIGITS - 9, PADDED_DIGITS, low - carry * 1e9);
+    return places;
+  }
+  return -1;
 }
 
 /** The same by Grisu2 itself. */

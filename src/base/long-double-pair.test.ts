@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { seeded, testSeed } from "../../test/support/random.ts";
 import {
   addLongDouble,
+  formatLongDoubleHuman,
   isLessLongDouble,
   type LongDouble,
   parseLongDouble,
@@ -30,7 +31,7 @@ test("pairs round exactly as long doubles do, and rarely give up", () =>
     const digits = (most: number): string =>
       Array.from({ length: 1 + random.below(most) }, () => random.below(10)).join("");
     const [next, sum, max] = [new LongDoublePair(), new LongDoublePair(), new LongDoublePair()];
-    let added = 0;
+    let [added, formatted] = [0, 0];
     for (let n = 0; n < 30_000; n++) {
       const text = random.chance(0.2)
         ? random.pick(EDGES)
@@ -42,10 +43,15 @@ test("pairs round exactly as long doubles do, and rarely give up", () =>
       if (sum.add(next)) added++;
       else assert.ok(sum.set(expected));
       assertSame(sum, expected, text);
+      const shown = sum.format();
+      if (shown !== null) {
+        assert.equal(shown, formatLongDoubleHuman(expected));
+        formatted++;
+      }
       const greater = isLessLongDouble(max.value, exact) ? exact : max.value;
       max.keepExtreme(next, 1);
       assertSame(max, greater, text);
       if (random.chance(0.3)) assert.ok(sum.set(exact) && max.set(exact));
     }
-    assert.ok(added > 25_000, String(added));
+    assert.ok(added > 25_000 && formatted > 25_000, `${added} ${formatted}`);
   }));

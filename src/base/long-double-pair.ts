@@ -2,35 +2,24 @@
  * A long double as the exact sum of two doubles, which adds ordinary numbers without BigInt. An
  * operation returns false, and changes nothing, if it cannot be sure to round as `long-double.ts`.
  */
+import { latin1, writeDecimal, writeDigits } from "./bytes.ts";
+import { POWERS_OF_TEN, productError } from "./exact-product.ts";
 import { addLongDouble, type LongDouble } from "./long-double.ts";
 
 const [MINUS, POINT, ZERO] = [45, 46, 48];
-/** Those that a double holds exactly. */
-const POWERS_OF_TEN = Float64Array.from({ length: 23 }, (_, n) => Number(`1e${n}`));
 const LEADING_DIGITS = 15;
-const SPLITTER: number = 2 ** 27 + 1;
 /** Far enough from the ends of a double's range. */
 const EXPONENT_MAX = 800;
 /** Adding this many units rounds a small double to whole units. */
 const ROUNDER: number = 1.5 * 2 ** 52;
 
 const bits = new DataView(new ArrayBuffer(8));
+const text = new Uint8Array(32);
 
 /** What the rounding of `a + b` has lost. */
 function sumError(a: number, b: number): number {
   const part = a + b - a;
   return a - (a + b - part) + (b - part);
-}
-
-function upperHalf(x: number): number {
-  return SPLITTER * x - (SPLITTER * x - x);
-}
-
-/** What the rounding of `a * b` has lost. */
-function productError(a: number, b: number): number {
-  const x = upperHalf(a);
-  const y = upperHalf(b);
-  return x * y - a * b + x * (b - y) + (a - x) * y + (a - x) * (b - y);
 }
 
 /** The greatest power of two that is not above the size of `x`. */
@@ -120,6 +109,29 @@ export class LongDoublePair {
     const rounder = ROUNDER * lastBit(this.high, low);
     this.low = low + rounder - rounder;
     return true;
+  }
+
+  /** As `formatLongDoubleHuman`, or null. */
+  format(): string | null {
+    const size = Math.abs(this.high);
+    if (size < 1e-9 || size >= 1e9) return null;
+    // The 17 places come in two parts, of eight and nine digits.
+    const fraction = size - Math.floor(size);
+    const first = Math.floor(fraction * 1e8);
+    const lost = productError(fraction, 1e8) + Math.sign(this.high) * this.low * 1e8;
+    const rest = (fraction * 1e8 - first + lost) * 1e9;
+    const lower = Math.round(rest);
+    if (Math.abs(rest - lower) > 0.499) return null;
+    const upper = first + Math.floor(lower / 1e9);
+    const whole = Math.floor(size) + Math.floor(upper / 1e8);
+    text[0] = MINUS;
+    const point = writeDecimal(text, this.high < 0 ? 1 : 0, whole);
+    let end = point + 18;
+    text[point] = POINT;
+    writeDigits(text, point + 1, point + 9, upper - Math.floor(upper / 1e8) * 1e8);
+    writeDigits(text, point + 9, end, lower - Math.floor(lower / 1e9) * 1e9);
+    while (text[end - 1] === ZERO) end--;
+    return latin1(text, 0, end === point + 1 ? point : end);
   }
 
   /** Keeps the greater of the two if `sign` is 1, and the lesser if it is -1. */

@@ -4,7 +4,6 @@ import {
   addLongDouble,
   formatLongDoubleHuman,
   isInfiniteLongDouble,
-  isNaNLongDouble,
   type LongDouble,
   parseLongDouble,
 } from "./long-double.ts";
@@ -140,15 +139,15 @@ test("infinities and NaN", () => {
   const negative = read("-INFINITY");
   const one = read("+1");
   assert.ok(isInfiniteLongDouble(infinity) && !isInfiniteLongDouble(one));
-  assert.ok(!isNaNLongDouble(infinity) && !isNaNLongDouble(one));
+  assert.equal(one.kind, "finite");
   assert.equal(formatLongDoubleHuman(infinity), "inf");
   assert.equal(formatLongDoubleHuman(negative), "-inf");
   assert.equal(formatLongDoubleHuman(addLongDouble(infinity, one)), "inf");
   assert.equal(formatLongDoubleHuman(addLongDouble(one, negative)), "-inf");
   assert.equal(formatLongDoubleHuman(addLongDouble(negative, negative)), "-inf");
   const none = addLongDouble(infinity, negative);
-  assert.ok(isNaNLongDouble(none) && !isInfiniteLongDouble(none));
-  assert.ok(isNaNLongDouble(addLongDouble(one, none)));
+  assert.ok(none.kind === "nan" && !isInfiniteLongDouble(none));
+  assert.equal(addLongDouble(one, none).kind, "nan");
   assert.equal(formatLongDoubleHuman(none), "nan");
   const largest = read("0x1.fffffffffffffffep16383");
   assert.ok(isInfiniteLongDouble(addLongDouble(largest, largest)));

@@ -150,10 +150,6 @@ export function truncateLongDouble({ exponent, significand }: LongDouble): bigin
   return exponent >= 0 ? significand << BigInt(exponent) : significand / (1n << BigInt(-exponent));
 }
 
-export function isNaNLongDouble(a: LongDouble): boolean {
-  return a.kind === "nan";
-}
-
 export function isInfiniteLongDouble(a: LongDouble): boolean {
   return a.kind === "infinite";
 }

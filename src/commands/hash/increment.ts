@@ -1,18 +1,19 @@
 /** Fields as numbers: HINCRBY on 64-bit integers, HINCRBYFLOAT on the long doubles of x86. */
 
+import type { Args } from "../../base/args.ts";
+import type { ViewedRange } from "../../base/byte-range.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { addInt64, int64 } from "../../base/int64.ts";
 import {
   addLongDouble,
   formatLongDoubleHuman,
-  isInfiniteLongDouble,
-  isNaNLongDouble,
   type LongDouble,
   parseLongDouble,
 } from "../../base/long-double.ts";
-import type { Database } from "../../keyspace/database.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { NAN_OR_INFINITY, NOT_A_FLOAT, OOM, OVERFLOW } from "../../protocol/errors.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import { isPlainDecimal, quickSum } from "../core/float-sum.ts";
 import { double, int, key, str } from "../core/grammar.ts";
 import { int64OrReply } from "../core/integer-arguments.ts";
 import type { CommandSpec } from "../core/spec.ts";
@@ -72,9 +73,18 @@ export const HINCRBY: CommandSpec = {
   },
 };
 
-function floatOf(db: Database, p: number, field: number): LongDouble | undefined {
-  const { source, start, end } = valueText(db, p, field);
-  return parseFloatText(source, start, end);
+function amountOf(args: Args): LongDouble | undefined {
+  return parseFloatText(args.source(3), args.start[3], args.end[3]);
+}
+
+/** The amount must be a finite number. */
+function sumOrReply(old: ViewedRange | null, args: Args, reply: Reply): string | null {
+  const value =
+    old === null ? parseLongDouble("0") : parseFloatText(old.source, old.start, old.end);
+  const sum = value && addLongDouble(value, amountOf(args)!);
+  if (sum?.kind === "finite") return formatLongDoubleHuman(sum);
+  reply.error(sum ? NAN_OR_INFINITY : FIELD_NOT_A_FLOAT);
+  return null;
 }
 
 export const HINCRBYFLOAT: CommandSpec = {
@@ -86,29 +96,17 @@ export const HINCRBYFLOAT: CommandSpec = {
   args: [key(["RW", "access", "update"]), str("field"), double("increment")],
   locks: "keys",
   run(db, args, reply) {
-    const amount = parseFloatText(args.source(3), args.start[3], args.end[3]);
-    if (!amount) {
-      reply.error(NOT_A_FLOAT);
-      return;
-    }
-    if (isNaNLongDouble(amount) || isInfiniteLongDouble(amount)) {
-      reply.error("ERR value is NaN or Infinity");
+    const kind = isPlainDecimal(args, 3) ? "finite" : amountOf(args)?.kind;
+    if (kind !== "finite") {
+      reply.error(kind ? "ERR value is NaN or Infinity" : NOT_A_FLOAT);
       return;
     }
     const p = hashToWrite(db, args, reply);
     if (p === NO_HASH) return;
     const field = liveField(db, args, p, 2);
-    const value = field === 0 ? parseLongDouble("0") : floatOf(db, p, field);
-    if (!value) {
-      reply.error(FIELD_NOT_A_FLOAT);
-      return;
-    }
-    const sum = addLongDouble(value, amount);
-    if (isNaNLongDouble(sum) || isInfiniteLongDouble(sum)) {
-      reply.error(NAN_OR_INFINITY);
-      return;
-    }
-    const text = formatLongDoubleHuman(sum);
+    const old = field === 0 ? null : valueText(db, p, field);
+    const text = quickSum(old, args, 3) ?? sumOrReply(old, args, reply);
+    if (text === null) return;
     const bytes = latin1Bytes(text);
     newValue.encode(bytes, new DataView(bytes.buffer), 0, bytes.length);
     const q = setField(db, args, met.hash, met.field, field === 0 ? 0 : KEEP_TIME);

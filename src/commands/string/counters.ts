@@ -9,8 +9,6 @@ import { addInt64, int64, negateInt64 } from "../../base/int64.ts";
 import {
   addLongDouble,
   formatLongDoubleHuman,
-  isInfiniteLongDouble,
-  isNaNLongDouble,
   type LongDouble,
   parseLongDouble,
 } from "../../base/long-double.ts";
@@ -25,6 +23,7 @@ import {
   WRONGTYPE,
 } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { quickSum } from "../core/float-sum.ts";
 import { double, int, key } from "../core/grammar.ts";
 import { propagateText } from "../core/propagate.ts";
 import type { CommandSpec } from "../core/spec.ts";
@@ -136,18 +135,9 @@ export const INCRBYFLOAT: CommandSpec = {
       reply.error(WRONGTYPE);
       return;
     }
-    const value = old === 0 ? parseLongDouble("0") : floatOf(db, old);
-    const amount = value && parseFloatText(args.source(2), args.start[2], args.end[2]);
-    if (!value || !amount) {
-      reply.error(NOT_A_FLOAT);
-      return;
-    }
-    const sum = addLongDouble(value, amount);
-    if (isNaNLongDouble(sum) || isInfiniteLongDouble(sum)) {
-      reply.error(NAN_OR_INFINITY);
-      return;
-    }
-    const text = formatLongDoubleHuman(sum);
+    if (old !== 0) readString(db, old);
+    const text = quickSum(old === 0 ? null : found, args, 2) ?? sumOrReply(db, old, args, reply);
+    if (text === null) return;
     if (!setBytes(db, args, 1, old, latin1Bytes(text), KEEP_EXPIRY)) {
       reply.error(OOM);
       return;
@@ -158,6 +148,15 @@ export const INCRBYFLOAT: CommandSpec = {
     reply.text(text);
   },
 };
+
+function sumOrReply(db: Database, old: number, args: Args, reply: Reply): string | null {
+  const value = old === 0 ? parseLongDouble("0") : floatOf(db, old);
+  const amount = value && parseFloatText(args.source(2), args.start[2], args.end[2]);
+  const sum = value && amount && addLongDouble(value, amount);
+  if (sum?.kind === "finite") return formatLongDoubleHuman(sum);
+  reply.error(sum ? NAN_OR_INFINITY : NOT_A_FLOAT);
+  return null;
+}
 
 export function floatOf(db: Database, p: number): LongDouble | undefined {
   readString(db, p);
