@@ -255,10 +255,8 @@ export function makeTimed(db: Database, args: Args, p: number): number {
   encodeTime(0);
   for (let k = 0; k < count; k++) {
     const end = entryEnd(u8, entryEnd(u8, at));
-    stage.set(u8.subarray(at, end), length);
-    length += end - at;
-    stage.set(time.bytes.subarray(0, time.length), length);
-    length += time.length;
+    copyLong(stage, length, u8, at, end - at);
+    length = time.write(stage, stageView, length + end - at);
     at = end;
   }
   const q = db.writer.write(args, KEY, p, HASH_PACK_TIMED, length, KEEP_EXPIRY);
@@ -297,20 +295,23 @@ function sortIn(db: Database, p: number, place: number, ms: number): void {
   const from = packedName(db, p, place);
   const after = packedEnd(db, p, place);
   const length = after - from;
-  let to = db.valueLength(p);
-  if (ms !== 0) {
-    for (let at = FIRST_ENTRY; at < to; ) {
-      const other = packedPlace(db, p, at);
-      const otherMs = packedTime(db, p, other);
-      if (other !== place && (otherMs === 0 || otherMs >= ms)) to = at;
-      else at = packedEnd(db, p, other);
-    }
-  }
-  if (to === from || to === after) return;
   const u8 = db.bytesOf(p);
   const view = db.viewOf(p);
   const start = db.valueAt(p);
-  stage.set(u8.subarray(start + from, start + after));
+  const end = db.valueLength(p);
+  let to = from;
+  if (ms === 0) {
+    to = end;
+  } else if (from > FIRST_ENTRY && !expiresBefore(u8, timeOfField(u8, start + FIRST_ENTRY), ms)) {
+    to = FIRST_ENTRY;
+  } else {
+    // The other fields are in order, and a renewed TTL seldom passes many of them.
+    while (to > FIRST_ENTRY && !expiresBefore(u8, entryBefore(u8, start + to), ms))
+      to = entryBefore(u8, entryBefore(u8, entryBefore(u8, start + to))) - start;
+    if (to === from) to = firstNotBefore(u8, start + after, start + end, ms) - start;
+  }
+  if (to === from || to === after) return;
+  copyBytes(stage, stageView, 0, u8, view, start + from, length);
   db.store.heap.work.copied(Math.abs(to - from));
   if (to < from) {
     moveBytes(u8, view, start + to + length, start + to, from - to);
@@ -319,4 +320,25 @@ function sortIn(db: Database, p: number, place: number, ms: number): void {
     to -= length;
   }
   copyLong(u8, start + to, stage, 0, length);
+}
+
+/** The expiry entry of the field whose name is at `at`. */
+function timeOfField(u8: Uint8Array, at: number): number {
+  return entryEnd(u8, entryEnd(u8, at));
+}
+
+function expiresBefore(u8: Uint8Array, timeAt: number, ms: number): boolean {
+  entryInteger(u8, timeAt);
+  const ownMs = int64ToNumber(int64.hi, int64.lo);
+  return ownMs !== 0 && ownMs < ms;
+}
+
+/** The first field from `from` on that does not expire before `ms`, or `end`. */
+function firstNotBefore(u8: Uint8Array, from: number, end: number, ms: number): number {
+  for (let at = from; at < end; ) {
+    const timeAt = timeOfField(u8, at);
+    if (!expiresBefore(u8, timeAt, ms)) return at;
+    at = entryEnd(u8, timeAt);
+  }
+  return end;
 }
