@@ -20,8 +20,8 @@ export function beginElements(
   return store.elements.table.begin(shard, cells, headAt(head) + V_TABLE, count);
 }
 
-/** Like `beginElements`, for a loaded value, which gets exactly `count` elements or is dropped. */
-export function beginLoadedElements(
+/** Like `beginElements`, for a value that gets exactly `count` elements or is dropped. */
+export function beginExactElements(
   store: StoreContext,
   shard: number,
   head: number,

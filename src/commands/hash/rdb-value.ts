@@ -15,7 +15,7 @@
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { dropEntry, linkEntry, readEntry, takeText } from "../../keyspace/big-entry.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { beginLoadedElements } from "../../keyspace/elements.ts";
+import { beginExactElements } from "../../keyspace/elements.ts";
 import { settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import {
   LOAD_BAD,
@@ -347,7 +347,7 @@ function enlarge(db: Database, shard: number, into: LoadedValue): number {
   into.block = block;
   const before = heap.balance;
   const isDone =
-    beginLoadedElements(db.store, shard, block, count + Math.max(into.left, 1)) &&
+    beginExactElements(db.store, shard, block, count + Math.max(into.left, 1)) &&
     unpack(db, shard, block, small, view, FIRST_ENTRY, count, isTimed);
   settleValue(heap, block, before);
   return isDone ? LOADED : LOAD_NO_MEMORY;

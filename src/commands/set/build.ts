@@ -8,7 +8,7 @@ import type { Args } from "../../base/args.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { addElement, beginElements } from "../../keyspace/elements.ts";
+import { addElement, beginElements, beginExactElements } from "../../keyspace/elements.ts";
 import { makeValue, settleValue } from "../../keyspace/large-value.ts";
 import { SMALL_BYTES_MAX } from "../../keyspace/thresholds.ts";
 import { writeEntry, writeIntegerEntry } from "../../structures/entry.ts";
@@ -102,7 +102,8 @@ export function makeLarge(
   const head = makeValue(heap, shard, SET);
   if (head === 0) return 0;
   const before = heap.balance;
-  let isWhole = beginElements(store, shard, head, room);
+  const begin = members.count === room ? beginExactElements : beginElements;
+  let isWhole = begin(store, shard, head, room);
   while (isWhole && members.next(moved)) isWhole = addNew(store, shard, head, moved);
   if (isWhole && last !== null) isWhole = addNew(store, shard, head, last);
   settleValue(heap, head, before);

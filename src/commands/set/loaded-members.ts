@@ -1,6 +1,6 @@
 /** The steps that sets and sorted sets share when they are loaded as large values. */
 import type { StoreContext } from "../../keyspace/context.ts";
-import { beginLoadedElements } from "../../keyspace/elements.ts";
+import { beginExactElements } from "../../keyspace/elements.ts";
 import { makeValue, settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import { LOAD_BAD, LOAD_NO_MEMORY, LOADED, type LoadedValue } from "../../keyspace/loaded-value.ts";
 import type { Member } from "./member.ts";
@@ -26,7 +26,7 @@ export class LoadedMembers {
     into.block = block;
     const before = heap.balance;
     const room = into.view.getUint16(0, true) + Math.max(into.left, 0);
-    const hasRoom = beginLoadedElements(store, shard, block, room);
+    const hasRoom = beginExactElements(store, shard, block, room);
     settleValue(heap, block, before);
     return hasRoom ? LOADED : LOAD_NO_MEMORY;
   }

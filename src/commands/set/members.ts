@@ -21,6 +21,8 @@ export const PACK_AT = 2;
 
 /** An iterator over members. */
 export type Members = {
+  /** How many there are, if that is known. */
+  readonly count?: number;
   /** False after the last one. */
   next(member: Member): boolean;
 };

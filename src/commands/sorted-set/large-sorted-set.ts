@@ -8,7 +8,12 @@
 import type { Args } from "../../base/args.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { addElement, beginElements, removeElement } from "../../keyspace/elements.ts";
+import {
+  addElement,
+  beginElements,
+  beginExactElements,
+  removeElement,
+} from "../../keyspace/elements.ts";
 import {
   makeValue,
   settleValue,
@@ -175,7 +180,8 @@ export function makeLarge(
   const head = makeValue(heap, shard, ZSET);
   if (head === 0) return 0;
   const before = heap.balance;
-  let isWhole = beginElements(store, shard, head, room);
+  const begin = members.count === room ? beginExactElements : beginElements;
+  let isWhole = begin(store, shard, head, room);
   while (isWhole && members.next(moved)) {
     isWhole = addNew(store, shard, head, moved, members.score());
   }
@@ -224,7 +230,9 @@ export function copyLarge(db: Database, from: number, shard: number): number {
   const tree = new OrderTree(heap, () => 0);
   let member = 0;
   let ahead = tree.first(valueWord(heap, from, V_TREE));
+  const count = valueWord(heap, from, V_COUNT);
   const members: ScoredMembers = {
+    count,
     next(into) {
       if (ahead === 0) return false;
       member = ahead;
@@ -234,5 +242,5 @@ export function copyLarge(db: Database, from: number, shard: number): number {
     },
     score: () => elements.scoreOf(member),
   };
-  return makeLarge(db, shard, members, null, valueWord(heap, from, V_COUNT));
+  return makeLarge(db, shard, members, null, count);
 }

@@ -19,6 +19,8 @@ export type Scored = { readonly member: Member; readonly score: number };
 
 /** An iterator over members, in any order. */
 export type ScoredMembers = {
+  /** How many there are, if that is known. */
+  readonly count?: number;
   /** False after the last one. */
   next(member: Member): boolean;
   /** Score of the member that `next` gave. */
