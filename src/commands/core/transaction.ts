@@ -6,7 +6,7 @@
 
 import { Args, type BigArgument } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
-import { copyLong } from "../../base/bytes.ts";
+import { copyBytes } from "../../base/bytes.ts";
 import { mayFill } from "../../base/headroom.ts";
 import type { Heap } from "../../memory/heap.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -16,6 +16,7 @@ const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 const INITIAL_BYTES = 1024;
 const KEPT_BYTES = 65536;
+const KEPT_REQUESTS = 256;
 /** Start, end, slot and hash. */
 const ARGUMENT_BYTES = 16;
 /** Command and first argument. */
@@ -37,7 +38,9 @@ export class Transaction {
   isOpen = false;
   /** A request was refused when it should be queued: EXEC aborts. */
   isBroken = false;
-  /** Their ids. */
+  /** The number of queued requests. */
+  count = 0;
+  /** Their command ids, in the first `count` entries. */
   readonly commands: number[] = [];
   watches: Watch[] = [];
   /** What `watches` takes outside the heap, unless it is empty. */
@@ -57,17 +60,14 @@ export class Transaction {
   private view: DataView = NO_VIEW;
   private length = 0;
 
-  get count(): number {
-    return this.commands.length;
-  }
-
   /** Bytes that the queue and the watches take outside the heap. */
   get size(): number {
     return this.queueSize + (this.watches.length === 0 ? 0 : this.watchedBytes);
   }
 
   get queueSize(): number {
-    return this.length + (this.all?.count ?? 0) * ARGUMENT_BYTES + this.count * REQUEST_BYTES;
+    if (this.count === 0) return 0;
+    return this.length + this.all!.count * ARGUMENT_BYTES + this.count * REQUEST_BYTES;
   }
 
   /** Bytes of the queued arguments, long ones included, and of their bookkeeping. */
@@ -94,11 +94,12 @@ export class Transaction {
 
   /** Copies a request; long arguments, which have blocks of their own, are taken over. */
   queue(command: number, args: Args): void {
-    const index = this.commands.push(command) - 1;
+    const index = this.count++;
+    this.commands[index] = command;
     const all = (this.all ??= new Args());
     const { count, bigs } = args;
     const first = all.count;
-    this.firsts.push(first);
+    this.firsts[index] = first;
     all.reserve(first + count);
     all.count += count;
     if (bigs !== null) {
@@ -120,7 +121,7 @@ export class Transaction {
         all.end[first + i] = end;
         continue;
       }
-      copyLong(this.bytes, this.length, args.source(i), start, end - start);
+      copyBytes(this.bytes, this.view, this.length, args.buffer, args.view, start, end - start);
       all.start[first + i] = this.length;
       this.length += end - start;
       all.end[first + i] = this.length;
@@ -136,19 +137,13 @@ export class Transaction {
     this.view = new DataView(more.buffer);
   }
 
-  /** The queued request with this index. It is valid until the next call. */
+  /** The queued request with this index, without slots or hashes. It is valid until the next call. */
   request(index: number): Args {
     const all = this.all!;
     const args = (this.current ??= new Args());
     args.buffer = this.bytes;
     args.view = this.view;
     if (index === this.currentIndex) return args;
-    // The dispatcher may have placed the keys of the previous one.
-    for (let i = 0; i < args.count; i++) {
-      const at = this.firsts[this.currentIndex]! + i;
-      all.slot[at] = args.slot[i]!;
-      all.hash[at] = args.hash[i]!;
-    }
     this.currentIndex = index;
     const first = this.firsts[index]!;
     args.count = (index + 1 < this.count ? this.firsts[index + 1]! : all.count) - first;
@@ -157,8 +152,6 @@ export class Transaction {
     for (let i = 0; i < args.count; i++) {
       args.start[i] = all.start[first + i]!;
       args.end[i] = all.end[first + i]!;
-      args.slot[i] = all.slot[first + i]!;
-      args.hash[i] = all.hash[first + i]!;
     }
     return args;
   }
@@ -177,8 +170,8 @@ export class Transaction {
     this.currentIndex = -1;
     this.isOpen = false;
     this.isBroken = false;
-    this.commands.length = 0;
-    this.firsts.length = 0;
+    if (this.count > KEPT_REQUESTS) this.commands.length = this.firsts.length = 0;
+    this.count = 0;
     this.length = 0;
     if (this.bytes.length > KEPT_BYTES) {
       this.bytes = NO_BYTES;

@@ -308,9 +308,9 @@ export class Admission {
     args: Args,
     reply: Reply,
   ): number {
-    const { counts, memory, nested } = this.parts;
+    const { context, counts, memory, nested } = this.parts;
     let refusal = (command.flagBits & FLAG_NO_MULTI) === 0 ? null : NOT_IN_MULTI;
-    if (refusal === null && command.hasKeys) {
+    if (refusal === null && command.hasKeys && context.router !== null) {
       nested.findKeys(command, args);
       refusal = this.redirectQueued(session, command, args);
     }

@@ -100,10 +100,11 @@ export class Exec {
     let bits = ownBits;
     if (command.locks !== LOCKS_QUEUED) return bits;
     for (let index = 0; index < transaction.count; index++) {
-      const queued = this.flagBitsOfCall(
-        this.commandOf(transaction, index),
-        transaction.request(index),
-      );
+      const each = this.commandOf(transaction, index);
+      const queued =
+        each.locks === LOCKS_SCRIPT
+          ? this.flagBitsOfCall(each, transaction.request(index))
+          : each.flagBits;
       bits = ((bits | queued) & ~FLAGS_OF_ALL) | (bits & queued);
     }
     return bits;
@@ -183,7 +184,7 @@ export class Exec {
       if (command.each?.awaitsQuiet) awaitsQuiet = true;
       if (hasLinks && command.followsLinks) areKnown = false;
       if (set === LOCKS_KEYS || set === LOCKS_SCRIPT) {
-        nested.findKeys(command, args);
+        nested.findSlots(command, args);
         locks.wantKeys(nested.keys, args);
       } else if (set !== LOCKS_NONE || mayVisitShards(command)) {
         areKnown = false;
@@ -258,9 +259,12 @@ export class Exec {
   private runLocked(session: Session, transaction: Transaction, reply: Reply): void {
     const { context, host } = this.parts;
     const { store } = context;
-    const isChanged = transaction.watches.some((watch) => hasChanged(store, watch));
-    for (const watch of transaction.watches) dropWatch(store, watch);
-    transaction.watches = [];
+    let isChanged = false;
+    while (transaction.watches.length > 0) {
+      const watch = transaction.watches.pop()!;
+      isChanged ||= hasChanged(store, watch);
+      dropWatch(store, watch);
+    }
     if (isChanged) {
       reply.nilArray();
       return;

@@ -79,7 +79,7 @@ export function admitsRequest(context: ThreadContext, args: Args): boolean {
 export function admitsTransaction(context: ThreadContext, transaction: Transaction): boolean {
   if (headroom === null || transaction.queuedBytes < LARGE_BYTES) return true;
   const size = new WriteSize(context);
-  for (const [index, id] of transaction.commands.entries())
-    size.add(context.commands.list[id]!, transaction.request(index));
+  for (let index = 0; index < transaction.count; index++)
+    size.add(context.commands.list[transaction.commands[index]!]!, transaction.request(index));
   return size.admits();
 }
