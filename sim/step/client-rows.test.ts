@@ -26,12 +26,10 @@ class Rows {
   readonly taken: Map<number, number> = new Map();
   /** The thread of client 1, where it was blocked when that was asked; else -1. */
   answered = -1;
-  private readonly threads: number;
   private readonly seen: Fields;
 
   constructor(rows: number, bodies: ((rows: Rows) => Body)[], scheduler: Scheduler, fault?: Fault) {
     this.buffer = new SharedArrayBuffer(clientTableBytes(rows));
-    this.threads = bodies.length;
     this.machine = new Machine({
       bodies: bodies.map((make) => make(this)),
       scheduler,
@@ -46,7 +44,7 @@ class Rows {
 
   /** A thread's own table, new for every repetition, since it remembers where it looked. */
   table(thread: StepThread): ClientTable {
-    const table = new ClientTable(this.buffer, thread.id, this.threads);
+    const table = new ClientTable(this.buffer);
     Object.assign(table, this.seen);
     return table;
   }
@@ -133,7 +131,7 @@ function runRows(
 ): Rows {
   const world = new Rows(rows, bodies, scheduler, fault);
   world.machine.run();
-  const left = new ClientTable(world.buffer, 0, 1);
+  const left = new ClientTable(world.buffer);
   assert.deepEqual(left.list(), [], "a client is left");
   for (let row = 0; row < rows; row++) assert.ok(left.claim(0) >= 0, "a row is lost");
   assert.equal(left.claim(0), -1);

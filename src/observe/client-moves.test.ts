@@ -4,7 +4,7 @@ import { destinationOf, rowOfTicket } from "./client-moves.ts";
 import { ClientTable, clientTableBytes } from "./client-table.ts";
 
 function claimed(thread: number) {
-  const table = new ClientTable(new SharedArrayBuffer(clientTableBytes(600)), 126, 127);
+  const table = new ClientTable(new SharedArrayBuffer(clientTableBytes(600)));
   return { table, moves: table.moves, row: table.claim(thread) };
 }
 

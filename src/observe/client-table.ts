@@ -27,9 +27,10 @@ import { ClientMoves, THREAD_BITS } from "./client-moves.ts";
 export const ROW_BYTES = 1088;
 /** Memory of an idle client: its row, plus the overhead measured by `npm run bench -- rest`. */
 export const CLIENT_BYTES: number = ROW_BYTES + 12 * 1024;
-/** The header has the last id in 64 bits, then the word that counts the connected clients. */
+/** The header has the last id in 64 bits, then the connected clients, then `usedRows`. */
 const HEADER_BYTES = 64;
 const CONNECTED = 2;
+const USED_ROWS = 3;
 
 /** States in a block word's low bits: reply in progress, blocked, or a CLIENT UNBLOCK request. */
 const CLAIMED = 0;
@@ -151,16 +152,20 @@ export class ClientTable {
   private readonly lastId: BigUint64Array;
   private readonly u8: Uint8Array;
   /** Where this thread looks for a free row first. */
-  private hint: number;
+  private hint = 0;
 
-  constructor(buffer: SharedArrayBuffer, thread: number, threads: number) {
+  constructor(buffer: SharedArrayBuffer) {
     this.rows = (buffer.byteLength - HEADER_BYTES) / ROW_BYTES;
     this.i32 = new Int32Array(buffer);
     this.f64 = new Float64Array(buffer);
     this.lastId = new BigUint64Array(buffer, 0, 1);
     this.u8 = new Uint8Array(buffer);
     this.moves = new ClientMoves(this.i32, (row) => this.word(row), MOVE_AT >> 2);
-    this.hint = Math.floor((this.rows / threads) * thread);
+  }
+
+  /** Later rows have never had a client, so their memory is left untouched. */
+  get usedRows(): number {
+    return Atomics.load(this.i32, USED_ROWS);
   }
 
   /** Clients connected now. */
@@ -183,7 +188,7 @@ export class ClientTable {
   /** Counts the clients connected to an owner's port. */
   countOf(owner: number): number {
     let count = 0;
-    for (let row = 0; row < this.rows; row++) {
+    for (let row = 0, end = this.usedRows; row < end; row++) {
       const at = this.word(row);
       if (this.i32[at] === 0 || this.i32[at + 14] !== owner) continue;
       const id = this.f64[(at >> 1) + 1]!;
@@ -204,8 +209,19 @@ export class ClientTable {
 
   /** A row for a new client of `thread`, -1 when all are taken. */
   claim(thread: number): number {
-    for (let n = 0; n < this.rows; n++) {
-      const row = (this.hint + n) % this.rows;
+    for (;;) {
+      const { usedRows } = this;
+      const isLast = usedRows === this.rows;
+      const row = isLast || this.count() <= usedRows ? this.claimAmong(usedRows, thread) : -1;
+      if (row >= 0 || isLast) return row;
+      Atomics.compareExchange(this.i32, USED_ROWS, usedRows, usedRows + 1);
+      this.hint = usedRows;
+    }
+  }
+
+  private claimAmong(rows: number, thread: number): number {
+    for (let n = 0; n < rows; n++) {
+      const row = (this.hint + n) % rows;
       const at = this.word(row);
       if (this.i32[at] !== 0) continue;
       if (Atomics.compareExchange(this.i32, at, 0, thread + 1) !== 0) continue;
@@ -231,7 +247,7 @@ export class ClientTable {
 
   /** Frees the rows of a thread that is gone. */
   freeAllOf(thread: number): void {
-    for (let row = 0; row < this.rows; row++) {
+    for (let row = 0, end = this.usedRows; row < end; row++) {
       if (Atomics.load(this.i32, this.word(row)) !== thread + 1) continue;
       this.free(row);
     }
@@ -336,7 +352,7 @@ export class ClientTable {
   }
 
   eachTracking(visit: (id: number, row: number) => void): void {
-    for (let row = 0; row < this.rows; row++) {
+    for (let row = 0, end = this.usedRows; row < end; row++) {
       const at = this.word(row);
       if (this.i32[at + (TRACKING_AT >> 2)] !== 0) visit(this.f64[(at >> 1) + 1]!, row);
     }
@@ -430,7 +446,7 @@ export class ClientTable {
   list(ids: readonly number[] | null = null): ClientRow[] {
     const clients: ClientRow[] = [];
     const wanted = ids && new Set(ids);
-    for (let row = 0; row < this.rows; row++) {
+    for (let row = 0, end = this.usedRows; row < end; row++) {
       if (this.i32[(HEADER_BYTES + row * ROW_BYTES) >> 2] === 0) continue;
       // Reading a row makes six strings.
       if (wanted?.has(this.f64[(this.word(row) >> 1) + 1]!) === false) continue;
@@ -443,7 +459,7 @@ export class ClientTable {
   /** The sizes of all clients that have not been killed. */
   sizes(): ClientSize[] {
     const sizes: ClientSize[] = [];
-    for (let row = 0; row < this.rows; row++) {
+    for (let row = 0, end = this.usedRows; row < end; row++) {
       const at = this.word(row);
       if (this.i32[at] === 0) continue;
       const id = this.f64[(at >> 1) + 1]!;
@@ -560,7 +576,7 @@ export class ClientTable {
    * not blocked or a request is already pending.
    */
   unblock(id: number, how: number): number {
-    for (let row = 0; row < this.rows; row++) {
+    for (let row = 0, end = this.usedRows; row < end; row++) {
       const at = this.word(row);
       if (this.f64[(at >> 1) + 1] !== id) continue;
       const thread = this.threadOf(row);

@@ -59,7 +59,7 @@ export function ageCounters(shared: Buffers & { threads: number; firstCount: num
     control[shardRow(shard) + S_INDEX_STAMP] = count & ~1;
   }
   startMailboxesAt(shared.mailboxes, threadRows(shared.threads), count);
-  new ClientTable(shared.clients, 0, 1).startIdsAfter(count);
+  new ClientTable(shared.clients).startIdsAfter(count);
   new NoteRing(shared.keySamples, KEY_SAMPLE_RING).startAt(count);
   new ReplicationStatus(shared.replication).waitRequests.startAt(count);
 }

@@ -234,7 +234,7 @@ export function viewShared(
     events: new NoteRing(shared.events, EVENT_RING),
     keySamples: new NoteRing(shared.keySamples, KEY_SAMPLE_RING),
     slotUsec: new Float64Array(shared.slotUsec),
-    clients: new ClientTable(shared.clients, thread, shared.threads),
+    clients: new ClientTable(shared.clients),
     clientMemory: shared.clientMemory,
     mailboxes: shared.mailboxes,
     eventQueues: shared.eventQueues,

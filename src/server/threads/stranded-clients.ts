@@ -40,7 +40,7 @@ export class StrandedClients {
   constructor(parts: StrandedParts) {
     const { shared } = parts;
     this.parts = parts;
-    this.clients = new ClientTable(shared.clients, 0, 1);
+    this.clients = new ClientTable(shared.clients);
     this.control = new Int32Array(shared.control);
     this.loads = new ThreadLoads(shared.loads);
     this.status = new ReplicationStatus(shared.replication);
