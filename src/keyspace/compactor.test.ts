@@ -80,3 +80,11 @@ for (const policy of ["noeviction", "allkeys-lru"]) {
     assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
   });
 }
+
+test("nothing moves for the gaps that values of many sizes leave in a small heap", () => {
+  const { server, client, figure } = open();
+  for (let n = 0; n < 4000; n++) client.say(`SET key:${n} ${"v".repeat(1 + 1.002 ** n)}`);
+  assert.ok(figure("allocator_frag_bytes") > 8, `${figure("allocator_frag_bytes")} MiB`);
+  for (const thread of server.host.servers) thread.tick();
+  assert.equal(client.info("stats").get("active_defrag_hits"), "0");
+});

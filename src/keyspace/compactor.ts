@@ -3,7 +3,7 @@
  * another. Gaps that a pass could not close start no further pass, so compaction always ends.
  */
 import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../limits.ts";
-import { BlockMover, gapsOfSpan, ownerOfSpan } from "../memory/block-mover.ts";
+import { BlockMover, ClosableGaps, gapsOfSpan, ownerOfSpan } from "../memory/block-mover.ts";
 import {
   CHUNK_ROW_WORDS,
   CHUNK_ROWS_AT,
@@ -46,6 +46,7 @@ type Pass = {
   readonly sparse: Set<number>;
   /** The gaps in those spans. */
   sparseBytes: number;
+  readonly closable: ClosableGaps;
   /** The search for them goes on here. */
   chunk: number;
   span: number;
@@ -107,6 +108,7 @@ export class Compactor {
       gapsBefore: gaps,
       sparse: new Set(),
       sparseBytes: 0,
+      closable: new ClosableGaps(),
       chunk: 0,
       span: 0,
       shards: reason === BACKGROUND ? all.filter(this.isOwn) : all,
@@ -123,7 +125,9 @@ export class Compactor {
     const top = control[CHUNK_ROWS_AT + pass.chunk * CHUNK_ROW_WORDS + CHUNK_TOP]!;
     for (const end = Math.min(top, pass.span + SPANS_PER_STEP); pass.span < end; pass.span++) {
       const span = (pass.chunk << (CHUNK_SHIFT - SPAN_UNIT_SHIFT)) | pass.span;
-      const gaps = ownerOfSpan(heap, span) < 0 ? 0 : gapsOfSpan(heap, span);
+      if (ownerOfSpan(heap, span) < 0) continue;
+      pass.closable.add(heap, span);
+      const gaps = gapsOfSpan(heap, span);
       if (gaps < THRESHOLDS[pass.reason]!.spanGaps) continue;
       pass.sparse.add(span);
       pass.sparseBytes += gaps;
@@ -131,6 +135,8 @@ export class Compactor {
     if (pass.span < top) return;
     pass.chunk++;
     pass.span = 0;
+    if (pass.chunk === CHUNKS_MAX && pass.reason === BACKGROUND)
+      pass.sparseBytes = Math.min(pass.sparseBytes, pass.closable.bytes);
   }
 
   /** False if the shard is busy. */

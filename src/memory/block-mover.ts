@@ -5,7 +5,7 @@
  * A block goes to a gap in a dense span, or to a new span. A sparse span is free only after its
  * last block has left, so new spans are rationed. Without one, a sparse span is filled instead.
  */
-import { UNIT_BYTES } from "../limits.ts";
+import { SPAN_BYTES, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "./heap.ts";
 import {
   CHUNK_SHIFT,
@@ -57,6 +57,34 @@ export function gapsOfSpan(heap: Heap, span: number): number {
     units -= used * CLASS_UNITS[cls]! + (SLAB_UNITS[cls]! % CLASS_UNITS[cls]!);
   });
   return units * UNIT_BYTES;
+}
+
+/**
+ * Counts the most that compaction could free. Each shard needs a slab for every size in use, so a
+ * small heap with many sizes has gaps that no move can close.
+ */
+export class ClosableGaps {
+  /** Used blocks, by the P_KIND of their slabs, which names the shard and the size class. */
+  private readonly blocks = new Map<number, number>();
+  private spans = 0;
+
+  /** The span must have slabs. */
+  add(heap: Heap, span: number): void {
+    const { blocks } = this;
+    this.spans++;
+    eachSlab(heap, span, (kind, used) => blocks.set(kind, (blocks.get(kind) ?? 0) + used));
+  }
+
+  get bytes(): number {
+    const unitsByShard: number[] = [];
+    for (const [kind, used] of this.blocks) {
+      const cls = (kind >>> 8) & 0xff;
+      const slabs = Math.ceil(used / Math.floor(SLAB_UNITS[cls]! / CLASS_UNITS[cls]!));
+      unitsByShard[kind >>> 16] = (unitsByShard[kind >>> 16] ?? 0) + slabs * SLAB_UNITS[cls]!;
+    }
+    const spansOf = (units: number): number => Math.ceil((units * UNIT_BYTES) / SPAN_BYTES);
+    return unitsByShard.reduce((left, units) => left - spansOf(units), this.spans) * SPAN_BYTES;
+  }
 }
 
 /** For one shard, whose lock is held during each step. */

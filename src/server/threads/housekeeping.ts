@@ -205,7 +205,7 @@ export class Housekeeping {
   /**
    * Closes gaps in the heap, and returns free memory to the system. True if there is more to do.
    */
-  compact(isLong: boolean): boolean {
+  compact(): boolean {
     const { store } = this.context;
     if (!this.isKeeper) return false;
     const began = store.clock.monotonicMs();
@@ -214,7 +214,7 @@ export class Housekeeping {
     for (;;) {
       const outcome = this.dispatcher.memory.compactor.step(BACKGROUND);
       if (outcome !== "stepped") return isDiscarding || outcome === "locked";
-      if (store.clock.monotonicMs() - began > (isLong ? LONG_BUDGET_MS : BUDGET_MS)) return true;
+      if (store.clock.monotonicMs() - began > BUDGET_MS) return true;
     }
   }
 

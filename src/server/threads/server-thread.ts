@@ -540,7 +540,7 @@ export class ServerThread {
     this.context.services.tracking.evictExcess();
     dispatcher.memory.tick();
     const hasGarbage = this.house.freeGarbage(true);
-    const hasGaps = this.house.compact(true);
+    const hasGaps = this.house.compact();
     const isIndexing = this.house.tendIndexes();
     const isBehind = this.expireDue();
     this.loopMeter.sample(host.loopUse(), clock.monotonicMs() - began);
@@ -552,7 +552,7 @@ export class ServerThread {
     if (this.registry.isEnding || !this.keepsHouse) return false;
     this.enterTick();
     const hasGarbage = this.house.freeGarbage(false);
-    const hasGaps = this.house.compact(false);
+    const hasGaps = this.house.compact();
     const isIndexing = this.house.tendIndexes();
     return this.expireDue() || hasGarbage || hasGaps || isIndexing;
   }
@@ -567,7 +567,7 @@ export class ServerThread {
    */
   private get keepsFiles(): boolean {
     const { config, thread } = this.context;
-    if (config.flag("appendonly")) return thread === JOURNAL_THREAD && this.settings.canLog();
+    if (config.appendOnly) return thread === JOURNAL_THREAD && this.settings.canLog();
     const hasJournal = this.persistence.attached().ring !== null;
     return hasJournal ? thread === JOURNAL_THREAD : this.house.isFirst;
   }
