@@ -38,11 +38,14 @@ export class Random {
   /** A whole number from 0 to `limit - 1`, all equally likely; `limit` from 1 to 2^53. */
   below(limit: number): number {
     if (limit > 0x100000000) return Math.floor(this.float() * limit);
-    // Numbers from the last, incomplete run of `limit` would favour the small ones.
-    const whole = 0x100000000 - (0x100000000 % limit);
-    let draw = this.u32();
-    while (draw >= whole) draw = this.u32();
-    return draw % limit;
+    if (limit === 0x100000000) return this.u32();
+    for (;;) {
+      const draw = this.u32();
+      // The shifts make it a division of integers; that of doubles is a call into the C library.
+      const rest = ((draw >>> 0) % (limit >>> 0)) >>> 0;
+      // Numbers from the last, incomplete run of `limit` would favour the small ones.
+      if (!(draw - rest + limit > 0x100000000)) return rest;
+    }
   }
 
   /** A number in [0, 1) with 53 random bits. */
