@@ -320,7 +320,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   hasStaleFiles(): boolean {
-    return this.data.hasStaleFiles(this.parts.config.flag("appendonly"));
+    return this.data.hasStaleFiles(this.parts.config.appendOnly);
   }
 
   suspendSyncs(): void {

@@ -80,6 +80,9 @@ export class Config {
   hz = 0;
   activeExpireEffort = 1;
 
+  appendOnly = false;
+  appendFsync = "";
+  aofTimestamps = false;
   rdbCompression = false;
   rdbWriteVersion = 0;
 
@@ -317,6 +320,9 @@ export class Config {
     this.databases = this.number("databases");
     this.hz = this.number("hz");
     this.activeExpireEffort = this.number("active-expire-effort");
+    this.appendOnly = this.flag("appendonly");
+    this.appendFsync = this.text("appendfsync");
+    this.aofTimestamps = this.flag("aof-timestamp-enabled");
     this.rdbCompression = this.flag("rdbcompression");
     this.rdbWriteVersion = this.number("rdb-write-version");
   }

@@ -170,7 +170,7 @@ function placeOf(listen: OptionValue): Change[] {
 }
 
 function checkTogether(config: Config, hasDir: boolean): void {
-  if (config.flag("appendonly") && !hasDir) throw refused("appendonly", "needs dir");
+  if (config.appendOnly && !hasDir) throw refused("appendonly", "needs dir");
   const problem = tlsProblem(config);
   if (problem !== null) throw refused("tlsReplication", problem);
   if (

@@ -290,7 +290,7 @@ function maxmemoryWarning(config: Config): string {
 
 /** Files that say that somebody has kept data here, and may think that this server does. */
 function warnOfUnkeptFiles(config: Config): void {
-  if (config.flag("appendonly")) return;
+  if (config.appendOnly) return;
   const [log, snapshot] = [config.text("appenddirname"), config.text("dbfilename")];
   if (existsSync(toPath(log))) {
     writeLog(
@@ -458,7 +458,7 @@ async function start(
       bundles.saveCache();
       tuneCompilers();
     },
-    hasDataset: () => config.flag("appendonly") || existsSync(toPath(config.text("dbfilename"))),
+    hasDataset: () => config.appendOnly || existsSync(toPath(config.text("dbfilename"))),
     holdsClients: ofFolder !== null,
     bound() {
       writePidFile(config);

@@ -60,7 +60,7 @@ export class FilePersistence implements Persistence {
 
   load(done: Done, prepare: () => void = () => {}): void {
     const { context, settings } = this.parts;
-    const isLogged = context.config.flag("appendonly");
+    const isLogged = context.config.appendOnly;
     context.gate.hold(LOADING, true);
     settings.updateSlowPath();
     const end: Done = (problem) => {
@@ -235,7 +235,7 @@ export class FilePersistence implements Persistence {
     if (files.get("emptied") === 0) return;
     files.set("emptied", 0);
     this.producer.skipChanges();
-    if (config.flag("appendonly")) this.appendOnly.refilled();
+    if (config.appendOnly) this.appendOnly.refilled();
     this.tickLog();
   }
 
@@ -335,7 +335,7 @@ export class FilePersistence implements Persistence {
   private tickLog(): void {
     const { config, files } = this.parts.context;
     this.showFiled();
-    const isWanted = config.flag("appendonly");
+    const isWanted = config.appendOnly;
     const journal = this.journals.of("file");
     const restarts = journal !== null && files.get("log_restarts") !== 0;
     if (restarts || (!isWanted && this.appendOnly.state !== "off")) this.endLog();

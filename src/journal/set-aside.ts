@@ -68,7 +68,7 @@ export function setKeysAside(
 ): void {
   const { context, disk, pathOf } = parts;
   const { config } = context;
-  if (!config.flag("appendonly") && config.text("save") === "") {
+  if (!config.appendOnly && config.text("save") === "") {
     done();
     return;
   }

@@ -64,7 +64,7 @@ export class Shutdown {
     // A runaway script never passes the barrier. With nothing left to save, it is not waited for.
     const watchScript = (): void => {
       if (isOver || !context.isFrozen) return;
-      const hasBase = this.appendOnly.isComplete || !config.flag("appendonly");
+      const hasBase = this.appendOnly.isComplete || !config.appendOnly;
       const mayLeave = !isWanted && (options.saves === "nosave" || hasBase);
       if (isScriptLate(store.control) && !this.killLateRead() && mayLeave) this.journals.sync(end);
       else after(POLL_MS, watchScript);
@@ -110,7 +110,7 @@ export class Shutdown {
         done("the shutdown was aborted");
         return;
       }
-      const lacksBase = config.flag("appendonly") && files.needsLogBase && this.hasData;
+      const lacksBase = config.appendOnly && files.needsLogBase && this.hasData;
       const again = (): void => end(files.get("rewrite_failures") > failures ? NO_BASE : null);
       if (error === null && !forces && lacksBase && hosting.retryAfter(POLL_MS, again)) return;
       if (error !== null && !forces) {
@@ -125,9 +125,7 @@ export class Shutdown {
     const save = (position: Position | null): void => {
       // The log has all the data. This snapshot is for a server that will not read the log.
       const isExtra =
-        saves === "as-configured" &&
-        config.flag("appendonly") &&
-        config.flag("snapshot-on-shutdown");
+        saves === "as-configured" && config.appendOnly && config.flag("snapshot-on-shutdown");
       if (!(isWanted || isExtra) || !context.isFrozen || !this.hasData) {
         end(null);
         return;
@@ -144,7 +142,7 @@ export class Shutdown {
       if (awaitsKeys && hosting.retryAfter(POLL_MS, begin)) return;
       if (!hosting.savesInBackground || !context.replication.hasBacklog) save(null);
       else if (isNow) context.services.replication.settle(0, save);
-      else this.settle(isWanted || config.flag("appendonly"), save);
+      else this.settle(isWanted || config.appendOnly, save);
     };
     begin();
   }

@@ -141,7 +141,7 @@ function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
   } else if (ownsDir || hasFolderServer) locks.push(dirLock(config, "files", DIR_LOCK));
   if (config.flag("cluster-enabled")) locks.push(clusterFileLock(config));
   // A rewrite by one server would remove the file that the other one still appends to.
-  if (config.flag("appendonly")) {
+  if (config.appendOnly) {
     const file = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
     const name = file === "appendonlydir.appendonly.aof" ? DIR_LOCK : toPath(file);
     if (locks.every((lock) => lock.name !== name)) locks.push(dirLock(config, "appendonly", name));

@@ -27,7 +27,7 @@ export function folderManifest(config: Config): string {
 /** Throws a StartError if the log with this manifest exists, and the node would not load it. */
 export function checkLogIsRead(config: Config, manifest: string): void {
   if (!exists(toPath(config.dir), manifest)) return;
-  const isLogged = config.flag("appendonly");
+  const isLogged = config.appendOnly;
   if (isLogged && manifest === manifestPath(config)) return;
   const way = isLogged ? "Keep appenddirname and appendfilename" : "Set appendonly yes";
   const shown = fromPath(manifest);

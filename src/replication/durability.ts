@@ -33,7 +33,7 @@ export class Durability {
   /** Why this server cannot keep new data safely now, or null. */
   obstacle(): string | null {
     const { config, files, gate, replication } = this.context;
-    const lacksBase = config.flag("appendonly") && !files.isLogWhole;
+    const lacksBase = config.appendOnly && !files.isLogWhole;
     const isFailing = (gate.reasons & LOG_FAILS) !== 0;
     if (isFailing || (lacksBase && files.get("rewrite_failures") > 0)) return LOG_ERROR;
     if ((gate.reasons & SNAPSHOT_FAILS) !== 0) return "this node cannot write its snapshot";
@@ -78,7 +78,7 @@ export class Durability {
     const { config, replicationStatus: status, groups, syncGuard } = this.context;
     const { progress, syncReplicas } = this.host.primary;
     if (syncGuard.isOn && groups === null && syncReplicas.confirmedOffset() < offset) return false;
-    if (config.flag("appendonly") && status.get("log_synced") < offset) return false;
+    if (config.appendOnly && status.get("log_synced") < offset) return false;
     return replicas.every((replica) => progress.offsetOf(replica) >= offset);
   }
 }

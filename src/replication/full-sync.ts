@@ -201,7 +201,7 @@ export class FullSync {
   /** Redis keeps the file that it sends. Ours lacks the position that a restart needs. */
   private saveOwn(): void {
     const { config, files, isFrozen, groups, services } = this.parts.context;
-    if (config.flag("repl-diskless-sync") || config.flag("appendonly") || groups !== null) return;
+    if (config.flag("repl-diskless-sync") || config.appendOnly || groups !== null) return;
     if (isFrozen || files.get("saving_since") !== 0 || files.get("emptied") !== 0) return;
     if (keepsSyncFiles(this.parts)) services.persistence.save(() => {});
   }

@@ -167,7 +167,7 @@ export class StreamApplier {
     const { config, files } = this.parts.context;
     return (
       files.get("log_failed") !== 0 &&
-      config.flag("appendonly") &&
+      config.appendOnly &&
       !config.flag("replica-ignore-disk-write-errors")
     );
   }

@@ -47,7 +47,7 @@ export function countReplicas(context: ThreadContext, offset: number, ofFiles: b
 /** 1 if the append-only file is synced up to this offset, otherwise 0. */
 export function countFiles({ config, replicationStatus }: ThreadContext, offset: number): number {
   const synced = replicationStatus.get("log_synced");
-  if (!config.flag("appendonly") || synced < 0) return 0;
+  if (!config.appendOnly || synced < 0) return 0;
   return Math.max(synced, replicationStatus.get("log_synced_ahead")) >= offset ? 1 : 0;
 }
 

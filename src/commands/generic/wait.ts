@@ -52,7 +52,7 @@ function waitFor(
     clients.serve(place, finished.buffer.slice(0, finished.length));
   });
   const failure = (): string | null =>
-    files > 0 && !server.config.flag("appendonly") ? NO_APPEND_ONLY_FILE : null;
+    files > 0 && !server.config.appendOnly ? NO_APPEND_ONLY_FILE : null;
   session.block({ forMs, failure, timedOut: answer, ended: () => wait.end() });
 }
 
@@ -113,7 +113,7 @@ export const WAITAOF: CommandSpec = {
       reply.error(AOF_NOT_ON_REPLICAS);
       return;
     }
-    if (lo === 1 && !config.flag("appendonly")) {
+    if (lo === 1 && !config.appendOnly) {
       reply.error(NO_APPEND_ONLY_FILE);
       return;
     }

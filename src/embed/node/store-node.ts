@@ -131,7 +131,7 @@ export class StoreNode {
   /** Keeps other stores out of the folder while this handle is open, where the system can. */
   lockDir(joins: boolean): void {
     const { config } = this.handle.server.context;
-    if (config.text("dbfilename") === "" && !config.flag("appendonly")) return;
+    if (config.text("dbfilename") === "" && !config.appendOnly) return;
     try {
       const locks = lockFilesSync(config, { ownsDir: true, joins });
       this.releases.push(() => locks.release());
@@ -181,7 +181,7 @@ export class StoreNode {
   private load(): string | null {
     const { context, persistence } = this.handle.server;
     const { config } = context;
-    if (config.text(config.flag("appendonly") ? "appenddirname" : "dbfilename") === "") return null;
+    if (config.text(config.appendOnly ? "appenddirname" : "dbfilename") === "") return null;
     return this.finish((done) => persistence.load(done));
   }
 
@@ -194,7 +194,7 @@ export class StoreNode {
       this.aside(() => void this.turn());
       this.commit();
     }
-    if (!config.flag("appendonly")) return;
+    if (!config.appendOnly) return;
     this.writeBase();
     this.sync();
   }
@@ -311,7 +311,7 @@ export class StoreNode {
   /** Whether a write fails unless it is committed. */
   private get awaitsCommit(): boolean {
     const { config, groups, replication } = this.handle.server.context;
-    return groups !== null || config.flag("appendonly") || replication.replicas.length > 0;
+    return groups !== null || config.appendOnly || replication.replicas.length > 0;
   }
 
   private get isOnFirstThread(): boolean {
@@ -391,7 +391,7 @@ export class StoreNode {
     // A later handle in the first row may keep a journal for replicas of its own.
     const { hasRingReader } = members;
     const isOrphaned = ring !== null && !hasRingReader;
-    const isLogged = context.config.flag("appendonly");
+    const isLogged = context.config.appendOnly;
     const isMember = context.groups !== null;
     if ((isLogged || (isOrphaned && isMember)) && (context.gate.reasons & LOG_FAILS) === 0)
       settings.setReason(LOG_FAILS, true, FIRST_CLOSED);
@@ -451,7 +451,7 @@ export class StoreNode {
     const { config } = context;
     // Another handle may have changed what is to be written.
     this.handle.guarded(() => context.controlLog.take());
-    const isLogged = config.flag("appendonly");
+    const isLogged = config.appendOnly;
     const keepsJournal = isLogged ? this.isCreator : row === 0;
     if (keepsJournal && isLogged) this.writeBase();
     this.hurry(

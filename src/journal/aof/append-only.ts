@@ -266,7 +266,7 @@ export class AppendOnly {
       else end(error);
     };
     const path = this.files.pathOf(base.name);
-    const isWanted = (): boolean => !context.isFrozen && !context.config.flag("appendonly");
+    const isWanted = (): boolean => !context.isFrozen && !context.config.appendOnly;
     if (problem !== null) end(problem);
     else saveSnapshot(this.parts, { path, isWanted, isBase: true, begun: () => {}, done });
   }

@@ -109,7 +109,7 @@ export class Committer {
       log.want(host.context.thread);
       if (!this.acquire()) return log.isOpen;
     }
-    const needsSync = log.fields[FILE]! >= 0 && config.text("appendfsync") === "always";
+    const needsSync = log.fields[FILE]! >= 0 && config.appendFsync === "always";
     const isForOwner = this.isForOwner(needsSync);
     const needsOwner =
       !isForOwner && (!this.commitTo(until, needsSync) || log.length > ADOPTED_FROM);
@@ -122,7 +122,7 @@ export class Committer {
     const { config, gate } = this.host.context;
     const { fields } = this.log;
     if (needsSync && fields[MAY_SYNC] === 0) return true;
-    if (fields[FILE]! >= 0 && config.flag("aof-timestamp-enabled")) return true;
+    if (fields[FILE]! >= 0 && config.aofTimestamps) return true;
     const countsReplicas = (gate.reasons & NO_REPLICAS) !== 0;
     return countsReplicas && this.lockedAtMs - fields[OPENED_AT_MS]! > COUNT_VALID_MS;
   }
@@ -257,9 +257,7 @@ export class Committer {
   private isSyncOverdue(nowMs: number): boolean {
     const { fields } = this.log;
     if (fields[FILE]! < 0 || nowMs - fields[SYNCED_AT_MS]! < SYNC_EVERY_MS) return false;
-    return (
-      fields[SYNCED] !== fields[FILED] && this.host.context.config.text("appendfsync") !== "no"
-    );
+    return fields[SYNCED] !== fields[FILED] && this.host.context.config.appendFsync !== "no";
   }
 
   private syncFile(): boolean {

@@ -349,7 +349,7 @@ export class Journal implements Interleaving {
 
   private get needsSync(): boolean {
     const { config, controlLog } = this.host.context;
-    return config.text("appendfsync") === "always" || controlLog.isBehind();
+    return config.appendFsync === "always" || controlLog.isBehind();
   }
 
   /**
@@ -358,7 +358,7 @@ export class Journal implements Interleaving {
    */
   get filedOffset(): number {
     const { config, files } = this.host.context;
-    if (!config.flag("appendonly")) return this.log.end;
+    if (!config.appendOnly) return this.log.end;
     return files.isLogWhole ? (this.file?.offset ?? -1) : -1;
   }
 
@@ -433,7 +433,7 @@ export class Journal implements Interleaving {
     const { context, failed } = this.host;
     this.file = new AppendFile(disk, this.log, path, size, {
       get policy() {
-        return context.config.text("appendfsync") as SyncPolicy;
+        return context.config.appendFsync as SyncPolicy;
       },
       get awaitsReplicas() {
         return context.syncGuard.needed > 0;
@@ -477,8 +477,7 @@ export class Journal implements Interleaving {
   /** `aof-timestamp-enabled`: commands are about to be logged. */
   stamp(): void {
     const { config, store } = this.host.context;
-    if (this.file === null || this.merge.pieces.isWithin || !config.flag("aof-timestamp-enabled"))
-      return;
+    if (this.file === null || this.merge.pieces.isWithin || !config.aofTimestamps) return;
     store.clock.refresh();
     const seconds = Math.floor(store.clock.unixMs / 1000);
     if (seconds !== this.stampedAt) this.file.note(`#TS:${seconds}\r\n`);

@@ -26,7 +26,7 @@ export class ReplicaLag {
   get isAccepted(): boolean {
     if (!this.isStalled() || this.waitedMs < PATIENCE_MS) return false;
     const { config, groups, syncGuard } = this.context;
-    return groups === null && syncGuard.needed === 0 && !config.flag("appendonly");
+    return groups === null && syncGuard.needed === 0 && !config.appendOnly;
   }
 
   /** A request has not led to a commit of this place. */

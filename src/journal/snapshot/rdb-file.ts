@@ -40,7 +40,7 @@ export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean)
   writeAuxField(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
   writeAuxField(to, "used-mem", String(store.heap.usedUnits() * 8));
   writeAuxField(to, "aof-base", isBase ? "1" : "0");
-  if (!isBase) writeAuxField(to, LOGGED_FACT, context.config.flag("appendonly") ? "1" : "0");
+  if (!isBase) writeAuxField(to, LOGGED_FACT, context.config.appendOnly ? "1" : "0");
   const { all, saved } = services.indexes.catalog;
   if (saved !== NO_INDEXES) writeAuxField(to, INDEXES_FACT, saved);
   if (all.length > 0 && context.config.flag("rdb-save-redis-indexes")) {

@@ -77,7 +77,7 @@ export class CopyFile {
   ): void {
     const { path, temporary } = this;
     const { context, disk } = this.files;
-    if (!context.config.flag("appendonly") && context.config.text("save") === "") {
+    if (!context.config.appendOnly && context.config.text("save") === "") {
       done(null);
       return;
     }
@@ -134,7 +134,7 @@ export class CopyFile {
     };
     const poll = (): void => {
       if (context.isFrozen) found(false);
-      else if (!context.config.flag("appendonly")) found(isInSnapshot());
+      else if (!context.config.appendOnly) found(isInSnapshot());
       else if (!context.files.isLogWhole) found(false);
       else this.journal().flush((error) => found(error === null && context.files.isLogWhole));
     };

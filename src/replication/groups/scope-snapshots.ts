@@ -105,7 +105,7 @@ export class ScopeSnapshots {
   private saveInBackground(changes: number): void {
     const { config, files, services } = this.files.context;
     // The append-only file has the change, and startup loads that file.
-    if (config.flag("appendonly") || !this.mayWrite()) this.release(changes);
+    if (config.appendOnly || !this.mayWrite()) this.release(changes);
     else if (files.get("saving_since") === 0)
       services.persistence.save((error) => {
         if (error === null) this.savedChanges = Math.max(this.savedChanges, changes);

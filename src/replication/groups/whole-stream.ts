@@ -71,7 +71,7 @@ export class WholeStream implements GroupStream {
 
   holding(): Holding {
     const { config, files, replication } = this.parts.context;
-    const hasOldFiles = config.flag("appendonly") && !files.isLogWhole;
+    const hasOldFiles = config.appendOnly && !files.isLogWhole;
     const origin = replication.primary === null ? this.origin : null;
     const { unranked } = this;
     const rest = { isIntact: this.host.terms.isIntact, isTorn: false, keys: 0, bytes: 0 };

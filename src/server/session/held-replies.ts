@@ -10,6 +10,7 @@
  * still runs on another thread, so it gets its place once the commands in flight have ended.
  */
 
+import { copyLong } from "../../base/bytes.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { CommitPoint } from "../commit-point.ts";
 import type { ThreadContext } from "../context.ts";
@@ -18,8 +19,6 @@ import { LOG_FAILS } from "../dispatch/gate.ts";
 /** Longer replies get a buffer of their own. */
 const SHORT_BYTES = 16384;
 const FIRST_BYTES: number = 4 * SHORT_BYTES;
-/** Up to this length a loop copies faster than `set`, which needs a new view. */
-const LOOPED_BYTES = 128;
 /** More entries than this are not kept for later turns. */
 const KEPT_ENTRIES = 4096;
 /** With at least this many replies, a commit that needs an fsync waits one more turn. */
@@ -127,7 +126,7 @@ export class HeldReplies {
       bigger.set(this.bytes);
       this.bytes = bigger;
     }
-    copy(this.bytes, this.length, source, start, length);
+    copyLong(this.bytes, this.length, source, start, length);
     this.length += length;
     this.add(target, awaited, length, null);
   }
@@ -192,7 +191,7 @@ export class HeldReplies {
 
   private get needsSync(): boolean {
     const { config } = this.context;
-    return config.text("appendfsync") === "always" && config.flag("appendonly");
+    return config.appendFsync === "always" && config.appendOnly;
   }
 
   private readonly endOfTurn = (): void => {
@@ -276,7 +275,7 @@ export class HeldReplies {
     entry.send = null;
     if (send === null) {
       this.outgoing ??= new Uint8Array(SHORT_BYTES);
-      copy(this.outgoing, 0, this.bytes, at, length);
+      copyLong(this.outgoing, 0, this.bytes, at, length);
       if (!target.sendHeld(this.outgoing, length)) this.outgoing = null;
     } else {
       send();
@@ -328,9 +327,4 @@ export class HeldReplies {
     for (const entry of this.entries.slice(0, this.count)) this.closeUnconfirmed(entry);
     this.release();
   }
-}
-
-function copy(to: Uint8Array, at: number, from: Uint8Array, start: number, length: number): void {
-  if (length > LOOPED_BYTES) to.set(from.subarray(start, start + length), at);
-  else for (let i = 0; i < length; i++) to[at + i] = from[start + i]!;
 }

@@ -355,7 +355,7 @@ export class ThreadSettings implements SettingsHost {
   publishConfig(changes: Change[]): void {
     const { config, files, replicationStatus } = this.parts.context;
     const wantsLog = changes.some(({ name, text }) => name === "appendonly" && text === "yes");
-    if (wantsLog && !config.flag("appendonly") && files.get("log_on") !== 0) {
+    if (wantsLog && !config.appendOnly && files.get("log_on") !== 0) {
       files.set("log_restarts", 1);
       replicationStatus.set("log_synced", -1);
     }

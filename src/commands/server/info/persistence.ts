@@ -148,7 +148,7 @@ export const PERSISTENCE: Section = {
       ({ server }) => {
         const { config, files } = server;
         const isDue = files.get("log_restarts") !== 0 || files.get("log_on") === 0;
-        const isStarting = config.flag("appendonly") && isDue;
+        const isStarting = config.appendOnly && isDue;
         return isStarting || files.get("rewrite_asked") + files.get("rewriting_since") > 0 ? 1 : 0;
       },
     ),
