@@ -5,8 +5,8 @@ import { type TestClient, TestServer } from "../server/test-server.ts";
 
 const MIB = 1 << 20;
 
-function open(): { server: TestServer; client: TestClient; figure(name: string): number } {
-  const settings = { "memory-chunk": String(128 * MIB) };
+function open(more = {}): { server: TestServer; client: TestClient; figure(name: string): number } {
+  const settings = { "memory-chunk": String(128 * MIB), ...more };
   const server = new TestServer({ settings });
   const client = server.connect();
   return { server, client, figure: (name) => Number(client.info("memory").get(name)) / MIB };
@@ -82,7 +82,7 @@ for (const policy of ["noeviction", "allkeys-lru"]) {
 }
 
 test("nothing moves for the gaps that values of many sizes leave in a small heap", () => {
-  const { server, client, figure } = open();
+  const { server, client, figure } = open({ shards: "64" });
   for (let n = 0; n < 4000; n++) client.say(`SET key:${n} ${"v".repeat(1 + 1.002 ** n)}`);
   assert.ok(figure("allocator_frag_bytes") > 8, `${figure("allocator_frag_bytes")} MiB`);
   for (const thread of server.host.servers) thread.tick();
