@@ -5,6 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seeded, testSeed } from "../../test/support/random.ts";
 import { Args } from "../base/args.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import { INLINE_MAX, UNIT_BYTES } from "../limits.ts";
@@ -52,6 +53,30 @@ test("a byte is looked at twice at most, however a request is cut", () => {
     }
   }
 });
+
+test("a request of many arguments, sound or damaged, reads the same in pieces as byte by byte", () =>
+  seeded(testSeed(1), (random) => {
+    const { heap } = newParser();
+    const read = (bytes: Uint8Array, piece: number) => {
+      const parser = new Parser(heap, new Args());
+      let result = NEED_MORE;
+      for (let at = 0; at < bytes.length && result === NEED_MORE; at += piece)
+        result = parser.feed(bytes, at, Math.min(bytes.length, at + piece), LIMITS);
+      const { args, argumentBytes, consumed, error } = parser;
+      const length = result === COMPLETE ? args.count : 0;
+      const words = Array.from({ length }, (_, i) => args.text(i));
+      parser.release();
+      return { result, error, words, argumentBytes, consumed };
+    };
+    for (let round = 0; round < 1500; round++) {
+      const lengths = round % 300 === 0 ? [3, 65_536, 65_537] : [0, 1, 1, 2, 9, 10, 11, 257];
+      const word = (): string => String(random.below(10)).repeat(random.pick(lengths));
+      const bytes = request(Array.from({ length: 6 + random.below(20) }, word));
+      for (let n = random.below(4); n > 0; n--)
+        bytes[5 + random.below(40)] = random.pick([..."$0-9\r\n\0"]).charCodeAt(0);
+      assert.deepEqual(read(bytes, random.pick([17, 40, 300, bytes.length])), read(bytes, 1));
+    }
+  }));
 
 test("what a request of many or long arguments took is given up when it is finished", () => {
   const { parser, heap } = newParser();

@@ -10,7 +10,7 @@
  */
 
 import type { Args, BigArgument } from "../base/args.ts";
-import { copyLong } from "../base/bytes.ts";
+import { copyBytes, copyLong } from "../base/bytes.ts";
 import { mayFill } from "../base/headroom.ts";
 import { int64, int64ToNumber, parseInt64 } from "../base/int64.ts";
 import { bigStart, makeBigBlock } from "../keyspace/big-string.ts";
@@ -31,6 +31,11 @@ const LF = 10;
 const CR = 13;
 const STAR = 42;
 const DOLLAR = 36;
+const ZERO = 48;
+/** `$0`, and two line ends. */
+const ARGUMENT_BYTES_MIN = 6;
+/** With fewer arguments left, `takeWhole` is not worth its view of the chunk. */
+const WHOLE_ARGUMENTS_MIN = 8;
 
 const IDLE = 0;
 const HEADER = 1;
@@ -128,8 +133,7 @@ export class Parser {
     const { args, big } = this;
     if (big !== null)
       return big.block === 0 || mayFill(this.bigBytes, this.bulkLength + bytes, bytes);
-    // An argument has at least six bytes.
-    const more = Math.min(this.wanted - args.count, bytes / 6) * ARGUMENT_BYTES;
+    const more = Math.min(this.wanted - args.count, bytes / ARGUMENT_BYTES_MIN) * ARGUMENT_BYTES;
     return (
       mayFill(this.buffered, this.buffer.length, bytes) &&
       mayFill(args.count * ARGUMENT_BYTES, args.start.length * ARGUMENT_BYTES, more)
@@ -154,6 +158,8 @@ export class Parser {
         if (received > limits.queryMax) return this.stop(at, OVER_LIMIT);
         if (this.bulkLeft > 0) return this.stop(at, NEED_MORE);
         this.finishArgument();
+        if (this.wanted - this.args.count >= WHOLE_ARGUMENTS_MIN && !limits.unauthenticated)
+          at = this.takeWhole(chunk, at, end, limits);
         if (this.args.count === this.wanted) return this.complete(at);
         this.state = BULK_LINE;
       }
@@ -166,6 +172,47 @@ export class Parser {
       this.consumed = at;
       const result = this.lineDone(limits);
       if (result !== 0) return result;
+    }
+  }
+
+  /** Takes the short, well-formed arguments that lie whole in the chunk. Returns where they end. */
+  private takeWhole(chunk: Uint8Array, start: number, end: number, limits: ParserLimits): number {
+    const { args } = this;
+    const first = args.count;
+    const last = Math.min(this.wanted, first + Math.floor((end - start) / ARGUMENT_BYTES_MIN));
+    const longest = Math.min(BIG_ARGUMENT_BYTES, limits.bulkMax, limits.queryMax - 2);
+    let at = start;
+    let bytes = 0;
+    args.reserve(last);
+    while (args.count < last && at + ARGUMENT_BYTES_MIN <= end && chunk[at] === DOLLAR) {
+      let length = chunk[at + 1]! - ZERO;
+      let cr = at + 2;
+      if (length >>> 0 > 9) break;
+      while (length > 0 && length <= longest && cr < end && (chunk[cr]! - ZERO) >>> 0 <= 9)
+        length = length * 10 + chunk[cr++]! - ZERO;
+      if (length > longest || cr + length + 4 > end || chunk[cr] !== CR) break;
+      args.start[args.count] = cr + 2;
+      args.end[args.count++] = cr + 2 + length;
+      bytes += length;
+      at = cr + length + 4;
+    }
+    this.scanned += at - start;
+    if (args.count > first) this.copyArguments(chunk, first, bytes);
+    return at;
+  }
+
+  /** Moves the arguments from `first` on, which have so many bytes, from the chunk to `buffer`. */
+  private copyArguments(chunk: Uint8Array, first: number, bytes: number): void {
+    const { count, end, start } = this.args;
+    const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
+    this.reserve(bytes);
+    this.argumentBytes += bytes;
+    for (let i = first; i < count; i++) {
+      const length = end[i]! - start[i]!;
+      copyBytes(this.buffer, this.view, this.used, chunk, view, start[i]!, length);
+      start[i] = this.used;
+      this.used += length;
+      end[i] = this.used;
     }
   }
 
@@ -312,8 +359,13 @@ export class Parser {
   }
 
   private append(chunk: Uint8Array, start: number, end: number): void {
+    this.reserve(end - start);
+    copyLong(this.buffer, this.used + this.lineBytes, chunk, start, end - start);
+  }
+
+  private reserve(bytes: number): void {
     const at = this.used + this.lineBytes;
-    const needed = at + end - start;
+    const needed = at + bytes;
     if (needed > this.buffer.length) {
       let size = Math.max(1024, this.buffer.length * 2);
       while (size < needed) size *= 2;
@@ -322,7 +374,6 @@ export class Parser {
       this.buffer = bigger;
       this.view = new DataView(bigger.buffer);
     }
-    copyLong(this.buffer, at, chunk, start, end - start);
   }
 
   private tooLong(): string {

@@ -1,12 +1,9 @@
 import type { Args } from "../base/args.ts";
+import { decimalDigits } from "../base/bytes.ts";
 
 /** The size of a request, as an array of bulk strings. */
 export function requestBytes(args: Args): number {
-  let bytes = 3 + digitsOf(args.count);
-  for (let i = 0; i < args.count; i++) bytes += 5 + digitsOf(args.length(i)) + args.length(i);
+  let bytes = 3 + decimalDigits(args.count);
+  for (let i = 0; i < args.count; i++) bytes += 5 + decimalDigits(args.length(i)) + args.length(i);
   return bytes;
-}
-
-function digitsOf(n: number): number {
-  return n < 10 ? 1 : Math.floor(Math.log10(n)) + 1;
 }
