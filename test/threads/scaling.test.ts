@@ -272,6 +272,29 @@ test("an idle pool that cannot move is spread at once", needsOurs(), async () =>
   await server.stop();
 });
 
+test("an idle pool of TLS clients leaves one processor unused", needsOurs(), async () => {
+  const dir = temporaryFolder();
+  const [files, port] = [makeCertificate(dir), await freePort()];
+  const server = await start(
+    { ...files, "tls-port": port, "tls-auth-clients": "no" },
+    { environment: { ...onMachine({ processors: 3 }), ZEROHOP_SHUFFLE: "" } },
+  );
+  const watcher = await server.connect();
+  const ca = readFileSync(files["tls-ca-cert-file"]);
+  const threads = new Set<number>();
+  for (let n = 0; n < 16; n++) {
+    if (n === 5)
+      await until("a thread", async () => (await figure(watcher, "threads_running")) > 1);
+    const socket = connectTls({ port, host: "127.0.0.1", ca }).on("error", () => {});
+    socket.write("CLIENT INFO\r\n");
+    threads.add(Number(/io-thread=(\d+)/.exec(String(await once(socket, "data")))![1]));
+    socket.unref();
+  }
+  assert.deepEqual(threads, new Set([0, 1]));
+  await server.stop();
+  removeFolder(dir);
+});
+
 test("idle threads end below a client that stays, and come back", needsOurs(), async () => {
   const server = await start({ "http-port": "auto", bind: "127.0.0.1", loglevel: "verbose" });
   const watcher = await server.connect();

@@ -307,13 +307,14 @@ export class Acceptor {
     const { owner } = purpose;
     const isStuck = waits >= SCRIPT_WAITS_MAX;
     const { placement } = this.parts;
-    const stays = placement !== null && (purpose.isTls || purpose.isHttp);
-    const thread = owner >= 0 ? owner % senders.length : this.choose(isStuck, stays);
+    const spread = this.spreadOf(purpose);
+    const stays = spread > 0;
+    const thread = owner >= 0 ? owner % senders.length : this.choose(isStuck, spread);
     const run = scriptRunOn(control, thread);
     const isInScript = run !== 0 && (waits === 0 || run === lastRun);
     const awaitsThread = isStuck
       ? (isInScript || this.parts.isStuck(thread)) && placement?.growTo(senders.length + 1)
-      : stays && this.makeRoom(thread);
+      : stays && this.makeRoom(thread, spread);
     if (awaitsThread || (isInScript && !isStuck)) {
       this.delayed++;
       systemTimers.after(awaitsThread ? THREAD_WAIT_MS : 1, () => {
@@ -379,25 +380,38 @@ export class Acceptor {
   }
 
   /**
+   * The threads that connections which cannot move may use before there is load; 0 for others. TLS
+   * leaves one processor to the kernel, V8 and snapshots: a thread there costs more than it adds.
+   */
+  private spreadOf({ isHttp, isTls }: Purpose): number {
+    const { config, placement } = this.parts;
+    if (placement === null || !(isHttp || isTls)) return 0;
+    return isHttp ? Number.POSITIVE_INFINITY : Math.max(1, config.host.parallelism - 1);
+  }
+
+  /**
    * Picks the thread with the fewest connections. It prefers free and open threads, then free ones.
    */
-  private choose(avoidsScript: boolean, stays: boolean): number {
+  private choose(avoidsScript: boolean, spread: number): number {
     const { isStuck, placement } = this.parts;
+    const stays = spread > 0;
     const all = this.senders.map((_, thread) => thread);
     const free = all.filter(
       (thread) => !(avoidsScript && scriptRunOn(this.control, thread) !== 0) && !isStuck(thread),
     );
-    const open = free.filter((thread) => placement === null || stays || thread < placement.open);
+    const open = free.filter(
+      (thread) => placement === null || thread < Math.max(spread, placement.open),
+    );
     const choices = [open, free, all].find(({ length }) => length > 0)!;
     const loads = choices.map((thread) => (stays ? this.stayingOn(thread) : this.loadOf(thread)));
     return choices[loads.indexOf(Math.min(...loads))]!;
   }
 
   /** True if a connection that cannot move should wait for a new thread, as this one has enough. */
-  private makeRoom(thread: number): boolean {
+  private makeRoom(thread: number, spread: number): boolean {
     if (this.stayingOn(thread) < STAYING_PER_THREAD) return false;
     const all = this.senders.reduce((sum, _, each) => sum + this.stayingOn(each), this.delayed + 1);
-    const wanted = Math.ceil(all / STAYING_PER_THREAD);
+    const wanted = Math.min(Math.ceil(all / STAYING_PER_THREAD), spread);
     return wanted > this.senders.length && this.parts.placement!.growTo(wanted);
   }
 
