@@ -300,10 +300,10 @@ export class Machine {
     }
   }
 
-  private notify(words: Words, index: number, most: number): number {
+  private notify(words: Words, index: number, limit: number): number {
     let woken = 0;
     for (const thread of [...this.sleepers]) {
-      if (woken === most) break;
+      if (woken === limit) break;
       if (thread.sleep?.words !== words || thread.sleep.index !== index) continue;
       this.wake(thread);
       woken++;
@@ -355,8 +355,8 @@ function replaceAtomics(hook: Hook): () => void {
     };
   }
   originals.set("notify", table["notify"]);
-  table["notify"] = (words: Int32Array, index: number, most = Number.POSITIVE_INFINITY): number =>
-    hook("notify", words, index, most, 0);
+  table["notify"] = (words: Int32Array, index: number, limit = Number.POSITIVE_INFINITY): number =>
+    hook("notify", words, index, limit, 0);
   return () => {
     for (const [name, original] of originals) table[name] = original;
   };

@@ -235,8 +235,8 @@ function addParts(to: PartFigures[], from: readonly PartFigures[]): void {
 /** Bytes slot by slot; keys by shard, of which an owner whose slots end within one has its part. */
 function readParts(db: Database, nodes: readonly TopologyNode[]): DatabaseParts {
   const { store } = db;
-  db.scopeFirst = 0;
-  db.scopeLast = SLOTS - 1;
+  db.firstVisibleSlot = 0;
+  db.lastVisibleSlot = SLOTS - 1;
   const bytes = new Float64Array(SLOTS);
   for (let slot = 0; slot < SLOTS; slot++) bytes[slot] = db.tables.slotBytes(slot);
   const bytesOf = (first: number, last: number): number => {

@@ -28,8 +28,8 @@ function assertSame({ value }: LongDoublePair, exact: LongDouble, text: string):
 
 test("pairs round exactly as long doubles do, and rarely give up", () =>
   seeded(testSeed(1), (random) => {
-    const digits = (most: number): string =>
-      Array.from({ length: 1 + random.below(most) }, () => random.below(10)).join("");
+    const digits = (limit: number): string =>
+      Array.from({ length: 1 + random.below(limit) }, () => random.below(10)).join("");
     const [next, sum, max] = [new LongDoublePair(), new LongDoublePair(), new LongDoublePair()];
     let [added, formatted] = [0, 0];
     for (let n = 0; n < 30_000; n++) {

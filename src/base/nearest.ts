@@ -11,14 +11,14 @@ const PREFIX_LETTERS = 4;
  */
 export function nearest(word: string, names: Iterable<string>): string | undefined {
   const given = word.toLowerCase();
-  let most = Math.max(1, Math.floor(given.length / 3));
+  let limit = Math.max(1, Math.floor(given.length / 3));
   let found: string | undefined;
   let longer: string | undefined;
   for (const name of names) {
     if (given.length >= PREFIX_LETTERS && name.toLowerCase().startsWith(given)) longer ??= name;
-    const away = edits(given, name.toLowerCase(), most);
-    if (away > most || (away === most && found !== undefined)) continue;
-    most = away;
+    const away = edits(given, name.toLowerCase(), limit);
+    if (away > limit || (away === limit && found !== undefined)) continue;
+    limit = away;
     found = name;
   }
   return found ?? longer;
@@ -26,10 +26,10 @@ export function nearest(word: string, names: Iterable<string>): string | undefin
 
 /**
  * Letters put in, left out, changed, or exchanged with the next, that make `b` of `a`; any number
- * over `most` if it takes more.
+ * over `limit` if it takes more.
  */
-function edits(a: string, b: string, most: number): number {
-  if (Math.abs(a.length - b.length) > most) return most + 1;
+function edits(a: string, b: string, limit: number): number {
+  if (Math.abs(a.length - b.length) > limit) return limit + 1;
   let before: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {

@@ -302,10 +302,10 @@ export class Config {
     this.scriptsStayInSlot = this.flag("scripts-stay-in-slot");
   }
 
-  /** `most` bounds only `auto`. */
-  #threadsUpTo(most: number): number {
+  /** `limit` bounds only `auto`. */
+  #threadsUpTo(limit: number): number {
     const threads = this.text("threads");
-    const wanted = threads === "auto" ? Math.min(this.host.parallelism, most) : Number(threads);
+    const wanted = threads === "auto" ? Math.min(this.host.parallelism, limit) : Number(threads);
     return Math.max(1, Math.min(wanted, THREADS_MAX));
   }
 

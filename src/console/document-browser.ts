@@ -64,7 +64,7 @@ async function childrenAt(
   steps: Steps,
 ): Promise<JsonChild[]> {
   const paths = steps.map((step) => pathText([...parent, step]));
-  const facts = await peers.send(
+  const replies = await peers.send(
     address,
     paths.flatMap((path) => [
       ["JSON.TYPE", key, path],
@@ -73,8 +73,8 @@ async function childrenAt(
   );
   const children = steps.map((step, i) => ({
     step,
-    type: stringOf(onlyMatch(facts[2 * i]!)),
-    bytes: numberOf(onlyMatch(facts[2 * i + 1]!)),
+    type: stringOf(onlyMatch(replies[2 * i]!)),
+    bytes: numberOf(onlyMatch(replies[2 * i + 1]!)),
     text: null as string | null,
   }));
   const small = children.filter(({ bytes }) => bytes <= EDITED_BYTES_MAX);

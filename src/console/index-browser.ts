@@ -20,21 +20,21 @@ const TOTAL_SIZE = "total_index_memory_sz_mb";
 const PART_SIZES = ["inverted_sz_mb", "vector_index_sz_mb", "doc_table_size_mb"];
 
 function fieldOf(reply: ServerReply): IndexCard["fields"][number] {
-  const facts = mapOf(reply);
+  const info = mapOf(reply);
   return {
-    identifier: shown(bytesOf(facts.get("identifier"))),
-    name: shown(bytesOf(facts.get("attribute"))),
-    type: stringOf(facts.get("type")),
-    format: stringOf(facts.get("data_type")),
-    dimensions: numberOf(facts.get("dim")),
+    identifier: shown(bytesOf(info.get("identifier"))),
+    name: shown(bytesOf(info.get("attribute"))),
+    type: stringOf(info.get("type")),
+    format: stringOf(info.get("data_type")),
+    dimensions: numberOf(info.get("dim")),
   };
 }
 
 function cardOf(node: string, name: Buffer, reply: ServerReply): IndexCard {
-  const facts = mapOf(reply);
-  const figure = (fact: string): number => numberOf(facts.get(fact));
-  const definition = mapOf(facts.get("index_definition"));
-  const errors = mapOf(facts.get("Index Errors"));
+  const info = mapOf(reply);
+  const figure = (field: string): number => numberOf(info.get(field));
+  const definition = mapOf(info.get("index_definition"));
+  const errors = mapOf(info.get("Index Errors"));
   const failures = figure("hash_indexing_failures");
   const reason = stringOf(errors.get("last indexing error"));
   const key = bytesOf(errors.get("last indexing error key"));
@@ -44,7 +44,7 @@ function cardOf(node: string, name: Buffer, reply: ServerReply): IndexCard {
     node,
     on: stringOf(definition.get("key_type")),
     prefixes: itemsOf(definition.get("prefixes")).map((prefix) => shown(bytesOf(prefix))),
-    fields: itemsOf(facts.get("attributes")).map(fieldOf),
+    fields: itemsOf(info.get("attributes")).map(fieldOf),
     documents: figure("num_docs"),
     bytes: Math.round(2 ** 20 * (figure(TOTAL_SIZE) || sum(PART_SIZES, figure))),
     progress: figure("indexing") === 0 ? null : figure("percent_indexed"),

@@ -96,22 +96,22 @@ export async function describeKey(
 }
 
 /** A value can be edited if the page shows it exactly, and a text area would keep it so. */
-function partOf(name: Buffer, value: Buffer, most: number): string | null {
-  const isExact = Buffer.from(shown(value, most)).equals(value) && !value.includes("\r");
+function partOf(name: Buffer, value: Buffer, limit: number): string | null {
+  const isExact = Buffer.from(shown(value, limit)).equals(value) && !value.includes("\r");
   return isExact ? name.toString("base64") : null;
 }
 
 /** A stream's entry becomes its ID, and a line for each field. */
-function textsOf(type: string, { cells }: Row, most: number): string[] {
-  const texts = cells.map((cell) => shown(cell, most));
+function textsOf(type: string, { cells }: Row, limit: number): string[] {
+  const texts = cells.map((cell) => shown(cell, limit));
   if (type !== "stream") return texts;
   const lines = texts.flatMap((text, i) => (i % 2 === 1 ? `${text}: ${texts[i + 1]}` : []));
   return [texts[0]!, lines.join("\n")];
 }
 
-function partOfRow(type: string, { cells: [name, value] }: Row, most: number): string | null {
+function partOfRow(type: string, { cells: [name, value] }: Row, limit: number): string | null {
   const mayEdit = type !== "stream" && value !== undefined && name!.length <= EDITED_BYTES_MAX;
-  return mayEdit ? partOf(name!, value, most) : null;
+  return mayEdit ? partOf(name!, value, limit) : null;
 }
 
 /** The formats of the hash fields that an index reads as vectors, by their names. */
@@ -131,7 +131,11 @@ function binaryOf(value: Buffer, indexedAs?: string): Binary | null {
   return { base64: value.toString("base64"), format };
 }
 
-export type Wish = { readonly cursor: string; readonly order: string; readonly sought: string };
+export type PageOptions = {
+  readonly cursor: string;
+  readonly order: string;
+  readonly sought: string;
+};
 
 export function askerOf(peers: Peers, address: string, key: Buffer): Ask {
   return (command, ...words) => peers.call(address, command, key, ...words);
@@ -141,7 +145,7 @@ export async function valuePage(
   peers: Peers,
   address: string,
   key: Buffer,
-  { cursor, order, sought }: Wish,
+  { cursor, order, sought }: PageOptions,
   indexes: readonly IndexCard[],
 ): Promise<Omit<Api["value"][1], "node">> {
   const [typeReply, ttl] = await peers.send(address, [

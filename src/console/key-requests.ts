@@ -88,9 +88,12 @@ const ANSWERS: Readonly<Record<string, (request: KeyRequest) => Promise<unknown>
   },
   async value(request) {
     const { body, picture, text } = request;
-    const wish = { cursor: text("cursor"), order: text("order"), sought: text("sought") };
+    const options = { cursor: text("cursor"), order: text("order"), sought: text("sought") };
     const indexes = body["database"] ? [] : picture.indexes;
-    return { ...(await valuePage(...placeOf(request), wish, indexes)), node: nodeOf(request).id };
+    return {
+      ...(await valuePage(...placeOf(request), options, indexes)),
+      node: nodeOf(request).id,
+    };
   },
   row: (request) => wholeRow(...placeOf(request), request.text("reference")),
   document: (request) =>

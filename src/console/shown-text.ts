@@ -3,23 +3,23 @@
 export const SHOWN_BYTES = 1024;
 export const NOT_TEXT: RegExp = /[\ufffd\x00-\x08\x0e-\x1f]/;
 
-/** At most `most` bytes, and fewer if the cut would fall into a character of UTF-8. */
-export function headOf(bytes: Buffer, most: number): Buffer {
+/** At most `limit` bytes, and fewer if the cut would fall into a character of UTF-8. */
+export function headOf(bytes: Buffer, limit: number): Buffer {
   const isInside = (at: number): boolean => (bytes[at] ?? 0) >> 6 === 0b10;
-  let end = most;
-  while (end > most - 3 && isInside(end)) end--;
-  return bytes.subarray(0, isInside(end) ? most : end);
+  let end = limit;
+  while (end > limit - 3 && isInside(end)) end--;
+  return bytes.subarray(0, isInside(end) ? limit : end);
 }
 
 /** Text as it is, anything else with \x escapes. */
-export function shown(bytes: Buffer, most: number = SHOWN_BYTES): string {
-  const head = headOf(bytes, most);
+export function shown(bytes: Buffer, limit: number = SHOWN_BYTES): string {
+  const head = headOf(bytes, limit);
   const text = NOT_TEXT.test(head.toString())
     ? head
         .toString("latin1")
         .replace(/[^ -~]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`)
     : head.toString();
-  return bytes.length > most ? `${text}…` : text;
+  return bytes.length > limit ? `${text}…` : text;
 }
 
 /** Undoes the \x escapes of printable UTF-8 in a quoted text. Both are binary strings. */

@@ -16,13 +16,13 @@ export async function streamGroups(
   return groups
     .slice(0, GROUPS_MAX)
     .map(mapOf)
-    .map((facts) => ({
-      id: bytesOf(facts.get("name")).toString("base64"),
-      name: shown(bytesOf(facts.get("name"))),
-      consumers: numberOf(facts.get("consumers")),
-      pending: numberOf(facts.get("pending")),
-      lastDelivered: stringOf(facts.get("last-delivered-id")),
-      lag: facts.get("lag")?.mark === ":" ? numberOf(facts.get("lag")) : null,
+    .map((info) => ({
+      id: bytesOf(info.get("name")).toString("base64"),
+      name: shown(bytesOf(info.get("name"))),
+      consumers: numberOf(info.get("consumers")),
+      pending: numberOf(info.get("pending")),
+      lastDelivered: stringOf(info.get("last-delivered-id")),
+      lag: info.get("lag")?.mark === ":" ? numberOf(info.get("lag")) : null,
     }));
 }
 

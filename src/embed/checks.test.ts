@@ -269,7 +269,7 @@ describe("open", () => {
     }
   });
 
-  test("never takes a lost or wrong handle for a wish for a new store", () => {
+  test("never takes a lost or wrong handle for a request for a new store", () => {
     const { handle } = store;
     assert.throws(given({ handle: undefined }), /OPTION handle: is undefined, not what store\.han/);
     assert.throws(

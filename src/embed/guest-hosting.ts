@@ -5,7 +5,7 @@
 import { nodeThread } from "../env/thread-life.ts";
 import { blockingBarrier } from "../server/dispatch/barrier.ts";
 import type { Hosting } from "../server/hosting.ts";
-import { NO_PEERS } from "../server/peers.ts";
+import { NO_PEERS } from "../server/migrate-connections.ts";
 
 export function guestHosting(): Hosting {
   return {

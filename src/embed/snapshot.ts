@@ -6,7 +6,7 @@ import { VALUE_TYPES } from "../commands/value-types.ts";
 import { beginRdb, newRdbWriter } from "../journal/snapshot/rdb-file.ts";
 import { saveAll } from "../journal/snapshot/rdb-saver.ts";
 import { RdbFileReader, writeFileEnd } from "../rdb/file.ts";
-import { INDEXES_FACT } from "../rdb/indexes-fact.ts";
+import { INDEXES_AUX_FIELD } from "../rdb/indexes-aux.ts";
 import { absoluteExpiry, payloadOf } from "../rdb/payload.ts";
 import { skipValue } from "../rdb/value-extent.ts";
 import { blockingBarrier } from "../server/dispatch/barrier.ts";
@@ -72,7 +72,8 @@ function eachCommand(data: Uint8Array, databases: number, send: Send): string | 
     if (item === "bad") return file.problem;
     if (item === "more") return "it is cut short";
     if (item === "library") send("FUNCTION", "LOAD", "REPLACE", file.library);
-    if (item === "fact" && file.name === INDEXES_FACT) send("FT._RESTORE", latin1Bytes(file.value));
+    if (item === "aux" && file.name === INDEXES_AUX_FIELD)
+      send("FT._RESTORE", latin1Bytes(file.value));
     if (item !== "key") continue;
     const { database, expiryMs, rdbType } = head;
     if (database >= databases) return `it has keys in database ${database}: raise databases`;

@@ -34,12 +34,12 @@ export function isSafeToAllocate(bytes: number, addresses: number = bytes): bool
   return systemCalls()?.mayMap(most) ?? mayResizeTo(most);
 }
 
-function mayResizeTo(most: number): boolean {
+function mayResizeTo(limit: number): boolean {
   let probe: Resizable | undefined;
   try {
-    probe = new ArrayBuffer(0, { maxByteLength: most }) as unknown as Resizable;
+    probe = new ArrayBuffer(0, { maxByteLength: limit }) as unknown as Resizable;
     // The system accounts for the pages, though none is touched.
-    probe.resize(most);
+    probe.resize(limit);
     return true;
   } catch {
     // A RangeError.

@@ -6,7 +6,7 @@ import { warnApplication } from "../env/log.ts";
 import { keepingAlive } from "../env/real-time.ts";
 
 export type Warning = {
-  readonly fact: string;
+  readonly problem: string;
   readonly reason?: string | undefined;
   readonly advice: string;
 };
@@ -14,10 +14,10 @@ export type Warning = {
 const warned = new Set<string>();
 
 /** An application may call `ensureServer` for every request. */
-export function warnOnce({ advice, fact, reason }: Warning): void {
-  if (warned.has(fact)) return;
-  warned.add(fact);
-  warnApplication(`${fact}${reason === undefined ? "" : `, because ${reason}`}. ${advice}`);
+export function warnOnce({ advice, problem, reason }: Warning): void {
+  if (warned.has(problem)) return;
+  warned.add(problem);
+  warnApplication(`${problem}${reason === undefined ? "" : `, because ${reason}`}. ${advice}`);
 }
 
 export function restartAdvice(dir: string): string {

@@ -4,6 +4,6 @@ import { useFolder } from "./folder-user.ts";
 import type { FolderServer, FolderServerOptions } from "./types.ts";
 
 export async function ensureFolderServer(options: FolderServerOptions): Promise<FolderServer> {
-  const { dir, wishes } = readOptions(options);
-  return useFolder(dir, wishes);
+  const { dir, requested } = readOptions(options);
+  return useFolder(dir, requested);
 }

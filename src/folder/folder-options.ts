@@ -5,9 +5,9 @@ import type { Directive } from "../config/directive.ts";
 import { DIRECTIVES, directiveNames, findDirective } from "../config/table.ts";
 import { camelCase, optionRow, optionText, refused } from "../embed/options.ts";
 import { fromPath, systemConfigHost } from "../env/config-host.ts";
+import { inOrder, type NamedOption, type RequestedOptions } from "./requested-options.ts";
 import { DEFAULTS, refusalOf } from "./settings.ts";
 import type { FolderServerOptions } from "./types.ts";
-import { inOrder, type NamedOption, type Wishes } from "./wishes.ts";
 
 const EXAMPLE = 'ensureServer({ dir: ".data/redis" })';
 const APPEND_ONLY = findDirective("appendonly")!.row;
@@ -16,7 +16,10 @@ const REDIS_SAVE_POINTS = "3600 1 300 100 60 10000";
 type Given = readonly [label: string, row: Directive, value: unknown];
 
 /** Throws a StoreError that names the wrong option. */
-export function readOptions(options: FolderServerOptions): { dir: string; wishes: Wishes } {
+export function readOptions(options: FolderServerOptions): {
+  dir: string;
+  requested: RequestedOptions;
+} {
   if (typeof options !== "object" || options === null || Array.isArray(options))
     throw new TypeError(`options are ${kindOf(options)}: write them as in ${EXAMPLE}`);
   const { dir, ...others } = options;
@@ -29,7 +32,7 @@ export function readOptions(options: FolderServerOptions): { dir: string; wishes
       [option, optionRow(option, () => DIRECTIVES.map(({ name }) => camelCase(name))), value],
     ];
   });
-  return { dir, wishes: wishesOf(given, "") };
+  return { dir, requested: requestedOptionsOf(given, "") };
 }
 
 /** The names of the flags that are directives. */
@@ -38,11 +41,11 @@ export function directiveFlags(): string[] {
 }
 
 /** Like `readOptions`, for values by the names of `directiveFlags`. */
-export function readFlags(flags: Readonly<Record<string, string>>): Wishes {
+export function readFlags(flags: Readonly<Record<string, string>>): RequestedOptions {
   const given = Object.entries(flags).map(
     ([name, value]): Given => [`--${name}`, findDirective(name)!.row, value],
   );
-  return wishesOf(given, "--");
+  return requestedOptionsOf(given, "--");
 }
 
 /** The same flags as the options of `startServer`. */
@@ -50,7 +53,7 @@ export function flagsAsOptions(flags: Readonly<Record<string, string>>): Record<
   return Object.fromEntries(Object.entries(flags).map(([name, text]) => [camelCase(name), text]));
 }
 
-function wishesOf(given: readonly Given[], dashes: string): Wishes {
+function requestedOptionsOf(given: readonly Given[], dashes: string): RequestedOptions {
   // A caller that says nothing relies on the append-only file.
   const all: Given[] = [[`${dashes}appendonly`, APPEND_ONLY, true], ...given];
   const config = new Config(systemConfigHost());

@@ -11,9 +11,9 @@ import { join, type Membership } from "./join.ts";
 import { leaveSaved, stopIfUnused } from "./leaving.ts";
 import { buildOutputAround, isUnusedFolder, madeFolder, usedFolder } from "./place.ts";
 import { HOST } from "./protocol.ts";
+import type { RequestedOptions } from "./requested-options.ts";
 import { checkPackage } from "./server-program.ts";
 import type { FolderCloseOptions, FolderServer } from "./types.ts";
-import type { Wishes } from "./wishes.ts";
 
 /** The pause after a failed restart doubles from the first to the second. */
 const PAUSE_MS_MIN = 1000;
@@ -116,7 +116,7 @@ class FolderUser {
 const joining = new Map<string, Promise<unknown>>();
 
 /** For applications. Creates the folder if it is missing. Rejects with a StoreError. */
-export async function useFolder(path: string, wishes: Wishes): Promise<FolderServer> {
+export async function useFolder(path: string, requested: RequestedOptions): Promise<FolderServer> {
   const dir = await inFolder(path, async () => {
     checkPackage();
     return madeFolder(path);
@@ -124,11 +124,11 @@ export async function useFolder(path: string, wishes: Wishes): Promise<FolderSer
   const output = buildOutputAround(dir);
   if (output !== null) {
     warnOnce({
-      fact: `${dir} is inside ${output}, so the next build may delete its data`,
+      problem: `${dir} is inside ${output}, so the next build may delete its data`,
       advice: "Name a folder outside the build's output, by an absolute path",
     });
   }
-  return use(dir, wishes);
+  return use(dir, requested);
 }
 
 /**
@@ -144,14 +144,14 @@ export async function visitFolder(
   return use(await inFolder(path, place), null);
 }
 
-async function use(dir: string, wishes: Wishes | null): Promise<FolderServer> {
+async function use(dir: string, requested: RequestedOptions | null): Promise<FolderServer> {
   // Calls of one process take turns, so that a thousand of them do not all contend for the locks.
   const attempt = async (): Promise<FolderServer> => {
-    const membership = await join(dir, wishes);
+    const membership = await join(dir, requested);
     for (const warning of membership.warnings) warnOnce(warning);
     return FolderUser.of(dir, membership).open();
   };
-  const key = JSON.stringify([dir, wishes?.directives]);
+  const key = JSON.stringify([dir, requested?.directives]);
   const call = joining.get(key)?.then(attempt) ?? attempt();
   joining.set(key, call);
   try {

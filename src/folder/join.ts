@@ -8,28 +8,28 @@ import { restartAdvice, type Warning } from "./complaints.ts";
 import { Control } from "./control.ts";
 import { applyOptions } from "./live-options.ts";
 import { ACCEPTED, STOP, USE, USER_LOCK } from "./protocol.ts";
+import { checkIdentity, hasOptions, type RequestedOptions } from "./requested-options.ts";
 import { Starter } from "./starter.ts";
-import { checkIdentity, hasOptions, type Wishes } from "./wishes.ts";
 
 export type Membership = {
   readonly address: FolderAddress;
   readonly control: Control;
   readonly lock: HeldLock;
-  /** How the server differs from the caller's wishes. */
+  /** How the server differs from the requested options. */
   readonly warnings: readonly Warning[];
 };
 
 /** Keeps no process alive while it waits for a server. `isWanted` can end the attempts. */
 export async function join(
   dir: string,
-  wishes: Wishes | null,
+  requested: RequestedOptions | null,
   isWanted: () => boolean = () => true,
 ): Promise<Membership> {
   // An account without access to the folder gets that error, and not a server that seems silent.
   readAddress(dir);
-  const starter = new Starter(dir, { directives: wishes?.directives ?? null });
+  const starter = new Starter(dir, { directives: requested?.directives ?? null });
   // Only once, or two callers could replace each other's servers forever.
-  let mayReplace = wishes !== null && !isSingleExecutable();
+  let mayReplace = requested !== null && !isSingleExecutable();
   let entries = 0;
   while (isWanted()) {
     const control = await Control.open(dir);
@@ -40,12 +40,12 @@ export async function join(
     try {
       const address = await control.address();
       if (address === null) continue;
-      if (mayReplace && !(control.status.version === VERSION && hasOptions(address, wishes!))) {
+      if (mayReplace && !(control.status.version === VERSION && hasOptions(address, requested!))) {
         mayReplace = false;
         // A server without callers makes way, as after an edit of the options or an upgrade.
         if ((await control.ask(STOP)) === null) continue;
       }
-      const membership = await enter(dir, control, address, wishes, entries++ > 0);
+      const membership = await enter(dir, control, address, requested, entries++ > 0);
       if (membership !== null) return membership;
     } catch (error) {
       control.close();
@@ -63,20 +63,20 @@ async function enter(
   dir: string,
   control: Control,
   address: FolderAddress,
-  wishes: Wishes | null,
+  requested: RequestedOptions | null,
   isRetry: boolean,
 ): Promise<Membership | null> {
-  if (wishes !== null) checkIdentity(dir, address, wishes);
+  if (requested !== null) checkIdentity(dir, address, requested);
   const lock = await shareFolder(dir, USER_LOCK);
-  const warnings = wishes === null ? [] : await applyOptions(dir, address, wishes, isRetry);
+  const warnings = requested === null ? [] : await applyOptions(dir, address, requested, isRetry);
   if ((await control.ask(USE)) !== ACCEPTED) {
     lock.release();
     return null;
   }
   const { version } = control.status;
-  if (wishes !== null && isOlder(version, VERSION)) {
-    const fact = `The server of ${dir} is version ${version} of zerohop, and this is ${VERSION}`;
-    warnings.push({ fact, advice: restartAdvice(dir) });
+  if (requested !== null && isOlder(version, VERSION)) {
+    const problem = `The server of ${dir} is version ${version} of zerohop, and this is ${VERSION}`;
+    warnings.push({ problem, advice: restartAdvice(dir) });
   }
   return { address, control, lock, warnings };
 }

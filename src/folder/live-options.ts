@@ -9,8 +9,14 @@ import { realTime } from "../env/real-time.ts";
 import { restartAdvice, type Warning } from "./complaints.ts";
 import { type Memory, riskOf } from "./option-risks.ts";
 import { OPTIONS_LOCK } from "./protocol.ts";
+import {
+  changeableOptions,
+  inOrder,
+  keptValue,
+  type NamedOption,
+  type RequestedOptions,
+} from "./requested-options.ts";
 import { CommandError, ServerCommands } from "./server-commands.ts";
-import { changeableOptions, inOrder, keptValue, type NamedOption, type Wishes } from "./wishes.ts";
 
 /** After this long, the lock's holder counts as blocked. */
 const LOCK_MS = 5000;
@@ -26,10 +32,10 @@ type Refusals = Map<NamedOption, string>;
 export async function applyOptions(
   dir: string,
   seen: FolderAddress,
-  wishes: Wishes,
+  requested: RequestedOptions,
   isUnsure: boolean,
 ): Promise<Warning[]> {
-  const options = changeableOptions(wishes).filter(
+  const options = changeableOptions(requested).filter(
     (option) =>
       isUnsure || option.directive in seen.pending || option.text !== keptValue(seen, option),
   );
@@ -41,13 +47,13 @@ export async function applyOptions(
     const waiting = [...refusals].filter(([option]) => option.text !== keptValue(address, option));
     await writeAddress(dir, withOptions(address, options, new Map(waiting)));
     return waiting.map(([{ label }, reason]) => ({
-      fact: `The option ${label} waits for a restart of the server of ${dir}`,
+      problem: `The option ${label} waits for a restart of the server of ${dir}`,
       reason,
       advice: restartAdvice(dir),
     }));
   } catch (error) {
-    const fact = `The new options cannot be kept in ${dir}: ${errorText(error)}`;
-    return [{ fact, advice: "Any that the running server has taken end with it" }];
+    const problem = `The new options cannot be kept in ${dir}: ${errorText(error)}`;
+    return [{ problem, advice: "Any that the running server has taken end with it" }];
   } finally {
     if (lock.kind === "held") lock.release();
   }

@@ -8,8 +8,8 @@ import { realTime } from "../env/real-time.ts";
 import { listenTcp } from "../env/sockets/listen.ts";
 import { StartError } from "../node/start-error.ts";
 import { HOST, type StartRequest, USER_LOCK } from "./protocol.ts";
+import { inOrder } from "./requested-options.ts";
 import { DEFAULTS } from "./settings.ts";
-import { inOrder } from "./wishes.ts";
 
 /** Below the ephemeral ports, so that no outgoing connection takes ours during a restart. */
 const PORTS_FROM = 10_240;

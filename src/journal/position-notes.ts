@@ -24,7 +24,7 @@ import { latin1Bytes } from "../base/bytes.ts";
 import { sha256Hex } from "../env/sha256.ts";
 import type { ThreadContext } from "../server/context.ts";
 
-export const NOTES_FACT = "zerohop-position";
+export const NOTES_AUX_FIELD = "zerohop-position";
 /** Notes for a node that has never had a log. Any replica has synced since, so has no less data. */
 export const FIRST_NOTES = "#ZH-LOG 0\r\n";
 export const ALONE_LINE = "#ZH-ALONE\r\n";
@@ -95,7 +95,7 @@ export function flushedNote(context: ThreadContext): string {
 /** The data comes from an elected owner of some election group. */
 export function hasElectedData(notes: string): boolean {
   const reader = new NoteReader();
-  reader.readFact(notes);
+  reader.readAuxField(notes);
   return [...reader.groups.values()].some((note) => (note.next ?? note).generation > 0);
 }
 
@@ -147,7 +147,7 @@ export class NoteReader {
   }
 
   /** Takes the auxiliary field of a snapshot. */
-  readFact(text: string): void {
+  readAuxField(text: string): void {
     for (const line of text.split(/(?<=\n)/)) this.parse(line);
   }
 

@@ -6,7 +6,7 @@
 import type { Position } from "../commands/core/hosts/replication.ts";
 import { writeAuxField } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
-import { NOTES_FACT } from "./position-notes.ts";
+import { NOTES_AUX_FIELD } from "./position-notes.ts";
 
 /** With the position notes of a member of a cluster or quorum. */
 export type FiledPosition = Position & { readonly notes?: string | undefined };
@@ -17,7 +17,7 @@ export type Locate = (found: (position: FiledPosition) => void) => void;
 const AUX_FIELDS = ["repl-id", "repl-offset", "repl-stream-db"];
 
 export function writePosition(to: RdbWriter, { database, id, notes, offset }: FiledPosition): void {
-  if (notes !== undefined) writeAuxField(to, NOTES_FACT, notes);
+  if (notes !== undefined) writeAuxField(to, NOTES_AUX_FIELD, notes);
   for (const [i, value] of [id, offset, database].entries())
     writeAuxField(to, AUX_FIELDS[i]!, String(value));
 }

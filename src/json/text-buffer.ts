@@ -4,20 +4,20 @@ import { refuse } from "../base/refuse.ts";
 import { claim } from "../base/working-memory.ts";
 import { JSON_BYTES_MAX } from "../limits.ts";
 
-export function tooLong(most: number = JSON_BYTES_MAX): string {
-  return `ERR the JSON text would be longer than ${most} bytes`;
+export function tooLong(limit: number = JSON_BYTES_MAX): string {
+  return `ERR the JSON text would be longer than ${limit} bytes`;
 }
 
-/** JSON text that is being written. It refuses to grow beyond `most` bytes. */
+/** JSON text that is being written. It refuses to grow beyond `limit` bytes. */
 export class TextBuffer implements ByteRange {
   source: Uint8Array;
   readonly start = 0;
   end = 0;
-  readonly #most: number;
+  readonly #limit: number;
 
-  constructor(expected: number, most: number = JSON_BYTES_MAX) {
-    this.source = Buffer.allocUnsafe(Math.min(expected, most));
-    this.#most = most;
+  constructor(expected: number, limit: number = JSON_BYTES_MAX) {
+    this.source = Buffer.allocUnsafe(Math.min(expected, limit));
+    this.#limit = limit;
   }
 
   add(text: string): void {
@@ -37,9 +37,9 @@ export class TextBuffer implements ByteRange {
       claim(bytes);
       return;
     }
-    if (needed > this.#most) refuse(tooLong(this.#most));
+    if (needed > this.#limit) refuse(tooLong(this.#limit));
     claim(needed);
-    const larger = Buffer.allocUnsafe(Math.min(2 * needed, this.#most));
+    const larger = Buffer.allocUnsafe(Math.min(2 * needed, this.#limit));
     copyLong(larger, 0, this.source, 0, this.end);
     this.source = larger;
   }

@@ -49,7 +49,7 @@ export class BlockCopy {
   private length = 0;
   private total = 0;
   /** The capacity to allocate, if memory allows. */
-  private most = 0;
+  private limit = 0;
   private vain = 0;
   private isOld = false;
 
@@ -81,10 +81,10 @@ export class BlockCopy {
 
   /**
    * Requests a copy of the first `length` bytes of block `from`, whose shard is locked. It is
-   * padded with zeros up to `total`, and has room for `most` bytes if memory allows. True if the
+   * padded with zeros up to `total`, and has room for `limit` bytes if memory allows. True if the
    * command is put off until then; false if it must make the copy itself.
    */
-  want(from: number, length: number, total: number, most: number): boolean {
+  want(from: number, length: number, total: number, limit: number): boolean {
     if (this.isOff) return false;
     assert(!this.isWanted, "a command wants two copies");
     if (this.isMade) {
@@ -99,7 +99,7 @@ export class BlockCopy {
     if (from !== 0) pin(this.heap, from);
     this.length = length;
     this.total = total;
-    this.most = most;
+    this.limit = limit;
     this.isWanted = true;
     this.isDue = true;
     return true;
@@ -112,8 +112,8 @@ export class BlockCopy {
     this.isDue = false;
     this.isMade = true;
     this.isOld = false;
-    let to = makeBigBlock(heap, this.most);
-    if (to === 0 && total < this.most) to = makeBigBlock(heap, total);
+    let to = makeBigBlock(heap, this.limit);
+    if (to === 0 && total < this.limit) to = makeBigBlock(heap, total);
     this.to = to;
     if (to === 0) return;
     const target = heap.u8[to >>> CHUNK_SHIFT]!;

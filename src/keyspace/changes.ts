@@ -20,8 +20,8 @@ const OVERWRITES_LAST: ReadonlySet<string> = new Set(["rename_to", "copy_to", "r
 
 type Database = Records & {
   readonly index: number;
-  readonly scopeFirst: number;
-  readonly scopeLast: number;
+  readonly firstVisibleSlot: number;
+  readonly lastVisibleSlot: number;
   readonly changes: Changes;
   typeOf(p: number): { readonly name: string };
 };
@@ -157,12 +157,12 @@ export class Changes {
     Atomics.add(store.control, H_FLUSHES, 1);
     store.stats.add(DIRTY, keys);
     store.changes++;
-    const last = store.shardOf(this.db.scopeLast);
+    const last = store.shardOf(this.db.lastVisibleSlot);
     const tracked = store.control[shardRow(last) + S_TRACKED]!;
     // As in Redis, a swap sends no invalidation.
     if (tracked !== 0 && other === null)
-      store.tracker?.changedAll(store.shardOf(this.db.scopeFirst), last);
-    for (let shard = store.shardOf(this.db.scopeFirst); shard <= last; shard++) {
+      store.tracker?.changedAll(store.shardOf(this.db.firstVisibleSlot), last);
+    for (let shard = store.shardOf(this.db.firstVisibleSlot); shard <= last; shard++) {
       if (this.index === 0) outdateIndexes(store.control, shard);
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;
       store.interest.eachKey(shard, this.index, (row, key) => {
@@ -174,7 +174,7 @@ export class Changes {
     }
     // Last, because it takes the keys out of the database.
     if (other === null && keys > 0)
-      store.kept.keepAll(this.index, this.db.scopeFirst, this.db.scopeLast);
+      store.kept.keepAll(this.index, this.db.firstVisibleSlot, this.db.lastVisibleSlot);
   }
 
   private ready({ source, start, end }: ViewedRange): void {
@@ -191,7 +191,7 @@ export class Changes {
   private has({ source, view, start, end }: ViewedRange, countsExpired: boolean): boolean {
     const { table } = this.store;
     const slot = keySlot(source, start, end);
-    if (slot < this.db.scopeFirst || slot > this.db.scopeLast) return false;
+    if (slot < this.db.firstVisibleSlot || slot > this.db.lastVisibleSlot) return false;
     const p = table.find(
       this.db.tables.rootOf(slot),
       table.hash(view, start, end),

@@ -61,19 +61,19 @@ export function removeElement(store: StoreContext, shard: number, head: number, 
 }
 
 /**
- * Frees up to `most` elements of a removed value, calling `release` before each, and the table
- * after the last. Returns how many, which is fewer than `most` once it is done.
+ * Frees up to `limit` elements of a removed value, calling `release` before each, and the table
+ * after the last. Returns how many, which is fewer than `limit` once it is done.
  */
 export function freeElements(
   store: StoreContext,
   shard: number,
   head: number,
-  most: number,
+  limit: number,
   release: (p: number) => void = () => {},
 ): number {
   const { elements, heap } = store;
   const cells = heap.i32[head >>> CHUNK_SHIFT]!;
-  const done = dismantle(elements.table, shard, cells, headAt(head) + V_TABLE, most, (p) => {
+  const done = dismantle(elements.table, shard, cells, headAt(head) + V_TABLE, limit, (p) => {
     release(p);
     heap.free(shard, p);
   });

@@ -339,8 +339,8 @@ export function averageTimeToLive(db: Database): number {
   const { store } = db;
   let keys = 0;
   let sum = 0;
-  const last = store.shardOf(db.scopeLast);
-  for (let shard = store.shardOf(db.scopeFirst); shard <= last; shard++) {
+  const last = store.shardOf(db.lastVisibleSlot);
+  for (let shard = store.shardOf(db.firstVisibleSlot); shard <= last; shard++) {
     const expires = db.tables.shardExpires(shard);
     if (expires === 0) continue;
     const ms = average(db, shard);

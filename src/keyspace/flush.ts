@@ -66,7 +66,7 @@ type Roots = { pointer: number; cells: Int32Array; base: number };
  */
 export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MAX): number {
   const { store } = db;
-  const isWhole = db.scopeFirst === 0 && db.scopeLast === SLOTS - 1;
+  const isWhole = db.firstVisibleSlot === 0 && db.lastVisibleSlot === SLOTS - 1;
   const keys = keysInScope(db);
   const isSmall = keys <= atOnceMax;
   let pointer = 0;
@@ -88,8 +88,8 @@ export function keysInScope(db: Database): number {
   const { store } = db;
   if (seesAllKeys(db)) return db.tables.keysOfShards(0, store.shards - 1);
   let keys = 0;
-  const last = store.shardOf(db.scopeLast);
-  for (let shard = store.shardOf(db.scopeFirst); shard <= last; shard++) {
+  const last = store.shardOf(db.lastVisibleSlot);
+  for (let shard = store.shardOf(db.firstVisibleSlot); shard <= last; shard++) {
     keys += keysOfShard(db, shard);
   }
   return keys;
@@ -98,8 +98,9 @@ export function keysInScope(db: Database): number {
 /** Keeps new blocks out of the slabs that the garbage is in. */
 function ageSlabs(db: Database): void {
   const { store } = db;
-  const last = store.shardOf(db.scopeLast);
-  for (let shard = store.shardOf(db.scopeFirst); shard <= last; shard++) store.heap.age(shard);
+  const last = store.shardOf(db.lastVisibleSlot);
+  for (let shard = store.shardOf(db.firstVisibleSlot); shard <= last; shard++)
+    store.heap.age(shard);
 }
 
 /** Moves the slots within the scope to a block of roots of their own; 0 if there is no memory. */
@@ -108,7 +109,7 @@ function detachSlots(db: Database): number {
   const pointer = makeRoots(store.heap, store.shards);
   if (pointer === 0) return 0;
   const { cells, base } = rootsAt(store, pointer);
-  for (let slot = db.scopeFirst; slot <= db.scopeLast; slot++) {
+  for (let slot = db.firstVisibleSlot; slot <= db.lastVisibleSlot; slot++) {
     cells[base + slot] = db.tables.detachSlot(slot);
   }
   return pointer;
@@ -117,7 +118,7 @@ function detachSlots(db: Database): number {
 /** Frees the keys in the scope immediately. */
 function freeSlots(db: Database): void {
   const cell = new Int32Array(1);
-  for (let slot = db.scopeFirst; slot <= db.scopeLast; slot++) {
+  for (let slot = db.firstVisibleSlot; slot <= db.lastVisibleSlot; slot++) {
     cell[0] = db.tables.detachSlot(slot);
     freeSlot(db, slot, cell, 0, Number.POSITIVE_INFINITY);
   }
@@ -134,17 +135,17 @@ function freeNow(db: Database, pointer: number): void {
   freeRoots(store.heap, pointer);
 }
 
-/** Frees up to `most` records of a slot, whose shard is locked. Returns how many. */
+/** Frees up to `limit` records of a slot, whose shard is locked. Returns how many. */
 function freeSlot(
   db: Database,
   slot: number,
   cells: Int32Array,
   cell: number,
-  most: number,
+  limit: number,
 ): number {
   const { store } = db;
   const shard = store.shardOf(slot);
-  return dismantle(store.table, shard, cells, cell, most, (p) => db.freeRecord(shard, p));
+  return dismantle(store.table, shard, cells, cell, limit, (p) => db.freeRecord(shard, p));
 }
 
 function rootsAt(store: StoreContext, pointer: number): Roots {

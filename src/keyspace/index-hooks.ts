@@ -28,8 +28,8 @@ export type IndexHooks = {
   changed(shard: number, key: ByteRange, change: KeyChange): void;
   /** All shards are locked. False if there was no index. */
   dropAll(): boolean;
-  /** Frees about `most` blocks of discarded indexes. True if none is left in the shard. */
-  freeDiscarded(shard: number, most: number): boolean;
+  /** Frees about `limit` blocks of discarded indexes. True if none is left in the shard. */
+  freeDiscarded(shard: number, limit: number): boolean;
   eachBlock(shard: number, visit: (block: number) => void): void;
   forgetViews(): void;
 };

@@ -413,12 +413,12 @@ export class KeptValues implements Keeping {
     this.setRow(row, 0, SAVED);
   }
 
-  /** Frees up to `most` rows of a shard that is not needed any more. True if none are left. */
-  freeRows(shard: number, most: number): boolean {
+  /** Frees up to `limit` rows of a shard that is not needed any more. True if none are left. */
+  freeRows(shard: number, limit: number): boolean {
     const { control, heap } = this.store;
     let before = heap.balance;
     const root = shardRow(shard) + S_KEPT;
-    const freed = dismantle(this.rows.table, shard, control, root, most, (row) => {
+    const freed = dismantle(this.rows.table, shard, control, root, limit, (row) => {
       // The blocks have a counter of their own.
       before -= heap.balance;
       this.dropBlocks(shard, row);
@@ -426,6 +426,6 @@ export class KeptValues implements Keeping {
       heap.free(shard, row);
     });
     Atomics.add(control, H_RETAINED_UNITS, heap.balance - before);
-    return freed < most;
+    return freed < limit;
   }
 }

@@ -7,16 +7,18 @@ import type { Database } from "./database.ts";
 
 /** First slot of the shard within the scope; beyond `lastSlotOf` if there is none. */
 export function firstSlotOf(db: Database, shard: number): number {
-  return Math.max(db.store.firstSlot(shard), db.scopeFirst);
+  return Math.max(db.store.firstSlot(shard), db.firstVisibleSlot);
 }
 
 export function lastSlotOf(db: Database, shard: number): number {
-  return Math.min(db.store.firstSlot(shard + 1) - 1, db.scopeLast);
+  return Math.min(db.store.firstSlot(shard + 1) - 1, db.lastVisibleSlot);
 }
 
 /** No slot is hidden, so the counts of the shards are those of the session. */
 export function seesAllKeys(db: Database): boolean {
-  return db.scopeFirst === 0 && db.scopeLast === SLOTS - 1 && db.store.isArriving === null;
+  return (
+    db.firstVisibleSlot === 0 && db.lastVisibleSlot === SLOTS - 1 && db.store.isArriving === null
+  );
 }
 
 /** Root of a slot's table as clients see it. */

@@ -35,12 +35,12 @@ export function markDiscarded(
   }
 }
 
-/** Discards up to `most` free spans of a chunk, highest first. Returns how many. */
+/** Discards up to `limit` free spans of a chunk, highest first. Returns how many. */
 export function discardSpans(
   control: Int32Array,
   chunk: number,
   bytes: Uint8Array,
-  most: number,
+  limit: number,
   discard: Discard,
 ): number {
   const idleAround = (span: number): number => {
@@ -50,10 +50,10 @@ export function discardSpans(
   const isIdle = (span: number): boolean => (idleAround(span) & (1 << (span & 31))) !== 0;
   let done = 0;
   let end = control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_TOP]!;
-  while (end > 0 && done < most) {
+  while (end > 0 && done < limit) {
     let first = end;
     // Span 0 is a part of the page table, so it is never free.
-    while (done + end - first < most && isIdle(first - 1)) first--;
+    while (done + end - first < limit && isIdle(first - 1)) first--;
     if (first === end) {
       end = idleAround(end - 1) === 0 ? (end - 1) & ~31 : end - 1;
       continue;

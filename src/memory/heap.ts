@@ -296,11 +296,11 @@ export class Heap {
     }
   }
 
-  /** Renews up to `most` old slabs of a class. Returns how many. */
-  private renewSlabs(row: number, cls: number, most: number): number {
+  /** Renews up to `limit` old slabs of a class. Returns how many. */
+  private renewSlabs(row: number, cls: number, limit: number): number {
     const { control } = this;
     let renewed = 0;
-    for (; renewed < most; renewed++) {
+    for (; renewed < limit; renewed++) {
       const slab = control[row + S_OLD_LISTS + cls]!;
       if (slab === 0) break;
       this.setOld(row, slab, cls, false);
@@ -418,11 +418,11 @@ export class Heap {
     this.emptyQuarantine(shard, QUARANTINE_BLOCKS);
   }
 
-  /** Frees the oldest blocks of the quarantine until `most` are left. */
-  private emptyQuarantine(shard: number, most: number): void {
+  /** Frees the oldest blocks of the quarantine until `limit` are left. */
+  private emptyQuarantine(shard: number, limit: number): void {
     const { control } = this;
     const row = shardRow(shard);
-    while (control[row + S_QUARANTINE_COUNT]! > most) {
+    while (control[row + S_QUARANTINE_COUNT]! > limit) {
       const p = control[row + S_QUARANTINE_FIRST]!;
       const next = this.linkOf(p);
       control[row + S_QUARANTINE_FIRST] = next;
@@ -454,14 +454,14 @@ export class Heap {
     this.count(shard, -units);
   }
 
-  /** Frees up to `most` blocks that other shards left for `shard`. True if there were any. */
-  drainRemoteFrees(shard: number, most: number = Number.POSITIVE_INFINITY): boolean {
+  /** Frees up to `limit` blocks that other shards left for `shard`. True if there were any. */
+  drainRemoteFrees(shard: number, limit: number = Number.POSITIVE_INFINITY): boolean {
     const { control } = this;
     const row = shardRow(shard);
     let p = control[row + S_REMOTE_REST]!;
     if (p === 0 && Atomics.load(control, row + S_REMOTE_FREE) === 0) return false;
     let freed = 0;
-    for (; freed < most; freed++) {
+    for (; freed < limit; freed++) {
       if (p === 0) p = Atomics.exchange(control, row + S_REMOTE_FREE, 0);
       if (p === 0) break;
       const next = this.linkOf(p);
@@ -495,9 +495,9 @@ export class Heap {
     }
   }
 
-  private renewAll(shard: number, most: number): void {
+  private renewAll(shard: number, limit: number): void {
     const row = shardRow(shard);
-    let left = most;
+    let left = limit;
     for (let cls = 0; cls < CLASS_COUNT && left > 0; cls++) left -= this.renewSlabs(row, cls, left);
   }
 

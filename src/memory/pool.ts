@@ -396,12 +396,12 @@ export class ChunkPool {
     return this.host.discardPages?.(NO_BYTES) === true;
   }
 
-  /** Returns the RAM of up to `most` idle spans to the system. Returns how many. */
-  discard(most: number): number {
+  /** Returns the RAM of up to `limit` idle spans to the system. Returns how many. */
+  discard(limit: number): number {
     const { discardPages } = this.host;
     let done = 0;
-    for (let chunk = CHUNKS_MAX - 1; discardPages !== undefined && chunk >= 0 && done < most; ) {
-      const wanted = Math.min(most - done, DISCARDED_PER_LOCK);
+    for (let chunk = CHUNKS_MAX - 1; discardPages !== undefined && chunk >= 0 && done < limit; ) {
+      const wanted = Math.min(limit - done, DISCARDED_PER_LOCK);
       this.lock();
       this.sync();
       const spans = discardSpans(this.control, chunk, this.u8[chunk]!, wanted, discardPages);

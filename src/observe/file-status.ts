@@ -80,9 +80,9 @@ const NAMES = [
   "saved_changes",
 ] as const;
 
-export type FileFact = (typeof NAMES)[number];
+export type FileStatusField = (typeof NAMES)[number];
 
-const INDEX = new Map<FileFact, number>(NAMES.map((name, i) => [name, i]));
+const INDEX = new Map<FileStatusField, number>(NAMES.map((name, i) => [name, i]));
 
 export const FILE_STATUS_BYTES: number = (NAMES.length + THREADS_MAX) * 8;
 
@@ -93,7 +93,7 @@ export class FileStatus {
     this.values = new Float64Array(buffer);
   }
 
-  get(name: FileFact): number {
+  get(name: FileStatusField): number {
     return this.values[INDEX.get(name)!]!;
   }
 
@@ -122,7 +122,7 @@ export class FileStatus {
     this.values[NAMES.length + thread] = call;
   }
 
-  set(name: FileFact, value: number): void {
+  set(name: FileStatusField, value: number): void {
     this.values[INDEX.get(name)!] = value;
   }
 }

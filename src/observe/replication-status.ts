@@ -103,9 +103,9 @@ const COMMIT_LIMITS = [
 
 export type CommitLimit = (typeof COMMIT_LIMITS)[number];
 
-export type ReplicationFact = (typeof NAMES)[number];
+export type ReplicationStatusField = (typeof NAMES)[number];
 
-const INDEX = new Map<ReplicationFact, number>(NAMES.map((name, i) => [name, i]));
+const INDEX = new Map<ReplicationStatusField, number>(NAMES.map((name, i) => [name, i]));
 
 /** Replicas that can be attached at once. After their rows, each member with scopes has one. */
 export const REPLICAS_MAX = 128;
@@ -124,11 +124,11 @@ export class ReplicationStatus {
     this.waitRequests = new WaitRequests(buffer, VALUES * 8);
   }
 
-  get(name: ReplicationFact): number {
+  get(name: ReplicationStatusField): number {
     return this.values[INDEX.get(name)!]!;
   }
 
-  set(name: ReplicationFact, value: number): void {
+  set(name: ReplicationStatusField, value: number): void {
     this.values[INDEX.get(name)!] = value;
   }
 

@@ -77,8 +77,8 @@ export class SlowLog {
     return this.#doubles[NEXT_ID]!;
   }
 
-  /** Adds an entry with the next id, and drops the oldest beyond `most`. */
-  add(entry: Omit<SlowEntry, "id">, most: number): void {
+  /** Adds an entry with the next id, and drops the oldest beyond `limit`. */
+  add(entry: Omit<SlowEntry, "id">, limit: number): void {
     const texts = [entry.address, entry.clientName, ...entry.words];
     const size = texts.reduce((sum, text) => sum + 2 + text.length, TEXTS_AT + 2);
     this.#locked(() => {
@@ -91,7 +91,7 @@ export class SlowLog {
       this.#doubles[cell + USEC] = entry.usec;
       this.#putTexts(at + TEXTS_AT, entry.words.length, texts);
       this.#append(at);
-      this.#cut(most);
+      this.#cut(limit);
     });
   }
 
@@ -124,9 +124,9 @@ export class SlowLog {
     return this.#doubles[(at >> 3) + ID]!;
   }
 
-  /** Drops the oldest entries beyond `most`. */
-  trim(most: number): void {
-    if (this.length > most) this.#locked(() => this.#cut(most));
+  /** Drops the oldest entries beyond `limit`. */
+  trim(limit: number): void {
+    if (this.length > limit) this.#locked(() => this.#cut(limit));
   }
 
   /** Drops all entries. IDs keep increasing. */
@@ -169,8 +169,8 @@ export class SlowLog {
     Atomics.sub(words, COUNT, 1);
   }
 
-  #cut(most: number): void {
-    while (this.length > most) this.#dropOldest();
+  #cut(limit: number): void {
+    while (this.length > limit) this.#dropOldest();
   }
 
   #append(at: number): void {

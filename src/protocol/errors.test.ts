@@ -11,7 +11,7 @@ import {
 } from "./errors.ts";
 
 function words(...all: readonly string[]): Words {
-  return { count: all.length, head: (i, most) => (all[i] ?? "").slice(0, most) };
+  return { count: all.length, head: (i, limit) => (all[i] ?? "").slice(0, limit) };
 }
 
 test("an unknown command shows its arguments", () => {

@@ -45,7 +45,7 @@ export const INVALID_SLOT = "ERR Invalid or out of range slot";
 export const SELECT_IN_CLUSTER = "ERR SELECT is not allowed in cluster mode";
 
 /** What an error text needs of a request; `Args` is one. */
-export type Words = { readonly count: number; head(i: number, most: number): string };
+export type Words = { readonly count: number; head(i: number, limit: number): string };
 
 /** `name` is the command's full name in lower case, "client|list" for a subcommand. */
 export function wrongArity(name: string): string {

@@ -36,7 +36,7 @@ const FUNCTION = 245;
 const MODULE_RECORD = 247;
 const IDLE = 248;
 const FREQUENCY = 249;
-const FACT = 250;
+const AUX = 250;
 export const RESIZE = 251;
 export const EXPIRY_MS = 252;
 const EXPIRY_SECONDS = 253;
@@ -65,7 +65,7 @@ export function writeFileHead(to: RdbWriter, version: number): void {
 }
 
 export function writeAuxField(to: RdbWriter, name: string, value: string): void {
-  to.byte(FACT);
+  to.byte(AUX);
   for (const text of [name, value]) {
     const bytes = latin1Bytes(text);
     to.string(bytes, 0, bytes.length);
@@ -117,7 +117,7 @@ export function writeFileEnd(to: RdbWriter): void {
 export const FILE_END_BYTES = 9;
 
 /** Returns a replacement for the file's trailer that adds one aux field. */
-export function fileEndWithFact(end: Uint8Array, name: string, value: string): Uint8Array {
+export function fileEndWithAuxField(end: Uint8Array, name: string, value: string): Uint8Array {
   const view = new DataView(end.buffer, end.byteOffset);
   const sum = { lo: view.getInt32(1, true), hi: view.getInt32(5, true) };
   const to = new RdbWriter();
@@ -149,7 +149,7 @@ export function writeSearchRecord(to: RdbWriter, { fields, version }: SearchReco
 }
 
 /** The kind of item just read. "more" means that the input ends within the next item. */
-export type RdbItem = "fact" | "library" | "database" | "key" | "end" | "more" | "bad";
+export type RdbItem = "aux" | "library" | "database" | "key" | "end" | "more" | "bad";
 
 /** A key's metadata in an RDB file. */
 export class KeyHead {
@@ -257,10 +257,10 @@ export class RdbFileReader {
     }
     const code = reader.byte();
     switch (code) {
-      case FACT:
+      case AUX:
         this.name = this.text();
         this.value = this.text();
-        return this.found("fact");
+        return this.found("aux");
       case FUNCTION:
         this.library = reader.string() ? this.copy() : this.library;
         return this.found("library");
@@ -320,7 +320,7 @@ export class RdbFileReader {
     this.name = SKIPPED_KEY;
     this.value = `${what}, ${name}`;
     if (this.reader.problem === "none") this.forgetKey();
-    return this.found("fact");
+    return this.found("aux");
   }
 
   /** Peeks at the module ID, which is part of the value. */
@@ -350,7 +350,7 @@ export class RdbFileReader {
     this.value = name;
     if (isSearch) this.searchRecord = { version, fields: readModuleFields(reader).slice(1) };
     else skipModuleFields(reader);
-    if (reader.problem !== "bad") return this.found("fact");
+    if (reader.problem !== "bad") return this.found("aux");
     return this.fail(`it has a damaged record of the module type ${this.value}`);
   }
 

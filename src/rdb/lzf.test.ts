@@ -12,12 +12,12 @@ function viewOf(bytes: Uint8Array): DataView {
 }
 
 /** Compresses between guard bytes, none of which may change. */
-function compress(text: Uint8Array, most: number): Uint8Array {
-  const to = new Uint8Array(most + 2 * MARGIN).fill(GUARD);
-  const bytes = lzfCompress(viewOf(text), 0, text.length, viewOf(to), MARGIN, most);
-  assert.ok(bytes <= most);
+function compress(text: Uint8Array, limit: number): Uint8Array {
+  const to = new Uint8Array(limit + 2 * MARGIN).fill(GUARD);
+  const bytes = lzfCompress(viewOf(text), 0, text.length, viewOf(to), MARGIN, limit);
+  assert.ok(bytes <= limit);
   assert.ok(to.subarray(0, MARGIN).every((byte) => byte === GUARD));
-  assert.ok(to.subarray(MARGIN + most).every((byte) => byte === GUARD));
+  assert.ok(to.subarray(MARGIN + limit).every((byte) => byte === GUARD));
   return to.slice(MARGIN, MARGIN + bytes);
 }
 

@@ -37,7 +37,7 @@ export const LZF_RATIO_MAX: number = COPY_MAX / 3;
 
 /**
  * Compresses `from[start, end)` to `to[at...]`. Returns the compressed length, or 0 if it would
- * exceed `most`; up to `most` bytes are written even then. The output is deterministic.
+ * exceed `maxBytes`; up to `maxBytes` bytes are written even then. The output is deterministic.
  */
 export function lzfCompress(
   from: DataView,
@@ -45,7 +45,7 @@ export function lzfCompress(
   end: number,
   to: DataView,
   at: number,
-  most: number,
+  maxBytes: number,
 ): number {
   const length = end - start;
   const bits = Math.min(Math.max(32 - Math.clz32(length), HASH_BITS_MIN), HASH_BITS_MAX);
@@ -56,7 +56,7 @@ export function lzfCompress(
   }
   const toPlace = (nextPlace - start) | 0;
   nextPlace += length;
-  const limit = at + most;
+  const limit = at + maxBytes;
   const last = end - WORD;
   // Without `| 0`, V8 keeps parameters tagged in the loop, and takes minimums in doubles.
   let out = at | 0;

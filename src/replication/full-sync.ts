@@ -33,7 +33,7 @@ export type FullSyncHost = {
   synced(replica: Replica): void;
 };
 
-type Wish = Pick<LivePlan, "choice" | "isWanted">;
+type SnapshotRequest = Pick<LivePlan, "choice" | "isWanted">;
 
 export class FullSync {
   /** Syncs must make way for the last snapshot of a shutdown. */
@@ -104,12 +104,12 @@ export class FullSync {
     for (const replica of replicas) this.waiting.delete(replica);
     this.saving = replicas;
     context.files.set("syncing", 1);
-    const wish: Wish = {
+    const request: SnapshotRequest = {
       choice: wantsKeys ? ALL_KEYS : keysOfSlots([]),
       isWanted: () => !this.isGivenUp && replicas.some(({ isGone }) => !isGone),
     };
-    if (this.isDiskless(replicas)) this.sendLive(replicas, wish);
-    else this.saveFirst(wish);
+    if (this.isDiskless(replicas)) this.sendLive(replicas, request);
+    else this.saveFirst(request);
   }
 
   /** All shards are locked. Tells the replicas their offset once it is known, and calls back. */
@@ -150,7 +150,7 @@ export class FullSync {
     client.destroy();
   }
 
-  private sendLive(replicas: readonly Replica[], wish: Wish): void {
+  private sendLive(replicas: readonly Replica[], request: SnapshotRequest): void {
     const { log, random } = this.parts.context;
     log("notice", "Starting BGSAVE for SYNC with target: replicas sockets");
     const mark = newHistoryId(random);
@@ -166,14 +166,14 @@ export class FullSync {
       }
     };
     const transfer = new LiveTransfer(this.parts, {
-      ...wish,
+      ...request,
       begun: (to) => this.split(to, told),
       done,
     });
     transfer.begin();
   }
 
-  private saveFirst(wish: Wish): void {
+  private saveFirst(request: SnapshotRequest): void {
     const { context, disk, pathOf, soon } = this.parts;
     context.log("notice", "Starting BGSAVE for SYNC with target: disk");
     const journal = this.host.journal();
@@ -185,11 +185,11 @@ export class FullSync {
         else this.fail(replica, opened.error);
       }
       disk.remove(path);
-      if (problem === null && wish.choice === ALL_KEYS) this.saveOwn();
+      if (problem === null && request.choice === ALL_KEYS) this.saveOwn();
       this.host.changed();
     };
     saveSnapshot(this.parts, {
-      ...wish,
+      ...request,
       path,
       isBase: false,
       begun: (to) => this.split(to, () => {}),

@@ -35,7 +35,7 @@ const PING: Uint8Array = latin1Bytes("*1\r\n$4\r\nPING\r\n");
 const GETACK: Uint8Array = latin1Bytes("*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n");
 /** The PING interval for a replica with a staleness limit, and how long its request stays valid. */
 const HEARTBEAT_MS = 250;
-const HEARTBEAT_WISH_MS = 10_000;
+const HEARTBEAT_REQUEST_MS = 10_000;
 const NO_LINK = "NOMASTERLINK Can't SYNC while not connected with my master";
 const NO_TERM = "NOMASTERLINK Can't SYNC until this primary has begun its term";
 
@@ -408,7 +408,7 @@ export class Primary implements ReplicationLimits {
   }
 
   wantHeartbeats(): void {
-    this.heartbeatsUntilMs = this.nowMs + HEARTBEAT_WISH_MS;
+    this.heartbeatsUntilMs = this.nowMs + HEARTBEAT_REQUEST_MS;
   }
 
   get givesHeartbeats(): boolean {

@@ -5,8 +5,8 @@
 import type { OutputFile } from "../env/files/disk.ts";
 import { syncedIncrementally } from "../env/files/incremental-sync.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
-import { NOTES_FACT } from "../journal/position-notes.ts";
-import { FILE_END_BYTES, fileEndWithFact } from "../rdb/file.ts";
+import { NOTES_AUX_FIELD } from "../journal/position-notes.ts";
+import { FILE_END_BYTES, fileEndWithAuxField } from "../rdb/file.ts";
 
 /** The length of the mark that ends a snapshot of unknown size. */
 const MARK_BYTES = 40;
@@ -91,7 +91,7 @@ export class ReceivedFile {
     if (!opened.ok) return opened.error;
     const { file } = opened;
     const error =
-      file.appendNow(notes === null ? end : fileEndWithFact(end, NOTES_FACT, notes)) ??
+      file.appendNow(notes === null ? end : fileEndWithAuxField(end, NOTES_AUX_FIELD, notes)) ??
       file.syncNow();
     file.close();
     return error;

@@ -16,7 +16,7 @@ import { emptyStore, loadLibrary } from "../journal/snapshot/rdb-file.ts";
 import { DIRTY } from "../keyspace/changes.ts";
 import type { Database } from "../keyspace/database.ts";
 import { emptyDatabase } from "../keyspace/flush.ts";
-import { NO_INDEXES } from "../rdb/indexes-fact.ts";
+import { NO_INDEXES } from "../rdb/indexes-aux.ts";
 import { ASYNC_LOADING, LOADING } from "../server/dispatch/gate.ts";
 import { MemoryPipe } from "./memory-pipe.ts";
 import { ReceivedFile } from "./received-file.ts";
@@ -61,7 +61,7 @@ export class SnapshotLoader {
     // change its role, however slowly the snapshot comes.
     this.reason = isBeside && (id === replication.id || groups !== null) ? ASYNC_LOADING : LOADING;
     this.loader = new RdbLoader(store, {
-      fact: (name, value) => {
+      auxField: (name, value) => {
         if (name === "repl-stream-db") this.database = Math.max(0, Number(value));
       },
       skipped: (what) => parts.context.log("warning", `Skipping ${what}`),

@@ -39,8 +39,8 @@ export class SearchInputs {
     this.random = random;
   }
 
-  private some<T>(most: number, make: () => T): T[] {
-    return Array.from({ length: 1 + this.random.below(most) }, make);
+  private some<T>(limit: number, make: () => T): T[] {
+    return Array.from({ length: 1 + this.random.below(limit) }, make);
   }
 
   vector(): number[] {
@@ -50,7 +50,7 @@ export class SearchInputs {
   /** Some fields are missing, and now and then a number is none. */
   private fields(isJson: boolean): [string, unknown][] {
     const { random } = this;
-    const text = (most: number): string => this.some(most, () => random.pick(WORDS)).join(" ");
+    const text = (limit: number): string => this.some(limit, () => random.pick(WORDS)).join(" ");
     const all = {
       t: text(4),
       u: text(random.chance(0.2) ? 20 : 3),

@@ -53,22 +53,22 @@ export class WordReader {
     return upperText(this.text(option));
   }
 
-  number(option: string, least: number, most: number): number {
+  number(option: string, min: number, max: number): number {
     const value = numberOf(this.text(option));
     if (Number.isNaN(value)) badArgument(option, WRONG_TYPE);
-    if (value < least || value > most) badArgument(option, "Value is outside acceptable bounds");
+    if (value < min || value > max) badArgument(option, "Value is outside acceptable bounds");
     return value;
   }
 
-  integer(option: string, least = 0, most: number = Number.MAX_SAFE_INTEGER): number {
-    const value = this.number(option, least, most);
+  integer(option: string, min = 0, max: number = Number.MAX_SAFE_INTEGER): number {
+    const value = this.number(option, min, max);
     return Number.isInteger(value) ? value : badArgument(option, WRONG_TYPE);
   }
 
   /** A count, then that many words. */
-  list(option: string, most?: number): string[] {
+  list(option: string, limit?: number): string[] {
     const list: string[] = [];
-    for (let left = this.integer(option, 0, most); left > 0; left--) list.push(this.text(option));
+    for (let left = this.integer(option, 0, limit); left > 0; left--) list.push(this.text(option));
     return list;
   }
 }

@@ -10,7 +10,7 @@ import type { ThreadContext } from "./context.ts";
 import { type Barrier, yieldingBarrier } from "./dispatch/barrier.ts";
 import { JOURNAL_FULL } from "./dispatch/gate.ts";
 import type { DispatchLocks } from "./dispatch/shard-locks.ts";
-import { Peers } from "./peers.ts";
+import { MigrateConnections } from "./migrate-connections.ts";
 
 /** The terms on which the journal's thread lets other threads commit. */
 export type CommitOptions = {
@@ -65,7 +65,7 @@ export function serverHosting(loop: EventLoop): Hosting {
     },
     openPeers({ config, log }) {
       const network = secured(loop.devices.network, config, "tls-cluster", log);
-      return new Peers(network, (ms, run) => loop.after(ms, run), soon);
+      return new MigrateConnections(network, (ms, run) => loop.after(ms, run), soon);
     },
     commitOptions: { mayLend: true, mayPassReplicas: false, maySyncSlowly: false },
     savesInBackground: true,

@@ -365,11 +365,11 @@ export class TreeNodes {
   }
 
   /**
-   * Removes up to `most` leaf entries from the end of a subtree and frees emptied nodes. Leaves the
+   * Removes up to `limit` leaf entries from the end of a subtree and frees emptied nodes. Leaves the
    * totals stale. Returns the number removed.
    */
-  drop(shard: number, node: number, most: number, release: (item: number) => void): number {
-    let left = most;
+  drop(shard: number, node: number, limit: number, release: (item: number) => void): number {
+    let left = limit;
     const isLeaf = this.isLeaf(node);
     for (let last = this.count(node) - 1; last >= 0 && left > 0; last--) {
       if (isLeaf) {
@@ -383,7 +383,7 @@ export class TreeNodes {
       }
       this.add(node, 0, -1);
     }
-    return most - left;
+    return limit - left;
   }
 
   free(shard: number, node: number): void {

@@ -332,12 +332,12 @@ export class OrderTree {
   }
 
   /**
-   * Removes up to `most` items from a discarded tree, calling `release` on each. Returns the
+   * Removes up to `limit` items from a discarded tree, calling `release` on each. Returns the
    * remaining root, valid only for `free` and `eachNode`.
    */
-  free(shard: number, root: number, most: number, release: (item: number) => void): number {
+  free(shard: number, root: number, limit: number, release: (item: number) => void): number {
     if (root === 0) return 0;
-    this.nodes.drop(shard, root, most, release);
+    this.nodes.drop(shard, root, limit, release);
     if (this.nodes.count(root) > 0) return root;
     this.nodes.free(shard, root);
     return 0;

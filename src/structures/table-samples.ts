@@ -36,11 +36,11 @@ type Below = (n: number) => number;
 /** Sampled records, each with its segment and position. */
 export type Samples = { records: Int32Array; segments: Int32Array; places: Int32Array };
 
-export function makeSamples(most: number): Samples {
+export function makeSamples(limit: number): Samples {
   return {
-    records: new Int32Array(most),
-    segments: new Int32Array(most),
-    places: new Int32Array(most),
+    records: new Int32Array(limit),
+    segments: new Int32Array(limit),
+    places: new Int32Array(limit),
   };
 }
 
@@ -120,7 +120,7 @@ export function drawExpiring(
 }
 
 /**
- * Samples up to `most` adjacent records from a random position in one segment of a non-empty table;
+ * Samples up to `limit` adjacent records from a random position in one segment of a non-empty table;
  * with `isExpiring`, only those with a TTL. Stores them in `found` from index `to` and returns the
  * count, which is lower only if the segment has no more. It costs little more than one sample, but
  * is biased towards records that follow empty buckets.
@@ -130,13 +130,13 @@ export function randomRun(
   root: number,
   isExpiring: boolean,
   below: Below,
-  most: number,
+  limit: number,
   found: Samples,
   to: number,
 ): number {
   const { segments } = table;
   if (segments.headOf(root) >= 0) {
-    return runOfChain(segments, root, isExpiring, below, most, found, to);
+    return runOfChain(segments, root, isExpiring, below, limit, found, to);
   }
   const isFound = isExpiring
     ? drawExpiring(table, root, below, ONE, 0)
@@ -144,7 +144,7 @@ export function randomRun(
   if (!isFound) return 0;
   const hash = segments.hashOf(ONE.records[0]!);
   const first = segmentOf(segments.heap.i32, root, hash);
-  return runOfChain(segments, first, isExpiring, below, most, found, to);
+  return runOfChain(segments, first, isExpiring, below, limit, found, to);
 }
 
 /** Like `randomRun`, for one segment and its chain. */
@@ -153,7 +153,7 @@ function runOfChain(
   first: number,
   isExpiring: boolean,
   below: Below,
-  most: number,
+  limit: number,
   found: Samples,
   to: number,
 ): number {
@@ -177,7 +177,7 @@ function runOfChain(
   const at = ((segment & UNIT_MASK) << 1) + 2;
   const tags = (at + capacity) << 2;
   const { records, places: taken } = found;
-  const end = to + most;
+  const end = to + limit;
   let place = below(places);
   let n = to;
   let passed = 0;

@@ -3,9 +3,9 @@
 import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
 import type { Sandbox } from "../env/sandbox.ts";
+import { readSettings, takeSnapshot } from "./checkpoints.ts";
 import { binary, type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
 import { found, founderOf } from "./founding.ts";
-import { readSettings, takeSnapshot } from "./moments.ts";
 import { ownLine, savedNodes } from "./own-line.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
 import { type Origin, running, Server, siteOf } from "./server.ts";

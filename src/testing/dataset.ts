@@ -6,7 +6,7 @@
 import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
 import { keySlot } from "../base/crc16.ts";
-import { mergeIndexes, NO_INDEXES } from "../rdb/indexes-fact.ts";
+import { mergeIndexes, NO_INDEXES } from "../rdb/indexes-aux.ts";
 import type { Request } from "./exchange.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { ownLine } from "./own-line.ts";

@@ -7,17 +7,17 @@ import { randomHex } from "../env/entropy.ts";
 import type { Endpoint, Network } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
 import type { Sandbox } from "../env/sandbox.ts";
-import { binary, type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
-import { type LocalRunner, LocalSite } from "./local-site.ts";
 import {
   ASK_SETTINGS,
-  momentOf,
+  checkpointOf,
   readSettings,
   type Settings,
   settingsOf,
   takeSnapshot,
   writeSettings,
-} from "./moments.ts";
+} from "./checkpoints.ts";
+import { binary, type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
+import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { processSite } from "./process-site.ts";
 import { projectTarget } from "./project-target.ts";
 import { HOST, NODES_FILE, type Runner, type Site } from "./runner.ts";
@@ -183,7 +183,7 @@ export class Server implements TestServer {
     if (origin.runner.phase === "down" && !this.#isStopped) await this.restart();
     const runner = running(origin.runner);
     const { advancedMs, dataset, settings } =
-      snapshot === undefined ? { ...origin, advancedMs: 0 } : await momentOf(snapshot);
+      snapshot === undefined ? { ...origin, advancedMs: 0 } : await checkpointOf(snapshot);
     origin.site.wall.advancedMs = advancedMs;
     await writeSettings(runner, settings ?? origin.settings);
     if (snapshot === undefined) await runner.send([["SCRIPT", "FLUSH"]]);

@@ -18,19 +18,19 @@ const UNITS = ["m", "km", "ft", "mi"];
 /** Places at the very edge. All others differ, since the order of equal distances is by chance. */
 const CORNERS = ["180", "85.05112878", "corner1", "-180", "-85.05112878", "corner2"];
 
-/** A number of up to `most` in size, mostly `apart` from `value`. */
-function near(random: Random, value: number, apart: number, most: number): number {
+/** A number of up to `limit` in size, mostly `apart` from `value`. */
+function near(random: Random, value: number, apart: number, limit: number): number {
   const moved = value + (random.float() - 0.5) * apart;
-  return Math.abs(moved) > most ? moved - 2 * (moved - Math.sign(moved) * most) : moved;
+  return Math.abs(moved) > limit ? moved - 2 * (moved - Math.sign(moved) * limit) : moved;
 }
 
 type Place = readonly [longitude: number, latitude: number];
 
 function anyPlace(random: Random): Place {
-  const any = (most: number): number =>
+  const any = (limit: number): number =>
     random.chance(0.3)
-      ? near(random, random.pick([most, -most, 0]), random.pick([0.001, 1]), most)
-      : (random.float() * 2 - 1) * most;
+      ? near(random, random.pick([limit, -limit, 0]), random.pick([0.001, 1]), limit)
+      : (random.float() * 2 - 1) * limit;
   return [any(180), any(LATITUDE_MAX)];
 }
 

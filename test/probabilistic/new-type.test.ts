@@ -80,7 +80,7 @@ function storeWith(types = [TOY, ...VALUE_TYPES]): TestStore {
 
 /** Returns the loader's problem. */
 function load({ store }: TestStore, file: Uint8Array): string {
-  const about = { fact: () => {}, library: () => null, indexes: () => null };
+  const about = { auxField: () => {}, library: () => null, indexes: () => null };
   const loader = new RdbLoader(store, { ...about, databases: store.databases });
   for (let [start, end] = [0, 0]; end < file.length && loader.problem === ""; ) {
     end = Math.min(end + (end < 100 ? 1 : 997), file.length);

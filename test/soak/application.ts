@@ -63,8 +63,8 @@ export class Application {
   async runDuring(mix: MixOptions, work: () => Promise<void>): Promise<void> {
     const nextRequest = applicationMix(mix);
     let isOver = false;
-    const repeat = async (step: () => Promise<void>, most = Infinity): Promise<void> => {
-      for (let n = 0; n < most && !isOver; n++)
+    const repeat = async (step: () => Promise<void>, limit = Infinity): Promise<void> => {
+      for (let n = 0; n < limit && !isOver; n++)
         await Promise.all([step().catch(this.noteError), delay(PAUSE_MS)]);
     };
     const visit = async (): Promise<void> => {

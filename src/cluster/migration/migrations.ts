@@ -19,7 +19,7 @@ import type { Network } from "../../env/network.ts";
 import { CLUSTERDOWN } from "../../protocol/errors.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { loginWords } from "../../replication/handshake.ts";
-import { Peers } from "../../server/peers.ts";
+import { MigrateConnections } from "../../server/migrate-connections.ts";
 import type { ClusterThreads } from "../../server/threads/cluster-rpc.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
@@ -58,7 +58,7 @@ export class Migrations implements TaskHost {
   readonly isLeading: () => boolean;
   running: Task | null = null;
   private readonly timers: Timers;
-  private readonly peers: Peers;
+  private readonly peers: MigrateConnections;
   private readonly file: TaskFile;
   /** The newest first. */
   private finished: Task[] = [];
@@ -73,7 +73,7 @@ export class Migrations implements TaskHost {
     this.threads = parts.threads;
     this.recorded = new RecordedMoves(state, parts.threads);
     this.timers = timers;
-    this.peers = new Peers(
+    this.peers = new MigrateConnections(
       network,
       (ms, run) => timers.after(ms, run),
       (run) => timers.after(0, run),

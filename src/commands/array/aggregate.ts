@@ -112,14 +112,14 @@ const OPERATIONS: ReadonlyMap<string, Operation> = new Map([
     "min",
     arithmetic(
       (a, b) => (isLessLongDouble(b, a) ? b : a),
-      (least, next) => least.keepExtreme(next, -1),
+      (min, next) => min.keepExtreme(next, -1),
     ),
   ],
   [
     "max",
     arithmetic(
       (a, b) => (isLessLongDouble(a, b) ? b : a),
-      (most, next) => most.keepExtreme(next, 1),
+      (max, next) => max.keepExtreme(next, 1),
     ),
   ],
   ["and", bitwise((a, b) => a & b)],

@@ -51,11 +51,16 @@ function parseUnsigned(text: string): bigint | null {
 }
 
 /** Takes what Redis takes, since its stream has indexes as they were sent: no negative int64. */
-export function indexOrReply(args: Args, i: number, reply: Reply, most: bigint = INDEX_MAX): Index {
+export function indexOrReply(
+  args: Args,
+  i: number,
+  reply: Reply,
+  limit: bigint = INDEX_MAX,
+): Index {
   const isInt64 = args.int64(i);
   if (isInt64 && int64.hi >= 0) return fromHalves(int64.hi, int64.lo);
   const value = isInt64 || args.length(i) > TEXT_BYTES_MAX ? null : parseUnsigned(args.text(i));
-  if (value !== null && value <= most) return indexOf(value);
+  if (value !== null && value <= limit) return indexOf(value);
   reply.error(INVALID);
   return NO_INDEX;
 }

@@ -36,9 +36,9 @@ export const ARRAY_TYPE: ValueType = {
   load: loadArray,
   digest,
   copy,
-  free({ store }, shard, head, most) {
+  free({ store }, shard, head, limit) {
     const { heap, indexTree } = store;
-    const count = Math.min(most, countOf(store, head));
+    const count = Math.min(limit, countOf(store, head));
     const release = (element: number): void => freeElement(heap, shard, element);
     setValueWord(heap, head, V_TREE, indexTree.free(shard, rootOf(store, head), count, release));
     setValueWord(heap, head, V_COUNT, countOf(store, head) - count);

@@ -102,8 +102,8 @@ describe("GETKEYSINSLOT", () => {
   });
 
   test("wrong arguments", () => {
-    const get = (slot: string, most: string): string =>
-      store.call("CLUSTER", "GETKEYSINSLOT", slot, most);
+    const get = (slot: string, limit: string): string =>
+      store.call("CLUSTER", "GETKEYSINSLOT", slot, limit);
     const notInteger = error("value is not an integer or out of range");
     assert.equal(get("x", "1"), notInteger);
     assert.equal(get("1", "x"), notInteger);

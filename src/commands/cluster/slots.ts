@@ -64,9 +64,9 @@ function runGetKeys(db: Database, args: Args, reply: Reply, { server }: Session)
   else writeKeys(db, ownRoot(db, slot), most, reply);
 }
 
-function writeKeys(db: Database, root: number, most: number, reply: Reply): void {
+function writeKeys(db: Database, root: number, limit: number, reply: Reply): void {
   const { table } = db.store;
-  const count = Math.min(most, table.count(root));
+  const count = Math.min(limit, table.count(root));
   let left = count;
   reply.array(count);
   scanTable(table, root, 0, count, (p) => {

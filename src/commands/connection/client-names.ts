@@ -35,6 +35,6 @@ export function nameError(args: Args, i: number): string | null {
   return args.length(i) > NAME_BYTES_MAX ? tooLong("Client names", NAME_BYTES_MAX) : null;
 }
 
-export function tooLong(what: string, most: number): string {
-  return `ERR ${what} cannot be longer than ${most} bytes`;
+export function tooLong(what: string, limit: number): string {
+  return `ERR ${what} cannot be longer than ${limit} bytes`;
 }

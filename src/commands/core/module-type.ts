@@ -63,10 +63,10 @@ export class FieldReader {
     this.check(this.#from.count() === FIELD_UNSIGNED && this.#from.uint64());
   }
 
-  unsigned(least = 0, most: number = Number.MAX_SAFE_INTEGER): number {
+  unsigned(min = 0, max: number = Number.MAX_SAFE_INTEGER): number {
     this.halves();
     const number = (int64.hi >>> 0) * 2 ** 32 + (int64.lo >>> 0);
-    this.check(number >= least && number <= most);
+    this.check(number >= min && number <= max);
     return number;
   }
 

@@ -36,7 +36,7 @@ export type CommandMeta = CommandDescription & {
   writesElsewhere?(session: Session, args: Args): boolean;
   /**
    * Adds the keys that the call uses without naming them. It runs under the locks of the named
-   * keys, and changes nothing. See server/dispatch/links.ts.
+   * keys, and changes nothing. See server/dispatch/linked-key-locks.ts.
    */
   links?(db: Database, args: Args, into: LinkedKeys, session: Session): void;
   /** A cluster does not refuse keys of several slots, and the handler must use only the first. */

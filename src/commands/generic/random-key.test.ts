@@ -40,8 +40,8 @@ for (const shards of SHARD_COUNTS) {
       t.advance(2);
       const all = chiSquare(t, keys, 20);
       assert.ok(all < limitOf(keys.length), `chi-square ${all}; ${seedText(seed)}`);
-      t.db.scopeFirst = 3000;
-      t.db.scopeLast = 12999;
+      t.db.firstVisibleSlot = 3000;
+      t.db.lastVisibleSlot = 12999;
       const inScope = bulksOf(t.call("KEYS", "*"));
       assert.ok(inScope.length > 100 && inScope.length < 1000);
       const some = chiSquare(t, inScope, 20);

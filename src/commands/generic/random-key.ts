@@ -15,8 +15,8 @@ import type { CommandSpec, ShortcutHost } from "../core/spec.ts";
 /** Slot of a uniformly random key, or -1 if there are none. All shards are locked. */
 function randomSlot(db: Database): number {
   const { store } = db;
-  const firstShard = store.shardOf(db.scopeFirst);
-  const lastShard = store.shardOf(db.scopeLast);
+  const firstShard = store.shardOf(db.firstVisibleSlot);
+  const lastShard = store.shardOf(db.lastVisibleSlot);
   let keys = 0;
   for (let shard = firstShard; shard <= lastShard; shard++) keys += keysOfShard(db, shard);
   if (keys === 0) return -1;

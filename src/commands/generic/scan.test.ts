@@ -135,8 +135,8 @@ for (const shards of SHARD_COUNTS) {
         [5461, 10922],
         [10923, 16383],
       ] as const) {
-        t.db.scopeFirst = first;
-        t.db.scopeLast = last;
+        t.db.firstVisibleSlot = first;
+        t.db.lastVisibleSlot = last;
         const keys = scanAll(t, ["COUNT", "50"]);
         for (const key of keys) assert.ok(slotOf(key) >= first && slotOf(key) <= last);
         assert.deepEqual(bulksOf(t.call("KEYS", "*")).sort(), [...keys].sort());

@@ -112,10 +112,10 @@ function pageOf(db: Database, args: Args, isHttp: boolean): Page | string {
   if (typeof options === "string") return options;
   const only = options.glob === null ? -1 : options.glob.slot;
   const slot = Math.floor(cursor / HASH_END);
-  const first = Math.max(only, db.scopeFirst);
+  const first = Math.max(only, db.firstVisibleSlot);
   if (slot < first) return new Page(options, first, 0);
   const isPast = only >= 0 && slot !== only;
-  return new Page(options, isPast ? db.scopeLast + 1 : slot, cursor % HASH_END);
+  return new Page(options, isPast ? db.lastVisibleSlot + 1 : slot, cursor % HASH_END);
 }
 
 export const SCAN: CommandSpec = {
@@ -139,17 +139,17 @@ export const SCAN: CommandSpec = {
   skipsEmpty: true,
   begin: (db, args, session): Page | string => pageOf(db, args, session.isHttp === true),
   firstShard(db, state) {
-    const slot = typeof state === "string" ? db.scopeFirst : (state as Page).slot;
-    return db.store.shardOf(Math.min(slot, db.scopeLast));
+    const slot = typeof state === "string" ? db.firstVisibleSlot : (state as Page).slot;
+    return db.store.shardOf(Math.min(slot, db.lastVisibleSlot));
   },
   part(db, shard, state) {
     if (typeof state === "string") return "stop";
     const page = state as Page;
-    if (page.slot > db.scopeLast) return "stop";
+    if (page.slot > db.lastVisibleSlot) return "stop";
     const only = page.options.glob?.slot ?? -1;
     page.skipTo(firstSlotOf(db, shard));
     page.walk(db, only >= 0 ? only : lastSlotOf(db, shard));
-    if (only >= 0 && page.slot > only) page.slot = db.scopeLast + 1;
+    if (only >= 0 && page.slot > only) page.slot = db.lastVisibleSlot + 1;
     return page.isFull ? "stop" : "next";
   },
   finish(db, state, _args, reply) {
@@ -158,7 +158,7 @@ export const SCAN: CommandSpec = {
       return;
     }
     const { slot, hash, found, isFull } = state as Page;
-    replyPage(reply, slot > db.scopeLast || !isFull ? 0 : slot * HASH_END + hash, found);
+    replyPage(reply, slot > db.lastVisibleSlot || !isFull ? 0 : slot * HASH_END + hash, found);
   },
 };
 

@@ -47,12 +47,12 @@ export class Matches {
   }
 
   /** Adds the members of a cell that lie inside the shape. */
-  private searchCell(cell: Cell, most: number): void {
+  private searchCell(cell: Cell, limit: number): void {
     const { db, distances, places, scores } = this;
     const { p, shape } = this.search;
     const end = cellEnd(cell);
     members.beginAt(db, p, cellStart(cell));
-    while (scores.length < most && members.step()) {
+    while (scores.length < limit && members.step()) {
       const score = members.score();
       if (score >= end) return;
       takePlace(score);

@@ -69,14 +69,14 @@ export function liveLength(db: Database, p: number): number {
 const found = new Int32Array(512);
 
 /**
- * Deletes up to `most` expired fields, and the key if none remain. Leaves the hash in `met.hash`.
+ * Deletes up to `limit` expired fields, and the key if none remain. Leaves the hash in `met.hash`.
  * Returns the number deleted.
  */
-export function expireFields(db: Database, args: Args, p: number, most: number): number {
+export function expireFields(db: Database, args: Args, p: number, limit: number): number {
   met.hash = p;
   if (!isPast(db, earliestField(db, p)) || db.keepsExpired(p, args.slot[KEY]!)) return 0;
   db.store.kept.keepRecord(db.index, args.slot[KEY]!, p);
-  const count = findPast(db, p, found.subarray(0, Math.min(most, found.length)));
+  const count = findPast(db, p, found.subarray(0, Math.min(limit, found.length)));
   if (count === 0) return 0;
   propagateNames(db, args, p, count);
   if (count === hashLength(db, p)) {

@@ -82,9 +82,9 @@ not ${JSON.stringify(expected.slice(0, 200))} of ${expected.length}`);
   }
 
   /** Different names. */
-  someNames(most: number): string[] {
+  someNames(limit: number): string[] {
     const names = new Set<string>();
-    for (let n = 1 + this.random.below(most); n > 0; n--) names.add(this.random.pick(this.names));
+    for (let n = 1 + this.random.below(limit); n > 0; n--) names.add(this.random.pick(this.names));
     return [...names];
   }
 

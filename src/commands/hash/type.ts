@@ -42,9 +42,9 @@ export const HASH_TYPE: ValueType = {
     });
   },
   copy: copyLarge,
-  free(db, shard, head, most) {
+  free(db, shard, head, limit) {
     const { elements, heap } = db.store;
-    return freeElements(db.store, shard, head, most, (field) => {
+    return freeElements(db.store, shard, head, limit, (field) => {
       unlinkBlock(heap, entryBlock(elements.bytesOf(field), elements.valueAt(field)));
     });
   },

@@ -36,8 +36,8 @@ export class Runs {
     copyLong(this.bytes, 0, source, start, this.length);
   }
 
-  /** Raises a register to `value`. `most` is the sketch's size limit. */
-  raise(register: number, value: number, most: number): number {
+  /** Raises a register to `value`. `limit` is the sketch's size limit. */
+  raise(register: number, value: number, limit: number): number {
     if (value > SPARSE_VALUE_MAX) return TOO_LARGE;
     const { bytes, length } = this;
     let first = 0;
@@ -58,7 +58,7 @@ export class Runs {
       ...runsOf(value, 1),
       ...runsOf(old, first + count - 1 - register),
     ];
-    if (!this.replace(at, isLongZeros(bytes[at]!) ? 2 : 1, more, most)) return TOO_LARGE;
+    if (!this.replace(at, isLongZeros(bytes[at]!) ? 2 : 1, more, limit)) return TOO_LARGE;
     this.merge(before);
     return CHANGED;
   }
@@ -70,9 +70,9 @@ export class Runs {
     return isLongZeros(byte) ? ((byte & 63) << 8) + this.bytes[at + 1]! + 1 : (byte & 63) + 1;
   }
 
-  private replace(at: number, size: number, more: readonly number[], most: number): boolean {
+  private replace(at: number, size: number, more: readonly number[], limit: number): boolean {
     const grown = more.length - size;
-    if (grown > 0 && this.length + grown > most) return false;
+    if (grown > 0 && this.length + grown > limit) return false;
     if (this.length + grown > this.bytes.length) {
       const larger = new Uint8Array(2 * this.bytes.length);
       larger.set(this.bytes);

@@ -30,7 +30,8 @@ const ELEMENTS: Record<string, (random: Random) => string> = {
 
 function randomCommand(random: Random, element: () => string, isGrowing: boolean): string[] {
   const index = (): string => String(random.pick([0, 1, -1, -2, random.below(2000) - 1000]));
-  const many = (most: number): string[] => Array.from({ length: 1 + random.below(most) }, element);
+  const many = (limit: number): string[] =>
+    Array.from({ length: 1 + random.below(limit) }, element);
   const key = random.pick(KEYS);
   if (random.chance(isGrowing ? 0.5 : 0.1)) {
     return [random.pick(["LPUSH", "RPUSH"]), key, ...many(random.pick([1, 1, 5, 60]))];

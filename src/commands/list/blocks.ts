@@ -333,14 +333,14 @@ export function eachListBlock(
 }
 
 /**
- * Takes up to `most` blocks out of a deleted list, and calls `release` with each. Returns how many;
+ * Takes up to `limit` blocks out of a deleted list, and calls `release` with each. Returns how many;
  * fewer when all are gone.
  */
 export function takeApart(
   db: Database,
   shard: number,
   head: number,
-  most: number,
+  limit: number,
   release: (block: number) => void,
 ): number {
   const { blockTree, heap } = db.store;
@@ -349,11 +349,11 @@ export function takeApart(
     done++;
     release(block);
   };
-  const root = blockTree.free(shard, valueWord(heap, head, TREE), most, releaseNext);
+  const root = blockTree.free(shard, valueWord(heap, head, TREE), limit, releaseNext);
   setValueWord(heap, head, TREE, root);
   for (const word of [LAST, FIRST]) {
     const block = valueWord(heap, head, word);
-    if (block === 0 || done >= most) continue;
+    if (block === 0 || done >= limit) continue;
     setValueWord(heap, head, word, 0);
     // A sole block is both FIRST and LAST.
     if (block !== valueWord(heap, head, FIRST)) releaseNext(block);

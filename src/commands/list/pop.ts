@@ -82,7 +82,7 @@ function pop(db: Database, args: Args, isLeft: boolean, reply: Reply): void {
 
 /**
  * Pops from the first key that holds a list. Returns false, without a reply, if no key exists.
- * Replies with the key and an array of up to `most` elements, or a single element if `most` is 0.
+ * Replies with the key and an array of up to `limit` elements, or a single element if `limit` is 0.
  */
 export function popAnyOrReply(
   db: Database,
@@ -90,7 +90,7 @@ export function popAnyOrReply(
   firstKey: number,
   keys: number,
   isLeft: boolean,
-  most: number,
+  limit: number,
   reply: Reply,
 ): boolean {
   let i = firstKey;
@@ -101,16 +101,16 @@ export function popAnyOrReply(
     reply.error(WRONGTYPE);
     return true;
   }
-  const count = Math.min(Math.max(most, 1), listLength(db, p));
+  const count = Math.min(Math.max(limit, 1), listLength(db, p));
   reply.array(2);
   reply.bulk(args.source(i), args.start[i]!, args.end[i]!);
-  if (most > 0) reply.array(count);
+  if (limit > 0) reply.array(count);
   popHere(db, args, i, p, isLeft, count, reply);
   const { effects } = db.store;
   if (effects !== null) {
-    const words = effects.command(isLeft ? "LPOP" : "RPOP", most > 0 ? 3 : 2);
+    const words = effects.command(isLeft ? "LPOP" : "RPOP", limit > 0 ? 3 : 2);
     words.word(args.source(i), args.start[i]!, args.end[i]!);
-    if (most > 0) words.integer(count);
+    if (limit > 0) words.integer(count);
   }
   return true;
 }

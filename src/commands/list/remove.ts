@@ -137,7 +137,7 @@ export function removeEnds(
 }
 
 /**
- * Removes the first `most` elements equal to argument `j`, or the last if `isFromEnd`. Call `want`
+ * Removes the first `limit` elements equal to argument `j`, or the last if `isFromEnd`. Call `want`
  * with `j` first. Returns the number removed; the record may have moved.
  */
 export function removeEqual(
@@ -146,7 +146,7 @@ export function removeEqual(
   i: number,
   p: number,
   j: number,
-  most: number,
+  limit: number,
   isFromEnd: boolean,
 ): number {
   let removed = 0;
@@ -154,13 +154,13 @@ export function removeEqual(
   do {
     openRun(db, p, index);
     const { first, count } = run;
-    const left = most - removed;
+    const left = limit - removed;
     const skipped = isFromEnd ? Math.max(countWanted(db, args, j) - left, 0) : 0;
     const n = removeFromRun(db, args, i, p, j, skipped, left);
     removed += n;
     index = isFromEnd ? first - 1 : first + count - n;
     // A small list is one run, and its record may have moved.
-  } while (run.head !== 0 && removed < most && index >= 0 && index < listLength(db, p));
+  } while (run.head !== 0 && removed < limit && index >= 0 && index < listLength(db, p));
   return removed;
 }
 
@@ -179,14 +179,14 @@ function removeFromRun(
   p: number,
   j: number,
   skipped: number,
-  most: number,
+  limit: number,
 ): number {
   const { source, start, view } = run;
   let removed = 0;
   let gap = start;
   let gapEnd = start;
   let at = start;
-  for (let seen = 0; removed < most; seen++) {
+  for (let seen = 0; removed < limit; seen++) {
     at = findWanted(db.store.heap, args, j, at);
     if (at < 0) break;
     const end = entryEnd(source, at);

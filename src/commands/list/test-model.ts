@@ -121,11 +121,11 @@ function positions(
   value: string,
   rank: number,
   count: number,
-  most: number,
+  limit: number,
 ): string {
   const order = list.map((_, i) => i);
   if (rank < 0) order.reverse();
-  const seen = most === 0 ? order : order.slice(0, most);
+  const seen = limit === 0 ? order : order.slice(0, limit);
   const found = seen.filter((i) => list[i] === value).slice(Math.abs(rank) - 1);
   return array((count === 0 ? found : found.slice(0, count)).map(integer));
 }

@@ -70,9 +70,9 @@ export const LIST_TYPE: ValueType = {
     }
   },
   copy,
-  free(db, shard, head, most) {
+  free(db, shard, head, limit) {
     const { heap } = db.store;
-    return takeApart(db, shard, head, most, (block) => {
+    return takeApart(db, shard, head, limit, (block) => {
       unlinkBlock(heap, textBlock(db, block));
       heap.free(shard, block);
     });

@@ -13,7 +13,7 @@ import { SLOTS } from "../../limits.ts";
 import { dataError, isDataError } from "../../protocol/data-errors.ts";
 import { oneLine, READONLY } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import type { Revision } from "../../rdb/indexes-fact.ts";
+import type { Revision } from "../../rdb/indexes-aux.ts";
 import {
   type Definition,
   fieldNamed,

@@ -29,27 +29,32 @@ import {
 } from "./query-command.ts";
 
 /** A number is an integer. */
-type Fact = string | number | Answer | readonly Fact[] | { readonly [name: string]: Fact };
+type InfoValue =
+  | string
+  | number
+  | Answer
+  | readonly InfoValue[]
+  | { readonly [name: string]: InfoValue };
 
-function replyFact(reply: Reply, fact: Fact): void {
-  if (typeof fact === "string") reply.text(fact);
-  else if (typeof fact === "number") reply.integer(fact);
-  else if (typeof fact === "function") fact(reply);
+function replyValue(reply: Reply, value: InfoValue): void {
+  if (typeof value === "string") reply.text(value);
+  else if (typeof value === "number") reply.integer(value);
+  else if (typeof value === "function") value(reply);
   else {
-    if (Array.isArray(fact)) reply.array(fact.length);
-    else reply.map(Object.keys(fact).length);
-    for (const one of Array.isArray(fact) ? fact : Object.entries(fact).flat())
-      replyFact(reply, one);
+    if (Array.isArray(value)) reply.array(value.length);
+    else reply.map(Object.keys(value).length);
+    for (const one of Array.isArray(value) ? value : Object.entries(value).flat())
+      replyValue(reply, one);
   }
 }
 
 /** Most describe parts of Redis. All hold their places, since node-redis 4 reads by position. */
-const STRUCTURE_FACTS =
+const STRUCTURE_FIELDS =
   "max_doc_id num_terms num_records inverted_sz_mb vector_index_sz_mb " +
   "total_inverted_index_blocks offset_vectors_sz_mb doc_table_size_mb sortable_values_size_mb " +
   "key_table_size_mb records_per_doc_avg bytes_per_record_avg offsets_per_term_avg " +
   "offset_bits_per_record_avg";
-const COLLECTOR_FACTS =
+const COLLECTOR_FIELDS =
   "bytes_collected total_ms_run total_cycles average_cycle_time_ms last_run_time_ms " +
   "gc_numeric_trees_missed gc_blocks_denied";
 
@@ -64,7 +69,7 @@ function double(x: number): Answer {
 function describeField(field: Field): Answer {
   const { identifier, name, shape, type } = field;
   const flags = FIELD_FLAGS[type].filter((flag) => field.flags.has(flag));
-  const facts = {
+  const properties = {
     identifier,
     attribute: name,
     type,
@@ -89,13 +94,15 @@ function describeField(field: Field): Answer {
     }),
   };
   return (reply) =>
-    replyFact(
+    replyValue(
       reply,
-      reply.proto === 2 ? [...Object.entries(facts).flat(), ...flags] : { ...facts, flags },
+      reply.proto === 2
+        ? [...Object.entries(properties).flat(), ...flags]
+        : { ...properties, flags },
     );
 }
 
-function describeKeys(definition: Definition): Fact {
+function describeKeys(definition: Definition): InfoValue {
   const { filter, language, languageField, payloadField, scoreField } = definition;
   return {
     key_type: definition.isJson ? "JSON" : "HASH",
@@ -120,13 +127,13 @@ export function infoAnswer(
   const [cursors, ownCursors] = countCursors();
   const { bytes, documents, failures, lastFailure, progress, scannedShards } = report;
   return (reply) =>
-    replyFact(reply, {
+    replyValue(reply, {
       index_name: definition.name,
       index_options: definition.options,
       index_definition: describeKeys(definition),
       attributes: definition.fields.map(describeField),
       num_docs: documents,
-      ...zeros(STRUCTURE_FACTS),
+      ...zeros(STRUCTURE_FIELDS),
       num_terms: report.terms,
       num_records: report.records,
       vector_index_sz_mb: double(report.vectorBytes / 2 ** 20),
@@ -134,7 +141,7 @@ export function infoAnswer(
       hash_indexing_failures: failures,
       indexing: Number(progress < 1),
       percent_indexed: double(progress),
-      gc_stats: zeros(COLLECTOR_FACTS),
+      gc_stats: zeros(COLLECTOR_FIELDS),
       cursor_stats: {
         global_idle: cursors,
         global_total: cursors,

@@ -9,7 +9,7 @@ import type { Database } from "../../keyspace/database.ts";
 import { KeyArgs } from "../../keyspace/key-args.ts";
 import type { KeyChoice } from "../../keyspace/key-choice.ts";
 import { SLOTS } from "../../limits.ts";
-import { NO_INDEXES } from "../../rdb/indexes-fact.ts";
+import { NO_INDEXES } from "../../rdb/indexes-aux.ts";
 import { moveRecord } from "../generic/rename-copy.ts";
 import { propagateDeletions, propagateSelect, recordsOf } from "./propagate-databases.ts";
 

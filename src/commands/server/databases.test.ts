@@ -10,8 +10,8 @@ for (const shards of SHARD_COUNTS) {
     test("a flush within a scope takes that scope's keys", () => {
       const t = keyStore({ shards, databases: 3 });
       const setScope = (first: number, last: number): void => {
-        t.db.scopeFirst = first;
-        t.db.scopeLast = last;
+        t.db.firstVisibleSlot = first;
+        t.db.lastVisibleSlot = last;
       };
       for (const isMemoryOut of [false, true]) {
         for (const db of [0, 2]) {

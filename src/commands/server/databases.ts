@@ -74,7 +74,7 @@ function isFlushOrReply(args: Args, reply: Reply): boolean {
 
 /** As in Redis, a flush drops the search indexes, unless it covers only one shard owner's keys. */
 function dropIndexes(db: Database): void {
-  const isWhole = db.scopeFirst === 0 && db.scopeLast === SLOTS - 1;
+  const isWhole = db.firstVisibleSlot === 0 && db.lastVisibleSlot === SLOTS - 1;
   if (isWhole && db.store.indexes?.dropAll()) db.changes.withoutKey();
 }
 
@@ -134,8 +134,8 @@ export const FLUSHALL: CommandSpec = {
     }
     let atOnceMax = FREED_AT_ONCE_MAX;
     for (const each of db.databases) {
-      each.scopeFirst = db.scopeFirst;
-      each.scopeLast = db.scopeLast;
+      each.firstVisibleSlot = db.firstVisibleSlot;
+      each.lastVisibleSlot = db.lastVisibleSlot;
     }
     propagateFlushAll(db);
     for (const each of db.databases) {

@@ -13,10 +13,10 @@ const NUMBERS = [
   { word: "SAMPLE", most: 2 ** 31 - 1, error: "ERR SAMPLE ratio must be positive" },
 ] as const;
 
-/** A whole number from 1 to `most`, or null. */
-function countAt(args: Args, i: number, most: number): number | null {
+/** A whole number from 1 to `limit`, or null. */
+function countAt(args: Args, i: number, limit: number): number | null {
   const value = args.integer(i);
-  return value !== null && value >= 1 && value <= most ? value : null;
+  return value !== null && value >= 1 && value <= limit ? value : null;
 }
 
 function parseMetrics(args: Args, count: number): number[] | string {

@@ -12,11 +12,11 @@ import { city, schotter } from "./lolwut-art.ts";
 /** After LOLWUT VERSION n. */
 const OPTIONS_AT = 3;
 
-/** A number clamped to 1..`most`, or `standard` if it is absent; NaN after an error reply. */
-function sizeOrReply(args: Args, i: number, standard: number, most: number, reply: Reply): number {
+/** A number clamped to 1..`limit`, or `standard` if it is absent; NaN after an error reply. */
+function sizeOrReply(args: Args, i: number, standard: number, limit: number, reply: Reply): number {
   if (i >= args.count) return standard;
   if (!int64OrReply(args, i, reply)) return Number.NaN;
-  return Math.min(Math.max(int64ToNumber(int64.hi, int64.lo), 1), most);
+  return Math.min(Math.max(int64ToNumber(int64.hi, int64.lo), 1), limit);
 }
 
 /** The picture, or null after an error reply. */

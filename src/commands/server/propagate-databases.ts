@@ -36,11 +36,12 @@ export function propagateDeletions(db: Database, records: readonly number[]): vo
  * name, because the client sees only one shard owner's slots.
  */
 export function propagateFlush(selected: Database, databases: readonly Database[]): boolean {
-  const { scopeFirst, scopeLast, store } = selected;
-  if (store.effects === null || (scopeFirst === 0 && scopeLast === SLOTS - 1)) return false;
+  const { firstVisibleSlot, lastVisibleSlot, store } = selected;
+  if (store.effects === null || (firstVisibleSlot === 0 && lastVisibleSlot === SLOTS - 1))
+    return false;
   for (const db of databases.filter((one) => one.tables.attach())) {
     propagateSelect(db);
-    for (let slot = scopeFirst; slot <= scopeLast; slot++)
+    for (let slot = firstVisibleSlot; slot <= lastVisibleSlot; slot++)
       propagateDeletions(db, recordsOf(db, slot));
   }
   propagateSelect(selected);

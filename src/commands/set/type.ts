@@ -49,7 +49,7 @@ export const SET_TYPE: ValueType = {
     members.beginLarge(db, head);
     return makeLarge(db, shard, members, null, valueWord(db.store.heap, head, V_COUNT));
   },
-  free: (db, shard, head, most) => freeElements(db.store, shard, head, most),
+  free: (db, shard, head, limit) => freeElements(db.store, shard, head, limit),
   moveWalks: [MOVE_TABLE_AND_ELEMENTS],
   eachBlock: (db, head, visit) => eachElementBlock(db.store, head, visit),
 };

@@ -43,7 +43,7 @@ function pop(db: Database, args: Args, isMin: boolean, reply: Reply): void {
 
 /**
  * Pops from the first key that holds a sorted set. Returns false, without a reply, if no key
- * exists. Replies with the key and up to `most` pairs, or a single member and score if `most` is 0.
+ * exists. Replies with the key and up to `limit` pairs, or one member and score if `limit` is 0.
  */
 export function popAnyOrReply(
   db: Database,
@@ -51,7 +51,7 @@ export function popAnyOrReply(
   firstKey: number,
   keys: number,
   isMin: boolean,
-  most: number,
+  limit: number,
   reply: Reply,
 ): boolean {
   let i = firstKey;
@@ -59,11 +59,11 @@ export function popAnyOrReply(
   while (p === 0 && ++i < firstKey + keys) p = db.findWrite(args, i);
   if (p === 0) return false;
   if (!isSortedSetOrReply(db, p, reply)) return true;
-  const count = Math.min(Math.max(most, 1), sortedSetSize(db, p));
+  const count = Math.min(Math.max(limit, 1), sortedSetSize(db, p));
   locateEnd(db, p, isMin, count);
-  reply.array(most > 0 ? 2 : 3);
+  reply.array(limit > 0 ? 2 : 3);
   reply.bulk(args.source(i), args.start[i]!, args.end[i]!);
-  if (most > 0) replyPart(db, p, !isMin, "pairs", reply);
+  if (limit > 0) replyPart(db, p, !isMin, "pairs", reply);
   else replyMembers(db, p, !isMin, "flat", reply);
   removeEnd(db, args, i, p, isMin);
   const { effects } = db.store;

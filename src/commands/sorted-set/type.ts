@@ -52,12 +52,12 @@ export const SORTED_SET_TYPE: ValueType = {
     }
   },
   copy: copyLarge,
-  free(db, shard, head, most) {
+  free(db, shard, head, limit) {
     const { heap, scoreTree } = db.store;
-    const count = Math.min(most, valueWord(heap, head, V_COUNT));
+    const count = Math.min(limit, valueWord(heap, head, V_COUNT));
     const rest = scoreTree.free(shard, valueWord(heap, head, V_TREE), count, () => {});
     setValueWord(heap, head, V_TREE, rest);
-    return freeElements(db.store, shard, head, most);
+    return freeElements(db.store, shard, head, limit);
   },
   moveWalks: [
     MOVE_TABLE,

@@ -89,7 +89,7 @@ function give(
 }
 
 /** The options of a consumer's read. A `count` of 0 means no limit. */
-export type Wish = {
+export type ReadOptions = {
   count: number;
   noAck: boolean;
   /** Pending entries idle for this long are delivered before new ones; -1 disables that. */
@@ -108,7 +108,7 @@ export function deliver(
   names: Names,
   head: number,
   group: number,
-  wish: Wish,
+  options: ReadOptions,
   reply: Reply,
 ): "nothing" | "served" | "full" {
   const { heap } = db.store;
@@ -118,18 +118,18 @@ export function deliver(
   let outcome: ReturnType<typeof deliver> = consumer === 0 ? "full" : "served";
   ids.clear();
   idle.clear();
-  if (wish.after === null && consumer !== 0) {
-    const mayClaim = wish.claimMs >= 0;
+  if (options.after === null && consumer !== 0) {
+    const mayClaim = options.claimMs >= 0;
     if (mayClaim && !indexByTime(db, db.store.shardOf(slot), group)) outcome = "full";
-    else if (mayClaim) findIdle(db, head, group, wish.claimMs, wish.count, idle);
+    else if (mayClaim) findIdle(db, head, group, options.claimMs, options.count, idle);
     if (outcome === "served" && idle.count === 0 && !toNew(db, head, group)) outcome = "nothing";
   }
   if (outcome === "served") {
     if (reply.proto !== 3) reply.array(2);
     reply.bulk(args.source(names.key), args.start[names.key]!, args.end[names.key]!);
-    if (wish.after !== null)
-      replyOld(db, args, names, head, group, consumer, wish.after, wish.count, reply);
-    else if (!replyNew(db, args, names, head, group, consumer, wish, reply)) outcome = "full";
+    if (options.after !== null)
+      replyOld(db, args, names, head, group, consumer, options.after, options.count, reply);
+    else if (!replyNew(db, args, names, head, group, consumer, options, reply)) outcome = "full";
   }
   db.writer.settle(slot, head, before);
   return outcome;
@@ -216,7 +216,7 @@ function replyNew(
   head: number,
   group: number,
   consumer: number,
-  { claimMs, count, noAck }: Wish,
+  { claimMs, count, noAck }: ReadOptions,
   reply: Reply,
 ): boolean {
   const { heap, stampMs: now } = db.store;

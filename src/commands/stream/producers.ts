@@ -282,26 +282,26 @@ export function countLive(db: Database, head: number): { producers: number; toke
   return counts;
 }
 
-/** Frees up to `most` tokens and producers. Returns how many; fewer when none is left. */
-export function forgetProducers(db: Database, shard: number, head: number, most: number): number {
+/** Frees up to `limit` tokens and producers. Returns how many; fewer when none is left. */
+export function forgetProducers(db: Database, shard: number, head: number, limit: number): number {
   const { elements, heap } = db.store;
   let done = 0;
   eachProducer(db, head, (producer) => {
-    if (done < most)
-      done += freeElements(db.store, shard, elements.pointerOf(producer), most - done);
+    if (done < limit)
+      done += freeElements(db.store, shard, elements.pointerOf(producer), limit - done);
   });
   const state = stateOf(db, head);
-  if (done < most && state !== 0) {
+  if (done < limit && state !== 0) {
     const free = (producer: number): void => heap.free(shard, elements.pointerOf(producer));
-    done += freeElements(db.store, shard, state, most - done, free);
+    done += freeElements(db.store, shard, state, limit - done, free);
   }
   return done;
 }
 
 /** Like `ValueType.free`, for the whole state. */
-export function freeProducers(db: Database, shard: number, head: number, most: number): number {
-  const done = forgetProducers(db, shard, head, most);
-  if (done < most && stateOf(db, head) !== 0) {
+export function freeProducers(db: Database, shard: number, head: number, limit: number): number {
+  const done = forgetProducers(db, shard, head, limit);
+  if (done < limit && stateOf(db, head) !== 0) {
     db.store.heap.free(shard, stateOf(db, head));
     setValueWord(db.store.heap, head, V_PRODUCERS, 0);
   }

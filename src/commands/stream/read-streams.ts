@@ -4,7 +4,7 @@ import type { Database } from "../../keyspace/database.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
-import { deliver, type Wish } from "./deliver.ts";
+import { deliver, type ReadOptions } from "./deliver.ts";
 import { StreamEntries } from "./entries.ts";
 import type { Names } from "./group-effects.ts";
 import { findGroup, noGroupOrKey } from "./groups.ts";
@@ -43,7 +43,7 @@ type Source = {
 };
 
 const sources: Source[] = [];
-const wish: Wish = { count: 0, noAck: false, claimMs: -1, after: null };
+const options: ReadOptions = { count: 0, noAck: false, claimMs: -1, after: null };
 const names: Names = { key: 0, group: 0, consumer: 0 };
 const entries = new StreamEntries();
 const from = new StreamId();
@@ -127,14 +127,14 @@ function readForGroup(
   { claimMs, count, group: name, noAck }: ReadRequest,
   reply: Reply,
 ): Outcome {
-  wish.count = count;
-  wish.claimMs = claimMs;
-  wish.noAck = noAck;
-  wish.after = isNew ? null : after;
+  options.count = count;
+  options.claimMs = claimMs;
+  options.noAck = noAck;
+  options.after = isNew ? null : after;
   names.key = i;
   names.group = name;
   names.consumer = name + 1;
-  return deliver(db, args, names, head, group, wish, reply);
+  return deliver(db, args, names, head, group, options, reply);
 }
 
 /** Resolves the request for one key; false after an error reply. */

@@ -90,18 +90,18 @@ export const STREAM_TYPE: ValueType = {
     db.dropUnlinked(shard, head);
     return 0;
   },
-  free(db, shard, head, most) {
+  free(db, shard, head, limit) {
     const { heap, idTree } = db.store;
     let done = 0;
     const release = (block: number): void => {
       done++;
       freeBlock(heap, shard, block);
     };
-    const root = idTree.free(shard, valueWord(heap, head, V_TREE), most, release);
+    const root = idTree.free(shard, valueWord(heap, head, V_TREE), limit, release);
     setValueWord(heap, head, V_TREE, root);
-    if (done < most && lastBlock(heap, head) !== 0) release(takeLastBlock(heap, head));
-    if (done < most) done += freeProducers(db, shard, head, most - done);
-    return done < most ? done + freeGroups(db, shard, head, most - done) : done;
+    if (done < limit && lastBlock(heap, head) !== 0) release(takeLastBlock(heap, head));
+    if (done < limit) done += freeProducers(db, shard, head, limit - done);
+    return done < limit ? done + freeGroups(db, shard, head, limit - done) : done;
   },
   moveWalks: STREAM_MOVE_WALKS,
   eachBlock(db, head, visit) {

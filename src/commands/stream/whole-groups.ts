@@ -63,43 +63,43 @@ export function removeGroup(db: Database, shard: number, head: number, element: 
 }
 
 /**
- * Frees up to `most` pending entries and consumers of a deleted group. Returns how many; fewer when
+ * Frees up to `limit` pending entries and consumers of a deleted group. Returns how many; fewer when
  * none is left.
  */
-function freeGroup(db: Database, shard: number, group: number, most: number): number {
+function freeGroup(db: Database, shard: number, group: number, limit: number): number {
   const { heap, idTree } = db.store;
   let done = 0;
-  const root = idTree.free(shard, valueWord(heap, group, V_TREE), most, (pending) => {
+  const root = idTree.free(shard, valueWord(heap, group, V_TREE), limit, (pending) => {
     heap.free(shard, pending);
     done++;
   });
   setValueWord(heap, group, V_TREE, root);
-  if (done === most) return most;
+  if (done === limit) return limit;
   // The entries that the other trees point to are already freed.
   let passed = 0;
   for (const word of SIDE_TREES) {
-    if (passed === most) break;
-    const rest = idTree.free(shard, valueWord(heap, group, word), most - passed, () => passed++);
+    if (passed === limit) break;
+    const rest = idTree.free(shard, valueWord(heap, group, word), limit - passed, () => passed++);
     setValueWord(heap, group, word, rest);
   }
   eachNamed(db, group, (consumer) => {
-    if (passed === most) return;
-    const rest = idTree.free(shard, consumerTree(db, consumer), most - passed, () => passed++);
+    if (passed === limit) return;
+    const rest = idTree.free(shard, consumerTree(db, consumer), limit - passed, () => passed++);
     setConsumerTree(db, consumer, rest);
   });
-  return passed === most ? most : done + freeElements(db.store, shard, group, most - done);
+  return passed === limit ? limit : done + freeElements(db.store, shard, group, limit - done);
 }
 
 /** Like `ValueType.free`, for the groups of a stream. */
-export function freeGroups(db: Database, shard: number, head: number, most: number): number {
+export function freeGroups(db: Database, shard: number, head: number, limit: number): number {
   const { elements, heap } = db.store;
   let done = 0;
   eachNamed(db, head, (element) => {
-    if (done < most) done += freeGroup(db, shard, elements.pointerOf(element), most - done);
+    if (done < limit) done += freeGroup(db, shard, elements.pointerOf(element), limit - done);
   });
-  if (done === most) return most;
+  if (done === limit) return limit;
   const free = (element: number): void => heap.free(shard, elements.pointerOf(element));
-  return done + freeElements(db.store, shard, head, most - done, free);
+  return done + freeElements(db.store, shard, head, limit - done, free);
 }
 
 /** Calls `visit` with all blocks of the groups of a stream. */

@@ -97,14 +97,14 @@ function moveToBlock(
   const { heap, bulkMax, blockCopy } = db.store;
   const from = old !== 0 && db.kindOf(old) === STRING_BIG ? db.blockOf(old) : 0;
   // A new string gets no slack, since it may never grow.
-  const most = old === 0 ? total : Math.max(total, Math.min(roomy(total), bulkMax));
+  const max = old === 0 ? total : Math.max(total, Math.min(roomy(total), bulkMax));
   const isMuch = from !== 0 || filledTo > BIG_STRING_BYTES;
   const isMade = isMuch && blockCopy.fits(from, filledTo, total);
   if (isMuch && !isMade) {
     const copied = from === 0 ? 0 : length;
-    if (blockCopy.want(from, copied, total, most)) return PUT_OFF;
+    if (blockCopy.want(from, copied, total, max)) return PUT_OFF;
   }
-  const block = isMade ? blockCopy.block : makeRoomyBlock(heap, most, total);
+  const block = isMade ? blockCopy.block : makeRoomyBlock(heap, max, total);
   if (block === 0) return NO_MEMORY;
   pointAt(heap.u8[block >>> CHUNK_SHIFT]!, bigStart(block), total);
   if (length > 0 && !(isMade && from !== 0)) {
@@ -122,9 +122,9 @@ function moveToBlock(
   return WRITTEN;
 }
 
-function makeRoomyBlock(heap: Heap, most: number, least: number): number {
-  const block = makeBigBlock(heap, most);
-  return block === 0 && least < most ? makeBigBlock(heap, least) : block;
+function makeRoomyBlock(heap: Heap, max: number, min: number): number {
+  const block = makeBigBlock(heap, max);
+  return block === 0 && min < max ? makeBigBlock(heap, min) : block;
 }
 
 /** Zero-fills from the end of the string to `filledTo`. */

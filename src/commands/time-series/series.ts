@@ -320,13 +320,13 @@ export class Series implements ChunkOwner, Settings {
     return true;
   }
 
-  /** Up to `most` samples that are not NaN, nearest first: before a time, or from it on. */
-  nearest(time: number, isBefore: boolean, most: number): Sample[] {
+  /** Up to `limit` samples that are not NaN, nearest first: before a time, or from it on. */
+  nearest(time: number, isBefore: boolean, limit: number): Sample[] {
     const found: Sample[] = [];
     const visit = ({ begin, end, times, values }: Samples): boolean => {
-      for (let n = begin; n < end && found.length < most; n++)
+      for (let n = begin; n < end && found.length < limit; n++)
         if (!Number.isNaN(values[n])) found.push({ time: times[n]!, value: values[n]! });
-      return found.length < most;
+      return found.length < limit;
     };
     this.scan(isBefore ? 0 : time, isBefore ? time - 1 : Infinity, isBefore, visit, near);
     return found;

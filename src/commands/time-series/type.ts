@@ -38,15 +38,15 @@ export const TIME_SERIES_TYPE: ValueType = {
     if (valueWord(heap, head, SOURCE) !== 0) addKey(heap, valueWord(heap, head, SOURCE), into);
     addDestinations(heap, head, into);
   },
-  free(db, shard, head, most) {
+  free(db, shard, head, limit) {
     const series = seriesAt(db, head);
     const { chunkCount, heap } = series;
-    const count = Math.min(most, chunkCount);
+    const count = Math.min(limit, chunkCount);
     const free = (block: number): void => heap.free(shard, block);
     unlist(db.store, head);
     eachChunkBlock(series, chunkCount - count, free);
     setValueWord(heap, head, V_COUNT, chunkCount - count);
-    if (count < most) eachOtherBlock(series, free);
+    if (count < limit) eachOtherBlock(series, free);
     return count;
   },
   moveWalks: [moveChunks],

@@ -42,15 +42,9 @@ export function setIn(db: Database, args: Args, p: number): VectorSet | null {
   return new VectorSet(db.store, db.store.shardOf(args.slot[1]!), db.blockOf(p));
 }
 
-export function integerIn(
-  args: Args,
-  i: number,
-  least: number,
-  most: number,
-  error: string,
-): number {
+export function integerIn(args: Args, i: number, min: number, max: number, error: string): number {
   const value = i < args.count ? args.integer(i) : null;
-  return value !== null && value >= least && value <= most ? value : refuse(error);
+  return value !== null && value >= min && value <= max ? value : refuse(error);
 }
 
 export function doubleIn(args: Args, i: number, error: string): number {
@@ -72,8 +66,8 @@ export function vectorIn(args: Args, i: number): [vector: Float32Array, next: nu
     return [vector, i + 2];
   }
   if (!args.is(i, "VALUES")) refuse(BAD_VECTOR);
-  const most = Math.min(args.count - i - 2, VECTOR_SET_DIMENSIONS_MAX);
-  const count = integerIn(args, i + 1, 1, most, BAD_VECTOR);
+  const max = Math.min(args.count - i - 2, VECTOR_SET_DIMENSIONS_MAX);
+  const count = integerIn(args, i + 1, 1, max, BAD_VECTOR);
   const vector = new Float32Array(count).map((_, n) => doubleIn(args, i + 2 + n, BAD_VECTOR));
   return [vector, i + 2 + count];
 }

@@ -58,8 +58,8 @@ function optionsOf(args: Args, first: number): Options {
   const options = { ...DEFAULTS };
   for (let i = first; i < args.count; i++) {
     const word = args.lower(i);
-    const positive = (most: number): number =>
-      integerIn(args, i, 1, most, `ERR invalid ${word.toUpperCase()}`);
+    const positive = (limit: number): number =>
+      integerIn(args, i, 1, limit, `ERR invalid ${word.toUpperCase()}`);
     if (word === "withscores") options.withScores = true;
     else if (word === "withattribs") options.withAttributes = true;
     else if (word === "truth") options.isExact = true;

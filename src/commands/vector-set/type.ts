@@ -22,16 +22,16 @@ export const VECTOR_SET_TYPE: ValueType = {
   load: loadVectorSet,
   digest,
   copy,
-  free({ store }, shard, head, most) {
+  free({ store }, shard, head, limit) {
     const set = new VectorSet(store, shard, head);
-    const count = Math.min(most, set.count);
+    const count = Math.min(limit, set.count);
     set.set(
       V_TREE,
       store.scoreTree.free(shard, set.get(V_TREE), count, () => {}),
     );
     if (set.get(PROJECTION) !== 0) store.heap.free(shard, set.get(PROJECTION));
     set.set(PROJECTION, 0);
-    return freeElements(store, shard, head, most, (element) => {
+    return freeElements(store, shard, head, limit, (element) => {
       const node = store.elements.pointerOf(element);
       set.setAttributes(node, null);
       store.heap.free(shard, node);

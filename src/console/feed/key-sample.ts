@@ -132,7 +132,7 @@ export function hotLines(keys: readonly (HotKey & { hue: number; node: string })
     }));
 }
 
-function groupLines(shards: readonly SampledShard[], by: Grouping, most: number): KeyLine[] {
+function groupLines(shards: readonly SampledShard[], by: Grouping, limit: number): KeyLine[] {
   const all = new Map<string, Group & { hue: number | null }>();
   for (const { hue, sample } of shards) {
     for (const [name, { keys, bytes }] of sample.tally.groups[by]) {
@@ -144,7 +144,7 @@ function groupLines(shards: readonly SampledShard[], by: Grouping, most: number)
     }
   }
   return largestFirst(all)
-    .slice(0, most)
+    .slice(0, limit)
     .map(([name, { hue, keys, bytes }]) => ({
       name,
       hue,

@@ -6,10 +6,10 @@ const [LEFT, TOP, BOTTOM, HEIGHT] = [56, 8, 150, 172];
 const SPAN_MS_MIN = 30_000;
 const LINES = [0, 1, 2, 3, 4];
 
-/** The smallest round step with which four steps reach `most`. */
-function stepFor(most: number): number {
-  const unit = 10 ** Math.floor(Math.log10(most / 4));
-  return unit * ([1, 2, 5].find((factor) => 4 * unit * factor >= most) ?? 10);
+/** The smallest round step with which four steps reach `max`. */
+function stepFor(max: number): number {
+  const unit = 10 ** Math.floor(Math.log10(max / 4));
+  return unit * ([1, 2, 5].find((factor) => 4 * unit * factor >= max) ?? 10);
 }
 
 export function PaceChart({ seen: { history, missing } }: Panel) {

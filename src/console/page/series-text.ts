@@ -10,12 +10,12 @@ export function dateText(time: number): string {
 }
 
 /** Up to six round values within a range: multiples of 1, 2 or 5 times a power of ten. */
-export function ticksBetween(least: number, most: number): number[] {
-  const fifth = most / 5 - least / 5;
+export function ticksBetween(min: number, max: number): number[] {
+  const fifth = max / 5 - min / 5;
   const power = 10 ** Math.floor(Math.log10(fifth));
   const step = power * ([1, 2, 5].find((factor) => factor * power >= fifth) ?? 10);
   const ticks = [0, 1, 2, 3, 4, 5]
-    .map((n) => Number(((Math.ceil(least / step) + n) * step).toPrecision(15)))
-    .filter((tick) => tick >= least && tick <= most);
-  return ticks.length > 0 ? [...new Set(ticks)] : [least];
+    .map((n) => Number(((Math.ceil(min / step) + n) * step).toPrecision(15)))
+    .filter((tick) => tick >= min && tick <= max);
+  return ticks.length > 0 ? [...new Set(ticks)] : [min];
 }

@@ -17,7 +17,7 @@ type Props = { seen: Seen; of: Key; changed(key: Key | null): void };
 type Change = (change: KeyChange) => void;
 type Page = Api["value"][1];
 /** Which rows the visitor wants. */
-type Wish = Pick<Api["value"][0], "order" | "sought">;
+type PageOptions = Pick<Api["value"][0], "order" | "sought">;
 
 /** A search goes on by itself until it has found this many rows. */
 const ROWS_WANTED = 100;
@@ -70,21 +70,21 @@ function KeyTools({ change, name, ttlMs }: { change: Change; name: string; ttlMs
 
 function RowSearch({
   first,
-  wish,
-  setWish,
+  options,
+  setOptions,
 }: {
   first: Page;
-  wish: Wish;
-  setWish(wish: Wish): void;
+  options: PageOptions;
+  setOptions(options: PageOptions): void;
 }) {
   const orders = ORDERS[first.type];
   return (
-    <Form class="ask" onSend={(field) => setWish({ ...wish, sought: field("sought") })}>
+    <Form class="ask" onSend={(field) => setOptions({ ...options, sought: field("sought") })}>
       <input
         name="sought"
         aria-label="Search within the key"
         placeholder="Text in a name or value"
-        defaultValue={wish.sought}
+        defaultValue={options.sought}
       />
       <button type="submit" class="button">
         Search
@@ -94,7 +94,7 @@ function RowSearch({
           aria-label="Order"
           value={first.isReversed ? "reverse" : "forward"}
           onChange={({ currentTarget }) =>
-            setWish({ ...wish, order: currentTarget.value as "forward" | "reverse" })
+            setOptions({ ...options, order: currentTarget.value as "forward" | "reverse" })
           }
         >
           <option value="forward">{orders[0]}</option>
@@ -140,13 +140,16 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
   );
 }
 
-function Value(props: Props & Pick<Tree, "memory"> & { wish: Wish; setWish(wish: Wish): void }) {
-  const { changed, of, seen, wish } = props;
+function Value(
+  props: Props &
+    Pick<Tree, "memory"> & { options: PageOptions; setOptions(options: PageOptions): void },
+) {
+  const { changed, of, seen, options } = props;
   const { database = 0, id, node } = of;
   const place = { database, id, node };
   const { pages, error, more } = usePages(
-    (cursor) => post("value", { ...place, ...wish, cursor }),
-    wish,
+    (cursor) => post("value", { ...place, ...options, cursor }),
+    options,
   );
   const [refusal, setRefusal] = useState("");
   const send = async (what: KeyChange): Promise<void> => {
@@ -158,7 +161,7 @@ function Value(props: Props & Pick<Tree, "memory"> & { wish: Wish; setWish(wish:
   const [first, setFirst] = useState<Page | null>(null);
   if (pages[0] !== undefined && pages[0] !== first) setFirst(pages[0]);
   const found = pages.reduce((sum, { rows }) => sum + rows.length, 0);
-  useEffect(() => void (wish.sought && found < ROWS_WANTED && more?.()), [pages]);
+  useEffect(() => void (options.sought && found < ROWS_WANTED && more?.()), [pages]);
   const isShownAtOnce = first?.type === "string" && Boolean(first.handles?.[0]);
   const tree: Tree = {
     memory: props.memory,
@@ -193,7 +196,7 @@ function Value(props: Props & Pick<Tree, "memory"> & { wish: Wish; setWish(wish:
       ) : (
         <Rows place={place} pages={pages} change={seen.mayWrite ? change : null} />
       )}
-      {wish.sought && pages.length > 0 && found === 0 && (
+      {options.sought && pages.length > 0 && found === 0 && (
         <p class="missing">{more ? "Looking…" : "Nothing has this text."}</p>
       )}
       {more && !isShownAtOnce && <Button onClick={more}>More</Button>}
@@ -203,9 +206,9 @@ function Value(props: Props & Pick<Tree, "memory"> & { wish: Wish; setWish(wish:
 
 /** The state that outlives a reload of the key. */
 function OpenKey({ loads, ...props }: Props & { loads: number }) {
-  const [wish, setWish] = useState<Wish>({ order: "usual", sought: "" });
+  const [options, setOptions] = useState<PageOptions>({ order: "usual", sought: "" });
   const [memory] = useState((): TreeMemory => ({ folds: new Map(), shown: new Map() }));
-  return <Value key={loads} {...props} memory={memory} wish={wish} setWish={setWish} />;
+  return <Value key={loads} {...props} memory={memory} options={options} setOptions={setOptions} />;
 }
 
 /** Each new object in `of` loads the value again. */

@@ -64,11 +64,11 @@ export class OutputQueue {
     return entry;
   }
 
-  /** Removes at most `most` bytes. The queue must not be empty. */
-  take(most: number, consume: PieceConsumer): void {
+  /** Removes at most `limit` bytes. The queue must not be empty. */
+  take(limit: number, consume: PieceConsumer): void {
     const entry = this.first!;
     const { source, start } = entry;
-    const length = Math.min(most, entry.end - start);
+    const length = Math.min(limit, entry.end - start);
     const isWhole = start + length === entry.end;
     entry.start += length;
     this.bytes -= length;

@@ -318,10 +318,10 @@ export class RingSockets {
     }
   }
 
-  /** Moves up to `most` bytes of a socket's input to `chunk`, and returns their number. */
-  take(socket: RingSocket, most: number): number {
+  /** Moves up to `limit` bytes of a socket's input to `chunk`, and returns their number. */
+  take(socket: RingSocket, limit: number): number {
     const { bytes, words } = this.ring;
-    const room = Math.min(most, CHUNK_BYTES);
+    const room = Math.min(limit, CHUNK_BYTES);
     let filled = 0;
     while (socket.firstBuffer !== NONE && filled < room) {
       const { firstBuffer, takenBytes } = socket;

@@ -14,7 +14,7 @@ import { setEndAside } from "../kept-files.ts";
 import { FileFeed } from "../load/file-feed.ts";
 import type { Journal } from "../log/journal.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
-import { NOTES_FACT, NoteReader } from "../position-notes.ts";
+import { NOTES_AUX_FIELD, NoteReader } from "../position-notes.ts";
 import { LogApplier } from "../replay/apply.ts";
 import { ApplySession } from "../replay/apply-session.ts";
 import { positionOfNote } from "../saved-position.ts";
@@ -343,7 +343,7 @@ export class AppendOnly {
       journal.mark(() => {
         const notes = journal.notes?.text;
         found((to) => {
-          if (notes !== undefined) writeAuxField(to, NOTES_FACT, notes);
+          if (notes !== undefined) writeAuxField(to, NOTES_AUX_FIELD, notes);
         });
       });
     const saved: Done = (error) => (hasBegun ? half(error) : end(error));

@@ -49,7 +49,7 @@ function load(file: Buffer, random: Random, keepsExpired = true) {
     () => new BatchLoader(store, locks, { buffer, isStaged: false, keepsExpired }),
   );
   const loader = new RdbLoader(store, {
-    fact() {},
+    auxField() {},
     library: () => null,
     indexes: () => null,
     databases: store.databases,

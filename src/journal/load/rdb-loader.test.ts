@@ -18,7 +18,7 @@ import { RdbLoader } from "./rdb-loader.ts";
 
 function loaderOf({ store }: TestStore): RdbLoader {
   return new RdbLoader(store, {
-    fact: () => {},
+    auxField: () => {},
     library: () => null,
     indexes: () => null,
     databases: store.databases,

@@ -10,7 +10,7 @@ import { MODULE_TYPES_FIRST } from "../../keyspace/module-value.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { oneLine } from "../../protocol/errors.ts";
 import { RdbFileReader, SEARCH_RECORD, SKIPPED_KEY, SKIPPED_MODULE } from "../../rdb/file.ts";
-import { INDEXES_FACT } from "../../rdb/indexes-fact.ts";
+import { INDEXES_AUX_FIELD } from "../../rdb/indexes-aux.ts";
 import { encodeIndexes } from "../../search/definitions/index-catalog.ts";
 import { readRedisRecord } from "../../search/definitions/redis-record.ts";
 import { BatchWriter } from "./batch-writer.ts";
@@ -19,7 +19,7 @@ import type { LoadQueue } from "./load-queue.ts";
 
 export type LoadedFile = {
   /** An aux field, such as "repl-id" or "aof-base". */
-  fact(name: string, value: string): void;
+  auxField(name: string, value: string): void;
   /** Loads a function library. Returns an error or null. */
   library(code: Uint8Array): string | null;
   /** Likewise, the definitions of search indexes. */
@@ -127,15 +127,15 @@ export class RdbLoader {
     if (item === "key") this.state = "value";
     else if (item === "end") this.state = "queue";
     else if (item === "bad") this.problem = file.problem;
-    else if (item === "fact") this.readFact();
+    else if (item === "aux") this.readAuxField();
     else if (item === "library") this.problem = about.library(file.library) ?? "";
     return item !== "more";
   }
 
-  private readFact(): void {
+  private readAuxField(): void {
     const { about } = this;
     const { name, searchRecord, value } = this.file;
-    if (name === INDEXES_FACT) {
+    if (name === INDEXES_AUX_FIELD) {
       this.hasOwnIndexes = true;
       this.problem = about.indexes(value) ?? "";
     } else if (name === SKIPPED_KEY) {
@@ -144,7 +144,7 @@ export class RdbLoader {
     } else if (name === SKIPPED_MODULE) {
       about.skipped?.(`data of the module type ${value}`);
     } else if (name !== SEARCH_RECORD) {
-      about.fact(name, value);
+      about.auxField(name, value);
     } else if (!this.hasOwnIndexes) {
       const { indexes, lost } = readRedisRecord(searchRecord.version, searchRecord.fields);
       const problem = about.indexes(encodeIndexes(indexes));

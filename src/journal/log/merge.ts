@@ -67,13 +67,13 @@ export class Merge {
   }
 
   /**
-   * Takes up to `most` entries and returns the count. Stops at the place `until`, and at the first
+   * Takes up to `limit` entries and returns the count. Stops at the place `until`, and at the first
    * mark unless `runsMarks`.
    */
-  take(most: number, runsMarks: boolean, until: number | null = null): number {
+  take(limit: number, runsMarks: boolean, until: number | null = null): number {
     const { own, ring } = this;
     let taken = 0;
-    while (taken < most) {
+    while (taken < limit) {
       if (runsMarks) this.runMarks();
       if (this.isAtMark || ring.next === until || !ring.read()) break;
       if ((ring.flags & OWN) === OWN) own.add(ring);

@@ -16,13 +16,13 @@ import {
   writeLibrary,
   writeSearchRecord,
 } from "../../rdb/file.ts";
-import { INDEXES_FACT, NO_INDEXES } from "../../rdb/indexes-fact.ts";
+import { INDEXES_AUX_FIELD, NO_INDEXES } from "../../rdb/indexes-aux.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
 import { RECORD_VERSION, redisRecordOf } from "../../search/definitions/redis-record.ts";
 import type { ThreadContext } from "../../server/context.ts";
 
 /** See `snapshot-origin.ts`. */
-export const LOGGED_FACT = "zerohop-aof";
+export const LOGGED_AUX_FIELD = "zerohop-aof";
 export const NO_MEMORY = "Cannot allocate memory";
 
 export function newRdbWriter(store: Store): RdbWriter {
@@ -40,9 +40,9 @@ export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean)
   writeAuxField(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
   writeAuxField(to, "used-mem", String(store.heap.usedUnits() * 8));
   writeAuxField(to, "aof-base", isBase ? "1" : "0");
-  if (!isBase) writeAuxField(to, LOGGED_FACT, context.config.appendOnly ? "1" : "0");
+  if (!isBase) writeAuxField(to, LOGGED_AUX_FIELD, context.config.appendOnly ? "1" : "0");
   const { all, saved } = services.indexes.catalog;
-  if (saved !== NO_INDEXES) writeAuxField(to, INDEXES_FACT, saved);
+  if (saved !== NO_INDEXES) writeAuxField(to, INDEXES_AUX_FIELD, saved);
   if (all.length > 0 && context.config.flag("rdb-save-redis-indexes")) {
     const { fields, lost } = redisRecordOf(all);
     writeSearchRecord(to, { version: RECORD_VERSION, fields });
@@ -149,8 +149,8 @@ export function emptyStore(
   services.functions.flush();
   services.indexes.dropAll();
   for (const db of store.databases) {
-    db.scopeFirst = 0;
-    db.scopeLast = SLOTS - 1;
+    db.firstVisibleSlot = 0;
+    db.lastVisibleSlot = SLOTS - 1;
     if (!db.tables.attach()) continue;
     db.changes.allKeys(0);
     emptyDatabase(db);

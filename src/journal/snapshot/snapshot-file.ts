@@ -9,7 +9,13 @@ import { FileFeed } from "../load/file-feed.ts";
 import { RdbConsumer } from "../load/rdb-consumer.ts";
 import { RdbLoader } from "../load/rdb-loader.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
-import { FIRST_NOTES, flushedNote, NOTES_FACT, NoteReader, notesAt } from "../position-notes.ts";
+import {
+  FIRST_NOTES,
+  flushedNote,
+  NOTES_AUX_FIELD,
+  NoteReader,
+  notesAt,
+} from "../position-notes.ts";
 import { type Locate, positionOfAuxFields, writePosition } from "../saved-position.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, syncedAsConfigured } from "./rdb-file.ts";
 import { saveAll } from "./rdb-saver.ts";
@@ -61,9 +67,9 @@ export class SnapshotFile {
     const { context, unixSeconds } = this.parts;
     const { log, store } = context;
     const loader = new RdbLoader(store, {
-      fact(name, value) {
+      auxField(name, value) {
         auxFields.set(name, value);
-        if (name === NOTES_FACT) notes.readFact(value);
+        if (name === NOTES_AUX_FIELD) notes.readAuxField(value);
         // Replicas will go on from this file, so they must be told when a key expires.
         if (name === "repl-id") store.setApplying(true);
         if (name === "redis-ver") log("notice", `Loading RDB produced by version ${value}`);
@@ -279,10 +285,10 @@ export class SnapshotFile {
     if (replication.notes !== "")
       writeAuxField(
         to,
-        NOTES_FACT,
+        NOTES_AUX_FIELD,
         notesAt(replication.notes, offset) + flushedNote(this.parts.context),
       );
-    else if (cluster !== null) writeAuxField(to, NOTES_FACT, FIRST_NOTES);
+    else if (cluster !== null) writeAuxField(to, NOTES_AUX_FIELD, FIRST_NOTES);
   }
 
   /** Starts or stops refusing writes, depending on the last snapshot's result. */

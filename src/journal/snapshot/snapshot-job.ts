@@ -139,13 +139,13 @@ export class SnapshotJob {
     else after(BUSY_MS, () => this.awaitThread(leftMs - BUSY_MS));
   }
 
-  private threadsHost(most: number): ThreadsHost {
+  private threadsHost(limit: number): ThreadsHost {
     const { context, locks, startReader } = this.parts;
     const spareCores = new SpareCores(context);
     return {
       store: context.store,
       pieceBytes: THREAD_PIECE_BYTES,
-      wanted: () => Math.max(1, Math.min(spareCores.count(), most)),
+      wanted: () => Math.max(1, Math.min(spareCores.count(), limit)),
       start: startReader,
       joined: (count) => context.log("verbose", `The snapshot is joined by its thread ${count}`),
       share: (isOn) => locks.share(isOn),

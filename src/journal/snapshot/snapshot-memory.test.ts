@@ -56,7 +56,7 @@ function snapshotOf(t: TestStore, between: (to: RdbWriter) => void): Uint8Array 
 function load(file: Uint8Array, spans: number, piece: () => number): TestStore {
   const t = newStore();
   t.heap.control[H_SPANS_LIMIT] = spans;
-  const ignored = { fact: () => {}, library: () => null, indexes: () => null };
+  const ignored = { auxField: () => {}, library: () => null, indexes: () => null };
   const loader = new RdbLoader(t.store, { ...ignored, databases: t.store.databases });
   for (let at = 0, end = 0; end < file.length; assert.equal(loader.problem, "")) {
     end = Math.max(end + 1, Math.min(end + piece(), file.length - 80));

@@ -5,7 +5,7 @@
 import { RdbFileReader } from "../../rdb/file.ts";
 import { keepSnapshot } from "../kept-files.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
-import { LOGGED_FACT } from "./rdb-file.ts";
+import { LOGGED_AUX_FIELD } from "./rdb-file.ts";
 
 /** The aux fields that tell are among the first. */
 const HEAD_BYTES = 512;
@@ -15,7 +15,7 @@ const EARLIER_RELEASE = /^REDIS00(?:09|10|11).{1,2}redis-ver.7\.4\.2/s;
 function isOfLoggingServer(head: Uint8Array): boolean {
   const file = new RdbFileReader();
   file.open(head, new DataView(head.buffer), 0, head.length);
-  while (file.next() === "fact") if (file.name === LOGGED_FACT) return file.value === "1";
+  while (file.next() === "aux") if (file.name === LOGGED_AUX_FIELD) return file.value === "1";
   return EARLIER_RELEASE.test(String.fromCharCode(...head));
 }
 

@@ -45,7 +45,7 @@ function digestOf(writer: RdbWriter, unixMs: number): string {
   t.clock.unixMs = unixMs;
   t.store.setApplying(true);
   const loader = new RdbLoader(t.store, {
-    fact: () => {},
+    auxField: () => {},
     library: () => null,
     indexes: () => null,
     databases: t.store.databases,
@@ -76,11 +76,11 @@ function grow(t: TestStore, random: Random): void {
 /** FLUSHDB as the owner of a range of slots runs it. */
 function flushSomeSlots(t: TestStore, random: Random): void {
   const db = t.store.databases[random.below(2)]!;
-  db.scopeFirst = random.below(SLOTS);
-  db.scopeLast = random.between(db.scopeFirst, SLOTS - 1);
+  db.firstVisibleSlot = random.below(SLOTS);
+  db.lastVisibleSlot = random.between(db.firstVisibleSlot, SLOTS - 1);
   db.changes.allKeys(keysInScope(db));
   emptyDatabase(db);
-  [db.scopeFirst, db.scopeLast] = [0, SLOTS - 1];
+  [db.firstVisibleSlot, db.lastVisibleSlot] = [0, SLOTS - 1];
 }
 
 /** Does what a write does before it waits, so that the snapshot takes the value out of order. */

@@ -50,31 +50,31 @@ export class EvictionSamples {
   }
 
   /**
-   * Makes room for `most` keys. With `isExpiring`, only keys with an expiry are drawn from now on.
+   * Makes room for `limit` keys. With `isExpiring`, only keys with an expiry are drawn from now on.
    */
-  configure(most: number, isExpiring: boolean): void {
+  configure(limit: number, isExpiring: boolean): void {
     this.isExpiring = isExpiring;
     this.count = 0;
-    if (this.slots.length >= most) return;
-    this.found = makeSamples(most);
-    this.slots = new Int32Array(most);
-    this.heads = new Int32Array(most);
-    this.accesses = new Int32Array(most);
+    if (this.slots.length >= limit) return;
+    this.found = makeSamples(limit);
+    this.slots = new Int32Array(limit);
+    this.heads = new Int32Array(limit);
+    this.accesses = new Int32Array(limit);
   }
 
   /**
-   * Draws up to `most` neighboring keys, starting at a slot. Keys of one segment are cheaper to
+   * Draws up to `limit` neighboring keys, starting at a slot. Keys of one segment are cheaper to
    * read and as good a sample, unless they share a tag and are used together. So only some keys of
    * a slot are taken. Returns how many were due here.
    */
-  drawRun(db: Database, most: number): number {
+  drawRun(db: Database, limit: number): number {
     const { store, weights, found, slots, counts } = this;
     this.count = 0;
     const slot = weights.drawSlot();
     if (slot < 0) return 0;
     const first = store.firstSlot(weights.shard);
     const end = store.firstSlot(weights.shard + 1);
-    const wanted = Math.min(most, Math.max(1, weights.keysOfShard >>> SHARD_PART_SHIFT));
+    const wanted = Math.min(limit, Math.max(1, weights.keysOfShard >>> SHARD_PART_SHIFT));
     const slotsMax = Math.min(SLOTS_MAX, end - first);
     let drawn = 0;
     let at = slot;
@@ -105,17 +105,17 @@ export class EvictionSamples {
     return wanted;
   }
 
-  /** Draws up to `most` keys, each with the same chance as every other of the shard. */
-  drawEach(db: Database, most: number): void {
+  /** Draws up to `limit` keys, each with the same chance as every other of the shard. */
+  drawEach(db: Database, limit: number): void {
     const { store, weights, slots, found } = this;
     this.count = 0;
-    for (let n = 0; n < most; n++) {
+    for (let n = 0; n < limit; n++) {
       const slot = weights.drawSlot();
       if (slot < 0) return;
       slots[n] = slot;
     }
     let drawn = 0;
-    for (let n = 0; n < most; n++) {
+    for (let n = 0; n < limit; n++) {
       const slot = slots[n]!;
       const root = db.tables.rootOf(slot);
       const isFound = this.isExpiring
@@ -124,7 +124,7 @@ export class EvictionSamples {
       if (isFound) slots[drawn++] = slot;
       else weights.forgetSlots();
     }
-    store.heap.work.visited(most);
+    store.heap.work.visited(limit);
     this.count = drawn;
     this.readRecords();
   }

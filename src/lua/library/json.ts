@@ -17,10 +17,10 @@ type SwitchSetting = "convertSparse" | "keepBuffer" | "decodeInvalidNumbers" | "
 /** Builds the library. Its functions call `settings` each time they run. */
 export function jsonLibrary(settings: () => JsonSettings, omitted: Omitted = {}): LuaTable {
   const numberSetting =
-    (name: NumberSetting, least: number, most: number) =>
+    (name: NumberSetting, min: number, max: number) =>
     (...values: LuaValue[]): number => {
       checkCount(values, 1);
-      return setNumber(settings(), name, values[0], 1, least, most);
+      return setNumber(settings(), name, values[0], 1, min, max);
     };
   const switchSetting =
     (name: SwitchSetting) =>
@@ -72,8 +72,8 @@ export function jsonLibrary(settings: () => JsonSettings, omitted: Omitted = {})
   });
 }
 
-function checkCount(values: readonly LuaValue[], most: number): void {
-  if (values.length > most) failArgument(most + 1, "found too many arguments");
+function checkCount(values: readonly LuaValue[], limit: number): void {
+  if (values.length > limit) failArgument(limit + 1, "found too many arguments");
 }
 
 /** Updates a setting unless `value` is nil. Returns the current value. */
@@ -82,13 +82,13 @@ function setNumber(
   name: NumberSetting,
   value: LuaValue,
   n: number,
-  least: number,
-  most: number,
+  min: number,
+  max: number,
 ): number {
   if (value !== undefined) {
     const number = integerArgument(value, n) | 0;
-    if (number < least || number > most) {
-      failArgument(1, `expected integer between ${least} and ${most}`);
+    if (number < min || number > max) {
+      failArgument(1, `expected integer between ${min} and ${max}`);
     }
     settings[name] = number;
   }

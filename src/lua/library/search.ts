@@ -74,11 +74,11 @@ export function gsub(
   text: LuaValue,
   pattern: LuaValue,
   replacement: LuaValue,
-  most: LuaValue,
+  maxCount: LuaValue,
 ): LuaResult {
   const within = textArgument(text, 1);
   const matcher = new Matcher(within, textArgument(pattern, 2), true);
-  const limit = intArgument(most, 4, within.length + 1);
+  const limit = intArgument(maxCount, 4, within.length + 1);
   const template = toText(replacement);
   if (template === undefined && !["function", "table"].includes(typeOf(replacement))) {
     failArgument(3, "string/function/table expected");

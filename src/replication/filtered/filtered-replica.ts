@@ -201,7 +201,7 @@ export class FilteredReplica {
   private connect(): void {
     const { context } = this.parts;
     const { filter, name, endpoint } = this.plan;
-    const wishes =
+    const filterOptions =
       filter.kind === "prefixes"
         ? { runsFlushes: true }
         : { takenNames: context.services.functions.libraries().flatMap(namesOf) };
@@ -210,7 +210,7 @@ export class FilteredReplica {
       filter,
       name,
       from: this.position,
-      ...wishes,
+      ...filterOptions,
       ...(hasIndexes && { hasIndexes }),
     };
     const login = loginWords(context.config);

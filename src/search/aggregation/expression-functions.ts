@@ -10,7 +10,7 @@ import { refuse, unsupported } from "../word-reader.ts";
 import { COMPOUNDS, DAY, dateOf, MONTHS, WEEKDAYS } from "./calendar.ts";
 import { parseTime } from "./parse-time.ts";
 
-export type Builtin = readonly [least: number, most: number, call: (values: Value[]) => Value];
+export type Builtin = readonly [min: number, max: number, call: (values: Value[]) => Value];
 
 /** The start of the year 1, and the end of the year 9999. */
 const TIME_MIN = -62_135_596_800;
@@ -26,8 +26,8 @@ function ofNumber(call: (x: number) => number): Builtin {
   return [1, 1, ([x]) => call(asNumber(x!))];
 }
 
-function ofText(least: number, most: number, call: (...texts: string[]) => Value): Builtin {
-  return [least, most, (values) => (values.includes(null) ? null : call(...values.map(asText)))];
+function ofText(min: number, max: number, call: (...texts: string[]) => Value): Builtin {
+  return [min, max, (values) => (values.includes(null) ? null : call(...values.map(asText)))];
 }
 
 /** Null for a number or a list. */
@@ -35,9 +35,9 @@ function ofString(call: (text: string) => string): Builtin {
   return [1, 1, ([x]) => (typeof x === "string" ? call(x) : null)];
 }
 
-function secondsOf(value: Value, least = 0): number | null {
+function secondsOf(value: Value, min = 0): number | null {
   const seconds = Math.trunc(asNumber(value));
-  return seconds >= least && seconds <= TIME_MAX ? seconds : null;
+  return seconds >= min && seconds <= TIME_MAX ? seconds : null;
 }
 
 function ofTime(call: (seconds: number) => number): Builtin {

@@ -182,12 +182,12 @@ class ExpressionParser {
     return Number.isNaN(numberOf(token)) ? refuse(`Unknown symbol '${token}'`) : numberOf(token);
   }
 
-  private argumentsOf(name: string, least: number, most: number): Expression[] {
+  private argumentsOf(name: string, min: number, max: number): Expression[] {
     const parts: Expression[] = [];
     do parts.push(this.binary(0));
     while (this.take(","));
     this.expect(")");
-    if (parts.length < least || parts.length > most)
+    if (parts.length < min || parts.length > max)
       refuse(`Invalid arguments for function '${name}'`);
     return parts;
   }
@@ -198,8 +198,8 @@ class ExpressionParser {
       const [test, yes, no] = this.argumentsOf(name, 3, 3);
       return (row) => plain((isTrue(test!(row)) ? yes! : no!)(row));
     }
-    const [least, most, call] = builtinNamed(name);
-    const parts = this.argumentsOf(name, least, most);
+    const [min, max, call] = builtinNamed(name);
+    const parts = this.argumentsOf(name, min, max);
     if (name === "exists") parts[0] = this.orNull(parts[0]!);
     return (row) => {
       const allowance = new Allowance();

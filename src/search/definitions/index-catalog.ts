@@ -13,7 +13,7 @@ import {
   type Revision,
   type SavedCatalog,
   type SavedIndex,
-} from "../../rdb/indexes-fact.ts";
+} from "../../rdb/indexes-aux.ts";
 import { refuse } from "../word-reader.ts";
 import { type Definition, parseDefinition } from "./definition.ts";
 import { PrefixTable } from "./prefix-table.ts";

@@ -32,7 +32,7 @@ export function unionOf(first: readonly NamedIndex[], second: readonly NamedInde
 }
 
 /** One text for each definition and each alias. */
-export function factsOf(indexes: readonly NamedIndex[]): Set<string> {
+export function signaturesOf(indexes: readonly NamedIndex[]): Set<string> {
   return new Set(
     indexes.flatMap(({ aliases, definition: { name, words } }) => [
       JSON.stringify(words),
@@ -43,6 +43,6 @@ export function factsOf(indexes: readonly NamedIndex[]): Set<string> {
 
 /** Regardless of their order. */
 export function areSame(a: readonly NamedIndex[], b: readonly NamedIndex[]): boolean {
-  const [x, y] = [factsOf(a), factsOf(b)];
-  return x.size === y.size && [...x].every((fact) => y.has(fact));
+  const [x, y] = [signaturesOf(a), signaturesOf(b)];
+  return x.size === y.size && [...x].every((signature) => y.has(signature));
 }

@@ -6,9 +6,10 @@ import { PrefixTable } from "./prefix-table.ts";
 
 test("the table lists each index that has a prefix of the key, once", () => {
   seeded(1, (random) => {
-    const some = <T>(most: number, make: () => T): T[] =>
-      Array.from({ length: random.below(most) }, make);
-    const text = (most: number): string => some(most, () => random.pick([..."\0ab\xff"])).join("");
+    const some = <T>(limit: number, make: () => T): T[] =>
+      Array.from({ length: random.below(limit) }, make);
+    const text = (limit: number): string =>
+      some(limit, () => random.pick([..."\0ab\xff"])).join("");
     for (let round = 0; round < 100; round++) {
       const indexes = some(40, () => ({ definition: { prefixes: some(4, () => text(5)) } }));
       const table = new PrefixTable(indexes);

@@ -317,11 +317,11 @@ export class IndexWriter {
     rows.remove(shard, memory.cells(head), firstWord(head) + X_TERMS, term);
   }
 
-  /** Frees about `most` items of an index that is garbage. True once only the head is left. */
-  free(most: number): boolean {
+  /** Frees about `limit` items of an index that is garbage. True once only the head is left. */
+  free(limit: number): boolean {
     const { head, memory, shard } = this;
     const { heap, numberTree, rows } = memory;
-    let left = most;
+    let left = limit;
     for (const word of this.arrayWords()) {
       heap.free(shard, memory.word(head, word));
       memory.setWord(head, word, 0);

@@ -21,7 +21,7 @@ import type { SideTables } from "../../keyspace/side-table.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { INDEXED_BYTES_MAX } from "../../limits.ts";
 import { H_INDEXED_WRITES, S_INDEXES_DUE, shardRow } from "../../memory/layout.ts";
-import type { Revision } from "../../rdb/indexes-fact.ts";
+import type { Revision } from "../../rdb/indexes-aux.ts";
 import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 import { Cursors } from "../aggregation/cursors.ts";
 import { isTrue } from "../aggregation/expression-functions.ts";
@@ -391,13 +391,14 @@ export class Indexes implements IndexHooks {
     return "more";
   }
 
-  freeDiscarded(shard: number, most: number): boolean {
+  freeDiscarded(shard: number, limit: number): boolean {
     const { catalog, heads, memory } = this;
     let previous = 0;
     for (const head of heads.list(shard)) {
       this.work++;
       if (catalog.has(memory.word(head, X_ID)) && heads.isCurrent(shard, head)) previous = head;
-      else if (new IndexWriter(memory, shard, head).free(most)) heads.remove(shard, head, previous);
+      else if (new IndexWriter(memory, shard, head).free(limit))
+        heads.remove(shard, head, previous);
       else return false;
     }
     setIndexGarbage(this.store.control, shard, 0);

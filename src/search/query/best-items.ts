@@ -1,23 +1,23 @@
 /** Keeps the first items by some order: a binary heap with the last of them on top. */
 export class BestItems<T> {
   private readonly items: T[] = [];
-  private readonly most: number;
+  private readonly limit: number;
   private readonly compare: (a: T, b: T) => number;
 
-  constructor(most: number, compare: (a: T, b: T) => number) {
-    this.most = most;
+  constructor(limit: number, compare: (a: T, b: T) => number) {
+    this.limit = limit;
     this.compare = compare;
   }
 
   /** The item that a new one must precede; undefined while there is room. */
   get threshold(): T | undefined {
-    return this.items.length < this.most ? undefined : this.items[0];
+    return this.items.length < this.limit ? undefined : this.items[0];
   }
 
   /** Returns the item that has no place any more, which may be the new one. */
   add(item: T): T | undefined {
     const { compare, items } = this;
-    if (items.length >= this.most) {
+    if (items.length >= this.limit) {
       const last = items[0];
       if (last === undefined || compare(item, last) >= 0) return item;
       this.sink(item);

@@ -133,9 +133,9 @@ function squaredDistance(a: Float32Array, b: Float32Array): number {
   return sum;
 }
 
-function encodeOldRows(memory: IndexMemory, block: number, field: Field, most: number): void {
+function encodeOldRows(memory: IndexMemory, block: number, field: Field, limit: number): void {
   const end = memory.word(block, OLD_ROWS);
-  const start = Math.max(end - most, 0);
+  const start = Math.max(end - limit, 0);
   memory.setWord(block, OLD_ROWS, start);
   for (let row = start; row < end; row++) encode(memory, block, field, row);
 }

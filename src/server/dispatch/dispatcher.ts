@@ -36,7 +36,7 @@ import { type EachProgress, EachShard } from "./each-shard.ts";
 import { EarlyFlush } from "./early-flush.ts";
 import { Exec } from "./exec.ts";
 import { HotKeyCalls } from "./hot-key-calls.ts";
-import { Links } from "./links.ts";
+import { LinkedKeyLocks } from "./linked-key-locks.ts";
 import { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, NestedCalls } from "./nested-calls.ts";
@@ -130,7 +130,7 @@ export class Dispatcher implements ShardsHost {
     this.earlyFlush = new EarlyFlush(context, parts.flushClients);
     const each = new EachShard(context, locks);
     this.counts = new CallCounts(context, locks, parts.times.estimates);
-    this.nested = new NestedCalls(context, each, new Links(context, locks));
+    this.nested = new NestedCalls(context, each, new LinkedKeyLocks(context, locks));
     this.serving = new Serving(context, locks, parts.pause, events);
     this.takeTarget();
     const { counts, nested, serving } = this;

@@ -46,7 +46,7 @@ export class EachShard {
       if (failed === -1) each.finish(db, progress.state, args, reply);
       return failed;
     }
-    const last = context.store.shardOf(db.scopeLast);
+    const last = context.store.shardOf(db.lastVisibleSlot);
     const { state } = progress;
     let after = "stop" as AfterPart;
     const part = (): void => {
@@ -108,7 +108,7 @@ export class EachShard {
 
   private begin(session: Session, each: EachCommand, db: Database, args: Args): EachProgress {
     const state = each.begin(db, args, session);
-    const first = this.context.store.shardOf(db.scopeFirst);
+    const first = this.context.store.shardOf(db.firstVisibleSlot);
     return { state, shard: each.firstShard?.(db, state) ?? first, spentMs: 0 };
   }
 }
@@ -120,6 +120,6 @@ export function setScope(context: ThreadContext, session: Session, db: Database)
   const isScoped = node !== undefined && !config.ownersSeeAll;
   db.ownFirst = node === undefined ? 0 : node.firstSlot;
   db.ownLast = node === undefined ? (context.router === null ? -1 : LAST_SLOT) : node.lastSlot;
-  db.scopeFirst = isScoped ? node.firstSlot : 0;
-  db.scopeLast = isScoped ? node.lastSlot : LAST_SLOT;
+  db.firstVisibleSlot = isScoped ? node.firstSlot : 0;
+  db.lastVisibleSlot = isScoped ? node.lastSlot : LAST_SLOT;
 }

@@ -288,8 +288,8 @@ export class LockedCalls {
       // A running script could not wait for the keys that MIGRATE is about to hold.
       if ((command.routing & ROUTE_MIGRATE) !== 0) locks.wantScripts();
     } else if (lockSet === LOCKS_CURSOR) {
-      const slot = Math.max(command.slotOf(args), db.scopeFirst);
-      locks.want(context.store.shardOf(Math.min(slot, db.scopeLast)));
+      const slot = Math.max(command.slotOf(args), db.firstVisibleSlot);
+      locks.want(context.store.shardOf(Math.min(slot, db.lastVisibleSlot)));
     } else if (lockSet === LOCKS_ALL) {
       locks.wantAll();
       if (changesLibraries(command, lockSet)) locks.wantScripts();

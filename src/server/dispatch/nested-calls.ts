@@ -22,7 +22,7 @@ import { H_SNAPSHOT } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import { type EachShard, setScope } from "./each-shard.ts";
-import type { Links } from "./links.ts";
+import type { LinkedKeyLocks } from "./linked-key-locks.ts";
 import { Route, redirectOfKeys, routingOf } from "./routing.ts";
 
 /** True if a call is about keys that its arguments name, though it may lock more than those. */
@@ -48,11 +48,11 @@ export function mayVisitShards(command: Command): boolean {
 export class NestedCalls {
   /** The result of the last `findKeys`. */
   readonly keys: KeyList = new KeyList();
-  readonly links: Links;
+  readonly links: LinkedKeyLocks;
   private readonly context: ThreadContext;
   private readonly each: EachShard;
 
-  constructor(context: ThreadContext, each: EachShard, links: Links) {
+  constructor(context: ThreadContext, each: EachShard, links: LinkedKeyLocks) {
     this.links = links;
     this.context = context;
     this.each = each;

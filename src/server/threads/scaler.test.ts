@@ -8,13 +8,13 @@ import { bestWork, LoadModel, type World } from "./test-load-model.ts";
 const serial = NO_SERIAL_LOAD;
 const SEEDS = process.env["ZEROHOP_LONG"] === "1" ? 3000 : 8;
 
-function randomWorld(random: Random, most: number): World {
+function randomWorld(random: Random, limit: number): World {
   const between = (low: number, high: number): number =>
     low + ((high - low) * random.below(1000)) / 1000;
   const isShared = random.below(3) === 0;
   return {
-    demand: [between(0, 0.8), between(0.8, 1.3), between(1, most), 100][random.below(4)]!,
-    cores: isShared ? between(1, 2) : most,
+    demand: [between(0, 0.8), between(0.8, 1.3), between(1, limit), 100][random.below(4)]!,
+    cores: isShared ? between(1, 2) : limit,
     efficiency: isShared ? between(0.6, 1) : between(0.9, 1),
     speed: 10 ** between(3, 6),
     isOneClient: random.below(5) === 0,

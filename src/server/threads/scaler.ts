@@ -133,7 +133,7 @@ function demandOf(threads: readonly ThreadSample[]): number {
 }
 
 export class Scaler implements ScalingPolicy {
-  private readonly most: number;
+  private readonly limit: number;
   private active = 1;
   private now = 0;
   /** The last samples since `active` has changed and its threads run. */
@@ -150,8 +150,8 @@ export class Scaler implements ScalingPolicy {
   /** By thread: when it was last of use. */
   private usedAt: Map<number, number> = new Map();
 
-  constructor(most: number) {
-    this.most = most;
+  constructor(limit: number) {
+    this.limit = limit;
   }
 
   step(sample: Sample): Decision {
@@ -164,7 +164,7 @@ export class Scaler implements ScalingPolicy {
       // The threads could not start.
       this.setActive(usable.length);
     }
-    const wanted = Math.min(Math.max(this.active, this.helpers(sample, usable)), this.most);
+    const wanted = Math.min(Math.max(this.active, this.helpers(sample, usable)), this.limit);
     const active = usable.slice(0, this.active);
     return {
       wanted,
@@ -223,7 +223,7 @@ export class Scaler implements ScalingPolicy {
         return;
       }
     } else if (this.mayGrow(threads, cpu - load > COMPILER_CPU)) {
-      this.setActive(Math.min(2 * active, this.most));
+      this.setActive(Math.min(2 * active, this.limit));
       return;
     }
     this.shrinkIfLight();
@@ -232,7 +232,7 @@ export class Scaler implements ScalingPolicy {
   /** While V8's compiler is at work, the threads are about to get faster. A new one starts cold. */
   private mayGrow(threads: readonly ThreadSample[], isCompiling: boolean): boolean {
     const clients = threads.reduce((sum, thread) => sum + thread.clients, 0);
-    if (this.active >= Math.min(this.most, clients)) return false;
+    if (this.active >= Math.min(this.limit, clients)) return false;
     const { isCrowded } = this;
     if (this.now < this.shrunkAt + (isCrowded ? HOLD_CROWDED : HOLD)) return false;
     return this.isSaturated(isCompiling || isCrowded ? GROW_COLD_AFTER : GROW_AFTER);

@@ -11,18 +11,18 @@ const RESIZE_EVERY = 700;
 const THREADS_MOST = 6;
 
 export class Shuffler implements ScalingPolicy {
-  private readonly most: number;
+  private readonly limit: number;
   private readonly random: RandomSource;
   private wanted = 2;
 
-  constructor(most: number, random: RandomSource) {
-    this.most = Math.min(most, THREADS_MOST);
+  constructor(limit: number, random: RandomSource) {
+    this.limit = Math.min(limit, THREADS_MOST);
     this.random = random;
   }
 
   step({ threads }: Sample): Decision {
     const { random } = this;
-    if (random.below(RESIZE_EVERY) === 0) this.wanted = 1 + random.below(this.most);
+    if (random.below(RESIZE_EVERY) === 0) this.wanted = 1 + random.below(this.limit);
     const usable = contiguous(threads);
     const wanted = usable.every(({ isStuck }) => isStuck) ? usable.length + 1 : this.wanted;
     const open = Math.min(this.wanted, usable.length);

@@ -44,8 +44,8 @@ function move(shares: number[], from: number, to: number, share: number): void {
 }
 
 /** What the best fixed number of threads achieves. */
-export function bestWork(world: World, most: number): number {
-  const counts = Array.from({ length: world.isOneClient ? 1 : most }, (_, n) => n + 1);
+export function bestWork(world: World, limit: number): number {
+  const counts = Array.from({ length: world.isOneClient ? 1 : limit }, (_, n) => n + 1);
   return Math.max(...counts.map((count) => workOf(world, new Array(count).fill(1 / count))));
 }
 
@@ -59,8 +59,8 @@ export class LoadModel {
   /** How often clients have moved. */
   moves = 0;
 
-  constructor(most: number) {
-    this.scaler = new Scaler(most);
+  constructor(limit: number) {
+    this.scaler = new Scaler(limit);
   }
 
   get inUse(): number {
@@ -81,24 +81,24 @@ export class LoadModel {
     const { serialShares, shares } = this;
     const busy = isOneClient ? shares.map((_, thread) => Number(thread === 0)) : shares;
     const cost = !isOneClient && this.inUse > 1 ? 1 / efficiency : 1;
-    const wishes = busy.map((share, thread) =>
+    const loads = busy.map((share, thread) =>
       Math.min(1, share * demand * cost + serialShares[thread]! * serial),
     );
-    const wished = wishes.reduce((a, b) => a + b);
+    const totalLoad = loads.reduce((a, b) => a + b);
     // A thread that waits for a core counts as busy.
-    const delay = Math.max(1, wished / cores);
-    const threads = wishes.map((wish, thread) => {
+    const delay = Math.max(1, totalLoad / cores);
+    const threads = loads.map((load, thread) => {
       const own = serialShares[thread]! * serial;
       return {
         thread,
-        load: Math.min(1, wish * delay),
+        load: Math.min(1, load * delay),
         serial: { lock: 0, share: own && own / (own + busy[thread]! * demand * cost) },
         isStuck: false,
         clients: Math.ceil(shares[thread]! * clients) + Math.ceil(own && serialShares[thread]! * 8),
       };
     });
     const work = serial === 0 ? workOf(world, busy) : mixedWork(threads);
-    const cpu = Math.min(cores, wished);
+    const cpu = Math.min(cores, totalLoad);
     const sample = { threads, cpu, rate: speed * work, loadingBytes: 0, readsLog: false, ...more };
     this.decision = this.scaler.step(sample);
     const { retired, sheds, wanted } = this.decision;

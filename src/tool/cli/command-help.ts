@@ -24,7 +24,7 @@ export async function commandHelp(caller: Caller, words: readonly string[]): Pro
   if (docs === undefined) return `The server has no help for ${name}.\n`;
   const syntax = [name, ...itemsOf(mapOf(docs).get("arguments")).map(syntaxOf)].join(" ");
   const info = ["summary", "since", "group"].map(
-    (fact) => `${fact}: ${stringOf(mapOf(docs).get(fact))}`,
+    (field) => `${field}: ${stringOf(mapOf(docs).get(field))}`,
   );
   return `\n${[syntax, ...info].map((line) => `  ${line}\n`).join("")}\n`;
 }

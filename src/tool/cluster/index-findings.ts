@@ -1,7 +1,7 @@
 /** Primaries that differ in the search indexes which span the cluster, and the repair. */
 import { isUp, type Member, productOf, type View } from "../../client/cluster-view.ts";
 import { bytesOf, itemsOf } from "../../client/reply-values.ts";
-import { parseCatalog } from "../../rdb/indexes-fact.ts";
+import { parseCatalog } from "../../rdb/indexes-aux.ts";
 import { isStalled } from "./findings.ts";
 import { type Context, order, type Step } from "./job.ts";
 import type { Finding } from "./plan.ts";

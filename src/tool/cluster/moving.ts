@@ -54,14 +54,14 @@ class Run {
     };
   }
 
-  *#batches(slots: readonly number[], most: typeof KEY_BATCH): Generator<number[]> {
-    const bytesMax = Math.min(most.bytes, this.#context.bytesPerSecond);
+  *#batches(slots: readonly number[], limit: typeof KEY_BATCH): Generator<number[]> {
+    const bytesMax = Math.min(limit.bytes, this.#context.bytesPerSecond);
     let batch: number[] = [];
     let bytes = 0;
     for (const slot of slots) {
       batch.push(slot);
       bytes += this.#loads.memory[slot]!;
-      if (batch.length < most.slots && bytes < bytesMax) continue;
+      if (batch.length < limit.slots && bytes < bytesMax) continue;
       yield batch;
       batch = [];
       bytes = 0;

@@ -4,7 +4,7 @@ import { runInForeground } from "../../env/process/foreground.ts";
 import type { Exit } from "../../env/process/launch.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
 import { useFolder } from "../../folder/folder-user.ts";
-import type { Wishes } from "../../folder/wishes.ts";
+import type { RequestedOptions } from "../../folder/requested-options.ts";
 import { Flags } from "../flags.ts";
 import {
   REDIRECT_FLAGS,
@@ -37,7 +37,7 @@ export type DirectiveFlags = Readonly<Record<string, string>>;
 /** What `run` needs from the layers that know the directives. */
 export type RunHost = {
   directiveFlags(): string[];
-  readFlags(directives: DirectiveFlags): Wishes;
+  readFlags(directives: DirectiveFlags): RequestedOptions;
   startInMemory(directives: DirectiveFlags): Promise<Server>;
   startTree(redirect: RedirectFlags, directives: DirectiveFlags): Promise<Tree>;
 };
@@ -45,7 +45,7 @@ export type RunHost = {
 /** A name that ends in "=" takes a value. */
 const OWN_FLAGS: readonly string[] = ["dir=", "help", "h", ...REDIRECT_FLAGS];
 /** Without directives, a folder keeps the options of its last start. */
-const NO_WISHES: Wishes = { directives: null, named: [] };
+const NO_OPTIONS: RequestedOptions = { directives: null, named: [] };
 
 /** The command begins after `--` or, since PowerShell drops that, at the first other word. */
 function split(
@@ -72,7 +72,7 @@ function serverFor(flags: Flags, host: RunHost): Promise<Server | Tree> {
   if (redirect !== null) return host.startTree(redirect, directives);
   if (!flags.has("dir")) return host.startInMemory(directives);
   const isPlain = Object.keys(directives).length === 0;
-  return useFolder(dirOf(flags), isPlain ? NO_WISHES : host.readFlags(directives));
+  return useFolder(dirOf(flags), isPlain ? NO_OPTIONS : host.readFlags(directives));
 }
 
 export async function run(terminal: Terminal, host: RunHost): Promise<Exit> {

@@ -11,7 +11,7 @@
  */
 
 import { attempt, Refusal } from "../../../base/refuse.ts";
-import { precedes, type Revision } from "../../../rdb/indexes-fact.ts";
+import { precedes, type Revision } from "../../../rdb/indexes-aux.ts";
 import {
   decodeCatalog,
   encodeIndexes,
@@ -19,8 +19,8 @@ import {
 } from "../../../search/definitions/index-catalog.ts";
 import {
   areSame,
-  factsOf,
   namesOf,
+  signaturesOf,
   unionOf,
   withoutNames,
 } from "../../../search/definitions/index-sets.ts";
@@ -154,13 +154,18 @@ function isRepeated(
   { copies, indexes }: Agreement,
   edit: (all: readonly NamedIndex[]) => Edited,
 ): boolean {
-  const agreed = factsOf(indexes);
+  const agreed = signaturesOf(indexes);
   return copies.some((copy) => {
     const edited = attempt(() => edit(copy.indexes));
     if (edited instanceof Refusal || edited.doomed !== null) return false;
-    const [before, after] = [factsOf(copy.indexes), factsOf(edited.indexes)];
-    const changed = [...before, ...after].filter((fact) => before.has(fact) !== after.has(fact));
-    return changed.length > 0 && changed.every((fact) => agreed.has(fact) === after.has(fact));
+    const [before, after] = [signaturesOf(copy.indexes), signaturesOf(edited.indexes)];
+    const changed = [...before, ...after].filter(
+      (signature) => before.has(signature) !== after.has(signature),
+    );
+    return (
+      changed.length > 0 &&
+      changed.every((signature) => agreed.has(signature) === after.has(signature))
+    );
   });
 }
 

@@ -4,7 +4,7 @@ import { attempt, Refusal } from "../../../base/refuse.ts";
 import { isAnyMigrating } from "../../../keyspace/migrating-keys.ts";
 import { type Packable, pack } from "../../../protocol/packed.ts";
 import type { Reply } from "../../../protocol/reply.ts";
-import { precedes } from "../../../rdb/indexes-fact.ts";
+import { precedes } from "../../../rdb/indexes-aux.ts";
 import { decodeCatalog, encodeIndexes } from "../../../search/definitions/index-catalog.ts";
 import {
   areSame,

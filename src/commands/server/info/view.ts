@@ -133,8 +133,8 @@ export class InfoView {
 
   /** Overwriting the database's slot range is safe: every command that uses it sets it first. */
   #keyspaceOf(db: Database): Keyspace {
-    db.scopeFirst = this.firstSlot;
-    db.scopeLast = this.lastSlot;
+    db.firstVisibleSlot = this.firstSlot;
+    db.lastVisibleSlot = this.lastSlot;
     const found: Keyspace = { index: db.index, keys: 0, expires: 0, averageMs: 0, timedHashes: 0 };
     const last = db.store.shardOf(this.lastSlot);
     let shard = db.tables.nextShard(db.store.shardOf(this.firstSlot), last);

@@ -24,7 +24,7 @@ import { slotOf } from "../../../client/routing/directory.ts";
 import { sleep } from "../../../env/client-time.ts";
 import { BackupFolder } from "../../../env/files/backup-folder.ts";
 import { SLOTS } from "../../../limits.ts";
-import { NO_INDEXES } from "../../../rdb/indexes-fact.ts";
+import { NO_INDEXES } from "../../../rdb/indexes-aux.ts";
 import { absoluteExpiry, payloadOf } from "../../../rdb/payload.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { counted, size } from "../../wording.ts";

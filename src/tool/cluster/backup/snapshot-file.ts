@@ -1,7 +1,7 @@
 /** Reads the keys and functions of an RDB file of any size, and checks the file. */
 import type { BackupFolder, FileReader } from "../../../env/files/backup-folder.ts";
 import { RdbFileReader } from "../../../rdb/file.ts";
-import { INDEXES_FACT } from "../../../rdb/indexes-fact.ts";
+import { INDEXES_AUX_FIELD } from "../../../rdb/indexes-aux.ts";
 import { skipValue } from "../../../rdb/value-extent.ts";
 
 export type SavedKey = {
@@ -49,7 +49,7 @@ class SnapshotParser {
   #readItem(batch: Batch): boolean {
     const item = this.#file.next();
     if (item === "bad") throw new BadSnapshot(this.#file.problem);
-    if (item === "fact" && this.#file.name === INDEXES_FACT) batch.indexes = this.#file.value;
+    if (item === "aux" && this.#file.name === INDEXES_AUX_FIELD) batch.indexes = this.#file.value;
     if (item === "library") batch.libraries.push(this.#file.library);
     if (item === "key") this.#expects = "value";
     if (item === "end") this.#expects = "nothing";

@@ -12,7 +12,7 @@ export type Settings = {
 };
 
 /** An RDB file has no settings: null stands for those of the start. */
-export type Moment = {
+export type Checkpoint = {
   readonly dataset: Dataset;
   readonly settings: Settings | null;
   readonly advancedMs: number;
@@ -21,12 +21,12 @@ export type Moment = {
 /** These say which server it is, and a snapshot may go to another one. */
 const OF_ONE_SERVER = /^(port|bind|http-page-token|replicaof|(cluster|replica)-announce-.*)$/;
 
-const moments = new WeakMap<Snapshot, Moment>();
+const checkpoints = new WeakMap<Snapshot, Checkpoint>();
 
 export async function takeSnapshot(site: Site, runners: readonly Runner[]): Promise<Snapshot> {
   const dataset = await readDataset(runners);
   const snapshot = await snapshotOf(dataset);
-  moments.set(snapshot, {
+  checkpoints.set(snapshot, {
     dataset,
     advancedMs: site.wall.advancedMs,
     settings: await readSettings(runners[0]!),
@@ -34,14 +34,14 @@ export async function takeSnapshot(site: Site, runners: readonly Runner[]): Prom
   return snapshot;
 }
 
-export async function momentOf(snapshot: Snapshot): Promise<Moment> {
-  const moment = moments.get(snapshot) ?? {
+export async function checkpointOf(snapshot: Snapshot): Promise<Checkpoint> {
+  const checkpoint = checkpoints.get(snapshot) ?? {
     dataset: await datasetOf(snapshot),
     settings: null,
     advancedMs: 0,
   };
-  moments.set(snapshot, moment);
-  return moment;
+  checkpoints.set(snapshot, checkpoint);
+  return checkpoint;
 }
 
 export const ASK_SETTINGS: readonly Request[] = [

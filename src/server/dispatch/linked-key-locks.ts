@@ -34,7 +34,7 @@ function writesLinks({ flagBits, followsLinks }: Command): boolean {
   return followsLinks && (flagBits & FLAG_WRITE) !== 0;
 }
 
-export class Links {
+export class LinkedKeyLocks {
   private readonly context: ThreadContext;
   private readonly locks: DispatchLocks;
   /** The result of the last `find`. */

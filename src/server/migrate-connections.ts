@@ -1,6 +1,6 @@
 /**
- * Client connections to other servers, for MIGRATE. Each is kept for a while, and handles one
- * request at a time.
+ * Client connections to other servers, for MIGRATE and slot migration. Each is kept for a while,
+ * and handles one request at a time.
  */
 import { latin1 } from "../base/bytes.ts";
 import type { PeerAnswer, PeerRequest, PeersHost } from "../commands/core/hosts/generic.ts";
@@ -15,12 +15,12 @@ type Done = (answer: PeerAnswer) => void;
 const NO_DATABASE = -1;
 const JOINED_BYTES_MAX = 1 << 16;
 
-export class Peers implements PeersHost {
+export class MigrateConnections implements PeersHost {
   readonly soon: PeersHost["soon"];
   readonly #network: Network;
   readonly #after: After;
   /** Idle connections, by address. */
-  readonly #idle = new Map<string, Peer[]>();
+  readonly #idle = new Map<string, Connection[]>();
 
   constructor(network: Network, after: After, soon: PeersHost["soon"]) {
     this.soon = soon;
@@ -55,12 +55,12 @@ export class Peers implements PeersHost {
         fail(isRefused ? "writing" : "connecting");
         return null;
       }
-      const peer: Peer = new Peer(link, this.#after, {
-        isFree: () => this.#keep(place, peer),
-        isGone: () => this.#forget(place, peer),
+      const connection: Connection = new Connection(link, this.#after, {
+        isFree: () => this.#keep(place, connection),
+        isGone: () => this.#forget(place, connection),
       });
-      peer.ask(request, done);
-      return peer;
+      connection.ask(request, done);
+      return connection;
     });
     const stopWaiting = this.#after(timeoutMs, () => {
       giveUp();
@@ -68,25 +68,25 @@ export class Peers implements PeersHost {
     });
   }
 
-  #keep(place: string, peer: Peer): void {
+  #keep(place: string, connection: Connection): void {
     const there = this.#idle.get(place);
-    if (there === undefined) this.#idle.set(place, [peer]);
-    else there.push(peer);
+    if (there === undefined) this.#idle.set(place, [connection]);
+    else there.push(connection);
   }
 
-  #forget(place: string, peer: Peer): void {
-    const left = (this.#idle.get(place) ?? []).filter((other) => other !== peer);
+  #forget(place: string, connection: Connection): void {
+    const left = (this.#idle.get(place) ?? []).filter((other) => other !== connection);
     if (left.length > 0) this.#idle.set(place, left);
     else this.#idle.delete(place);
   }
 }
 
-type PeerOwner = { isFree(): void; isGone(): void };
+type ConnectionOwner = { isFree(): void; isGone(): void };
 
-class Peer implements LinkHandler {
+class Connection implements LinkHandler {
   readonly #link: Link;
   readonly #after: After;
-  readonly #owner: PeerOwner;
+  readonly #owner: ConnectionOwner;
   #database = NO_DATABASE;
   #text = "";
   #lines: string[] = [];
@@ -99,7 +99,7 @@ class Peer implements LinkHandler {
   #stopWaiting: () => void = () => {};
   #timeoutMs = 0;
 
-  constructor(link: Link, after: After, owner: PeerOwner) {
+  constructor(link: Link, after: After, owner: ConnectionOwner) {
     this.#link = link;
     this.#after = after;
     this.#owner = owner;

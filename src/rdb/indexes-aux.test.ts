@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mergeIndexes, parseCatalog } from "./indexes-fact.ts";
+import { mergeIndexes, parseCatalog } from "./indexes-aux.ts";
 
 test("an index with a slot outranks an unusable one of the same name", () => {
   const inSlot = (slot: number): string => JSON.stringify([{ words: ["i"], aliases: [], slot }]);

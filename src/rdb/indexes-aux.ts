@@ -4,7 +4,7 @@
  * primaries of a cluster, the field is a JSON `SavedCatalog` instead. Otherwise it is absent
  * without indexes.
  */
-export const INDEXES_FACT = "zerohop-indexes";
+export const INDEXES_AUX_FIELD = "zerohop-indexes";
 export const NO_INDEXES = "[]";
 
 /**

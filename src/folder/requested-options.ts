@@ -14,7 +14,7 @@ export type NamedOption = {
 };
 
 /** Tools and automatic restarts have none: they take any server as it is. */
-export type Wishes = {
+export type RequestedOptions = {
   /** All options of a server that has no other caller. Null for those of the last start. */
   readonly directives: Directives | null;
   readonly named: readonly NamedOption[];
@@ -39,18 +39,22 @@ export function keptValue({ directives }: FolderAddress, option: NamedOption): s
   return directives[option.directive] ?? option.standard;
 }
 
-export function hasOptions(address: FolderAddress, { directives }: Wishes): boolean {
+export function hasOptions(address: FolderAddress, { directives }: RequestedOptions): boolean {
   if (directives === null) return true;
   const isSame = JSON.stringify(address.directives) === JSON.stringify(directives);
   return isSame && Object.keys(address.pending).length === 0;
 }
 
-export function changeableOptions({ named }: Wishes): NamedOption[] {
+export function changeableOptions({ named }: RequestedOptions): NamedOption[] {
   return named.filter(({ directive }) => !IDENTITY.includes(directive));
 }
 
 /** Throws if the caller means another address or other files than the server has. */
-export function checkIdentity(dir: string, address: FolderAddress, { named }: Wishes): void {
+export function checkIdentity(
+  dir: string,
+  address: FolderAddress,
+  { named }: RequestedOptions,
+): void {
   const chosen: Directives = { port: String(address.port), requirepass: address.password };
   const differences = named.flatMap((option) => {
     const { directive, isSecret, label, text } = option;
