@@ -12,7 +12,7 @@ const views = new Array<Uint8Array | null>(VIEWS).fill(null);
 let buffer = new Uint8Array(WRITE_BUFFER_BYTES);
 let missedLength = 0;
 
-/** Bytes `start..end` as one view. If they fit the buffer, it is a copy, valid until the next call. */
+/** Bytes `start..end` as one view. A short one is a copy, valid until the next call. */
 export function viewToWrite(source: Uint8Array, start: number, end: number): Uint8Array {
   const length = end - start;
   if (length > WRITE_BUFFER_BYTES) return source.subarray(start, end);
