@@ -101,7 +101,7 @@ export const CLUSTER: readonly DirectiveSpec[] = [
     name: "cluster-node-timeout",
     type: integer(0, INT64_MAX),
     default: "15000",
-    summary: "Milliseconds of silence after which a node is taken for failed.",
+    summary: "Milliseconds of silence after which a node is considered to be failing.",
   },
   {
     name: "cluster-readiness-peers",
@@ -124,7 +124,7 @@ export const CLUSTER: readonly DirectiveSpec[] = [
     name: "cluster-slot-migration-write-pause-timeout",
     type: integer(0, INT64_MAX),
     default: "10000",
-    summary: "Milliseconds after which the hand-over of CLUSTER MIGRATION is given up.",
+    summary: "Milliseconds after which the hand-over of CLUSTER MIGRATION is aborted.",
     differs: "The destination's value counts.",
   },
   {
@@ -145,13 +145,13 @@ export const CLUSTER: readonly DirectiveSpec[] = [
     name: "cluster-migration-barrier",
     type: integer(0, INT_MAX),
     default: "1",
-    summary: "Replicas that a master keeps when others move away.",
+    summary: "Replicas that a primary keeps when others move away.",
   },
   {
     name: "cluster-allow-replica-migration",
     type: yesNo,
     default: "yes",
-    summary: "Replicas move to masters that have none.",
+    summary: "Replicas move to primaries that have none.",
   },
   {
     name: "cluster-require-full-coverage",
@@ -182,7 +182,7 @@ export const CLUSTER: readonly DirectiveSpec[] = [
     name: "cluster-link-sendbuf-limit",
     type: memory(0, UINT64_MAX),
     default: "0",
-    summary: "Bytes waiting on a link of the bus beyond which it is closed; 0 is no bound.",
+    summary: "Bytes waiting on a link of the bus beyond which it is closed; 0 is no limit.",
   },
 ];
 
@@ -246,7 +246,7 @@ export const OWNERS: readonly DirectiveSpec[] = [
     default: "no",
     set: "fixed",
     summary:
-      "Masters that the process shows as a cluster, each on its own port; yes is one a thread, or with threads auto one a processor.",
+      "Primaries that the process shows as a cluster, each on its own port; yes is one a thread, or with threads auto one a processor.",
   },
   {
     name: "shard-owners-port",
@@ -332,7 +332,7 @@ export const QUORUM: readonly DirectiveSpec[] = [
     default: "",
     set: "fixed",
     sensitive: true,
-    summary: "Secret that members prove to each other.",
+    summary: "Shared secret with which members authenticate each other.",
   },
   {
     name: "quorum-name",

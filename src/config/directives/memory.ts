@@ -26,8 +26,8 @@ export const MEMORY: readonly DirectiveSpec[] = [
     type: memory(0, UINT64_MAX),
     default: "0",
     summary:
-      "Bytes for data: INFO used_memory. At this many, keys are evicted by maxmemory-policy; if none " +
-      "can be, writes are answered with -OOM. 0 is no bound.",
+      "Memory limit for data (used_memory in INFO). At the limit, keys are evicted by maxmemory-policy; if none " +
+      "can be, writes are answered with -OOM. 0 is no limit.",
   },
   {
     name: "maxmemory-policy",
@@ -45,15 +45,15 @@ export const MEMORY: readonly DirectiveSpec[] = [
     ]),
     default: "noeviction",
     summary:
-      "What is evicted when maxmemory is reached: of allkeys or of volatile, those with an expiry, " +
+      "Which keys are evicted at maxmemory. Among all keys (allkeys) or keys with a TTL (volatile): " +
       "the least recently (lru) or least frequently (lfu) used, the least recently modified " +
-      "(lrm), the nearest to expire (ttl), or any.",
+      "(lrm), the next to expire (ttl), or a random one.",
   },
   {
     name: "maxmemory-samples",
     type: integer(1, 64),
     default: "5",
-    summary: "Keys drawn and compared for each that is evicted.",
+    summary: "Keys sampled for each eviction.",
   },
   {
     name: "maxmemory-eviction-tenacity",
@@ -61,7 +61,7 @@ export const MEMORY: readonly DirectiveSpec[] = [
     default: "10",
     summary:
       "How long one command may evict: 50 microseconds a step up to 10, 15% more for each step " +
-      "beyond, without end at 100.",
+      "beyond, unlimited at 100.",
   },
   {
     name: "databases",
@@ -203,7 +203,7 @@ export const MEMORY: readonly DirectiveSpec[] = [
     type: integer(1, INT64_MAX),
     default: "1000",
     support: "accepted",
-    summary: "Elements beyond which a value is defragmented apart.",
+    summary: "Elements beyond which a value is defragmented separately.",
   },
   {
     name: "jemalloc-bg-thread",
@@ -301,13 +301,13 @@ export const ENCODING: readonly DirectiveSpec[] = [
     name: "stream-node-max-bytes",
     type: memory(0, INT64_MAX),
     default: "4096",
-    summary: "Bytes of a stream's node; 0 is no bound.",
+    summary: "Bytes of a stream's node; 0 is no limit.",
   },
   {
     name: "stream-node-max-entries",
     type: integer(0, INT64_MAX),
     default: "100",
-    summary: "Entries of a stream's node; 0 is no bound.",
+    summary: "Entries of a stream's node; 0 is no limit.",
   },
   {
     name: "stream-idmp-duration",
@@ -336,7 +336,7 @@ export const LATENCY: readonly DirectiveSpec[] = [
     name: "commandlog-large-request-max-len",
     type: integer(0, INT64_MAX),
     default: "128",
-    summary: "Entries of the log of large requests, as far as 256 KiB hold them.",
+    summary: "Maximum entries in the log of large requests, within 256 KiB.",
   },
   {
     name: "commandlog-reply-larger-than",
@@ -348,7 +348,7 @@ export const LATENCY: readonly DirectiveSpec[] = [
     name: "commandlog-large-reply-max-len",
     type: integer(0, INT64_MAX),
     default: "128",
-    summary: "Entries of the log of large replies, as far as 256 KiB hold them.",
+    summary: "Maximum entries in the log of large replies, within 256 KiB.",
   },
   {
     name: "latency-monitor-threshold",

@@ -28,7 +28,8 @@ export const NETWORK: readonly DirectiveSpec[] = [
     name: "bind",
     type: bindAddresses,
     default: "* -::*",
-    summary: "Addresses to listen on, IPv4 or IPv6, wildcards included. An empty text is none.",
+    summary:
+      "Addresses to listen on, IPv4 or IPv6, wildcards included. An empty string listens on none.",
     differs: "With shard owners at the start only.",
   },
   {
@@ -36,7 +37,7 @@ export const NETWORK: readonly DirectiveSpec[] = [
     type: optionalText,
     default: "",
     support: "accepted",
-    summary: "Local address of connections to a master or to cluster nodes.",
+    summary: "Local address of connections to a primary or to cluster nodes.",
   },
   {
     name: "unixsocket",
@@ -71,7 +72,7 @@ export const NETWORK: readonly DirectiveSpec[] = [
     type: integer(0, INT_MAX),
     default: "300",
     summary:
-      "Seconds of silence before TCP asks whether the client is there; 0 never asks. Three unanswered probes in as many seconds again close the connection (on Node 20, ten in ten seconds).",
+      "Idle seconds before TCP keepalive probes start; 0 disables them. Three unanswered probes over the same period close the connection (on Node 20, ten in ten seconds).",
   },
   {
     name: "timeout",
@@ -117,14 +118,15 @@ export const NETWORK: readonly DirectiveSpec[] = [
     name: "client-output-buffer-limit",
     type: outputBufferLimits,
     default: "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60",
-    summary: "Replies waiting for a client beyond which it is disconnected, for each class.",
+    summary:
+      "Output buffer limits for each class of client. A client that exceeds them is disconnected.",
   },
   {
     name: "client-query-buffer-limit",
     type: memory(1024 * 1024, INT64_MAX),
     default: "1073741824",
     summary:
-      "Argument, or commands that wait behind CLIENT PAUSE, beyond which a client is closed.",
+      "Size limit of one argument, or of the commands queued during CLIENT PAUSE. A client that exceeds it is disconnected.",
   },
   {
     name: "proto-max-bulk-len",
@@ -136,7 +138,7 @@ export const NETWORK: readonly DirectiveSpec[] = [
     name: "maxmemory-clients",
     type: memoryOrPercent(),
     default: "0",
-    summary: "Memory of all clients beyond which the largest are disconnected; 0 is no bound.",
+    summary: "Memory of all clients beyond which the largest are disconnected; 0 is no limit.",
   },
   {
     name: "client-default-resp",
@@ -242,7 +244,7 @@ export const TLS: readonly DirectiveSpec[] = [
     name: "tls-prefer-server-ciphers",
     type: yesNo,
     default: "no",
-    summary: "The server's order of ciphers counts.",
+    summary: "Prefers the server's cipher order to the client's.",
   },
   ...(
     [
@@ -253,7 +255,7 @@ export const TLS: readonly DirectiveSpec[] = [
       ["tls-dh-params-file", "Diffie-Hellman parameters."],
       ["tls-ca-cert-file", "Certificates of the authorities that are trusted."],
       ["tls-ca-cert-dir", "Directory of the certificates that are trusted."],
-      ["tls-protocols", "Versions of TLS that are spoken."],
+      ["tls-protocols", "Allowed TLS versions."],
       ["tls-ciphers", "Ciphers of TLS 1.2 and older."],
       ["tls-ciphersuites", "Cipher suites of TLS 1.3."],
     ] as const

@@ -18,7 +18,8 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     name: "save",
     type: savePoints,
     default: "",
-    summary: "Saves a snapshot after so many seconds with so many changes.",
+    summary:
+      "Pairs of seconds and changes. An RDB snapshot is saved when both numbers of a pair are reached.",
     differs:
       "Off without a configuration file. With one, the default is Redis's: 3600 1 300 100 60 10000.",
   },
@@ -42,7 +43,7 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     type: text({ check: fileNameError("dbfilename", "filename", true) }),
     default: "dump.rdb",
     set: "protected",
-    summary: "Name of the snapshot in dir.",
+    summary: "Name of the RDB file in dir.",
   },
   {
     name: "rdb-write-version",
@@ -104,8 +105,8 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     type: memory(0, INT64_MAX),
     default: "0",
     summary:
-      "Bytes that may be kept beside the data while a snapshot is written and clients go on writing: " +
-      "beyond it a write waits until the snapshot has made room. 0 is a quarter of maxmemory, or no bound. " +
+      "Limit on copy-on-write memory during a snapshot. " +
+      "At the limit, a write waits until the snapshot has made room. 0 is a quarter of maxmemory, or no limit. " +
       "In a container, the free memory may lower it.",
     differs: "ZeroHop only.",
   },
@@ -148,72 +149,72 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
     name: "appendonly",
     type: yesNo,
     default: "no",
-    summary: "Writes every change to a log.",
+    summary: "Logs every write to the append-only file (AOF).",
   },
   {
     name: "appendfilename",
     type: text({ check: fileNameError("appendfilename", "filename", false) }),
     default: "appendonly.aof",
     set: "fixed",
-    summary: "Name of the log's files.",
+    summary: "Base name of the AOF files.",
   },
   {
     name: "appenddirname",
     type: text({ check: fileNameError("appenddirname", "dirname", false) }),
     default: "appendonlydir",
     set: "fixed",
-    summary: "Directory of the log's files, in dir.",
+    summary: "Directory of the AOF files, in dir.",
   },
   {
     name: "appendfsync",
     type: oneOf(["everysec", "always", "no"]),
     default: "everysec",
-    summary: "When the log is synced to disk.",
+    summary: "When the AOF is synced to disk.",
   },
   {
     name: "no-appendfsync-on-rewrite",
     type: yesNo,
     default: "no",
     support: "accepted",
-    summary: "Does not sync the log while it is rewritten.",
+    summary: "Does not sync the AOF while it is rewritten.",
   },
   {
     name: "auto-aof-rewrite-percentage",
     type: integer(0, INT_MAX),
     default: "100",
-    summary: "Growth of the log that starts a rewrite, in percent.",
+    summary: "Growth of the AOF that starts a rewrite, in percent.",
   },
   {
     name: "auto-aof-rewrite-min-size",
     type: memory(0, INT64_MAX),
     default: "67108864",
-    summary: "Size below which the log is not rewritten.",
+    summary: "Size below which the AOF is not rewritten.",
   },
   {
     name: "aof-load-truncated",
     type: yesNo,
     default: "yes",
-    summary: "Loads a log whose end is cut off.",
+    summary: "Loads a truncated AOF.",
   },
   {
     name: "aof-use-rdb-preamble",
     type: yesNo,
     default: "yes",
     support: "accepted",
-    summary: "Begins a rewritten log with a snapshot.",
+    summary: "Begins a rewritten AOF with an RDB snapshot.",
     differs: "It always does.",
   },
   {
     name: "aof-timestamp-enabled",
     type: yesNo,
     default: "no",
-    summary: "Writes times into the log.",
+    summary: "Writes timestamps into the AOF.",
   },
   {
     name: "aof-rewrite-incremental-fsync",
     type: yesNo,
     default: "yes",
-    summary: "Syncs the base of a rewritten log to disk every 4 MiB.",
+    summary: "Syncs the base of a rewritten AOF to disk every 4 MiB.",
   },
   {
     name: "aof-disable-auto-gc",

@@ -54,7 +54,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     type: text(),
     default: "",
     set: "fixed",
-    summary: "File for the log; an empty text is standard output.",
+    summary: "File for the log; an empty string means standard output.",
   },
   {
     name: "reported-redis-version",
@@ -156,7 +156,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     type: yesNo,
     default: "no",
     set: "fixed",
-    summary: "Shows the picture at start wherever the log goes, not only on a terminal.",
+    summary: "Shows the logo at startup wherever the log goes, not only on a terminal.",
   },
   {
     name: "set-proc-title",
@@ -271,7 +271,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     name: "oom-score-adj-values",
     type: oomScores,
     default: "0 200 800",
-    summary: "Scores of a master, a replica and a background child for oom-score-adj.",
+    summary: "Scores of a primary, a replica and a background child for oom-score-adj.",
   },
   {
     name: "disable-thp",
@@ -285,7 +285,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     [
       ["server-cpulist", "server_cpulist", "Processors of the server's own threads."],
       ["bio-cpulist", "bio_cpulist", "Processors of the background threads."],
-      ["aof-rewrite-cpulist", "aof_rewrite_cpulist", "Processors of the log's rewrite."],
+      ["aof-rewrite-cpulist", "aof_rewrite_cpulist", "Processors of the AOF rewrite."],
       ["bgsave-cpulist", "bgsave_cpulist", "Processors of the background save."],
     ] as const
   ).map(([name, alias, summary]): DirectiveSpec => {
@@ -311,7 +311,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     type: integer(0, INT64_MAX),
     default: "0",
     summary:
-      "Milliseconds after which a script that has written costs a primary its role; 0 is twelve times busy-reply-threshold.",
+      "Milliseconds that a script may run, if it has written, before it triggers a failover; 0 means twelve times busy-reply-threshold.",
   },
   {
     name: "script-busy-scope",
@@ -346,6 +346,6 @@ export const PROCESS: readonly DirectiveSpec[] = [
     alias: "commandlog-slow-execution-max-len",
     type: integer(0, INT64_MAX),
     default: "128",
-    summary: "Entries of the slow log, as far as they fit 16 MiB.",
+    summary: "Maximum entries in the slow log, within 16 MiB.",
   },
 ];

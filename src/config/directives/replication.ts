@@ -67,7 +67,7 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     type: masterAddress,
     default: "",
     set: "fixed",
-    summary: "Master to follow.",
+    summary: "Primary to replicate.",
   },
   {
     name: "masterauth",
@@ -75,7 +75,7 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     type: { ...optionalText, byLength: true },
     default: "",
     sensitive: true,
-    summary: "Password for the master.",
+    summary: "Password for the primary.",
   },
   {
     name: "masteruser",
@@ -83,14 +83,14 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     type: optionalText,
     default: "",
     sensitive: true,
-    summary: "User for the master.",
+    summary: "User for the primary.",
   },
   {
     name: "replica-serve-stale-data",
     alias: "slave-serve-stale-data",
     type: yesNo,
     default: "yes",
-    summary: "Answers reads while the master is away.",
+    summary: "Answers reads while the link to the primary is down.",
   },
   {
     name: "replica-read-only",
@@ -104,7 +104,7 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     alias: "slave-ignore-maxmemory",
     type: yesNo,
     default: "yes",
-    summary: "Leaves eviction to the master.",
+    summary: "Leaves eviction to the primary.",
   },
   {
     name: "replica-lazy-flush",
@@ -132,35 +132,35 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     alias: "slave-announce-ip",
     type: optionalText,
     default: "",
-    summary: "Address shown to the master.",
+    summary: "Address shown to the primary.",
   },
   {
     name: "replica-announce-port",
     alias: "slave-announce-port",
     type: integer(0, PORT_MAX),
     default: "0",
-    summary: "Port shown to the master.",
+    summary: "Port shown to the primary.",
   },
   {
     name: "replica-ignore-disk-write-errors",
     type: yesNo,
     default: "no",
-    summary: "Goes on although a replica cannot write its log.",
-    differs: "With no, the replica waits for its disk; Redis ends.",
+    summary: "Keeps replicating when a replica cannot write its AOF.",
+    differs: "With no, the replica waits for its disk; Redis exits.",
   },
   {
     name: "min-replicas-to-write",
     alias: "min-slaves-to-write",
     type: integer(0, INT_MAX),
     default: "0",
-    summary: "Replicas without which writes are refused.",
+    summary: "Minimum number of replicas needed to accept writes.",
   },
   {
     name: "min-replicas-max-lag",
     alias: "min-slaves-max-lag",
     type: integer(0, INT_MAX),
     default: "10",
-    summary: "Seconds of lag up to which a replica counts.",
+    summary: "Seconds of lag up to which a replica counts towards min-replicas-to-write.",
   },
   {
     name: "min-sync-replicas",
@@ -173,7 +173,7 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     name: "repl-timeout",
     type: integer(1, INT_MAX),
     default: "60",
-    summary: "Seconds of silence after which a link is given up.",
+    summary: "Seconds of silence after which a replication link is closed.",
   },
   {
     name: "repl-ping-replica-period",
@@ -186,13 +186,13 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     name: "repl-backlog-size",
     type: memoryRaisedTo(16384n),
     default: "1048576",
-    summary: "Bytes of the stream kept for replicas that come back.",
+    summary: "Size of the replication backlog, used for partial resynchronization.",
   },
   {
     name: "repl-backlog-ttl",
     type: integer(0, INT64_MAX),
     default: "3600",
-    summary: "Seconds after the last replica until those bytes are freed; 0 keeps them.",
+    summary: "Seconds without replicas before the backlog is freed; 0 keeps it.",
   },
   {
     name: "repl-disable-tcp-nodelay",
@@ -217,14 +217,14 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     name: "repl-diskless-sync-max-replicas",
     type: integer(0, INT_MAX),
     default: "0",
-    summary: "Replicas that end this waiting; 0 is no bound.",
+    summary: "Number of waiting replicas that ends repl-diskless-sync-delay early; 0 is no limit.",
   },
   {
     name: "repl-diskless-load",
     type: oneOf(["disabled", "on-empty-db", "swapdb", "flushdb"]),
     default: "disabled",
     summary:
-      "Loads the master's snapshot from the socket: if there is no data to lose, beside the old data, " +
+      "Loads the primary's snapshot from the socket: if there is no data to lose, beside the old data, " +
       "which takes memory for both, or after deleting the old data.",
   },
   {
@@ -246,21 +246,21 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     type: optionalText,
     default: "",
     set: "fixed",
-    summary: "Name of this replica, shown on the master.",
+    summary: "Name of this replica, shown on the primary.",
     differs: "ZeroHop only.",
   },
   {
     name: "repl-reconnect-min-ms",
     type: integer(1, INT_MAX),
     default: "100",
-    summary: "Least milliseconds between two attempts to connect.",
+    summary: "Minimum milliseconds between two attempts to connect.",
     differs: "ZeroHop only.",
   },
   {
     name: "repl-reconnect-max-ms",
     type: integer(1, INT_MAX),
     default: "5000",
-    summary: "Most milliseconds between two attempts to connect.",
+    summary: "Maximum milliseconds between two attempts to connect.",
     differs: "ZeroHop only.",
   },
 ];
