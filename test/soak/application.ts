@@ -35,7 +35,7 @@ export class Application {
     this.redis = this.connect();
     // The check would also warn that the server evicts.
     const common = { connection: this.redis, skipVersionCheck: true };
-    const stalls = { lockDuration: 5000, stalledInterval: 5000, maxStalledCount: 1000 };
+    const stalls = { stalledInterval: 5000, maxStalledCount: 1000 };
     this.queue = new Queue("{jobs}", common).on("error", this.noteError);
     this.worker = new Worker("{jobs}", async ({ id }) => this.openJobs.delete(id!), {
       ...common,
