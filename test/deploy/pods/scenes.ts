@@ -63,8 +63,28 @@ async function rotate(): Promise<void> {
     await set.roll(() => load.flows());
   });
   if (kind === "cluster") return;
+  await step("new secret", load, () => rotateSecret(load));
+}
+
+/** In the worst order: the primary stops last, and returns after the election. */
+async function rotateSecret(load: Load): Promise<void> {
+  const cli = (...args: string[]): Promise<string[]> =>
+    Promise.all(set.pods.map((pod) => pod.zerohop("cli", ...args)));
+  await cli("config", "set", "min-replicas-to-write", "3");
+  await eventually(async () => {
+    const infos = await cli("info", "replication");
+    return new Set(infos.map((info) => /master_repl_offset:\d+/.exec(info)![0])).size === 1;
+  });
   set.secret["quorum-secret"] = "new too";
-  await step("new secret", load, () => set.restartAll());
+  const primary = await set.find("master");
+  const replicas = set.pods.filter((pod) => pod !== primary);
+  await Promise.all(replicas.map((pod) => pod.delete()));
+  await assert.rejects(load.client.add("a", "0"), /NOREPLICAS/);
+  await primary.delete();
+  for (const pod of replicas) await pod.create();
+  for (const pod of replicas) await pod.untilReady();
+  await primary.create();
+  await primary.untilReady();
 }
 
 /** node-redis's cluster client has no option for this, so the manual says to replace it. */
