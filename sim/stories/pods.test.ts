@@ -323,3 +323,14 @@ test("rejoin waits for the failover of a crashed primary, and can be repeated", 
   }
   assert.equal(empty.ask("DBSIZE"), "1");
 });
+
+test("rejoin names the way back for a node whose whole shard was given up", async () => {
+  const pods = cluster();
+  const { servers, stage } = pods;
+  renew(pods, servers[0]!, servers[3]!);
+  const [empty, seed] = servers.map(({ host }) => `${host}:${PORT}`) as [string, string];
+  stage.time.run(5000);
+  assert.equal(await runVerb(stage, ["fix", seed, "--force"]), "");
+  assert.match(await runVerb(stage, ["rejoin", seed, empty]), /Add it as a new node/);
+  assert.equal(await runVerb(stage, ["add", seed, empty]), "");
+});

@@ -1,7 +1,6 @@
 /** `rejoin`: puts a node that has lost its files back into its shard, and forgets its old ID. */
 import {
   isUp,
-  livePrimaries,
   type Member,
   memberById,
   readView,
@@ -14,16 +13,16 @@ import { addNodes, askNew } from "./join.ts";
 import { farewellStep } from "./remove.ts";
 
 /** A dead primary that was replaced is tied to its successor only by CLUSTER SHARDS. */
-async function primaryFor(
+async function ownersOfShard(
   { peers }: Context,
   view: View,
   former: readonly Member[],
-): Promise<Member | undefined> {
+): Promise<Member[]> {
   const shards = itemsOf(await peers.call(view.seed, "CLUSTER", "SHARDS")).map((shard) =>
     itemsOf(mapOf(shard).get("nodes")).map((node) => fieldsOf(node)["id"]),
   );
   const ids = shards.filter((shard) => former.some(({ id }) => shard.includes(id))).flat();
-  return livePrimaries(view).find(({ id, slots }) => slots.length > 0 && ids.includes(id));
+  return view.members.filter(({ id, slots }) => slots.length > 0 && ids.includes(id));
 }
 
 export async function rejoin(context: Context, flags: Flags): Promise<Job> {
@@ -46,7 +45,13 @@ export async function rejoin(context: Context, flags: Flags): Promise<Job> {
       `${node.name} announces no host name that only a dead node had.`,
       `Name its primary: zerohop cluster add ${view.seed} ${node.address} --replica-of NODE`,
     );
-  const primary = await primaryFor(context, view, namesakes);
+  const owners = await ownersOfShard(context, view, namesakes);
+  if (owners.length === 0)
+    throw new Refusal(
+      `the former shard of ${node.name} has no slots.`,
+      `Add it as a new node: zerohop cluster add ${view.seed} ${node.address}`,
+    );
+  const primary = owners.find(isUp);
   if (primary === undefined || namesakes.some(({ slots }) => slots.length > 0))
     throw new Refusal(
       `the shard of ${node.name} has no primary that answers.`,
