@@ -1,19 +1,23 @@
 /** The real images under Podman. `.ci/image` builds them, and runs this file. */
 import assert from "node:assert/strict";
-import { chmodSync, chownSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, describe, type TestContext, test } from "node:test";
 import { Redis } from "ioredis";
+import { applicationMix, RATE_LIMITER } from "../../bench/application/mix.ts";
 import { VERSION } from "../../src/version.ts";
 import { eventually } from "../client/load.ts";
+import { makeCertificate } from "../support/certificate.ts";
 import { repositoryRoot } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { seedText, testSeed } from "../support/random.ts";
 import { show } from "../support/resp-parser.ts";
 import { runProgram, startReference } from "../support/servers.ts";
 import { deployPath } from "./files.ts";
 
 const PLAIN = `zerohop:${VERSION}`;
 const LIKE_REDIS = `${PLAIN}-like-redis`;
+const seed = testSeed(1);
 const isPrepared = process.env["ZEROHOP_TEST_PODMAN"] !== undefined;
 
 async function attempt(...words: string[]): Promise<{ ok: boolean; text: string }> {
@@ -35,6 +39,8 @@ async function serve(t: TestContext, ...words: string[]): Promise<void> {
   await eventually(async () => /Ready to accept/.test(await podman("logs", "redis")));
 }
 
+const address = (): Promise<string> =>
+  podman("inspect", "-f", "{{.NetworkSettings.Networks.app.IPAddress}}", "redis");
 const inside = (line: string): Promise<string> => podman("exec", "redis", "sh", "-c", line);
 const beside = (...words: string[]): Promise<string> =>
   podman("run", "--rm", "--network", "app", PLAIN, "redis-cli", "-h", "redis", ...words);
@@ -151,17 +157,51 @@ describe("the images", isPrepared ? {} : { skip: "run .ci/image" }, () => {
     });
   }
 
+  test(`an application's traffic over TLS reaches the AOF and a replica (${seedText(seed)})`, async (t) => {
+    const dir = volume(t);
+    const files = makeCertificate(dir, "DNS:redis");
+    for (const file of [dir, ...Object.values(files)]) chownSync(file, 1000, 1000);
+    const directives = {
+      ...files,
+      "tls-port": "6380",
+      "tls-auth-clients": "no",
+      "tls-replication": "yes",
+      "protected-mode": "no",
+      "enable-debug-command": "yes",
+    };
+    const flags = Object.entries(directives).flatMap(([name, value]) => [`--${name}`, value]);
+    const server = ["-v", `${dir}:${dir}`, PLAIN, ...flags];
+    await serve(t, ...server);
+    t.after(() => attempt("rm", "-fv", "-t", "0", "replica"));
+    const replicaOf = ["--replicaof", "redis", "6380"];
+    await podman("run", "-d", "--name", "replica", "--network", "app", ...server, ...replicaOf);
+    const tls = { ca: readFileSync(files["tls-ca-cert-file"]), servername: "redis" };
+    const options = { host: await address(), port: 6380, tls, retryStrategy: () => null };
+    const nextRequest = applicationMix({ seed });
+    const visit = async (): Promise<void> => {
+      const client = new Redis(options);
+      await client.script("LOAD", RATE_LIMITER);
+      for (let n = 0; n < 2000; n++)
+        await Promise.all(nextRequest().map(([name, ...words]) => client.call(name!, ...words)));
+      assert.deepEqual(await client.call("WAITAOF", 1, 1, 60_000), [1, 1]);
+      await client.quit();
+    };
+    await eventually(async () => /state=online/.test(await inside("redis-cli info replication")));
+    await Promise.all(Array.from({ length: 16 }, visit));
+    assert.ok(Number(await inside("redis-cli dbsize")) > 1000);
+    await inside("redis-cli debug set-active-expire 0");
+    await eventually(async () => {
+      const digests = await inside("redis-cli debug digest; redis-cli -h replica debug digest");
+      return /^([0-9a-f]{40})\n\1$/.test(digests);
+    });
+  });
+
   for (const image of [PLAIN, LIKE_REDIS]) {
     test(`${image}, stopped under writes, leaves all that it has acknowledged`, async (t) => {
       const dir = volume(t);
       chownSync(dir, 1000, 1000);
       await serve(t, "-v", `${dir}:/data`, image, "--requirepass", "pw");
-      const host = await podman(
-        "inspect",
-        "-f",
-        "{{.NetworkSettings.Networks.app.IPAddress}}",
-        "redis",
-      );
+      const host = await address();
       const client = new Redis({ host, password: "pw", retryStrategy: () => null });
       client.on("error", () => {});
       let acknowledged = await client.incr("n");
