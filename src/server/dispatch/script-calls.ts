@@ -292,7 +292,7 @@ export class ScriptCalls implements ScriptCaller {
       return true;
     }
     const lockSet = this.findKeys(command, args);
-    if (this.staysInSlot && leavesSlot(this.slot, command, lockSet, args, nested.keys)) {
+    if (this.staysInSlot && this.leavesOwnSlot(command, lockSet, args)) {
       counts.refuseNested(command, reply, LEAVES_SLOT);
       return true;
     }
@@ -383,6 +383,15 @@ export class ScriptCalls implements ScriptCaller {
     if (set === LOCKS_KEYS || command.hasKeys) nested.findKeys(command, args);
     else nested.keys.clear();
     return set;
+  }
+
+  /** Whether a call whose keys were found reaches another slot, directly or through a link. */
+  private leavesOwnSlot(command: Command, set: number, args: Args): boolean {
+    const { context, nested } = this.parts;
+    if (leavesSlot(this.slot, command, set, args, nested.keys)) return true;
+    if (!command.followsLinks) return false;
+    nested.links.find(this.session!, command, context.store.databases[this.session!.db]!, args);
+    return nested.links.leaveSlot(this.slot);
   }
 
   /** Locks the shards of a call whose keys were found. False if a lock was unavailable. */

@@ -28,6 +28,20 @@ for (const threads of [1, 2]) {
       assert.match(client.say("EXEC"), /scripts-stay-in-slot/);
     });
 
+    test("it follows a compaction rule only within the slot, also in a transaction", () => {
+      const addWithRule = (source: string, destination: string): string => {
+        for (const key of [source, destination]) client.say(`TS.CREATE ${key}`);
+        client.say(`TS.CREATERULE ${source} ${destination} AGGREGATION sum 10`);
+        return run([source], `TS.ADD ${source} 1 1`);
+      };
+      assert.equal(addWithRule("{q}:near", "{q}:sums"), ":1\r\n");
+      for (let n = 0; n < 100; n++) assert.match(addWithRule(`{q}:s${n}`, `sums${n}`), FORBIDDEN);
+      client.say("MULTI");
+      run(["{q}"], "TS.ADD {q}:s0 1 1");
+      assert.match(client.say("EXEC"), /scripts-stay-in-slot/);
+      assert.equal(run(["{q}"], "TS.RANGE {q}:s0 - +"), "*0\r\n");
+    });
+
     test("other scripts run as ever", () => {
       for (const keys of [
         [],
