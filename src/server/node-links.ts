@@ -151,15 +151,28 @@ class NodeLink implements LinkHandler {
   }
 
   private logIn(secret: readonly string[], then: () => void): void {
-    if (this.phase === "closed") return;
-    this.step = ({ kind, text }) => {
-      this.step = null;
+    this.sendStep(["NODEAUTH", this.node.id, ...secret], ({ kind, text }) => {
       if (kind === "value") then();
+      else if (kind === "unsupported") this.identify();
       // Valkey asks for a password before it looks at the command.
-      else
-        this.close(/^(?:ERR unknown command|NOAUTH)/.test(text) ? "unsupported" : "silent", text);
+      else this.close(text.startsWith("NOAUTH") ? "unsupported" : "silent", text);
+    });
+  }
+
+  /** Only ZeroHop knows this command. With the extra argument it fails, and needs no login. */
+  private identify(): void {
+    this.sendStep(["FT._DUMP", ""], ({ kind, text }) =>
+      this.close(kind === "unsupported" ? kind : "old", text),
+    );
+  }
+
+  private sendStep(words: readonly string[], done: Done): void {
+    if (this.phase === "closed") return;
+    this.step = (answer) => {
+      this.step = null;
+      done(answer);
     };
-    const bytes = requestBytes(["NODEAUTH", this.node.id, ...secret]);
+    const bytes = requestBytes(words);
     this.link!.write(bytes, 0, bytes.length);
   }
 
@@ -215,7 +228,7 @@ class NodeLink implements LinkHandler {
     }
   }
 
-  private close(kind: "error" | "silent" | "unsupported", text: string): void {
+  private close(kind: Exclude<NodeAnswer["kind"], "value">, text: string): void {
     if (this.phase === "closed") return;
     this.phase = "closed";
     this.closed();

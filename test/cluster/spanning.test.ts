@@ -10,7 +10,7 @@ import { makeCertificate } from "../support/certificate.ts";
 import { isLong, needs, needsLong, needsOurs } from "../support/environment.ts";
 import { freePort, HIGHEST_WITH_BUS } from "../support/ports.ts";
 import { type Options, runZeroHop, type Server, startZeroHop } from "../support/servers.ts";
-import { addressOf, agreed, ask, clusterTool, joinCluster, startNode } from "./nodes.ts";
+import { addressOf, agreed, ask, clusterTool, joinCluster, replicate, startNode } from "./nodes.ts";
 
 const CREATE = "FT.CREATE i PREFIX 1 d: SCHEMA g TAG";
 const COUNT = "FT.SEARCH i @g:{x} LIMIT 0 0";
@@ -156,4 +156,13 @@ test("a cluster with Redis refuses", { ...needs("redis-server"), ...needsLong() 
   assert.equal(await ask(ours!, "FT.INFO i"), "Unknown index name");
   assert.equal(await ask(ours!, "FT.DROPINDEX i"), "Unknown Index name");
   assert.equal(await once(ours!, "FT._LIST"), "*[]");
+});
+
+test("a replica may run Redis", { ...needs("redis-server"), ...needsLong() }, async (t) => {
+  const theirs = await startNode("theirs");
+  t.after(() => theirs.end("SIGKILL"));
+  const nodes = [...(await startNodes(t, 2)), theirs];
+  await joinCluster(nodes, ["0 8000", "8001 16383"]);
+  await replicate(theirs, nodes[1]!, nodes);
+  assert.equal(await ask(nodes[0]!, CREATE), "OK");
 });

@@ -64,6 +64,29 @@ test("changes at several nodes at once have one order", needsOurs(), async (t) =
   assert.equal((await said(three[0], "FT._LIST")).split("$").length - 1, 5);
 });
 
+test("of many changes at once, each succeeds exactly once", needsOurs(), async (t) => {
+  const { cluster } = await openCluster(t, { replicas: 0 });
+  const clients = await Promise.all(
+    Array.from({ length: 60 }, (_, n) => connectTo(t, cluster.nodes[n % 3]!)),
+  );
+  const successes = async (line: (n: number) => string): Promise<number> => {
+    const replies = await Promise.all(clients.map((client, n) => said(client, line(n))));
+    for (const reply of replies) assert.match(reply, /^\+OK|already exists|Unknown Index/);
+    return replies.filter((reply) => reply === OK).length;
+  };
+  assert.equal(await successes(() => CREATE), 1);
+  assert.equal(await successes(() => "FT.DROPINDEX i"), 1);
+  assert.equal(await successes((n) => `FT.CREATE i${n} SCHEMA g TAG`), clients.length);
+});
+
+test("repeating an unfinished change completes it, without a second OK", needsOurs(), async (t) => {
+  const { clients } = await openCluster(t, { replicas: 0 });
+  const indexes = [{ words: CREATE.split(" ").slice(1), aliases: [] }];
+  await said(clients[0]!, "FT._RESTORE", JSON.stringify({ revision: ["first", 1], indexes }));
+  assert.match(await said(clients[1]!, CREATE), /^-Index already exists/);
+  for (const client of clients) assert.match(await said(client, "FT._DUMP"), /SCHEMA/);
+});
+
 test("a missing definition is sent again, and a dropped one stays away", needsOurs(), async (t) => {
   const { three } = await start(t, { replicas: 0 });
   const [a, b, c] = three;

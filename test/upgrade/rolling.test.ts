@@ -3,7 +3,15 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { withBase } from "../../bench/gate-base.ts";
 import { Ledger } from "../cluster/ledger.ts";
-import { agreed, ask, joinCluster, replicate, untilAll, untilLinked } from "../cluster/nodes.ts";
+import {
+  agreed,
+  ask,
+  joinCluster,
+  replicate,
+  startNode,
+  untilAll,
+  untilLinked,
+} from "../cluster/nodes.ts";
 import { line, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
 import { needsLong, ownParts, repositoryRoot } from "../support/environment.ts";
 import { documents, everyType } from "../support/every-type.ts";
@@ -41,6 +49,20 @@ async function upgradeCluster(t: TestContext, entry: string): Promise<void> {
   }
   for (const [i, ledger] of ledgers.entries()) await ledger.check(nodes[i + 3]!);
   for (const node of nodes) await node.end("SIGKILL");
+}
+
+/** Version 0.6.0 could not load the snapshot of a primary that has a spanning index. */
+async function indexWithOldReplica(t: TestContext, entry: string): Promise<void> {
+  const start = (launch = {}) => startNode("ours", { threads: 1 }, launch);
+  const nodes = await Promise.all([start(), start(), start({ entry })]);
+  t.after(() => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  await joinCluster(nodes, ["0 8000", "8001 16383"]);
+  await replicate(nodes[2], nodes[1], nodes);
+  const create = "FT.CREATE i SCHEMA g TAG";
+  assert.match(await ask(nodes[0], create), /^ERR The replica \S+ runs an older release/);
+  assert.equal(await ask(nodes[1], "FT._DUMP"), "[]");
+  await nodes[2].end("SIGKILL");
+  assert.equal(await ask(nodes[0], create), "OK");
 }
 
 /** The writer goes first and hands nothing over, so that old and new members must elect. */
@@ -124,6 +146,8 @@ for (const release of ownParts(RELEASES_WITH_CLUSTERS)) {
       const { entry } = base;
       await t.test("of its files", (t) => openFiles(t, entry));
       await t.test("of a cluster", (t) => upgradeCluster(t, entry));
+      if (release === "0bd681a0")
+        await t.test("with an index and an old replica", (t) => indexWithOldReplica(t, entry));
       await t.test("of a quorum", (t) => upgradeQuorum(t, entry, ""));
       await t.test("of scopes", needsLong(), (t) => upgradeQuorum(t, entry, "x:=a|b"));
       await t.test("with flushes by an old owner", needsLong(), (t) => flushScopes(t, entry, "a"));

@@ -146,7 +146,7 @@ function refusalBy(caller: Caller, node: ClusterRow, { kind, text }: NodeAnswer)
   const name = `${node.primary < 0 ? "primary" : "replica"} ${addressOf(caller, node)}`;
   if (kind === "silent")
     return new NodeRefusal(`CLUSTERDOWN The ${name} does not answer: ${text}`, node);
-  if (kind === "unsupported") {
+  if (kind === "unsupported" || kind === "old") {
     const what = "runs Redis or an older release, and cannot answer for several primaries";
     return new NodeRefusal(`ERR The ${name} ${what}`, node, true);
   }
@@ -165,13 +165,14 @@ export function livePrimaries(caller: Caller): readonly ClusterRow[] {
   return primaries;
 }
 
-/** Sends an internal command to these nodes at once, and returns their values in that order. */
-export function* askNodes(
+type Words = readonly string[] | ((node: ClusterRow) => readonly string[]);
+
+function* answersOf(
   caller: Caller,
   nodes: readonly ClusterRow[],
   command: string,
-  words: readonly string[] | ((node: ClusterRow) => readonly string[]),
-): Flow<Packable[]> {
+  words: Words,
+): Flow<NodeAnswer[]> {
   if (nodes.length === 0) return [];
   const { server, user } = caller;
   const common = typeof words === "function" ? words : requestBytes([command, user, ...words]);
@@ -187,8 +188,28 @@ export function* askNodes(
       });
     }
   };
+  return answers;
+}
+
+/** Fails if a reachable replica is "old": see `NodeAnswer`. */
+export function* refuseOldReplicas(caller: Caller): Flow {
+  const replicas = caller.cluster.nodes.filter((node) => node.primary >= 0 && !node.hasFailed);
+  const answers = yield* answersOf(caller, replicas, "PING", []);
+  const old = replicas.find((_, n) => answers[n]!.kind === "old");
+  if (old === undefined) return;
+  throw new Refusal(`ERR The replica ${addressOf(caller, old)} runs an older release: upgrade it`);
+}
+
+/** Sends an internal command to these nodes at once, and returns their values in that order. */
+export function* askNodes(
+  caller: Caller,
+  nodes: readonly ClusterRow[],
+  command: string,
+  words: Words,
+): Flow<Packable[]> {
+  const answers = yield* answersOf(caller, nodes, command, words);
   // The errors of the other nodes may only be consequences.
-  const absent = answers.findIndex(({ kind }) => kind === "silent" || kind === "unsupported");
+  const absent = answers.findIndex(({ kind }) => kind !== "value" && kind !== "error");
   if (absent >= 0) throw refusalBy(caller, nodes[absent]!, answers[absent]!);
   return answers.map((answer, n) => {
     const value = answer.kind === "value" ? unpack(answer.text) : undefined;

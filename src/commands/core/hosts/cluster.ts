@@ -90,9 +90,12 @@ export type ClusterAnswer =
 /** The user of a connection between nodes. ACL SETUSER takes no name with a space. */
 export const NODE_USER = "internal connection";
 
-/** A reply, or why none came. A node that is "unsupported" does not know the command. */
+/**
+ * A reply, or why none came. An "unsupported" node does not know the command. Neither does an "old"
+ * one, which runs a ZeroHop that has search indexes but cannot span a cluster with them.
+ */
 export type NodeAnswer = {
-  readonly kind: "value" | "error" | "silent" | "unsupported";
+  readonly kind: "value" | "error" | "silent" | "unsupported" | "old";
   readonly text: string;
 };
 

@@ -33,8 +33,10 @@ import {
   type Caller,
   type Flow,
   livePrimaries,
+  refuseOldReplicas,
   retrying,
 } from "../../core/all-primaries.ts";
+import type { Server } from "../../core/session.ts";
 import { digestOfDefinition } from "./spanned-index.ts";
 
 /** How long a coordinator competes with other changes. */
@@ -62,6 +64,8 @@ export type Edited = {
   readonly indexes: readonly NamedIndex[];
   readonly doomed: NamedIndex | null;
 };
+
+type Edit = (all: readonly NamedIndex[]) => Edited;
 
 function* readCopies(caller: Caller): Flow<Agreement> {
   const owners = livePrimaries(caller);
@@ -121,6 +125,8 @@ function send(
 /** Writes the next revision. It throws TRYAGAIN only if nothing has changed. */
 function* revise(caller: Caller, agreement: Agreement, indexes: readonly NamedIndex[]): Flow {
   const { copies, next } = agreement;
+  // Version 0.6 cannot load a snapshot that has a revision.
+  if (copies.every(({ revision }) => revision === null)) yield* refuseOldReplicas(caller);
   const text = encodeIndexes(indexes, next);
   const known = new Set(agreement.indexes.flatMap(namesOf));
   const created = indexes.map(({ definition }) => definition.name).filter((one) => !known.has(one));
@@ -134,14 +140,19 @@ function* revise(caller: Caller, agreement: Agreement, indexes: readonly NamedIn
   }
 }
 
+function catchUp(caller: Caller, agreement: Agreement): Flow<unknown> {
+  const { copies, indexes, revision } = agreement;
+  const behind = copies.filter((copy) => isBehind(copy, agreement));
+  return send(caller, behind, "FOLLOWING", encodeIndexes(indexes, revision));
+}
+
 /** Brings outdated copies and new primaries up to date, and returns what the primaries define. */
 export function reconcile(caller: Caller): Flow<Agreement> {
   return retrying(caller, PATIENCE_MS, function* () {
     const agreement = yield* readCopies(caller);
     const { copies, indexes, revision } = agreement;
     if (revision !== null) {
-      const behind = copies.filter((copy) => String(copy.revision) !== String(revision));
-      yield* send(caller, behind, "FOLLOWING", encodeIndexes(indexes, revision));
+      yield* catchUp(caller, agreement);
     } else if (copies.some((copy) => copy.indexes.length > 0)) {
       yield* revise(caller, agreement, indexes);
     }
@@ -149,24 +160,20 @@ export function reconcile(caller: Caller): Flow<Agreement> {
   });
 }
 
-/** Whether some copy lacks just what the edit does: the client is sending a change again. */
-function isRepeated(
-  { copies, indexes }: Agreement,
-  edit: (all: readonly NamedIndex[]) => Edited,
-): boolean {
+/** The copies that lack just what the edit does, so the edit repeats an earlier change. */
+function copiesLacking({ copies, indexes }: Agreement, edit: Edit): Copy[] {
   const agreed = signaturesOf(indexes);
-  return copies.some((copy) => {
+  return copies.filter((copy) => {
     const edited = attempt(() => edit(copy.indexes));
     if (edited instanceof Refusal || edited.doomed !== null) return false;
     const [before, after] = [signaturesOf(copy.indexes), signaturesOf(edited.indexes)];
-    const changed = [...before, ...after].filter(
-      (signature) => before.has(signature) !== after.has(signature),
-    );
-    return (
-      changed.length > 0 &&
-      changed.every((signature) => agreed.has(signature) === after.has(signature))
-    );
+    const changed = [...before, ...after].filter((fact) => before.has(fact) !== after.has(fact));
+    return changed.length > 0 && changed.every((fact) => agreed.has(fact) === after.has(fact));
   });
+}
+
+function isBehind(copy: Copy, { revision }: Agreement): boolean {
+  return revision !== null && String(copy.revision) !== String(revision);
 }
 
 function checkNames(caller: Caller, { copies }: Agreement, indexes: readonly NamedIndex[]): void {
@@ -178,18 +185,40 @@ function checkNames(caller: Caller, { copies }: Agreement, indexes: readonly Nam
   }
 }
 
-/** Applies an edit to the indexes of all primaries, and gives each of them the whole result. */
-export function changeEverywhere(
-  caller: Caller,
-  edit: (all: readonly NamedIndex[]) => Edited,
-): Flow {
+/** For each thread, the changes that wait for its current one. Absent while it has none. */
+const queues = new WeakMap<Server, (() => void)[]>();
+
+/**
+ * Applies an edit to the indexes of all primaries, and gives each of them the whole result. Only
+ * one of several competing changes can win, so a thread runs its own in turn.
+ */
+export function* changeEverywhere(caller: Caller, edit: Edit): Flow {
+  const { server } = caller;
+  const queue = queues.get(server) ?? [];
+  if (queues.has(server)) yield (resume) => queue.push(resume);
+  else queues.set(server, queue);
+  try {
+    yield* change(caller, edit);
+  } finally {
+    const next = queue.shift();
+    if (next === undefined) queues.delete(server);
+    else server.services.nodes.after(0, next);
+  }
+}
+
+function change(caller: Caller, edit: Edit): Flow {
   return retrying(caller, PATIENCE_MS, function* () {
     const agreement = yield* readCopies(caller);
     const isEverywhere = (indexes: readonly NamedIndex[]): boolean =>
       agreement.copies.every((copy) => areSame(copy.indexes, indexes));
     let edited = attempt(() => edit(agreement.indexes));
     if (edited instanceof Refusal) {
-      if (!isRepeated(agreement, edit)) throw edited;
+      const lacking = copiesLacking(agreement, edit);
+      if (lacking.every((copy) => isBehind(copy, agreement))) {
+        // The earlier change may still be under way, and only its client gets OK.
+        if (lacking.length > 0) yield* catchUp(caller, agreement);
+        throw edited;
+      }
       edited = { indexes: agreement.indexes, doomed: null };
     }
     const { doomed, indexes } = edited;
