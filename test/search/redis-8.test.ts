@@ -220,3 +220,65 @@ test("TFIDF counts only words", () => {
     assert.deepEqual(objectOf(reply.slice(1)), { plain: "1", both: "1", wordless: "0" });
   }
 });
+
+test("SORTBY without keys has no default limit", () => {
+  const db = searcher("SCHEMA n NUMERIC");
+  for (let n = 0; n < 25; n++) db.ask(`HSET d${n} n ${n}`);
+  const count = (steps: string): number => rowsOf(db.ask(`FT.AGGREGATE i * ${steps}`)).length;
+  assert.equal(count("SORTBY 0"), 25);
+  assert.equal(count("GROUPBY 1 @n SORTBY 0"), 25);
+  assert.equal(count("SORTBY 0 MAX 4"), 4);
+  assert.equal(count("SORTBY 0 LIMIT 0 12"), 12);
+  assert.equal(count("SORTBY 1 @n"), 10);
+});
+
+test("in a query, a backslash before a letter or digit separates words", () => {
+  const db = searcher("SCHEMA t TEXT g TAG", "HSET a t red,boat,7", "HSET b g red\\boat");
+  for (const dialect of ["1", "2"]) {
+    for (const query of ["red\\boat", "\\boat", "@t:(boat\\7)"])
+      assert.deepEqual(db.keys(query, "DIALECT", dialect), ["a"], query);
+    assert.deepEqual(db.keys("@g:{red\\\\boat}", "DIALECT", dialect), ["b"]);
+  }
+});
+
+test("a word or tag that ends in a sigma is found by each form of that letter", () => {
+  const db = searcher("SCHEMA t TEXT g TAG", utf8("HSET a t ΟΔΟΣ g ΟΔΟΣ"));
+  db.ask(utf8("HSET b t ΟΔΟΣ.ΕΡΜΟΥ g οδοσ"));
+  for (const word of ["ΟΔΟΣ", "οδος", "οδοσ"].map(utf8)) {
+    for (const query of [word, `@g:{${word}}`]) assert.deepEqual(db.keys(query), ["a", "b"]);
+    assert.deepEqual(db.keys(`"${word} ${utf8("ερμου")}"`), ["b"]);
+  }
+});
+
+test("a JSON vector with a fraction does not fit a field of integers", () => {
+  for (const type of ["INT8", "UINT8"]) {
+    const field = `$.v AS v VECTOR FLAT 6 TYPE ${type} DIM 2 DISTANCE_METRIC L2`;
+    const db = searcher(`ON JSON SCHEMA ${field}`, 'JSON.SET a $ {"v":[3,4]}');
+    db.ask('JSON.SET b $ {"v":[3,0.25]}');
+    assert.deepEqual(db.keys("*"), ["a"]);
+  }
+});
+
+test("an empty tag from a parameter needs no INDEXEMPTY", () => {
+  const db = searcher("SCHEMA g TAG INDEXEMPTY h TAG");
+  db.ask("HSET a g", "");
+  db.ask("HSET b h", "");
+  assert.deepEqual(db.keys("@g:{$tag} | @h:{$tag}", "PARAMS", "2", "tag", ""), ["a"]);
+  assert.match(db.raw('FT.SEARCH i @h:{""} DIALECT 2'), /^-Use `INDEXEMPTY`/);
+});
+
+test("an empty fuzzy word matches short words", () => {
+  const db = searcher("SCHEMA t TEXT INDEXEMPTY", "HSET a t ox", "HSET b t fox");
+  assert.deepEqual(db.keys('%%""%%'), ["a"]);
+});
+
+test("num_records counts numbers and points too", () => {
+  const db = searcher("ON JSON SCHEMA $.n NUMERIC $.p GEO $.g TAG");
+  const recordsAfter = (line: string): number => {
+    db.ask(line);
+    return Number(objectOf(db.ask("FT.INFO i"))["num_records"]);
+  };
+  assert.equal(recordsAfter('JSON.SET a $ {"n":[1,2,2],"p":["1,2","3,2"],"g":"x"}'), 6);
+  assert.equal(recordsAfter("JSON.SET a $.n 5"), 4);
+  assert.equal(recordsAfter("DEL a"), 0);
+});

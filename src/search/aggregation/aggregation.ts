@@ -102,6 +102,8 @@ export function readStep(reader: WordReader, steps: Step[]): boolean {
     const most = reader.take("MAX") ? reader.integer("MAX") || null : step.count;
     // LIMIT 0 0 asks only for the count, wherever it stands.
     if (step.count !== 0) step.count = most;
+    // Without keys or a count, it neither sorts nor limits.
+    if (step.keys.length === 0 && step.count === null) steps.splice(steps.indexOf(step), 1);
   } else if (reader.take("LIMIT")) {
     const step = arrangementOf(steps);
     step.offset = reader.integer("LIMIT");

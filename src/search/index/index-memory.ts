@@ -46,7 +46,7 @@ export const X_ROWS = 14;
 export const X_SIGNATURES = 15;
 /** How many documents have an expiry. */
 export const X_EXPIRING = 16;
-/** For FT.INFO: the pairs of a term and a document, and as f64 the bytes of all vectors. */
+/** For FT.INFO: the count of postings, numbers and points, and as f64 the bytes of all vectors. */
 export const X_RECORDS = 17;
 export const X_VECTOR_BYTES = 18;
 const X_FIELDS = 20;

@@ -242,6 +242,7 @@ export class IndexWriter {
           numberTree.find(root, number, document) === document &&
           numberTree.key() === number;
         put(field, isLongitude || isRepeated ? UNLINKED : 0, number);
+        if (!isLongitude) memory.addToWord(head, X_RECORDS, 1);
         if (isLongitude || isRepeated) continue;
         const grown = numberTree.insert(shard, root, number, document);
         if (grown === 0) return false;
@@ -289,6 +290,8 @@ export class IndexWriter {
     for (let n = cells[header + D_VALUES]!; n > 0; n--, item += VALUE_WORDS) {
       const field = fields[cells[item]!]!;
       if (field.shape !== null) this.addToSum(X_VECTOR_BYTES, -vectorBytes(field));
+      // A point is two adjacent values, and one record.
+      else if (field.type !== "GEO" || n % 2 === 0) memory.addToWord(head, X_RECORDS, -1);
       if (cells[item + V_LINK] === UNLINKED) continue;
       if (field.shape !== null) {
         removeSketch(memory, shard, head, field, cells[item + V_LINK]!);

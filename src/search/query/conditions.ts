@@ -88,10 +88,10 @@ function leaf(query: Query, { isText, mask, name }: Space, text: string, form: F
   return pattern;
 }
 
-/** The Greek sigma has two lower cases, and a part of a word does not show which one applies. */
+/** The Greek sigma has two lower cases, and which one a text gets depends on what follows it. */
 function foldedLeaf(query: Query, space: Space, text: string, form: Form): QueryNode {
-  const isPart = form === "prefix" || form === "infix" || form === "suffix";
-  if (!isPart || !SIGMAS.includes(text.slice(-2))) return leaf(query, space, text, form);
+  const isLiteral = form !== "wildcard" && typeof form !== "number";
+  if (!isLiteral || !SIGMAS.includes(text.slice(-2))) return leaf(query, space, text, form);
   return anyOf(SIGMAS.map((sigma) => leaf(query, space, text.slice(0, -2) + sigma, form)));
 }
 
@@ -106,13 +106,12 @@ function spacesOf(kind: number, fields: readonly Field[]): Space[] {
   return spaces;
 }
 
-function checkEmpty(fields: readonly Field[], text: string, form: Form): void {
+export function checkEmpty(fields: readonly Field[], text: string, form: Form): void {
   if (text === "" && form === "exact" && !fields.some(({ flags }) => flags.has("INDEXEMPTY")))
     refuse("Use `INDEXEMPTY` in field creation in order to index and query for empty strings");
 }
 
 export function tagNode(query: Query, field: Field, tag: string, form: Form): QueryNode {
-  if (tag === "") checkEmpty([field], tag, form);
   const space = { name: termOf(TAG, field.number, ""), mask: 1, isText: false };
   return field.flags.has("CASESENSITIVE")
     ? leaf(query, space, tag, form)

@@ -19,6 +19,7 @@ import { foldCase, kindOf, PRESENT, SOUND, termOf, unescaped, wordsOf } from "..
 import { numberOf, refuse, unsupported, WordReader } from "../word-reader.ts";
 import {
   boundOf,
+  checkEmpty,
   circleNode,
   countCondition,
   expandedNode,
@@ -212,6 +213,10 @@ class QueryParser {
     return unescaped(this.isParameter ? this.parameter() : this.tokens.expect("word").text);
   }
 
+  private quotedOrValue(): string {
+    return this.tokens.is("quoted") ? unescaped(this.tokens.advance().text) : this.value();
+  }
+
   private parameter(): string {
     const { settings, tokens } = this;
     const { text } = tokens.advance();
@@ -230,7 +235,7 @@ class QueryParser {
       return [given ?? text, "wildcard"];
     }
     const isSuffix = tokens.take("*");
-    const text = tokens.is("quoted") ? unescaped(tokens.advance().text) : this.value();
+    const text = this.quotedOrValue();
     if (tokens.isAdjacent && tokens.take("*")) return [text, isSuffix ? "infix" : "prefix"];
     return [text, isSuffix ? "suffix" : "exact"];
   }
@@ -266,7 +271,7 @@ class QueryParser {
   private fuzzy(fields: Fields): Part {
     let edits = 0;
     while (edits < EDITS_MAX && this.tokens.take("%")) edits++;
-    const word = foldCase(this.value());
+    const word = foldCase(this.quotedOrValue());
     for (let n = 0; n < edits; n++) this.tokens.expect("%");
     return wordNode(this.query, fields, word, edits);
   }
@@ -310,10 +315,13 @@ class QueryParser {
     const { tokens } = this;
     const parts: QueryNode[] = [];
     do {
+      const { isParameter } = this;
       let [text, form] = this.affixed();
       while (form === "exact" && (tokens.is("word") || this.isParameter))
         text += ` ${this.value()}`;
-      if (field !== null) parts.push(tagNode(this.query, field, text, form));
+      if (field === null) continue;
+      if (text === "" && !isParameter) checkEmpty([field], text, form);
+      parts.push(tagNode(this.query, field, text, form));
     } while (tokens.take("|"));
     tokens.expect("}");
     const part = anyOf(parts);

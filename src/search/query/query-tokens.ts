@@ -15,7 +15,7 @@ export type Token = {
 const KINDS = ["wildcard", "wildcard", "quoted", "quoted", "field", "parameter", "word"];
 
 function grammar(hasSingleQuotes: boolean): RegExp {
-  const letter = String.raw`(?:[\w\x80-\xff]|\\.)`;
+  const letter = String.raw`(?:[\w\x80-\xff]|\\[^a-zA-Z0-9\x80-\xff])`;
   const single = String.raw`'((?:[^'\\]|\\.)*)'`;
   const double = String.raw`"((?:[^"\\]|\\.)*)"`;
   const exponent = String.raw`(?:[eE][-+]?\d+)?`;

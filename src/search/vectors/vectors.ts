@@ -54,7 +54,8 @@ export function vectorOfBlob(shape: VectorShape, blob: string): Float32Array | n
 }
 
 export function vectorOfList(shape: VectorShape, list: readonly unknown[]): Float32Array | null {
-  const fits = list.length === shape.dimensions && list.every((one) => typeof one === "number");
+  const isElement = shape.type.endsWith("INT8") ? Number.isInteger : Number.isFinite;
+  const fits = list.length === shape.dimensions && list.every(isElement);
   return fits ? prepared(shape, new Float32Array(list as number[])) : null;
 }
 
