@@ -272,6 +272,13 @@ test("an empty fuzzy word matches short words", () => {
   assert.deepEqual(db.keys('%%""%%'), ["a"]);
 });
 
+test("a fuzzy word matches an empty text only from dialect 2 on", () => {
+  const db = searcher("SCHEMA t TEXT INDEXEMPTY", "HSET a t ox");
+  db.ask("HSET b t", "");
+  assert.deepEqual(db.keys("%x%"), ["a", "b"]);
+  assert.deepEqual(db.keys("%x%", "DIALECT", "1"), ["a"]);
+});
+
 test("num_records counts numbers and points too", () => {
   const db = searcher("ON JSON SCHEMA $.n NUMERIC $.p GEO $.g TAG");
   const recordsAfter = (line: string): number => {

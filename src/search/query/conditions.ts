@@ -30,8 +30,10 @@ import {
   type Term,
 } from "./query-tree.ts";
 
-/** How a word or tag is compared. A number is a count of edits. */
-export type Form = "exact" | "prefix" | "suffix" | "infix" | "wildcard" | number;
+type Fuzzy = { readonly edits: number; readonly matchesEmpty: boolean };
+
+/** How a word or tag is compared. */
+export type Form = "exact" | "prefix" | "suffix" | "infix" | "wildcard" | Fuzzy;
 
 const NOT_ASCII = /[^\0-\x7f]/gu;
 const SIGMAS = [encoded("σ"), encoded("ς")];
@@ -54,7 +56,10 @@ function testOf(text: string, form: Form): (other: string) => boolean {
   if (form === "prefix") return () => true;
   if (text.length > SEARCH_PATTERN_BYTES_MAX)
     refuse(`ERR a pattern is limited to ${SEARCH_PATTERN_BYTES_MAX} bytes`);
-  if (typeof form === "number") return fuzzyTest(text, form);
+  if (typeof form === "object") {
+    const isNear = fuzzyTest(text, form.edits);
+    return (other) => (other !== "" || form.matchesEmpty) && isNear(other);
+  }
   if (form === "suffix") return (other) => other.endsWith(text);
   if (form === "infix") return (other) => other.includes(text);
   const glob = text.replace(/\\.|\[/gs, (found) => (found === "[" ? "\\[" : found));
@@ -90,7 +95,7 @@ function leaf(query: Query, { isText, mask, name }: Space, text: string, form: F
 
 /** The Greek sigma has two lower cases, and which one a text gets depends on what follows it. */
 function foldedLeaf(query: Query, space: Space, text: string, form: Form): QueryNode {
-  const isLiteral = form !== "wildcard" && typeof form !== "number";
+  const isLiteral = form !== "wildcard" && typeof form !== "object";
   if (!isLiteral || !SIGMAS.includes(text.slice(-2))) return leaf(query, space, text, form);
   return anyOf(SIGMAS.map((sigma) => leaf(query, space, text.slice(0, -2) + sigma, form)));
 }
@@ -148,7 +153,7 @@ function splitParts(
   { split }: Language,
 ): QueryNode[] {
   const parts = [wordNode(query, fields, word, form)];
-  if (split === null || form === "wildcard" || typeof form === "number") return parts;
+  if (split === null || form === "wildcard" || typeof form === "object") return parts;
   for (const pieces of waysToSplit(word, form, split)) {
     const nodes = pieces.map((piece) => wordNode(query, fields, piece.text, piece.form));
     parts.push(form === "exact" ? allOf(nodes) : allOf(nodes, 0, true));

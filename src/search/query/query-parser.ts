@@ -273,7 +273,7 @@ class QueryParser {
     while (edits < EDITS_MAX && this.tokens.take("%")) edits++;
     const word = foldCase(this.quotedOrValue());
     for (let n = 0; n < edits; n++) this.tokens.expect("%");
-    return wordNode(this.query, fields, word, edits);
+    return wordNode(this.query, fields, word, { edits, matchesEmpty: !this.isFirstDialect });
   }
 
   private missing(): Part {
