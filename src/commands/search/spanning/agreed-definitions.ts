@@ -167,8 +167,8 @@ function copiesLacking({ copies, indexes }: Agreement, edit: Edit): Copy[] {
     const edited = attempt(() => edit(copy.indexes));
     if (edited instanceof Refusal || edited.doomed !== null) return false;
     const [before, after] = [signaturesOf(copy.indexes), signaturesOf(edited.indexes)];
-    const changed = [...before, ...after].filter((fact) => before.has(fact) !== after.has(fact));
-    return changed.length > 0 && changed.every((fact) => agreed.has(fact) === after.has(fact));
+    const changed = [...before, ...after].filter((one) => before.has(one) !== after.has(one));
+    return changed.length > 0 && changed.every((one) => agreed.has(one) === after.has(one));
   });
 }
 
