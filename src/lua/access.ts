@@ -1,6 +1,4 @@
-/**
- * Reading and writing `t[key]`, with metatables. `site` is where the script does it (`errors.ts`).
- */
+/** Reads and writes `t[key]`, with metatables. `site` is the source location for errors. */
 
 import { callBack, first } from "./call.ts";
 import { fail, failType } from "./errors.ts";

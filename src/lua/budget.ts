@@ -12,8 +12,8 @@ export const STEPS = 100_000;
 
 export interface Limits {
   /**
-   * Called now and then, with the line of the loop that runs, or 0. A `Stop` that it throws ends the
-   * script, past every `pcall`.
+   * Called periodically with the current loop's line, or 0. It may throw a `Stop`, which `pcall`
+   * cannot catch.
    */
   readonly interrupt: (line: number) => void;
   /** How deep calls may nest; a function with many variables counts more than once. */

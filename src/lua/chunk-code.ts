@@ -4,7 +4,7 @@ import { NO_CALL, type Site } from "./errors.ts";
 import type { Expression, FunctionScope, Variable } from "./syntax.ts";
 import type { LuaTable, LuaValue } from "./table.ts";
 
-/** What the compiler knows of the world in which a script will run. */
+/** What the compiler knows about a script's runtime environment. */
 export interface Surroundings {
   readonly globals: LuaTable;
   /** Globals that the host sets before each call; all others stay as they are. */
@@ -19,16 +19,16 @@ export interface Features {
   readonly hasEnvironments: boolean;
 }
 
-/** How much is known of a value. "many" is what a call returns; "object" a table or function. */
+/** A value's static type. "many" is a call's results; "object" is a table or function. */
 export type Type = "nil" | "boolean" | "number" | "string" | "object" | "any" | "many";
 
 /** An expression in JavaScript. */
 export interface Code {
   readonly text: string;
   readonly type: Type;
-  /** It contains a call, which notes its site in `at`. */
+  /** True if the code contains a call, which overwrites `at` with its own site. */
   readonly hasCall: boolean;
-  /** Its value, where that can never change. */
+  /** The value, if it is a constant. */
   readonly value?: LuaValue;
 }
 
@@ -109,7 +109,7 @@ export class ChunkCode {
     return globals.get(name);
   }
 
-  /** The name of a global that the host has set, or undefined if this is none. */
+  /** The JavaScript name of a host variable; undefined for any other global. */
   hostVariable(name: string): string | undefined {
     if (this.features.hasEnvironments || !this.#surroundings.variables.includes(name)) {
       return undefined;
@@ -125,7 +125,7 @@ export class ChunkCode {
   }
 }
 
-/** Code that does nothing but name a value. */
+/** True for code that only names a value and has no side effects. */
 export function isPlain(code: Code): boolean {
   return /^[\w$]+$/.test(code.text);
 }
@@ -139,8 +139,8 @@ export function constantCode(value: undefined | boolean | number | string): Code
 }
 
 /**
- * Lua reads a variable when it does the operation, and so sees what a call in the other operand
- * does to it; JavaScript reads it before. True where that makes a difference.
+ * True if a call in the right operand may change the variable on the left. Lua reads the variable
+ * after that call, but JavaScript reads it before.
  */
 export function isReadLate(expression: Expression, scope: FunctionScope, other: Code): boolean {
   if (expression.kind === "group") return isReadLate(expression.inner, scope, other);

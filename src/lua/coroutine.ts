@@ -1,6 +1,6 @@
 /**
- * Coroutines, for scripts that name them. Their functions are compiled as generators; each one also
- * is a plain function, for callers that cannot wait, such as `pcall` and metatables.
+ * Coroutines. A script that uses them has its functions compiled as generators. Each also has a
+ * plain form, for callers that cannot yield, such as `pcall` and metamethods.
  */
 
 import { budget } from "./budget.ts";

@@ -1,6 +1,6 @@
 /**
- * Functions with globals of their own, for scripts that name `setfenv` or `getfenv`. Only functions
- * compiled for it are in the list of running ones, so that other scripts do not pay.
+ * Per-function environments, for `setfenv` and `getfenv`. Running functions are tracked only in
+ * scripts that use those names, so other scripts have no overhead.
  */
 
 import type { Environment, LuaFunction, LuaTable } from "./table.ts";

@@ -72,7 +72,7 @@ export abstract class ExpressionCode implements Writer {
     });
   }
 
-  /** Everything to the left of an expression is written first, without recursion. */
+  /** Generates a left-nested chain iteratively, starting with its leftmost operand. */
   protected code(expression: Expression): Code {
     const chain: Expression[] = [];
     let leftmost = expression;
@@ -189,7 +189,7 @@ export abstract class ExpressionCode implements Writer {
     return this.#invoke(this.#forSite(callee, parameters, isResultUsed), parameters, site, isLast);
   }
 
-  /** The callee's own version for this call, if it offers one. */
+  /** A version of the callee specialized for this call site, if it has one. */
   #forSite(callee: Code, parameters: readonly Code[], isResultUsed: boolean): Code {
     const { chunk } = this;
     const forSite = typeof callee.value === "function" ? callee.value.forSite : undefined;

@@ -85,7 +85,7 @@ export abstract class ExpressionReader {
     if (++this.level > LEVELS_MAX) this.lexer.fail("chunk has too many syntax levels");
   }
 
-  /** Lua would make the code that reads this value here. */
+  /** Records the current line for errors in a table or global read. Lua emits the read here. */
   protected need(expression: Expression): Expression {
     const inner = expression.kind === "group" ? expression.inner : expression;
     if ((inner.kind === "index" || inner.kind === "global") && inner.line === 0) {
@@ -265,7 +265,7 @@ export abstract class ExpressionReader {
     const fields: Field[] = [];
     this.expect("{");
     while (lexer.token !== "}") {
-      // Lua reads a value of the list when it sees that another one follows.
+      // Lua evaluates a list element when it reaches the next field.
       const last = fields.at(-1);
       if (last !== undefined && last.key === undefined) this.need(last.value);
       fields.push(this.#field());

@@ -20,8 +20,8 @@ function stepCode(line: number): string {
   return `if(--budget.steps<0)pause(${line});`;
 }
 /**
- * A numeric `for` pays for this many iterations in advance. A possible call of `pause` in each one
- * would keep V8 from holding the loop's values in registers.
+ * A numeric `for` is charged for this many iterations at once. Checking the budget in every
+ * iteration would keep V8 from holding the loop's values in registers.
  */
 const BATCH_TURNS = 32;
 /** Every 2^SLOTS_SHIFT variables and arguments add to a call's stack cost. */
@@ -254,8 +254,8 @@ class FunctionCode extends ExpressionCode {
     const counter = isCopy ? this.chunk.unique("counter") : own;
     const body = `{${isCopy ? `let ${own}=${counter};` : ""}${statements}}`;
     const site = this.chunk.operation(line);
-    // Turns are left over when the range ends or the body breaks. Each `+` tells V8 that a helper
-    // returns a number, which it otherwise knows only if it happens to inline that helper.
+    // The inner loop runs one batch. If it ends early, `turns` is nonzero and the outer loop ends
+    // too. Each unary `+` tells V8 that the helper returns a number.
     const loopCode = (range: string, test: string, by: string): string =>
       `for(let ${counter}=${start.text},${range},${turns}=(${counter}=+startOf(${counter},${by}),0);` +
       `${turns}===0;){if((budget.steps-=${BATCH_TURNS})<0)pause(${line});` +

@@ -26,7 +26,7 @@ import {
 } from "./operate.ts";
 import { LuaTable, type LuaValue } from "./table.ts";
 
-/** At the beginning of a function, when its call is too deep or steps have run out. */
+/** Called on function entry when the call depth or the step budget is exceeded. */
 function enter(weight: number): void {
   if (budget.depth > budget.limits.depthMax) {
     budget.depth -= weight;

@@ -121,7 +121,7 @@ export class LuaState {
     } catch (thrown) {
       forgetCoroutine();
       const error = asLuaError(thrown);
-      // The host reads the message.
+      // Reserve memory for the error message, which the host will read.
       const message = error?.value instanceof LuaTable ? error.value.get("err") : error?.value;
       if (typeof message === "string") claim(message.length);
       throw error ?? thrown;

@@ -5,13 +5,13 @@
 import { headroom, LARGE_BYTES } from "../base/headroom.ts";
 import { Stop } from "./stop.ts";
 
-/** Shorter strings cannot take much between two interrupts. */
+/** Shorter strings need no check: they cannot use much memory between two interrupts. */
 const CLAIMED_FROM = 128;
 
-/** Like any `Stop`, it passes every `pcall`: a script that went on would keep its memory. */
+/** `pcall` cannot catch this, because a script that continued would keep its memory. */
 export class OutOfMemory extends Stop {}
 
-/** Bytes that the running script has claimed, and the last text that it has claimed them for. */
+/** Bytes reserved by the running script, and the last string that it reserved memory for. */
 let claimed = 0;
 let lastText = "";
 /** Upper bound on the bytes in unflattened strings, which V8 flattens on the first read. */
@@ -47,7 +47,7 @@ export function claimText(text: string): string {
   return text;
 }
 
-/** At an interrupt. */
+/** Checks the script's memory at each interrupt. */
 export function checkMemory(line: number): void {
   if (headroom?.grants(LARGE_BYTES, 0, true) === false) throw new OutOfMemory(line);
 }

@@ -1,6 +1,6 @@
 /**
- * Operators for values that are not plainly numbers or strings. Compiled code does the ordinary
- * cases itself where that is short. `site` is where the script does it (`errors.ts`).
+ * The slow paths of operators. Compiled code inlines the common cases for numbers and strings.
+ * `site` is the source location for errors.
  */
 
 import { callBack, first } from "./call.ts";

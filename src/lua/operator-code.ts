@@ -54,7 +54,7 @@ export function binaryCode(writer: Writer, binary: Binary, a: Code): Code {
 function namedSidesCode(writer: Writer, binary: Binary, a: Code, b: Code): Code | null {
   if (OPERATORS[binary.operator]?.[1] !== "number") return null;
   if (a.text.length + b.text.length > IN_LINE_MAX) return null;
-  // Lua too reads a local variable after the right side.
+  // Like Lua, read a local variable after evaluating the right operand.
   const isLocal = binary.left.kind === "variable" && binary.left.variable.owner === writer.scope;
   const isLate = isLocal || isReadLate(binary.left, writer.scope, b);
   const staysPut = isLate || a.value !== undefined || (isShort(a) && isShort(b));

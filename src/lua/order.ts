@@ -63,8 +63,8 @@ export class Nodes {
   }
 
   /**
-   * The nodes of `keys[0], keys[2], ...`, which were added in this order to a table that had `first`
-   * nodes and got twice as many whenever it was full. Growing adds the keys again, last node first.
+   * Computes the nodes of `keys[0], keys[2], ...` by replaying their insertion. The table starts
+   * with `first` nodes and doubles when full, reinserting its keys from the last node to the first.
    */
   static of(keys: readonly unknown[], first: number): Nodes {
     let nodes = new Nodes(first);
@@ -93,7 +93,7 @@ export class Nodes {
     return this.#place(entry, hashOf(key));
   }
 
-  /** Another key has taken over an entry, at the main node of the new key. */
+  /** Reuses an entry for a new key. The entry must be at that key's main node. */
   rename(entry: number, key: unknown): void {
     this.#hashes[entry] = hashOf(key);
   }

@@ -51,7 +51,7 @@ export type Index = {
   readonly kind: "index";
   readonly object: Expression;
   readonly key: Expression;
-  /** Set when the value is needed: Lua reads it as late as it can. */
+  /** The line for errors, set by `need` when Lua would read the value. */
   line: number;
 };
 export type Call = {

@@ -71,7 +71,7 @@ export const DEFERRED_MAX = 16;
 export class LuaTable {
   meta: LuaTable | undefined = undefined;
   isReadonly = false;
-  /** The array part up to the last element that was ever set; nothing is after it. */
+  /** The array part, up to the highest index ever set. */
   array: LuaValue[] = [];
   /** Capacity of Lua's array part. */
   size = 0;
@@ -87,9 +87,9 @@ export class LuaTable {
   #nodes: Nodes | undefined = undefined;
   /** An entry was set to nil: its node may be given to another key. */
   #hasHoles = false;
-  /** A key is a number, and might belong into the array part when the table grows. */
+  /** True if a key is numeric, and so may move to the array part when the table grows. */
   #hasNumbers = false;
-  /** Where `next` was last: a traversal goes on from there without a search. */
+  /** The position of the last `next` call, so that a traversal continues without a lookup. */
   visited = -1;
 
   /** Builds a table as if by assigning `t[1], t[2], ...`. Takes ownership of `list`. */
@@ -332,8 +332,8 @@ export class LuaTable {
   }
 
   /**
-   * Grows the table for one more key. The array part gets the largest power of two of which more
-   * than half is in use, the hash part what the other keys need.
+   * Grows the table for one more key. The array part becomes the largest power of two that is more
+   * than half full. The hash part is sized for the remaining keys.
    */
   #grow(key: LuaValue, value: LuaValue): void {
     if (this.#capacity === 0 && this.#extendsList(key)) {

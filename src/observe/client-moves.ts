@@ -31,7 +31,7 @@ export class ClientMoves {
   private readonly wordOf: (row: number) => number;
   private readonly moveWord: number;
 
-  /** `moveWord` is where a row has two words for this class. */
+  /** `moveWord` is the offset of the two words that this class uses in each row. */
   constructor(i32: Int32Array, wordOf: (row: number) => number, moveWord: number) {
     this.i32 = i32;
     this.wordOf = wordOf;
@@ -65,7 +65,7 @@ export class ClientMoves {
     const offer = (count << COUNT_SHIFT) | destination;
     Atomics.or(i32, at, offer << OFFER_SHIFT);
     const ticket = row * OFFERS + offer;
-    // `pin` writes and reads in the other order, so one of the two sees the other.
+    // `pin` sets its flag and then checks for an offer, so at least one side detects a race.
     if (this.isPinned(row)) this.callOff(ticket);
     return ticket;
   }

@@ -295,7 +295,7 @@ export class ClientTable {
     this.putText(base + USER_AT, client.user, COUNTS_AT - USER_AT - 2);
   }
 
-  /** The part of `setUse` that every turn changes. */
+  /** Like `setUse`, but only for the fields that change in every turn. */
   setLast(row: number, lastMs: number, command: number): void {
     const base = HEADER_BYTES + row * ROW_BYTES;
     this.f64[(base + 24) >> 3] = lastMs;
@@ -448,7 +448,7 @@ export class ClientTable {
     const wanted = ids && new Set(ids);
     for (let row = 0, end = this.usedRows; row < end; row++) {
       if (this.i32[(HEADER_BYTES + row * ROW_BYTES) >> 2] === 0) continue;
-      // Reading a row makes six strings.
+      // Filter by ID first, since reading a row allocates six strings.
       if (wanted?.has(this.f64[(this.word(row) >> 1) + 1]!) === false) continue;
       const client = this.read(row);
       if (client !== null) clients.push(client);

@@ -16,7 +16,7 @@ const CALLS = 0;
 const USEC = 1;
 const REJECTED = 2;
 const FAILED = 3;
-/** Calls while tracking was off, up to the last time that it was switched on. */
+/** Calls made while tracking was off, excluding the current off period. */
 const UNTRACKED = 4;
 /** While tracking is off: the call count when it was switched off, plus 1. */
 const STOPPED_AT = 5;

@@ -6,11 +6,11 @@ export type CounterSpec = {
   readonly gauge?: string;
   readonly help?: string;
   /**
-   * Without a kind, CONFIG RESETSTAT clears it. A thread counts "sessions" up and down as its
-   * sessions come, change and go.
+   * CONFIG RESETSTAT clears only counters without a kind. The kind "sessions" is a gauge that a
+   * thread updates as its sessions open, change and close.
    */
   readonly kind?: "state" | "sessions";
-  /** Belongs to the thread as a whole: the rows of its owners' ports have none. */
+  /** Counted per thread only, not per shard owner's port. */
   readonly perThread?: true;
 };
 
@@ -70,7 +70,7 @@ const TABLE = {
   },
   /** Like connections_received, for the acceptor. */
   connections_arrived: { kind: "state" },
-  /** The part of `maxclients` used by descriptors of connections waiting in the acceptor. */
+  /** Connections waiting in the acceptor, which count towards `maxclients`. */
   connections_reserved: { kind: "state" },
   connections_rejected: {
     counter: "rejected_connections_total",
@@ -111,7 +111,7 @@ const TABLE = {
   reads_processed: { counter: "reads_processed_total", help: "Reads from connections." },
   writes_processed: { counter: "writes_processed_total", help: "Writes to connections." },
   error_replies: { counter: "error_replies_total", help: "Error replies." },
-  /** Errors with a code that scripts made up, for which `ErrorNames` had no room. */
+  /** Errors with a script's custom code that did not fit in `ErrorNames`. */
   unnamed_errors: {},
   lazyfreed_objects: {
     counter: "lazyfreed_objects_total",

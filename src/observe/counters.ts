@@ -148,10 +148,7 @@ export class Stats {
     return sum;
   }
 
-  /**
-   * Number of rows up to the last nonzero one for this counter. Many are reserved for future
-   * handles.
-   */
+  /** Number of rows up to this counter's last nonzero one. It lets readers skip unused rows. */
   rowsWith(name: StatName): number {
     const at = statIndex(name);
     let { rows } = this;

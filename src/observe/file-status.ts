@@ -9,7 +9,7 @@ const NAMES = [
   /** Start of the current load in Unix seconds, or 0. */
   "loading_since",
   /**
-   * 1 while a full sync has removed the old data and not brought the new. The files keep the old.
+   * 1 while a full sync has flushed the old data but not loaded the new. The files are unchanged.
    */
   "emptied",
   "loading_bytes",
@@ -69,11 +69,11 @@ const NAMES = [
   /** Rewrites that have failed since the last good one. */
   "rewrite_failures",
   "rewrites",
-  /** Of the latest snapshot: keys written, keys at its start, and the peak of its copies. */
+  /** The latest snapshot's keys written, total keys, and peak copy-on-write memory. */
   "snapshot_keys",
   "snapshot_total",
   "snapshot_peak",
-  /** That peak, for the last finished snapshot of each purpose. */
+  /** Peak copy-on-write memory of the last finished snapshot of each kind. */
   "save_peak",
   "rewrite_peak",
   /** The value of `dirty` at the last snapshot. */

@@ -28,7 +28,9 @@ const STOPPED = 2;
 /** Metrics: microseconds, and bytes of request and reply. */
 export const CPU = 0;
 export const NET = 1;
-/** Totals: of all calls, of those in the selected slots, and of the sampled ones among these. */
+/**
+ * Indexes of the totals: all calls, calls in the selected slots, and sampled calls in those slots.
+ */
 export const ALL = 0;
 export const SELECTED = 1;
 export const SAMPLED = 2;

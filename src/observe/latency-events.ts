@@ -5,7 +5,7 @@
  *   words 0..31    the lock
  *   from word 32   a row of ROW_WORDS for each event:
  *     0 index of the next sample    1 all-time maximum in milliseconds
- *     2.. SAMPLES times unix seconds, milliseconds; a sample of 0 ms is none
+ *     2.. SAMPLES pairs of Unix seconds and latency in ms; an unused pair has 0 ms
  */
 import { LATENCY_SAMPLES } from "../limits.ts";
 import { acquire, type LockCounters, release, type Waiting } from "../memory/lock.ts";

@@ -10,8 +10,7 @@ const NAMES = [
   "log_start",
   "log_end",
   /**
-   * Offset after the last change in the log, committed ones included. It is kept without a backlog
-   * too.
+   * The log offset after the last write, committed or not. It is tracked even without a backlog.
    */
   "log_changed",
   /** No write after this offset has been acknowledged. It rises before the lease is checked. */
@@ -46,7 +45,7 @@ const NAMES = [
   "generation_epoch",
   "generation_ms",
   "generation_history",
-  /** 1 once a node of a cluster knows that no replica has data which its restart has lost. */
+  /** 1 once a restarted cluster node knows that no replica has newer data. */
   "may_serve_syncs",
   /** The last offset that the main thread has announced to the replicas on the cluster bus. */
   "announced_offset",
@@ -59,13 +58,13 @@ const NAMES = [
   "log_synced",
   /** The offset of the last sync by another thread, which `log_synced` may not show yet. */
   "log_synced_ahead",
-  /** The time for which one thread has had the journal to itself. */
+  /** Total time for which any thread has had exclusive use of the journal. */
   "journal_lock_ms",
   /** Replicas that count for `min-sync-replicas`, and answer in time. */
   "sync_replicas",
   /** Monotonic ms at which `sync_replicas` last fell below the minimum. */
   "sync_lost_at",
-  /** The term of an elected primary with `min-sync-replicas` or 0, and the offset it began at. */
+  /** With `min-sync-replicas`: the primary's term (0 for none), and that term's first offset. */
   "sync_term",
   "sync_term_start",
   /** An index into `COMMIT_LIMITS`. */
@@ -161,9 +160,9 @@ export class ReplicationStatus {
   }
 
   /**
-   * The offset by which elections rank a member whose log ends at `logEnd`. From its start until it
-   * leads or follows, that is the offset of its files: the messages, expiries and refreshed caches
-   * that it logs meanwhile bring back no write that the files lack.
+   * The offset that elections compare. It is `logEnd`, except after a restart: until the member
+   * leads or follows, it stays at the offset loaded from disk. Otherwise logged messages and
+   * expiries would make stale data look newer.
    */
   rankedOffset(logEnd: number = this.get("log_end")): number {
     const frozen = this.get("frozen_offset");
@@ -178,12 +177,12 @@ export class ReplicationStatus {
     this.values[at + 2] = unixMs;
   }
 
-  /** -1 until it has acknowledged anything: even offset 0 stands for a snapshot. */
+  /** The replica's applied offset, or -1 before its first acknowledgement. 0 is a valid offset. */
   appliedBy(row: number): number {
     return this.values[NAMES.length + row * ROW]!;
   }
 
-  /** `appliedBy` as INFO, ROLE and the metrics have it. */
+  /** Like `appliedBy`, in the form that INFO, ROLE and the metrics report. */
   shownOffset(row: number): number {
     return Math.max(0, this.appliedBy(row));
   }

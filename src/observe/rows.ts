@@ -20,7 +20,7 @@ export function allRows(workers: number, owners: number): number {
   return workers + 1 + owners;
 }
 
-/** Row of a client's port: its owner's, or that of the thread itself for any other port (-1). */
+/** The statistics row for a client: its shard owner's, or its thread's if `ownerPort` is -1. */
 export function portRow(workers: number, thread: number, ownerPort: number): number {
   return ownerPort < 0 ? thread : ownerRow(workers, ownerPort);
 }

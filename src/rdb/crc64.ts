@@ -50,8 +50,8 @@ function makeTable(): Int32Array {
 /** Shorter ranges are not worth a view. */
 const VIEWED_BYTES_MIN = 64;
 /**
- * If the first call of `addWords` is long, V8 compiles its loop before it has seen the code after
- * it, and leaves that compiled code at the end of every later call.
+ * Keeps calls of `addWords` short. If the first were long, V8 would optimize the loop without the
+ * code after it, and deoptimize at the end of every later call.
  */
 const BLOCK_BYTES = 1024;
 

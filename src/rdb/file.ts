@@ -177,7 +177,7 @@ export class RdbFileReader {
   name = "";
   value = "";
   library: Uint8Array = new Uint8Array(0);
-  /** Values of other module types are refused. Null lets all pass. */
+  /** The module types to accept; null accepts all. */
   modules: readonly KnownModule[] | null = null;
   /** Whether to skip unsupported keys of known layout. Null if the option is not offered. */
   skipsUnsupported: boolean | null = null;

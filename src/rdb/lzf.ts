@@ -16,7 +16,7 @@ const LITERALS_MAX = 32;
 const COPY_MIN = 3;
 const COPY_MAX = 264;
 const DISTANCE_MAX = 8192;
-/** Length code that says that a byte of length follows. */
+/** This length code means that an extra length byte follows. */
 const LONG = 7;
 
 const HASH_BITS_MIN = 12;
@@ -135,7 +135,7 @@ function putCopy(
   return out;
 }
 
-/** The offset after the last whole run of literals, or copy, in a piece of a stream. */
+/** The offset after the last complete literal run or back-reference in a partial stream. */
 export function lzfItemsEnd(from: Uint8Array, start: number, end: number): number {
   let at = start;
   while (at < end) {

@@ -59,7 +59,7 @@ export class RdbReader implements ViewedRange {
   /** Offset in the input of what is read next. */
   at = 0;
   problem: "none" | "short" | "bad" | "full" = "none";
-  /** False if whatever is skipped will be read later. */
+  /** Whether to validate skipped data. That is unnecessary if it will be read later. */
   checksSkipped = true;
   /** If set, `element` takes long strings from this map, by offset, instead of reading them. */
   longStrings: ReadonlyMap<number, ViewedRange> | null = null;
@@ -72,7 +72,7 @@ export class RdbReader implements ViewedRange {
   private text: Uint8Array = new Uint8Array(DIGITS_MAX);
   private textView: DataView = new DataView(this.text.buffer);
 
-  /** Reads what is from `start` to `end`; `view` has the same indices as `input`. */
+  /** Starts reading `input` from `start` to `end`. `view` must use the same indices. */
   open(input: Uint8Array, view: DataView, start: number, end: number): void {
     this.input = input;
     this.inputView = view;
@@ -321,7 +321,7 @@ export const VALKEY_VERSION = 80;
 const VALKEY_VERSION_MAX = 999;
 /** From this type on, Redis and Valkey use the same numbers for different things. */
 const FIRST_DIVERGED_TYPE = 22;
-/** Valkey has no types of these numbers, and we may write them in its format. */
+/** Valkey does not use these type numbers, so we can write them in its format too. */
 const NEWER_TYPES: readonly number[] = [26, 27, 28];
 /** Offset added to Valkey's own type numbers. */
 export const VALKEY_TYPES = 256;

@@ -43,8 +43,8 @@ export type RdbString = {
   /** The decoded length; meaningless for an integer. */
   length: number;
   /**
-   * The true length if `length` is LONG_LENGTH. One large number in that field would make V8 treat
-   * all lengths as doubles, and with them the offsets in most of the server's code.
+   * The true length if `length` is LONG_LENGTH. Storing a large number in `length` would make V8
+   * use doubles for lengths and offsets throughout the server.
    */
   longLength: number;
   /** The integer. */

@@ -41,7 +41,7 @@ const MOVED_BY_WORDS_MAX = 128;
 /** Buffer size retained between objects. */
 export const KEPT_BYTES = 65536;
 
-/** A step of a large value ends with the element that takes it past this size. */
+/** Saving a large value pauses after the first element that exceeds this many bytes in total. */
 export const STEP_BYTES: number = 1 << 18;
 
 /** Takes the next bytes of the output. */
@@ -296,7 +296,7 @@ export class RdbWriter {
   }
 }
 
-/** Nearly all strings lie in a few chunks of the heap, which this must not keep alive. */
+/** Cached views of heap chunks. The map is weak, so that released chunks can be collected. */
 const views = new WeakMap<Uint8Array, DataView>();
 
 function viewOf(bytes: Uint8Array): DataView {

@@ -105,7 +105,7 @@ export class TreeNodes {
     return sum;
   }
 
-  /** Index of the entry that a position in the node belongs to. */
+  /** Index of the entry that contains this position within the node. */
   indexAt(node: number, position: number): number {
     let index = position;
     if (this.hasTotals(node)) {
@@ -132,7 +132,9 @@ export class TreeNodes {
     m[at] = m[at]! + change;
   }
 
-  /** Adds to the totals on the way to the leaf, and to that of the entry there if it has one. */
+  /**
+   * Adjusts the totals along the cursor's path, including the leaf entry's weight if it has one.
+   */
   weigh(path: TreePath, change: number): void {
     const { depth, nodes, indices } = path;
     for (let u = 0; u < depth; u++) this.add(nodes[u]!, this.totals + indices[u]!, change);
@@ -281,9 +283,7 @@ export class TreeNodes {
     return index;
   }
 
-  /**
-   * Moves entries from `from` on to an empty node, and inserts one at `index`, counted across both.
-   */
+  /** Splits a node at `from` into an empty one, and inserts an entry at its pre-split `index`. */
   private split(
     left: number,
     right: number,
@@ -335,7 +335,9 @@ export class TreeNodes {
     return this.join(shard, node, index) || this.join(shard, node, index - 1);
   }
 
-  /** Joins the children at an index and after it; false if there are none or they are too full. */
+  /**
+   * Merges the child at an index with the next one; false if either is missing or they do not fit.
+   */
   private join(shard: number, node: number, index: number): boolean {
     if (index < 0 || index + 1 >= this.count(node)) return false;
     const left = this.child(node, index);
@@ -351,7 +353,7 @@ export class TreeNodes {
     return true;
   }
 
-  /** Frees roots that have one child or nothing. Returns the root that is left, or 0. */
+  /** Frees the root while it has at most one child. Returns the new root, or 0. */
   private lower(shard: number, root: number): number {
     let node = root;
     while (!this.isLeaf(node) && this.count(node) === 1) {

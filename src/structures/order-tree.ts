@@ -190,9 +190,7 @@ export class OrderTree {
     return nodes.item(path.leaf, --path.index);
   }
 
-  /**
-   * Goes to the next leaf's first item, or with a step of -1 to the last one of the leaf before.
-   */
+  /** Moves to the next leaf's first item or, if the step is -1, the previous leaf's last item. */
   private stepOver(step: number): number {
     const { nodes, path } = this;
     for (let u = path.depth - 1; u >= 0; u--) {

@@ -17,7 +17,7 @@ import { CHUNK_SHIFT, H_HASH_KEY_0, H_HASH_KEY_1, UNIT_MASK } from "../memory/la
 import type { Work } from "../memory/work.ts";
 import { FLAG_EXPIRY, FLAG_LONG, formOffset, keyOffset } from "./record.ts";
 
-/** The steps are finest near 70, about the size of a slot in a database of a million keys. */
+/** Capacities are closest together near 70, the typical slot size with a million keys. */
 const CAPACITIES = [4, 6, 9, 12, 16, 24, 34, 48, 62, 76, 100, 140, 203, 270, 408, 512];
 export const CAPACITY: Int32Array = new Int32Array(CAPACITIES);
 export const LAST_CODE: number = CAPACITIES.length - 1;
@@ -34,7 +34,7 @@ export const FULL_AT: Int32Array = new Int32Array(
   CAPACITIES.map((n) => (n <= DENSE_MAX ? n : Math.floor(n * (n <= TIGHT_MAX ? 0.91 : 0.8)))),
 );
 const SEGMENT_UNITS = new Int32Array(CAPACITIES.map((n) => (8 + 5 * n + 7) >>> 3));
-/** A segment of the last code has room for this word after its tags. */
+/** Only segments of the largest capacity have this word, after their tags. */
 export const OVERFLOW_WORD = 680;
 SEGMENT_UNITS[LAST_CODE] = 341;
 /** Maximum entries of one segment. */
@@ -254,7 +254,7 @@ export class Segments {
     n[nAt + 1] = earlier(n[nAt + 1]!, m[at + 1]!);
   }
 
-  /** Adds an entry to a dense segment, where the tag is all that is needed of the hash. */
+  /** Adds an entry to a dense segment, which needs only the tag and not the full hash. */
   private append(segment: number, p: number, tag: number): void {
     const m = this.i32[segment >>> CHUNK_SHIFT]!;
     const at = (segment & UNIT_MASK) << 1;

@@ -15,7 +15,7 @@ export class TableCursor {
   private root = 0;
   /** The segment that comes next, 0 after the last one. */
   private segment = 0;
-  /** The directory index after those that point to `segment` or its chain. */
+  /** The next directory index that does not point to `segment` or its chain. */
   private place = 0;
   /** The last listed segment's records, and how many remain to be returned. */
   private readonly records: Int32Array = new Int32Array(LISTED_MAX);

@@ -42,7 +42,9 @@ export function scanPage(
   return next;
 }
 
-/** The first boundary in the collected segment that has `count` records between `from` and it. */
+/**
+ * The hash at which the page ends: the first range boundary at least `count` records past `from`.
+ */
 function pageEnd(
   { hashes }: Segments,
   size: number,

@@ -28,7 +28,7 @@ import {
   type Segments,
 } from "./segment.ts";
 
-/** Largest capacity of segments that shrink late. */
+/** Segments up to this capacity delay shrinking. */
 const SMALL_MAX = 48;
 /** Entries below which two buddies become one segment. */
 const MERGE_BELOW = 180;
@@ -156,10 +156,7 @@ function splitInTwo(
   return true;
 }
 
-/**
- * Splits a segment whose entries all have the same bit `depth`: it stays as it is, and an empty one
- * is put beside it.
- */
+/** Splits a segment whose hashes all agree in bit `depth`, by adding an empty sibling. */
 function splitOff(
   segments: Segments,
   place: TablePlace,
@@ -210,7 +207,7 @@ export function shrink(
   if (left > 0 && left >= MERGE_BELOW >> 1 && left >= shrinkBelow) return;
   if (left === 0) {
     const root = place.cells[place.cell]!;
-    // An empty segment stays only as a part of a directory.
+    // Free an empty segment, unless a directory entry points to it.
     if (last === root || segmentOf(segments.heap.i32, root, place.hash) !== last) {
       replaceSegment(segments, place, last, 0);
       segments.heap.free(place.shard, last);

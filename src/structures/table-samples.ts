@@ -26,7 +26,7 @@ import { TableCursor } from "./table-cursor.ts";
 
 /** Random probes of a segment before falling back to a scan of its expiring records. */
 const PLACE_DRAWS = 8;
-/** Segments drawn before the directory is walked for one with a record that expires. */
+/** Random segments to try before scanning the directory for a record with a TTL. */
 const SEGMENT_DRAWS = 64;
 /** Maximum segments visited by that walk. */
 const WALK_MAX = 512;
@@ -245,7 +245,7 @@ function expiringIn(segments: Segments, first: number): number {
   }
 }
 
-/** A record of a segment and its chain, which are not empty; `head` is the segment's first word. */
+/** A random record of a non-empty segment and its chain. `head` is the segment's first word. */
 function drawOfChain(
   segments: Segments,
   first: number,

@@ -91,8 +91,8 @@ export function scanTable(
 }
 
 /**
- * Like `scanTable`, but for one range of hashes and in no order, which saves the sorting and mostly
- * the hashing. The range is within one segment, and its records have about `bytes` in all.
+ * Like `scanTable`, but unordered, which avoids sorting and most hashing. It visits one hash range
+ * within one segment, with about `bytes` of records.
  */
 export function scanUnordered(
   table: Table,
@@ -214,7 +214,9 @@ export type DueWalk = {
   hash: number;
   visits: number;
   earliest: number;
-  /** A bit for each kind of record that can be due without an expiry of its own. By default, all. */
+  /**
+   * A bit mask of the record kinds that may hold expiring data without having a TTL. Default: all.
+   */
   timedKinds?: number;
 };
 

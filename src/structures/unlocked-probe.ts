@@ -24,7 +24,7 @@ function hasZeroByte(word: number): boolean {
   return ((word - ONES) & ~word & 0x80808080) !== 0;
 }
 
-/** The first record with the hash's tag that is the one sought; else 0 or UNSURE. */
+/** The first matching record among those with the hash's tag; otherwise 0 or UNSURE. */
 export function probeUnlocked(
   { i32, u8 }: Heap,
   segment: number,
@@ -42,7 +42,7 @@ export function probeUnlocked(
   const four = Math.imul(tag, ONES);
   let k = isDense ? 0 : homeOf(hash, capacity);
   for (let left = isDense ? head & COUNT_MASK : capacity; left > 0; ) {
-    // Four tags at once, if none of them is this one or EMPTY.
+    // Skip four tags at once if none of them matches or is EMPTY.
     const word = (k & 3) === 0 && k + 4 < capacity ? cells[tags + (k >> 2)]! | 0 : 0;
     if (!hasZeroByte(word) && !hasZeroByte(word ^ four)) {
       k += 4;

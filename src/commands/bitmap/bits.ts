@@ -31,7 +31,7 @@ type BitRange = {
   from: number;
   to: number;
   hasEnd: boolean;
-  /** Both ends are negative, and the wrong way round. */
+  /** Both indexes are negative, and the start is after the end. */
   isReversed: boolean;
 };
 

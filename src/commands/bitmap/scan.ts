@@ -3,7 +3,7 @@ import type { ByteRange } from "../../base/byte-range.ts";
 import { BLOCK_BYTES, instanceFor } from "../../kernels/instance.ts";
 import { bitsOf } from "../../kernels/scalar.ts";
 
-/** Fewer bytes are not worth the call of a kernel. */
+/** Shorter ranges are faster without a kernel call. */
 const KERNEL_BYTES_MIN = 32;
 
 /** The byte at index `byte`, with bits outside `from..to` cleared. */
@@ -15,7 +15,7 @@ function byteWithin({ source, start }: ByteRange, byte: number, from: number, to
   return bits;
 }
 
-/** How many whole bytes from `byte` on a kernel should take, within the bits `from..to`. */
+/** Number of whole bytes to pass to the kernel, starting at `byte` and within bits `from..to`. */
 function bytesForKernel(byte: number, from: number, to: number): number {
   const bytes = Math.floor(to / 8) - byte;
   return byte * 8 < from || bytes < KERNEL_BYTES_MIN ? 0 : Math.min(bytes, BLOCK_BYTES);
@@ -39,7 +39,7 @@ export function countBits(range: ByteRange, from: number, to: number): number {
   return count;
 }
 
-/** The first bit that is `bit` from bit `from` up to bit `to`, or -1. */
+/** Offset of the first bit equal to `bit` in `from..to`, or -1. */
 export function findBit(range: ByteRange, from: number, to: number, bit: number): number {
   const { source, start } = range;
   const none = bit === 1 ? 0 : 0xff;

@@ -39,7 +39,7 @@ export type ClientFilter = {
   ids: number[] | null;
 };
 
-/** Filters on a text of the client's row. */
+/** Filters that compare a text field of the client. */
 const TEXTS: Readonly<Record<string, (client: ClientRow) => string>> = {
   ADDR: (client) => client.remote,
   LADDR: (client) => client.local,
@@ -80,7 +80,10 @@ function kindOf(args: Args, i: number): number {
   return -1;
 }
 
-/** The test of a filter whose value is argument `i`, or the error. `word` has its NOT-, if any. */
+/**
+ * Builds a filter's predicate from argument `i`, or returns an error. `word` includes any NOT-
+ * prefix.
+ */
 function testOf(server: Server, word: string, args: Args, i: number): Test | string {
   const name = word.replace("NOT-", "");
   const text = name in TEXTS || name === "USER" ? args.text(i) : textOf(args, i);

@@ -45,8 +45,8 @@ function pause(session: Session, args: Args): string | null {
 }
 
 /**
- * No write starts once all threads are notified. The reply waits for writes in progress, so none
- * follows it. The pause's timeout starts after that wait.
+ * Notified threads start no new writes. Wait for the writes in progress before replying and before
+ * starting the pause's timeout.
  */
 export const CLIENT_PAUSE: CommandSpec = {
   name: "CLIENT PAUSE",

@@ -25,7 +25,7 @@ class Piece {
   }
 }
 
-/** The last reply's largest piece. Making one costs more than a short walk. */
+/** The last reply's largest buffer, reused because allocating costs more than a short scan. */
 let kept: Piece | null = null;
 
 function firstPiece(): Piece {

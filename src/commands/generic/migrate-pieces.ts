@@ -84,7 +84,7 @@ export class Pieces {
   }
 
   begin(): void {
-    // An empty value would be left under the key's name if the script could not remove it.
+    // Test that UNLINK is allowed. Without it, the script would leave an empty value at the key.
     this.add(["UNLINK", this.copy]);
     this.send(() => this.next());
   }

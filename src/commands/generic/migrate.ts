@@ -118,8 +118,8 @@ class Migration {
   }
 
   /**
-   * Whether a key may still be moved; its shard is locked. Once this server has begun to hand it
-   * over or to follow another, a deletion would not reach the next primary.
+   * Whether a key may still be moved. After a failover begins, its deletion would not reach the new
+   * primary. The caller holds the shard lock.
    */
   private mayMove({ buffer, slot }: Args): boolean {
     const { cluster, replication, groups } = this.session.server;
@@ -149,7 +149,7 @@ class Migration {
     else new Pieces({ ...sent[0]!, server, db, target: options, done, refused, mayMove }).begin();
   }
 
-  /** For a key that could not go in pieces. */
+  /** The fallback for a key that could not be sent in pieces. */
   private sendWhole({ args }: Sent, again: Sent[]): void {
     const { db, options, session } = this;
     soonUnderShard(session.server, db.store.shardOf(args.slot[1]!), () => {

@@ -26,7 +26,7 @@ function randomSlot(db: Database): number {
   return slotOfNth(db, shard, n);
 }
 
-/** The slot of a shard's key number `place`. */
+/** The slot that holds the shard's key at index `place`. */
 function slotOfNth(db: Database, shard: number, place: number): number {
   let n = place;
   const last = lastSlotOf(db, shard);

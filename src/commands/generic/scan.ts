@@ -32,7 +32,7 @@ const KEYS_VISITS_MAX = 2048;
 export class Page {
   readonly options: ScanOptions;
   readonly found: CopiedKeys = new CopiedKeys();
-  /** Where the next page begins; past the scope at the end. */
+  /** Where the next page begins. It is out of range once the scan is complete. */
   slot: number;
   hash: number;
   private count: number;
@@ -104,7 +104,7 @@ function replyPage(reply: Reply, cursor: number, found: CopiedKeys): void {
   found.reply(reply);
 }
 
-/** The page that a call asks for, or the text of the error. */
+/** Parses SCAN's arguments into a page, or returns an error message. */
 function pageOf(db: Database, args: Args, isHttp: boolean): Page | string {
   const cursor = cursorOf(args, 1);
   if (cursor < 0) return INVALID_CURSOR;

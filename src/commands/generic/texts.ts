@@ -52,7 +52,7 @@ export class Texts implements ViewedRange {
     this.count = 0;
   }
 
-  /** It has not grown, so it is worth keeping for another command. */
+  /** True if the buffer has not grown, and so is small enough to reuse. */
   get isSmall(): boolean {
     const { ends, isFull, source } = this;
     return source.length === INITIAL_BYTES && ends.length === INITIAL_TEXTS && !isFull;

@@ -29,7 +29,7 @@ export type SearchKind = {
   key: number;
   /** GEOSEARCHSTORE only. */
   isStore?: true;
-  /** GEORADIUS and GEORADIUSBYMEMBER may store, too. */
+  /** Whether STORE is allowed, as in GEORADIUS and GEORADIUSBYMEMBER. */
   mayStore?: true;
 };
 
@@ -42,7 +42,7 @@ export type Search = {
   order: "none" | "up" | "down";
   /** 0: all. */
   count: number;
-  /** Any `count` members will do, not the nearest. */
+  /** ANY: return the first `count` matches instead of the nearest. */
   isAny: boolean;
   hasDistance: boolean;
   hasHash: boolean;

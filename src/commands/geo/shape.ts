@@ -69,7 +69,7 @@ function passesEast(south: Corner, north: Corner): boolean {
 function cellsOfPolygon(corners: readonly Corner[]): Cell[] {
   const edge = (axis: 0 | 1, pick: (a: number, b: number) => number): number =>
     corners.reduce((found, corner) => pick(found, corner[axis]), corners[0]![axis]);
-  // The upper ends of both ranges belong to no cell.
+  // The maximum longitude and latitude lie outside the grid.
   const east = Math.min(edge(0, Math.max), LONGITUDE_MAX - 1e-9);
   const north = Math.min(edge(1, Math.max), LATITUDE_MAX - 1e-9);
   const [west, south] = [Math.min(edge(0, Math.min), east), Math.min(edge(1, Math.min), north)];
@@ -122,7 +122,7 @@ type Bounds = { west: number; south: number; east: number; north: number };
 /** A shape's bounding box, in degrees. */
 function boundsOf({ longitude, latitude, width, height }: Shape): Bounds {
   const up = degreesUp(height);
-  // The side that is nearer to a pole reaches over more degrees.
+  // The side nearer to a pole spans more degrees of longitude.
   const side = latitude < 0 ? latitude - up : latitude + up;
   const across = degreesAcross(width, side);
   return {
@@ -155,7 +155,7 @@ const AROUND: readonly (readonly [east: number, north: number])[] = [
   [-1, -1],
 ];
 
-/** True if the cells around this one reach as far as the shape. */
+/** True if this cell and its neighbours cover the shape. */
 function isCovered(cell: Cell, bounds: Bounds): boolean {
   return (
     boundsOfCell(neighbour(cell, 0, 1)).north >= bounds.north &&

@@ -19,8 +19,8 @@ import {
 } from "./value.ts";
 
 /**
- * Set by `liveField`: the hash (0 if deleted with its last field), and the field, even if it is
- * expired and hidden.
+ * The results of `liveField`. The hash is 0 if its last field was deleted. The field is set even if
+ * it has expired and is hidden.
  */
 export const met: { hash: number; field: number } = { hash: 0, field: 0 };
 

@@ -1,9 +1,9 @@
 /**
  * Field expiry in large hashes. The header tracks it in seconds, as segments do:
  *
- *   V_OWN    no field expires before; NO_EXPIRY if none does
- *   V_TREE   the same of the segments that the running walk has passed
- *   V_OWN_2  hash at which that walk goes on
+ *   V_OWN    lower bound on all expiry times; NO_EXPIRY if no field has a TTL
+ *   V_TREE   that bound for the segments that the current walk has visited
+ *   V_OWN_2  hash at which the walk resumes
  *
  * A walk that finds expired fields may take several calls. `V_OWN` is refreshed only after a full
  * pass.
@@ -50,7 +50,7 @@ function noteSeconds(store: StoreContext, head: number, seconds: number): void {
 /** A lower bound on the fields' expiry in Unix ms; 0 if none has a TTL. */
 export function earliestTime(store: StoreContext, head: number): number {
   const seconds = valueWord(store.heap, head, V_OWN);
-  // The start of that second.
+  // Expiry times are tracked in whole seconds, so round down to get a lower bound.
   return seconds === NO_EXPIRY ? 0 : store.secondAfter(seconds) - 1000;
 }
 

@@ -34,7 +34,7 @@ export const TIME_BYTES_MAX = 10;
 /** Scratch buffer for moving bytes within a hash. */
 const stage = new Uint8Array(SMALL_BYTES_MAX);
 const stageView = new DataView(stage.buffer);
-/** A Bloom filter, which spares a request with many fields most of its search for duplicates. */
+/** A Bloom filter of field names, which avoids most duplicate searches in long requests. */
 const seenNames = new Int32Array(1024);
 const UNFILTERED_FIELDS = 16;
 const argument = new Entry();
@@ -305,7 +305,7 @@ function sortIn(db: Database, p: number, place: number, ms: number): void {
   } else if (from > FIRST_ENTRY && !expiresBefore(u8, timeOfField(u8, start + FIRST_ENTRY), ms)) {
     to = FIRST_ENTRY;
   } else {
-    // The other fields are in order, and a renewed TTL seldom passes many of them.
+    // Search from the old position, since a renewed TTL seldom moves a field far.
     while (to > FIRST_ENTRY && !expiresBefore(u8, entryBefore(u8, start + to), ms))
       to = entryBefore(u8, entryBefore(u8, entryBefore(u8, start + to))) - start;
     if (to === from) to = firstNotBefore(u8, start + after, start + end, ms) - start;

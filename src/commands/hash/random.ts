@@ -41,7 +41,9 @@ function drawField(db: Database, p: number): number {
   return packedPlace(db, p, at);
 }
 
-/** Replies with up to `count` distinct fields or, if it is negative, `-count` that may repeat. */
+/**
+ * Replies with up to `count` distinct fields. A negative count gives `-count` fields, with repeats.
+ */
 function replyMany(db: Database, p: number, count: number, hasValues: boolean, reply: Reply): void {
   const size = p === 0 ? 0 : hashLength(db, p);
   const fields = size === 0 ? 0 : count < 0 ? -count : Math.min(count, size);

@@ -196,7 +196,7 @@ function loadPairs(
   for (; into.left > 0; into.left--) {
     const time = type === TYPE_PAIRS || type === TYPE_TIMED_VALKEY ? 0 : from.count();
     if (time < 0 || !from.element()) return loadFailure(from);
-    // A staged name stays where it is, since the field may have to be read again.
+    // Refer to a staged name without taking its block, since this field may be read again.
     const staged = heap.staged.around(from);
     if (staged !== undefined) name.encodeReference(staged.block, from.end - from.start);
     else if (!takeText(heap, from, name)) return LOAD_NO_MEMORY;

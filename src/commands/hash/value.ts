@@ -62,7 +62,7 @@ export const KEEP_TIME = -1;
 /** Maximum size of a field's expiry in a small hash. */
 const TIME_BYTES = 10;
 
-/** The name last looked up, and its entry unless it is longer than an entry may be. */
+/** The name last looked up, and its encoded entry if the name is short enough for one. */
 const name = scratchViewedRange();
 const nameEntry = new Entry();
 /** The value that `setField` writes. */

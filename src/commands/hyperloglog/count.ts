@@ -102,7 +102,7 @@ function areAllDense(db: Database, args: Args): boolean {
   return true;
 }
 
-/** PFMERGE of dense sketches. They are too short to be big strings, which a reply could pin. */
+/** PFMERGE of dense sketches, in place. That is safe because replies pin only longer strings. */
 function mergeInPlace(db: Database, args: Args, reply: Reply): void {
   const target = db.findRead(args, 1);
   readString(db, target);

@@ -13,7 +13,7 @@ export const Q = 50;
 /** The result of the last call to `place`. */
 export const placed: { register: number; value: number } = { register: 0, value: 0 };
 
-/** Finds the register of an element and the value that it should have at least. */
+/** Hashes an element to a register index and a candidate value for that register. */
 export function place(view: DataView, start: number, end: number): void {
   murmur64(view, start, end, 0, SEED);
   const low = hashed[0]!;

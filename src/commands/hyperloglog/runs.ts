@@ -9,7 +9,7 @@ import { HEADER_BYTES, runsOf, SPARSE_VALUE_MAX } from "./sketch.ts";
 
 export const UNCHANGED = 0;
 export const CHANGED = 1;
-/** The register or the runs need more room than a sparse sketch may have. */
+/** The value or the size exceeds the limits of the sparse encoding. */
 export const TOO_LARGE = 2;
 export const DAMAGED = 3;
 

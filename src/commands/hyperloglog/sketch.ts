@@ -42,9 +42,7 @@ export function newRegisters(): Registers {
 
 let union: Registers | null = null;
 
-/**
- * Clears and returns the workspace's registers, the only ones that a dense sketch can merge into.
- */
+/** Clears and returns the workspace's registers. Dense merges must use these as their target. */
 export function emptyUnion(): Registers {
   const { resultsAt, run, u8 } = workspace();
   run.clear(resultsAt, REGISTERS);

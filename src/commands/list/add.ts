@@ -269,7 +269,7 @@ function replaceInBlock(
   return block;
 }
 
-/** Moves the element that `entry` has from one end of its list to the other. */
+/** Moves the element in `entry` from one end of its list to the other. */
 export function rotate(db: Database, args: Args, i: number, p: number, fromLeft: boolean): boolean {
   openRun(db, p, 0);
   const { end, head, source, start, view } = run;

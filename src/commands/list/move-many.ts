@@ -25,7 +25,7 @@ type Move = {
   readonly keepsOrder: boolean;
 };
 
-/** The working memory for an element beside its bytes: as a copy, and as an argument. */
+/** Memory overhead per element, for its copy and for its argument. */
 const COPY_BYTES = 200;
 const ARGUMENT_BYTES = 32;
 

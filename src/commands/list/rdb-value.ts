@@ -88,7 +88,7 @@ function saveEntries(
   to: RdbWriter,
 ): void {
   const length = count === 1 && !isIntegerEntry(source, start) ? textLength(source, start) : 0;
-  // Every server reads a plain node.
+  // Redis versions disagree on listpack entries of this length, but all can read a plain node.
   const isPlain = isDisputedText(length);
   to.count(isPlain ? TEXT : LISTPACK);
   if (isPlain) to.string(source, textStart(source, start), textStart(source, start) + length);

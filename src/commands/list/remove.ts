@@ -66,7 +66,9 @@ function releaseEntry(db: Database, args: Args, i: number, p: number, at: number
   settleReference(db, args, i, p, before);
 }
 
-/** Gives up the out-of-line string of the end element in `entry`, which another list now owns. */
+/**
+ * After a move to another list, drops this list's ownership of the element's out-of-line string.
+ */
 export function passTaken(db: Database, args: Args, i: number, p: number, isLeft: boolean): void {
   if (!isReference(entry.bytes, 0)) return;
   const { heap } = db.store;
@@ -171,7 +173,7 @@ function countWanted(db: Database, args: Args, j: number): number {
   return count;
 }
 
-/** Closes the gaps in place, all but the last one, which `removeOpen` closes. */
+/** Compact in place. `removeOpen` closes the last gap. */
 function removeFromRun(
   db: Database,
   args: Args,

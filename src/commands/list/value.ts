@@ -15,7 +15,7 @@ import { Entry } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
 import { openAt, positionInRun, run } from "./blocks.ts";
 
-/** The number of elements, before the entries of a small list. */
+/** Size of the element count that precedes a small list's entries. */
 export const COUNT_BYTES = 2;
 
 /** Scratch buffer for one or more entries being inserted. */

@@ -15,10 +15,7 @@ import { redirectOfChannels } from "./subscribe.ts";
 
 const FLAGS: readonly CommandFlag[] = ["pubsub", "loading", "stale"];
 
-/**
- * Here, on replicas and on the other nodes of a cluster; returns how many clients of this one get
- * it.
- */
+/** Publishes locally, to replicas and to the cluster. Returns the number of local receivers. */
 function publish({ db, isNested, server }: Session, args: Args, kind: ChannelKind): number {
   const isSharded = kind === SHARD_CHANNEL;
   if (server.cluster?.hasOthers(isSharded) === true) {
@@ -41,7 +38,7 @@ export const PUBLISH: CommandSpec = {
   run(session, args, reply) {
     const isReserved = session.server.groups !== null && namesSentinelChannel(args, 1);
     if (!isReserved) reply.integer(publish(session, args, CHANNEL));
-    // An older primary passes such a message on.
+    // An older primary may replicate a message on a reserved channel: ignore it.
     else if (session.isApplying) reply.integer(0);
     else reply.error("ERR this channel is reserved for the events of the quorum");
   },

@@ -62,7 +62,7 @@ function unsubscribe(session: Session, args: Args, reply: Reply, kind: ChannelKi
   session.subscriptionsChanged();
 }
 
-/** Shard channels belong to the owner of their slot. The error for who asks another, or null. */
+/** The redirection error if this node does not serve the shard channels' slot; otherwise null. */
 export function redirectOfChannels(session: Session, args: Args, last: number): string | null {
   const { cluster, topology } = session.server;
   const router = topology ?? cluster;

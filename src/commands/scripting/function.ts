@@ -1,4 +1,4 @@
-/** FUNCTION: libraries of functions for FCALL. Whatever changes or lists them has all locks. */
+/** FUNCTION: libraries for FCALL. Subcommands that change or list libraries lock all shards. */
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { globMatch } from "../../base/glob.ts";
@@ -38,7 +38,7 @@ const HELP: readonly string[] = [
 ];
 
 const TO_ALL: readonly Tip[] = ["request_policy:all_shards", "response_policy:all_succeeded"];
-/** Kind of a library in a payload, and of one from before Redis 7.0. */
+/** Opcodes of a library in a payload: the current one, and the one used before Redis 7.0. */
 const LIBRARY = 245;
 const EARLY_LIBRARY = 246;
 const FOOTER_BYTES = 10;
@@ -150,7 +150,7 @@ const FUNCTION_RESTORE: CommandSpec = {
   },
 };
 
-/** The texts in a payload, or what is wrong with it. */
+/** The library sources in a payload, or an error message. */
 function librariesIn(payload: Uint8Array): string[] | string {
   if (!isPayload(payload, 0, payload.length)) {
     return "ERR DUMP payload version or checksum are wrong";

@@ -1,6 +1,6 @@
 import type { Form } from "../core/availability.ts";
 
-/** A script in this argument whose first line is `#!lua`. */
+/** Matches a script argument that starts with `#!lua`. */
 export function shebangAt(i: number): Form {
   return {
     redis: "7.0",

@@ -175,10 +175,7 @@ function zeros(size: number): Uint8Array | null {
   return size >= CHUNK_BYTES_MAX ? null : tryBytes(size);
 }
 
-/**
- * Sets a key that is not there yet to "value:<n>", cut or filled with zeros to a size. False if
- * there is no memory for it.
- */
+/** Creates a key with "value:<n>", truncated or zero-padded to a size. False if out of memory. */
 function addSample(db: Database, request: Args, prefix: string, n: number, size: number): boolean {
   const bytes = request.buffer;
   // Names and values only get longer, so each fully overwrites the previous one.
@@ -208,7 +205,8 @@ function addSample(db: Database, request: Args, prefix: string, n: number, size:
 function samplesRefusal(session: Session, prefix: string, count: number): string | null {
   const { mustFinish, groups } = session.server;
   if (groups === null || session.isApplying) return null;
-  // A scope's prefix may extend into the number. It then equals the name of its first sample.
+  // A scope's prefix may include digits, as in "key:12". The first key that it covers has that
+  // number.
   const firsts = groups.prefixes.map((one) =>
     Number(latin1(one, 0, one.length).slice(prefix.length + 1)),
   );

@@ -75,7 +75,7 @@ function sampleReport({ keySamples, store: { clock } }: Server): Report {
   };
 }
 
-/** Each range is its first and last slot, or its only one. */
+/** A range is written as its first and last slot, or as one slot if they are equal. */
 function selectedRanges({ cluster }: Server, selected: readonly number[] | null): number[][] {
   const all = Array.from({ length: SLOTS }, (_, slot) => slot);
   const ranges: number[][] = [];

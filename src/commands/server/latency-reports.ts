@@ -8,7 +8,7 @@ import type { LatencySample, LatencySeries } from "../../observe/latency-events.
 
 const COLUMNS = 80;
 const ROWS = 4;
-/** The top of a bar, lowest first; below it is BAR. */
+/** Characters for the top of a bar, from lowest to highest. BAR fills the rows below. */
 const TOPS = "_o#";
 const BAR = "|";
 

@@ -1,4 +1,4 @@
-/** LOLWUT: the version, and pictures where a version with a picture is asked for. */
+/** LOLWUT: prints the server's version, with a picture for some values of VERSION. */
 
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
@@ -9,7 +9,7 @@ import type { Session } from "../core/session.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { city, schotter } from "./lolwut-art.ts";
 
-/** After LOLWUT VERSION n. */
+/** Index of the first argument after LOLWUT VERSION n. */
 const OPTIONS_AT = 3;
 
 /** A number clamped to 1..`limit`, or `standard` if it is absent; NaN after an error reply. */

@@ -85,7 +85,8 @@ export const SHUTDOWN: CommandSpec = {
     }
     const { cluster, groups, services } = session.server;
     const { persistence, process, running, settings } = services;
-    // Without its listeners it would keep its lease, but have no followers.
+    // An embedded member would keep its lease after closing its ports, so no replica could follow
+    // it.
     if (settings.isEmbedded && groups !== null) {
       reply.error(EMBEDDED_MEMBER);
       return;

@@ -37,7 +37,7 @@ export class Gathered implements Members {
   private hashes: Int32Array = new Int32Array(0);
   private places: Int32Array = new Int32Array(1);
   private indexed = 0;
-  /** The cursor of `next`. */
+  /** The position of the `next` iterator. */
   private at = 0;
   private readonly db: Database;
   private kind: number;
@@ -48,7 +48,7 @@ export class Gathered implements Members {
     this.kind = kind;
   }
 
-  /** Adds the members of a set that are not there yet. */
+  /** Adds the members of set `p`, skipping duplicates. */
   addSet(p: number): void {
     const isFirst = this.count === 0;
     members.begin(this.db, p);

@@ -17,7 +17,9 @@ export class LoadedMembers {
     this.insert = insert;
   }
 
-  /** Makes an empty large value, with room for the members of `into.small` and those to come. */
+  /**
+   * Creates an empty large value, sized for the members in `into.small` plus those still to load.
+   */
   begin(store: StoreContext, shard: number, into: LoadedValue): number {
     const { heap } = store;
     const block = makeValue(heap, shard, this.kind);

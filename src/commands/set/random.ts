@@ -161,7 +161,7 @@ function popFromSmall(db: Database, args: Args, p: number, count: number, reply:
   db.writer.splice(args, 1, p, to, end - to, 0);
 }
 
-/** For the reply, and the journal's entry while it grows. */
+/** Reserves working memory for SPOP's reply and its journal entry. */
 function claimPop(db: Database, p: number, count: number, size: number): void {
   if (count <= 1 || count === size || db.store.effects === null) return;
   claim(3 * count * Math.floor((db.unitsAfter(p) * UNIT_BYTES) / size));

@@ -210,7 +210,7 @@ function insertInt(
     }
     return q;
   }
-  // An integer that needs more bytes than all others is the first or the last one.
+  // An integer that needs a wider encoding is the new minimum or maximum.
   const count = setSize(db, p);
   const end = db.valueLength(p);
   const q = db.writer.splice(args, key, p, end, 0, count * (needed - width) + needed);

@@ -86,7 +86,7 @@ export class RankedMembers implements ScoredMembers {
     return true;
   }
 
-  /** Prefetches up to `count` members from the one that `step` went to. Returns how many. */
+  /** Prefetches up to `count` members, starting at the current one. Returns how many. */
   warm(count: number): number {
     return this.set === 0 ? this.db!.store.scoreTree.warm(count, this.isDown) : count;
   }

@@ -117,7 +117,7 @@ function add(db: Database, args: Args, reply: Reply): void {
     reply.error(SMALL_ID);
     return;
   }
-  // A new stream has no groups, so that there are no references to follow.
+  // A new stream has no groups, so the reference policy does not matter.
   if (p === 0 && options.policy !== undefined) options.policy = "KEEPREF";
   const trimmed = addEntry(db, args, p, from, name);
   if (trimmed < 0) {
@@ -143,7 +143,8 @@ function tokenNameOf(args: Args, from: number): TokenName | null {
 /** True if the token already added an entry. That entry's ID is then in `id`. */
 function isDuplicate(db: Database, head: number, name: TokenName, wanted: Wanted): boolean {
   if (!db.store.isApplying) return recall(db, head, name, id);
-  // Follow the primary's decision. Redis logs a duplicate with *; we log the original entry's ID.
+  // On replay, the logged ID shows whether the primary found a duplicate: Redis logs a duplicate
+  // with the ID *, and we log it with the original entry's ID.
   if (wanted === "all") id.copy(last);
   return id.compare(last) <= 0;
 }

@@ -98,7 +98,10 @@ function copyElements(heap: Heap, block: number, from: RdbReader, first: number)
 /** `target` is the offset of its reference in the block. */
 type LongText = ViewedRange & { readonly target: number };
 
-/** A staged listpack shrinks as its texts are copied, and the longest takes over its block. */
+/**
+ * Moves long strings to their own blocks. A staged listpack shrinks as they are copied, and the
+ * longest string reuses its block.
+ */
 function linkLongTexts(heap: Heap, block: number, texts: readonly LongText[]): boolean {
   const u8 = heap.u8[block >>> CHUNK_SHIFT]!;
   // Among strings of similar length prefer the first, since a block shrinks only at its end.

@@ -36,7 +36,7 @@ import {
   setEnd,
 } from "./block.ts";
 
-/** Elements of an entry beside its fields: flags and ID. */
+/** Number of elements that hold an entry's flags and ID. */
 const FIXED_ELEMENTS = 3;
 /** Maximum size of an entry's non-string elements. */
 const FIXED_BYTES = 40;

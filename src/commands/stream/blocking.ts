@@ -46,16 +46,16 @@ function withRealIds(args: Args): Args {
   return words;
 }
 
-/** When a stream may have an entry to claim in the group that argument 1 names. */
+/** The earliest time at which the group in argument 1 may have an entry to claim. */
 function claimableAt(name: Args, idleMs: number): Wait["dueMs"] {
   return (db, p) => {
     const { heap, stampMs } = db.store;
     const head = p !== 0 && db.kindOf(p) === STREAM ? db.blockOf(p) : 0;
     const group = head === 0 ? 0 : findGroup(db, head, name, 1);
-    // An entry that is delivered from now on is due no sooner.
+    // An entry delivered from now on cannot be claimed before this time.
     const latestMs = stampMs + Math.max(idleMs, 1);
     if (group === 0 || valueWord(heap, group, V_TREE) === 0) return latestMs;
-    // Serving builds the index.
+    // The group has no time index yet. Retry at once, which builds it.
     if (valueWord(heap, group, V_BY_TIME) === 0) return stampMs;
     return Math.min(firstIdleAt(db, head, group, idleMs), latestMs);
   };
@@ -129,7 +129,9 @@ export const XREADGROUP: CommandSpec = readingCommand(
   true,
 );
 
-/** One of XREAD's IDs is "+". They are the second half of the arguments after STREAMS. */
+/**
+ * True if one of XREAD's IDs is "+". The IDs are the second half of the arguments after STREAMS.
+ */
 function asksForLastEntry(args: Args, used: UsedArguments): boolean {
   const firstKey = (used.get("streams") ?? args.count) + 1;
   return hasToken(args, Math.ceil((firstKey + args.count) / 2), 1, ["+"]);

@@ -179,7 +179,7 @@ export function firstIdleAt(db: Database, head: number, group: number, idleMs: n
   return Infinity;
 }
 
-/** Gives the entries of `idle` to a consumer, as far as memory lasts. Returns how many. */
+/** Assigns the entries of `idle` to a consumer, stopping if out of memory. Returns how many. */
 function replyIdle(
   db: Database,
   shard: number,

@@ -185,7 +185,7 @@ export class StreamEntries implements ViewedRange {
     const { source } = this;
     const own = this.name === 0 ? this.texts : (this.texts + 1) >> 1;
     let at = this.own;
-    // The last element is the number of the others.
+    // An entry ends with the count of its other elements.
     for (let n = own; n >= 0; n--) at = entryEnd(source, at);
     this.at = at;
     return at;

@@ -92,7 +92,7 @@ export function findNamed(db: Database, head: number, args: Args, i: number): nu
   return elements.find(root, args.source(i), args.viewOf(i), args.start[i]!, args.end[i]!);
 }
 
-/** The name is empty for 0, the consumer of a released entry. */
+/** A released entry has consumer 0, whose name is empty. */
 export function replyName(db: Database, element: number, reply: Reply): void {
   if (element === 0) {
     reply.text("");
@@ -172,7 +172,7 @@ export function setActive(db: Database, consumer: number, unixMs: number): void 
   elements.viewOf(consumer).setFloat64(at, unixMs, true);
 }
 
-/** Sets the name to add next from an element of another table. The name must be absent here. */
+/** Uses the name of another table's element for the next insertion. It must be absent here. */
 export function seekName(db: Database, element: number): void {
   const { elements } = db.store;
   const start = elements.nameAt(element);

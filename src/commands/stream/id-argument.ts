@@ -27,7 +27,7 @@ export function isCharacter(args: Args, i: number, code: number): boolean {
   return length > 0 && source[start] === code && (length === 1 || source[start + 1] === 0);
 }
 
-/** Like strtoull, it skips blanks in front. A primary passes such an ID on as it was sent. */
+/** Skips leading blanks like strtoull, since a Redis primary replicates such IDs unchanged. */
 function parsePart(source: Uint8Array, start: number, end: number): boolean {
   let at = start;
   while (at < end && (source[at] === SPACE || (source[at]! >= TAB && source[at]! <= RETURN))) at++;

@@ -109,7 +109,7 @@ function configure(db: Database, args: Args, reply: Reply): void {
   addParts(heap, head, -forgetProducers(db, shard, head, Number.MAX_SAFE_INTEGER));
   for (const [n, { figure }] of LIMITS.entries()) setFigure(db, head, figure, values[n]!);
   db.writer.settle(slot, head, before);
-  // Both limits, since a replica's directives may differ.
+  // Propagate both limits, since a replica may have different defaults.
   propagateRequest(
     db,
     args,

@@ -27,7 +27,9 @@ import { compareToItem, ITEM_ID, itemKey, type StreamId } from "../../structures
 import { consumerTree, setConsumerTree, V_BY_TIME, V_RELEASED } from "./groups.ts";
 import { addParts, doubleAt, setDoubleAt } from "./value.ts";
 
-/** Stands for the largest int64, which no double holds. Adding 1 leaves it as it is. */
+/**
+ * Represents the largest int64, which a double cannot hold exactly. Incrementing it has no effect.
+ */
 export const DELIVERIES_MAX: number = 2 ** 63;
 const FIRST_RANK: number = -(2 ** 52);
 

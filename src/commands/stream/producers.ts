@@ -49,8 +49,8 @@ const OLDEST = V_OWN;
 const NEWEST = V_OWN_2;
 const TOKEN_BYTES = 20;
 /**
- * Redis frees tokens once a second. A Redis replica that still had one would drop the entry that
- * uses it again.
+ * A Redis replica frees expired tokens only once a second. Reusing a token before then would make
+ * it drop the new entry as a duplicate.
  */
 const GRACE_MS = 1000;
 /** Producers that one XADD looks at. */
@@ -182,7 +182,7 @@ function isLive(db: Database, head: number, token: number): boolean {
 
 export type TokenName = { readonly producer: ViewedRange; readonly token: ViewedRange };
 
-/** Reads the ID of the entry that a token has made; false if it is unknown or has expired. */
+/** Reads the ID of the entry added with a token; false if the token is unknown or expired. */
 export function recall(db: Database, head: number, name: TokenName, id: StreamId): boolean {
   const producer = stateOf(db, head) === 0 ? 0 : findProducer(db, head, name.producer);
   const token = producer === 0 ? 0 : findToken(db, producer, name.token);

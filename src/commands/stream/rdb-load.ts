@@ -128,8 +128,8 @@ class ProducersLoading {
     if (seconds < 1 || seconds > STREAM_TOKEN_SECONDS_MAX) return LOAD_BAD;
     if (size < 1 || size > STREAM_TOKENS_MAX) return LOAD_BAD;
     this.producers = producers;
-    // Redis always writes this part. Without producer state, our saves stay readable by older
-    // servers.
+    // Redis saves these limits even if they are the defaults. Create no producer state for them, so
+    // that we can still save the stream in a format that older servers read.
     const isUsual =
       seconds === figureOf(db, head, DURATION) && size === figureOf(db, head, MAX_SIZE);
     if (isUsual && producers === 0) return LOADED;
@@ -372,7 +372,7 @@ class Loading {
   }
 }
 
-/** Makes the last string read the name to add next. False if the table already has it. */
+/** Uses the last string read as the name for the next insertion. False if it is a duplicate. */
 function seekName(db: Database, head: number, { source, view, start, end }: RdbReader): boolean {
   const { elements, heap } = db.store;
   return elements.find(valueWord(heap, head, V_TABLE), source, view, start, end) === 0;

@@ -141,7 +141,7 @@ class Step {
     return taken > 0;
   }
 
-  /** Resuming costs a table scan. Writing that many extra parts keeps the whole save linear. */
+  /** Resuming scans the table, so each step writes proportionally more to keep the save linear. */
   walks(elements: number): void {
     if (!this.isOver) this.left += elements;
   }

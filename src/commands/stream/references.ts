@@ -88,7 +88,7 @@ export class References {
     return true;
   }
 
-  /** As XDEL of one ID; the caller renews the first ID. False if there is no such entry. */
+  /** Like XDEL of one ID, but the caller updates the first ID. False if there is no such entry. */
   delete(id: StreamId): boolean {
     if (!deleteById(this.#db, this.#shard, this.#head, id)) return false;
     const words = this.#db.store.effects?.command("XDEL", 3);

@@ -35,7 +35,7 @@ type Numbers<T> = {
   readonly least: T;
   readonly most: T;
   parse(args: Args, i: number): T | undefined;
-  /** The number of a string, or the error. */
+  /** Parses a string value as a number, or returns an error. */
   read(db: Database, p: number): T | string;
   add(a: T, b: T): T;
   subtract(a: T, b: T): T;

@@ -31,8 +31,8 @@ function digestOf(db: Database, p: number): string {
 }
 
 /**
- * Whether the record `p`, 0 for none, passes the comparison in `flags` with argument `i`. A string
- * is the error to reply with.
+ * Compares record `p` (0 if missing) with argument `i`, as `flags` specify. Returns the result, or
+ * an error message.
  */
 export function passes(
   db: Database,

@@ -14,7 +14,9 @@ export type LcsTable = {
   a: ByteRange;
   b: ByteRange;
   length: number;
-  /** For prefixes of i and j bytes: bit j - 1 of row i - 1, whole bytes a row. */
+  /**
+   * The bit for prefix lengths i and j is bit j - 1 of row i - 1. Rows are padded to whole bytes.
+   */
   dropA: Uint8Array;
   rowBytes: number;
 };
@@ -43,7 +45,7 @@ export function lcsTable(a: ByteRange, b: ByteRange): LcsTable | null {
   return { a, b, length: row[bLength]!, dropA, rowBytes };
 }
 
-/** Turns the row of one prefix of `a` into that of the next, which ends with `byte`. */
+/** Advances the row of lengths by `byte`, the next byte of `a`. */
 function fillRow(
   row: Uint32Array,
   dropA: Uint8Array,

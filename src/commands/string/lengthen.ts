@@ -53,7 +53,7 @@ export function stretch(
     if (p === 0) return NO_MEMORY;
     pointAt(db.bytesOf(p), db.valueAt(p), total);
   } else {
-    // The text of a number, which is in a buffer of its own.
+    // An integer's digits go to a separate buffer, so they survive the write below.
     if (length > 0) readString(db, old);
     const p = db.writer.write(args, i, old, STRING_RAW, total, KEEP_EXPIRY);
     if (p === 0) return NO_MEMORY;

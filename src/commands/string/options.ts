@@ -1,4 +1,4 @@
-/** Parses the options of SET, MSETEX and GETEX, and their and SETEX's expiry times. */
+/** Parses the options of SET, MSETEX and GETEX, and expiry times, including SETEX's. */
 
 import type { Args } from "../../base/args.ts";
 import { addInt64, fromNumber, int64, int64ToNumber, scaleInt64 } from "../../base/int64.ts";

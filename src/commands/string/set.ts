@@ -48,7 +48,7 @@ import {
 } from "./options.ts";
 import { setString } from "./value.ts";
 
-/** Only with GET or a comparison is the key read as well. */
+/** SET reads the key only with GET or a comparison. */
 function findKeyOfSet(args: Args, base: number, out: KeyList): void {
   let flags = KEY_OW | KEY_UPDATE;
   for (let i = base + 3; i < args.count; i++) {
@@ -309,7 +309,7 @@ function setPairsWithOptions(db: Database, args: Args, reply: Reply): void {
     // Propagate as SETs, which older replicas support.
     if (timeAt !== 0) propagateTimedString(db, args, i, i + 1, expiryMs);
     else propagateString(db, args, i, i + 1, expiryMs === KEEP_EXPIRY);
-    // As in Redis, unlike SET, it announces the expiry first.
+    // As in Redis, the expiry event comes first here, unlike in SET.
     if (timeAt === 0) db.changes.key("set", args, i);
     else db.changes.key("expire", args, i, "set");
   }

@@ -1,6 +1,6 @@
 /**
- * WATCH remembers the version of each key's row of interest, which every change raises. EXEC runs
- * only if all versions are as they were.
+ * WATCH records each key's version, which every change increments. EXEC runs only if no version has
+ * changed.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -13,10 +13,10 @@ import type { Transaction, Watch } from "../core/transaction.ts";
 import { soonUnderShard } from "../core/under-shard.ts";
 
 const KEY = 1;
-/** About what a watch and its `Args` take beside the name. */
+/** Approximate memory of a watch and its `Args`, excluding the key name. */
 const WATCH_BYTES = 1024;
 
-/** Keys of watches that have ended: allocating one costs more than the rest of a WATCH. */
+/** A pool of key buffers, since allocating one costs more than the rest of a WATCH. */
 const spareKeys: Args[] = [];
 const SPARE_KEYS_MAX = 64;
 const SPARE_KEY_BYTES_MAX = 128;
@@ -34,7 +34,7 @@ export function addWatch(db: Database, args: Args, i: number, transaction: Trans
   const key = own.range(KEY);
   const shard = db.store.shardOf(args.slot[i]!);
   if (rows.has(interest.find(shard, db.index, key))) return true;
-  // A key that has expired already breaks nothing when it goes.
+  // Deleting a key that had expired before WATCH must not abort the transaction.
   const wasThere = db.find(args, i) !== 0;
   const row = interest.need(shard, db.index, key);
   if (row === 0) return false;

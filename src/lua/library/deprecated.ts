@@ -1,4 +1,4 @@
-/** Functions that Redis 7.4 had at first and then took away from scripts, for safety. */
+/** Functions that later Redis 7.4 releases removed from scripts for security. */
 
 import { frames } from "../environment.ts";
 import { fail, failArgument } from "../errors.ts";

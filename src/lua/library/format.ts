@@ -10,7 +10,7 @@ import { numberArgument, textArgument, toInt64 } from "./arguments.ts";
 /** Flags, width, precision and conversion letter. Width and precision allow two digits each. */
 const ITEM = /([-+ #0]*)(\d?\d?)(?:\.(\d?\d?))?(\d?)([\s\S]?)/y;
 const FLAGS_MAX = 5;
-/** Longer texts are taken as they are. */
+/** Longer strings are copied without formatting. */
 const FORMATTED_MAX = 99;
 
 /** Escapes for `%q`. */
@@ -69,7 +69,7 @@ function formatted(item: Item, value: LuaValue, n: number): string {
   switch (letter) {
     case "c": {
       const byte = Math.trunc(numberArgument(value, n)) & 255;
-      // C ends the text at a zero byte, after the spaces before it.
+      // As in C, a zero byte ends the output, but leading padding stays.
       const text = padded(item, String.fromCharCode(byte), false);
       return text.split("\0", 1)[0]!;
     }

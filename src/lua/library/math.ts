@@ -13,7 +13,7 @@ function unary(compute: (x: number) => number): LuaFunction {
   return (x) => compute(numberArgument(x, 1));
 }
 
-/** A function of two numbers. Redis, as compiled, looks at the second one first. */
+/** Wraps a function of two numbers. As in Redis, the second argument is checked first. */
 function binary(compute: (x: number, y: number) => number): LuaFunction {
   return (first, second) => {
     const y = numberArgument(second, 2);

@@ -18,7 +18,7 @@ function firstStep(pattern: string): Step {
   if (pattern.length > CACHED_PATTERN_BYTES) return new Step(pattern);
   let step = parsed.get(pattern);
   if (step === undefined) {
-    // A copy, because a slice would keep the whole string alive that it was cut from.
+    // Copies the text, because a slice would keep its parent string alive.
     const copy = [...pattern].join("");
     step = new Step(copy);
     if (parsed.size === CACHE_ENTRIES) parsed.clear();
@@ -96,7 +96,8 @@ export class Matcher {
           const longest = skipRun(this.text, at, operation.set, operation.max);
           at += operation.min;
           if (longest < at) return FAILED;
-          // The shortest run is the last resort, and goes on in this loop.
+          // Try the longest run first. The shortest needs no recursion: the outer loop continues
+          // with it.
           for (let end = longest; end > at; end--) {
             const found = this.#walk(step.next, end);
             if (found !== FAILED) return found;

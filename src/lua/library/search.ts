@@ -104,7 +104,7 @@ export function gsub(
   return [result.text() + within.slice(copied), count];
 }
 
-/** What a function or table gives for a match; the match itself for nil and false. */
+/** The replacement from a function or table. For nil or false, the match stays unchanged. */
 function replaced(matcher: Matcher, replacement: LuaValue, start: number, end: number): string {
   const value =
     typeof replacement === "function"

@@ -1,4 +1,4 @@
-/** The string library. It is also what strings are indexed by: `("x"):upper()`. */
+/** The string library, which also provides string methods such as `("x"):upper()`. */
 
 import { lowerText, upperText } from "../../base/bytes.ts";
 import { reverseText } from "../../base/text.ts";

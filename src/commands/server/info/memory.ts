@@ -29,7 +29,7 @@ const dataset: Bytes = (view) => view.memory().dataset;
 const allocated: Bytes = (view) => view.memory().allocated;
 const resident: Bytes = (view) => view.usage().residentBytes;
 const active: Bytes = (view) => spans(view, H_SPANS_USED);
-/** Spans that were ever handed out stay with the process until their chunk is dropped. */
+/** A span that was once allocated stays resident until its chunk is released. */
 const touched: Bytes = ({ server }) => server.store.heap.pool.touchedSpans() * SPAN_BYTES;
 const peak: Bytes = (view) => Math.max(used(view), spans(view, H_SPANS_PEAK));
 const limit: Bytes = ({ server }) => server.config.maxmemory;
@@ -73,8 +73,8 @@ export function memoryFigures(view: InfoView): MemoryBytes {
 }
 
 /**
- * What would be resident if the heap had no holes. It includes the runtime, which `used_memory`
- * leaves out, and which would otherwise pass for fragmentation.
+ * Resident memory without heap fragmentation. Unlike `used_memory`, it includes the runtime, so
+ * that the runtime is not reported as fragmentation.
  */
 export function neededBytes(bytes: MemoryBytes): number {
   return Math.max(0, bytes.resident - bytes.touched) + bytes.allocated;

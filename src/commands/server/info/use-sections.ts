@@ -1,4 +1,4 @@
-/** Sections with a line for each of many things: commands, errors, threads. */
+/** INFO sections with one line per command, error code or thread. */
 
 import { SPAN_BYTES } from "../../../limits.ts";
 import { H_FREE_SPANS, H_SPANS_USED } from "../../../memory/layout.ts";
@@ -44,13 +44,13 @@ function errorLines(view: InfoView): string[] {
       .filter(([, count]) => count > 0)
       .map(([code, count]) => `errorstat_${code}:count=${count}`);
   const known = ERROR_CODES.map((code, i): [string, number] => [code, view.stat(ERROR_STATS[i]!)]);
-  // Names are stored before they are counted, so with no name stored `known` is complete.
+  // No script has raised a custom error code, so `known` has all the counts.
   if (view.server.stats.errorNames.nameOf(0) === "") return lines(known);
   const counts = new Map(known).set("OTHER", view.stat("unnamed_errors"));
   for (const [cell, stat] of NAMED_ERRORS.entries()) {
     const name = view.server.stats.errorNames.nameOf(cell);
     if (name === "") continue;
-    // A script's text must not break the form of the line.
+    // Replace characters that would break INFO's line format.
     const code = name.replace(/[#:\r\n]/g, "_");
     const count = view.stat(stat);
     counts.set(code, (counts.get(code) ?? 0) + count);
