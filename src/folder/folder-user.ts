@@ -61,13 +61,15 @@ class FolderUser {
     const password = toPath(this.membership.address.password);
     const url = `redis://default:${encodeURIComponent(password)}@${HOST}:${port}`;
     let released: Promise<void> | undefined;
-    // The default keeps `length` at 0: Jest waits for `done` if a hook declares a parameter.
-    const close = (options: FolderCloseOptions | null = null): Promise<void> =>
+    const leave = (options: FolderCloseOptions | null = null): Promise<void> =>
       inFolder(this.dir, async () => {
         released ??= this.release();
         await released;
         if (options?.stop === true) await stopIfUnused(this.dir);
       });
+    // As a test hook, `close` must show no parameter. The default hides it from Jest, which reads
+    // `length`, and binding hides it from Vitest, which reads the source.
+    const close = leave.bind(null);
     this.callers++;
     return { url, host: HOST, port, password, close, [Symbol.asyncDispose]: close };
   }

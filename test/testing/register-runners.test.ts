@@ -263,3 +263,14 @@ test("ensureServer gives a server in memory for each folder, and touches none", 
   assert.match(await jest("folders", REGISTER), /Tests: +2 passed/);
   assert.match(await vitest("folders", REGISTER), /Tests +2 passed/);
 });
+
+test("the close of a real folder's server works as a hook of Vitest", async () => {
+  project.write({
+    "hook/a.test.mjs": `import { ensureServer } from "zerohop";
+      const server = await ensureServer({ dir: "hook/data" });
+      afterAll(() => server.close({ stop: true }));
+      afterAll(server.close);
+      it("declares no parameter for Jest either", () => expect(server.close.length).toBe(0));`,
+  });
+  assert.match(await vitest("hook", {}), /Test Files +1 passed/);
+});
