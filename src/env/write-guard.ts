@@ -10,7 +10,7 @@ export type WriteGuard = {
   error(): Error;
 };
 
-type Chunk = { readonly chunk: string | Buffer };
+type Chunk = { readonly chunk: string | Buffer; readonly encoding: BufferEncoding };
 type Done = (error?: Error | null) => void;
 /** `_parent` is the socket that a TLS socket was laid over. */
 type Guarded = Socket & { _parent?: Socket | null };
@@ -32,8 +32,12 @@ function errorOf(socket: Guarded, chunks: readonly Chunk[]): Error | null {
   const guard = guards.get(socket) ?? (socket._parent && guards.get(socket._parent));
   if (!guard || histories.get(socket) === null) return null;
   const history = histories.get(socket) ?? { sent: "", wasGreeted: socket.bytesRead > 0 };
-  for (const { chunk } of chunks)
-    history.sent += chunk.slice(0, CHUNK_BYTES_MAX).toString("latin1");
+  for (const { chunk, encoding } of chunks) {
+    const head = chunk.slice(0, CHUNK_BYTES_MAX);
+    history.sent += (typeof head === "string" ? Buffer.from(head, encoding) : head).toString(
+      "latin1",
+    );
+  }
   const verdict = guard.judge(history.sent, history.wasGreeted);
   histories.set(socket, verdict === "pass" ? null : history);
   return verdict === "refuse" ? guard.error() : null;
@@ -46,14 +50,11 @@ export function installWriteGuards(): void {
     encoding: BufferEncoding,
     done: Done,
   ): void {
-    const error = errorOf(this, [{ chunk }]);
+    const error = errorOf(this, [{ chunk, encoding }]);
     if (error === null) write.call(this, chunk, encoding, done);
     else done(error);
   };
-  Socket.prototype._writev = function (
-    chunks: (Chunk & { encoding: BufferEncoding })[],
-    done: Done,
-  ): void {
+  Socket.prototype._writev = function (chunks: Chunk[], done: Done): void {
     const error = errorOf(this, chunks);
     if (error === null) writev!.call(this, chunks, done);
     else done(error);

@@ -117,8 +117,34 @@ test("an unknown client fails before its first command, and other protocols pass
     assert.deepEqual(await send("*1\\r\\n$8\\r\\nFLUSHALL\\r\\n"), ["", true]);
     assert.deepEqual(await send("*", "1\\r\\n", Buffer.from("$4\\r\\nSAVE\\r\\n")), ["*1\\r\\n", true]);
     assert.deepEqual(await send("PING\\r\\nDEL k\\r\\n"), ["", true]);
+    for (const line of ["set k v", "Del k", " DEL k", "incr n", "GET k", "get k\\nhset h a b"])
+      assert.deepEqual(await send(line + "\\r\\n"), ["", true], line);
+    for (const text of ["get k\\r\\nincr k 1\\r\\n", "set k 0 -1 1 noreply\\r\\n", "watch tube\\r\\n", "GET /\\r\\n"])
+      assert.deepEqual(await send(text), [text, false]);
     for (const text of ["COPY / HTTP/1.1\\r\\n\\r\\n", "set k 0 0 1\\r\\nv\\r\\n", "\\0\\0\\0\\x08", "* OK\\r\\n"])
-      assert.deepEqual(await send(text), [text, false])`));
+      assert.deepEqual(await send(text), [text, false]);
+    const encoded = net.connect(server.address().port, "127.0.0.1").on("error", () => {});
+    const error = await new Promise((done) => encoded.write(btoa("DEL k\\n"), "base64", done));
+    assert.match(String(error), /Add --intercept/)`));
+
+test("a thread is redirected after its parent has removed NODE_OPTIONS", () =>
+  runs(`await new Redis(port, "localhost").set("k", "v");
+    const { SHARE_ENV, Worker } = require("node:worker_threads");
+    delete process.env.NODE_OPTIONS;
+    for (const env of process.platform === "win32" ? [undefined] : [undefined, SHARE_ENV]) {
+      const thread = new Worker("./read.cjs", { argv: [port], stdout: true, execArgv: [], env });
+      assert.equal(String(await once(thread.stdout, "data")), "v\\n");
+      assert.equal(process.env.NODE_OPTIONS, undefined);
+    }`));
+
+test("an unknown client is redirected at the REDIS_URL of its workspace's .env", () => {
+  project.write({
+    "app/.env": `REDIS_URL=redis://127.0.0.1:${project.realPort}`,
+    "app/ping.cjs": `require("node:net").connect(${project.realPort}, "127.0.0.1")
+      .on("data", (reply) => process.stdout.write(reply, () => process.exit())).write("PING\\r\\n");`,
+  });
+  return runs(`process.chdir("app"); assert.equal(node(["ping.cjs"]), "+PONG")`);
+});
 
 test("the kit's cluster and a folder's server still work", () =>
   runs(`const cluster = await require("zerohop/testing").startCluster({ process: true, primaries: 1 });

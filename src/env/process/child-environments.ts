@@ -37,9 +37,25 @@ export function addToChildEnvironments(additions: Additions): void {
     });
   threads.Worker = new Proxy(threads.Worker, {
     construct(real, [file, options], target): object {
-      // Without an environment of its own, a thread inherits the preloads.
-      const own = isObject(options?.env) ? { ...options, env: extended(options.env) } : options;
-      return Reflect.construct(real, [file, own], target);
+      const start = (own: unknown): object => Reflect.construct(real, [file, own], target);
+      if (isObject(options?.env)) return start({ ...options, env: extended(options.env) });
+      // With `execArgv`, Node reads NODE_OPTIONS again, and the program may have changed it.
+      const variables = additions(process.env);
+      if (variables["NODE_OPTIONS"] === process.env["NODE_OPTIONS"]) return start(options);
+      return withVariables(variables, () => start(options));
     },
   });
+}
+
+function withVariables<T>(variables: ReturnType<Additions>, run: () => T): T {
+  const before = Object.keys(variables).map((name) => [name, process.env[name]] as const);
+  Object.assign(process.env, variables);
+  try {
+    return run();
+  } finally {
+    for (const [name, value] of before) {
+      if (value === undefined) delete process.env[name];
+      else process.env[name] = value;
+    }
+  }
 }

@@ -5,15 +5,18 @@ import type { Verdict } from "../../env/write-guard.ts";
 const ARRAY = /^\*\d+\r\n\$/;
 const PART_OF_ARRAY = /^\*\d*\r?\n?$/;
 /** Other line protocols have these words too. They change no data, so the next line decides. */
-const COMMON_WORD = /^(?:auth|echo|get|hello|info|ping|quit|scan|select|time)?$/i;
+const COMMON_WORD = /^(?:auth|echo|hello|info|ping|quit|scan|select|time|watch)?$/i;
+/** Likewise: a read of Memcached, or of HTTP without a version. */
+const COMMON_READ = /^(?:get |GET \/)/;
 /** The request line of HTTP and its relatives. */
 const VERSIONED = / [A-Z]+\/\d\.\d\r?$/;
+/** Memcached shares these names with Redis, but takes other arguments. */
+const MEMCACHED =
+  /^(?:(?:set|append) \S+ \d+ -?\d+|(?:incr|decr|touch) \S+) -?\d+(?: noreply)?\s*$/;
 const LINE_BYTES_MAX = 65_536;
 
-/** Memcached and others have words such as `set`, but only in lower case. */
 function isInlineCommand(word: string): boolean {
-  if (/^flush(?:all|db)$/i.test(word)) return true;
-  return word === word.toUpperCase() && COMMAND_NAMES.includes(word.toLowerCase());
+  return COMMAND_NAMES.includes(word.toLowerCase());
 }
 
 /** `wasGreeted`: the server spoke first, which Redis never does. */
@@ -23,13 +26,14 @@ export function judgeFirstBytes(sent: string, wasGreeted: boolean): Verdict {
     if (PART_OF_ARRAY.test(rest)) return "undecided";
     if (wasGreeted) return "pass";
     const end = rest.indexOf("\n");
-    const word = /^\S*/.exec(rest)![0];
-    const isCommon = COMMON_WORD.test(word);
+    const line = (end < 0 ? rest : rest.slice(0, end)).trimStart();
+    const word = /^\S*/.exec(line)![0];
+    const isCommon = COMMON_WORD.test(word) || COMMON_READ.test(line);
     if (end < 0) {
-      const mayBeCommand = /^[\w.]{0,32}$/.test(rest) || isCommon || isInlineCommand(word);
+      const mayBeCommand = /^[\w.]{0,32}$/.test(line) || isCommon || isInlineCommand(word);
       return mayBeCommand && sent.length < LINE_BYTES_MAX ? "undecided" : "pass";
     }
-    if (VERSIONED.test(rest.slice(0, end))) return "pass";
+    if (VERSIONED.test(line) || MEMCACHED.test(line)) return "pass";
     if (!isCommon) return isInlineCommand(word) ? "refuse" : "pass";
     rest = rest.slice(end + 1);
   }

@@ -16,11 +16,18 @@ const GLIDE_WARNING =
   "zerohop run --redirect does not cover GLIDE, which connects from native code. " +
   "It reaches the real server unless it takes its address from REDIS_URL";
 
+function isFolderServer(place: Place): boolean {
+  const { host, port } = endpointOf(place);
+  return !place.path && host === "localhost" && folderPorts().has(port);
+}
+
 export class TreeMember implements DivertHooks {
   private readonly settings: TreeSettings | null;
   private readonly env: NodeJS.ProcessEnv;
   private readonly routes: Routes = new Routes("all");
   private readonly warned: Set<string> = new Set();
+  /** The address in the project's `.env`, which the replaced `REDIS_URL` hides. */
+  private projectAddress: string | null = null;
 
   /** Without settings, all Redis clients are refused. */
   constructor(settings: TreeSettings | null, env: NodeJS.ProcessEnv) {
@@ -36,6 +43,7 @@ export class TreeMember implements DivertHooks {
     const { REDIS_URL } = env;
     const own = this.behindStandIn(placesInEnvironment({ REDIS_URL })[0]);
     if (own === undefined) return;
+    this.projectAddress = addressOf(own);
     if (this.routes.of(own) === "network") delete env["REDIS_URL"];
     else if (own.db) env["REDIS_URL"] = REDIS_URL!.replace(/(?:\/\d+)?$/, `/${databaseOf(own)}`);
   }
@@ -54,7 +62,10 @@ export class TreeMember implements DivertHooks {
     const client = dialingClient(callers);
     const decision = this.routes.decide(place, client, this.env);
     if (decision === "network") return null;
-    if (decision === "other") return isServerDialing(callers) ? null : this.guardOf(place);
+    if (decision === "other") {
+      if (isServerDialing(callers) || isFolderServer(place)) return null;
+      if (addressOf(place) !== this.projectAddress) return this.guardOf(place);
+    }
     const header: Header = {
       place: this.behindStandIn(place) ?? place,
       takesEither: client === "zerohop",
@@ -69,9 +80,7 @@ export class TreeMember implements DivertHooks {
     };
   }
 
-  private guardOf(place: Place): WriteGuard | null {
-    const { host, port } = endpointOf(place);
-    if (!place.path && host === "localhost" && folderPorts().has(port)) return null;
+  private guardOf(place: Place): WriteGuard {
     const error = (): Error => {
       const address = addressOf(place);
       const text =
