@@ -145,3 +145,12 @@ for (const entries of ENTRIES) {
     });
   });
 }
+
+test("as in Redis, HSETEX reorders a field that gets the same expiry, and KEEPTTL does not", () => {
+  const t = storeWith(512);
+  t.call("HSETEX", "h", "PXAT", "33177117420000", "FIELDS", "2", "a", "1", "b", "1");
+  t.call("HSETEX", "h", "KEEPTTL", "FIELDS", "1", "a", "2");
+  assert.equal(t.call("HKEYS", "h"), `*2\r\n${bulk("b")}${bulk("a")}`);
+  t.call("HSETEX", "h", "PXAT", "33177117420000", "FIELDS", "1", "a", "3");
+  assert.equal(t.call("HKEYS", "h"), `*2\r\n${bulk("a")}${bulk("b")}`);
+});

@@ -198,22 +198,26 @@ export function addPacked(
   return q;
 }
 
-/** Replaces the value at `place`, and its expiry if the hash is timed. Returns the record. */
+/**
+ * Replaces the value at `place`, and its expiry if the hash is timed and `newMs` is not negative.
+ * As in Redis, setting the same expiry again also reorders the field. Returns the record.
+ */
 export function replacePacked(
   db: Database,
   args: Args,
   p: number,
   place: number,
   value: Entry,
-  ms: number,
+  newMs: number,
 ): number {
   const beforeMs = packedTime(db, p, place);
+  const ms = newMs < 0 ? beforeMs : newMs;
   const length = packedEnd(db, p, place) - place;
   const newLength = value.length + (isTimed(db, p) ? encodeTime(ms) : 0);
   const q = length === newLength ? p : db.writer.splice(args, KEY, p, place, length, newLength);
   if (q === 0) return 0;
   writeValue(db, q, place, value);
-  if (ms !== beforeMs) sortIn(db, q, place, ms);
+  if (newMs > 0 || ms !== beforeMs) sortIn(db, q, place, ms);
   return q;
 }
 

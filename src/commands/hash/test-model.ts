@@ -26,7 +26,7 @@ export class HashModel {
     if (field === undefined) fields.push({ name, value, ms: 0 });
     else field.value = value;
     this.hashes.set(key, fields);
-    if (ms !== undefined && ms !== (field?.ms ?? 0)) this.setTime(key, name, ms);
+    if (ms !== undefined && (ms !== 0 || (field?.ms ?? 0) !== 0)) this.setTime(key, name, ms);
     return field === undefined;
   }
 

@@ -270,7 +270,7 @@ export function setField(db: Database, args: Args, p: number, field: number, ms:
   } else if (field === 0) {
     q = addPacked(db, args, p, nameEntry, newValue, time);
   } else {
-    q = replacePacked(db, args, p, field, newValue, time);
+    q = replacePacked(db, args, p, field, newValue, ms);
   }
   if (q !== 0 && time !== 0) db.elementsExpire(args, KEY, time);
   return q;
