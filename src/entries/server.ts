@@ -18,6 +18,7 @@ import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
 import { watchBundles } from "../env/process/bundle-watch.ts";
+import { keepBundle } from "../env/process/kept-bundle.ts";
 import { systemOomScore } from "../env/process/oom-score.ts";
 import { isChecked, processInfo, shuffleSeed } from "../env/process/process-info.ts";
 import { addressSpaceLeft, openFilesMax } from "../env/process/process-limits.ts";
@@ -417,13 +418,19 @@ async function serve(supervisor: Supervisor, config: Config): Promise<void> {
   );
 }
 
+/** The package may be upgraded while the server runs, and its threads must not load that code. */
+function pinCode({ url }: Bundles): void {
+  watchBundles(["thread.cjs", "engine.cjs", "tools.js"].map(url));
+  keepBundle("stemmers", url("stemmers.cjs"));
+}
+
 /** Resolves once the data is loaded. */
 async function start(
   bundles: Bundles,
   settings: Settings,
   ofFolder: SignalHandler | null,
 ): Promise<Supervisor> {
-  watchBundles(["thread.cjs", "engine.cjs", "tools.js"].map(bundles.url));
+  pinCode(bundles);
   const { config, hasDefaultSave, names, warnings } = settings;
   prepareFiles(config);
   shareWithThreads();

@@ -170,10 +170,15 @@ async function servesAlone(
   await server.stop();
 }
 
-test("no thread starts from a package that was replaced", needsOurs(), async () => {
+async function copyOfPackage(): Promise<string> {
   const copy = temporaryFolder();
   cpSync(path.dirname(await executable()), copy, { recursive: true });
   writeFileSync(path.join(copy, "package.json"), '{ "type": "module" }');
+  return copy;
+}
+
+test("no thread starts from a package that was replaced", needsOurs(), async () => {
+  const copy = await copyOfPackage();
   const server = await start({}, { entry: path.join(copy, "main.js") });
   const other = await server.connect();
   appendFileSync(path.join(copy, "engine.cjs"), "\n");
@@ -182,9 +187,7 @@ test("no thread starts from a package that was replaced", needsOurs(), async () 
 });
 
 test("a snapshot runs on the old threads once the package is replaced", needsOurs(), async () => {
-  const copy = temporaryFolder();
-  cpSync(path.dirname(await executable()), copy, { recursive: true });
-  writeFileSync(path.join(copy, "package.json"), '{ "type": "module" }');
+  const copy = await copyOfPackage();
   const server = await start({}, { entry: path.join(copy, "main.js") });
   const client = await server.connect();
   const trace = path.join(copy, "trace");
@@ -194,6 +197,18 @@ test("a snapshot runs on the old threads once the package is replaced", needsOur
   await until("the snapshot", async () => /rdb_saves:1/.test(await text(client, "INFO")));
   assert.match(await text(client, "INFO", "persistence"), /rdb_last_bgsave_status:ok/);
   assert.ok(!existsSync(trace));
+  await server.stop();
+  removeFolder(copy);
+});
+
+test("the first search uses the stemmers that the server started with", needsOurs(), async () => {
+  const copy = await copyOfPackage();
+  const server = await startZeroHop({}, { entry: path.join(copy, "main.js") });
+  const client = await server.connect();
+  writeFileSync(path.join(copy, "stemmers.cjs"), "exports.STEMMERS = { german: (word) => word }");
+  await say(client, "FT.CREATE", "books", "LANGUAGE", "german", "SCHEMA", "title", "TEXT");
+  await say(client, "HSET", "book", "title", "Kindern");
+  assert.match(await say(client, "FT.SEARCH", "books", "Kinder", "NOCONTENT"), /\bbook\b/);
   await server.stop();
   removeFolder(copy);
 });

@@ -2,6 +2,7 @@
 import { stem as stemEnglish } from "porter2";
 import { lowerText } from "../../base/bytes.ts";
 import { loadOptionalBundle } from "../../env/optional-bundle.ts";
+import { loadKeptBundle } from "../../env/process/kept-bundle.ts";
 import { chineseSegments } from "../../env/word-segments.ts";
 import { refuse, unsupported } from "../word-reader.ts";
 import { decoded, encoded, NATURAL_WORD_MAX, type Span } from "./terms.ts";
@@ -51,9 +52,11 @@ const known = new Map<string, Language>([
   ["chinese", { name: "chinese", stem: (word) => word, split: splitChinese }],
 ]);
 
+let bundle: { STEMMERS: Stemmers } | null = null;
+
 /** Refuses if the package lacks its file of stemmers. */
 export function loadStemmers(): Stemmers {
-  const bundle = loadOptionalBundle("stemmers") as { STEMMERS: Stemmers } | null;
+  bundle ??= (loadKeptBundle("stemmers") ?? loadOptionalBundle("stemmers")) as typeof bundle;
   return bundle?.STEMMERS ?? refuse("ERR languages other than English need dist/stemmers.cjs");
 }
 
