@@ -1,6 +1,8 @@
 /**
  * Every command, with its largest counts and ranges, on a nearly full server in a control group,
  * during a snapshot. The process must live, and each snapshot must succeed and load there.
+ *
+ * The data is small, to keep this fast. Ballast in the process shrinks the free memory to match.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -10,14 +12,20 @@ import { serverCommands } from "../../src/commands/all.ts";
 import type { Command } from "../../src/commands/core/command.ts";
 import { isLong } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
-import { encodeCommand, type RespClient } from "../support/resp.ts";
+import { type Argument, encodeCommand, type RespClient } from "../support/resp.ts";
 import { saveStatus, startCapped } from "./capped-server.ts";
 import { largestCalls } from "./largest-calls.ts";
-import { DATA_BYTES, DATASETS, type Dataset } from "./largest-data.ts";
+import { DATA_BYTES, DATASETS, type Dataset, LIBRARY, SCRIPT } from "./largest-data.ts";
 
 const MIB = 1 << 20;
-const FULL_BYTES = 96 * MIB;
-const OPTIONS = { maxmemory: "100mb", appendonly: "no", rdbcompression: "no", threads: 1 };
+const GROUP_BYTES = 172 * MIB;
+const FULL_BYTES = 22 * MIB;
+const BALLAST = `import { isMainThread } from "node:worker_threads";
+if (isMainThread) globalThis.ballast = Buffer.alloc(${48 * MIB}, 1);`;
+const ENVIRONMENT = {
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(BALLAST)}`,
+};
+const OPTIONS = { maxmemory: "24mb", appendonly: "no", rdbcompression: "no", threads: 1 };
 const COMMANDS = serverCommands().list.filter(({ spec }) => spec.locks !== "container");
 
 /** Commands for any type whose work grows with the value. They run on each dataset. */
@@ -38,12 +46,14 @@ const HARMLESS_FORMS = [
   "CLIENT REPLY ON",
   "BGSAVE",
 ];
+/** Errors of a call that has not reached the command's work. */
+const INVALID = /^-.*(syntax|wrong number|Number of keys|NOSCRIPT|Function not found|payload)/;
 
 /** Resolves to the start of the reply, or to "closed". */
-function firstLine(port: number, line: string): Promise<string> {
+function firstLine(port: number, words: Argument[]): Promise<string> {
   return new Promise((resolve) => {
     const socket = net.connect(port, "127.0.0.1");
-    socket.write(encodeCommand(line.split(" ")));
+    socket.write(encodeCommand(words));
     socket.on("error", () => {}).on("close", () => resolve("closed"));
     socket.on("data", (data: Buffer) => {
       resolve(data.toString("latin1", 0, 80).split("\r")[0]!);
@@ -68,16 +78,42 @@ class FullServer {
   private readonly port: number;
   private fullBytes = 0;
   private shape = "";
+  /** Arguments that cannot be written in a line. */
+  private readonly placeholders = new Map<string, Argument>([
+    ["$script", SCRIPT],
+    ["$library", LIBRARY],
+  ]);
 
   constructor(client: RespClient, port: number) {
     this.client = client;
     this.port = port;
   }
 
+  private wordsOf(line: string): Argument[] {
+    return line.split(" ").map((word) => this.placeholders.get(word) ?? word);
+  }
+
   private async must(line: string, ...more: (string | number)[]): Promise<string> {
-    const text = (await this.client.call(...line.split(" "), ...more)).raw.toString("latin1");
+    const text = (await this.client.call(...this.wordsOf(line), ...more)).raw.toString("latin1");
     assert.doesNotMatch(text.slice(0, 200), /^-/, line);
     return text;
+  }
+
+  private async define(placeholder: string, line: string): Promise<void> {
+    const text = await this.must(line);
+    this.placeholders.set(
+      placeholder,
+      Buffer.from(text.slice(text.indexOf("\n") + 1, -2), "latin1"),
+    );
+  }
+
+  /** A payload that is short enough to be admitted, and too long for the heap once it is loaded. */
+  private async defineCompressed(): Promise<void> {
+    await this.must("CONFIG SET rdbcompression yes");
+    await this.must("SETRANGE to", 0.75 * DATA_BYTES, "x");
+    await this.define("$compressed", "DUMP to");
+    await this.must("DEL to");
+    await this.must("CONFIG SET rdbcompression no");
   }
 
   private async used(): Promise<number> {
@@ -91,12 +127,14 @@ class FullServer {
       done += count;
       const before = used;
       used = await this.used();
-      if (used - before < MIB / 4 && count < 8000) count *= 2;
+      if (used - before < MIB / 8 && count < 8000) count *= 2;
     }
   }
 
   async fill({ add, after = [], before = [], groups }: Dataset): Promise<void> {
+    if (groups.includes("generic")) await this.defineCompressed();
     for (const line of before) await this.must(line);
+    await this.define("$libraries", "FUNCTION DUMP");
     // A document that grows is copied, so it needs room twice.
     if (add !== undefined)
       await this.grow(add, groups.includes("json") ? 0.6 * DATA_BYTES : DATA_BYTES);
@@ -127,7 +165,7 @@ class FullServer {
   }
 
   async run(line: string): Promise<string> {
-    const outcome = await firstLine(this.port, line);
+    const outcome = await firstLine(this.port, this.wordsOf(line));
     if (/\bto\b/.test(line)) await this.must("DEL to");
     let info = "";
     await until("all garbage is freed", async () => {
@@ -135,7 +173,7 @@ class FullServer {
       return info.includes("lazyfree_pending_objects:0");
     });
     const isChanged =
-      Math.abs((await this.used()) - this.fullBytes) > 3 * MIB ||
+      Math.abs((await this.used()) - this.fullBytes) > MIB ||
       (await this.currentShape()) !== this.shape;
     if (isChanged || info.includes("rdb_bgsave_in_progress:0")) {
       await this.loadSnapshot();
@@ -167,7 +205,7 @@ test("every group of commands has a dataset", () => {
 
 for (const dataset of DATASETS.filter(({ title }) => isLong || title === "a Bloom filter")) {
   test(`every command on ${dataset.title}`, async (t) => {
-    const capped = await startCapped(t, OPTIONS, 256 * MIB);
+    const capped = await startCapped(t, OPTIONS, GROUP_BYTES, ENVIRONMENT);
     if (capped === undefined) return;
     const peer = await startPeer(t);
     const server = new FullServer(await capped.connect(), capped.server.port);
@@ -188,7 +226,7 @@ for (const dataset of DATASETS.filter(({ title }) => isLong || title === "a Bloo
         // A call that removes the data costs a load, so only the first few of them run.
         if (server.loads - loads >= (command.isBounded ? 1 : 3)) break;
       }
-      if (outcomes.every((outcome) => /^-.*(syntax|wrong number)/.test(outcome)))
+      if (outcomes.every((outcome) => INVALID.test(outcome)))
         rejected.push(`${command.name}: ${outcomes[0]}`);
     }
     await server.loadSnapshot();

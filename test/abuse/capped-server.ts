@@ -35,6 +35,7 @@ export async function startCapped(
   t: TestContext,
   more: Options = {},
   groupBytes: number = GROUP_BYTES,
+  environment: NodeJS.ProcessEnv = {},
 ): Promise<Capped | undefined> {
   // Before the group's own hook, which waits until the group is empty.
   const started: Server[] = [];
@@ -43,7 +44,7 @@ export async function startCapped(
   if (typeof group === "string") return void t.skip(group);
   const options = { maxmemory: 300 * MB, appendonly: "yes", threads: "auto" };
   const rest = { "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 };
-  const server = await startZeroHop({ ...options, ...rest, ...more }, group);
+  const server = await startZeroHop({ ...options, ...rest, ...more }, { ...group, environment });
   started.push(server);
   const connect = async () => Object.assign(await server.connect(), { timeoutMs: 120_000 });
   return { server, group, connect };

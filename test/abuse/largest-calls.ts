@@ -6,7 +6,7 @@ import { type Dataset, MOST } from "./largest-data.ts";
 type Values = NonNullable<Dataset["values"]>;
 
 /** A count that is less than the whole value takes another path. */
-const COUNTS = [MOST, "300000", "-30000000"];
+const COUNTS = [MOST, "75000", "-30000000"];
 
 function valuesOf({ name, type }: Argument, own: Values): readonly string[] {
   if (own[name] !== undefined) return own[name];
@@ -25,10 +25,10 @@ function zip(lists: readonly (readonly string[])[]): string[] {
 }
 
 function variantsOf(argument: Argument, own: Values): string[] {
-  const { multiple, multipleToken, parts = [], token = "", type } = argument;
+  const { multiple, multipleToken, name, parts = [], token = "", type } = argument;
   let variants: readonly string[] = [""];
   if (type === "block") variants = sequences(parts, own);
-  else if (type === "oneof") variants = parts.flatMap((part) => variantsOf(part, own));
+  else if (type === "oneof") variants = own[name] ?? parts.flatMap((part) => variantsOf(part, own));
   else if (type !== "pure-token") variants = valuesOf(argument, own);
   return variants.map((one) => `${token} ${one} ${multiple && !multipleToken ? one : ""}`);
 }

@@ -2,6 +2,7 @@
  * For `capped-commands.test.ts`: large values of each type, and the arguments that reach all of
  * one.
  */
+import { createHash } from "node:crypto";
 
 export type Dataset = {
   readonly title: string;
@@ -18,11 +19,17 @@ export type Dataset = {
   readonly calls?: readonly string[];
 };
 
-export const DATA_BYTES: number = 64 << 20;
+export const DATA_BYTES: number = 16 << 20;
 export const MOST = "2000000000";
 
+export const SCRIPT = "return redis.call('KEYS', '*')";
+export const LIBRARY: string = `#!lua name=all
+redis.register_function{
+  function_name = 'keys', flags = {'no-writes'}, callback = function() ${SCRIPT} end
+}`;
+
 const TEXT = "string.rep('x', 20) .. i";
-const PLANET = { radius: ["30000"], width: ["50000"], height: ["50000"] };
+const PLANET = { radius: ["30000"], width: ["50000"], height: ["50000"], unit: ["km"] };
 const SERIES = {
   "from-timestamp": ["0"],
   "to-timestamp": ["9000000000000"],
@@ -45,7 +52,7 @@ export const DATASETS: readonly Dataset[] = [
     title: "a long string",
     groups: ["string", "bitmap"],
     before: [`SETRANGE k ${DATA_BYTES} x`],
-    values: { end: ["-1"], offset: ["1", "500000000"], encoding: ["u8"] },
+    values: { end: ["-1"], offset: ["1", "125000000", "500000000"], encoding: ["u8"] },
     calls: [
       "LCS to k",
       "BITOP NOT to k",
@@ -76,7 +83,7 @@ export const DATASETS: readonly Dataset[] = [
     title: "a stream",
     groups: ["stream"],
     add: `'XADD', 'k', i, 'f', ${TEXT} .. ${TEXT}`,
-    after: ["XGROUP CREATE k 1 0", "XREADGROUP GROUP 1 1 COUNT 200000 STREAMS k >"],
+    after: ["XGROUP CREATE k 1 0", "XREADGROUP GROUP 1 1 COUNT 50000 STREAMS k >"],
     values: {
       start: ["-"],
       end: ["+"],
@@ -131,7 +138,7 @@ export const DATASETS: readonly Dataset[] = [
   {
     title: "a top-k list",
     groups: ["topk"],
-    before: ["TOPK.RESERVE k 300000 1400000 5 0.9"],
+    before: ["TOPK.RESERVE k 75000 350000 5 0.9"],
     calls: ["TOPK.RESERVE to 1000000 9000000 5 0.9"],
   },
   {
@@ -149,7 +156,7 @@ export const DATASETS: readonly Dataset[] = [
     groups: ["timeseries"],
     before: [
       "TS.CREATE k LABELS all 1 own 1",
-      "EVAL for\ti=1,300000\tdo\tredis.call('TS.ADD','k',i*1000,i%50)end 0",
+      "EVAL for\ti=1,75000\tdo\tredis.call('TS.ADD','k',i*1000,i%50)end 0",
     ],
     add: "'COPY', 'k', i",
     values: SERIES,
@@ -200,13 +207,23 @@ export const DATASETS: readonly Dataset[] = [
   {
     title: "many keys",
     groups: ["generic", "server", "connection", "transactions", "pubsub", "scripting", "cluster"],
-    before: ["SET k 1"],
+    before: ["SET k 1", "SCRIPT LOAD $script", "FUNCTION LOAD $library"],
     add: `'SET', ${TEXT} .. ${TEXT} .. ${TEXT}, i`,
     values: {
-      script: ["return\tredis.call('KEYS','*')"],
+      script: ["$script"],
+      sha1: [createHash("sha1").update(SCRIPT).digest("hex")],
+      function: ["keys"],
+      "function-code": ["$library"],
+      "serialized-value": ["$compressed"],
+      ttl: ["0"],
       milliseconds: ["100000000"],
       section: ["everything"],
     },
-    calls: ["DEBUG DIGEST", "CLUSTER SYNCSLOTS CONF", "HOTKEYS START METRICS 1 CPU"],
+    calls: [
+      "DEBUG DIGEST",
+      "FUNCTION RESTORE $libraries REPLACE",
+      "CLUSTER SYNCSLOTS CONF",
+      "HOTKEYS START METRICS 1 CPU",
+    ],
   },
 ];
