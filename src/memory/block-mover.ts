@@ -4,6 +4,7 @@
  *
  * A block goes to a gap in a dense span, or to a new span. A sparse span is free only after its
  * last block has left, so new spans are rationed. Without one, a sparse span is filled instead.
+ * The first span of a wide slab stands for all of its spans.
  */
 import { SPAN_BYTES, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "./heap.ts";
@@ -22,6 +23,7 @@ import {
   UNIT_MASK,
   USED_MASK,
 } from "./layout.ts";
+import { pagesOfSlab } from "./pages.ts";
 import { CLASS_OF_UNITS, CLASS_UNITS, SLAB_BLOCK_MAX, SLAB_UNITS } from "./size-classes.ts";
 
 /** The work of one step. */
@@ -31,14 +33,20 @@ const STEP_VISITS = 2048;
 /** The cursor at the end of a walk. */
 export const ALL_MOVED = -1;
 
-/** Calls `visit` with the P_KIND and the used blocks of each slab of the span with this number. */
-function eachSlab(heap: Heap, span: number, visit: (kind: number, used: number) => void): void {
+/** Calls `visit` with the P_KIND, used blocks and pages of each slab that starts in a span. */
+function eachSlab(
+  heap: Heap,
+  span: number,
+  visit: (kind: number, used: number, pages: number) => void,
+): void {
   const words = heap.i32[span >>> (CHUNK_SHIFT - SPAN_UNIT_SHIFT)]!;
   for (let n = 0; n < PAGES_PER_SPAN; n++) {
-    const row = pageRow(span * PAGES_PER_SPAN + n);
+    const page = span * PAGES_PER_SPAN + n;
+    const row = pageRow(page);
     // The view of a chunk that was dropped is empty.
     const kind = words[row + P_KIND] ?? 0;
-    if ((kind & 0xff) === KIND_SLAB) visit(kind, words[row + P_USED]! & USED_MASK);
+    if ((kind & 0xff) !== KIND_SLAB) continue;
+    visit(kind, words[row + P_USED]! & USED_MASK, pagesOfSlab(words, page, (kind >>> 8) & 0xff));
   }
 }
 
@@ -52,9 +60,10 @@ export function ownerOfSpan(heap: Heap, span: number): number {
 /** Bytes of the free blocks and pages in a span with slabs. */
 export function gapsOfSpan(heap: Heap, span: number): number {
   let units = PAGES_PER_SPAN * PAGE_UNITS;
-  eachSlab(heap, span, (kind, used) => {
-    const cls = (kind >>> 8) & 0xff;
-    units -= used * CLASS_UNITS[cls]! + (SLAB_UNITS[cls]! % CLASS_UNITS[cls]!);
+  eachSlab(heap, span, (kind, used, pages) => {
+    const size = CLASS_UNITS[(kind >>> 8) & 0xff]!;
+    if (pages > PAGES_PER_SPAN) units = pages * PAGE_UNITS;
+    units -= used * size + ((pages * PAGE_UNITS) % size);
   });
   return units * UNIT_BYTES;
 }
@@ -72,7 +81,10 @@ export class ClosableGaps {
   add(heap: Heap, span: number): void {
     const { blocks } = this;
     this.spans++;
-    eachSlab(heap, span, (kind, used) => blocks.set(kind, (blocks.get(kind) ?? 0) + used));
+    eachSlab(heap, span, (kind, used, pages) => {
+      blocks.set(kind, (blocks.get(kind) ?? 0) + used);
+      if (pages > PAGES_PER_SPAN) this.spans += pages / PAGES_PER_SPAN - 1;
+    });
   }
 
   get bytes(): number {
@@ -133,7 +145,7 @@ export class BlockMover {
   move(p: number, relink?: (from: number, to: number) => void): number {
     const { heap } = this;
     this.visits++;
-    if (!this.sparse.has(p >>> SPAN_UNIT_SHIFT)) return p;
+    if (p === 0 || !this.isSparse(heap.firstPage(p))) return p;
     const units = heap.blockUnits(p);
     const q = units > SLAB_BLOCK_MAX ? 0 : this.allocate(units);
     if (q === 0) return p;
@@ -159,14 +171,16 @@ export class BlockMover {
     const { heap, shard } = this;
     const cls = CLASS_OF_UNITS[units]!;
     if (!heap.ageSlabs(shard, cls, this.isSparse) && !this.addsSlabToTarget(cls)) {
-      const page = this.spans < this.spansMax ? heap.pages.takeSpan(shard) : 0;
+      const takesSpan = this.spans < this.spansMax && !heap.pages.needsWideSlab(shard, cls);
+      const page = takesSpan ? heap.pages.takeSpan(shard) : 0;
       if (page !== 0) {
         this.target = page / PAGES_PER_SPAN;
         heap.addSlabIn(shard, cls, page);
       }
     }
     const q = heap.alloc(shard, units);
-    const span = q >>> SPAN_UNIT_SHIFT;
+    if (q === 0) return 0;
+    const span = Math.floor(heap.firstPage(q) / PAGES_PER_SPAN);
     if (this.sparse.delete(span)) {
       this.target = span;
       heap.renewSpan(shard, span * PAGES_PER_SPAN);

@@ -1,8 +1,8 @@
 /**
  * The heap: chunks of shared memory, cut into spans of 64 KiB. Spans are cut into slabs, each of
- * one size class and 1 to 8 adjacent pages of 8 KiB. A slab is named by its first page. Blocks up
- * to a span come from slabs; larger ones are runs of spans that belong to no shard. When memory
- * runs out, an allocation returns 0 and changes nothing.
+ * one size class and 1 to 8 adjacent pages of 8 KiB; a wide slab has whole spans (size-classes.ts).
+ * A slab is named by its first page. Blocks up to a span come from slabs; larger ones are runs of
+ * spans that belong to no shard. When memory runs out, an allocation returns 0 and changes nothing.
  *
  * Every thread has a Heap object with its own views of the same chunks. A shard's lock guards its
  * slabs and counters. The pool of spans has its own lock, the last in the lock order. Freeing a
@@ -57,7 +57,7 @@ import {
   USED_MASK,
   USED_SHIFT,
 } from "./layout.ts";
-import { PAGE_CHUNK_SHIFT, Pages } from "./pages.ts";
+import { PAGE_CHUNK_SHIFT, Pages, pagesOfSlab } from "./pages.ts";
 import { ChunkPool, type PoolHost } from "./pool.ts";
 import {
   CLASS_COUNT,
@@ -66,6 +66,7 @@ import {
   SLAB_BLOCK_MAX,
   SLAB_PAGES,
   SLAB_UNITS,
+  WIDE_SLAB_PAGES,
 } from "./size-classes.ts";
 import { StagedStrings } from "./staged-strings.ts";
 import { Work } from "./work.ts";
@@ -138,7 +139,7 @@ export class Heap {
   }
 
   /** First page of the slab or run of spans that holds the block. */
-  private firstPage(p: number): number {
+  firstPage(p: number): number {
     const page = p >>> PAGE_UNIT_SHIFT;
     const kind = this.i32[p >>> CHUNK_SHIFT]![pageRow(page) + P_KIND]!;
     return (kind & 0xff) === KIND_SLAB_BODY ? page - ((kind >>> 8) & 0xff) : page;
@@ -217,7 +218,7 @@ export class Heap {
       m[at + P_BUMP] = unit + units;
     }
     m[at + P_USED] = m[at + P_USED]! + 1;
-    if (this.isFull(m, at, cls)) this.pages.unlinkSlab(row + S_CLASS_LISTS + cls, slab);
+    if (this.isFull(m, slab, cls)) this.pages.unlinkSlab(row + S_CLASS_LISTS + cls, slab);
     const control = this.control;
     control[row + S_UNITS_USED] = (control[row + S_UNITS_USED]! + units) | 0;
     this.allocatedUnits = (this.allocatedUnits + units) | 0;
@@ -225,9 +226,11 @@ export class Heap {
   }
 
   /** A slab without a free block is in no list. */
-  private isFull(m: Int32Array, at: number, cls: number): boolean {
+  private isFull(m: Int32Array, slab: number, cls: number): boolean {
+    const at = pageRow(slab);
     const after = m[at + P_BUMP]! + CLASS_UNITS[cls]!;
-    return m[at + P_FREE_HEAD] === 0 && after > SLAB_UNITS[cls]!;
+    if (m[at + P_FREE_HEAD] !== 0 || after <= SLAB_UNITS[cls]!) return false;
+    return after > pagesOfSlab(m, slab, cls) << PAGE_UNIT_SHIFT;
   }
 
   private allocFromNewSlab(shard: number, cls: number): number {
@@ -246,25 +249,28 @@ export class Heap {
   private newSlab(shard: number, cls: number): number {
     const row = shardRow(shard);
     const pages = SLAB_PAGES[cls]!;
+    if (this.pages.needsWideSlab(shard, cls) && this.pages.spanWith(row, pages) === 0) {
+      const wide = this.pages.takeWide(shard, WIDE_SLAB_PAGES[cls]!);
+      if (wide !== 0) return this.openSlab(shard, cls, wide, WIDE_SLAB_PAGES[cls]!);
+    }
     const slab = this.takePagesAtAnyCost(shard, pages);
     if (slab === 0) {
       this.renewSlabs(row, cls, 1);
       return this.control[row + S_CLASS_LISTS + cls]!;
     }
-    return this.openSlab(shard, cls, slab);
+    return this.openSlab(shard, cls, slab, pages);
   }
 
   /** Creates a slab in the shard's span at page `first`. False if that has no room. */
   addSlabIn(shard: number, cls: number, first: number): boolean {
     const pages = SLAB_PAGES[cls]!;
     if (!this.pages.hasRun(first, pages)) return false;
-    this.openSlab(shard, cls, this.pages.takeFromSpan(shardRow(shard), first, pages));
+    this.openSlab(shard, cls, this.pages.takeFromSpan(shardRow(shard), first, pages), pages);
     return true;
   }
 
-  private openSlab(shard: number, cls: number, slab: number): number {
+  private openSlab(shard: number, cls: number, slab: number, pages: number): number {
     const row = shardRow(shard);
-    const pages = SLAB_PAGES[cls]!;
     const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
     const at = pageRow(slab);
     m[at + P_KIND] = KIND_SLAB | (cls << 8) | (shard << 16);
@@ -326,7 +332,7 @@ export class Heap {
     for (let slab = first; slab < first + PAGES_PER_SPAN; slab++) {
       const kind = m[pageRow(slab) + P_KIND]!;
       const cls = (kind >>> 8) & 0xff;
-      if ((kind & 0xff) !== KIND_SLAB || this.isFull(m, pageRow(slab), cls)) continue;
+      if ((kind & 0xff) !== KIND_SLAB || this.isFull(m, slab, cls)) continue;
       const list = shardRow(shard) + S_CLASS_LISTS + cls;
       const head = this.control[list]!;
       this.setOld(shardRow(shard), slab, cls, false);
@@ -363,7 +369,7 @@ export class Heap {
     const m = this.i32[p >>> CHUNK_SHIFT]!;
     const at = pageRow(slab);
     const cls = (m[at + P_KIND]! >>> 8) & 0xff;
-    const wasFull = this.isFull(m, at, cls);
+    const wasFull = this.isFull(m, slab, cls);
     m[(p & UNIT_MASK) << 1] = m[at + P_FREE_HEAD]!;
     m[at + P_FREE_HEAD] = p - (slab << PAGE_UNIT_SHIFT) + 1;
     const used = m[at + P_USED]! - 1;
@@ -402,7 +408,7 @@ export class Heap {
     const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
     if ((m[pageRow(slab) + P_USED]! & USED_MASK) !== 0) return;
     this.pages.unlinkSlab(list, slab);
-    this.pages.givePages(shard, slab, SLAB_PAGES[cls]!);
+    this.pages.givePages(shard, slab, pagesOfSlab(m, slab, cls));
   }
 
   /** Checked mode: puts a freed block at the end of the quarantine. */

@@ -15,6 +15,7 @@ import {
   CHUNK_STATE,
   KIND_FREE,
   KIND_LARGE,
+  KIND_SLAB_BODY,
   P_KIND,
   P_NEXT,
   P_PREVIOUS,
@@ -30,6 +31,7 @@ import {
   shardRow,
 } from "./layout.ts";
 import type { ChunkPool } from "./pool.ts";
+import { SLAB_PAGES, WIDE_SLAB_PAGES } from "./size-classes.ts";
 
 export const PAGE_CHUNK_SHIFT: number = CHUNK_SHIFT - PAGE_UNIT_SHIFT;
 const ALL_PAGES = 0xff;
@@ -42,6 +44,14 @@ for (let mask = 0; mask < 256; mask++) {
     run = mask & (1 << bit) ? run + 1 : 0;
     if (run > LONGEST_RUN[mask]!) LONGEST_RUN[mask] = run;
   }
+}
+
+/** The pages of a slab. A wide one starts a span, and continues where a usual one would end. */
+export function pagesOfSlab(m: Int32Array, slab: number, cls: number): number {
+  const pages = SLAB_PAGES[cls]!;
+  if (WIDE_SLAB_PAGES[cls] === 0 || slab % PAGES_PER_SPAN !== 0) return pages;
+  const isWide = (m[pageRow(slab + pages) + P_KIND]! & 0xffff) === (KIND_SLAB_BODY | (pages << 8));
+  return isWide ? WIDE_SLAB_PAGES[cls]! : pages;
 }
 
 export class Pages {
@@ -83,21 +93,51 @@ export class Pages {
     return first;
   }
 
+  /**
+   * Whether the shard has more unused remainders of this class's spans than a half-filled wide slab
+   * would waste.
+   */
+  needsWideSlab(shard: number, cls: number): boolean {
+    if (WIDE_SLAB_PAGES[cls] === 0) return false;
+    const remainder = PAGES_PER_SPAN % SLAB_PAGES[cls]!;
+    let first = this.control[shardRow(shard) + S_SPAN_LISTS + remainder - 1]!;
+    for (let unused = remainder; first !== 0; unused += remainder) {
+      if (2 * unused >= WIDE_SLAB_PAGES[cls]!) return true;
+      first = this.i32[first >>> PAGE_CHUNK_SHIFT]![pageRow(first + 1) + P_SPAN_MASK]!;
+    }
+    return false;
+  }
+
+  /** Takes the adjacent spans of a wide slab. Returns the first page, or 0. */
+  takeWide(shard: number, pages: number): number {
+    const first = this.pool.take(pages / PAGES_PER_SPAN) >>> PAGE_UNIT_SHIFT;
+    for (let n = 0; first !== 0 && n < pages; n += PAGES_PER_SPAN)
+      this.addSpan(shard, first + n, 0);
+    return first;
+  }
+
   takeSpan(shard: number): number {
-    const p = this.pool.take(1);
-    if (p === 0) return 0;
-    const first = p >>> PAGE_UNIT_SHIFT;
+    const first = this.pool.take(1) >>> PAGE_UNIT_SHIFT;
+    if (first !== 0) this.addSpan(shard, first, ALL_PAGES);
+    return first;
+  }
+
+  private addSpan(shard: number, first: number, freeMask: number): void {
     const row = shardRow(shard);
     const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
     for (let i = 0; i < PAGES_PER_SPAN; i++) m[pageRow(first + i) + P_KIND] = KIND_FREE;
     m[pageRow(first) + P_SPAN_OWNER] = shard;
     m[pageRow(first) + P_SPAN_MASK] = 0;
     this.control[row + S_SPANS] = this.control[row + S_SPANS]! + 1;
-    this.setSpanMask(row, first, ALL_PAGES);
-    return first;
+    this.setSpanMask(row, first, freeMask);
   }
 
   givePages(shard: number, page: number, pages: number): void {
+    for (let n = 0; n < pages; n += PAGES_PER_SPAN)
+      this.giveInSpan(shard, page + n, Math.min(pages, PAGES_PER_SPAN));
+  }
+
+  private giveInSpan(shard: number, page: number, pages: number): void {
     const first = page & ~(PAGES_PER_SPAN - 1);
     const m = this.i32[first >>> PAGE_CHUNK_SHIFT]!;
     for (let i = 0; i < pages; i++) m[pageRow(page + i) + P_KIND] = KIND_FREE;

@@ -4,6 +4,9 @@
  * Up to 1 KiB, every unit has a class. Larger classes grow by about a seventh, and divide a slab of
  * 1 to 8 pages with little waste. Short slabs are preferred, since each shard may have a partly
  * filled one per class. The largest classes have one block per slab.
+ *
+ * A slab of 3, 5, 6 or 7 pages leaves a part of its span to shorter slabs. If the data has too few
+ * of those, the class switches to wide slabs, which consist of whole spans.
  */
 import { PAGE_UNITS, PAGES_PER_SPAN } from "./layout.ts";
 
@@ -49,6 +52,8 @@ export const CLASS_UNITS: Int32Array = new Int32Array(CLASS_COUNT);
 /** Pages, and units, of a slab of each class. */
 export const SLAB_PAGES: Uint8Array = new Uint8Array(CLASS_COUNT).fill(1);
 export const SLAB_UNITS: Int32Array = new Int32Array(CLASS_COUNT);
+/** Pages of a wide slab; 0 for a class whose usual slabs fill a span. */
+export const WIDE_SLAB_PAGES: Uint8Array = new Uint8Array(CLASS_COUNT);
 /** Class of the smallest block that holds this many units, for 1..SLAB_BLOCK_MAX. */
 export const CLASS_OF_UNITS: Uint8Array = new Uint8Array(SLAB_BLOCK_MAX + 1);
 
@@ -56,6 +61,7 @@ for (let i = 0; i < SMALL_STEPS; i++) CLASS_UNITS[i] = i + 1;
 for (const [i, [units, pages]] of LARGER.entries()) {
   CLASS_UNITS[SMALL_STEPS + i] = units;
   SLAB_PAGES[SMALL_STEPS + i] = pages;
+  if (PAGES_PER_SPAN % pages !== 0) WIDE_SLAB_PAGES[SMALL_STEPS + i] = widePages(units);
 }
 for (let cls = 0; cls < CLASS_COUNT; cls++) {
   SLAB_UNITS[cls] = SLAB_PAGES[cls]! * PAGE_UNITS;
@@ -63,6 +69,13 @@ for (let cls = 0; cls < CLASS_COUNT; cls++) {
 for (let units = 1, cls = 0; units <= SLAB_BLOCK_MAX; units++) {
   while (CLASS_UNITS[cls]! < units) cls++;
   CLASS_OF_UNITS[units] = cls;
+}
+
+/** The fewest whole spans that blocks of this size fill to at least 15/16, in pages. */
+function widePages(units: number): number {
+  let slab = SPAN_UNITS;
+  while (slab % units > slab / 16) slab += SPAN_UNITS;
+  return slab / PAGE_UNITS;
 }
 
 /** The real size of an allocation of `units`: its class, or whole spans. */

@@ -49,13 +49,8 @@ import {
   USED_MASK,
   USED_SHIFT,
 } from "../../memory/layout.ts";
-import {
-  CLASS_COUNT,
-  CLASS_UNITS,
-  SLAB_BLOCK_MAX,
-  SLAB_PAGES,
-  SLAB_UNITS,
-} from "../../memory/size-classes.ts";
+import { pagesOfSlab } from "../../memory/pages.ts";
+import { CLASS_COUNT, CLASS_UNITS, WIDE_SLAB_PAGES } from "../../memory/size-classes.ts";
 import { BIG_BLOCK_ORPHAN, isLoose } from "../big-string.ts";
 import { type HeapCheck, hex, unitsAt } from "./marks.ts";
 
@@ -207,10 +202,8 @@ function checkChunk(check: HeapCheck, chunk: number, totals: Totals): void {
 function checkSpan(check: HeapCheck, p: number, totals: Totals): number {
   const first = p >>> PAGE_UNIT_SHIFT;
   const m = viewOf(check, first);
-  if ((m[pageRow(first) + P_KIND]! & 0xff) !== KIND_LARGE) {
-    checkShardSpan(check, first, totals);
-    return 1;
-  }
+  if ((m[pageRow(first) + P_KIND]! & 0xff) !== KIND_LARGE)
+    return checkShardSpan(check, first, totals);
   const spans = Math.max(1, m[pageRow(first) + P_USED]!);
   totals.largeUnits += spans << SPAN_UNIT_SHIFT;
   if (!check.reached.has(p)) checkLoose(check, p);
@@ -229,19 +222,20 @@ function checkLoose(check: HeapCheck, p: number): void {
   check.findings.add(`large block ${hex(p)} is in use and nothing points to it`);
 }
 
-function checkShardSpan(check: HeapCheck, first: number, totals: Totals): void {
+/** Returns 1, or the spans of the wide slab that starts here. */
+function checkShardSpan(check: HeapCheck, first: number, totals: Totals): number {
   const m = viewOf(check, first);
   const shard = m[pageRow(first) + P_SPAN_OWNER]!;
   const mask = m[pageRow(first) + P_SPAN_MASK]!;
   const what = `span ${hex(first << PAGE_UNIT_SHIFT)}`;
   if (shard < 0 || shard >= totals.spansOf.length) {
     check.findings.add(`${what} belongs to shard ${shard}`);
-    return;
+    return 1;
   }
-  totals.spansOf[shard] = totals.spansOf[shard]! + 1;
   if (mask === ALL_PAGES) check.findings.add(`${what} is empty and was not given back`);
   if (mask !== 0) totals.spansWithRoom.add(first);
-  for (let i = 0; i < PAGES_PER_SPAN; ) {
+  let i = 0;
+  while (i < PAGES_PER_SPAN) {
     const page = first + i;
     const kind = m[pageRow(page) + P_KIND]!;
     const pages = checkPage(check, page, kind, totals);
@@ -253,6 +247,9 @@ function checkShardSpan(check: HeapCheck, first: number, totals: Totals): void {
     }
     i += pages;
   }
+  const spans = Math.ceil(i / PAGES_PER_SPAN);
+  totals.spansOf[shard] = totals.spansOf[shard]! + spans;
+  return spans;
 }
 
 /** Returns the number of pages of the slab or free page that starts here. */
@@ -269,7 +266,7 @@ function checkPage(check: HeapCheck, page: number, kind: number, totals: Totals)
   }
 }
 
-const isFreeUnit = new Uint8Array(SLAB_BLOCK_MAX);
+const isFreeUnit = new Uint8Array(Math.max(...WIDE_SLAB_PAGES) << PAGE_UNIT_SHIFT);
 
 /** Returns the pages of the slab. */
 function checkSlab(check: HeapCheck, slab: number, kind: number, totals: Totals): number {
@@ -280,7 +277,7 @@ function checkSlab(check: HeapCheck, slab: number, kind: number, totals: Totals)
     check.findings.add(`slab ${hex(base)} has class ${cls}`);
     return 1;
   }
-  const pages = SLAB_PAGES[cls]!;
+  const pages = pagesOfSlab(m, slab, cls);
   for (let back = 1; back < pages; back++) {
     const body = KIND_SLAB_BODY | (back << 8) | ((kind >>> 16) << 16);
     if (m[pageRow(slab + back) + P_KIND] === body) continue;
@@ -301,7 +298,8 @@ function checkBlocks(check: HeapCheck, slab: number, cls: number, totals: Totals
   const used = Math.floor(bump / units) - free;
   expect(check, `blocks used in slab ${hex(base)}`, m[at + P_USED]! & USED_MASK, used);
   totals.shardUnits += used * units;
-  const hasRoom = m[at + P_FREE_HEAD] !== 0 || bump + units <= SLAB_UNITS[cls]!;
+  const end = pagesOfSlab(m, slab, cls) << PAGE_UNIT_SHIFT;
+  const hasRoom = m[at + P_FREE_HEAD] !== 0 || bump + units <= end;
   if (hasRoom) totals.slabsWithRoom.add(slab);
   for (let unit = 0; unit < bump; unit += units) {
     if (isFreeUnit[unit] === 0) checkInUse(check, (base + unit) | 0);
@@ -315,7 +313,7 @@ function checkBlocks(check: HeapCheck, slab: number, cls: number, totals: Totals
 function checkFreeList(check: HeapCheck, slab: number, units: number, bump: number): number {
   const m = viewOf(check, slab);
   const words = (slab << PAGE_UNIT_SHIFT) & UNIT_MASK;
-  isFreeUnit.fill(0);
+  isFreeUnit.fill(0, 0, bump);
   let free = 0;
   let head = m[pageRow(slab) + P_FREE_HEAD]!;
   while (head !== 0) {
