@@ -47,7 +47,7 @@ export function claimText(text: string): string {
   return text;
 }
 
-/** Checks the script's memory at each interrupt. */
+/** At an interrupt. It only measures: counting the bytes as garbage would force collections. */
 export function checkMemory(line: number): void {
-  if (headroom?.grants(LARGE_BYTES, 0, true) === false) throw new OutOfMemory(line);
+  if (headroom?.hasRoom(LARGE_BYTES, 0, true) === false) throw new OutOfMemory(line);
 }
