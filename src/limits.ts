@@ -48,7 +48,7 @@ export const SHARDS_MAX = 1024;
 export const SHARDS_MIN = 4;
 /** Shards when `shards` is auto: this many a thread ... */
 export const SHARDS_PER_THREAD = 16;
-/** ... and at least this many. */
+/** ... and at least this many, except in a small container. */
 export const SHARDS_AUTO_MIN = 64;
 /** Handles of an embedded store that are open at once. */
 export const HANDLES_MAX = 64;

@@ -10,11 +10,11 @@
 import { assert } from "../base/assert.ts";
 import { cString, lowerText } from "../base/bytes.ts";
 import { globMatchText } from "../base/glob.ts";
-import { SHARDS_AUTO_MIN, SHARDS_MAX, SHARDS_PER_THREAD, THREADS_MAX } from "../limits.ts";
+import { SHARDS_MAX, SHARDS_PER_THREAD, THREADS_MAX } from "../limits.ts";
 import { type Directive, type ParseContext, parseWords, refusal } from "./directive.ts";
 import type { DirectiveName } from "./directive-name.ts";
 import type { ConfigHost } from "./host.ts";
-import { affordableThreads } from "./memory-budget.ts";
+import { affordableThreads, leastShards } from "./memory-budget.ts";
 import { DIRECTIVES, directiveNames, findDirective, type Named } from "./table.ts";
 import { parseTarget, redisVersionOf, type Target, valkeyVersionOf } from "./target.ts";
 
@@ -312,7 +312,8 @@ export class Config {
   #refreshMemory(): void {
     const shards = this.text("shards");
     this.threads = this.#threadsUpTo(affordableThreads(this.host.memoryLimit));
-    this.shards = shards === "auto" ? automaticShards(this.threads) : Number(shards);
+    this.shards =
+      shards === "auto" ? automaticShards(this.threads, this.host.memoryLimit) : Number(shards);
     this.memoryChunk = this.number("memory-chunk");
     this.maxmemory = this.number("maxmemory");
     this.clientMemoryMax = clientMemory(this.text("maxmemory-clients"), this.maxmemory);
@@ -376,8 +377,8 @@ function outputLimit(words: readonly string[], at: number): OutputLimit {
 }
 
 /** The next power of two, so that a slot's shard stays a shift. */
-function automaticShards(threads: number): number {
-  let shards = SHARDS_AUTO_MIN;
+function automaticShards(threads: number, memoryLimit: number): number {
+  let shards = leastShards(memoryLimit);
   while (shards < threads * SHARDS_PER_THREAD) shards *= 2;
   return Math.min(shards, SHARDS_MAX);
 }

@@ -5,13 +5,26 @@ import {
   HEAP_SHARE_LEAST,
   PROGRAM_SHARE,
   SERVER_BYTES,
+  SHARDS_AUTO_MIN,
+  SHARDS_PER_THREAD,
   THREAD_BYTES,
 } from "../limits.ts";
+
+const SMALL_CONTAINER_BYTES: number = 1 << 30;
 
 /** The most threads that `threads auto` starts. A `memoryLimit` of 0 is none. */
 export function affordableThreads(memoryLimit: number): number {
   if (memoryLimit === 0) return Number.POSITIVE_INFINITY;
   return Math.max(1, Math.floor((memoryLimit * PROGRAM_SHARE - SERVER_BYTES) / THREAD_BYTES));
+}
+
+/**
+ * The fewest shards of `shards auto`. With values of many sizes, each shard has about 1 MiB of gaps
+ * in partly filled slabs, and a small container leaves only 60 MiB beyond `maxmemory`.
+ */
+export function leastShards(memoryLimit: number): number {
+  const isSmall = memoryLimit !== 0 && memoryLimit < SMALL_CONTAINER_BYTES;
+  return isSmall ? SHARDS_PER_THREAD : SHARDS_AUTO_MIN;
 }
 
 /** Bytes that the heap may take; 0 without a limit. */

@@ -201,7 +201,9 @@ export const CORES: readonly DirectiveSpec[] = [
     type: powerOfTwoOrAuto(SHARDS_MIN, SHARDS_MAX),
     default: "auto",
     set: "fixed",
-    summary: "Parts of the keyspace with a lock each; auto is 16 a thread and at least 64.",
+    summary:
+      "Parts of the keyspace with a lock each; auto is 16 a thread, " +
+      "and at least 64 except in a container under 1 GiB.",
   },
   {
     name: "memory-chunk",
