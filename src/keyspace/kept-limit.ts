@@ -33,6 +33,11 @@ export function keptHeapLimit(control: Int32Array): number {
   return free < FREE_UNITS_MIN ? -1 : (free + keptUnits(control)) / FREE_SHARE;
 }
 
+/** Whether copies that could not wait have taken half of the free memory. */
+export function shouldSpill(control: Int32Array): boolean {
+  return keptUnits(control) > 2 * keptHeapLimit(control);
+}
+
 /** In units. */
 export function keptLimit(control: Int32Array): number {
   return Math.min(control[H_KEPT_MAX]! >>> 0, keptHeapLimit(control));

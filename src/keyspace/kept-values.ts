@@ -17,7 +17,7 @@
  * A write that would take the blocks beyond their limit (kept-limit.ts) waits instead, and the
  * snapshot writes its large value next. Eviction and the expiry of large values are postponed in
  * the same way. A write that cannot wait, such as a script's to an undeclared key, exceeds the
- * limit.
+ * limit. In a container, its copy goes to a file before it can fill the heap (spill-file.ts).
  *
  * Everything runs under the lock of the key's shard.
  */
@@ -85,6 +85,8 @@ export class KeptValues implements Keeping {
   readonly tables: SnapshotTables;
   /** False on a thread whose writes must not wait for a snapshot. */
   canWait = true;
+  /** Names the folder for the spill file; null outside of a container. */
+  spillFolder: (() => string) | null = null;
   private readonly store: StoreContext;
   private readonly control: Int32Array;
   /** Units that the keys which have passed `mustWait` will take, once their request runs. */
@@ -285,7 +287,9 @@ export class KeptValues implements Keeping {
     const { heap } = this.store;
     this.writer ??= Object.assign(new RdbWriter(), { isCompressing: false, uncheckedBytes: 0 });
     const { writer } = this;
-    const blocks = new KeptBlocks(heap, shard);
+    // A snapshot stops holding writes when its disk hangs, and they must not block there either.
+    const folder = isHeldForSnapshot(this.store) ? this.spillFolder?.() : null;
+    const blocks = new KeptBlocks(heap, shard, folder ?? null);
     const flush = (): void => {
       blocks.append(writer.bytes, 0, writer.length);
       writer.skip();

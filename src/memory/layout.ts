@@ -144,6 +144,9 @@ export const H_SNAPSHOT = 151;
 /** Units of the old values kept for the snapshot, and their limit. */
 export const H_KEPT_UNITS = 152;
 export const H_KEPT_MAX = 153;
+/** The descriptor, or 0, and the length of `keyspace/spill-file.ts`. */
+export const H_SPILL_FILE = 210;
+export const H_SPILL_UNITS = 211;
 /** 1 if a writer waits for the snapshot. */
 export const H_KEPT_WAITING = 154;
 /** Units of the snapshot's rows, and of flushed keys that it still needs. */

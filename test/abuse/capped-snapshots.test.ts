@@ -4,6 +4,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { after, type TestContext, test } from "node:test";
 import { follow } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
+import { until } from "../support/owners.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import type { Argument, RespClient } from "../support/resp.ts";
 import { startZeroHop } from "../support/servers.ts";
@@ -162,3 +163,37 @@ for (const policy of isLong ? ["noeviction", "allkeys-lru"] : ["allkeys-lru"]) {
     assert.equal(await saveStatus(client), "ok");
   });
 }
+
+test("a snapshot succeeds while a script changes an undeclared key that has no room for a copy", async (t) => {
+  const files = { ...newFiles(), rdbcompression: "no" };
+  const client = await (await startCapped(t, files))?.connect();
+  if (client === undefined) return;
+  const add = (text: Buffer): Argument[] => ["RPUSH", "queue", text];
+  await elements(4000, "", add).write(client);
+  await fill(client, 20);
+  const oldest = await succeed(client, "LINDEX", "queue", -1);
+  await succeed(client, "CONFIG", "SET", "rdb-key-save-delay", 1e6);
+  await succeed(client, "BGSAVE");
+  const info = async () => (await succeed(client, "INFO", "persistence")).toString();
+  await until("the snapshot has begun", async () => /save_keys_total:[1-9]/.test(await info()));
+  const script = "redis.call('SET', 'job', redis.call('RPOP', 'queue'))";
+  await succeed(client, "EVAL", script, 0);
+  await succeed(client, "CONFIG", "SET", "rdb-key-save-delay", 0);
+  assert.equal(await saveStatus(client), "ok");
+  await succeed(client, "DEBUG", "RELOAD", "NOSAVE");
+  assert.ok(oldest.equals(await succeed(client, "LINDEX", "queue", 3999)));
+});
+
+test("values of many sizes reach maxmemory, with room for a snapshot", async (t) => {
+  const maxmemory = 100 << 20;
+  const capped = await startCapped(t, { ...newFiles(), maxmemory }, maxmemory + (200 << 20));
+  if (capped === undefined) return;
+  const client = await capped.connect();
+  const script = `for n = 1, 1000 do
+    redis.call('SETRANGE', ARGV[1] .. ':' .. n, math.floor(40 * 1.007 ^ n), 'x')
+  end`;
+  for (let n = 0; (await outcomeOf(client.call("EVAL", script, 0, n))) === "$-1"; ) n++;
+  const info = (await succeed(client, "INFO", "memory")).toString();
+  assert.ok(Number(/used_memory:(\d+)/.exec(info)![1]) >= maxmemory, info);
+  assert.ok(Number(/allocator_frag_bytes:(\d+)/.exec(info)![1]) < 25 << 20, info);
+});

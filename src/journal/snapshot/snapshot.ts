@@ -24,6 +24,7 @@ import {
 import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
 import { holdForSnapshot } from "../../keyspace/migrating-keys.ts";
 import { beginValue, saveKey, saveKeyHead } from "../../keyspace/save-key.ts";
+import { closeSpillFile } from "../../keyspace/spill-file.ts";
 import type { Store } from "../../keyspace/store.ts";
 import {
   H_KEPT_WAITING,
@@ -229,6 +230,7 @@ export class Snapshot {
     if (!this.isDone || this.isHelping) return;
     this.store.kept.tables.end((block, keys) => addGarbage(this.store, block, keys));
     holdForSnapshot(this.store, false);
+    closeSpillFile(this.store.control);
     Atomics.store(this.store.control, H_SNAPSHOT, SNAPSHOT_NONE);
   }
 

@@ -259,6 +259,8 @@ class WorkerThread implements ThreadHost {
     if (late !== null) server.join(late.state, late.serial);
     else server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
     this.keepHouse(server);
+    const { config, store } = server.context;
+    if (config.host.memoryLimit !== 0) store.kept.spillFolder = () => config.dir;
     this.listenForBell();
     for (const connect of this.early.splice(0)) connect();
     return server;
