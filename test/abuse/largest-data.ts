@@ -77,7 +77,7 @@ export const DATASETS: readonly Dataset[] = [
     title: "a sorted set",
     groups: ["sorted-set", "geo"],
     add: "'GEOADD', 'k', i % 170, i % 79, i",
-    values: { ...PLANET, min: ["-inf", "-"], max: ["+inf", "+"], stop: ["-1"] },
+    values: { ...PLANET, aggregate: ["SUM"], min: ["-inf", "-"], max: ["+inf", "+"], stop: ["-1"] },
   },
   {
     title: "a stream",
