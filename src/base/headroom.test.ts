@@ -6,13 +6,19 @@ const MB = 1 << 20;
 
 /** Two threads of a process that may have 512 MiB, of which 24 are the margin. */
 function processOf(liveMb: number, garbageMb = 0) {
-  const state = { live: liveMb * MB, garbage: garbageMb * MB, collections: 0, measurements: 0 };
+  const state = {
+    live: liveMb * MB,
+    garbage: garbageMb * MB,
+    collections: 0,
+    measurements: 0,
+    shrinks: 0,
+  };
   const later: (() => void)[] = [];
   const promised = new Int32Array(1);
   const thread = (): Headroom =>
     new Headroom({
       discardIdle() {},
-      shrink() {},
+      shrink: () => void state.shrinks++,
       limitBytes: 512 * MB,
       residentBytes() {
         state.measurements++;
@@ -54,4 +60,14 @@ test("two threads are not granted the same memory", () => {
   assert.equal(second.grants(200 * MB), false);
   for (const run of later.splice(0)) run();
   assert.equal(second.grants(200 * MB), true);
+});
+
+test("an exhausted process returns its free pages, and again only after it has grown", () => {
+  const { first, state } = processOf(0);
+  const shrinks = [495, 499, 499, 501, 503].map((liveMb) => {
+    state.live = liveMb * MB;
+    first.tend();
+    return state.shrinks;
+  });
+  assert.deepEqual(shrinks, [0, 1, 1, 1, 2]);
 });

@@ -13,6 +13,8 @@ const MARGIN_BYTES: number = 20 << 20;
 const KERNEL_SHARE: number = 1 / 128;
 /** Less garbage than this is not worth a collection. */
 const GARBAGE_BYTES: number = 8 << 20;
+/** An exhausted process shrinks again only after it has grown by this much. */
+const REGROWN_BYTES: number = 4 << 20;
 /** From this size on, other threads must know of granted bytes that are not written yet. */
 const PROMISED_FROM: number = 8 << 20;
 
@@ -42,6 +44,8 @@ export class Headroom {
    */
   private uncollected = 0;
   private collectedTo = 0;
+  /** The least resident bytes since `tend` has shrunk the process. */
+  private shrunkTo = 0;
   /** A collection has not made enough room. None is tried for a grant before the next `tend`. */
   private isFutile = false;
   /** This thread's part of `host.promised`. */
@@ -102,6 +106,13 @@ export class Headroom {
     this.collectedTo = Math.min(this.collectedTo, resident);
     const garbage = Math.max(this.uncollected, resident - this.collectedTo);
     if (garbage >= Math.max(GARBAGE_BYTES, (host.limitBytes - resident) / 4)) this.collect();
+    this.shrunkTo = Math.min(this.shrunkTo, resident);
+    const isNearLimit = this.unused(resident) < 0;
+    if (!isNearLimit || resident - this.shrunkTo < REGROWN_BYTES || !this.isExhausted) return;
+    // Free pages add up in V8 and malloc even if nobody asks for room.
+    host.discardIdle();
+    host.shrink();
+    this.shrunkTo = host.residentBytes();
   }
 
   /** The process has used half of its margin, and must give memory up. */
@@ -134,8 +145,8 @@ export class Headroom {
     return this.unused() - ofOthers * LARGE_BYTES;
   }
 
-  private unused(): number {
-    return this.host.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES - this.host.residentBytes();
+  private unused(resident: number = this.host.residentBytes()): number {
+    return this.host.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES - resident;
   }
 
   /** What this thread was granted earlier has been written by now. */
