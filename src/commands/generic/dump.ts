@@ -94,13 +94,13 @@ export function savedLength(db: Database, p: number): number {
   return isFull ? -1 : length;
 }
 
-/** The payload of a record, with its appendix; null when there is no memory for it. */
+/** The payload of a record, with its appendix; null unless there is room for it and one copy. */
 export function payloadOf(db: Database, p: number): Uint8Array | null {
   writePayload(db, p, true);
-  const fits = !writer.isFull && mayFill(0, 0, writer.length);
-  const payload = fits ? writer.bytes.slice(0, writer.length) : null;
+  const { bytes, isFull, length } = writer;
   writer.clear();
-  return payload;
+  if (isFull || !mayFill(0, 0, length)) return null;
+  return length <= KEPT_BYTES ? bytes.slice(0, length) : bytes.subarray(0, length);
 }
 
 export const DUMP: CommandSpec = {

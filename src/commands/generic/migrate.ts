@@ -4,6 +4,7 @@
  */
 
 import type { Args } from "../../base/args.ts";
+import { tryClaim } from "../../base/working-memory.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/migrating-keys.ts";
 import { NOT_AN_INTEGER, OOM, oneLine, SYNTAX_ERROR } from "../../protocol/errors.ts";
@@ -242,7 +243,8 @@ function prepareWhole(
 ): Sent | null {
   const kept = args.keep(i);
   const payload = payloadOf(db, p);
-  if (payload === null) return null;
+  // The claim adds up the short payloads of many keys.
+  if (payload === null || !tryClaim(payload.length)) return null;
   const expiry = db.expiryOf(p);
   const leftMs = expiry === 0 ? 0 : Math.max(1, expiry - db.store.now);
   const version = holdKey(db, kept, 1);
