@@ -21,7 +21,7 @@ const MIB = 1 << 20;
 const GROUP_BYTES = 172 * MIB;
 const FULL_BYTES = 22 * MIB;
 const BALLAST = `import { isMainThread } from "node:worker_threads";
-if (isMainThread) globalThis.ballast = Buffer.alloc(${36 * MIB}, 1);`;
+if (isMainThread) globalThis.ballast = Buffer.alloc(${28 * MIB}, 1);`;
 const ENVIRONMENT = {
   NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(BALLAST)}`,
 };
@@ -183,16 +183,20 @@ class FullServer {
   }
 }
 
-function callsOf(command: Command, { calls = [], values }: Dataset, peer: string): string[] {
+function callsOf(
+  command: Command,
+  { calls = [], values }: Dataset,
+  peer: string,
+): { given: string[]; derived: string[] } {
   const isOwn = (line: string): boolean => `${line} `.startsWith(`${command.spec.name} `);
-  if (HARMLESS_FORMS.some(isOwn)) return HARMLESS_FORMS.filter(isOwn);
+  if (HARMLESS_FORMS.some(isOwn)) return { given: HARMLESS_FORMS.filter(isOwn), derived: [] };
   const address = {
     host: ["127.0.0.1"],
     ip: ["127.0.0.1"],
     port: [peer],
     "cluster-bus-port": [peer],
   };
-  return [...calls.filter(isOwn), ...largestCalls(command, { ...values, ...address })];
+  return { given: calls.filter(isOwn), derived: largestCalls(command, { ...values, ...address }) };
 }
 
 test("every group of commands has a dataset", () => {
@@ -220,11 +224,15 @@ for (const dataset of DATASETS.filter(({ title }) => isLong || title === "a Bloo
     const rejected: string[] = [];
     for (const command of COMMANDS.filter(({ spec }) => dataset.groups.includes(spec.group))) {
       const outcomes: string[] = [];
-      const { loads } = server;
-      for (const line of callsOf(command, dataset, peer)) {
-        outcomes.push(await run(line));
-        // A call that removes the data costs a load, so only the first few of them run.
-        if (server.loads - loads >= (command.isBounded ? 1 : 3)) break;
+      const { given, derived } = callsOf(command, dataset, peer);
+      for (const line of given) outcomes.push(await run(line));
+      // A refusal costs several collections, and a call that removes the data costs a load. So a
+      // command gets only a few of each. After a refusal, the calls with the most options go first.
+      const loadsMax = server.loads + (command.isBounded ? 1 : 2);
+      for (let refusals = 0; derived.length > 0 && refusals < 3 && server.loads < loadsMax; ) {
+        const outcome = await run(refusals === 0 ? derived.shift()! : derived.pop()!);
+        if (/^(-OOM|closed)/.test(outcome)) refusals++;
+        outcomes.push(outcome);
       }
       if (outcomes.every((outcome) => INVALID.test(outcome)))
         rejected.push(`${command.name}: ${outcomes[0]}`);

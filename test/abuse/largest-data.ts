@@ -162,6 +162,7 @@ export const DATASETS: readonly Dataset[] = [
     values: SERIES,
     calls: [
       "TS.RANGE k - + AGGREGATION avg 20 EMPTY",
+      "TS.MRANGE - + FILTER all=1 GROUPBY all REDUCE avg",
       "TS.CREATE to",
       "TS.CREATERULE k 1 AGGREGATION avg 9",
       "TS.DELETERULE k 1",
@@ -173,7 +174,12 @@ export const DATASETS: readonly Dataset[] = [
     before: ["TS.ADD k 1 1"],
     add: "'TS.ADD', i, i, i, 'LABELS', 'all', 1, 'own', i",
     values: SERIES,
-    calls: ["TS.CREATE to", "TS.CREATERULE k 1 AGGREGATION avg 9", "TS.DELETERULE k 1"],
+    calls: [
+      "TS.MRANGE - + FILTER all=1 GROUPBY own REDUCE avg",
+      "TS.CREATE to",
+      "TS.CREATERULE k 1 AGGREGATION avg 9",
+      "TS.DELETERULE k 1",
+    ],
   },
   {
     title: "an index",
