@@ -48,6 +48,8 @@ const HARMLESS_FORMS = [
 ];
 /** Errors of a call that has not reached the command's work. */
 const INVALID = /^-.*(syntax|wrong number|Number of keys|NOSCRIPT|Function not found|payload)/;
+/** A refusal, which takes several collections, or a long reply. */
+const COSTLY = /^(-OOM|closed|\*\d{5})/;
 
 /** Resolves to the start of the reply, or to "closed". */
 function firstLine(port: number, words: Argument[]): Promise<string> {
@@ -226,12 +228,12 @@ for (const dataset of DATASETS.filter(({ title }) => isLong || title === "a Bloo
       const outcomes: string[] = [];
       const { given, derived } = callsOf(command, dataset, peer);
       for (const line of given) outcomes.push(await run(line));
-      // A refusal costs several collections, and a call that removes the data costs a load. So a
-      // command gets only a few of each. After a refusal, the calls with the most options go first.
+      // A command gets only a few costly calls, and a few that remove the data, which costs a load.
+      // After its first costly call, those with the most options go first.
       const loadsMax = server.loads + (command.isBounded ? 1 : 2);
-      for (let refusals = 0; derived.length > 0 && refusals < 3 && server.loads < loadsMax; ) {
-        const outcome = await run(refusals === 0 ? derived.shift()! : derived.pop()!);
-        if (/^(-OOM|closed)/.test(outcome)) refusals++;
+      for (let costly = 0; derived.length > 0 && costly < 3 && server.loads < loadsMax; ) {
+        const outcome = await run(costly === 0 ? derived.shift()! : derived.pop()!);
+        if (COSTLY.test(outcome)) costly++;
         outcomes.push(outcome);
       }
       if (outcomes.every((outcome) => INVALID.test(outcome)))
