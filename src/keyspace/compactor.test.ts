@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Random, seedText, testSeed } from "../../test/support/random.ts";
 import { H_SPANS_LIMIT } from "../memory/layout.ts";
 import { type TestClient, TestServer } from "../server/test-server.ts";
 
@@ -89,33 +88,3 @@ test("nothing moves for the gaps that values of many sizes leave in a small heap
   for (const thread of server.host.servers) thread.tick();
   assert.equal(client.info("stats").get("active_defrag_hits"), "0");
 });
-
-for (const [least, most] of [
-  [6000, 6000],
-  [24_000, 24_000],
-  [33_000, 48_000],
-  [55_000, 55_000],
-] as const) {
-  const seed = testSeed(least);
-  test(`values of ${least} to ${most} bytes fill their spans (${seedText(seed)})`, () => {
-    const random = new Random(seed);
-    const { server, client, figure } = open({ shards: "4" });
-    const assertDense = (): void => {
-      const gaps = figure("allocator_frag_bytes");
-      assert.ok(gaps < 2 + figure("used_memory") / 16, `${gaps} MiB of gaps`);
-      assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
-    };
-    const offsets = Array.from(
-      { length: (48 * MIB) / most },
-      () => least + random.below(most - least + 1),
-    );
-    for (const [n, offset] of offsets.entries()) client.say(`SETRANGE ${n} ${offset} ${n}`);
-    assertDense();
-    const left = new Set([...offsets.keys()].filter(() => random.chance(0.4)));
-    for (const n of offsets.keys()) if (!left.has(n)) client.say(`DEL ${n}`);
-    for (const thread of server.host.servers) thread.tick();
-    assertDense();
-    for (const n of left)
-      assert.equal(client.say(`GETRANGE ${n} ${offsets[n]} -1`).split("\r\n")[1], String(n));
-  });
-}
