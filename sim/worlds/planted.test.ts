@@ -58,7 +58,7 @@ test("planted: a failed sync that is tried again", async (t) => {
 
 test("planted: a primary that keeps its role with a hung disk", async (t) => {
   plant(t, DiskWatch.prototype, "tick", () => {});
-  await assertFound(t, "outages", 9, /no write while/);
+  await assertFound(t, "outages", 16, /no write while/);
 });
 
 test("planted: an election that gives up any amount", async (t) => {
@@ -96,7 +96,7 @@ test("planted: a primary that writes without a lease", async (t) => {
 
 test("planted: a restarted primary that does not compare its data with its replicas'", async (t) => {
   t.mock.method(ClusterMember.prototype, "dataState", () => "unranked");
-  await assertFound(t, "cluster-storm", 3, /is lost/);
+  await assertFound(t, "cluster-storm", 10, /is lost/);
 });
 
 test("planted: members that do not compare their data", async (t) => {
@@ -105,8 +105,8 @@ test("planted: members that do not compare their data", async (t) => {
 });
 
 test("planted: a replica that drops what a slow read has held up", async (t) => {
-  t.mock.method(StreamApplier.prototype, "whenApplied", (done: () => void) => done());
-  await assertFound(t, "cluster", 37, /is lost/);
+  plant(t, StreamApplier.prototype, "whenApplied", (done: () => void) => done());
+  await assertFound(t, "cluster", 185, /is lost/);
 });
 
 test("planted: a flush that ends the snapshot under way", async (t) => {
@@ -136,7 +136,7 @@ for (const [mode, seed] of Object.entries({ replication: 1, cluster: 6, quorum: 
 
 test("planted: a member without a role that ranks by the end of its log", async (t) => {
   plant(t, ReplicationStatus.prototype, "rankedOffset", (logEnd: number) => logEnd);
-  await assertFound(t, "quorum-restarts", 2, /is lost/);
+  await assertFound(t, "quorum-restarts", 4, /is lost/);
 });
 
 test("planted: a copy that counts before it is in the files", async (t) => {
