@@ -13,6 +13,8 @@ export type SoakOptions = {
 };
 
 const CALM_MS = 3000;
+/** RSS rises for about 20 rounds while V8 warms up. It takes this many to tell that from a leak. */
+const ROUNDS_IF_GROWING = 40;
 const VALUE_BYTES = [50, 400, 1500, 6000];
 
 /** Returns the CPU of all members for each request while nothing else happens, in microseconds. */
@@ -61,8 +63,8 @@ export async function runSoak({ minutes, say, seed }: SoakOptions): Promise<void
     const beganMs = performance.now();
     const seconds = (): number => Math.round((performance.now() - beganMs) / 1000);
     const rounds: Usage[][] = [];
-    while (rounds.length < ROUNDS_MIN || seconds() < 60 * minutes) {
-      const cost = await runRound(quorum, application, rounds.length, random.u32());
+    const addRound = async (): Promise<void> => {
+      const cost = await runRound(quorum, application!, rounds.length, random.u32());
       const usages = await Promise.all(nodes.map(usageOf));
       rounds.push(usages);
       const figures = Object.keys(usages[0]!).map(
@@ -70,13 +72,16 @@ export async function runSoak({ minutes, say, seed }: SoakOptions): Promise<void
           `${name} ${usages.map((usage) => Math.round(usage[name as keyof Usage])).join("/")}`,
       );
       say(
-        `${seconds()} s: ${application.requests} requests, ${Math.round(cost)} µs of CPU each; ${figures.join(", ")}`,
+        `${seconds()} s: ${application!.requests} requests, ${Math.round(cost)} µs of CPU each; ${figures.join(", ")}`,
       );
-    }
-    const growing = nodes.flatMap(({ index, name }) =>
-      growingFigures(rounds.map((usages) => usages[index]!)).map((text) => `${name}: ${text}`),
-    );
-    assert.ok(growing.length === 0, `these keep growing: ${growing.join("; ")}`);
+    };
+    const growing = (): string[] =>
+      nodes.flatMap(({ index, name }) =>
+        growingFigures(rounds.map((usages) => usages[index]!)).map((text) => `${name}: ${text}`),
+      );
+    while (rounds.length < ROUNDS_MIN || seconds() < 60 * minutes) await addRound();
+    if (growing().length > 0) while (rounds.length < ROUNDS_IF_GROWING) await addRound();
+    assert.ok(growing().length === 0, `these keep growing: ${growing().join("; ")}`);
     hasFailed = false;
   } finally {
     await application?.close();
