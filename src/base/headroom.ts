@@ -140,7 +140,8 @@ export class Headroom {
     this.collectedTo = host.residentBytes();
   }
 
-  private left(): number {
+  /** The bytes that are free now, without collecting garbage. */
+  left(): number {
     const ofOthers = Atomics.load(this.host.promised, 0) - this.promised;
     return this.unused() - ofOthers * LARGE_BYTES;
   }

@@ -254,7 +254,10 @@ export class Primary implements ReplicationLimits {
     journal.streamDatabase = () => this.host.streamDatabase();
     journal.limits.replication = this;
     journal.afterWrites = () => (this.syncReplicas.mustAsk ? GETACK : null);
-    if (headroom !== null) journal.log.grown = () => this.parts.soon(() => this.dropLagging());
+    if (headroom !== null) {
+      journal.log.spillTo(() => this.parts.context.config.dir);
+      journal.log.grown = () => this.parts.soon(() => this.dropLagging());
+    }
     this.watcher.watch(journal.log);
     return journal;
   }
@@ -491,6 +494,11 @@ export class Primary implements ReplicationLimits {
       client.destroy();
       return;
     }
+    if (replica.isLost) {
+      log("warning", `Cannot read the temporary file with the writes for replica ${replica.name}`);
+      client.destroy();
+      return;
+    }
     if (replica.offset < 0) return;
     if (replica.watch.isOver(config.replicaLimit, this.lagOf(replica), unixMs))
       client.closeForLoss();
@@ -498,7 +506,7 @@ export class Primary implements ReplicationLimits {
 
   /** In a container, closes the replicas whose lag has no room to grow. */
   private dropLagging(): void {
-    if (headroom === null) return;
+    if (headroom === null || this.journal?.log.isLagBounded) return;
     const { log } = this.parts.context;
     for (const replica of [...this.replicas.values()]) {
       const lag = replica.offset < 0 ? 0 : this.lagOf(replica);

@@ -3,7 +3,6 @@
  * its snapshot, and while that is on its way, the log keeps the later changes for it.
  */
 
-import { assert } from "../base/assert.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import type {
   ReplicaOptions,
@@ -31,6 +30,9 @@ export class Replica implements LogReader, Downstream {
   /** -1 until its snapshot has begun. */
   offset = -1;
   readonly mustHaveAll = true;
+  readonly maySpill = true;
+  /** The log cannot read back what this replica lacks. */
+  isLost = false;
   hasCopied = true;
   state: ReplicaState = "wait_bgsave";
   /** The replica is sent changes. After a snapshot of unknown length, it must acknowledge first. */
@@ -109,6 +111,6 @@ export class Replica implements LogReader, Downstream {
   }
 
   lost(): void {
-    assert(false, "the log has dropped what a replica lacks");
+    this.isLost = true;
   }
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import { after, type TestContext, test } from "node:test";
-import { follow } from "../replication/support.ts";
+import { digests, figure, follow, linked } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -182,6 +182,26 @@ test("a snapshot succeeds while a script changes an undeclared key that has no r
   assert.equal(await saveStatus(client), "ok");
   await succeed(client, "DEBUG", "RELOAD", "NOSAVE");
   assert.ok(oldest.equals(await succeed(client, "LINDEX", "queue", 3999)));
+});
+
+test("a slow full sync succeeds while more is written than the container has room for", async (t) => {
+  const limit = { "client-output-buffer-limit": "replica 0 0 0" };
+  const primary = await startCapped(t, { ...newFiles(), ...limit, "rdb-key-save-delay": 2e4 });
+  if (primary === undefined) return;
+  const client = await primary.connect();
+  await fill(client, 250);
+  const replica = await (await startCapped(t, newFiles()))!.connect();
+  await succeed(replica, "REPLICAOF", "127.0.0.1", primary.server.port);
+  const hasBegun = async () => (await figure(client, "current_save_keys_total")) !== "0";
+  await until("the snapshot has begun", hasBegun);
+  for (let n = 0; n < GROUP_BYTES >> 20; n++) {
+    const write = ["SET", "hot", randomBytes(1 << 15)];
+    await client.pipeline([...new Array(32).fill(write), ["INCR", "rounds"]]);
+  }
+  await succeed(client, "CONFIG", "SET", "rdb-key-save-delay", 0);
+  await linked(replica);
+  assert.equal(...(await digests(client, replica)));
+  assert.equal(await figure(client, "sync_full"), "1");
 });
 
 test("values of many sizes reach maxmemory, with room for a snapshot", async (t) => {

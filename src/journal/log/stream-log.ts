@@ -6,12 +6,15 @@
  * them, and beyond that up to the backlog size, for replicas that reconnect. A dropped piece is
  * reused unless a reader may still refer to it: allocating a new one for each megabyte would make
  * V8 collect the whole heap every few seconds.
+ *
+ * In a container that is short of memory, the pieces that only lagging replicas need go to a file.
  */
 
 import { assert } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { headroom } from "../../base/headroom.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
+import { SpilledLog } from "./spilled-log.ts";
 
 /** Bytes per allocation. */
 const PIECE_BYTES = 1 << 20;
@@ -23,12 +26,18 @@ const SPARES_MAX = 5;
  */
 const SLAB_BYTES: number = 33 * PIECE_BYTES;
 const LAG_BYTES: number = 8 * PIECE_BYTES;
+/** Spilling begins when a lag exceeds this share of the container's free memory. */
+const LAG_SHARE: number = 1 / 8;
+/** Beyond the backlog, this much is never spilled: one turn may append it before any is read. */
+const UNSPILLED_BYTES: number = 4 * PIECE_BYTES;
 
 export type LogReader = {
   /** How far the reader has consumed the log. The log advances this. */
   offset: number;
   /** If true, the log keeps all unread bytes. Otherwise it may drop them and call `lost`. */
   readonly mustHaveAll: boolean;
+  /** Its unread bytes may be kept in a file. It must read only through `take`. */
+  readonly maySpill?: boolean;
   /** Consumes `start..end`, or a prefix of it. Returns the byte count: 0 while busy. */
   take(source: Uint8Array, start: number, end: number): number;
   /** It has kept no reference to the bytes of its last `take`. */
@@ -42,7 +51,7 @@ export type LogReader = {
   readonly isAwaited?: boolean;
   /** Its connection, if that gets the bytes of the log as they are. */
   readonly socket?: StreamClient | undefined;
-  /** The reader's next bytes were dropped, and it has been removed from the log. */
+  /** The reader's next bytes were dropped, or cannot be read back from their file. */
   lost(): void;
 };
 
@@ -101,6 +110,8 @@ export class StreamLog {
   private readonly asides: { readonly start: number; readonly end: number }[] = [];
   private last: Piece;
   private readonly spares: Uint8Array[] = [];
+  /** What readers lack from before `start`; null outside of a container. */
+  private spilled: SpilledLog | null = null;
   /** The last contiguous range added by `appendAside`. */
   private saidStart = -1;
   private saidEnd = -1;
@@ -120,7 +131,7 @@ export class StreamLog {
     return this.saidEnd === this.end ? this.saidStart : this.end;
   }
 
-  /** The first offset that can still be read. */
+  /** The first offset that is in memory, where a new reader may begin. */
   get start(): number {
     return this.pieces[0]!.offset;
   }
@@ -214,8 +225,37 @@ export class StreamLog {
     return low;
   }
 
+  /** Lets the log spill to a temporary file in this folder. */
+  spillTo(folder: () => string): void {
+    this.spilled ??= new SpilledLog(folder, PIECE_BYTES);
+  }
+
+  /** Lagging replicas take little memory, and will not take more than the container can spare. */
+  get isLagBounded(): boolean {
+    return this.spilled?.isFailing === false && this.lagBytes <= LAG_BYTES;
+  }
+
+  /** The bytes in memory beyond the backlog. */
+  private get lagBytes(): number {
+    return this.end - this.start - this.backlogBytes;
+  }
+
+  /** Moves the first piece to the file if that is due. */
+  private spillPiece(): boolean {
+    const { lagBytes, spilled } = this;
+    if (spilled === null || lagBytes < UNSPILLED_BYTES + PIECE_BYTES) return false;
+    const lagging = [...this.readers].filter(({ offset }) => offset < this.start + PIECE_BYTES);
+    if (lagging.length === 0 || !lagging.every(({ maySpill }) => maySpill)) return false;
+    if (spilled.isEmpty && lagBytes < headroom!.left() * LAG_SHARE) return false;
+    if (!spilled.add(this.pieces[0]!)) return false;
+    this.dropPieces(1);
+    return true;
+  }
+
   private addPiece(): void {
-    const isLong = headroom !== null && this.end - this.start > this.backlogBytes + LAG_BYTES;
+    // Two pieces for each new one, so that the memory shrinks without a long pause.
+    if (this.spillPiece()) this.spillPiece();
+    const isLong = headroom !== null && this.lagBytes > LAG_BYTES;
     const spare = isLong ? undefined : this.spares.pop();
     this.last = newPiece(this.end, isLong ? sliceAfter(this.last.bytes) : spare);
     this.pieces.push(this.last);
@@ -232,11 +272,16 @@ export class StreamLog {
   remove(reader: LogReader): void {
     this.claim();
     this.readers.delete(reader);
+    this.trimSpilled();
   }
 
   /** Gives a reader as many unread bytes as it accepts. */
   feed(reader: LogReader): void {
     for (;;) {
+      if (reader.offset < this.start) {
+        if (this.feedSpilled(reader)) continue;
+        return;
+      }
       const piece = this.pieceAt(reader.offset);
       // Offsets outgrow V8's small integers, and their type would spread to the code of all links.
       const from = (reader.offset - piece.offset) | 0;
@@ -246,6 +291,29 @@ export class StreamLog {
       if (taken === 0) return;
       reader.offset += taken;
     }
+  }
+
+  /** Gives a reader some bytes from the file. False if it got none. */
+  private feedSpilled(reader: LogReader): boolean {
+    if (!this.readers.has(reader)) return false;
+    const piece = this.spilled!.pieceOf(reader);
+    if (piece === null) {
+      reader.lost();
+      return false;
+    }
+    const from = (reader.offset - piece.offset) | 0;
+    const taken = reader.take(piece.bytes, from, PIECE_BYTES);
+    reader.offset += taken;
+    if (from + taken === PIECE_BYTES) {
+      this.trimSpilled();
+      // A replica can catch up on many pieces between two ticks, and each is garbage afterwards.
+      headroom!.tend();
+    }
+    return taken > 0;
+  }
+
+  private trimSpilled(): void {
+    this.spilled?.dropBefore(Math.min(...[...this.readers].map(({ offset }) => offset)));
   }
 
   /** Feeds all readers, then drops the pieces that are not needed. */
@@ -268,15 +336,19 @@ export class StreamLog {
     let dropped = 0;
     while (dropped < pieces.length - 1 && pieces[dropped + 1]!.offset <= needed) dropped++;
     if (dropped === 0) return;
-    for (const { bytes, isLent } of pieces.splice(0, dropped)) {
-      if (bytes.buffer.byteLength === SLAB_BYTES) headroom?.dropped(PIECE_BYTES);
-      else if (!isLent && this.spares.length < SPARES_MAX) this.spares.push(bytes);
-    }
-    this.asides.splice(0, this.asidesUpTo(this.start));
+    this.dropPieces(dropped);
     for (const reader of this.readers) {
       if (reader.offset >= this.start) continue;
       this.readers.delete(reader);
       reader.lost();
     }
+  }
+
+  private dropPieces(count: number): void {
+    for (const { bytes, isLent } of this.pieces.splice(0, count)) {
+      if (bytes.buffer.byteLength === SLAB_BYTES) headroom?.dropped(PIECE_BYTES);
+      else if (!isLent && this.spares.length < SPARES_MAX) this.spares.push(bytes);
+    }
+    this.asides.splice(0, this.asidesUpTo(this.start));
   }
 }

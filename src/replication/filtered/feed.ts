@@ -1,6 +1,5 @@
 /** The source's end of a filtered replica: a copy of its keys, then their changes. */
 
-import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { movingIndexes } from "../../commands/search/spanning/definition-upkeep.ts";
 import type { Done } from "../../env/files/disk.ts";
@@ -44,6 +43,7 @@ export type FeedSource = {
 export class Feed implements LogReader, Downstream {
   offset = 0;
   readonly mustHaveAll = true;
+  readonly maySpill = true;
   readonly name: string;
   readonly filter: Filter;
   private readonly parts: JournalDeps;
@@ -268,7 +268,7 @@ export class Feed implements LogReader, Downstream {
   }
 
   lost(): void {
-    assert(false, "the log has dropped what a filtered replica lacks");
+    this.parts.soon(() => this.fail("its writes cannot be read from their temporary file"));
   }
 
   heard(offset: number): void {

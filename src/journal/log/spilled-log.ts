@@ -1,0 +1,83 @@
+/**
+ * The oldest pieces of the log, in a temporary file. All pieces have one size, and a new one reuses
+ * the place of a dropped one, so the file is only as large as the longest lag.
+ */
+import { assert } from "../../base/assert.ts";
+import {
+  closeScratch,
+  openScratch,
+  readScratch,
+  writeScratch,
+} from "../../env/files/scratch-file.ts";
+
+export type SpilledPiece = { readonly offset: number; readonly bytes: Uint8Array };
+
+export class SpilledLog {
+  /** The last `add` has failed. */
+  isFailing = false;
+  private readonly folder: () => string;
+  private readonly pieceBytes: number;
+  /** The descriptor; 0 while there are no pieces. */
+  private file = 0;
+  /** The offset of the first piece. */
+  private start = 0;
+  /** The position of each piece in the file, and the unused positions. */
+  private readonly positions: number[] = [];
+  private readonly unused: number[] = [];
+  /** The piece that each reader is in. */
+  private loaded: WeakMap<object, SpilledPiece> = new WeakMap();
+
+  constructor(folder: () => string, pieceBytes: number) {
+    this.folder = folder;
+    this.pieceBytes = pieceBytes;
+  }
+
+  get isEmpty(): boolean {
+    return this.positions.length === 0;
+  }
+
+  /** Appends the next piece. False if the disk does not take it. */
+  add({ bytes, offset }: SpilledPiece): boolean {
+    const { pieceBytes, positions, unused } = this;
+    if (this.isEmpty) {
+      this.start = offset;
+      this.file = openScratch(this.folder());
+    }
+    assert(offset === this.start + positions.length * pieceBytes, "a gap in the spilled log");
+    const position = unused.pop() ?? positions.length * pieceBytes;
+    this.isFailing = this.file === 0 || !writeScratch(this.file, bytes, position);
+    (this.isFailing ? unused : positions).push(position);
+    this.closeIfEmpty();
+    return !this.isFailing;
+  }
+
+  /** The piece with a reader's next byte, or null on an error of the disk. */
+  pieceOf(reader: { readonly offset: number }): SpilledPiece | null {
+    const index = Math.floor((reader.offset - this.start) / this.pieceBytes);
+    const offset = this.start + index * this.pieceBytes;
+    const known = this.loaded.get(reader);
+    if (known?.offset === offset) return known;
+    // A new buffer, since the reader's socket may still refer to the last one.
+    const piece = { offset, bytes: new Uint8Array(this.pieceBytes) };
+    if (!readScratch(this.file, piece.bytes, this.positions[index]!)) return null;
+    this.loaded.set(reader, piece);
+    return piece;
+  }
+
+  /** Drops the pieces that end at or before an offset. */
+  dropBefore(offset: number): void {
+    while (!this.isEmpty && this.start + this.pieceBytes <= offset) {
+      this.unused.push(this.positions.shift()!);
+      this.start += this.pieceBytes;
+    }
+    this.closeIfEmpty();
+  }
+
+  private closeIfEmpty(): void {
+    if (!this.isEmpty) return;
+    if (this.file !== 0) closeScratch(this.file);
+    this.file = 0;
+    this.unused.length = 0;
+    this.loaded = new WeakMap();
+  }
+}
