@@ -11,6 +11,8 @@ export type SideThread<Request, Reply> = {
   ask(request: Request, answered: (reply: Reply) => void): void;
   /** No request may be under way: the thread stops wherever it is. */
   end(): void;
+  /** Like `end`, but the thread may be kept for later work. */
+  release?(): void;
 };
 
 const resourceLimits = {

@@ -9,6 +9,9 @@ import type { RdbWriter } from "../../rdb/writer.ts";
 import type { Progress, Snapshot } from "./snapshot.ts";
 import type { PieceReply, PieceRequest } from "./snapshot-walker.ts";
 
+/** A thread with a larger buffer is not kept for the next snapshot. */
+const REUSED_BYTES_MAX: number = 8 << 20;
+
 export type ThreadsHost = {
   readonly store: Store;
   readonly pieceBytes: number;
@@ -26,6 +29,7 @@ type Walker = {
   readonly piece: Uint8Array;
   /** "obliged": it has taken on a value that no other can write; "full": its piece waits. */
   state: "new" | "idle" | "obliged" | "walking" | "full";
+  bufferBytes: number;
 };
 
 export class SnapshotThreads {
@@ -80,7 +84,7 @@ export class SnapshotThreads {
 
   private add(): void {
     const piece = new Uint8Array(new SharedArrayBuffer(this.host.pieceBytes));
-    this.walkers.push({ thread: this.host.start(), piece, state: "new" });
+    this.walkers.push({ thread: this.host.start(), piece, state: "new", bufferBytes: 0 });
   }
 
   private ask(): void {
@@ -103,6 +107,7 @@ export class SnapshotThreads {
     walker.thread!.ask({ piece: walker.piece, progress, ...format }, (reply) => {
       host.share(false);
       walker.state = "full";
+      walker.bufferBytes = reply.bufferBytes;
       this.pieces.push({ walker, reply });
       const { onReply } = this;
       this.onReply = null;
@@ -117,13 +122,16 @@ export class SnapshotThreads {
     return progress;
   }
 
-  /** Calls back once none of the threads will touch the store again. */
+  /** Calls back once none of the threads works on this snapshot. */
   end(done: () => void): void {
     if (this.walkers.some(({ state }) => state === "walking")) {
       this.onReply = () => this.end(done);
       return;
     }
-    for (const { thread } of this.walkers) thread?.end();
+    for (const { bufferBytes, thread } of this.walkers) {
+      if (thread?.isReady && thread.release && bufferBytes <= REUSED_BYTES_MAX) thread.release();
+      else thread?.end();
+    }
     done();
   }
 }

@@ -23,7 +23,7 @@ const BYTES_PER_SHARD = 16384;
 export type PieceRequest = {
   /** Shared memory for the piece. */
   readonly piece: Uint8Array;
-  /** In the first request only. */
+  /** In the first request of each snapshot. */
   readonly progress: Progress | null;
   readonly isCompressing: boolean;
   readonly rdbWriteVersion: number;
@@ -40,6 +40,8 @@ export type PieceReply = {
   readonly isDone: boolean;
   /** There was no memory for a value. */
   readonly isFull: boolean;
+  /** The size of the thread's buffer, which grows for a long value. */
+  readonly bufferBytes: number;
 };
 
 class SnapshotWalker {
@@ -58,7 +60,12 @@ class SnapshotWalker {
     const { snapshot, writer } = this;
     const { piece, progress } = request;
     const { keys } = snapshot;
-    if (progress !== null) snapshot.help(progress);
+    if (progress !== null) {
+      snapshot.help(progress);
+      // An abandoned snapshot may have left bytes behind.
+      this.taken = writer.length;
+      writer.isFull = false;
+    }
     if (this.taken === writer.length) this.walk(request);
     const start = this.taken;
     const length = Math.min(writer.length - start, piece.length);
@@ -76,6 +83,7 @@ class SnapshotWalker {
       hasParts,
       isDone,
       isFull: writer.isFull,
+      bufferBytes: writer.bytes.length,
     };
   }
 

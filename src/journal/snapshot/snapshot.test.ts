@@ -101,7 +101,10 @@ function threadsHost(
   locks: ShardLocks,
   random: Random,
   events: (() => void)[],
+  walkers: ReturnType<typeof snapshotWalker>[],
 ): ThreadsHost {
+  // The walkers of the last snapshot are used again, as a kept thread is.
+  const kept = walkers.splice(0);
   return {
     store: t.store,
     pieceBytes: random.pick([500, 5000, 50_000]),
@@ -109,7 +112,9 @@ function threadsHost(
     joined() {},
     share() {},
     start() {
-      const fill = snapshotWalker({ store: t.store, locks, sleep: () => t.advance(10) });
+      const fill =
+        kept.pop() ?? snapshotWalker({ store: t.store, locks, sleep: () => t.advance(10) });
+      walkers.push(fill);
       const thread: ReturnType<ThreadsHost["start"]> & { isReady: boolean } = {
         isReady: false,
         ask(request, answered) {
@@ -156,6 +161,7 @@ test(`snapshots among random writes are of one moment (${seedText(seed)})`, () =
     else t.call(...calls.next(t.clock.unixMs));
   };
   let keysOfThreads = 0;
+  const walkers: ReturnType<typeof snapshotWalker>[] = [];
   for (let n = 0; n < SNAPSHOTS; n++) {
     for (let k = 0; k < 200; k++) write();
     if (n % 2 === 0) grow(t, random);
@@ -167,7 +173,11 @@ test(`snapshots among random writes are of one moment (${seedText(seed)})`, () =
     snapshot.begin(random.pick([1000, 1e9]));
     const writes = random.pick([0, 1, 5, 50]);
     const events: (() => void)[] = [];
-    const threads = new SnapshotThreads(threadsHost(t, locks, random, events), snapshot, writer);
+    const threads = new SnapshotThreads(
+      threadsHost(t, locks, random, events, walkers),
+      snapshot,
+      writer,
+    );
     let stepsAlone = n % 3 === 0 ? Number.POSITIVE_INFINITY : random.below(20);
     let isFetching = false;
     while (!snapshot.isDone && snapshot.problem === "") {

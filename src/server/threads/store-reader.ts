@@ -57,7 +57,10 @@ export function startStoreReader<Work, Reply>(
 }
 
 export function runStoreReader(start: ReaderStart, makeReader: MakeStoreReader): void {
-  const bus: Bus = new Bus(openChannel<BusMessage>(start.channel, (each) => bus.accept(each)));
+  const channel = openChannel<BusMessage>(start.channel, (each) => {
+    if (each.to === "chunks") bus.accept(each);
+  });
+  const bus: Bus = new Bus(channel);
   const store = viewStore(start, bus);
   const read = makeReader({ store, locks: shardLocks(start.shared, store), sleep: block });
   answerRequests(({ chunks, work }: Request) => {

@@ -77,7 +77,7 @@ import { makeWasmMemory } from "../../env/webassembly.ts";
 import { type Devices, systemWorld } from "../../env/world.ts";
 import { THREAD_BYTES } from "../../limits.ts";
 import { BELL_WORDS, takeBellBack, wakeThread } from "../../memory/doorbell.ts";
-import { H_CONTROL_LOCK, H_PROMISED_MIB } from "../../memory/layout.ts";
+import { H_CHUNK_VERSION, H_CONTROL_LOCK, H_PROMISED_MIB } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import { statIndex } from "../../observe/counters.ts";
@@ -90,6 +90,7 @@ import type { RelayedClient } from "./relayed-clients.ts";
 import type { Question } from "./rpc.ts";
 import { ServerThread } from "./server-thread.ts";
 import { newLockCounters, viewShared } from "./shared-state.ts";
+import { SpareReader } from "./spare-reader.ts";
 import { type ReaderStart, runStoreReader, startStoreReader } from "./store-reader.ts";
 import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
 import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker-messages.ts";
@@ -171,6 +172,11 @@ class WorkerThread implements ThreadHost {
   private pipe: HandlePipe | null = null;
   /** The thread cannot retire while one is pending. */
   private timers = 0;
+  private readonly spareReader: SpareReader = new SpareReader({
+    start: () => this.newReader(),
+    chunkVersion: () => this.server!.context.store.control[H_CHUNK_VERSION]!,
+    after: systemTimers.after,
+  });
 
   constructor(
     start: ThreadStart,
@@ -589,6 +595,10 @@ class WorkerThread implements ThreadHost {
   }
 
   startReader<Work, Reply>(): SideThread<Work, Reply> | null {
+    return this.spareReader.take() as SideThread<Work, Reply> | null;
+  }
+
+  private newReader(): SideThread<unknown, unknown> | null {
     const { channel, shared, url } = this.start;
     // The portable path uses a port, which cannot connect a third thread.
     if (typeof channel !== "string" || headroom?.hasSpare(THREAD_BYTES) === false) return null;
