@@ -74,12 +74,17 @@ export class Elements {
 
   /** Sets the current name for `add`. The element must be absent. */
   seek(source: Uint8Array, view: DataView, start: number, end: number): void {
+    this.seekHashed(source, view, start, end, this.table.hash(view, start, end));
+  }
+
+  /** Like `seek`, for a name whose hash is known. */
+  seekHashed(source: Uint8Array, view: DataView, start: number, end: number, hash: number): void {
     const { name } = this;
     name.source = source;
     name.view = view;
     name.start = start;
     name.end = end;
-    this.hash = this.table.hash(view, start, end);
+    this.hash = hash;
   }
 
   /** The element with this name in the table with this root; 0 if there is none. */

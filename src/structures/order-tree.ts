@@ -244,6 +244,14 @@ export class OrderTree {
     return this.insertHere(shard, key, item, 1);
   }
 
+  /** Like `insert`, but without a search if the pair comes after all others. */
+  append(shard: number, root: number, key: number, item: number): number {
+    const last = this.last(root);
+    const isLast =
+      last === 0 || this.key() < key || (this.key() === key && this.order!(item, last) > 0);
+    return isLast ? this.insertHere(shard, key, item, 1) : this.insert(shard, root, key, item);
+  }
+
   /**
    * Puts an item into a tree without an order, after the cursor. Returns the root; 0 if out of
    * memory, and nothing has changed.

@@ -60,12 +60,21 @@ export function addLarge(db: Database, args: Args, key: number, p: number, score
 }
 
 /** Adds the absent member last looked up to the sorted set at `head`. */
-export function addTo(store: StoreContext, shard: number, head: number, score: number): boolean {
+export function addTo(
+  store: StoreContext,
+  shard: number,
+  head: number,
+  score: number,
+  isLikelyLast = false,
+): boolean {
   const { elements, heap, scoreTree } = store;
   const element = addElement(store, shard, head, SCORED, 0);
   if (element === 0) return false;
   elements.setScore(element, score);
-  const root = scoreTree.insert(shard, valueWord(heap, head, V_TREE), score, element);
+  const tree = valueWord(heap, head, V_TREE);
+  const root = isLikelyLast
+    ? scoreTree.append(shard, tree, score, element)
+    : scoreTree.insert(shard, tree, score, element);
   if (root === 0) removeElement(store, shard, head, element);
   else setValueWord(heap, head, V_TREE, root);
   return root !== 0;
@@ -201,7 +210,7 @@ function addNew(
 ): boolean {
   member.toText();
   store.elements.seek(member.source, member.view, member.start, member.end);
-  return addTo(store, shard, head, score);
+  return addTo(store, shard, head, score, true);
 }
 
 /** Writes a large sorted set. Returns the record. */

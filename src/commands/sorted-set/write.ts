@@ -3,9 +3,11 @@
 import type { Args } from "../../base/args.ts";
 import { upperText } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { ElementBatch } from "../../keyspace/element-batch.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { ZSET } from "../../structures/record.ts";
 import {
   block,
   double,
@@ -57,8 +59,11 @@ const OPTIONS = [
 ] as const;
 
 /** A reused score buffer, large enough for most commands. */
-const fewScores = new Float64Array(256);
+const fewScores = new Float64Array(1024);
 const member = new Member();
+const batch = new ElementBatch();
+/** Fewer members are looked up one by one. */
+const BATCHED_MIN = 4;
 
 export function scoresFor(count: number): Float64Array {
   return count <= fewScores.length ? fewScores : new Float64Array(count);
@@ -99,13 +104,15 @@ export function giveScores(
   if (!isSortedSetOrReply(db, p, reply)) return;
   const named = Math.ceil((args.count - first) / step);
   if (p !== 0) p = prepareSortedSet(db, args, 1, p, named);
+  const isBatched = named >= BATCHED_MIN && p !== 0 && db.kindOf(p) === ZSET;
+  if (isBatched) batch.begin(first, step);
   let added = 0;
   let updated = 0;
   let reached: number | undefined;
   let i = first;
   for (let n = 0; n < named; n++, i += step) {
     member.takeArgument(args, i);
-    const place = p === 0 ? 0 : findMember(db, p, member);
+    const place = p === 0 ? 0 : isBatched ? batch.findNext(db, p, args) : findMember(db, p, member);
     const old = place === 0 ? Number.NaN : scoreAt(db, p, place);
     const score = newScore(options, old, scores[n]!);
     if (score === undefined) continue;
