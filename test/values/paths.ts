@@ -77,7 +77,8 @@ async function evict(client: RespClient, data: Dataset): Promise<void> {
   assert.equal(Number(await figure(client, "evicted_keys")), keys.length - data.keys.length);
 }
 
-const FILLERS = 16_000;
+/** Their gaps are 28 MB, of which compaction in the background may leave 8 MiB. */
+const FILLERS = 32_000;
 const DELETE_FILLERS = `for n = 0, ${FILLERS - 1} do
   if ARGV[1] == 'all' or n % 8 > 0 then redis.call('DEL', 'filler:' .. n) end
 end`;
@@ -88,10 +89,10 @@ const compact: Path = async (data, t) => {
   const active = async (): Promise<number> => Number(await figure(client, "allocator_active"));
   await must(client, "DEBUG", "POPULATE", FILLERS, "filler", 1000);
   await data.fill(client);
-  await must(client, "EVAL", DELETE_FILLERS, 0, "most");
   const before = await active();
-  await must(client, "CONFIG", "SET", "maxmemory", "1gb");
-  await until("gaps are closed", async () => (await active()) < before - 6e6);
+  await must(client, "EVAL", DELETE_FILLERS, 0, "most");
+  await until("gaps are closed", async () => (await active()) < before - 15e6);
+  assert.notEqual(await figure(client, "active_defrag_hits"), "0");
   await must(client, "EVAL", DELETE_FILLERS, 0, "all");
   return client;
 };
