@@ -3,6 +3,7 @@
  * match the primary's. A transaction counts only once it has ended.
  */
 
+import { headroom, LARGE_BYTES } from "../base/headroom.ts";
 import { configuredFilterDefaults } from "../commands/core/filter-defaults.ts";
 import type { FilterGuesses } from "../commands/core/filter-guesses.ts";
 import { defaultsNote } from "../journal/aof/defaults-note.ts";
@@ -225,6 +226,10 @@ export class StreamApplier {
     while (this.next < this.pieces.length && (this.state as string) !== "over") {
       const piece = this.pieces[this.next]!;
       const { bytes, end, run, view } = piece;
+      if (!this.hasRoomFor(end - run)) {
+        this.applier.problem = "there is no memory for a transaction";
+        return -1;
+      }
       const { dirty } = this;
       piece.run = this.applier.takeLive(bytes, view, run, end);
       status.set("dirty_logged", status.get("dirty_logged") + this.dirty - dirty);
@@ -238,6 +243,15 @@ export class StreamApplier {
       if (clock.monotonicMs() > endMs) return 0;
     }
     return -1;
+  }
+
+  /**
+   * An open transaction is held twice, as received and as queued, and its data needs room once more.
+   * The script that wrote it needed less. If it does not fit the container, a full sync replaces it.
+   */
+  private hasRoomFor(bytes: number): boolean {
+    const { queueSize } = this.session.transaction;
+    return queueSize < LARGE_BYTES || (headroom?.hasRoom(2 * bytes, queueSize, false) ?? true);
   }
 
   /** The log must have every command that has run, so that the note precedes only later ones. */

@@ -90,7 +90,12 @@ const SCENES: readonly Scene[] = [
     isShort: true,
     act: (client) => fill(client, 150).then(() => writes(client, 66)),
   },
-  { title: "a script that writes 600", wanted: /^-OOM /, act: (client) => writes(client, 600) },
+  {
+    title: "a script that writes 600",
+    wanted: /^-OOM /,
+    isShort: true,
+    act: (client) => writes(client, 600),
+  },
   { title: "a transaction of 80", wanted: /^\*/, act: (client) => transaction(client, 80) },
   {
     title: "a transaction of 280",
