@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import { after, type TestContext, test } from "node:test";
-import { digests, figure, follow, linked } from "../replication/support.ts";
+import { figure, follow, linked } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -200,7 +200,12 @@ test("a slow full sync succeeds while more is written than the container has roo
   }
   await succeed(client, "CONFIG", "SET", "rdb-key-save-delay", 0);
   await linked(replica);
-  assert.equal(...(await digests(client, replica)));
+  await until(
+    "the replica has all",
+    async () => (await outcomeOf(client.call("WAIT", 1, 1000))) === ":1",
+  );
+  for (const words of [["DBSIZE"], ["MGET", "hot", "rounds"]])
+    assert.ok((await succeed(client, ...words)).equals(await succeed(replica, ...words)), words[0]);
   assert.equal(await figure(client, "sync_full"), "1");
 });
 

@@ -22,12 +22,9 @@ const COVERED = `${PREFIX}i:`;
 /** Sends a command that must not fail. */
 export async function must(client: RespClient, ...words: Argument[]): Promise<Frame> {
   const frame = await client.call(...words);
-  const shown = words.map((word) => String(word).slice(0, 40)).slice(0, 6);
-  assert.ok(
-    frame.raw[0] !== "-".charCodeAt(0),
-    `${shown.join(" ")}: ${frame.raw.subarray(0, 300)}`,
-  );
-  return frame;
+  if (frame.raw[0] !== "-".charCodeAt(0)) return frame;
+  const shown = words.slice(0, 6).map((word) => String(word).slice(0, 40));
+  assert.fail(`${shown.join(" ")}: ${frame.raw.subarray(0, 300)}`);
 }
 
 function withKey(call: Call, key: string): Argument[] {
