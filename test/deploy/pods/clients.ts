@@ -53,6 +53,7 @@ export async function nodeRedis(set: StatefulSet): Promise<Client> {
           sentinelRootNodes: seedsOf(set),
           nodeClientOptions: login,
           sentinelClientOptions: login,
+          scanInterval: 10_000,
         });
   const errors: Error[] = [];
   redis.on("error", (error) => errors.push(error));
