@@ -31,7 +31,7 @@ export async function ioredis(set: StatefulSet): Promise<Client> {
   const redis =
     set.kind === "cluster"
       ? new Cluster(seedsOf(set), { redisOptions: options })
-      : new Redis({ ...options, ...sentinel, failoverDetector: true });
+      : new Redis({ ...options, ...sentinel });
   const errors: Error[] = [];
   for (const event of ["error", "node error"])
     redis.on(event, (error) => errors.push(error as Error));
