@@ -105,6 +105,11 @@ export class BlockCopy {
     return true;
   }
 
+  /** The least size of the copy that was wanted. */
+  get wantedBytes(): number {
+    return this.total;
+  }
+
   /** Makes the copy that was wanted. No lock is held. */
   make(): void {
     const { heap, from, length, total } = this;

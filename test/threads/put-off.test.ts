@@ -258,13 +258,41 @@ describe("memory", () => {
     w.expectSound();
   });
 
-  test("where only holes are left a copy is refused, and small strings still grow", () => {
+  /** A heap without a free span, in which two of every three small keys were deleted. */
+  function fullWorld(keys: number): { w: World; control: Int32Array } {
     const w = new World();
-    const many = Array.from({ length: 6000 }, (_, i) => `{k}${i}`);
+    const many = Array.from({ length: keys }, (_, i) => `{k}${i}`);
     for (const key of many) w.client.call("SET", key, "v".repeat(1000));
     w.client.call("DEL", ...many.filter((_, i) => i % 3 !== 0));
     const control = new Int32Array(w.server.host.shared.control);
     control[H_SPANS_LIMIT] = control[H_SPANS_USED]!;
+    return { w, control };
+  }
+
+  for (const stepMs of [0, 1]) {
+    test(`compaction makes room for a copy, in steps of ${stepMs} ms`, () => {
+      const { w } = fullWorld(12_000);
+      const { context, registry } = w.server.host.servers[0]!;
+      // As on Linux: the freed spans are scattered, and the limit counts only those in use.
+      Object.defineProperty(context.store.heap.pool, "mayTouch", { value: () => true });
+      const { compactor } = registry.dispatcher.memory;
+      const step = compactor.step.bind(compactor);
+      compactor.step = (reason) => {
+        w.server.advance(stepMs);
+        return step(reason);
+      };
+      w.client.link.sent = w.client.call("SETRANGE", "k", String(5 * MB), "x");
+      for (let n = 0; n < 1000 && w.client.link.sent === ""; n++) w.server.host.settle();
+      assert.equal(w.client.link.sent, `:${5 * MB + 1}\r\n`);
+      assert.equal(w.stat("threads", "memory_waits") > 0, stepMs > 0);
+      assert.equal(w.copies, 1);
+      assert.ok(w.client.call("GET", "k").includes(`\n${BIG}\0`));
+      w.expectSound();
+    });
+  }
+
+  test("with too few holes to compact, a copy is refused, and small strings still grow", () => {
+    const { w, control } = fullWorld(1500);
     const before = w.used;
     assert.match(w.client.call("APPEND", "k", "x"), /^-OOM /);
     assert.match(w.client.call("SETRANGE", "{k}0", "100000", "x"), /^-OOM /);

@@ -222,6 +222,10 @@ export class LockedCalls {
     while (copy.isWanted) {
       this.counts.keyedRun--;
       context.store.heap.work.settle(command.isBounded);
+      if (this.memory.awaitsBlock(copy.wantedBytes)) {
+        copy.finish();
+        return PARKED;
+      }
       copy.make();
       setScope(this.context, session, db);
       this.nested.findKeys(command, args);

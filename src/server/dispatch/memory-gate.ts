@@ -381,14 +381,32 @@ export class MemoryGate {
     const { heap, kept } = this.store;
     // The heap has room, so it is `maxmemory` that refuses.
     if (heap.pool.allows(bytes) && heap.pool.reserve(bytes)) return REFUSED;
+    const verdict = this.compactUntil(isThere, began);
+    if (verdict === LATER) this.wait(bytes);
+    return verdict === REFUSED && kept.awaitsMemory() ? LATER : verdict;
+  }
+
+  /**
+   * Compacts for a block that a handler has asked for, since its request did not show that size.
+   * True if the session must wait for more compaction. No lock is held.
+   */
+  awaitsBlock(bytes: number): boolean {
+    const { pool } = this.store.heap;
+    const isThere = (): boolean => pool.allows(bytes + SPAN_BYTES);
+    if (pool.isSealed || isThere()) return false;
+    const mustWait = this.compactUntil(isThere, this.clock.monotonicMs()) === LATER;
+    if (mustWait) this.wait(0);
+    return mustWait;
+  }
+
+  /** ADMITTED once there is room, REFUSED if compaction cannot make it, or LATER. */
+  private compactUntil(isThere: () => boolean, began: number): number {
     for (;;) {
       const outcome = this.compactor.step(BEFORE_REFUSAL);
       if (isThere()) return ADMITTED;
-      if (outcome === "idle") return kept.awaitsMemory() ? LATER : REFUSED;
-      if (outcome === "locked" || this.isLate(began)) break;
+      if (outcome === "idle") return REFUSED;
+      if (outcome === "locked" || this.isLate(began)) return LATER;
     }
-    this.wait(bytes);
-    return LATER;
   }
 
   private isLate(began: number): boolean {
