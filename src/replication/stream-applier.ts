@@ -246,8 +246,8 @@ export class StreamApplier {
   }
 
   /**
-   * An open transaction is held twice, as received and as queued, and its data needs room once more.
-   * The script that wrote it needed less. If it does not fit the container, a full sync replaces it.
+   * An open transaction is held twice, as received and as queued, and its data needs room too. The
+   * script that wrote it needed less. If it does not fit the container, a full sync replaces it.
    */
   private hasRoomFor(bytes: number): boolean {
     const { queueSize } = this.session.transaction;
