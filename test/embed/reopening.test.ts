@@ -6,18 +6,22 @@ import { runProgram } from "../support/servers.ts";
 
 /** In a process of its own, since the stores stay reachable under the test runner. */
 const PROGRAM = `const { open } = require(process.argv[1]);
-  async function peakOf(cycles) {
-    let peak = 0;
+  async function sizesOf(cycles) {
+    const sizes = [];
     for (let n = 0; n < cycles; n++) {
       await open().close();
-      peak = Math.max(peak, process.memoryUsage().arrayBuffers);
+      sizes.push(process.memoryUsage().arrayBuffers);
     }
-    return peak;
+    return sizes;
   }
-  peakOf(48).then(async (first) => console.log(String((await peakOf(64)) / first)));`;
+  sizesOf(160).then((sizes) => {
+    const oneStore = Math.max(...sizes.slice(1).map((size, n) => size - sizes[n]));
+    console.log(String(Math.max(...sizes) / oneStore));
+  });`;
 
 test("closed stores are released although the event loop never turns", async () => {
   const entry = path.join(path.dirname(await executable()), "index.cjs");
   const { stderr, stdout } = await runProgram(process.execPath, ["-e", PROGRAM, entry]);
-  assert.ok(Number.parseFloat(stdout) < 1.5, stdout + stderr);
+  // The peak, in stores. Every 16th causes a collection, which frees them in the background.
+  assert.ok(Number.parseFloat(stdout) < 20, stdout + stderr);
 });
