@@ -7,7 +7,7 @@ import { type Block, blocksOf, pagesWithCode, parseBlocks } from "./pages.ts";
 const isOutgrown = ({ fails, output }: Block) => fails && /is not supported yet/.test(output ?? "");
 
 /** What the releases call themselves. */
-const OWN_VERSIONS = /0\.[1456]\.0/g;
+const OWN_VERSIONS = /0\.[14567]\.0/g;
 
 export function releasedBlocks(page: string): Block[] {
   const blocks = parseBlocks(page, releasedText(page).replaceAll(OWN_VERSIONS, VERSION));
