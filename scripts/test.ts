@@ -100,11 +100,11 @@ function chosenJobs(): Job[] {
   if (full || since !== undefined) {
     const jobs = allJobs().filter((job) => !(job.isQuick && job.setting === "default"));
     const chosen = since === undefined ? withoutShortForms(jobs) : selectedJobs(jobs, since);
-    return chosen.filter(({ file }) => isNamed(file));
+    return chosen.filter((job) => job.files.some(isNamed));
   }
   if (!Object.hasOwn(SETTINGS, setting)) fail(`there is no setting ${setting}`);
   const named = files.filter(all || paths.length > 0 ? isNamed : isQuick);
-  return named.flatMap((file) => jobsOf(file, setting as SettingName));
+  return jobsOf(named, setting as SettingName);
 }
 
 function printResult({ name }: Job, { failed, notes, seconds, text }: Result): void {

@@ -1,4 +1,4 @@
-/** A job is one process of node:test: a test file or a part of one, in one setting. */
+/** A job is one process of node:test in one setting: a test file, a part of one, or several. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { SAMPLES } from "../../sim/worlds/samples.ts";
@@ -12,7 +12,9 @@ import { SETTINGS, type SettingName } from "./settings.ts";
 export type Job = {
   /** Unique, and the key of its recorded duration. */
   readonly name: string;
+  /** For several files, their folder. */
   readonly file: string;
+  readonly files: readonly string[];
   /** Empty for the whole file. The test reads it through `ownParts`. */
   readonly part: string;
   readonly setting: SettingName;
@@ -37,25 +39,46 @@ export function testFiles(): string[] {
   return files.filter((file) => file.endsWith(".test.ts"));
 }
 
+function sourceOf(file: string): string {
+  return readFileSync(join(repositoryRoot, file), "utf8");
+}
+
 /** Smoke tests, and the unit tests that neither start a server nor run on random input. */
 export function isQuick(file: string): boolean {
   if (file.endsWith("/smoke.test.ts")) return true;
   if (!file.startsWith("src/")) return false;
-  const source = readFileSync(join(repositoryRoot, file), "utf8");
-  return !/support\/(?:servers|random)\.ts"|"fast-check"/.test(source);
+  return !/support\/(?:servers|random)\.ts"|"fast-check"/.test(sourceOf(file));
+}
+
+/** Tests that limit the thread's memory for good, or that watch a module being loaded. */
+function needsOwnProcess(file: string): boolean {
+  return /limitHeadroom|await import\(|moduleLoadList/.test(sourceOf(file));
 }
 
 export function startsWithAny(path: string, prefixes: readonly string[]): boolean {
   return prefixes.some((prefix) => path.startsWith(prefix));
 }
 
-export function jobsOf(file: string, setting: SettingName): Job[] {
-  return (PARTS[file]?.() ?? [""]).map((part) => ({
-    name: [file, part && `[${part}]`, setting !== "default" && `(${setting})`]
-      .filter(Boolean)
-      .join(" "),
-    ...{ file, part, setting, isQuick: isQuick(file) },
-  }));
+function jobOf(file: string, files: readonly string[], part: string, setting: SettingName): Job {
+  const name = [file, part && `[${part}]`, setting !== "default" && `(${setting})`]
+    .filter(Boolean)
+    .join(" ");
+  return { name, file, files, part, setting, isQuick: files.every(isQuick) };
+}
+
+/** The quick tests of a layer share a process, since loading the engine is most of their time. */
+export function jobsOf(files: readonly string[], setting: SettingName): Job[] {
+  const groups = new Map<string, string[]>();
+  for (const file of files) {
+    const layer = /^src\/[^/]+\//.exec(file)?.[0];
+    const key = layer !== undefined && isQuick(file) && !needsOwnProcess(file) ? layer : file;
+    groups.set(key, [...(groups.get(key) ?? []), file]);
+  }
+  return [...groups].flatMap(([key, own]) =>
+    (PARTS[key]?.() ?? [""]).map((part) =>
+      jobOf(own.length > 1 ? key : own[0]!, own, part, setting),
+    ),
+  );
 }
 
 /** Every file in every setting that names it. */
@@ -68,7 +91,7 @@ export function allJobs(): Job[] {
     const own = files.filter(
       (file) => startsWithAny(file, paths) || (hasQuickSet && isQuick(file)),
     );
-    return own.flatMap((file) => jobsOf(file, setting));
+    return jobsOf(own, setting);
   });
 }
 

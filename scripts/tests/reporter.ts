@@ -93,7 +93,7 @@ class FileRun {
 
   onComplete({ details, name = "", nesting = 0, skip = false }: Data): void {
     const hasFailed = details?.passed === false;
-    if (nesting === 0 && name.endsWith(".test.js")) {
+    if (nesting === 0 && /(\.test|several-files)\.js$/.test(name)) {
       if (hasFailed) this.#end = details.error ?? new Error("failed");
       return;
     }

@@ -49,6 +49,7 @@ export async function runJob(
     "--test-reporter=spec",
     "--test-reporter-destination=stdout",
   ];
+  const entry = job.files.length > 1 ? "scripts/tests/several-files.ts" : job.file;
   const words = [
     ...(isVerbose ? verbose : []),
     "--expose-gc",
@@ -57,7 +58,7 @@ export async function runJob(
     `--test-timeout=${limitMs}`,
     `--test-reporter=${import.meta.resolve("./reporter.js")}`,
     `--test-reporter-destination=${reportFile}`,
-    join(repositoryRoot, "build", job.file.replace(/\.ts$/, ".js")),
+    join(repositoryRoot, "build", entry.replace(/\.ts$/, ".js")),
   ];
   const beganMs = performance.now();
   const child = spawn(node, words, {
@@ -65,6 +66,7 @@ export async function runJob(
     env: {
       ...env,
       ...(job.part !== "" && { ZEROHOP_TEST_PART: job.part }),
+      ...(job.files.length > 1 && { ZEROHOP_TEST_FILES: job.files.join(",") }),
       ZEROHOP_TEST_LIFETIME_MS: String(limitMs + GRACE_MS),
     },
     stdio: ["ignore", "inherit", "inherit"],
