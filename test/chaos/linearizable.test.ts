@@ -22,6 +22,11 @@ const GROUPS = {
   scopes: [[0, 1, 2]],
 };
 
+/** Each round has registers of its own. */
+function pairsOf({ mode }: Deployment, round: number): string[] {
+  return mode.lanes.map((lane) => `${lane}${round}`);
+}
+
 /** A fault of a primary, and beside it an operation and perhaps a fault of one of its replicas. */
 async function round(
   deployment: Deployment,
@@ -36,9 +41,9 @@ async function round(
   const owner = owners.get(lane)!;
   const peer = random.pick(deployment.peersOf(owner));
   let isOver = false;
-  const clients = mode.lanes.flatMap((each) =>
+  const clients = pairsOf(deployment, number).flatMap((pair) =>
     Array.from({ length: CLIENTS }, () =>
-      registers.run(`${each}${number}`, nodes, new Random(random.u32()), () => isOver),
+      registers.run(pair, nodes, new Random(random.u32()), () => isOver),
     ),
   );
   const plan = [
@@ -79,7 +84,8 @@ async function verdicts(
     await deployment.start(random);
     for (let number = 1; number <= ROUNDS; number++) {
       await round(deployment, registers, number, random, say);
-      found = registers.verdicts();
+      found = registers.verdicts(pairsOf(deployment, number));
+      assert.ok(found.length > 0, `round ${number} has no history`);
       if (found.some((line) => !line.endsWith(" Ok"))) break;
     }
   } finally {

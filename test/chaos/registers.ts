@@ -134,10 +134,10 @@ export class Registers {
     return [...this.finished, ...seen];
   }
 
-  /** A line for each pair: its name, then Ok, Illegal or Unknown. */
-  verdicts(): string[] {
+  /** A line for each of these pairs that has a history: its name, then Ok, Illegal or Unknown. */
+  verdicts(pairs: readonly string[]): string[] {
     const cwd = join(repositoryRoot, "test/chaos/porcupine");
-    const input = JSON.stringify(this.history);
-    return execFileSync("go", ["run", "."], { cwd, input, encoding: "utf8" }).trim().split("\n");
+    const input = JSON.stringify(this.history.filter(({ pair }) => pairs.includes(pair)));
+    return execFileSync("go", ["run", "."], { cwd, input, encoding: "utf8" }).match(/.+/g) ?? [];
   }
 }
