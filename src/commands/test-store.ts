@@ -68,6 +68,9 @@ type HeldPiece = { piece: SharedPiece; copy: Uint8Array };
 
 const TEST_START_MS = 1_700_000_000_000;
 
+/** Tests make thousands of stores, and a table costs more than the rest of one. */
+const tables: WeakMap<readonly GroupedCommand[], CommandTable> = new WeakMap();
+
 export class TestStore {
   readonly heap: RefusingHeap;
   readonly store: Store;
@@ -119,7 +122,8 @@ export class TestStore {
         if (also !== "") this.events.push(`${also} ${key}`);
       },
     };
-    this.commands = new CommandTable(options.commands);
+    this.commands = tables.get(options.commands) ?? new CommandTable(options.commands);
+    tables.set(options.commands, this.commands);
     this.db = this.store.databases[0]!;
   }
 

@@ -30,6 +30,15 @@ export function encodeCommand(command: readonly Argument[]): Buffer {
   return Buffer.concat(parts);
 }
 
+const LABEL_MAX = 200;
+
+/** The start of a command. Its arguments may be too long to decode whole. */
+function labelOf(command: readonly Argument[]): string {
+  const start = (word: Argument): string =>
+    Buffer.isBuffer(word) ? word.toString("utf8", 0, LABEL_MAX) : String(word).slice(0, LABEL_MAX);
+  return command.slice(0, LABEL_MAX).map(start).join(" ").slice(0, LABEL_MAX);
+}
+
 const CRLF = Buffer.from("\r\n");
 const CLOSED = "the connection was closed";
 
@@ -96,16 +105,14 @@ export class RespClient {
   /** Sends one command and returns the next reply in order. */
   call(...command: Argument[]): Promise<Frame> {
     this.sendRaw(encodeCommand(command));
-    return this.next(command.map(String).join(" ").slice(0, 200));
+    return this.next(labelOf(command));
   }
 
   /** Sends all commands in one write. */
   pipeline(commands: readonly (readonly Argument[])[]): Promise<Frame[]> {
     if (commands.length === 0) return Promise.resolve([]);
     this.sendRaw(Buffer.concat(commands.map(encodeCommand)));
-    return Promise.all(
-      commands.map((command) => this.next(command.map(String).join(" ").slice(0, 200))),
-    );
+    return Promise.all(commands.map((command) => this.next(labelOf(command))));
   }
 
   /** The next reply in order that nobody has claimed yet. */

@@ -146,6 +146,7 @@ for (const bytes of SIZES) {
       const first = new TestStore({ commands: COMMANDS });
       const threads = [first, new TestStore({ commands: COMMANDS, beside: first })];
       const model = new JsonModel("0");
+      let parsed = { text: "0", root: 0 as unknown };
       for (let step = 0; step < STEPS; step++) {
         const t = random.pick(threads);
         const length = model.text?.length ?? 0;
@@ -153,8 +154,9 @@ for (const bytes of SIZES) {
           model.text = documentOfSize(random, bytes);
           assert.equal(t.call("JSON.SET", "k", "$", model.text), OK);
         }
-        const before = model.text;
-        const request = requestOn(random, JSON.parse(before!));
+        if (parsed.text !== model.text)
+          parsed = { text: model.text!, root: JSON.parse(model.text!) };
+        const request = requestOn(random, parsed.root);
         const what = `step ${step}: ${request.join(" ").slice(0, 300)}`;
         // JSON.MSET keeps the triples before the one that finds no memory.
         t.heap.refuseEvery = request[0] !== "MSET" && random.chance(0.1) ? 1 : 0;
