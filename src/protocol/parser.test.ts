@@ -166,3 +166,19 @@ test("a long argument that has come in part leaves nothing in the heap", () => {
   parser.release();
   assert.equal(unitsUsed(heap), 0);
 });
+
+test("a long request reuses the buffer of a finished one, and no two hold it at once", () => {
+  const { parser: one, heap } = newParser();
+  const two = new Parser(heap, new Args());
+  const wordsOf = (letter: string) => Array.from({ length: 1000 }, (_, n) => letter.repeat(80) + n);
+  const read = ({ args }: Parser) => Array.from({ length: args.count }, (_, i) => args.text(i));
+  assert.equal(feed(one, request(wordsOf("a")), 65_536), 1);
+  const { buffer } = one.args;
+  one.finish();
+  const cut = request(wordsOf("b"));
+  assert.equal(feed(two, cut.subarray(0, 40_000), 65_536), 0);
+  assert.equal(feed(one, request(wordsOf("c")), 65_536), 1);
+  assert.equal(feed(two, cut.subarray(40_000), 65_536), 1);
+  assert.ok(two.args.buffer === buffer);
+  assert.deepEqual([read(one), read(two)], [wordsOf("c"), wordsOf("b")]);
+});

@@ -51,6 +51,13 @@ const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(NO_BYTES.buffer);
 /** The buffer is given up between requests when it has grown beyond this. */
 const KEEP_BYTES = 65536;
+/**
+ * For each thread's heap, the last buffer that was given up. The next long request borrows it,
+ * since a new buffer for each would cause one full garbage collection after another.
+ */
+const spares: WeakMap<Heap, Uint8Array> = new WeakMap();
+const SPARE_BYTES_MAX: number = 4 * KEEP_BYTES;
+const BORROWED_FROM: number = KEEP_BYTES / 4;
 
 export type ParserLimits = {
   /** proto-max-bulk-len. */
@@ -369,11 +376,18 @@ export class Parser {
     if (needed > this.buffer.length) {
       let size = Math.max(1024, this.buffer.length * 2);
       while (size < needed) size *= 2;
-      const bigger = new Uint8Array(size);
+      const bigger = this.takeSpare(size) ?? new Uint8Array(size);
       bigger.set(this.buffer.subarray(0, at));
       this.buffer = bigger;
       this.view = new DataView(bigger.buffer);
     }
+  }
+
+  private takeSpare(bytes: number): Uint8Array | null {
+    const spare = spares.get(this.heap);
+    if (spare === undefined || bytes < BORROWED_FROM || bytes > spare.length) return null;
+    spares.delete(this.heap);
+    return spare;
   }
 
   private tooLong(): string {
@@ -414,7 +428,10 @@ export class Parser {
       for (const big of bigs) if (big && big.block !== 0) this.heap.freeLarge(big.block);
       this.args.bigs = null;
     }
-    if (this.buffer.length > KEEP_BYTES) this.giveUp();
+    if (this.buffer.length > KEEP_BYTES) {
+      if (this.buffer.length <= SPARE_BYTES_MAX) spares.set(this.heap, this.buffer);
+      this.giveUp();
+    }
     this.args.shrink();
   }
 
