@@ -74,6 +74,20 @@ export class CommandStats {
     return sum;
   }
 
+  /** The commands that any row has counted, in ascending order. */
+  used(): number[] {
+    const { all, commands } = this;
+    const [stride, end] = [commands * FIELDS, this.rows * commands * FIELDS];
+    const found: number[] = [];
+    for (let command = 0; command < commands; command++) {
+      let count = 0;
+      for (let at = command * FIELDS; at < end; at += stride)
+        count += all[at + CALLS]! + all[at + REJECTED]! + all[at + FAILED]!;
+      if (count > 0) found.push(command);
+    }
+    return found;
+  }
+
   /** Microseconds of all calls of all commands in the first `rows` rows. */
   totalUsec(rows: number): number {
     let usec = 0;

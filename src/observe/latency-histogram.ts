@@ -56,7 +56,10 @@ const GROUP_BITS = 6;
 const CELLS: number = BUCKETS + (BUCKETS >>> GROUP_BITS);
 
 function countAt(cells: Int32Array, cell: number): number {
-  return cells[cell * COUNT_WORDS + 1]! * LOW_END + (cells[cell * COUNT_WORDS]! >>> 0);
+  const low = cells[cell * COUNT_WORDS]!;
+  const high = cells[cell * COUNT_WORDS + 1]!;
+  // Nearly all counts fit 31 bits, which keeps the sums in integer arithmetic.
+  return high === 0 && low >= 0 ? low : high * LOW_END + (low >>> 0);
 }
 
 export function latencyHistogramBytes(commands: number): number {

@@ -9,7 +9,7 @@ import type { InfoView } from "./view.ts";
 
 function commandLines(view: InfoView): string[] {
   const lines: string[] = [];
-  for (const command of view.server.commands.list) {
+  for (const command of view.usedCommands()) {
     const { calls, usec, rejected, failed } = view.commandUse(command.id);
     if (calls === 0 && rejected === 0 && failed === 0) continue;
     const perCall = calls === 0 ? 0 : usec / calls;
@@ -72,20 +72,25 @@ export const ERRORSTATS: Section = {
   ],
 };
 
-function latencyLines({ server }: InfoView): string[] {
-  const { commands, commandStats, config, latencyHistograms } = server;
+/** Whole nanoseconds as microseconds with three decimals. It is faster than `toFixed`. */
+function usecText(ns: number): string {
+  return `${Math.floor(ns / 1000)}.${String(1000 + (ns % 1000)).slice(1)}`;
+}
+
+function latencyLines(view: InfoView): string[] {
+  const { commandStats, config, latencyHistograms } = view.server;
   const { latencyPercentiles } = config;
   if (!config.latencyTracking) return [];
+  const labels = latencyPercentiles.map((percentile, i) => `${i > 0 ? "," : ""}p${percentile}=`);
   const lines: string[] = [];
-  for (const { id, name } of commands.list) {
+  for (const { id, name } of view.usedCommands()) {
     if (commandStats.trackedCalls(id) === 0) continue;
     const histogram = latencyHistograms.of(id);
     if (histogram.total === 0) continue;
-    const values = latencyPercentiles.map((percentile) => {
-      const usec = valueAtPercentile(histogram, percentile) / 1000;
-      return `p${percentile}=${usec.toFixed(3)}`;
-    });
-    lines.push(`latency_percentiles_usec_${name}:${values.join(",")}`);
+    let line = `latency_percentiles_usec_${name}:`;
+    for (let i = 0; i < labels.length; i++)
+      line += labels[i]! + usecText(valueAtPercentile(histogram, latencyPercentiles[i]!));
+    lines.push(line);
   }
   return lines;
 }

@@ -19,6 +19,7 @@ import { SLOTS, UNIT_BYTES } from "../../../limits.ts";
 import type { CommandUse } from "../../../observe/command-stats.ts";
 import type { StatName } from "../../../observe/counters.ts";
 import { ownerRow } from "../../../observe/rows.ts";
+import type { Command } from "../../core/command.ts";
 import type { Server, Session } from "../../core/session.ts";
 
 export type Keyspace = {
@@ -46,6 +47,7 @@ export class InfoView {
   readonly lastSlot: number;
   readonly isSentinel: boolean;
   #memory: MemoryFigures | null = null;
+  #usedCommands: Command[] | null = null;
   #usage: Usage | null = null;
 
   constructor(session: Session) {
@@ -79,6 +81,13 @@ export class InfoView {
     for (let row = ownerRow(threads, thread); row < stats.rows; row += threads)
       sum += stats.of(row, name);
     return sum;
+  }
+
+  /** The commands that have been counted on any port. */
+  usedCommands(): readonly Command[] {
+    const { commands, commandStats } = this.server;
+    this.#usedCommands ??= commandStats.used().map((id) => commands.list[id]!);
+    return this.#usedCommands;
   }
 
   commandUse(command: number): CommandUse {
