@@ -19,7 +19,7 @@ import { SLOTS, UNIT_BYTES } from "../../../limits.ts";
 import type { CommandUse } from "../../../observe/command-stats.ts";
 import type { StatName } from "../../../observe/counters.ts";
 import { ownerRow } from "../../../observe/rows.ts";
-import type { Command } from "../../core/command.ts";
+import type { CommandInfo } from "../../core/catalog.ts";
 import type { Server, Session } from "../../core/session.ts";
 
 export type Keyspace = {
@@ -47,7 +47,7 @@ export class InfoView {
   readonly lastSlot: number;
   readonly isSentinel: boolean;
   #memory: MemoryFigures | null = null;
-  #usedCommands: Command[] | null = null;
+  #usedCommands: CommandInfo[] | null = null;
   #usage: Usage | null = null;
 
   constructor(session: Session) {
@@ -84,7 +84,7 @@ export class InfoView {
   }
 
   /** The commands that have been counted on any port. */
-  usedCommands(): readonly Command[] {
+  usedCommands(): readonly CommandInfo[] {
     const { commands, commandStats } = this.server;
     this.#usedCommands ??= commandStats.used().map((id) => commands.list[id]!);
     return this.#usedCommands;
