@@ -102,6 +102,10 @@ export class LongDoublePair {
   add(other: LongDoublePair): boolean {
     const highs = this.high + other.high;
     const lost = sumError(this.high, other.high);
+    if (lost === 0 && this.low === 0 && other.low === 0) {
+      this.high = highs;
+      return true;
+    }
     const lows = this.low + other.low;
     if (sumError(this.low, other.low) !== 0 || sumError(lost, lows) !== 0) return false;
     const low = sumError(highs, lost + lows);

@@ -77,6 +77,24 @@ describe("arrays", needs("redis-8"), () => {
       assert.equal(show(ours![n]!.reply), show(theirs![n]!.reply), `${call} ${seedText(seed)}`);
   }
 
+  test("sums and extremes of integers on both sides of 2^53", async () => {
+    const seed = testSeed(53);
+    const random = new Random(seed);
+    const edges = [0n, 2n ** 31n, 2n ** 32n, 2n ** 52n, 2n ** 53n];
+    const integer = () =>
+      random.pick([1n, -1n]) * random.pick(edges) + BigInt(random.between(-2, 2));
+    const calls = Array.from({ length: 300 }, () => [
+      [
+        "ARSET",
+        "a",
+        0,
+        ...Array.from({ length: 6 }, () => `${random.chance(0.1) ? 0.5 : integer()}`),
+      ],
+      ...["SUM", "MIN", "MAX"].map((name) => ["AROP", "a", 0, 5, name]),
+    ]);
+    await compare(await connect(2), calls.flat(), seed);
+  });
+
   for (const protocol of [2, 3]) {
     const hasFar = protocol === 3;
     test(`random calls in RESP${protocol}, and payloads that go there and back`, async () => {

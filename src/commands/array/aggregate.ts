@@ -17,9 +17,10 @@ import type { Reply } from "../../protocol/reply.ts";
 import { block, int, key, oneOf, str, token } from "../core/grammar.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { highHalf, indexOrReply, lowHalf, NO_INDEX } from "./indexes.ts";
-import { eachInRange, headOrReply, NO_ARRAY, textOf } from "./value.ts";
+import { eachInRange, headOrReply, NO_ARRAY, safeIntegerOf, textOf } from "./value.ts";
 
-type Each = (visit: (text: ViewedRange) => void) => void;
+/** An integer that `takesInteger` accepts is not turned into text, and not visited. */
+type Each = (visit: (text: ViewedRange) => void, takesInteger?: (value: number) => boolean) => void;
 type Operation = (each: Each, reply: Reply, args: Args) => void;
 
 /** A text above this is not a number. */
@@ -66,6 +67,11 @@ function arithmetic(
     let result: LongDouble | LongDoublePair | undefined;
     const exact = (): LongDouble | undefined =>
       result instanceof LongDoublePair ? result.value : result;
+    const takesInteger = (value: number): boolean => {
+      next.high = value;
+      next.low = 0;
+      return result === pair && combinePairs(pair, next);
+    };
     each((text) => {
       if (
         result === pair &&
@@ -78,7 +84,7 @@ function arithmetic(
         return;
       const combined = result === undefined ? value : combine(exact()!, value);
       result = pair.set(combined) ? pair : combined;
-    });
+    }, takesInteger);
     if (result === undefined) reply.nil();
     else reply.text(formatLongDoublePrecise(exact()!));
   };
@@ -158,9 +164,10 @@ export const AROP: CommandSpec = {
       return reply.error(isMatch ? "ERR MATCH requires a value argument" : wrongArity("arop"));
     const head = headOrReply(db, db.findRead(args, 1), reply);
     if (head === NO_ARRAY) return;
-    const each: Each = (visit) =>
+    const each: Each = (visit, takesInteger) =>
       eachInRange(db.store, head, from, to, (element) => {
-        visit(textOf(db.store.heap, element));
+        const value = safeIntegerOf(db.store.heap, element);
+        if (Number.isNaN(value) || !takesInteger?.(value)) visit(textOf(db.store.heap, element));
         return true;
       });
     operation(each, reply, args);

@@ -7,6 +7,7 @@
  * A key is a double. It is the index itself up to 2^53, and beyond that the index without its low
  * 11 bits. The head's own words are the insert position.
  */
+import { int64, int64ToNumber } from "../../base/int64.ts";
 import { entryBlock, readEntry, unlinkBlock } from "../../keyspace/big-entry.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { Database } from "../../keyspace/database.ts";
@@ -22,7 +23,7 @@ import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { type Entry, EntryText } from "../../structures/entry.ts";
+import { type Entry, EntryText, entryInteger, isIntegerEntry } from "../../structures/entry.ts";
 import { AFTER, PROBE } from "../../structures/order-tree.ts";
 import { ARRAY } from "../../structures/record.ts";
 import { replyEntry } from "../core/entry-reply.ts";
@@ -128,6 +129,15 @@ export function textOf(heap: Heap, element: number): EntryText {
   const chunk = element >>> CHUNK_SHIFT;
   readEntry(heap, heap.u8[chunk]!, heap.view[chunk]!, entryAt(element), text);
   return text;
+}
+
+/** The element's value if it is stored as an integer that a double holds exactly; else NaN. */
+export function safeIntegerOf(heap: Heap, element: number): number {
+  const u8 = heap.u8[element >>> CHUNK_SHIFT]!;
+  if (!isIntegerEntry(u8, entryAt(element))) return Number.NaN;
+  entryInteger(u8, entryAt(element));
+  const value = int64ToNumber(int64.hi, int64.lo);
+  return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : Number.NaN;
 }
 
 /** Nil for an element of 0. */
