@@ -61,8 +61,6 @@ export class ChaosNode {
     ];
     const child = spawn(program!, rest, {
       cwd: this.dir,
-      // A warm-up after every restart would be half of a run's CPU.
-      env: { ...process.env, ZEROHOP_DEFAULT_WARM_UP: this.index % 3 === 0 ? "yes" : "no" },
       stdio: ["ignore", "pipe", "pipe"],
     });
     running.add(child);

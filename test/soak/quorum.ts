@@ -59,7 +59,6 @@ export class SoakQuorum {
       "tls-replication": "yes",
       "tls-auth-clients": "optional",
       threads: 2,
-      "warm-up": "yes",
       appendfsync: "everysec",
       "repl-backlog-size": "4mb",
       maxmemory: MAXMEMORY_BYTES,
