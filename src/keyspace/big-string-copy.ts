@@ -4,7 +4,7 @@
  *
  *   1  Under the locks, the handler finds that it needs a copy. `want` pins the block, and the
  *      handler returns PUT_OFF without a change or a reply.
- *   2  The dispatcher releases the locks and calls `make`.
+ *   2  The dispatcher releases the locks, except in a script or transaction, and calls `make`.
  *   3  It takes the locks and runs the command again. The handler finds the same block under its
  *      key, unchanged because it is pinned, and uses the copy (`take`).
  *
@@ -37,7 +37,7 @@ export class BlockCopy {
   isDue = false;
   /** A command was put off. */
   isWanted = false;
-  /** The locks cannot be released, so commands copy under them. */
+  /** The caller cannot run a command again, so handlers make their own copies. */
   isOff = false;
   private readonly heap: Heap;
   private isMade = false;
@@ -110,7 +110,7 @@ export class BlockCopy {
     return this.total;
   }
 
-  /** Makes the copy that was wanted. No lock is held. */
+  /** Makes the copy that was wanted. Needs no lock. */
   make(): void {
     const { heap, from, length, total } = this;
     this.isWanted = false;

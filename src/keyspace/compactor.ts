@@ -78,13 +78,13 @@ export class Compactor {
   }
 
   /** Takes one short step, under at most one lock. */
-  step(reason: number): "stepped" | "locked" | "idle" {
+  step(reason: number, locks: ShardLocks = this.locks): "stepped" | "locked" | "idle" {
     if ((this.pass?.reason ?? -1) < reason && !this.begin(reason)) return "idle";
     const pass = this.pass!;
     if (pass.chunk < CHUNKS_MAX) this.findSparseSpans(pass);
     else if (pass.shards.length === 0 || pass.sparseBytes < this.growth(pass.reason) / 2)
       this.end(pass);
-    else if (!this.moveBlocks(pass)) return "locked";
+    else if (!this.moveBlocks(pass, locks)) return "locked";
     return "stepped";
   }
 
@@ -140,7 +140,7 @@ export class Compactor {
   }
 
   /** False if the shard is busy. */
-  private moveBlocks(pass: Pass): boolean {
+  private moveBlocks(pass: Pass, locks: ShardLocks): boolean {
     const { store } = this;
     const { control, heap } = store;
     const shard = pass.shards.at(-1)!;
@@ -148,7 +148,7 @@ export class Compactor {
     const newSpans = NEW_SPANS + heap.pool.idleSpans() / 2;
     pass.walk ??= new ShardCompaction(store, new BlockMover(heap, shard, pass.sparse, newSpans));
     const { walk } = pass;
-    const isLocked = this.locks.tryShard(shard, () => {
+    const isLocked = locks.tryShard(shard, () => {
       const before = control[shardRow(shard) + S_SPANS]!;
       walk.step();
       store.stats.add(MOVED, walk.mover.moves);

@@ -259,9 +259,9 @@ describe("memory", () => {
   });
 
   /** A heap without a free span, in which two of every three small keys were deleted. */
-  function fullWorld(keys: number): { w: World; control: Int32Array } {
+  function fullWorld(keys: number, tag = "{k}"): { w: World; control: Int32Array } {
     const w = new World();
-    const many = Array.from({ length: keys }, (_, i) => `{k}${i}`);
+    const many = Array.from({ length: keys }, (_, i) => `${tag}${i}`);
     for (const key of many) w.client.call("SET", key, "v".repeat(1000));
     w.client.call("DEL", ...many.filter((_, i) => i % 3 !== 0));
     const control = new Int32Array(w.server.host.shared.control);
@@ -289,6 +289,37 @@ describe("memory", () => {
       assert.ok(w.client.call("GET", "k").includes(`\n${BIG}\0`));
       w.expectSound();
     });
+  }
+
+  for (const [where, tag] of [
+    ["its own", "{k}"],
+    ["another", "{other}"],
+  ]) {
+    for (const kind of ["transaction", "script"]) {
+      test(`a ${kind} compacts ${where} shard for a copy`, () => {
+        const { w } = fullWorld(12_000, tag);
+        const { store } = w.server.host.servers[0]!.context;
+        Object.defineProperty(store.heap.pool, "mayTouch", { value: () => true });
+        const calls = [
+          ["INCR", "{k}n"],
+          ["SETRANGE", "k", String(5 * MB), "x"],
+          ["INCR", "{k}n"],
+        ];
+        let reply: string;
+        if (kind === "script") {
+          const body = calls.map((words) => `redis.call('${words.join("', '")}')`);
+          reply = w.client.call("EVAL", `return {${body.join(", ")}}`, "2", "k", "{k}n");
+        } else {
+          for (const words of [["MULTI"], ...calls]) w.client.call(...words);
+          reply = w.client.call("EXEC");
+        }
+        assert.equal(reply, `*3\r\n:1\r\n:${5 * MB + 1}\r\n:2\r\n`);
+        assert.ok(w.other.call("GET", "k").includes(`\n${BIG}\0`));
+        for (let i = 0; i < 12_000; i += 3)
+          assert.equal(w.other.call("GET", `${tag}${i}`), `$1000\r\n${"v".repeat(1000)}\r\n`);
+        w.expectSound();
+      });
+    }
   }
 
   test("with too few holes to compact, a copy is refused, and small strings still grow", () => {

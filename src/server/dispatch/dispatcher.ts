@@ -130,7 +130,9 @@ export class Dispatcher implements ShardsHost {
     this.earlyFlush = new EarlyFlush(context, parts.flushClients);
     const each = new EachShard(context, locks);
     this.counts = new CallCounts(context, locks, parts.times.estimates);
-    this.nested = new NestedCalls(context, each, new LinkedKeyLocks(context, locks));
+    this.nested = new NestedCalls(context, each, new LinkedKeyLocks(context, locks), (bytes) =>
+      parts.memory.compactNow(bytes, locks.withinCommand),
+    );
     this.serving = new Serving(context, locks, parts.pause, events);
     this.takeTarget();
     const { counts, nested, serving } = this;

@@ -271,7 +271,6 @@ export class Exec {
     }
     reply.array(transaction.count);
     session.isNested = true;
-    store.blockCopy.isOff = true;
     store.effects?.open();
     for (let index = 0; index < transaction.count; index++) {
       const command = this.commandOf(transaction, index);
@@ -280,7 +279,6 @@ export class Exec {
     }
     context.mustFinish = false;
     store.effects?.close();
-    store.blockCopy.isOff = false;
     session.isNested = false;
   }
 }

@@ -72,6 +72,8 @@ const FAILURES_MAX = 4;
 
 /** What a step of compaction counts toward the work of a round. */
 const COMPACTION_VISITS = 1024;
+/** `compactNow` gives up after this many waits for a shard, whose holder may wait for ours. */
+const LOCK_WAITS_MAX = 100;
 
 const GROWN_UNITS: number = (2 << 20) / UNIT_BYTES;
 
@@ -397,6 +399,19 @@ export class MemoryGate {
     const mustWait = this.compactUntil(isThere, this.clock.monotonicMs()) === LATER;
     if (mustWait) this.wait(0);
     return mustWait;
+  }
+
+  /** Like `awaitsBlock`, for a script or transaction, which cannot yield. */
+  compactNow(bytes: number, locks: ShardLocks): void {
+    const { pool } = this.store.heap;
+    for (
+      let waits = 0;
+      waits < LOCK_WAITS_MAX && !pool.isSealed && !pool.allows(bytes + SPAN_BYTES);
+    ) {
+      const outcome = this.compactor.step(BEFORE_REFUSAL, locks);
+      if (outcome === "idle") return;
+      if (outcome === "locked") waits++;
+    }
   }
 
   /** ADMITTED once there is room, REFUSED if compaction cannot make it, or LATER. */

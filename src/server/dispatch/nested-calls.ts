@@ -51,8 +51,15 @@ export class NestedCalls {
   readonly links: LinkedKeyLocks;
   private readonly context: ThreadContext;
   private readonly each: EachShard;
+  private readonly compactFor: (bytes: number) => void;
 
-  constructor(context: ThreadContext, each: EachShard, links: LinkedKeyLocks) {
+  constructor(
+    context: ThreadContext,
+    each: EachShard,
+    links: LinkedKeyLocks,
+    compactFor: (bytes: number) => void,
+  ) {
+    this.compactFor = compactFor;
     this.links = links;
     this.context = context;
     this.each = each;
@@ -196,6 +203,25 @@ export class NestedCalls {
     }
     if (command.hasKeys) this.keepKeys(command, db, args);
     command.runData(db, args, reply, session);
+    if (context.store.blockCopy.isDue) this.runWithCopy(session, command, db, args, reply);
     context.store.effects?.commit(command.id, db.index, this.slotUsed(command, locks, args), args);
+  }
+
+  /** Copies a big string under the locks. The handler has returned, so blocks may move first. */
+  private runWithCopy(
+    session: Session,
+    command: Command,
+    db: Database,
+    args: Args,
+    reply: Reply,
+  ): void {
+    const { blockCopy, heap } = this.context.store;
+    while (blockCopy.isWanted) {
+      this.compactFor(blockCopy.wantedBytes);
+      blockCopy.make();
+      if (blockCopy.block !== 0) heap.work.copied(blockCopy.wantedBytes);
+      command.runData(db, args, reply, session);
+    }
+    blockCopy.finish();
   }
 }

@@ -103,27 +103,22 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   run(session: Session, command: Command, args: Args, reply: Reply): number {
-    const { context, counts, engine, host, locked, locks, memory, nested, running, serving } =
-      this.parts;
+    const { context, counts, engine, locked, locks, memory, nested, running, serving } = this.parts;
     nested.findSlots(command, args);
     const redirect = nested.redirect(session, command, args);
     if (redirect !== null) {
       counts.refuseNested(command, reply, redirect);
       return DONE;
     }
-    const libraries = context.store.control[H_LIBRARIES];
-    const script = engine.find(command, args, session.isHttp === true);
-    if (typeof script === "string") {
-      // A transaction may have deleted the library, and be about to load it again.
-      if (command.name.startsWith("fcall")) {
-        const failed = this.passLibraryChanges();
-        if (failed >= 0) return locked.wait(session, command, reply, failed);
-        if (context.store.control[H_LIBRARIES] !== libraries) return AGAIN;
-      }
-      reply.error(script);
-      host.show(session, command, args);
-      return DONE;
+    const libraries = context.store.control[H_LIBRARIES]!;
+    let script = engine.find(command, args, session.isHttp === true);
+    if (script === OOM) {
+      // The script cache has no room for a new text. Admission compacts the heap.
+      if (memory.admit(args.plainBytes()) === LATER) return PARKED;
+      script = engine.find(command, args, session.isHttp === true);
     }
+    if (typeof script === "string")
+      return this.failLookup(session, command, args, reply, script, libraries);
     // No script starts during a runaway one, or they could occupy every thread.
     if (!session.isApplying && running.refusal() !== null)
       return locked.wait(session, command, reply, 0);
@@ -169,6 +164,27 @@ export class ScriptCalls implements ScriptCaller {
     this.forfeited.end(reply, running.wasLate);
     if (context.store.ready.length > 0) serving.run(-1);
     locks.release();
+    return DONE;
+  }
+
+  /** `libraries` is the version of the libraries before the lookup. */
+  private failLookup(
+    session: Session,
+    command: Command,
+    args: Args,
+    reply: Reply,
+    error: string,
+    libraries: number,
+  ): number {
+    const { context, host, locked } = this.parts;
+    // A transaction may have deleted the library, and be about to load it again.
+    if (command.name.startsWith("fcall")) {
+      const failed = this.passLibraryChanges();
+      if (failed >= 0) return locked.wait(session, command, reply, failed);
+      if (context.store.control[H_LIBRARIES] !== libraries) return AGAIN;
+    }
+    reply.error(error);
+    host.show(session, command, args);
     return DONE;
   }
 
@@ -239,11 +255,8 @@ export class ScriptCalls implements ScriptCaller {
     this.mayCrossSlots = flags === null || flags.has("allow-cross-slot-keys");
     this.slot = nested.keys.count > 0 ? args.slot[nested.keys.at[0]!]! : -1;
     this.keys.begin(args, nested.keys.count);
-    const { blockCopy } = context.store;
     const { db, isNested } = session;
-    const wasOff = blockCopy.isOff;
     session.isNested = true;
-    blockCopy.isOff = true;
     running.begin(script.name, script.isFunction, args, session.id);
     const { errors, length } = reply;
     engine.run(script, args, this, reply);
@@ -252,7 +265,6 @@ export class ScriptCalls implements ScriptCaller {
       context.commandStats.failed(command.id);
     this.meter?.scriptRan(locks.scriptLock, running.elapsedMs);
     running.end();
-    blockCopy.isOff = wasOff;
     session.isNested = isNested;
     this.session = null;
     this.setTelling(true);

@@ -71,6 +71,10 @@ export class DispatchLocks implements ShardLocks {
    * takes many steps times them together.
    */
   readonly brief: ShardLocks = { tryShard: (shard, run) => this.tryBriefly(shard, run) };
+  /** For compaction between the commands of a script or transaction. */
+  readonly withinCommand: ShardLocks = {
+    tryShard: (shard, run) => this.tryWithinCommand(shard, run),
+  };
   private readonly context: ThreadContext;
   private readonly host: LockHost;
   private readonly control: Int32Array;
@@ -247,6 +251,10 @@ export class DispatchLocks implements ShardLocks {
   private releaseLine(line: number): void {
     const { events } = this.host;
     if (events.hasPending) events.commit();
+    this.unlock(line);
+  }
+
+  private unlock(line: number): void {
     const parked = release(this.control, line);
     if (parked !== 0) this.host.wakeParked(parked);
   }
@@ -321,6 +329,16 @@ export class DispatchLocks implements ShardLocks {
     this.releaseOne(shard);
     this.taken++;
     return count;
+  }
+
+  /** Leaves the command's time frozen, and its events uncommitted. */
+  private tryWithinCommand(shard: number, run: () => void): boolean {
+    const isHeld = this.holds(shard);
+    if (!isHeld && !this.acquireLine(shardRow(shard))) return false;
+    this.context.store.heap.pool.sync();
+    run();
+    if (!isHeld) this.unlock(shardRow(shard));
+    return true;
   }
 
   private tryBriefly(shard: number, run: () => void): boolean {
