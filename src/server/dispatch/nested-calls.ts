@@ -1,5 +1,5 @@
 /**
- * Commands within EXEC or a script. They run under the enclosing command's locks, and never wait,
+ * Commands within EXEC or a script. They run under the enclosing command's locks, and never yield,
  * evict or defer work.
  */
 import type { Args } from "../../base/args.ts";
