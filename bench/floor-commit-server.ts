@@ -13,9 +13,9 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 import type { LinkHandler } from "../src/env/env.ts";
-import { adoptHandle } from "../src/env/sockets/handle-pipe.ts";
-import { listenAt } from "../src/env/sockets/listen.ts";
-import { type AcceptedHandle, SocketLink } from "../src/env/sockets/socket-link.ts";
+import { adoptHandle } from "../src/env/sockets/libuv/handle-pipe.ts";
+import { listenAt } from "../src/env/sockets/libuv/listen.ts";
+import { type AcceptedHandle, SocketLink } from "../src/env/sockets/libuv/socket-link.ts";
 
 const STAR = 42;
 const OK = "+OK\r\n";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { controlWords, H_CONTROL_LOCK, LOCK_OWNER } from "../../src/memory/layout.ts";
 import { acquire, release } from "../../src/memory/lock.ts";
-import { type ControlChannel, ControlLog } from "../../src/server/threads/control-log.ts";
+import { type ControlChannel, ControlLog } from "../../src/server/threads/control/control-log.ts";
 import { type Body, type Fault, Machine, type Scheduler, type StepThread } from "./machine.ts";
 import { everyOrder, randomScheduler } from "./schedulers.ts";
 

@@ -11,8 +11,8 @@ import { test } from "node:test";
 import { Random } from "../../src/base/random.ts";
 import { VALUE_TYPES } from "../../src/commands/value-types.ts";
 import { emptyDatabase, freeGarbageSlice } from "../../src/keyspace/flush.ts";
-import { makeRoots } from "../../src/keyspace/roots.ts";
 import { Store } from "../../src/keyspace/store.ts";
+import { makeRoots } from "../../src/keyspace/tables/roots.ts";
 import type { Heap } from "../../src/memory/heap.ts";
 import {
   DATABASE_ROW_WORDS,

@@ -11,7 +11,7 @@ import { Journal } from "../../src/journal/log/journal.ts";
 import { JournalWriter } from "../../src/journal/log/journal-writer.ts";
 import { LeaseCheck } from "../../src/journal/log/lease-check.ts";
 import { RingWriter } from "../../src/journal/log/ring.ts";
-import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/kept-values.ts";
+import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/snapshot/kept-values.ts";
 import { ReplicationStatus } from "../../src/observe/replication-status.ts";
 import { ElectionGroup } from "../../src/quorum/election-group.ts";
 import { PrimaryTrail } from "../../src/quorum/primary-trail.ts";

@@ -11,8 +11,8 @@ import type { Config } from "../config/config.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
 import { openFiles, systemUsage, type Usage } from "../env/process/usage.ts";
 import type { Database } from "../keyspace/database.ts";
-import { averageTimeToLive } from "../keyspace/expiry.ts";
-import { usedBytes } from "../keyspace/roots.ts";
+import { averageTimeToLive } from "../keyspace/expiry/expiry.ts";
+import { usedBytes } from "../keyspace/tables/roots.ts";
 import { CHUNKS_MAX, SLOTS, SPAN_BYTES } from "../limits.ts";
 import {
   CHUNK_ROW_WORDS,
@@ -28,7 +28,7 @@ import type { StatName } from "../observe/counters.ts";
 import type { Histogram } from "../observe/latency-histogram.ts";
 import { ownerRow, threadOfRow } from "../observe/rows.ts";
 import type { SlowLog } from "../observe/slow-log.ts";
-import type { Standing } from "../server/threads/role-view.ts";
+import type { Standing } from "../server/threads/main/role-view.ts";
 import {
   newLockCounters,
   type SharedState,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { HttpAnswer } from "../env/sockets/http-server.ts";
+import type { HttpAnswer } from "../env/sockets/http/http-server.ts";
 import { type AdminPages, answer } from "./routes.ts";
 
 function pages(reason: string | null): AdminPages {

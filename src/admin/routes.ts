@@ -6,7 +6,7 @@ import {
   type HttpAnswer,
   type HttpRequest,
   refuseForeignHost,
-} from "../env/sockets/http-server.ts";
+} from "../env/sockets/http/http-server.ts";
 import { prefersOpenMetrics } from "./accept.ts";
 import type { Format } from "./metrics-page.ts";
 

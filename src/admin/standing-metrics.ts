@@ -1,6 +1,6 @@
 /** Metrics that say whether the data is safe: files, replicas, the cluster and the quorum. */
 import { rosterOf } from "../config/roster.ts";
-import type { Standing } from "../server/threads/role-view.ts";
+import type { Standing } from "../server/threads/main/role-view.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
 import { leaseLeftMs, nodeLeases, SERVING_LEASE } from "../topology/lease.ts";
 import type { Figures } from "./figures.ts";

@@ -42,7 +42,7 @@ import {
   type ClusterPort,
   IS_ENDING,
   type Spread,
-} from "../server/threads/cluster-rpc.ts";
+} from "../server/threads/control/cluster-rpc.ts";
 import { clientPort } from "../topology/cluster-map.ts";
 import { CommitLease } from "../topology/commit-lease.ts";
 import type { ElectionEvent } from "../topology/election-event.ts";

@@ -1,5 +1,5 @@
 import type { Config } from "../config/config.ts";
-import type { ClusterEndpoint } from "../server/threads/cluster-rpc.ts";
+import type { ClusterEndpoint } from "../server/threads/control/cluster-rpc.ts";
 import type { ClusterSettings } from "./state/host.ts";
 
 /** A live view of the cluster directives, so that CONFIG SET takes effect. */

@@ -4,7 +4,7 @@
  */
 import { assert } from "../base/assert.ts";
 import { SLOTS } from "../limits.ts";
-import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 import type { RowRun } from "../server/threads/shard-jobs.ts";
 import type { ClusterRow } from "../topology/cluster-map.ts";
 import {

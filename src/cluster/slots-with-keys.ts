@@ -1,6 +1,6 @@
 /** Finds the slots in which this node has keys, without taking a lock on the main thread. */
 import { SLOTS } from "../limits.ts";
-import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 
 /** Slots queried at a time. Must divide the number of slots. */
 const BATCH = 256;

@@ -7,7 +7,7 @@
 import type { Timers } from "../env/env.ts";
 import { FOLLOWED } from "../replication/progress.ts";
 import { WritePauses } from "../replication/write-pauses.ts";
-import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 import type { SlotRows } from "./slot-rows.ts";
 
 /** The longest pause for a first replica, which may be gone or need a full sync. */

@@ -7,9 +7,9 @@ import { assert } from "../base/assert.ts";
 import { keySlot } from "../base/crc16.ts";
 import type { Database } from "../keyspace/database.ts";
 import { hasGarbage } from "../keyspace/flush.ts";
-import { eachLabelBlock } from "../keyspace/label-index.ts";
-import { unitsOfValue } from "../keyspace/large-value.ts";
+import { eachLabelBlock } from "../keyspace/indexes/label-index.ts";
 import type { Store } from "../keyspace/store.ts";
+import { unitsOfValue } from "../keyspace/values/large-value.ts";
 import { BIG_STRING_BYTES, SLOTS } from "../limits.ts";
 import {
   CHUNK_SHIFT,

@@ -1,4 +1,4 @@
-import type { Thresholds } from "../keyspace/thresholds.ts";
+import type { Thresholds } from "../keyspace/values/thresholds.ts";
 import type { Config } from "./config.ts";
 
 /** Puts what the directives of small encodings say into a thread's thresholds. */

@@ -12,9 +12,9 @@ import {
   type TlsContexts,
   type TlsIdentity,
   type TlsOptions,
-} from "../env/sockets/tls-context.ts";
-import type { TlsRole } from "../env/sockets/tls-handshake.ts";
-import { withTls } from "../env/sockets/tls-link.ts";
+} from "../env/sockets/tls/tls-context.ts";
+import type { TlsRole } from "../env/sockets/tls/tls-handshake.ts";
+import { withTls } from "../env/sockets/tls/tls-link.ts";
 import { systemWaiting } from "../env/system.ts";
 import type { Change, Config } from "./config.ts";
 import type { DirectiveName } from "./directive-name.ts";

@@ -13,7 +13,7 @@ import {
   type HttpAnswer,
   type HttpRequest,
   refuseForeignHost,
-} from "../env/sockets/http-server.ts";
+} from "../env/sockets/http/http-server.ts";
 import { CONSOLE_IDLE_MS } from "../limits.ts";
 import type { Words } from "../tool/cli/cli.ts";
 import { planOf } from "../tool/cluster/job.ts";

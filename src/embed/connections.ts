@@ -3,7 +3,7 @@
  * catch an error in a system callback, so all callbacks go through `guarded`, which breaks the
  * store rather than the application.
  */
-import type { StartableLink } from "../env/sockets/net-link.ts";
+import type { StartableLink } from "../env/sockets/portable/net-link.ts";
 import { systemTimers } from "../env/system.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import type { Ending } from "./call-host.ts";

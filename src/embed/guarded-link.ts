@@ -1,7 +1,7 @@
 /** A session's link: a socket whose callbacks go through `guarded`. */
 import type { Link, LinkHandler } from "../env/env.ts";
-import type { StartableLink } from "../env/sockets/net-link.ts";
-import { PolledOutput } from "../env/sockets/polled-output.ts";
+import { PolledOutput } from "../env/sockets/buffers/polled-output.ts";
+import type { StartableLink } from "../env/sockets/portable/net-link.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import type { StoreThread } from "./store-thread.ts";
 

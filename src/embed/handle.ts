@@ -5,7 +5,7 @@
  */
 import type { ServerStatus } from "../commands/core/session.ts";
 import type { ChunkMessage } from "../memory/pool.ts";
-import type { ControlEntry } from "../server/threads/control-entry.ts";
+import type { ControlEntry } from "../server/threads/control/control-entry.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";
 import type { StoreHandle } from "./types.ts";
 

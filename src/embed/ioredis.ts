@@ -2,8 +2,8 @@
 
 import { realTime } from "../env/real-time.ts";
 import type { Defer } from "../env/same-turn.ts";
-import { MemorySocket } from "../env/sockets/memory-socket.ts";
-import type { StartableLink } from "../env/sockets/net-link.ts";
+import { MemorySocket } from "../env/sockets/in-process/memory-socket.ts";
+import type { StartableLink } from "../env/sockets/portable/net-link.ts";
 import type { IoredisOptions } from "./types.ts";
 
 /** As in ioredis. */

@@ -8,9 +8,9 @@ import {
   listenAt,
   listenTcp,
   listenUnix,
-} from "../env/sockets/listen.ts";
-import { linkOf } from "../env/sockets/net-link.ts";
-import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
+} from "../env/sockets/libuv/listen.ts";
+import type { AcceptedHandle } from "../env/sockets/libuv/socket-link.ts";
+import { linkOf } from "../env/sockets/portable/net-link.ts";
 import { Connections } from "./connections.ts";
 import { hearBell } from "./sessions/bell.ts";
 import type { StoreThread } from "./store-thread.ts";

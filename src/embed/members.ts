@@ -164,7 +164,7 @@ export class Members {
     return Atomics.load(this.words, row * ROW_WORDS + UNFLUSHED) !== 0;
   }
 
-  /** The words for blocks that are pinned; see keyspace/big-string. */
+  /** The words for blocks that are pinned; see keyspace/values/big-string. */
   pinned(row: number): Int32Array {
     return this.words.subarray(row * ROW_WORDS + PINNED, (row + 1) * ROW_WORDS);
   }

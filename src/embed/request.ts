@@ -12,7 +12,7 @@
 import type { Word } from "../api/words.ts";
 import { isUint8Array, trueLength, wrongWord } from "../api/words.ts";
 import { Args } from "../base/args.ts";
-import { bigStart, makeBigBlock } from "../keyspace/big-string.ts";
+import { bigStart, makeBigBlock } from "../keyspace/values/big-string.ts";
 import { BIG_ARGUMENT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT } from "../memory/layout.ts";

@@ -3,7 +3,7 @@
  * threads, and a joining handle's requests for state. Messages of each kind keep their order.
  */
 import type { ThreadChannel } from "../env/channel.ts";
-import { Bus, type BusMessage } from "../server/threads/bus.ts";
+import { Bus, type BusMessage } from "../server/threads/control/bus.ts";
 import type { StoreState } from "./handle.ts";
 
 export type StoreMessage =

@@ -12,8 +12,8 @@ import { openChannel } from "../env/channel.ts";
 import { block, collectGarbage, soon, systemWaiting } from "../env/system.ts";
 import { hasEnded, nodeThread, onWorkerEnd, ownThread } from "../env/thread-life.ts";
 import type { Devices } from "../env/world.ts";
-import { freeLooseOf, unpinAllOf } from "../keyspace/big-string.ts";
 import { disownGarbage, freeGarbageSlice, hasGarbage } from "../keyspace/flush.ts";
+import { freeLooseOf, unpinAllOf } from "../keyspace/values/big-string.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 import { wakeThread } from "../memory/doorbell.ts";
 import {
@@ -28,8 +28,8 @@ import {
 import { acquire, release } from "../memory/lock.ts";
 import { SESSION_GAUGES, statIndex } from "../observe/counters.ts";
 import type { Reply } from "../protocol/reply.ts";
-import type { ControlEntry } from "../server/threads/control-entry.ts";
-import type { Question } from "../server/threads/rpc.ts";
+import type { ControlEntry } from "../server/threads/control/control-entry.ts";
+import type { Question } from "../server/threads/control/rpc.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { newLockCounters } from "../server/threads/shared-state.ts";
 import type { ThreadHost } from "../server/threads/thread-parts.ts";

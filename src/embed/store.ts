@@ -7,7 +7,7 @@ import { defineMethods, type Methods } from "../api/methods.ts";
 import { checkOptions, kindOf, optionKinds } from "../api/options.ts";
 import { withText } from "../api/text.ts";
 import type { Text, Word } from "../api/words.ts";
-import { unixUrl } from "../env/sockets/unix-path.ts";
+import { unixUrl } from "../env/sockets/listeners/unix-path.ts";
 import { BLOCKING_METHODS, type BlockingMethods } from "./blocking.ts";
 import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";

@@ -11,9 +11,13 @@ import type { Config } from "../config/config.ts";
 import type { AdminVisit } from "../console/site.ts";
 import { errorText, toPath } from "../env/config-host.ts";
 import { onDemand } from "../env/on-demand.ts";
-import { type HttpAnswer, type HttpRequest, makeHttpServer } from "../env/sockets/http-server.ts";
+import {
+  type HttpAnswer,
+  type HttpRequest,
+  makeHttpServer,
+} from "../env/sockets/http/http-server.ts";
 import { CONSOLE_IDLE_MS } from "../limits.ts";
-import type { AdminPort } from "../server/threads/supervisor.ts";
+import type { AdminPort } from "../server/threads/main/supervisor.ts";
 
 export type AdminWorld = {
   readonly figures: FigureSource;

@@ -7,7 +7,7 @@ import { fromPath } from "../env/config-host.ts";
 import { randomHex } from "../env/entropy.ts";
 import { answerOnDemand } from "../env/on-demand.ts";
 import { systemTerminal, type Terminal } from "../env/process/terminal.ts";
-import { makeHttpServer } from "../env/sockets/http-server.ts";
+import { makeHttpServer } from "../env/sockets/http/http-server.ts";
 import { visitFolder } from "../folder/folder-user.ts";
 import type { FolderServer } from "../folder/types.ts";
 import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "../tool/flags.ts";

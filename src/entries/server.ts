@@ -52,17 +52,17 @@ import {
 import { type Bootstrapped, bootstrap, lockFiles } from "../node/bootstrap.ts";
 import { planMember, watchAlone } from "../node/member.ts";
 import { StartError } from "../node/start-error.ts";
-import { BindError } from "../server/threads/listeners.ts";
-import { logo } from "../server/threads/logo.ts";
-import { SAMPLE_MS, Scaler } from "../server/threads/scaler.ts";
-import { type Chunks, firstChunk, type SharedState } from "../server/threads/shared-state.ts";
-import { SHUFFLE_MS, Shuffler } from "../server/threads/shuffler.ts";
+import { BindError } from "../server/threads/accepting/listeners.ts";
+import { logo } from "../server/threads/main/logo.ts";
 import {
   type AdminPort,
   type AdminView,
   type Plan,
   Supervisor,
-} from "../server/threads/supervisor.ts";
+} from "../server/threads/main/supervisor.ts";
+import { SAMPLE_MS, Scaler } from "../server/threads/scaling/scaler.ts";
+import { SHUFFLE_MS, Shuffler } from "../server/threads/scaling/shuffler.ts";
+import { type Chunks, firstChunk, type SharedState } from "../server/threads/shared-state.ts";
 import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
 import { COMMANDS_VERSION, REDIS_VERSION, VERSION } from "../version.ts";
 

@@ -14,8 +14,8 @@ import {
   replace,
 } from "./dial-hooks.ts";
 import { isWindows } from "./runtime.ts";
-import { backSocket } from "./sockets/back-socket.ts";
-import { isOwnPath } from "./sockets/private-socket.ts";
+import { backSocket } from "./sockets/in-process/back-socket.ts";
+import { isOwnPath } from "./sockets/listeners/private-socket.ts";
 import { installWriteGuards, setWriteGuard, type WriteGuard } from "./write-guard.ts";
 
 export type Diversion = {

@@ -13,11 +13,11 @@ import { dialByName } from "./named-dial.ts";
 import { Resolver, type ResolverLog } from "./resolver.ts";
 import { isDenied } from "./runtime.ts";
 import { hasFastPath } from "./sockets/io-path.ts";
-import { type Listener, listenAt, listenTcp, type TcpEndpoint } from "./sockets/listen.ts";
-import { connectNet, linkOf, NetHandle, type StartableLink } from "./sockets/net-link.ts";
-import type { ReservedPort } from "./sockets/reserved-port.ts";
-import type { AcceptedHandle } from "./sockets/socket-link.ts";
-import { binding } from "./sockets/stream-binding.ts";
+import { type Listener, listenAt, listenTcp, type TcpEndpoint } from "./sockets/libuv/listen.ts";
+import type { AcceptedHandle } from "./sockets/libuv/socket-link.ts";
+import { binding } from "./sockets/libuv/stream-binding.ts";
+import type { ReservedPort } from "./sockets/listeners/reserved-port.ts";
+import { connectNet, linkOf, NetHandle, type StartableLink } from "./sockets/portable/net-link.ts";
 
 export type Endpoint = { readonly host: string; readonly port: number };
 

@@ -20,7 +20,7 @@ import { keepingAlive } from "../env/real-time.ts";
 import { systemTimers } from "../env/system.ts";
 import { checkLogHasManifest, checkLogIsRead, manifestPath } from "../node/folder-log.ts";
 import { StartError } from "../node/start-error.ts";
-import type { Supervisor } from "../server/threads/supervisor.ts";
+import type { Supervisor } from "../server/threads/main/supervisor.ts";
 import { VERSION } from "../version.ts";
 import { ControlServer } from "./control-server.ts";
 import {

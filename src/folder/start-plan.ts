@@ -5,7 +5,7 @@ import { entropy, randomHex } from "../env/entropy.ts";
 import { type FolderAddress, readAddress } from "../env/files/folder-address.ts";
 import { sharersOf } from "../env/files/folder-lock.ts";
 import { realTime } from "../env/real-time.ts";
-import { listenTcp } from "../env/sockets/listen.ts";
+import { listenTcp } from "../env/sockets/libuv/listen.ts";
 import { StartError } from "../node/start-error.ts";
 import { HOST, type StartRequest, USER_LOCK } from "./protocol.ts";
 import { inOrder } from "./requested-options.ts";

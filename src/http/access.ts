@@ -7,8 +7,8 @@
 import type { User } from "../acl/user.ts";
 import { DEFAULT_USER } from "../commands/connection/client-names.ts";
 import type { UsersHost } from "../commands/core/hosts/server.ts";
-import type { HttpHeaders } from "../env/sockets/link-http.ts";
-import { isLocalHost } from "../env/sockets/local-host.ts";
+import type { HttpHeaders } from "../env/sockets/http/link-http.ts";
+import { isLocalHost } from "../env/sockets/http/local-host.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import { isLocalAddress } from "../server/session/protected-mode.ts";
 import { standingOf } from "./origins.ts";

@@ -3,7 +3,7 @@
 import type { CommandCatalog } from "../commands/core/catalog.ts";
 import type { Config } from "../config/config.ts";
 import type { Link } from "../env/env.ts";
-import type { HttpConnection, HttpResponse, HttpStream } from "../env/sockets/link-http.ts";
+import type { HttpConnection, HttpResponse, HttpStream } from "../env/sockets/http/link-http.ts";
 import { REST_BODY_BYTES_MAX, REST_PIPELINED_MAX } from "../limits.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { Access, FROM_A_PAGE } from "./access.ts";

@@ -1,6 +1,6 @@
 /** One request whose commands run: gathers their replies, and writes the response. */
 
-import type { HttpHeaders, HttpResponse } from "../env/sockets/link-http.ts";
+import type { HttpHeaders, HttpResponse } from "../env/sockets/http/link-http.ts";
 import { REST_HEARTBEAT_MS } from "../limits.ts";
 import { errorJson, eventText, PIECE_BYTES, resultJson, resultsJson } from "./encoding.ts";
 import { LongBody } from "./long-body.ts";

@@ -1,5 +1,5 @@
 /** The body of a long response, encoded piece by piece as its socket drains. */
-import type { HttpResponse } from "../env/sockets/link-http.ts";
+import type { HttpResponse } from "../env/sockets/http/link-http.ts";
 import { soon } from "../env/system.ts";
 
 export class LongBody {

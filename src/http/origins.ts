@@ -1,6 +1,6 @@
 /** Cross-origin resource sharing, for the web pages that `http-allow-origin` lets in. */
 import type { Config } from "../config/config.ts";
-import type { HttpResponse } from "../env/sockets/link-http.ts";
+import type { HttpResponse } from "../env/sockets/http/link-http.ts";
 
 const PREFLIGHT_SECONDS = 600;
 

@@ -1,5 +1,5 @@
 /** Upstash's REST protocol on one thread. */
-import { httpOnLinks } from "../env/sockets/link-http.ts";
+import { httpOnLinks } from "../env/sockets/http/link-http.ts";
 import {
   HTTP_CHECK_MS,
   REST_HEADER_BYTES_MAX,

@@ -4,7 +4,7 @@
  */
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
 import type { Link } from "../env/env.ts";
-import { feedInput } from "../env/sockets/feed-input.ts";
+import { feedInput } from "../env/sockets/buffers/feed-input.ts";
 import { soon } from "../env/system.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";

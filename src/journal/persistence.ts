@@ -9,7 +9,7 @@ import { type Done, withRemedy } from "../env/files/disk.ts";
 import { wakeEach } from "../memory/doorbell.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
-import type { SharedLoad } from "../server/threads/control-entry.ts";
+import type { SharedLoad } from "../server/threads/control/control-entry.ts";
 import { AppendOnly } from "./aof/append-only.ts";
 import { LoadHelper } from "./load/load-helper.ts";
 import { Journal } from "./log/journal.ts";

@@ -3,7 +3,7 @@
 import type { Position } from "../commands/core/hosts/replication.ts";
 import type { EndOptions } from "../commands/core/hosts/server.ts";
 import type { Done } from "../env/files/disk.ts";
-import { isAnyMigrating } from "../keyspace/migrating-keys.ts";
+import { isAnyMigrating } from "../keyspace/watch/migrating-keys.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import { isScriptLate, killLateReads } from "../server/dispatch/running-script.ts";
 import type { AppendOnly } from "./aof/append-only.ts";

@@ -8,9 +8,9 @@ import { keySlot } from "../base/crc16.ts";
 import { H_FLUSHES, S_INTEREST, S_TRACKED, shardRow } from "../memory/layout.ts";
 import { statIndex } from "../observe/counters.ts";
 import type { StoreContext } from "./context.ts";
-import { changeOf, INDEXED, outdateIndexes } from "./index-hooks.ts";
+import { changeOf, INDEXED, outdateIndexes } from "./indexes/index-hooks.ts";
 import type { Records } from "./records.ts";
-import { I_FIRST, INTEREST_KEYS } from "./watched-keys.ts";
+import { I_FIRST, INTEREST_KEYS } from "./watch/watched-keys.ts";
 
 export const DIRTY: number = statIndex("dirty");
 

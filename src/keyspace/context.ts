@@ -25,7 +25,6 @@ import { EndBlocks } from "../structures/end-block.ts";
 import { OrderTree, PROBE } from "../structures/order-tree.ts";
 import { compareToItem, StreamId } from "../structures/stream-id.ts";
 import { Table } from "../structures/table.ts";
-import { BlockCopy } from "./big-string-copy.ts";
 import type { Effects } from "./effects.ts";
 import {
   LFU_INITIAL,
@@ -34,11 +33,12 @@ import {
   lfuMinutes,
   lruClock,
 } from "./eviction/last-use.ts";
-import type { IndexHooks } from "./index-hooks.ts";
+import type { IndexHooks } from "./indexes/index-hooks.ts";
 import { KeyArgs } from "./key-args.ts";
-import { defaultThresholds, type Thresholds } from "./thresholds.ts";
-import { type ReadyKey, Waiters } from "./waiters.ts";
-import { Interest } from "./watched-keys.ts";
+import { BlockCopy } from "./values/big-string-copy.ts";
+import { defaultThresholds, type Thresholds } from "./values/thresholds.ts";
+import { type ReadyKey, Waiters } from "./watch/waiters.ts";
+import { Interest } from "./watch/watched-keys.ts";
 
 const BULK_MAX: number = 512 << 20;
 

@@ -9,7 +9,7 @@ import { TYPE_MASK } from "../structures/record.ts";
 import { dismantle, eachRecord } from "../structures/table-walks.ts";
 import { SET_BACK_MS } from "./context.ts";
 import type { Database } from "./database.ts";
-import { freeRoots } from "./roots.ts";
+import { freeRoots } from "./tables/roots.ts";
 
 const MIB = 1024 * 1024;
 

@@ -30,6 +30,7 @@ import { statIndex } from "../observe/counters.ts";
 import { dismantle } from "../structures/table-walks.ts";
 import type { StoreContext } from "./context.ts";
 import type { Database } from "./database.ts";
+import type { Store } from "./store.ts";
 import {
   C_GARBAGE_SLOT,
   C_NEXT_GARBAGE,
@@ -37,9 +38,8 @@ import {
   makeRoots,
   nextMarked,
   ROOT_COUNTERS_AT,
-} from "./roots.ts";
-import type { Store } from "./store.ts";
-import { keysOfShard, seesAllKeys } from "./walk.ts";
+} from "./tables/roots.ts";
+import { keysOfShard, seesAllKeys } from "./tables/walk.ts";
 
 const FREED = statIndex("lazyfreed_objects");
 const NEXT_AT: number = ROOT_COUNTERS_AT + C_NEXT_GARBAGE;

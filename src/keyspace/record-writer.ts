@@ -28,12 +28,12 @@ import {
   TYPE_MASK,
 } from "../structures/record.ts";
 import { NO_EXPIRY } from "../structures/segment.ts";
-import { BIG_BLOCK_LOOSE } from "./big-string.ts";
 import type { Changes } from "./changes.ts";
 import type { StoreContext } from "./context.ts";
-import { settleValue, unitsOfValue, V_KIND, valueWord } from "./large-value.ts";
 import type { Records } from "./records.ts";
-import type { SlotTables } from "./slot-tables.ts";
+import type { SlotTables } from "./tables/slot-tables.ts";
+import { BIG_BLOCK_LOOSE } from "./values/big-string.ts";
+import { settleValue, unitsOfValue, V_KIND, valueWord } from "./values/large-value.ts";
 
 /** Longest value of a short record. */
 const SHORT_VALUE_MAX = 0xffff;

@@ -1,6 +1,6 @@
 /** The part of a database that its components need: reading a record by its pointer. */
 import type { StoreContext } from "./context.ts";
-import type { SlotTables } from "./slot-tables.ts";
+import type { SlotTables } from "./tables/slot-tables.ts";
 
 export type Records = {
   readonly store: StoreContext;

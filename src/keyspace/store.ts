@@ -5,8 +5,8 @@
 
 import { StoreContext, type StoreOptions } from "./context.ts";
 import { Database, type ValueType } from "./database.ts";
-import { KeptValues } from "./kept-values.ts";
-import { MODULE_TYPES_FIRST } from "./module-value.ts";
+import { KeptValues } from "./snapshot/kept-values.ts";
+import { MODULE_TYPES_FIRST } from "./values/module-value.ts";
 
 export class Store extends StoreContext {
   declare kept: KeptValues;

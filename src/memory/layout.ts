@@ -9,7 +9,7 @@
  *   databases   DATABASES_MAX x DATABASE_ROW_WORDS
  *   script rows (THREADS_MAX + 1) x LOCK_LINE_WORDS   lock line, state of the thread's script
  *   shard rows  (shards + 1) x SHARD_ROW_WORDS lock line, allocator state, counters
- *   filters     shards x KEPT_FILTER_WORDS     see keyspace/kept-filter.ts
+ *   filters     shards x KEPT_FILTER_WORDS     see keyspace/snapshot/kept-filter.ts
  *
  * A pointer is an int32 that counts units of 8 bytes: the chunk is `p >>> 27`, and the unit within
  * it `p & UNIT_MASK`. It is signed, so that V8 always stores it as a small integer. 0 is nil: unit
@@ -60,7 +60,7 @@ export const H_HASH_KEY_0 = 8;
 export const H_HASH_KEY_1 = 9;
 /** Unix seconds from which segments count their earliest expiry. */
 export const H_BASE_SECONDS = 10;
-/** 1 once any value has had a link to another key: see keyspace/linked-keys.ts. */
+/** 1 once any value has had a link to another key: see keyspace/indexes/linked-keys.ts. */
 export const H_HAS_LINKS = 11;
 /** Serial of the control log's newest entry. */
 export const H_CONTROL_SERIAL = 12;
@@ -119,7 +119,7 @@ export const H_INDEXED_WRITES = 252;
 export const H_SLOT_ROWS = 142;
 /** The number of subscribed clients, across threads. */
 export const H_LISTENERS = 146;
-/** Not 0 while writes to some keys must wait: see `keyspace/migrating-keys.ts`. */
+/** Not 0 while writes to some keys must wait: see `keyspace/watch/migrating-keys.ts`. */
 export const H_HELD = 150;
 /** Incremented whenever a database is flushed or swapped. */
 export const H_FLUSHES = 158;
@@ -144,7 +144,7 @@ export const H_SNAPSHOT = 151;
 /** Units of the old values kept for the snapshot, and their limit. */
 export const H_KEPT_UNITS = 152;
 export const H_KEPT_MAX = 153;
-/** The descriptor, or 0, and the length of `keyspace/spill-file.ts`. */
+/** The descriptor, or 0, and the length of `keyspace/snapshot/spill-file.ts`. */
 export const H_SPILL_FILE = 210;
 export const H_SPILL_UNITS = 211;
 /** 1 if a writer waits for the snapshot. */
@@ -241,7 +241,7 @@ export const S_INDEX_STAMP = 35;
 export const S_INDEX_GARBAGE = 36;
 /** Incremented whenever an index leaves the list of S_INDEXES. */
 export const S_INDEXES_FREED = 37;
-/** Root of the table of labels: see keyspace/label-index.ts. */
+/** Root of the table of labels: see keyspace/indexes/label-index.ts. */
 export const S_LABELS = 38;
 /** The running snapshot's position in this shard: slot, database and hash. */
 export const S_SAVED_SLOT = 40;
@@ -324,7 +324,7 @@ export function pageRow(page: number): number {
 
 export const KEPT_FILTER_WORDS = 512;
 
-/** After the last shard comes the row of the side shard: see keyspace/side-table. */
+/** After the last shard comes the row of the side shard: see keyspace/tables/side-table. */
 export function keptFilterAt(shards: number): number {
   return shardRow(shards + 1);
 }

@@ -1,7 +1,8 @@
 /**
  * Publishes that a primary has lost its lease or its role while a thread is stuck. That thread
  * cannot follow the change, and it keeps the others from finishing it. So ROLE and INFO go by this
- * fact, and the main thread disconnects the thread's clients (`server/threads/stranded-clients.ts`).
+ * fact, and the main thread disconnects the thread's clients
+ * (`server/threads/accepting/stranded-clients.ts`).
  */
 import { type Loss, ReplicationStatus } from "../observe/replication-status.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";

@@ -83,7 +83,7 @@ export class ThreadLoads {
     return { lock: this.f64[at + SERIAL_LOCK]!, share: this.f64[at + SERIAL_SHARE]! };
   }
 
-  /** See `server/threads/pacer.ts`. */
+  /** See `server/threads/housekeeping/pacer.ts`. */
   isDozing(thread: number): boolean {
     return this.f64[(1 + thread) * ROW + DOZING] !== 0;
   }

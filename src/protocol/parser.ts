@@ -13,7 +13,7 @@ import type { Args, BigArgument } from "../base/args.ts";
 import { copyBytes, copyLong } from "../base/bytes.ts";
 import { mayFill } from "../base/headroom.ts";
 import { int64, int64ToNumber, parseInt64 } from "../base/int64.ts";
-import { bigStart, makeBigBlock } from "../keyspace/big-string.ts";
+import { bigStart, makeBigBlock } from "../keyspace/values/big-string.ts";
 import { BIG_ARGUMENT_BYTES, INLINE_MAX, MULTIBULK_MAX, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT } from "../memory/layout.ts";

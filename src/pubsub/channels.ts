@@ -22,7 +22,7 @@ import {
   type Subscriber,
 } from "../commands/core/hosts/pubsub.ts";
 import { isSentinelChannel } from "../commands/quorum/sentinel-port.ts";
-import { rangeOf, type SideTables } from "../keyspace/side-table.ts";
+import { rangeOf, type SideTables } from "../keyspace/tables/side-table.ts";
 import { H_LISTENERS } from "../memory/layout.ts";
 import { type ClientEvents, EVENT_MESSAGE } from "./client-events.ts";
 import { messageOf, packMessage, pushOf, unpackMessage } from "./messages.ts";

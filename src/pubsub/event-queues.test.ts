@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestStore } from "../commands/test-store.ts";
-import { usedBytes } from "../keyspace/roots.ts";
+import { usedBytes } from "../keyspace/tables/roots.ts";
 import { EVENT_BYTES_MAX } from "../limits.ts";
 import { ClientEvents, EVENT_MESSAGE, EVENT_SERVED } from "./client-events.ts";
 import { EventQueues, eventQueueBytes } from "./event-queues.ts";

@@ -7,7 +7,7 @@
  *   block   i32 next block; i32 bytes used; events
  *   event   i32 length; i32 kind; u64 client; the bytes, padded to 4
  */
-import { bigCapacity, bigStart, makeBigBlock } from "../keyspace/big-string.ts";
+import { bigCapacity, bigStart, makeBigBlock } from "../keyspace/values/big-string.ts";
 import { EVENT_BYTES_MAX } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT, H_EVENT_UNITS } from "../memory/layout.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
-import { expireSlice, isExpiryDue } from "../keyspace/expiry.ts";
+import { expireSlice, isExpiryDue } from "../keyspace/expiry/expiry.ts";
 import type { Channels } from "./channels.ts";
 import { KeyEvents } from "./key-events.ts";
 

@@ -12,7 +12,7 @@ import type { Network } from "../env/network.ts";
 import { GROUP_DATA } from "../replication/groups/group-data.ts";
 import { NOTHING, wireOffset } from "../replication/rank.ts";
 import { WritePauses } from "../replication/write-pauses.ts";
-import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 import { CommitLease } from "../topology/commit-lease.ts";
 import type { ElectionEvent } from "../topology/election-event.ts";
 import { type ElectionStatus, PRIMARY_GROUP } from "../topology/group-map.ts";

@@ -7,7 +7,7 @@ import { primaryOptions } from "../commands/quorum/sentinel-admin.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster } from "../config/roster.ts";
 import { NOTHING, type Rank, wireOffset } from "../replication/rank.ts";
-import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 import { sentinelId } from "../topology/group-map.ts";
 import type { ElectionGroup } from "./election-group.ts";
 import { type GroupMessage, SENTINEL_CLIENT, SENTINEL_FAILOVER } from "./message.ts";

@@ -1,7 +1,7 @@
 /** Makes a shutdown wait for the replicas, and for the followers of this member's scopes. */
 
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
-import type { Topic } from "../server/threads/rpc.ts";
+import type { Topic } from "../server/threads/control/rpc.ts";
 import type { Primary } from "./primary.ts";
 
 /** Runs `drain` for this many milliseconds. */

@@ -14,7 +14,7 @@
 import { verify } from "../base/assert.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { Generation, PositionNotes } from "../journal/position-notes.ts";
-import type { Topic } from "../server/threads/rpc.ts";
+import type { Topic } from "../server/threads/control/rpc.ts";
 import { newHistoryId } from "./history.ts";
 import { RankWatch } from "./rank.ts";
 

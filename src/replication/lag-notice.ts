@@ -4,7 +4,7 @@
  * was full or the link had ended, it announces on the bus an offset which that replica lacks.
  */
 import type { ReplicationStatus } from "../observe/replication-status.ts";
-import type { Topic } from "../server/threads/rpc.ts";
+import type { Topic } from "../server/threads/control/rpc.ts";
 import type { Replica } from "./replica.ts";
 
 /** Answered when writes wait for `announced_offset` to advance. Asking again says that it has. */

@@ -5,7 +5,7 @@
  */
 import { assert } from "../base/assert.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
-import type { Topic } from "../server/threads/rpc.ts";
+import type { Topic } from "../server/threads/control/rpc.ts";
 
 /** Answered once another node gets this server's stream, or after this many milliseconds. */
 export const FOLLOWED: Topic<number, null> = { name: "followed" };

@@ -10,7 +10,7 @@ import {
   type WantedPart,
 } from "../commands/core/hosts/replication.ts";
 import type { Endpoint } from "../env/network.ts";
-import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
+import type { AcceptedHandle } from "../env/sockets/libuv/socket-link.ts";
 import type { Journal } from "../journal/log/journal.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
@@ -20,7 +20,7 @@ import { hasKeys } from "../journal/set-aside.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
-import type { Topic } from "../server/threads/rpc.ts";
+import type { Topic } from "../server/threads/control/rpc.ts";
 import { DRAIN, drain } from "./drain.ts";
 import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";

@@ -10,11 +10,11 @@ import type {
   ReplicaWait,
   WantedPart,
 } from "../commands/core/hosts/replication.ts";
-import { RelayedLink } from "../env/sockets/relay.ts";
-import { type AcceptedHandle, SocketLink } from "../env/sockets/socket-link.ts";
+import { type AcceptedHandle, SocketLink } from "../env/sockets/libuv/socket-link.ts";
+import { RelayedLink } from "../env/sockets/relay/relay.ts";
 import { FilePersistence } from "../journal/persistence.ts";
 import type { Replication, ReplicationParts } from "../server/replication.ts";
-import type { Topic } from "../server/threads/rpc.ts";
+import type { Topic } from "../server/threads/control/rpc.ts";
 import {
   FOLLOW,
   RELOAD_LOG,

@@ -10,9 +10,9 @@ import {
   type HandlePipe,
   PASS_CONNECTION,
   type Ticket,
-} from "../env/sockets/handle-pipe.ts";
-import type { AcceptedHandle } from "../env/sockets/socket-link.ts";
-import type { RpcClient, RpcServer, Topic } from "../server/threads/rpc.ts";
+} from "../env/sockets/libuv/handle-pipe.ts";
+import type { AcceptedHandle } from "../env/sockets/libuv/socket-link.ts";
+import type { RpcClient, RpcServer, Topic } from "../server/threads/control/rpc.ts";
 
 export type NewReplica = {
   readonly wanted: WantedPart | null;

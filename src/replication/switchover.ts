@@ -9,7 +9,7 @@ import type { FailoverOrder, FailoverState } from "../commands/core/hosts/replic
 import { failoverRefusal, isAt } from "../commands/server/failover.ts";
 import type { Endpoint } from "../env/network.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
-import type { Topic } from "../server/threads/rpc.ts";
+import type { Topic } from "../server/threads/control/rpc.ts";
 import type { Primary } from "./primary.ts";
 import { NO_LIMIT } from "./progress.ts";
 import type { Replica } from "./replica.ts";

@@ -7,7 +7,7 @@ import type { ReplicaWait } from "../commands/core/hosts/replication.ts";
 import { wakeEach } from "../memory/doorbell.ts";
 import { REPLICAS_MAX } from "../observe/replication-status.ts";
 import type { ThreadContext } from "../server/context.ts";
-import type { RpcServer, Topic } from "../server/threads/rpc.ts";
+import type { RpcServer, Topic } from "../server/threads/control/rpc.ts";
 import { NO_LIMIT, type Progress } from "./progress.ts";
 
 /** The numbers of replicas and of local files that a client waits for. */

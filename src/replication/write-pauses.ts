@@ -2,7 +2,7 @@
  * The pauses in which a member's main thread makes clients' writes wait, such as for a failover or
  * for a first follower. They may overlap: the threads are told the latest deadline among them.
  */
-import type { ClusterThreads } from "../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 
 export class WritePauses {
   private readonly threads: Pick<ClusterThreads, "publish">;

@@ -7,7 +7,7 @@
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { countSince } from "../base/wrapping.ts";
 import type { FunctionsHost } from "../commands/core/hosts/scripting.ts";
-import { rangeOf, SIDE_LIBRARIES, type SideTables } from "../keyspace/side-table.ts";
+import { rangeOf, SIDE_LIBRARIES, type SideTables } from "../keyspace/tables/side-table.ts";
 import { H_LIBRARIES } from "../memory/layout.ts";
 import { dataErrorAbout } from "../protocol/data-errors.ts";
 import { OOM } from "../protocol/errors.ts";

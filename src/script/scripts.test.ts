@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SideTables } from "../keyspace/side-table.ts";
+import { SideTables } from "../keyspace/tables/side-table.ts";
 import type { LuaFunction } from "../lua/table.ts";
 import { TestServer } from "../server/test-server.ts";
 import { newLockCounters } from "../server/threads/shared-state.ts";

@@ -15,7 +15,7 @@ import {
   SIDE_EVAL_SCRIPTS,
   SIDE_SCRIPTS,
   type SideTables,
-} from "../keyspace/side-table.ts";
+} from "../keyspace/tables/side-table.ts";
 import { LuaError } from "../lua/errors.ts";
 import type { LuaFunction } from "../lua/table.ts";
 import { H_SCRIPT_BYTES, H_SCRIPTS } from "../memory/layout.ts";

@@ -32,8 +32,8 @@ import type { Topology } from "../topology/slot-map.ts";
 import type { CommitPoint } from "./commit-point.ts";
 import { Gate } from "./dispatch/gate.ts";
 import { SyncGuard } from "./dispatch/sync-guard.ts";
-import type { ControlEntry } from "./threads/control-entry.ts";
-import type { ControlLog } from "./threads/control-log.ts";
+import type { ControlEntry } from "./threads/control/control-entry.ts";
+import type { ControlLog } from "./threads/control/control-log.ts";
 
 export type ContextParts = {
   readonly thread: number;

@@ -12,7 +12,7 @@ import type { ThreadContext } from "./context.ts";
 import type { Dispatcher } from "./dispatch/dispatcher.ts";
 import type { DispatchLocks } from "./dispatch/shard-locks.ts";
 import type { Hosting } from "./hosting.ts";
-import type { SharedLoad } from "./threads/control-entry.ts";
+import type { SharedLoad } from "./threads/control/control-entry.ts";
 
 export type Persistence = PersistenceHost & {
   /**

@@ -3,7 +3,7 @@ import type { ReplicationHost } from "../commands/core/hosts/replication.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Persistence, PersistenceParts } from "./persistence.ts";
 import type { StreamClient } from "./session/stream-client.ts";
-import type { RpcClient, RpcServer } from "./threads/rpc.ts";
+import type { RpcClient, RpcServer } from "./threads/control/rpc.ts";
 
 export type Replication = ReplicationHost & {
   /** This thread was woken. */

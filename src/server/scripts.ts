@@ -2,7 +2,7 @@
 import type { Args } from "../base/args.ts";
 import type { Command } from "../commands/core/command.ts";
 import type { FunctionsHost, ScriptsHost } from "../commands/core/hosts/scripting.ts";
-import type { SideTables } from "../keyspace/side-table.ts";
+import type { SideTables } from "../keyspace/tables/side-table.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { ThreadContext } from "./context.ts";
 

@@ -50,7 +50,7 @@ export const SET = 13;
 export const ZSET_PACK = 14;
 export const ZSET = 15;
 export const STREAM = 16;
-/** Values of all module types, in the record or in a block; see keyspace/module-value. */
+/** Values of all module types, in the record or in a block; see keyspace/values/module-value. */
 export const MODULE_SMALL = 17;
 export const MODULE_BIG = 18;
 export const ARRAY = 19;
@@ -62,11 +62,11 @@ export const ELEMENT_FIRST = 24;
 export const MEMBER = 24;
 /** A field of a hash: its value is an entry, as in a small hash (see entry.ts). */
 export const FIELD = 25;
-/** A key's pre-image, from when a snapshot began; see keyspace/kept-values. */
+/** A key's pre-image, from when a snapshot began; see keyspace/snapshot/kept-values. */
 export const KEPT = 26;
 /** A consumer of a stream's group: its value is in commands/stream/groups. */
 export const CONSUMER = 27;
-/** A key that a client watches or waits for; see keyspace/watched-keys.ts. */
+/** A key that a client watches or waits for; see keyspace/watch/watched-keys.ts. */
 export const INTEREST = 28;
 /** A member of a sorted set: its score is the f64 before its name. */
 export const SCORED = 29;
@@ -90,7 +90,7 @@ export function isLarge(kind: number): boolean {
   return (LARGE & (1 << (kind & TYPE_MASK))) !== 0;
 }
 
-/** Kinds whose value area is the pointer to a block of bytes; see keyspace/big-string. */
+/** Kinds whose value area is the pointer to a block of bytes; see keyspace/values/big-string. */
 const BIG: number = (1 << STRING_BIG) | (1 << MODULE_BIG);
 
 export function isBig(kind: number): boolean {

@@ -14,7 +14,7 @@ import {
   type Sandbox,
   workerShared,
 } from "../env/sandbox.ts";
-import type { ReservedPort } from "../env/sockets/reserved-port.ts";
+import type { ReservedPort } from "../env/sockets/listeners/reserved-port.ts";
 import { setGlobalServer, setVariables } from "./current-server.ts";
 import { fieldOf } from "./exchange.ts";
 import { type Origin, Server, startOrigin, startOriginNow } from "./server.ts";

@@ -21,7 +21,7 @@ import { type Listening, type Network, systemNetwork } from "../env/network.ts";
 import { isChecked, processInfo } from "../env/process/process-info.ts";
 import { realTime } from "../env/real-time.ts";
 import type { Sandbox } from "../env/sandbox.ts";
-import type { StartableLink } from "../env/sockets/net-link.ts";
+import type { StartableLink } from "../env/sockets/portable/net-link.ts";
 import { atExit, block, holdProcess } from "../env/system.ts";
 import type { World } from "../env/world.ts";
 import { lockFilesSync } from "../node/bootstrap.ts";

@@ -5,7 +5,7 @@
 import { randomHex } from "../env/entropy.ts";
 import { noteKitListener } from "../env/kit-listeners.ts";
 import { restoreNodeGlobals, type Sandbox } from "../env/sandbox.ts";
-import { reservePort } from "../env/sockets/reserved-port.ts";
+import { reservePort } from "../env/sockets/listeners/reserved-port.ts";
 import { setGlobalServer, setVariables } from "./current-server.ts";
 import type { Reservation } from "./global-server.ts";
 import type { LazyEngine } from "./lazy-engine.ts";

@@ -1,5 +1,5 @@
 /** What the kit needs of a server, wherever it runs. Everything else is done with commands. */
-import type { StartableLink } from "../env/sockets/net-link.ts";
+import type { StartableLink } from "../env/sockets/portable/net-link.ts";
 import type { Request, Value } from "./exchange.ts";
 import type { TestStore } from "./types.ts";
 

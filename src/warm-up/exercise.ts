@@ -2,7 +2,7 @@
 import { Random } from "../base/random.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { checked } from "../client/reply-values.ts";
-import { PAIRED_HOST } from "../env/sockets/paired-handles.ts";
+import { PAIRED_HOST } from "../env/sockets/in-process/paired-handles.ts";
 import { SLOTS } from "../limits.ts";
 import { SAMPLE_SCRIPT, sampleRequests } from "./sample-requests.ts";
 import { type ScratchClient, type ScratchSite, send } from "./scratch-site.ts";

@@ -6,7 +6,7 @@ import type { Link } from "../env/env.ts";
 import { deferredDisk } from "../env/files/disk.ts";
 import { MemoryDisk } from "../env/files/memory-disk.ts";
 import { processInfo } from "../env/process/process-info.ts";
-import { PAIRED_HOST, pairedNetwork } from "../env/sockets/paired-handles.ts";
+import { PAIRED_HOST, pairedNetwork } from "../env/sockets/in-process/paired-handles.ts";
 import { SystemClock, soon, systemRandom, systemTimers, systemWaiting } from "../env/system.ts";
 import { InlineNode } from "../node/inline-node.ts";
 import { OwnedWorld } from "../node/owned-world.ts";

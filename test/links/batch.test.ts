@@ -1,8 +1,8 @@
 /** The three phases of a busy turn on libuv. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Batch, type BatchMember } from "../../src/env/sockets/batch.ts";
 import { atEndOfTurn } from "../../src/env/sockets/end-of-turn.ts";
+import { Batch, type BatchMember } from "../../src/env/sockets/libuv/batch.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { KINDS, nameOf, needsOf, openPair, until } from "./pairs.ts";
 

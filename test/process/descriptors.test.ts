@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { describe, test } from "node:test";
-import { WINDOW_MIN } from "../../src/server/threads/acceptor.ts";
+import { WINDOW_MIN } from "../../src/server/threads/accepting/acceptor.ts";
 import { executable } from "../support/build.ts";
 import { needsOurs } from "../support/environment.ts";
 import { until } from "../support/owners.ts";

@@ -10,7 +10,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { createSecureContext, TLSSocket } from "node:tls";
 import type { Link, LinkHandler } from "../../src/env/env.ts";
 import { type Network, portableNetwork, systemNetwork } from "../../src/env/network.ts";
-import { withTls } from "../../src/env/sockets/tls-link.ts";
+import { withTls } from "../../src/env/sockets/tls/tls-link.ts";
 import { needs, requireTool } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 

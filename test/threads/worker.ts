@@ -25,7 +25,7 @@ import { FREE, HELD } from "../../src/memory/lock.ts";
 import type { ChunkMessage } from "../../src/memory/pool.ts";
 import { SUBSYSTEMS } from "../../src/node/subsystems.ts";
 import type { ClientSession } from "../../src/server/session/client-session.ts";
-import { Bus, type BusMessage } from "../../src/server/threads/bus.ts";
+import { Bus, type BusMessage } from "../../src/server/threads/control/bus.ts";
 import { ServerThread } from "../../src/server/threads/server-thread.ts";
 import {
   newLockCounters,

@@ -20,7 +20,7 @@ import { CLUSTERDOWN } from "../../protocol/errors.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { loginWords } from "../../replication/handshake.ts";
 import { MigrateConnections } from "../../server/migrate-connections.ts";
-import type { ClusterThreads } from "../../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../../server/threads/control/cluster-rpc.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";

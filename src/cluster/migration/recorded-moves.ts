@@ -13,7 +13,7 @@
  */
 import { rangesOf, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
 import type { Move } from "../../commands/core/hosts/cluster.ts";
-import type { ClusterThreads } from "../../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../../server/threads/control/cluster-rpc.ts";
 import { isNodeId } from "../bus/codec.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";

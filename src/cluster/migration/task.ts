@@ -17,7 +17,7 @@
 import { formatRanges, slotsIn } from "../../base/slot-ranges.ts";
 import type { Move, SyncStep, TaskFigures } from "../../commands/core/hosts/cluster.ts";
 import type { Config } from "../../config/config.ts";
-import type { ClusterThreads } from "../../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../../server/threads/control/cluster-rpc.ts";
 import type { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterNode } from "../state/node.ts";
 import type { RecordedMoves } from "./recorded-moves.ts";

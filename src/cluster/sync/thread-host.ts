@@ -1,7 +1,7 @@
 /** Carries the orders of `min-sync-replicas` from the main thread to the others. */
 import type { Config } from "../../config/config.ts";
 import { SYNC_BEGIN, SYNC_NEXT_SET, SYNC_PROMISE } from "../../replication/sync/topics.ts";
-import type { ClusterThreads } from "../../server/threads/cluster-rpc.ts";
+import type { ClusterThreads } from "../../server/threads/control/cluster-rpc.ts";
 import { SYNC_LEASE, storeLease } from "../../topology/lease.ts";
 import type { SyncHost } from "./host.ts";
 

@@ -1,11 +1,11 @@
 /** Puts elements into arrays. A command's writes all happen, or none does. */
 import type { Args } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
-import { dropEntry, linkEntry, takeArgument, takeText } from "../../keyspace/big-entry.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { makeValue, settleValue } from "../../keyspace/large-value.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { dropEntry, linkEntry, takeArgument, takeText } from "../../keyspace/values/big-entry.ts";
+import { makeValue, settleValue } from "../../keyspace/values/large-value.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { Entry } from "../../structures/entry.ts";
 import { ARRAY } from "../../structures/record.ts";

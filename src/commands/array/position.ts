@@ -3,7 +3,7 @@ import { int64 } from "../../base/int64.ts";
 import { claimObjects } from "../../base/working-memory.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { makeValue } from "../../keyspace/large-value.ts";
+import { makeValue } from "../../keyspace/values/large-value.ts";
 import { OOM, SYNTAX_ERROR, wrongArity } from "../../protocol/errors.ts";
 import { ARRAY } from "../../structures/record.ts";
 import { int, key, multiple, opt, str, token } from "../core/grammar.ts";

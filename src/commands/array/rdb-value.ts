@@ -10,14 +10,14 @@ import type { ViewedRange } from "../../base/byte-range.ts";
 import { DOUBLE_CHARS_MAX, formatDouble } from "../../base/double.ts";
 import { formatInt64, int64 } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { makeValue } from "../../keyspace/large-value.ts";
+import { makeValue } from "../../keyspace/values/large-value.ts";
 import {
   LOAD_BAD,
   LOAD_NO_MEMORY,
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { ARRAY } from "../../structures/record.ts";

@@ -1,8 +1,8 @@
 import { latin1Bytes } from "../../base/bytes.ts";
+import { moveLeaf } from "../../keyspace/compaction/value-moves.ts";
 import type { Database, ValueType } from "../../keyspace/database.ts";
 import type { Digest } from "../../keyspace/digest.ts";
-import { makeValue, setValueWord, V_COUNT, V_TREE } from "../../keyspace/large-value.ts";
-import { moveLeaf } from "../../keyspace/value-moves.ts";
+import { makeValue, setValueWord, V_COUNT, V_TREE } from "../../keyspace/values/large-value.ts";
 import { ARRAY } from "../../structures/record.ts";
 import { addText } from "./add.ts";
 import { INDEX_MAX } from "./indexes.ts";

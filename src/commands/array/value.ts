@@ -8,9 +8,9 @@
  * 11 bits. The head's own words are the insert position.
  */
 import { int64, int64ToNumber } from "../../base/int64.ts";
-import { entryBlock, readEntry, unlinkBlock } from "../../keyspace/big-entry.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { entryBlock, readEntry, unlinkBlock } from "../../keyspace/values/big-entry.ts";
 import {
   setValueWord,
   V_COUNT,
@@ -18,7 +18,7 @@ import {
   V_OWN_2,
   V_TREE,
   valueWord,
-} from "../../keyspace/large-value.ts";
+} from "../../keyspace/values/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";

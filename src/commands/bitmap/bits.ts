@@ -3,8 +3,8 @@
 import type { Args } from "../../base/args.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
-import { NO_MEMORY, PUT_OFF } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { NO_MEMORY, PUT_OFF } from "../../keyspace/values/big-string-copy.ts";
 import { OOM, SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { valkeyOnly } from "../core/availability.ts";

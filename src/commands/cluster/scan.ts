@@ -7,7 +7,7 @@
 import type { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { lastSlotOf } from "../../keyspace/walk.ts";
+import { lastSlotOf } from "../../keyspace/tables/walk.ts";
 import { SLOTS } from "../../limits.ts";
 import { CLUSTER_DISABLED } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -5,7 +5,7 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { shownRoot } from "../../keyspace/walk.ts";
+import { shownRoot } from "../../keyspace/tables/walk.ts";
 import { SLOTS } from "../../limits.ts";
 import {
   CLUSTER_DISABLED,

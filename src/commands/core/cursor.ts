@@ -8,7 +8,7 @@ import { cString } from "../../base/bytes.ts";
 import { Glob } from "../../base/glob.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
-import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import { SLOTS } from "../../limits.ts";
 import { INVALID_SLOT, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import { HASH_END, scanTable } from "../../structures/table-walks.ts";

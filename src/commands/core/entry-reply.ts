@@ -1,7 +1,7 @@
 /** Replies with the text of listpack entries, which hold small collections and lists. */
 
 import { int64 } from "../../base/int64.ts";
-import { bigStart, pin, unpin } from "../../keyspace/big-string.ts";
+import { bigStart, pin, unpin } from "../../keyspace/values/big-string.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";

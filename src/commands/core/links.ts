@@ -1,7 +1,7 @@
-/** For commands on values with links: see keyspace/linked-keys.ts. */
+/** For commands on values with links: see keyspace/indexes/linked-keys.ts. */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import type { LinkedKeys } from "../../keyspace/linked-keys.ts";
+import type { LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
 import { H_HAS_LINKS } from "../../memory/layout.ts";
 import type { Session } from "./session.ts";
 

@@ -9,7 +9,7 @@ import {
   LOAD_NO_MEMORY,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import {
   FIELD_DOUBLE,

@@ -9,7 +9,7 @@
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
-import type { LinkedKeys } from "../../keyspace/linked-keys.ts";
+import type { LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { CommandDescription } from "./catalog.ts";
 import type { Category, CommandFlag, Group } from "./flags.ts";

@@ -7,9 +7,9 @@
 import type { Args } from "../../base/args.ts";
 import { parseDouble } from "../../base/double.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { isKeyHeld } from "../../keyspace/migrating-keys.ts";
-import type { WaitingClient } from "../../keyspace/waiters.ts";
-import { I_FIRST } from "../../keyspace/watched-keys.ts";
+import { isKeyHeld } from "../../keyspace/watch/migrating-keys.ts";
+import type { WaitingClient } from "../../keyspace/watch/waiters.ts";
+import { I_FIRST } from "../../keyspace/watch/watched-keys.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { redirectOf } from "../../topology/redirect.ts";

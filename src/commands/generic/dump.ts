@@ -11,16 +11,16 @@ import type { Args } from "../../base/args.ts";
 import { mayFill } from "../../base/headroom.ts";
 import { addInt64, fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { beginValue } from "../../keyspace/snapshot/save-key.ts";
+import { dropLoaded, linkLoaded } from "../../keyspace/values/link-loaded.ts";
 import {
   LOAD_ABOVE_LIMIT,
   LOAD_BAD,
   LOAD_NO_MEMORY,
   LOADED,
   LoadedValue,
-} from "../../keyspace/loaded-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
-import { beginValue } from "../../keyspace/save-key.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";

@@ -6,8 +6,8 @@
 import type { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { heldVersion } from "../../keyspace/migrating-keys.ts";
-import { beginValue } from "../../keyspace/save-key.ts";
+import { beginValue } from "../../keyspace/snapshot/save-key.ts";
+import { heldVersion } from "../../keyspace/watch/migrating-keys.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { writeKey } from "../../rdb/file.ts";

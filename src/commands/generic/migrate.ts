@@ -6,7 +6,7 @@
 import type { Args } from "../../base/args.ts";
 import { tryClaim } from "../../base/working-memory.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/migrating-keys.ts";
+import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { NOT_AN_INTEGER, OOM, oneLine, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { requestBytes } from "../../protocol/request.ts";

@@ -7,7 +7,7 @@ import {
   keysOfSlot,
   lastSlotOf,
   seesAllKeys,
-} from "../../keyspace/walk.ts";
+} from "../../keyspace/tables/walk.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { randomRecord } from "../../structures/table-samples.ts";
 import type { CommandSpec, ShortcutHost } from "../core/spec.ts";

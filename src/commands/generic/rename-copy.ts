@@ -8,9 +8,9 @@
 
 import type { Args } from "../../base/args.ts";
 import { copyBytes, copyLong } from "../../base/bytes.ts";
-import { bigStart, makeBigBlock } from "../../keyspace/big-string.ts";
-import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { bigStart, makeBigBlock } from "../../keyspace/values/big-string.ts";
+import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/values/big-string-copy.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import {

@@ -15,7 +15,7 @@ import type { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { Glob } from "../../base/glob.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { firstSlotOf, isExpired, lastSlotOf, shownRoot } from "../../keyspace/walk.ts";
+import { firstSlotOf, isExpired, lastSlotOf, shownRoot } from "../../keyspace/tables/walk.ts";
 import { INVALID_CURSOR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { scanPage } from "../../structures/table-pages.ts";

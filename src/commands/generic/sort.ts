@@ -7,9 +7,9 @@
 import type { Args } from "../../base/args.ts";
 import { claim } from "../../base/working-memory.ts";
 import type { Database, ValueType } from "../../keyspace/database.ts";
-import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
-import { LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/loaded-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { dropLoaded, linkLoaded } from "../../keyspace/values/link-loaded.ts";
+import { LOAD_NO_MEMORY, LOADED, LoadedValue } from "../../keyspace/values/loaded-value.ts";
 import { OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { KeySpec } from "../core/grammar.ts";

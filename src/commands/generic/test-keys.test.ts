@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Random, seedText, testSeed } from "../../../test/support/random.ts";
-import { expireSlice } from "../../keyspace/expiry.ts";
+import { expireSlice } from "../../keyspace/expiry/expiry.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { bulk, error, integer, NIL, OK, type TestStore } from "../test-store.ts";
 import { bulksOf, freeGarbage, keyStore } from "./test-keys.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { latin1 } from "../../base/bytes.ts";
 import type { CommandWriter } from "../../keyspace/effects.ts";
-import { expireSlice, isExpiryDue } from "../../keyspace/expiry.ts";
+import { expireSlice, isExpiryDue } from "../../keyspace/expiry/expiry.ts";
 import { COMMANDS } from "../all.ts";
 import { bulk, integer, NIL, TestStore } from "../test-store.ts";
 

@@ -17,7 +17,7 @@ import {
   V_TABLE,
   V_TREE,
   valueWord,
-} from "../../keyspace/large-value.ts";
+} from "../../keyspace/values/large-value.ts";
 import { HASH } from "../../structures/record.ts";
 import { earlier, NO_EXPIRY } from "../../structures/segment.ts";
 import { type DueWalk, dueRecords, HASH_END } from "../../structures/table-walks.ts";

@@ -1,6 +1,6 @@
 /**
- * Large hashes: a header with a table of FIELD elements (see keyspace/elements.ts). A field is
- * identified by its element's pointer. Field expiry is in large-expiry.ts.
+ * Large hashes: a header with a table of FIELD elements (see keyspace/values/elements.ts). A field
+ * is identified by its element's pointer. Field expiry is in large-expiry.ts.
  *
  * The key is argument KEY. An operation that runs out of memory changes nothing.
  */
@@ -8,11 +8,22 @@ import type { Args } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
-import { copyReference, entryBlock, linkEntry, unlinkBlock } from "../../keyspace/big-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { addElement, beginElements, removeElement } from "../../keyspace/elements.ts";
-import { headAt, settleValue, V_COUNT, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import {
+  copyReference,
+  entryBlock,
+  linkEntry,
+  unlinkBlock,
+} from "../../keyspace/values/big-entry.ts";
+import { addElement, beginElements, removeElement } from "../../keyspace/values/elements.ts";
+import {
+  headAt,
+  settleValue,
+  V_COUNT,
+  V_TABLE,
+  valueWord,
+} from "../../keyspace/values/large-value.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { type Entry, EntryText, entryEnd, entryInteger } from "../../structures/entry.ts";
 import { FIELD, HASH_PACK_TIMED } from "../../structures/record.ts";

@@ -13,7 +13,7 @@ import { copyBytes, copyLong, moveBytes } from "../../base/bytes.ts";
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
-import { SMALL_BYTES_MAX } from "../../keyspace/thresholds.ts";
+import { SMALL_BYTES_MAX } from "../../keyspace/values/thresholds.ts";
 import {
   ENTRY_EXTRA_BYTES,
   Entry,

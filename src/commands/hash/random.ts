@@ -2,7 +2,7 @@
 import type { Args } from "../../base/args.ts";
 import { int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { HASH } from "../../structures/record.ts";

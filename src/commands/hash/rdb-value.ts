@@ -13,19 +13,19 @@
  * We write types 4 and 16. With field TTLs we write 24 and 25, or Valkey's 22.
  */
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
-import { dropEntry, linkEntry, readEntry, takeText } from "../../keyspace/big-entry.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { beginExactElements } from "../../keyspace/elements.ts";
-import { settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { saveTableStep } from "../../keyspace/snapshot/save-table.ts";
+import { dropEntry, linkEntry, readEntry, takeText } from "../../keyspace/values/big-entry.ts";
+import { beginExactElements } from "../../keyspace/values/elements.ts";
+import { settleValue, V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import {
   LOAD_BAD,
   LOAD_NO_MEMORY,
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
-import { saveTableStep } from "../../keyspace/save-table.ts";
-import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
+} from "../../keyspace/values/loaded-value.ts";
+import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/values/thresholds.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
 import { type RdbReader, VALKEY_TYPES, VALKEY_VERSION } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";

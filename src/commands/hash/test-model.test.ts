@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { Random, seedText, testSeed } from "../../../test/support/random.ts";
 import { latin1 } from "../../base/bytes.ts";
 import type { CommandWriter, Effects } from "../../keyspace/effects.ts";
-import { expireSlice } from "../../keyspace/expiry.ts";
+import { expireSlice } from "../../keyspace/expiry/expiry.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { GENERIC_COMMANDS } from "../generic/all.ts";
 import { bulk, error, integer, NIL, TestStore } from "../test-store.ts";

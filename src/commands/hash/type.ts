@@ -1,11 +1,11 @@
 import type { ByteRange } from "../../base/byte-range.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
-import { entryBlock, unlinkBlock } from "../../keyspace/big-entry.ts";
+import { MOVE_TABLE_AND_ELEMENTS } from "../../keyspace/compaction/value-moves.ts";
 import type { ValueType } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
-import { eachElementBlock, freeElements } from "../../keyspace/elements.ts";
-import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import { MOVE_TABLE_AND_ELEMENTS } from "../../keyspace/value-moves.ts";
+import { entryBlock, unlinkBlock } from "../../keyspace/values/big-entry.ts";
+import { eachElementBlock, freeElements } from "../../keyspace/values/elements.ts";
+import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import { HASH, HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 import { expireFields } from "./field-expiry.ts";

@@ -11,10 +11,10 @@
  */
 import type { Args } from "../../base/args.ts";
 import { scratchViewedRange, type ViewedRange } from "../../base/byte-range.ts";
-import { dropEntry, readEntry, takeArgument } from "../../keyspace/big-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
+import { dropEntry, readEntry, takeArgument } from "../../keyspace/values/big-entry.ts";
+import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
+import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/values/thresholds.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import {

@@ -1,7 +1,7 @@
 /** Commands that change the fields of a hash. */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
+import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/values/thresholds.ts";
 import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, key, multiple, str } from "../core/grammar.ts";

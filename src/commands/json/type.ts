@@ -4,8 +4,8 @@ import { type JsonDocument, wholeText } from "../../json/document.ts";
 import { PieceTable } from "../../json/pieces/piece-table.ts";
 import { normalize } from "../../json/text.ts";
 import { tooLong } from "../../json/text-buffer.ts";
-import { bigCapacity } from "../../keyspace/big-string.ts";
 import { type Database, SAVED, type ValueType } from "../../keyspace/database.ts";
+import { bigCapacity } from "../../keyspace/values/big-string.ts";
 import {
   LOAD_ABOVE_LIMIT,
   LOAD_BAD,
@@ -13,8 +13,8 @@ import {
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
-import { TAG_BYTES, tagNamed } from "../../keyspace/module-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
+import { TAG_BYTES, tagNamed } from "../../keyspace/values/module-value.ts";
 import { JSON_BYTES_MAX } from "../../limits.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { FIELD_END, FIELD_STRING, readModuleId, writeModuleId } from "../../rdb/module-value.ts";

@@ -13,10 +13,16 @@ import { applyPatches, patchBytes, patchesFor } from "../../json/pieces/patches.
 import { areaBytes, HEADER_BYTES, PieceTable } from "../../json/pieces/piece-table.ts";
 import { growthOf, type Splice, withSplices } from "../../json/splices.ts";
 import { joined } from "../../json/text-buffer.ts";
-import { bigCapacity, isPinned, makeBigBlock } from "../../keyspace/big-string.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { blockBytes, OWN_BIT, TAG_BYTES, tagNamed, tagOf } from "../../keyspace/module-value.ts";
 import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
+import { bigCapacity, isPinned, makeBigBlock } from "../../keyspace/values/big-string.ts";
+import {
+  blockBytes,
+  OWN_BIT,
+  TAG_BYTES,
+  tagNamed,
+  tagOf,
+} from "../../keyspace/values/module-value.ts";
 import { BIG_STRING_BYTES, JSON_WHOLE_BYTES_MAX } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import type { StagedString } from "../../memory/staged-strings.ts";

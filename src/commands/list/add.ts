@@ -3,10 +3,10 @@
  */
 import type { Args } from "../../base/args.ts";
 import { copyBytes, moveBytes } from "../../base/bytes.ts";
-import { dropEntry, linkEntry, takeArgument } from "../../keyspace/big-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { makeValue, settleValue, V_COUNT, valueWord } from "../../keyspace/large-value.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { dropEntry, linkEntry, takeArgument } from "../../keyspace/values/big-entry.ts";
+import { makeValue, settleValue, V_COUNT, valueWord } from "../../keyspace/values/large-value.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { FULL } from "../../structures/end-block.ts";

@@ -8,6 +8,7 @@
  * it.
  */
 import { keepScratch, type ViewedRange } from "../../base/byte-range.ts";
+import { moveLeaf } from "../../keyspace/compaction/value-moves.ts";
 import type { Database } from "../../keyspace/database.ts";
 import {
   headAt,
@@ -17,8 +18,7 @@ import {
   V_TABLE,
   V_TREE,
   valueWord,
-} from "../../keyspace/large-value.ts";
-import { moveLeaf } from "../../keyspace/value-moves.ts";
+} from "../../keyspace/values/large-value.ts";
 import type { BlockMover } from "../../memory/block-mover.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";

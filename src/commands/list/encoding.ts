@@ -14,7 +14,7 @@ import {
   V_COUNT,
   V_OWN_2,
   valueWord,
-} from "../../keyspace/large-value.ts";
+} from "../../keyspace/values/large-value.ts";
 import { UNIT_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 

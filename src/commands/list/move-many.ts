@@ -1,8 +1,8 @@
 /** LMOVEM and BLMOVEM. They are logged as a push and a pop, which older servers know too. */
 import { Args } from "../../base/args.ts";
 import { claim, claimObjects } from "../../base/working-memory.ts";
-import { entryCopy } from "../../keyspace/big-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { entryCopy } from "../../keyspace/values/big-entry.ts";
 import { TEXT_BYTES_MAX } from "../../limits.ts";
 import { OOM, SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -11,17 +11,17 @@
  */
 
 import type { ViewedRange } from "../../base/byte-range.ts";
-import { dropEntry, takeText } from "../../keyspace/big-entry.ts";
-import { bigStart } from "../../keyspace/big-string.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { makeValue, settleValue } from "../../keyspace/large-value.ts";
+import { dropEntry, takeText } from "../../keyspace/values/big-entry.ts";
+import { bigStart } from "../../keyspace/values/big-string.ts";
+import { makeValue, settleValue } from "../../keyspace/values/large-value.ts";
 import {
   LOAD_BAD,
   LOAD_NO_MEMORY,
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { isDisputedText } from "../../rdb/back-lengths.ts";

@@ -2,9 +2,9 @@
 import type { Args } from "../../base/args.ts";
 import { assert } from "../../base/assert.ts";
 import { moveBytes } from "../../base/bytes.ts";
-import { entryBlock, passEntry, unlinkBlock } from "../../keyspace/big-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
+import { entryBlock, passEntry, unlinkBlock } from "../../keyspace/values/big-entry.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { entryEnd, isReference } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";

@@ -4,7 +4,7 @@
  */
 import type { Args } from "../../base/args.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { bigStart } from "../../keyspace/big-string.ts";
+import { bigStart } from "../../keyspace/values/big-string.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";

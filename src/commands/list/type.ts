@@ -1,7 +1,12 @@
-import { copyReference, entryBlock, entryCopy, unlinkBlock } from "../../keyspace/big-entry.ts";
-import { bigStart } from "../../keyspace/big-string.ts";
 import type { Database, ValueType } from "../../keyspace/database.ts";
-import { makeValue, settleValue, V_COUNT, valueWord } from "../../keyspace/large-value.ts";
+import {
+  copyReference,
+  entryBlock,
+  entryCopy,
+  unlinkBlock,
+} from "../../keyspace/values/big-entry.ts";
+import { bigStart } from "../../keyspace/values/big-string.ts";
+import { makeValue, settleValue, V_COUNT, valueWord } from "../../keyspace/values/large-value.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import {
   EntryText,

@@ -10,7 +10,7 @@
  */
 import { copyBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { V_COUNT, valueWord } from "../../keyspace/large-value.ts";
+import { V_COUNT, valueWord } from "../../keyspace/values/large-value.ts";
 import { Entry } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
 import { openAt, positionInRun, run } from "./blocks.ts";

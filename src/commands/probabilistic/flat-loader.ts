@@ -1,13 +1,13 @@
 /** Builds a filter or sketch in its final place as its fields arrive, so it is never held twice. */
 import { assert } from "../../base/assert.ts";
-import { makeBigBlock } from "../../keyspace/big-string.ts";
+import { makeBigBlock } from "../../keyspace/values/big-string.ts";
 import {
   LOAD_BAD,
   LOAD_MORE,
   LOAD_NO_MEMORY,
   type LoadedValue,
-} from "../../keyspace/loaded-value.ts";
-import { blockBytes, TAG_BYTES } from "../../keyspace/module-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
+import { blockBytes, TAG_BYTES } from "../../keyspace/values/module-value.ts";
 import { BIG_STRING_BYTES, FLAT_VALUE_BYTES_MAX } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { FIELD_END, FIELD_STRING } from "../../rdb/module-value.ts";

@@ -2,8 +2,8 @@
 
 import { claim } from "../../base/working-memory.ts";
 import { type Database, SAVED, type ValueType } from "../../keyspace/database.ts";
-import { LOAD_MORE, LOADED, type LoadedValue } from "../../keyspace/loaded-value.ts";
-import { blockBytes, tagNamed } from "../../keyspace/module-value.ts";
+import { LOAD_MORE, LOADED, type LoadedValue } from "../../keyspace/values/loaded-value.ts";
+import { blockBytes, tagNamed } from "../../keyspace/values/module-value.ts";
 import { FIELD_END, readModuleId, writeModuleId } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import { RdbWriter } from "../../rdb/writer.ts";

@@ -8,7 +8,7 @@
 import type { Args } from "../../base/args.ts";
 import { attempt, Refusal } from "../../base/refuse.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { isAnyMigrating } from "../../keyspace/migrating-keys.ts";
+import { isAnyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { SLOTS } from "../../limits.ts";
 import { dataError, isDataError } from "../../protocol/data-errors.ts";
 import { oneLine, READONLY } from "../../protocol/errors.ts";

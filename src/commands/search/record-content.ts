@@ -19,7 +19,7 @@ import {
 } from "../../json/read.ts";
 import { WorkBudget } from "../../json/work-budget.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import { INDEXED_BYTES_MAX } from "../../limits.ts";
 import type { Locator } from "../../search/definitions/definition.ts";
 import type { IndexMemory } from "../../search/index/index-memory.ts";

@@ -3,7 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { emptyDatabase, FREED_AT_ONCE_MAX, keysInScope } from "../../keyspace/flush.ts";
 import { ALL_KEYS } from "../../keyspace/key-choice.ts";
-import { keysOfShard, seesAllKeys } from "../../keyspace/walk.ts";
+import { keysOfShard, seesAllKeys } from "../../keyspace/tables/walk.ts";
 import { SLOTS } from "../../limits.ts";
 import { DB_OUT_OF_RANGE, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -6,7 +6,11 @@
  *   SET_INTS -> SET_PACK -> SET, or straight to SET; never back
  */
 import { formatInt64, INT64_CHARS_MAX, int64 } from "../../base/int64.ts";
-import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX, type Thresholds } from "../../keyspace/thresholds.ts";
+import {
+  SMALL_BYTES_MAX,
+  SMALL_ELEMENTS_MAX,
+  type Thresholds,
+} from "../../keyspace/values/thresholds.ts";
 import { ENTRY_EXTRA_BYTES } from "../../structures/entry.ts";
 import { readInt } from "../../structures/intset.ts";
 import { SET, SET_INTS, SET_PACK } from "../../structures/record.ts";

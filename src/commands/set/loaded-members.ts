@@ -1,8 +1,13 @@
 /** The steps that sets and sorted sets share when they are loaded as large values. */
 import type { StoreContext } from "../../keyspace/context.ts";
-import { beginExactElements } from "../../keyspace/elements.ts";
-import { makeValue, settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import { LOAD_BAD, LOAD_NO_MEMORY, LOADED, type LoadedValue } from "../../keyspace/loaded-value.ts";
+import { beginExactElements } from "../../keyspace/values/elements.ts";
+import { makeValue, settleValue, V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
+import {
+  LOAD_BAD,
+  LOAD_NO_MEMORY,
+  LOADED,
+  type LoadedValue,
+} from "../../keyspace/values/loaded-value.ts";
 import type { Member } from "./member.ts";
 
 /** Adds the member that was looked up last. False if out of memory. */

@@ -5,7 +5,7 @@
 import type { Args } from "../../base/args.ts";
 import { keepScratch, type ViewedRange } from "../../base/byte-range.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, parseInt64 } from "../../base/int64.ts";
-import { SMALL_BYTES_MAX } from "../../keyspace/thresholds.ts";
+import { SMALL_BYTES_MAX } from "../../keyspace/values/thresholds.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { Elements } from "../../structures/element.ts";
 import type { Entry } from "../../structures/entry.ts";

@@ -2,7 +2,7 @@
 import { onForgetScratch } from "../../base/byte-range.ts";
 import { int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import {
   entryEnd,
   entryInteger,

@@ -4,7 +4,7 @@ import { moveBytes } from "../../base/bytes.ts";
 import { claim } from "../../base/working-memory.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { CommandWriter } from "../../keyspace/effects.ts";
-import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import { UNIT_BYTES } from "../../limits.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

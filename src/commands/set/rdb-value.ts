@@ -9,11 +9,16 @@
  */
 import { int64 } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { addElement } from "../../keyspace/elements.ts";
-import { V_TABLE, valueWord } from "../../keyspace/large-value.ts";
-import { LOAD_BAD, LOADED, type LoadedValue, loadFailure } from "../../keyspace/loaded-value.ts";
-import { saveTableStep } from "../../keyspace/save-table.ts";
-import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
+import { saveTableStep } from "../../keyspace/snapshot/save-table.ts";
+import { addElement } from "../../keyspace/values/elements.ts";
+import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
+import {
+  LOAD_BAD,
+  LOADED,
+  type LoadedValue,
+  loadFailure,
+} from "../../keyspace/values/loaded-value.ts";
+import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/values/thresholds.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";

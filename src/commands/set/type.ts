@@ -1,7 +1,7 @@
+import { MOVE_TABLE_AND_ELEMENTS } from "../../keyspace/compaction/value-moves.ts";
 import type { ValueType } from "../../keyspace/database.ts";
-import { eachElementBlock, freeElements } from "../../keyspace/elements.ts";
-import { V_COUNT, valueWord } from "../../keyspace/large-value.ts";
-import { MOVE_TABLE_AND_ELEMENTS } from "../../keyspace/value-moves.ts";
+import { eachElementBlock, freeElements } from "../../keyspace/values/elements.ts";
+import { V_COUNT, valueWord } from "../../keyspace/values/large-value.ts";
 import { SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
 import { makeLarge } from "./build.ts";
 import { Member } from "./member.ts";

@@ -16,7 +16,7 @@ import {
 import type { Random } from "../../base/random.ts";
 import { checkHeap } from "../../keyspace/check/heap-check.ts";
 import { freeGarbageSlice, hasGarbage, type ShardLocks } from "../../keyspace/flush.ts";
-import { defaultThresholds, type Thresholds } from "../../keyspace/thresholds.ts";
+import { defaultThresholds, type Thresholds } from "../../keyspace/values/thresholds.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { COMMANDS } from "../all.ts";
 import { error, integer, OK, TestStore } from "../test-store.ts";

@@ -7,9 +7,9 @@
 import type { Args } from "../../base/args.ts";
 import { moveBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { addElement, removeElement } from "../../keyspace/elements.ts";
-import { V_COUNT, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { addElement, removeElement } from "../../keyspace/values/elements.ts";
+import { V_COUNT, V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";

@@ -3,7 +3,11 @@
  * `zset-max-listpack-entries` and `zset-max-listpack-value` as they are at the moment, and never
  * small again; but no small one has more than SMALL_ELEMENTS_MAX members or SMALL_BYTES_MAX bytes.
  */
-import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX, type Thresholds } from "../../keyspace/thresholds.ts";
+import {
+  SMALL_BYTES_MAX,
+  SMALL_ELEMENTS_MAX,
+  type Thresholds,
+} from "../../keyspace/values/thresholds.ts";
 import { ENTRY_EXTRA_BYTES } from "../../structures/entry.ts";
 import type { Member } from "../set/member.ts";
 import { SCORE_ENTRY_MAX } from "./score.ts";

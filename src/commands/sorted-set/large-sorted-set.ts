@@ -13,7 +13,7 @@ import {
   beginElements,
   beginExactElements,
   removeElement,
-} from "../../keyspace/elements.ts";
+} from "../../keyspace/values/elements.ts";
 import {
   makeValue,
   settleValue,
@@ -22,7 +22,7 @@ import {
   V_TABLE,
   V_TREE,
   valueWord,
-} from "../../keyspace/large-value.ts";
+} from "../../keyspace/values/large-value.ts";
 import { AFTER, BEFORE, OrderTree, PROBE } from "../../structures/order-tree.ts";
 import { SCORED, ZSET } from "../../structures/record.ts";
 import { Member } from "../set/member.ts";

@@ -12,7 +12,7 @@ import type { Args } from "../../base/args.ts";
 import { compareBytes, copyBytes, moveBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
-import { SMALL_BYTES_MAX } from "../../keyspace/thresholds.ts";
+import { SMALL_BYTES_MAX } from "../../keyspace/values/thresholds.ts";
 import { Entry, EntryText, entryBefore, entryEnd } from "../../structures/entry.ts";
 import { ZSET_PACK } from "../../structures/record.ts";
 import { Member } from "../set/member.ts";

@@ -13,8 +13,13 @@
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { parseDouble } from "../../base/double.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { LOAD_BAD, LOADED, type LoadedValue, loadFailure } from "../../keyspace/loaded-value.ts";
-import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/thresholds.ts";
+import {
+  LOAD_BAD,
+  LOADED,
+  type LoadedValue,
+  loadFailure,
+} from "../../keyspace/values/loaded-value.ts";
+import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/values/thresholds.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";

@@ -1,10 +1,10 @@
 import { latin1Bytes } from "../../base/bytes.ts";
 import { formatShortest } from "../../base/double.ts";
+import { MOVE_TABLE, moveLeaf, moveNamed } from "../../keyspace/compaction/value-moves.ts";
 import type { ValueType } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
-import { eachElementBlock, freeElements } from "../../keyspace/elements.ts";
-import { setValueWord, V_COUNT, V_TREE, valueWord } from "../../keyspace/large-value.ts";
-import { MOVE_TABLE, moveLeaf, moveNamed } from "../../keyspace/value-moves.ts";
+import { eachElementBlock, freeElements } from "../../keyspace/values/elements.ts";
+import { setValueWord, V_COUNT, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import { ZSET, ZSET_PACK } from "../../structures/record.ts";
 import { Member } from "../set/member.ts";
 import { copyLarge } from "./large-sorted-set.ts";

@@ -15,7 +15,7 @@ import {
 } from "../../../test/support/resp-parser.ts";
 import { formatDouble } from "../../base/double.ts";
 import { checkHeap } from "../../keyspace/check/heap-check.ts";
-import { defaultThresholds, type Thresholds } from "../../keyspace/thresholds.ts";
+import { defaultThresholds, type Thresholds } from "../../keyspace/values/thresholds.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { COMMANDS } from "../all.ts";
 import { freeGarbage } from "../generic/test-keys.ts";

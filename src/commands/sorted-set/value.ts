@@ -11,7 +11,7 @@
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
-import { SMALL_BYTES_MAX } from "../../keyspace/thresholds.ts";
+import { SMALL_BYTES_MAX } from "../../keyspace/values/thresholds.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { Entry } from "../../structures/entry.ts";

@@ -3,7 +3,7 @@
 import type { Args } from "../../base/args.ts";
 import { upperText } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { ElementBatch } from "../../keyspace/element-batch.ts";
+import { ElementBatch } from "../../keyspace/values/element-batch.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

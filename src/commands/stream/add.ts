@@ -3,8 +3,8 @@
 import type { Args } from "../../base/args.ts";
 import { fromNumber, int64 } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { settleValue } from "../../keyspace/large-value.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { settleValue } from "../../keyspace/values/large-value.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -2,7 +2,7 @@
 
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { int64 } from "../../base/int64.ts";
-import { linkEntry, takeText } from "../../keyspace/big-entry.ts";
+import { linkEntry, takeText } from "../../keyspace/values/big-entry.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";

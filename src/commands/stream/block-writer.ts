@@ -1,7 +1,7 @@
 /** Writes entries into blocks of a stream; see block.ts. */
 import type { Args } from "../../base/args.ts";
 import { int64 } from "../../base/int64.ts";
-import { linkEntry, takeArgument } from "../../keyspace/big-entry.ts";
+import { linkEntry, takeArgument } from "../../keyspace/values/big-entry.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";

@@ -22,7 +22,7 @@
  */
 
 import { copyBytes } from "../../base/bytes.ts";
-import { copyReference, unlinkBlock } from "../../keyspace/big-entry.ts";
+import { copyReference, unlinkBlock } from "../../keyspace/values/big-entry.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { blockSize } from "../../memory/size-classes.ts";

@@ -1,7 +1,7 @@
 /** XREAD and XREADGROUP, which may wait for entries. */
 
 import { Args } from "../../base/args.ts";
-import { V_TREE, valueWord } from "../../keyspace/large-value.ts";
+import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import { STREAM } from "../../structures/record.ts";
 import { ID_CHARS_MAX } from "../../structures/stream-id.ts";
 import { hasToken, type UsedArguments } from "../core/availability.ts";

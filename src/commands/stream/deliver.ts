@@ -2,7 +2,7 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { valueWord } from "../../keyspace/large-value.ts";
+import { valueWord } from "../../keyspace/values/large-value.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import { replyWhole } from "../core/integer-arguments.ts";

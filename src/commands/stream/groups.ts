@@ -20,8 +20,8 @@
 import type { Args } from "../../base/args.ts";
 import { cString } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { addElement } from "../../keyspace/elements.ts";
-import { makeValue, V_OWN, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { addElement } from "../../keyspace/values/elements.ts";
+import { makeValue, V_OWN, V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -1,7 +1,8 @@
 /** Compaction of a stream's entries and pending entries. Groups, consumers and producers stay. */
+
+import { moveLeaf } from "../../keyspace/compaction/value-moves.ts";
 import type { Database, MoveWalk } from "../../keyspace/database.ts";
-import { V_TREE, valueWord } from "../../keyspace/large-value.ts";
-import { moveLeaf } from "../../keyspace/value-moves.ts";
+import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import { ALL_MOVED, type BlockMover } from "../../memory/block-mover.ts";
 import { eachNamed } from "./groups.ts";
 import { movePending } from "./pending-entries.ts";

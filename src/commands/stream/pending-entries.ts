@@ -12,7 +12,7 @@
  */
 
 import type { Database } from "../../keyspace/database.ts";
-import { setValueWord, V_TREE, valueWord } from "../../keyspace/large-value.ts";
+import { setValueWord, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import type { BlockMover } from "../../memory/block-mover.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";

@@ -3,7 +3,7 @@
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { V_TREE, valueWord } from "../../keyspace/large-value.ts";
+import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { StreamId } from "../../structures/stream-id.ts";

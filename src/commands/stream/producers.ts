@@ -21,7 +21,7 @@ import {
   eachElementBlock,
   freeElements,
   removeElement,
-} from "../../keyspace/elements.ts";
+} from "../../keyspace/values/elements.ts";
 import {
   makeValue,
   setValueWord,
@@ -29,7 +29,7 @@ import {
   V_OWN_2,
   V_TABLE,
   valueWord,
-} from "../../keyspace/large-value.ts";
+} from "../../keyspace/values/large-value.ts";
 import { CONSUMER, GROUP, POINTER_BYTES } from "../../structures/record.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import { HASH_END, scanTable } from "../../structures/table-walks.ts";

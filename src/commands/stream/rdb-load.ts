@@ -2,14 +2,14 @@
 
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { settleValue, V_TABLE, valueWord } from "../../keyspace/large-value.ts";
+import { settleValue, V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import {
   LOAD_BAD,
   LOAD_NO_MEMORY,
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import { STREAM_TOKEN_SECONDS_MAX, STREAM_TOKENS_MAX } from "../../limits.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import { STREAM } from "../../structures/record.ts";

@@ -25,10 +25,10 @@
 
 import { copyLong } from "../../base/bytes.ts";
 import { fromNumber, int64 } from "../../base/int64.ts";
-import { readEntry } from "../../keyspace/big-entry.ts";
-import { bigStart } from "../../keyspace/big-string.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { V_TREE, valueWord } from "../../keyspace/large-value.ts";
+import { readEntry } from "../../keyspace/values/big-entry.ts";
+import { bigStart } from "../../keyspace/values/big-string.ts";
+import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { isDisputedText } from "../../rdb/back-lengths.ts";

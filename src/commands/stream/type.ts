@@ -1,6 +1,6 @@
-import { entryCopy } from "../../keyspace/big-entry.ts";
 import type { ValueType } from "../../keyspace/database.ts";
-import { settleValue, setValueWord, V_TREE, valueWord } from "../../keyspace/large-value.ts";
+import { entryCopy } from "../../keyspace/values/big-entry.ts";
+import { settleValue, setValueWord, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import { STREAM } from "../../structures/record.ts";
 import { ID_CHARS_MAX, StreamId } from "../../structures/stream-id.ts";
 import { loadActiveTimes, saveActiveTimes } from "./active-times.ts";

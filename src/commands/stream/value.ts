@@ -1,5 +1,5 @@
 /**
- * The value of a stream: a header (see keyspace/large-value.ts) with its entries in blocks
+ * The value of a stream: a header (see keyspace/values/large-value.ts) with its entries in blocks
  * (block.ts) and its groups (groups.ts). Own words of the header:
  *
  *    6  last block, 0 in an empty stream      16  ID of the first entry, four words
@@ -12,6 +12,7 @@
  */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import {
   headAt,
   makeValue,
@@ -21,8 +22,7 @@ import {
   V_OWN_2,
   V_TREE,
   valueWord,
-} from "../../keyspace/large-value.ts";
-import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+} from "../../keyspace/values/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";

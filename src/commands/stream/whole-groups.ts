@@ -1,7 +1,7 @@
 /** Removing, copying and traversing whole groups and consumers. */
 import type { Database } from "../../keyspace/database.ts";
-import { eachElementBlock, freeElements, removeElement } from "../../keyspace/elements.ts";
-import { setValueWord, V_TREE, valueWord } from "../../keyspace/large-value.ts";
+import { eachElementBlock, freeElements, removeElement } from "../../keyspace/values/elements.ts";
+import { setValueWord, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import {
   activeAt,

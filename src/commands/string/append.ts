@@ -6,9 +6,9 @@
 import type { Args } from "../../base/args.ts";
 import { copyLong, copyShort } from "../../base/bytes.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
-import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/values/big-string-copy.ts";
 import {
   NOT_AN_INTEGER,
   OFFSET_OUT_OF_RANGE,

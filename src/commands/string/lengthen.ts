@@ -9,10 +9,10 @@
 import type { Args } from "../../base/args.ts";
 import { type ByteRange, scratchRange } from "../../base/byte-range.ts";
 import { copyLong, copyShort } from "../../base/bytes.ts";
-import { bigCapacity, bigStart, isPinned, makeBigBlock } from "../../keyspace/big-string.ts";
-import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
+import { bigCapacity, bigStart, isPinned, makeBigBlock } from "../../keyspace/values/big-string.ts";
+import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/values/big-string-copy.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";

@@ -2,8 +2,8 @@
 
 import { copyBytes } from "../../base/bytes.ts";
 import { INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../../base/int64.ts";
-import { bigStart, makeBigBlock } from "../../keyspace/big-string.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
+import { bigStart, makeBigBlock } from "../../keyspace/values/big-string.ts";
 import {
   LOAD_BAD,
   LOAD_MORE,
@@ -11,7 +11,7 @@ import {
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { PartialString } from "../../rdb/partial-string.ts";

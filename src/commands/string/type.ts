@@ -1,5 +1,5 @@
-import { bigStart } from "../../keyspace/big-string.ts";
 import type { ValueType } from "../../keyspace/database.ts";
+import { bigStart } from "../../keyspace/values/big-string.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import {
   STRING_BIG,

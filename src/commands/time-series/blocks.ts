@@ -1,8 +1,8 @@
 /** Reads and writes the fields of blocks. A *text* is a block with a length and that many bytes. */
 import type { Args } from "../../base/args.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { headAt, valueWord } from "../../keyspace/large-value.ts";
-import type { LinkedKeys } from "../../keyspace/linked-keys.ts";
+import type { LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
+import { headAt, valueWord } from "../../keyspace/values/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 

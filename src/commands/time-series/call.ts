@@ -5,9 +5,9 @@
 import type { Args } from "../../base/args.ts";
 import { reasonOf, refuse } from "../../base/refuse.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { makeValue } from "../../keyspace/large-value.ts";
-import { LINKED, LinkedKeys } from "../../keyspace/linked-keys.ts";
+import { LINKED, LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
+import { makeValue } from "../../keyspace/values/large-value.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

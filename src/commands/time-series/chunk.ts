@@ -3,7 +3,7 @@
  * `Coder`, and a block with its bits. That block grows with its content up to the chunk's *size*,
  * which Redis allocates at once.
  */
-import { headAt, setValueWord, valueWord } from "../../keyspace/large-value.ts";
+import { headAt, setValueWord, valueWord } from "../../keyspace/values/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { doubleIn, setDouble, wordsOf } from "./blocks.ts";
 import { Coder, PLAIN_SAMPLE_BYTES, SAMPLE_WORDS_MAX } from "./coding.ts";

@@ -3,7 +3,7 @@
  * destination when a later one opens. A closed bucket that changes is computed again.
  */
 import { refuse } from "../../base/refuse.ts";
-import { valueWord } from "../../keyspace/large-value.ts";
+import { valueWord } from "../../keyspace/values/large-value.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { Aggregate, bucketStart, TWA } from "./aggregate.ts";
 import type { Call } from "./call.ts";

@@ -7,7 +7,7 @@ import { latin1Bytes } from "../../base/bytes.ts";
 import { refuse } from "../../base/refuse.ts";
 import type { DefaultRule } from "../../config/directives/time-series.ts";
 import { quote } from "../../config/quoting.ts";
-import { LINKED, type LinkedKeys } from "../../keyspace/linked-keys.ts";
+import { LINKED, type LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
 import { SERIES_CHUNK_BYTES_MAX, SERIES_CHUNK_BYTES_MIN } from "../../limits.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { OOM } from "../../protocol/errors.ts";

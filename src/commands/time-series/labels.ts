@@ -2,8 +2,8 @@
 import type { Args } from "../../base/args.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
-import { LabelIndex, termOf } from "../../keyspace/label-index.ts";
-import { setValueWord, valueWord } from "../../keyspace/large-value.ts";
+import { LabelIndex, termOf } from "../../keyspace/indexes/label-index.ts";
+import { setValueWord, valueWord } from "../../keyspace/values/large-value.ts";
 import { SERIES_LABEL_BYTES_MAX } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { pack, unpack } from "../../protocol/packed.ts";

@@ -5,8 +5,8 @@
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { refuse } from "../../base/refuse.ts";
 import { claim, claimObjects, MAP_ENTRY_BYTES } from "../../base/working-memory.ts";
-import { LabelIndex, type Term, termOf } from "../../keyspace/label-index.ts";
-import { LINKED } from "../../keyspace/linked-keys.ts";
+import { LabelIndex, type Term, termOf } from "../../keyspace/indexes/label-index.ts";
+import { LINKED } from "../../keyspace/indexes/linked-keys.ts";
 import { TEXT_BYTES_MAX } from "../../limits.ts";
 import { TIME_SERIES } from "../../structures/record.ts";
 import type { SessionUser } from "../core/hosts/server.ts";

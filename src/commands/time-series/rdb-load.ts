@@ -7,13 +7,13 @@ import { int64 } from "../../base/int64.ts";
 import { orReason } from "../../base/refuse.ts";
 import { AGGREGATORS, DUPLICATE_POLICIES } from "../../config/directives/time-series.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { makeValue } from "../../keyspace/large-value.ts";
+import { makeValue } from "../../keyspace/values/large-value.ts";
 import {
   LOAD_NO_MEMORY,
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import { SERIES_CHUNK_BYTES_MAX, SERIES_LABEL_BYTES_MAX, SERIES_TIME_MAX } from "../../limits.ts";
 import { FIELD_END, readModuleId } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";

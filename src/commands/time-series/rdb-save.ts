@@ -14,7 +14,7 @@
  */
 import { latin1Bytes } from "../../base/bytes.ts";
 import { SAVED } from "../../keyspace/database.ts";
-import { valueWord } from "../../keyspace/large-value.ts";
+import { valueWord } from "../../keyspace/values/large-value.ts";
 import { SERIES_TIME_MAX } from "../../limits.ts";
 import { FIELD_END, writeModuleId } from "../../rdb/module-value.ts";
 import { SERIES_NAME } from "../../rdb/series-rules.ts";

@@ -2,8 +2,8 @@
 import type { Args } from "../../base/args.ts";
 import { refuse } from "../../base/refuse.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { valueWord } from "../../keyspace/large-value.ts";
-import type { LinkedKeys } from "../../keyspace/linked-keys.ts";
+import type { LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
+import { valueWord } from "../../keyspace/values/large-value.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { badArity, READ_KEY } from "../core/flat-command.ts";
 import { opt, token } from "../core/grammar.ts";

@@ -6,8 +6,8 @@
  * both ends name each other, and the next write that follows a broken one removes it.
  */
 import type { Args } from "../../base/args.ts";
-import { setValueWord, valueWord } from "../../keyspace/large-value.ts";
-import type { LinkedKeys } from "../../keyspace/linked-keys.ts";
+import type { LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
+import { setValueWord, valueWord } from "../../keyspace/values/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { H_HAS_LINKS } from "../../memory/layout.ts";
 import { Aggregate, fieldsOf, STATE_NUMBERS } from "./aggregate.ts";

@@ -13,7 +13,7 @@ import {
   V_TABLE,
   V_TREE,
   valueWord,
-} from "../../keyspace/large-value.ts";
+} from "../../keyspace/values/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { bytesOf, doubleIn, setDouble, wordsOf } from "./blocks.ts";
 import {
@@ -38,7 +38,7 @@ export const DIRECTORY: number = V_TABLE;
 export const FIRST_ENTRY: number = V_TREE;
 /** A text; see labels.ts. */
 export const LABELS: number = V_OWN;
-/** See keyspace/label-index.ts. */
+/** See keyspace/indexes/label-index.ts. */
 export const LISTING: number = V_OWN_2;
 /** See rules.ts. */
 export const RULES = 8;

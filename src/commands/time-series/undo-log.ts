@@ -4,7 +4,7 @@
  */
 import { refuse } from "../../base/refuse.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { headAt, V_UNITS } from "../../keyspace/large-value.ts";
+import { headAt, V_UNITS } from "../../keyspace/values/large-value.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { wordsOf } from "./blocks.ts";
 

@@ -6,7 +6,7 @@ import type { Args } from "../../base/args.ts";
 import { reasonOf, refuse } from "../../base/refuse.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { CommandWriter } from "../../keyspace/effects.ts";
-import type { LinkedKeys } from "../../keyspace/linked-keys.ts";
+import type { LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
 import { H_HAS_LINKS } from "../../memory/layout.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

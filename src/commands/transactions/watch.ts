@@ -6,7 +6,7 @@
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { Store } from "../../keyspace/store.ts";
-import { I_WATCHERS } from "../../keyspace/watched-keys.ts";
+import { I_WATCHERS } from "../../keyspace/watch/watched-keys.ts";
 import { S_WATCHED_KEYS } from "../../memory/layout.ts";
 import type { Session } from "../core/session.ts";
 import type { Transaction, Watch } from "../core/transaction.ts";

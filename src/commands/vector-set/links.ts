@@ -1,5 +1,5 @@
 /** The links of a node in one layer of the graph. Changing them never needs memory. */
-import { headAt } from "../../keyspace/large-value.ts";
+import { headAt } from "../../keyspace/values/large-value.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { Neighbor } from "./search.ts";
 import type { VectorSet } from "./value.ts";

@@ -2,7 +2,7 @@
 import type { Args } from "../../base/args.ts";
 import { refuse } from "../../base/refuse.ts";
 import { claimObjects, MAP_ENTRY_BYTES } from "../../base/working-memory.ts";
-import { V_TREE } from "../../keyspace/large-value.ts";
+import { V_TREE } from "../../keyspace/values/large-value.ts";
 import { wrongArity } from "../../protocol/errors.ts";
 import { PROBE } from "../../structures/order-tree.ts";
 import { int, key, opt, str } from "../core/grammar.ts";

@@ -10,14 +10,14 @@
  */
 import { int64 } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
-import { settleValue } from "../../keyspace/large-value.ts";
+import { settleValue } from "../../keyspace/values/large-value.ts";
 import {
   LOAD_BAD,
   LOAD_NO_MEMORY,
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import {
   VECTOR_SET_DIMENSIONS_MAX,
   VECTOR_SET_LINKS_MAX,

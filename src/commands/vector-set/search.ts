@@ -1,5 +1,5 @@
 /** Finds the nodes nearest to a vector: through the HNSW graph, or by a scan. */
-import { headAt } from "../../keyspace/large-value.ts";
+import { headAt } from "../../keyspace/values/large-value.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { Distances } from "./distance.ts";
 import { ENTRY, ROOM_MAX, SEARCHES, VECTOR, type VectorSet, VISIT } from "./value.ts";

@@ -1,10 +1,10 @@
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
+import { MOVE_TABLE, moveLeaf, moveNamed } from "../../keyspace/compaction/value-moves.ts";
 import type { Database, ValueType } from "../../keyspace/database.ts";
 import type { Digest } from "../../keyspace/digest.ts";
-import { eachElementBlock, freeElements } from "../../keyspace/elements.ts";
-import { settleValue, V_COUNT, V_TREE, valueWord } from "../../keyspace/large-value.ts";
-import { MOVE_TABLE, moveLeaf, moveNamed } from "../../keyspace/value-moves.ts";
+import { eachElementBlock, freeElements } from "../../keyspace/values/elements.ts";
+import { settleValue, V_COUNT, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import type { BlockMover } from "../../memory/block-mover.ts";
 import { VECTOR_SET } from "../../structures/record.ts";
 import { MODULE_DEFAULTS, TYPE_NUMBER } from "../core/module-type.ts";

@@ -13,7 +13,7 @@
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { copyLong } from "../../base/bytes.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
-import { addElement, beginElements, removeElement } from "../../keyspace/elements.ts";
+import { addElement, beginElements, removeElement } from "../../keyspace/values/elements.ts";
 import {
   headAt,
   makeValue,
@@ -25,7 +25,7 @@ import {
   V_TABLE,
   V_TREE,
   valueWord,
-} from "../../keyspace/large-value.ts";
+} from "../../keyspace/values/large-value.ts";
 import { VECTOR_SET_LINKS_MAX } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";

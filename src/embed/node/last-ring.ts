@@ -3,7 +3,7 @@
  * writes of its own clients there, so a handle that joins later must learn of it too.
  */
 import { RingReader } from "../../journal/log/ring.ts";
-import type { ControlEntry } from "../../server/threads/control-entry.ts";
+import type { ControlEntry } from "../../server/threads/control/control-entry.ts";
 
 export class LastRing {
   private ring: SharedArrayBuffer | null = null;

@@ -3,7 +3,7 @@
  * the event loop, and winds them down when it closes.
  */
 import type { Link } from "../../env/env.ts";
-import type { PolledOutput } from "../../env/sockets/polled-output.ts";
+import type { PolledOutput } from "../../env/sockets/buffers/polled-output.ts";
 import type { OwnedWorld } from "../../node/owned-world.ts";
 import { DRAIN } from "../../replication/drain.ts";
 import { ALL_APPLIED } from "../../replication/replication-manager.ts";

@@ -21,8 +21,13 @@ import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { OFFSET } from "../../replication/waits.ts";
 import { CLOSING, LOG_FAILS } from "../../server/dispatch/gate.ts";
-import { Coordinator } from "../../server/threads/coordinator.ts";
-import { type Answer, LISTEN, type Question, type Topic } from "../../server/threads/rpc.ts";
+import {
+  type Answer,
+  LISTEN,
+  type Question,
+  type Topic,
+} from "../../server/threads/control/rpc.ts";
+import { Coordinator } from "../../server/threads/main/coordinator.ts";
 import type { SharedState } from "../../server/threads/shared-state.ts";
 import type { Subsystems } from "../../server/threads/thread-parts.ts";
 import { SharedCommitLease } from "../../topology/commit-lease.ts";

@@ -27,7 +27,7 @@ export function isVerified(): boolean {
   return isChecked() || process.env["ZEROHOP_CHECK"] === "roles";
 }
 
-/** The seed in `ZEROHOP_SHUFFLE`, or null; see server/threads/shuffler.ts. */
+/** The seed in `ZEROHOP_SHUFFLE`, or null; see server/threads/scaling/shuffler.ts. */
 export function shuffleSeed(): string | null {
   return process.env["ZEROHOP_SHUFFLE"] || null;
 }

@@ -8,13 +8,13 @@ import { atExit, loopUse } from "../system.ts";
 import { KERNEL } from "../uring/layouts.ts";
 import { Native, SystemCallError } from "../uring/native.ts";
 import { MEMORY_BYTES } from "../uring/uring.ts";
-import { Batch } from "./batch.ts";
-import { BatchedLink, BatchedSocketLink } from "./batched-link.ts";
 import { hasFastPath, ioSetting } from "./io-path.ts";
-import type { StartableLink } from "./net-link.ts";
-import { RingLink } from "./ring-link.ts";
-import { RingLoop } from "./ring-loop.ts";
-import { type AcceptedHandle, SocketLink } from "./socket-link.ts";
+import { Batch } from "./libuv/batch.ts";
+import { BatchedLink, BatchedSocketLink } from "./libuv/batched-link.ts";
+import { type AcceptedHandle, SocketLink } from "./libuv/socket-link.ts";
+import type { StartableLink } from "./portable/net-link.ts";
+import { RingLink } from "./ring/ring-link.ts";
+import { RingLoop } from "./ring/ring-loop.ts";
 
 const CAUSES: Readonly<Record<number, string>> = {
   [KERNEL.EPERM]: "the container or the kernel forbids io_uring",

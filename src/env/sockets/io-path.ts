@@ -2,7 +2,7 @@
  * Whether the process can use Node's internal handles and pass descriptors between threads: the
  * fast path. The portable one uses `node:net` alone. `client-link.ts` adds io_uring to the first.
  */
-import { binding, hasStreamBinding } from "./stream-binding.ts";
+import { binding, hasStreamBinding } from "./libuv/stream-binding.ts";
 
 type Probe = {
   bind(address: string, port: number, flags: number): number;

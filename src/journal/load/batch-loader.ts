@@ -4,7 +4,7 @@ import type { ShardLocks } from "../../keyspace/flush.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { KeyHead } from "../../rdb/file.ts";
 import { RdbReader } from "../../rdb/reader.ts";
-import type { SharedLoad } from "../../server/threads/control-entry.ts";
+import type { SharedLoad } from "../../server/threads/control/control-entry.ts";
 import { KeyLoader } from "./key-loader.ts";
 import {
   B_EXPIRED,

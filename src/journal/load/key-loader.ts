@@ -1,16 +1,16 @@
 /** Adds the keys of an RDB file to the store, one at a time. The key's shard must be locked. */
 import { Args } from "../../base/args.ts";
 import type { Database, ValueType } from "../../keyspace/database.ts";
-import { outdateIndexes } from "../../keyspace/index-hooks.ts";
-import { dropLoaded, linkLoaded } from "../../keyspace/link-loaded.ts";
+import { outdateIndexes } from "../../keyspace/indexes/index-hooks.ts";
+import type { Store } from "../../keyspace/store.ts";
+import { dropLoaded, linkLoaded } from "../../keyspace/values/link-loaded.ts";
 import {
   LOAD_ABOVE_LIMIT,
   LOAD_MORE,
   LOAD_NO_MEMORY,
   LOADED,
   LoadedValue,
-} from "../../keyspace/loaded-value.ts";
-import type { Store } from "../../keyspace/store.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import { SLOTS } from "../../limits.ts";
 import { H_SPANS_LIMIT } from "../../memory/layout.ts";
 import type { KeyHead } from "../../rdb/file.ts";

@@ -1,5 +1,5 @@
 /** Lets this thread help with a load whenever the thread that reads the file wakes it. */
-import type { SharedLoad } from "../../server/threads/control-entry.ts";
+import type { SharedLoad } from "../../server/threads/control/control-entry.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { BatchLoader } from "./batch-loader.ts";
 

@@ -6,7 +6,7 @@
  * Afterwards the element is read again, from a copy in which one byte stands for that string.
  */
 import type { ViewedRange } from "../../base/byte-range.ts";
-import { bigStart, makeBigBlock } from "../../keyspace/big-string.ts";
+import { bigStart, makeBigBlock } from "../../keyspace/values/big-string.ts";
 import {
   LOAD_BAD,
   LOAD_MORE,
@@ -14,7 +14,7 @@ import {
   LOADED,
   type LoadedValue,
   loadFailure,
-} from "../../keyspace/loaded-value.ts";
+} from "../../keyspace/values/loaded-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { StagedString } from "../../memory/staged-strings.ts";

@@ -6,7 +6,7 @@ import { freeGarbageSlice, HELD_LOCKS, hasGarbage } from "../../keyspace/flush.t
 import { H_SPANS_LIMIT } from "../../memory/layout.ts";
 import { RdbFileReader } from "../../rdb/file.ts";
 import type { Locked } from "../../server/dispatch/barrier.ts";
-import type { SharedLoad } from "../../server/threads/control-entry.ts";
+import type { SharedLoad } from "../../server/threads/control/control-entry.ts";
 import { atOnce, type JournalDeps } from "../log/journal-deps.ts";
 import { KeyDelay } from "../snapshot/key-delay.ts";
 import { BatchLoader } from "./batch-loader.ts";

@@ -6,8 +6,8 @@
 import { keySlot } from "../../base/crc16.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
-import { MODULE_TYPES_FIRST } from "../../keyspace/module-value.ts";
 import type { Store } from "../../keyspace/store.ts";
+import { MODULE_TYPES_FIRST } from "../../keyspace/values/module-value.ts";
 import { oneLine } from "../../protocol/errors.ts";
 import { RdbFileReader, SEARCH_RECORD, SKIPPED_KEY, SKIPPED_MODULE } from "../../rdb/file.ts";
 import { INDEXES_AUX_FIELD } from "../../rdb/indexes-aux.ts";

@@ -8,7 +8,7 @@ import { Random, seedText, testSeed } from "../../../test/support/random.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { COMMANDS } from "../../commands/all.ts";
 import { TestStore } from "../../commands/test-store.ts";
-import { expireSlice } from "../../keyspace/expiry.ts";
+import { expireSlice } from "../../keyspace/expiry/expiry.ts";
 import { JournalWriter } from "../log/journal-writer.ts";
 import { Merge } from "../log/merge.ts";
 import { OwnWrites } from "../log/own-writes.ts";

@@ -1,6 +1,7 @@
 /** Big values that a snapshot has pinned, so that it can write them without holding a lock. */
-import { pin, unpin } from "../../keyspace/big-string.ts";
+
 import type { Database, ValueType } from "../../keyspace/database.ts";
+import { pin, unpin } from "../../keyspace/values/big-string.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { writeKey } from "../../rdb/file.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";

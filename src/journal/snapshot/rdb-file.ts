@@ -5,7 +5,7 @@ import type { Disk, Done, OutputFile } from "../../env/files/disk.ts";
 import { syncedIncrementally } from "../../env/files/incremental-sync.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { emptyDatabase } from "../../keyspace/flush.ts";
-import { SNAPSHOT_REPLACED } from "../../keyspace/kept-values.ts";
+import { SNAPSHOT_REPLACED } from "../../keyspace/snapshot/kept-values.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { SLOTS } from "../../limits.ts";
 import { oneLine } from "../../protocol/errors.ts";

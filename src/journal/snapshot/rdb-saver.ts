@@ -1,7 +1,7 @@
 /** Writes a store's keys in RDB format. Their shards must be locked. */
 
 import { headroom } from "../../base/headroom.ts";
-import { saveKeyHead, saveRest } from "../../keyspace/save-key.ts";
+import { saveKeyHead, saveRest } from "../../keyspace/snapshot/save-key.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { UNIT_BYTES } from "../../limits.ts";
 import { H_LARGE_UNITS } from "../../memory/layout.ts";

@@ -5,10 +5,10 @@
  */
 
 import type { Done } from "../../env/files/disk.ts";
-import { keptLimit, keptUnits } from "../../keyspace/kept-limit.ts";
-import { SNAPSHOT_NONE } from "../../keyspace/kept-values.ts";
 import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
-import { holdForSnapshot, isHeldForSnapshot } from "../../keyspace/migrating-keys.ts";
+import { keptLimit, keptUnits } from "../../keyspace/snapshot/kept-limit.ts";
+import { SNAPSHOT_NONE } from "../../keyspace/snapshot/kept-values.ts";
+import { holdForSnapshot, isHeldForSnapshot } from "../../keyspace/watch/migrating-keys.ts";
 import { THREAD_BYTES, UNIT_BYTES } from "../../limits.ts";
 import { H_KEPT_WAITING, H_SNAPSHOT } from "../../memory/layout.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";

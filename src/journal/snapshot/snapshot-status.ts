@@ -1,5 +1,5 @@
 /** Publishes the progress of a snapshot, for INFO. */
-import { keptUnits } from "../../keyspace/kept-limit.ts";
+import { keptUnits } from "../../keyspace/snapshot/kept-limit.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { UNIT_BYTES } from "../../limits.ts";
 import type { FileStatus } from "../../observe/file-status.ts";

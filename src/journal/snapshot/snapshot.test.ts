@@ -11,15 +11,15 @@ import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { COMMANDS } from "../../commands/all.ts";
 import { TestStore } from "../../commands/test-store.ts";
-import type { ShardCompaction } from "../../keyspace/compaction.ts";
-import { expireSlice } from "../../keyspace/expiry.ts";
+import type { ShardCompaction } from "../../keyspace/compaction/compaction.ts";
+import { compactionsOf } from "../../keyspace/compaction/test-compaction.ts";
+import { expireSlice } from "../../keyspace/expiry/expiry.ts";
 import {
   emptyDatabase,
   freeGarbageSlice,
   keysInScope,
   type ShardLocks,
 } from "../../keyspace/flush.ts";
-import { compactionsOf } from "../../keyspace/test-compaction.ts";
 import { SLOTS } from "../../limits.ts";
 import { writeFileEnd, writeFileHead } from "../../rdb/file.ts";
 import { RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";

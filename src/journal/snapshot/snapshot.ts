@@ -2,9 +2,9 @@
  * A point-in-time snapshot of the chosen keys, taken while the store is being written. `begin`
  * fixes the point in time, and each `step` writes some more keys in RDB format.
  *
- * Writers keep the old values of the keys they change (see keyspace/kept-values.ts). The walk locks
- * one shard at a time, for a few keys each time, and leaves contended shards for later. Large
- * values are written in steps. Values that writers wait for, and kept values, go first.
+ * Writers keep the old values of the keys they change (see keyspace/snapshot/kept-values.ts). The
+ * walk locks one shard at a time, for a few keys each time, and leaves contended shards for later.
+ * Large values are written in steps. Values that writers wait for, and kept values, go first.
  *
  * The walk's progress is stored in the shards, so other threads can take steps too: see `handOver`.
  */
@@ -13,19 +13,24 @@ import type { ViewedRange } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { SAVED } from "../../keyspace/database.ts";
 import { addGarbage, type ShardLocks } from "../../keyspace/flush.ts";
-import { keptHeapLimit, keptLimit, keptUnits, setKeptCeiling } from "../../keyspace/kept-limit.ts";
+import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
+import {
+  keptHeapLimit,
+  keptLimit,
+  keptUnits,
+  setKeptCeiling,
+} from "../../keyspace/snapshot/kept-limit.ts";
 import {
   KEEPING,
   NOT_BEGUN,
   SNAPSHOT_NONE,
   SNAPSHOT_REPLACED,
   SNAPSHOT_RUNS,
-} from "../../keyspace/kept-values.ts";
-import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
-import { holdForSnapshot } from "../../keyspace/migrating-keys.ts";
-import { beginValue, saveKey, saveKeyHead } from "../../keyspace/save-key.ts";
-import { closeSpillFile } from "../../keyspace/spill-file.ts";
+} from "../../keyspace/snapshot/kept-values.ts";
+import { beginValue, saveKey, saveKeyHead } from "../../keyspace/snapshot/save-key.ts";
+import { closeSpillFile } from "../../keyspace/snapshot/spill-file.ts";
 import type { Store } from "../../keyspace/store.ts";
+import { holdForSnapshot } from "../../keyspace/watch/migrating-keys.ts";
 import {
   H_KEPT_WAITING,
   H_SNAPSHOT,

@@ -23,9 +23,9 @@ import {
   UNIT_MASK,
 } from "../../memory/layout.ts";
 import { eachRecord, eachSegment, segmentInfo } from "../../structures/table-walks.ts";
-import { BIG_BLOCK_LOOSE, makeBigBlock } from "../big-string.ts";
 import { freeGarbageSlice } from "../flush.ts";
-import { C_UNITS, ROOT_COUNTERS_AT, ROOT_MARKS_AT } from "../roots.ts";
+import { C_UNITS, ROOT_COUNTERS_AT, ROOT_MARKS_AT } from "../tables/roots.ts";
+import { BIG_BLOCK_LOOSE, makeBigBlock } from "../values/big-string.ts";
 import { checkHeap } from "./heap-check.ts";
 
 const SEED = Number(process.env["ZEROHOP_TEST_SEED"] ?? 20261130);

@@ -51,7 +51,7 @@ import {
 } from "../../memory/layout.ts";
 import { pagesOfSlab } from "../../memory/pages.ts";
 import { CLASS_COUNT, CLASS_UNITS, WIDE_SLAB_PAGES } from "../../memory/size-classes.ts";
-import { BIG_BLOCK_ORPHAN, isLoose } from "../big-string.ts";
+import { BIG_BLOCK_ORPHAN, isLoose } from "../values/big-string.ts";
 import { type HeapCheck, hex, unitsAt } from "./marks.ts";
 
 const PAGE_CHUNK_SHIFT = CHUNK_SHIFT - PAGE_UNIT_SHIFT;

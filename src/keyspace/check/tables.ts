@@ -36,14 +36,14 @@ import {
   eachSegment,
   segmentInfo,
 } from "../../structures/table-walks.ts";
-import { BIG_BLOCK_LOOSE, BIG_BLOCK_ORPHAN, bigCapacity } from "../big-string.ts";
 import type { Database } from "../database.ts";
-import { dueTime, isMissed } from "../expiry.ts";
-import { nextKeptBlock } from "../kept-blocks.ts";
-import { eachLabelBlock } from "../label-index.ts";
-import { unitsOfValue, V_KIND, V_NEXT, valueWord } from "../large-value.ts";
-import { SIDE_TABLES } from "../side-table.ts";
-import { I_FIRST } from "../watched-keys.ts";
+import { dueTime, isMissed } from "../expiry/expiry.ts";
+import { eachLabelBlock } from "../indexes/label-index.ts";
+import { nextKeptBlock } from "../snapshot/kept-blocks.ts";
+import { SIDE_TABLES } from "../tables/side-table.ts";
+import { BIG_BLOCK_LOOSE, BIG_BLOCK_ORPHAN, bigCapacity } from "../values/big-string.ts";
+import { unitsOfValue, V_KIND, V_NEXT, valueWord } from "../values/large-value.ts";
+import { I_FIRST } from "../watch/watched-keys.ts";
 import { type HeapCheck, hex, reach, unitsAt } from "./marks.ts";
 
 type Found = { keys: number; expires: number; units: number };

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { freeLocks, keyStore } from "../../commands/generic/test-keys.ts";
 import type { TestStore } from "../../commands/test-store.ts";
-import { isSwept } from "../expiry.ts";
+import { isSwept } from "../expiry/expiry.ts";
 import { ExpirySweep, FRESH_MS } from "./sweep.ts";
 
 function fill(t: TestStore, keys: number): void {

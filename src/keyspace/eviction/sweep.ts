@@ -5,7 +5,7 @@
  * skips a shard that any thread has just swept. Rounds are at least FRESH_MS apart, and far enough
  * apart to take less than a fiftieth of the time.
  */
-import { expireSlice, isSwept } from "../expiry.ts";
+import { expireSlice, isSwept } from "../expiry/expiry.ts";
 import type { ShardLocks } from "../flush.ts";
 import type { Store } from "../store.ts";
 

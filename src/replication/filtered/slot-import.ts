@@ -4,7 +4,7 @@ import type { SlotRange } from "../../base/slot-ranges.ts";
 import type { Endpoint } from "../../env/network.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { H_FLUSHES } from "../../memory/layout.ts";
-import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
+import type { RpcServer, Topic } from "../../server/threads/control/rpc.ts";
 import type { Durability } from "../durability.ts";
 import type { Copies } from "./copies.ts";
 import type { Position } from "./filter.ts";

@@ -7,7 +7,7 @@ import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
-import type { RpcServer, Topic } from "../../server/threads/rpc.ts";
+import type { RpcServer, Topic } from "../../server/threads/control/rpc.ts";
 import type { Durability } from "../durability.ts";
 import type { PrimaryEndpoint } from "../primary-endpoint.ts";
 import type { Progress } from "../progress.ts";

@@ -7,7 +7,7 @@ import { verify } from "../../base/assert.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { type GroupNote, isFlushedReplica } from "../../journal/position-notes.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
-import type { RpcServer } from "../../server/threads/rpc.ts";
+import type { RpcServer } from "../../server/threads/control/rpc.ts";
 import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import {
   ENDLESS,

@@ -1,6 +1,6 @@
 /** Requests about `min-sync-replicas` from a cluster node to the journal's thread. */
 
-import type { Topic } from "../../server/threads/rpc.ts";
+import type { Topic } from "../../server/threads/control/rpc.ts";
 import type { Position } from "../rank.ts";
 
 /** A write satisfies a set once `needed` of its members have acknowledged it. */

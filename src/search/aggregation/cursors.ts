@@ -7,7 +7,7 @@
  */
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { claim, claimObjects } from "../../base/working-memory.ts";
-import { rangeOf, SIDE_CURSORS, type SideTables } from "../../keyspace/side-table.ts";
+import { rangeOf, SIDE_CURSORS, type SideTables } from "../../keyspace/tables/side-table.ts";
 import { INDEX_CURSORS_MAX } from "../../limits.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { asReply, type Row, type Value } from "../row-values.ts";

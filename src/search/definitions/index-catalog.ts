@@ -3,7 +3,7 @@
  * thread parses again when H_INDEXES has changed. A writer holds the locks of all shards.
  */
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
-import { rangeOf, SIDE_INDEXES, type SideTables } from "../../keyspace/side-table.ts";
+import { rangeOf, SIDE_INDEXES, type SideTables } from "../../keyspace/tables/side-table.ts";
 import { INDEX_CATALOG_BYTES_MAX, INDEXES_MAX } from "../../limits.ts";
 import { H_INDEXES } from "../../memory/layout.ts";
 import { OOM } from "../../protocol/errors.ts";

@@ -1,5 +1,5 @@
 /** The list of heads in each shard: see index-memory.ts. The shard must be locked. */
-import { INDEXED } from "../../keyspace/index-hooks.ts";
+import { INDEXED } from "../../keyspace/indexes/index-hooks.ts";
 import {
   S_INDEX_EPOCH,
   S_INDEX_STAMP,

@@ -17,7 +17,7 @@
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { latin1, writeLatin1 } from "../../base/bytes.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
-import { rangeOf } from "../../keyspace/side-table.ts";
+import { rangeOf } from "../../keyspace/tables/side-table.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { Elements } from "../../structures/element.ts";

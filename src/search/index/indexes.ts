@@ -16,9 +16,9 @@ import {
   type KeyChange,
   markIndexesDue,
   setIndexGarbage,
-} from "../../keyspace/index-hooks.ts";
-import type { SideTables } from "../../keyspace/side-table.ts";
+} from "../../keyspace/indexes/index-hooks.ts";
 import type { Store } from "../../keyspace/store.ts";
+import type { SideTables } from "../../keyspace/tables/side-table.ts";
 import { INDEXED_BYTES_MAX } from "../../limits.ts";
 import { H_INDEXED_WRITES, S_INDEXES_DUE, shardRow } from "../../memory/layout.ts";
 import type { Revision } from "../../rdb/indexes-aux.ts";

@@ -6,7 +6,7 @@ import type { Args } from "../../base/args.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { EachCommand } from "../../commands/core/spec.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { isAnyMigrating } from "../../keyspace/migrating-keys.ts";
+import { isAnyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import { LOG_FAILS } from "./gate.ts";

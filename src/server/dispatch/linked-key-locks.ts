@@ -1,6 +1,6 @@
 /**
- * Locks the keys that a command reaches through links (keyspace/linked-keys.ts). They are known
- * only under the locks of the named keys, so:
+ * Locks the keys that a command reaches through links (keyspace/indexes/linked-keys.ts). They are
+ * known only under the locks of the named keys, so:
  *
  * - A single command releases its locks, and takes them again together with the missing ones.
  * - A script takes the missing ones like those of any undeclared key.
@@ -14,8 +14,8 @@ import { FLAG_WRITE } from "../../commands/core/flags.ts";
 import { areInOneScope } from "../../commands/core/links.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { LINKED, LinkedKeys } from "../../keyspace/linked-keys.ts";
-import { isKeyHeld } from "../../keyspace/migrating-keys.ts";
+import { LINKED, LinkedKeys } from "../../keyspace/indexes/linked-keys.ts";
+import { isKeyHeld } from "../../keyspace/watch/migrating-keys.ts";
 import { H_HAS_LINKS } from "../../memory/layout.ts";
 import { TRYAGAIN } from "../../protocol/errors.ts";
 import { ownersOf } from "../../topology/slot-owners.ts";

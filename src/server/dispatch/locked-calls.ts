@@ -21,11 +21,11 @@ import {
 import { FLAG_ALLOW_BUSY, FLAG_DENYOOM, FLAG_WRITE } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
-import type { BlockCopy } from "../../keyspace/big-string-copy.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { KEEPING } from "../../keyspace/kept-values.ts";
-import { isKeyHeld } from "../../keyspace/migrating-keys.ts";
-import { Prefetch } from "../../keyspace/prefetch.ts";
+import { KEEPING } from "../../keyspace/snapshot/kept-values.ts";
+import { Prefetch } from "../../keyspace/tables/prefetch.ts";
+import type { BlockCopy } from "../../keyspace/values/big-string-copy.ts";
+import { isKeyHeld } from "../../keyspace/watch/migrating-keys.ts";
 import { H_HELD, LOCK_OWNER, S_INTEREST, shardRow } from "../../memory/layout.ts";
 import { acquireAlone, releaseAlone, tryAcquire, type Waiting } from "../../memory/lock.ts";
 import { statIndex } from "../../observe/counters.ts";

@@ -26,7 +26,7 @@ import { countSince } from "../../base/wrapping.ts";
 import type { Config } from "../../config/config.ts";
 import { evictionLimit, limitBesideFree } from "../../config/memory-budget.ts";
 import type { Clock } from "../../env/env.ts";
-import { BEFORE_EVICTION, BEFORE_REFUSAL, Compactor } from "../../keyspace/compactor.ts";
+import { BEFORE_EVICTION, BEFORE_REFUSAL, Compactor } from "../../keyspace/compaction/compactor.ts";
 import {
   Eviction,
   evictionPolicy,
@@ -36,8 +36,8 @@ import {
 } from "../../keyspace/eviction/eviction.ts";
 import { ExpirySweep } from "../../keyspace/eviction/sweep.ts";
 import { freeGarbageSlice, hasGarbage, type ShardLocks } from "../../keyspace/flush.ts";
-import { usedBytes } from "../../keyspace/roots.ts";
 import type { Store } from "../../keyspace/store.ts";
+import { usedBytes } from "../../keyspace/tables/roots.ts";
 import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import { H_RESERVED_UNITS, H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";

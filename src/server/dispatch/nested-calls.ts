@@ -17,7 +17,7 @@ import { FLAG_FAST, FLAG_READONLY, FLAG_WRITE } from "../../commands/core/flags.
 import { KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { isAnyMigrating, isKeyHeld } from "../../keyspace/migrating-keys.ts";
+import { isAnyMigrating, isKeyHeld } from "../../keyspace/watch/migrating-keys.ts";
 import { H_SNAPSHOT } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";

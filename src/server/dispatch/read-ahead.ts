@@ -10,7 +10,7 @@ import { keySlot } from "../../base/crc16.ts";
 import { type Command, LOCKS_SCRIPT } from "../../commands/core/command.ts";
 import { FLAG_FAST } from "../../commands/core/flags.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { PREFETCHED_MAX, Prefetch } from "../../keyspace/prefetch.ts";
+import { PREFETCHED_MAX, Prefetch } from "../../keyspace/tables/prefetch.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
 import { ZSET } from "../../structures/record.ts";
 import type { ThreadContext } from "../context.ts";

@@ -5,7 +5,7 @@
 import type { Args } from "../../base/args.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { LateFunction, RunningHost } from "../../commands/core/hosts/scripting.ts";
-import { rangeOf, SIDE_RUNNING, type SideTables } from "../../keyspace/side-table.ts";
+import { rangeOf, SIDE_RUNNING, type SideTables } from "../../keyspace/tables/side-table.ts";
 import { H_LATE_SCRIPTS, SCRIPT_CALLER, SCRIPT_STATE, scriptRow } from "../../memory/layout.ts";
 import type { ThreadContext } from "../context.ts";
 

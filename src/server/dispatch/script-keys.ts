@@ -7,7 +7,7 @@ import type { Command } from "../../commands/core/command.ts";
 import { FLAG_WRITE } from "../../commands/core/flags.ts";
 import type { KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
-import { isKeyMigrating } from "../../keyspace/migrating-keys.ts";
+import { isKeyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { CROSSSLOT } from "../../protocol/errors.ts";
 import { ROUTE_CHANNEL } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";

@@ -21,7 +21,7 @@ import { Transaction } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
-import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
+import type { AcceptedHandle } from "../../env/sockets/libuv/socket-link.ts";
 import {
   CLASS_NORMAL,
   CLASS_PUBSUB,

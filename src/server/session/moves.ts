@@ -11,8 +11,8 @@
  */
 import { assert } from "../../base/assert.ts";
 import type { Link } from "../../env/env.ts";
-import type { StartableLink } from "../../env/sockets/net-link.ts";
-import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
+import type { AcceptedHandle } from "../../env/sockets/libuv/socket-link.ts";
+import type { StartableLink } from "../../env/sockets/portable/net-link.ts";
 import { rowOfTicket } from "../../observe/client-moves.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";

@@ -2,7 +2,7 @@
 
 import type { SessionUser } from "../../commands/core/hosts/server.ts";
 import type { Lendable } from "../../env/files/descriptors.ts";
-import type { AcceptedHandle } from "../../env/sockets/socket-link.ts";
+import type { AcceptedHandle } from "../../env/sockets/libuv/socket-link.ts";
 import type { Phase } from "./phase.ts";
 
 /** A connection that has become a stream to a replica. It still takes requests without a reply. */

@@ -1,5 +1,5 @@
 /** Connects channels and client tracking to the events and sessions of a thread. */
-import type { SideTables } from "../../keyspace/side-table.ts";
+import type { SideTables } from "../../keyspace/tables/side-table.ts";
 import { Channels } from "../../pubsub/channels.ts";
 import {
   type ClientEvents,

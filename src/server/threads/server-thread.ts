@@ -11,7 +11,7 @@ import { runLeftOvers } from "../../commands/core/under-shard.ts";
 import { readContent } from "../../commands/search/record-content.ts";
 import { secured } from "../../config/tls.ts";
 import type { Link } from "../../env/env.ts";
-import { SideTables } from "../../keyspace/side-table.ts";
+import { SideTables } from "../../keyspace/tables/side-table.ts";
 import { Mailboxes } from "../../memory/mailbox.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
@@ -35,18 +35,26 @@ import type { ClientSession } from "../session/client-session.ts";
 import { Monitors } from "../session/monitors.ts";
 import { Pause } from "../session/pause.ts";
 import { SessionRegistry } from "../session/registry.ts";
-import { CLUSTER, HAND_OVER, IS_ENDING, JOB, QUORUM, SPREAD, type Spread } from "./cluster-rpc.ts";
-import type { ControlEntry } from "./control-entry.ts";
-import { ControlLog } from "./control-log.ts";
-import { Housekeeper } from "./housekeeper.ts";
-import { Housekeeping } from "./housekeeping.ts";
-import { LoopMeter } from "./loop-meter.ts";
+import {
+  CLUSTER,
+  HAND_OVER,
+  IS_ENDING,
+  JOB,
+  QUORUM,
+  SPREAD,
+  type Spread,
+} from "./control/cluster-rpc.ts";
+import type { ControlEntry } from "./control/control-entry.ts";
+import { ControlLog } from "./control/control-log.ts";
+import { askByMail, LISTEN, RpcClient, RpcServer } from "./control/rpc.ts";
+import { ThreadSettings } from "./control/settings.ts";
+import { Housekeeper } from "./housekeeping/housekeeper.ts";
+import { Housekeeping } from "./housekeeping/housekeeping.ts";
+import { LoopMeter } from "./housekeeping/loop-meter.ts";
+import { Rates } from "./housekeeping/rates.ts";
+import { RecentMost } from "./housekeeping/recent-peaks.ts";
 import { openChannels, openTracking } from "./messaging.ts";
-import { Rates } from "./rates.ts";
-import { RecentMost } from "./recent-peaks.ts";
 import { awaitReplicas } from "./replica-catch-up.ts";
-import { askByMail, LISTEN, RpcClient, RpcServer } from "./rpc.ts";
-import { ThreadSettings } from "./settings.ts";
 import { ShardJobs } from "./shard-jobs.ts";
 import type { ThreadHost, ThreadParts } from "./thread-parts.ts";
 

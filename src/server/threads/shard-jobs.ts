@@ -5,8 +5,8 @@
  */
 
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
-import { isAnyMigrating } from "../../keyspace/migrating-keys.ts";
-import { keysOfSlot } from "../../keyspace/walk.ts";
+import { keysOfSlot } from "../../keyspace/tables/walk.ts";
+import { isAnyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Barrier } from "../dispatch/barrier.ts";

@@ -9,9 +9,9 @@ import type { MakePersistence, MakeStoreReader, PersistenceParts } from "../pers
 import type { MakeReplication } from "../replication.ts";
 import type { MakeScripts } from "../scripts.ts";
 import type { SessionPipe } from "../session/moves.ts";
-import type { ControlEntry } from "./control-entry.ts";
-import type { ControlChannel } from "./control-log.ts";
-import type { Question } from "./rpc.ts";
+import type { ControlEntry } from "./control/control-entry.ts";
+import type { ControlChannel } from "./control/control-log.ts";
+import type { Question } from "./control/rpc.ts";
 
 export type ThreadHost = ControlChannel<ControlEntry> &
   Omit<ProcessHost, "listenOn" | "handOver" | "ioPath"> & {

@@ -54,12 +54,12 @@ import {
   PASS_SESSION,
   PASS_TLS_CONNECTION,
   PASS_UNIX_CONNECTION,
-} from "../../env/sockets/handle-pipe.ts";
-import { type ListeningHandle, takeConnections } from "../../env/sockets/listen.ts";
-import { Multiplexer } from "../../env/sockets/multiplexer.ts";
-import { linkOf, type StartableLink } from "../../env/sockets/net-link.ts";
-import { RelayedLink } from "../../env/sockets/relay.ts";
-import { type AcceptedHandle, SocketLink } from "../../env/sockets/socket-link.ts";
+} from "../../env/sockets/libuv/handle-pipe.ts";
+import { type ListeningHandle, takeConnections } from "../../env/sockets/libuv/listen.ts";
+import { type AcceptedHandle, SocketLink } from "../../env/sockets/libuv/socket-link.ts";
+import { linkOf, type StartableLink } from "../../env/sockets/portable/net-link.ts";
+import { Multiplexer } from "../../env/sockets/relay/multiplexer.ts";
+import { RelayedLink } from "../../env/sockets/relay/relay.ts";
 import {
   block,
   collectGarbage,
@@ -83,17 +83,22 @@ import type { ChunkMessage } from "../../memory/pool.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { Topology } from "../../topology/slot-map.ts";
 import type { SessionPipe } from "../session/moves.ts";
-import { Bus, type BusMessage } from "./bus.ts";
+import type { RelayedClient } from "./accepting/relayed-clients.ts";
+import { Bus, type BusMessage } from "./control/bus.ts";
+import type { Question } from "./control/rpc.ts";
+import type {
+  ThreadOrder,
+  ThreadServe,
+  ThreadStart,
+  ToSupervisor,
+} from "./control/worker-messages.ts";
 import { flightRecord } from "./flight-recorder.ts";
-import { Pacer } from "./pacer.ts";
-import type { RelayedClient } from "./relayed-clients.ts";
-import type { Question } from "./rpc.ts";
+import { Pacer } from "./housekeeping/pacer.ts";
+import { SpareReader } from "./readers/spare-reader.ts";
+import { type ReaderStart, runStoreReader, startStoreReader } from "./readers/store-reader.ts";
 import { ServerThread } from "./server-thread.ts";
 import { newLockCounters, viewShared } from "./shared-state.ts";
-import { SpareReader } from "./spare-reader.ts";
-import { type ReaderStart, runStoreReader, startStoreReader } from "./store-reader.ts";
 import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
-import type { ThreadOrder, ThreadServe, ThreadStart, ToSupervisor } from "./worker-messages.ts";
 
 const STAYING = statIndex("connections_staying");
 const LOST_PIPE = "a thread has lost its connection to the main thread";

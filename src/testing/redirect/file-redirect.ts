@@ -3,7 +3,7 @@ import type { Dial, Dialed } from "../../env/dial-hooks.ts";
 import { forgetClosedKitListeners } from "../../env/kit-listeners.ts";
 import { setFakeTimer } from "../../env/same-turn.ts";
 import { type Sandbox, vitestFileOf } from "../../env/sandbox.ts";
-import { DialedSocket } from "../../env/sockets/memory-socket-dial.ts";
+import { DialedSocket } from "../../env/sockets/in-process/memory-socket-dial.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
 import { addressOf } from "./addresses.ts";
 import { FileServers } from "./file-servers.ts";

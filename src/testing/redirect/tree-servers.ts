@@ -7,9 +7,12 @@ import { ReplyReader } from "../../client/reply-reader.ts";
 import { ownFolder } from "../../env/engine-loader.ts";
 import { randomHex } from "../../env/entropy.ts";
 import { envFiles } from "../../env/files/env-files.ts";
-import { type Greeting, listenForGreetings } from "../../env/sockets/greeting-listener.ts";
-import type { StartableLink } from "../../env/sockets/net-link.ts";
-import { makePrivatePath } from "../../env/sockets/private-socket.ts";
+import {
+  type Greeting,
+  listenForGreetings,
+} from "../../env/sockets/listeners/greeting-listener.ts";
+import { makePrivatePath } from "../../env/sockets/listeners/private-socket.ts";
+import type { StartableLink } from "../../env/sockets/portable/net-link.ts";
 import { encodeRequests, valueOf } from "../exchange.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
 import { HOST } from "../runner.ts";

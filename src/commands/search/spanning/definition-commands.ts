@@ -1,7 +1,7 @@
 /** The commands behind `agreed-definitions.ts`. */
 
 import { attempt, Refusal } from "../../../base/refuse.ts";
-import { isAnyMigrating } from "../../../keyspace/migrating-keys.ts";
+import { isAnyMigrating } from "../../../keyspace/watch/migrating-keys.ts";
 import { type Packable, pack } from "../../../protocol/packed.ts";
 import type { Reply } from "../../../protocol/reply.ts";
 import { precedes } from "../../../rdb/indexes-aux.ts";

@@ -1,7 +1,7 @@
 /** INFO's Persistence section: snapshots, plus Redis fields that do not apply here. */
 
-import { keptUnits } from "../../../keyspace/kept-limit.ts";
-import { SNAPSHOT_NONE } from "../../../keyspace/kept-values.ts";
+import { keptUnits } from "../../../keyspace/snapshot/kept-limit.ts";
+import { SNAPSHOT_NONE } from "../../../keyspace/snapshot/kept-values.ts";
 import { UNIT_BYTES } from "../../../limits.ts";
 import { H_SNAPSHOT } from "../../../memory/layout.ts";
 import { type Field, family, field, idle, ratio, type Section } from "./section.ts";

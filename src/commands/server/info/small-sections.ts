@@ -1,5 +1,5 @@
 /** The short sections: CPU, modules, cluster and the keyspace. */
-import { TIMED_SAMPLE_KEYS } from "../../../keyspace/timed-values.ts";
+import { TIMED_SAMPLE_KEYS } from "../../../keyspace/expiry/timed-values.ts";
 import type { StatName } from "../../../observe/counters.ts";
 import { modulesOf } from "../../core/known-commands.ts";
 import { type Field, family, field, idle, type Section } from "./section.ts";

@@ -11,10 +11,10 @@
 
 import type { Usage } from "../../../env/process/usage.ts";
 import type { Database } from "../../../keyspace/database.ts";
-import { averageTimeToLive } from "../../../keyspace/expiry.ts";
-import { NONE_EXPIRE } from "../../../keyspace/roots.ts";
-import { countTimedValues } from "../../../keyspace/timed-values.ts";
-import { firstSlotOf, keysOfSlot, lastSlotOf } from "../../../keyspace/walk.ts";
+import { averageTimeToLive } from "../../../keyspace/expiry/expiry.ts";
+import { countTimedValues } from "../../../keyspace/expiry/timed-values.ts";
+import { NONE_EXPIRE } from "../../../keyspace/tables/roots.ts";
+import { firstSlotOf, keysOfSlot, lastSlotOf } from "../../../keyspace/tables/walk.ts";
 import { SLOTS, UNIT_BYTES } from "../../../limits.ts";
 import type { CommandUse } from "../../../observe/command-stats.ts";
 import type { StatName } from "../../../observe/counters.ts";

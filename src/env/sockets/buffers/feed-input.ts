@@ -1,0 +1,22 @@
+import { writeLatin1 } from "../../../base/bytes.ts";
+import type { LinkHandler } from "../../env.ts";
+
+const SPARE_BYTES = 16384;
+
+/** Null while a handler reads it. */
+let spare: Uint8Array | null = null;
+
+/**
+ * Gives a handler a copy of some input: bytes, or text with one character for each.
+ * Handlers expect a plain array at the start of its buffer, and keep their views of the last one.
+ */
+export function feedInput(handler: Pick<LinkHandler, "onData">, input: Uint8Array | string): void {
+  const { length } = input;
+  const isShort = length <= SPARE_BYTES;
+  const chunk = isShort ? (spare ?? new Uint8Array(SPARE_BYTES)) : new Uint8Array(length);
+  if (isShort) spare = null;
+  if (typeof input === "string") writeLatin1(chunk, 0, input);
+  else chunk.set(input);
+  handler.onData(chunk, length);
+  if (isShort) spare = chunk;
+}

@@ -1,0 +1,33 @@
+/**
+ * The buffer that a thread's short writes go through. Node writes only whole views, and making one
+ * costs as much as a short command. So the bytes are copied here, where the views are kept.
+ */
+import { copyLong } from "../../../base/bytes.ts";
+
+export const WRITE_BUFFER_BYTES = 16384;
+/** A power of two. Lengths that differ by a multiple of it share an entry. */
+const VIEWS = 2048;
+
+const views = new Array<Uint8Array | null>(VIEWS).fill(null);
+let buffer = new Uint8Array(WRITE_BUFFER_BYTES);
+let missedLength = 0;
+
+/** Bytes `start..end` as one view. A short one is a copy, valid until the next call. */
+export function viewToWrite(source: Uint8Array, start: number, end: number): Uint8Array {
+  const length = end - start;
+  if (length > WRITE_BUFFER_BYTES) return source.subarray(start, end);
+  copyLong(buffer, 0, source, start, length);
+  const kept = views[length & (VIEWS - 1)];
+  if (kept?.length === length) return kept;
+  const view = buffer.subarray(0, length);
+  // Replacing a view for each odd length would fill the old generation with garbage.
+  if (kept === null || length === missedLength) views[length & (VIEWS - 1)] = view;
+  missedLength = length;
+  return view;
+}
+
+/** Leaves the last copy to a write that has not finished. */
+export function renewWriteBuffer(): void {
+  buffer = new Uint8Array(WRITE_BUFFER_BYTES);
+  views.fill(null);
+}

@@ -1,0 +1,59 @@
+/** Node's HTTP server on connections that arrive as links. It never listens itself. */
+import type { IncomingHttpHeaders, ServerOptions, ServerResponse } from "node:http";
+import type { Duplex } from "node:stream";
+import type { Link, LinkHandler } from "../../env.ts";
+import { soon, systemTimers } from "../../system.ts";
+import { streamOf } from "../link-stream.ts";
+
+/** How often a connection whose input has ended looks for the end of its responses. */
+const ANSWERED_MS = 10;
+
+export type HttpHeaders = IncomingHttpHeaders;
+/** Its `req` is the request. */
+export type HttpResponse = ServerResponse;
+export type HttpStream = Duplex;
+
+export type HttpConnection = {
+  /** The headers of a request have arrived. */
+  request(response: HttpResponse): void;
+  /** A whole request has arrived, and its response will end without waiting for an event. */
+  readonly isAnswering: boolean;
+  closed(): void;
+};
+
+/** `open` may end or destroy the stream at any time. */
+export type ServeHttp = (link: Link, open: (stream: HttpStream) => HttpConnection) => LinkHandler;
+
+/** `node:http` is loaded only here, since most servers never need it. */
+export function httpOnLinks(options: ServerOptions): ServeHttp {
+  const connections = new Map<Duplex, HttpConnection>();
+  const server = process.getBuiltinModule("node:http").createServer(options);
+  server.on("request", (request, response) => connections.get(request.socket)?.request(response));
+  return (link, open) => {
+    const { handler, stream } = streamOf(link);
+    const connection = open(stream);
+    // Node looks for slow requests between "listening" and `close`, with a timer.
+    if (connections.size === 0) server.emit("listening");
+    connections.set(stream, connection);
+    stream.on("finish", () => link.end());
+    stream.on("close", () => {
+      connections.delete(stream);
+      if (connections.size === 0) server.close();
+    });
+    server.emit("connection", stream);
+    // Node drops the responses that are under way when it sees the end of the input.
+    const endInput = (): void => {
+      if (connection.isAnswering) systemTimers.after(ANSWERED_MS, endInput);
+      else handler.onEnd();
+    };
+    return {
+      ...handler,
+      // The last requests may not have been parsed yet.
+      onEnd: () => soon(endInput),
+      onClose() {
+        connection.closed();
+        handler.onClose();
+      },
+    };
+  };
+}

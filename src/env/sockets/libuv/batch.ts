@@ -1,0 +1,148 @@
+/**
+ * A busy turn on libuv, in three phases: read all ready sockets, run their requests, and write all
+ * replies. Each phase then stays in the processor's caches, and clients are woken less often.
+ *
+ * A batch begins with a read that follows another socket's without a wait in between. So a lone
+ * request is answered at once. A batch has fixed buffers, and a phase ends early if they are full.
+ */
+import { performance } from "node:perf_hooks";
+import { setImmediate } from "node:timers";
+import { assert } from "../../../base/assert.ts";
+import { copyBytes, copyLong } from "../../../base/bytes.ts";
+import { READ_BYTES, readBuffer, readMemory } from "../buffers/read-buffer.ts";
+import { beginTurn, endTurn } from "../end-of-turn.ts";
+
+const READS_MAX = 128;
+const WRITES_MAX = 256;
+/** Longer reads and writes are not worth a copy. */
+const COPIED_BYTES_MAX = 16384;
+const OUTPUT_BYTES: number = 4 * COPIED_BYTES_MAX;
+/** Finished replies are written after this long, even if more requests wait. */
+const RUN_MS = 0.5;
+/** The clock is read once for this many sockets. */
+const CLOCK_EVERY = 4;
+
+const { nodeTiming } = performance;
+const readView = new DataView(readMemory.buffer);
+
+function moveInput(to: number, start: number, end: number): void {
+  copyBytes(readMemory, readView, to, readMemory, readView, start, end - start);
+}
+
+export type BatchMember = {
+  /** Runs the requests in a chunk. */
+  receive(chunk: Uint8Array, length: number): void;
+  /** Like `Link.write`, straight to the socket. */
+  transmit(source: Uint8Array, start: number, end: number): boolean;
+};
+
+export class Batch {
+  private phase: "idle" | "reading" | "running" = "idle";
+  private lastReader: BatchMember | null = null;
+  private lastIdleMs = -1;
+  /** Read `i` lies in `readMemory` from offset `i` to offset `i + 1`. Likewise for the writes. */
+  private readonly readers: (BatchMember | null)[] = new Array(READS_MAX).fill(null);
+  private readonly readOffsets = new Int32Array(READS_MAX + 1).fill(READ_BYTES);
+  private reads = 0;
+  private readonly writers: (BatchMember | null)[] = new Array(WRITES_MAX).fill(null);
+  private readonly writeOffsets = new Int32Array(WRITES_MAX + 1);
+  private writes = 0;
+  private output = new Uint8Array(OUTPUT_BYTES);
+
+  /** Runs a chunk now, or with the other reads of this turn. */
+  read(reader: BatchMember, chunk: Uint8Array, length: number): void {
+    assert(this.phase !== "running", "a socket was read while requests ran");
+    if (this.phase === "idle") {
+      if (this.isAlone(reader) || length > COPIED_BYTES_MAX) {
+        beginTurn();
+        reader.receive(chunk, length);
+        endTurn();
+        return;
+      }
+      this.phase = "reading";
+      setImmediate(this.run);
+    }
+    const at = this.readOffsets[this.reads]!;
+    if (chunk === readBuffer) moveInput(at, 0, length);
+    else readMemory.set(chunk.subarray(0, length), at);
+    this.readers[this.reads++] = reader;
+    this.readOffsets[this.reads] = at + length;
+    if (this.reads === READS_MAX || at + length + READ_BYTES > readMemory.length) this.run();
+  }
+
+  private isAlone(reader: BatchMember): boolean {
+    if (reader === this.lastReader) return true;
+    const idleMs = nodeTiming.idleTime;
+    const hasWaited = idleMs !== this.lastIdleMs;
+    this.lastReader = reader;
+    this.lastIdleMs = idleMs;
+    return hasWaited;
+  }
+
+  /** Ends the read phase. It overwrites `readBuffer`. */
+  readonly run = (): void => {
+    if (this.phase !== "reading") return;
+    const { readers, readOffsets } = this;
+    this.phase = "running";
+    if (this.reads > 1) this.lastReader = null;
+    beginTurn();
+    let flushAtMs = performance.now() + RUN_MS;
+    for (let i = 0; i < this.reads; i++) {
+      const reader = readers[i] as BatchMember | null;
+      if (reader === null) continue;
+      readers[i] = null;
+      moveInput(0, readOffsets[i]!, readOffsets[i + 1]!);
+      reader.receive(readBuffer, readOffsets[i + 1]! - readOffsets[i]!);
+      if (i % CLOCK_EVERY !== 0 || performance.now() < flushAtMs) continue;
+      this.flush();
+      flushAtMs = performance.now() + RUN_MS;
+    }
+    this.reads = 0;
+    this.phase = "idle";
+    this.flush();
+    endTurn();
+  };
+
+  /** A closed member must not be kept alive. */
+  forget(member: BatchMember): void {
+    if (this.lastReader === member) this.lastReader = null;
+  }
+
+  /** Removes the first read of a member that has not run, and returns a copy. */
+  withdraw(reader: BatchMember): Uint8Array | null {
+    const i = this.reads === 0 ? -1 : this.readers.indexOf(reader);
+    if (i < 0) return null;
+    this.readers[i] = null;
+    return readMemory.slice(this.readOffsets[i], this.readOffsets[i + 1]);
+  }
+
+  /** Like `Link.write`. While requests run, short writes wait for the write phase. */
+  write(writer: BatchMember, source: Uint8Array, start: number, end: number): boolean {
+    const length = end - start;
+    if (this.phase !== "running" || length > COPIED_BYTES_MAX) {
+      this.flush();
+      return writer.transmit(source, start, end);
+    }
+    const { writeOffsets, writers } = this;
+    if (this.writes === WRITES_MAX || writeOffsets[this.writes]! + length > OUTPUT_BYTES)
+      this.flush();
+    const at = writeOffsets[this.writes]!;
+    copyLong(this.output, at, source, start, length);
+    if (this.writes === 0 || writers[this.writes - 1] !== writer) writers[this.writes++] = writer;
+    writeOffsets[this.writes] = at + length;
+    return true;
+  }
+
+  /** Writes the replies so far. It runs no request, so a command may call it. */
+  flush(): void {
+    const { writeOffsets, writers, writes } = this;
+    this.writes = 0;
+    for (let i = 0; i < writes; i++) {
+      const { output } = this;
+      const writer = writers[i]!;
+      writers[i] = null;
+      if (!writer.transmit(output, writeOffsets[i]!, writeOffsets[i + 1]!))
+        this.output = output.slice();
+    }
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * Node's own requests on a stream, which it does not offer by another name. A write that the system
+ * takes at once leaves the request untouched. A state array of the binding says whether it did, and
+ * how the last read ended.
+ */
+import { isNode, throwsAtPendingDeprecations } from "../../runtime.ts";
+
+export type WriteRequest = {
+  oncomplete: ((status: number) => void) | null;
+  /** What is being written or sent, kept alive until it is. */
+  bytes?: unknown;
+  handle?: unknown;
+};
+
+type StreamBinding = {
+  WriteWrap: new () => WriteRequest;
+  ShutdownWrap: new () => WriteRequest;
+  streamBaseState: Int32Array;
+  kReadBytesOrError: number;
+  kLastWriteWasAsync: number;
+  /** Newer versions of Node report the error here. */
+  kLastWriteErr?: number;
+};
+
+/** One of Node's internal bindings. */
+export function binding(name: string): unknown {
+  const internal = process as unknown as { binding(name: string): unknown };
+  if (process.noDeprecation) return internal.binding(name);
+  // With --pending-deprecation, each thread would print DEP0111, which users can do nothing about.
+  process.noDeprecation = true;
+  try {
+    return internal.binding(name);
+  } finally {
+    process.noDeprecation = false;
+  }
+}
+
+/** Null where the runtime has no such binding, or denies it as Node does under --permission. */
+function streamBinding(): StreamBinding | null {
+  // Node throws that error later, where nothing can catch it.
+  if (throwsAtPendingDeprecations()) return null;
+  try {
+    const found = isNode ? (binding("stream_wrap") as Partial<StreamBinding>) : {};
+    const isWhole =
+      found.WriteWrap !== undefined &&
+      found.ShutdownWrap !== undefined &&
+      found.streamBaseState !== undefined &&
+      found.kReadBytesOrError !== undefined &&
+      found.kLastWriteWasAsync !== undefined;
+    return isWhole ? (found as StreamBinding) : null;
+  } catch {
+    return null;
+  }
+}
+
+class NoRequest {
+  oncomplete: WriteRequest["oncomplete"] = null;
+}
+
+/** In its place, where nothing is ever written. */
+const NOTHING: StreamBinding = {
+  WriteWrap: NoRequest,
+  ShutdownWrap: NoRequest,
+  streamBaseState: new Int32Array(1),
+  kReadBytesOrError: 0,
+  kLastWriteWasAsync: 0,
+};
+
+const stream = streamBinding();
+const { WriteWrap, streamBaseState, kLastWriteWasAsync, kLastWriteErr } = stream ?? NOTHING;
+const { ShutdownWrap, kReadBytesOrError } = stream ?? NOTHING;
+
+/** libuv's code for the end of a stream. */
+export const END_OF_STREAM = -4095;
+
+export const hasStreamBinding: boolean = stream !== null;
+
+export function newWriteRequest(): WriteRequest {
+  return new WriteWrap();
+}
+
+export function newShutdownRequest(): WriteRequest {
+  return new ShutdownWrap();
+}
+
+/** Within a handle's `onread`: the number of bytes, `END_OF_STREAM` or another negative code. */
+export function lastRead(): number {
+  return streamBaseState[kReadBytesOrError]!;
+}
+
+/** `status` is what the write returned. 0, or libuv's code of the error. */
+export function lastWriteError(status: number): number {
+  return status !== 0 || kLastWriteErr === undefined ? status : streamBaseState[kLastWriteErr]!;
+}
+
+/** For a handle that imitates libuv's: sets the result of `lastRead`. */
+export function reportRead(result: number): void {
+  streamBaseState[kReadBytesOrError] = result;
+}
+
+/** Likewise: the last write has finished at once. */
+export function reportWritten(): void {
+  streamBaseState[kLastWriteWasAsync] = 0;
+  if (kLastWriteErr !== undefined) streamBaseState[kLastWriteErr] = 0;
+}
+
+export function lastWriteWasAsync(): boolean {
+  return streamBaseState[kLastWriteWasAsync] !== 0;
+}

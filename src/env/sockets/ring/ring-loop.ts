@@ -1,0 +1,131 @@
+/**
+ * Runs a thread's ring beside Node's event loop. While the ring has sockets, the thread waits in
+ * the ring, inside of an immediate callback. The loop's descriptor and its next timer are two more
+ * operations there, and the callback returns as soon as the loop has anything to do.
+ *
+ * The ring receives, and sends a turn's short writes together. Long writes, full sockets and
+ * replicas stay with libuv, so the kernel never keeps a caller's buffer. Only `env/uring/` handles
+ * addresses.
+ */
+import { performance } from "node:perf_hooks";
+import { clearImmediate, setImmediate } from "node:timers";
+import { holdProcess } from "../../system.ts";
+import { EventLoop } from "../../uring/event-loop.ts";
+import type { Native } from "../../uring/native.ts";
+import { testLoop, testRing } from "../../uring/self-test.ts";
+import { BUFFERS, Uring } from "../../uring/uring.ts";
+import { beginTurn, endTurn } from "../end-of-turn.ts";
+import { type RingSocket, RingSockets, type SocketOwner } from "./ring-sockets.ts";
+
+const SHOWS_IO_WAIT = "before Linux 6.15, an idle io_uring counts as I/O wait";
+
+export class RingLoop {
+  readonly sockets: RingSockets;
+  /** Node counts neither the ring's turns nor its waits. */
+  turns = 0;
+  idleMs = 0;
+  private readonly ring: Uring;
+  private readonly loop: EventLoop;
+  /** When the ring's timeout ends, by the loop's clock. */
+  private deadlineMs = 0;
+  /** Null while it is not running. Without a handle that keeps it alive, libuv never waits. */
+  private releaseLoop: (() => void) | null = null;
+
+  /** Throws if this system cannot run a ring, or only one whose idle time looks like I/O wait. */
+  constructor(native: Native, mayShowIoWait: boolean) {
+    this.loop = new EventLoop(native);
+    this.ring = new Uring(native);
+    try {
+      if (!this.ring.waitsAsIdle && !mayShowIoWait) throw new Error(SHOWS_IO_WAIT);
+      testRing(native, this.ring);
+      testLoop(this.loop, this.ring);
+    } catch (error) {
+      this.ring.discard();
+      throw error;
+    }
+    this.sockets = new RingSockets(this.ring);
+  }
+
+  add(descriptor: number, owner: SocketOwner): RingSocket {
+    if (this.releaseLoop === null) {
+      this.releaseLoop = holdProcess();
+      setImmediate(this.run);
+    }
+    return this.sockets.add(descriptor, owner);
+  }
+
+  /** Gives the queued sends to the kernel now, and not at the end of the turn. */
+  flush(): void {
+    if (this.sockets.queuedSends > 0) this.sockets.submit(false);
+  }
+
+  private readonly run = (): void => {
+    const { loop, sockets } = this;
+    // Node keeps libuv from waiting until all immediates have run. End that, unless more are due.
+    clearImmediate(setImmediate(this.run));
+    let timeoutMs = loop.timeoutMs();
+    while (sockets.count > 0) {
+      beginTurn();
+      this.serveReady(timeoutMs);
+      endTurn();
+      loop.runTicks();
+      this.turns++;
+      timeoutMs = loop.timeoutMs();
+      if (timeoutMs === 0 || !sockets.isPolling) break;
+    }
+    this.flush();
+    if (sockets.count > 0) {
+      setImmediate(this.run);
+    } else {
+      this.releaseLoop!();
+      this.releaseLoop = null;
+    }
+  };
+
+  /** Gives every socket that is ready its turn, so that one commit of the journal covers them all. */
+  private serveReady(timeoutMs: number): void {
+    const { sockets } = this;
+    this.submit(timeoutMs);
+    // More sockets may be ready than the pool has buffers.
+    for (let unserved = sockets.count; !sockets.receiveReady() && unserved > BUFFERS; ) {
+      sockets.deliver();
+      unserved -= BUFFERS;
+      sockets.startReceives();
+      sockets.submit(false);
+    }
+    sockets.deliver();
+  }
+
+  /** Submits, and waits up to `timeoutMs` if there is nothing to deliver. */
+  private submit(timeoutMs: number): void {
+    const { sockets } = this;
+    if (!sockets.isPolling) this.ring.poll(this.loop.descriptor);
+    sockets.isPolling = true;
+    const mayWait = timeoutMs !== 0 && !sockets.hasWork;
+    sockets.startReceives();
+    // Several sends are real work, which must not count as idle time. A busy ring then has input.
+    if (!mayWait || sockets.queuedSends > 1) {
+      sockets.submit(false);
+      return;
+    }
+    if (timeoutMs > 0) this.wakeAfter(timeoutMs);
+    const beforeMs = performance.now();
+    sockets.submit(true);
+    this.idleMs += performance.now() - beforeMs;
+  }
+
+  private wakeAfter(ms: number): void {
+    const { sockets } = this;
+    const deadlineMs = (this.loop.nowMs() + ms) | 0;
+    if (sockets.hasTimeout && ((deadlineMs - this.deadlineMs) | 0) >= 0) return;
+    this.ring.timeout(ms, sockets.hasTimeout);
+    sockets.hasTimeout = true;
+    this.deadlineMs = deadlineMs;
+  }
+
+  /** For the end of the thread. */
+  close(): void {
+    this.flush();
+    this.ring.close();
+  }
+}

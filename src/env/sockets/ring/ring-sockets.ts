@@ -1,0 +1,361 @@
+/**
+ * The sockets on one thread's ring: their queued sends, and what they have received.
+ *
+ * `submit` only sorts the completions by socket, and `deliver` calls the handlers. So a handler may
+ * submit too, and the kernel never holds input that a direct read could overtake.
+ */
+import { assert } from "../../../base/assert.ts";
+import { copyLong } from "../../../base/bytes.ts";
+import { block } from "../../system.ts";
+import { KERNEL } from "../../uring/layouts.ts";
+import {
+  BUFFERS,
+  bufferAt,
+  CHUNK_BYTES,
+  POLL,
+  RECEIVE,
+  SEND,
+  SENDS_AT,
+  SENDS_BYTES,
+  TIMEOUT,
+  type Uring,
+} from "../../uring/uring.ts";
+
+/** Longer writes are not worth a copy. */
+export const SEND_BYTES_MAX = 32768;
+/** Leaves room in the submission queue for the other operations of the same `enter`. */
+const SENDS_MAX = 128;
+const LOOPED_RECEIVE_BYTES = 256;
+/** A socket that holds this many buffers stops receiving, to leave the pool to the others. */
+const HELD_MAX = 16;
+/** A cancel normally works at once. It is repeated this often, a millisecond apart. */
+const CANCELS_MAX = 100;
+const NONE = -1;
+
+export type SocketOwner = {
+  /** The socket has input, or its input has ended. */
+  readable(): void;
+  /** The kernel has not taken these bytes of a send. It must call no handler. */
+  unsent(bytes: Uint8Array): void;
+};
+
+/**
+ * `due`: it is in line for a receive. `full`: its receive has ended while it held buffers, so it
+ * gets in line after its turn, behind the sockets that found none. `ended` and `failed` come after
+ * the buffers that it holds.
+ */
+type Input = "stopped" | "due" | "receiving" | "full" | "stopping" | "ended" | "failed";
+
+export class RingSocket {
+  readonly descriptor: number;
+  readonly owner: SocketOwner;
+  readonly tag: number;
+  input: Input = "stopped";
+  /** A list of the buffers that it holds. */
+  firstBuffer: number = NONE;
+  lastBuffer: number = NONE;
+  heldBuffers = 0;
+  /** Bytes of the first buffer that were delivered. */
+  takenBytes = 0;
+  /** It is among the readable sockets. */
+  isListed = false;
+  /** The kernel may still report a receive, so its tag is never used again. */
+  isAbandoned = false;
+  sendAt = 0;
+  sendLength = 0;
+
+  constructor(descriptor: number, owner: SocketOwner, tag: number) {
+    this.descriptor = descriptor;
+    this.owner = owner;
+    this.tag = tag;
+  }
+}
+
+/** A queue that allocates only to grow. */
+class SocketQueue {
+  length = 0;
+  private items: (RingSocket | null)[] = new Array(64).fill(null);
+  private head = 0;
+
+  push(socket: RingSocket): void {
+    if (this.length === this.items.length) {
+      const { head, items } = this;
+      this.items = items
+        .slice(head)
+        .concat(items.slice(0, head), new Array(items.length).fill(null));
+      this.head = 0;
+    }
+    this.items[(this.head + this.length++) & (this.items.length - 1)] = socket;
+  }
+
+  shift(): RingSocket {
+    const socket = this.items[this.head]!;
+    this.items[this.head] = null;
+    this.head = (this.head + 1) & (this.items.length - 1);
+    this.length--;
+    return socket;
+  }
+}
+
+export class RingSockets {
+  /** What `take` fills. */
+  readonly chunk: Uint8Array;
+  count = 0;
+  /** The ring's two other operations. `RingLoop` sets these, and their completions clear them. */
+  isPolling = false;
+  hasTimeout = false;
+  private readonly ring: Uring;
+  private readonly byTag: (RingSocket | null)[] = [];
+  private readonly freeTags: number[] = [];
+  private readonly readable = new SocketQueue();
+  private readonly due = new SocketQueue();
+  private readonly senders = new SocketQueue();
+  private lastSender: RingSocket | null = null;
+  private sendsEnd: number = SENDS_AT;
+  private readonly shortSends: { socket: RingSocket; bytes: Uint8Array }[] = [];
+  /** By buffer. */
+  private readonly lengths = new Int32Array(BUFFERS);
+  private readonly following = new Int32Array(BUFFERS);
+  private freeBuffers: number = BUFFERS;
+
+  constructor(ring: Uring) {
+    this.ring = ring;
+    this.chunk = ring.bytes.subarray(0, CHUNK_BYTES);
+  }
+
+  add(descriptor: number, owner: SocketOwner): RingSocket {
+    const socket = new RingSocket(descriptor, owner, this.freeTags.pop() ?? this.byTag.length);
+    this.byTag[socket.tag] = socket;
+    this.count++;
+    return socket;
+  }
+
+  /** The socket must be settled, and hold no buffer. */
+  remove(socket: RingSocket): void {
+    assert(socket.firstBuffer === NONE && socket.sendLength === 0, "a socket leaves with its data");
+    assert(socket.input !== "receiving" && socket.input !== "due", "a socket leaves too early");
+    this.count--;
+    if (socket.isAbandoned) return;
+    this.byTag[socket.tag] = null;
+    this.freeTags.push(socket.tag);
+  }
+
+  /** The thread must not sleep. */
+  get hasWork(): boolean {
+    return this.readable.length > 0 || this.due.length > 0;
+  }
+
+  get queuedSends(): number {
+    return this.senders.length;
+  }
+
+  receive(socket: RingSocket): void {
+    if (socket.input === "stopped") this.getInLine(socket);
+  }
+
+  private getInLine(socket: RingSocket): void {
+    socket.input = "due";
+    this.due.push(socket);
+  }
+
+  /**
+   * Queues receives for the `submit` that must follow. Sockets that found the pool empty take
+   * turns, so that each call costs at most what the pool can serve.
+   */
+  startReceives(): void {
+    const { due, ring } = this;
+    for (let left = this.freeBuffers; left > 0 && due.length > 0; left--) {
+      const socket = due.shift();
+      if (socket.input !== "due") continue;
+      socket.input = "receiving";
+      ring.receive(socket.descriptor, socket.tag);
+    }
+  }
+
+  /** Submits the socket's send and ends its receive. Afterwards the kernel does not refer to it. */
+  settle(socket: RingSocket): void {
+    if (socket.input === "due" || socket.input === "full") socket.input = "stopped";
+    if (socket.input === "receiving") socket.input = "stopping";
+    for (let cancels = 0; socket.input === "stopping"; cancels++) {
+      if (cancels === CANCELS_MAX) {
+        this.abandon(socket);
+        break;
+      }
+      if (cancels > 1) block(1);
+      this.ring.cancelReceive(socket.tag);
+      this.submit(false);
+      // The end of the receive is reported after the sockets that were ready before it.
+      while (socket.input === "stopping" && this.ring.mayHaveMore) this.submit(false);
+    }
+    if (socket.sendLength > 0) this.submit(false);
+  }
+
+  /** Fails a connection whose receive cannot be canceled. */
+  private abandon(socket: RingSocket): void {
+    this.ring.shutDown(socket.descriptor);
+    socket.isAbandoned = true;
+    socket.input = "failed";
+    this.list(socket);
+  }
+
+  /** Takes in the sockets that `submit` has left. False if the pool has run out. */
+  receiveReady(): boolean {
+    while (this.freeBuffers > 0 && this.ring.mayHaveMore) this.submit(false);
+    return this.freeBuffers > 0;
+  }
+
+  /**
+   * Whether `send` may be called. A socket has one send at a time, since a second could overtake
+   * the rest of a short one.
+   */
+  canSend(socket: RingSocket, length: number): boolean {
+    if (this.sendsEnd + length > SENDS_AT + SENDS_BYTES) return false;
+    return socket.sendLength === 0 ? this.senders.length < SENDS_MAX : socket === this.lastSender;
+  }
+
+  /** Copies the bytes for the next `submit`. */
+  send(socket: RingSocket, source: Uint8Array, start: number, end: number): void {
+    const { bytes } = this.ring;
+    const at = this.sendsEnd;
+    const length = end - start;
+    copyLong(bytes, at, source, start, length);
+    if (socket.sendLength === 0) {
+      socket.sendAt = at;
+      this.senders.push(socket);
+      this.lastSender = socket;
+    }
+    socket.sendLength += length;
+    this.sendsEnd = at + length;
+  }
+
+  /** One system call for all queued operations. It may wait for the first completion. */
+  submit(waits: boolean): void {
+    const { ring, senders, shortSends } = this;
+    const sends = senders.length;
+    for (let i = 0; i < sends; i++) {
+      const socket = senders.shift();
+      ring.send(socket.descriptor, socket.tag, socket.sendAt, socket.sendLength);
+      senders.push(socket);
+    }
+    let isDone = ring.enter(waits);
+    for (;;) {
+      while (ring.next()) this.completed();
+      if (isDone) break;
+      isDone = ring.enter(false);
+    }
+    while (senders.length > 0) senders.shift().sendLength = 0;
+    this.lastSender = null;
+    this.sendsEnd = SENDS_AT;
+    while (shortSends.length > 0) {
+      const { bytes, socket } = shortSends.pop()!;
+      socket.owner.unsent(bytes);
+    }
+  }
+
+  private completed(): void {
+    const { ring } = this;
+    if (ring.kind === RECEIVE) {
+      this.received(this.byTag[ring.tag]!);
+    } else if (ring.kind === SEND) {
+      const socket = this.byTag[ring.tag]!;
+      const { sendAt, sendLength } = socket;
+      const bytes = ring.bytes.slice(sendAt + Math.max(ring.result, 0), sendAt + sendLength);
+      this.shortSends.push({ socket, bytes });
+    } else if (ring.kind === POLL) {
+      this.isPolling = false;
+    } else if (ring.kind === TIMEOUT) {
+      this.hasTimeout = false;
+    }
+  }
+
+  private received(socket: RingSocket): void {
+    const { ring } = this;
+    const { buffer, result } = ring;
+    if (result > 0 && !socket.isAbandoned) this.hold(socket, buffer, result);
+    else if (buffer >= 0) ring.offer(buffer);
+    if (socket.isAbandoned) return;
+    if (!ring.isLast) {
+      if (socket.heldBuffers === HELD_MAX) ring.cancelReceive(socket.tag);
+      return;
+    }
+    if (result > 0 || result === -KERNEL.ENOBUFS || result === -KERNEL.ECANCELED) {
+      if (socket.input === "stopping") socket.input = "stopped";
+      else if (socket.firstBuffer !== NONE) socket.input = "full";
+      else this.getInLine(socket);
+    } else {
+      socket.input = result === 0 ? "ended" : "failed";
+      this.list(socket);
+    }
+  }
+
+  private hold(socket: RingSocket, buffer: number, length: number): void {
+    assert(buffer >= 0, "bytes were received into no buffer");
+    this.freeBuffers--;
+    socket.heldBuffers++;
+    this.lengths[buffer] = length;
+    this.following[buffer] = NONE;
+    if (socket.firstBuffer === NONE) socket.firstBuffer = buffer;
+    else this.following[socket.lastBuffer] = buffer;
+    socket.lastBuffer = buffer;
+    this.list(socket);
+  }
+
+  private list(socket: RingSocket): void {
+    if (socket.isListed) return;
+    socket.isListed = true;
+    this.readable.push(socket);
+  }
+
+  /** Gives each readable socket one turn. One that has more input gets in line again. */
+  deliver(): void {
+    const { readable } = this;
+    for (let left = readable.length; left > 0; left--) {
+      const socket = readable.shift();
+      socket.isListed = false;
+      socket.owner.readable();
+      if (socket.firstBuffer !== NONE) this.list(socket);
+      else if (socket.input === "full") this.getInLine(socket);
+    }
+  }
+
+  /** Moves up to `limit` bytes of a socket's input to `chunk`, and returns their number. */
+  take(socket: RingSocket, limit: number): number {
+    const { bytes, words } = this.ring;
+    const room = Math.min(limit, CHUNK_BYTES);
+    let filled = 0;
+    while (socket.firstBuffer !== NONE && filled < room) {
+      const { firstBuffer, takenBytes } = socket;
+      const rest = this.lengths[firstBuffer]! - takenBytes;
+      const length = Math.min(rest, room - filled);
+      const from = bufferAt(firstBuffer) + takenBytes;
+      if (filled > 0 || takenBytes > 0 || length > LOOPED_RECEIVE_BYTES)
+        bytes.copyWithin(filled, from, from + length);
+      else for (let i = 0; 4 * i < length; i++) words[i] = words[(from >> 2) + i]!;
+      filled += length;
+      if (length === rest) this.freeFirst(socket);
+      else socket.takenBytes += length;
+    }
+    return filled;
+  }
+
+  /** A copy of a socket's first buffer, which is freed. Null if it holds none. */
+  takeCopy(socket: RingSocket): Uint8Array | null {
+    if (socket.firstBuffer === NONE) return null;
+    const from = bufferAt(socket.firstBuffer);
+    const copy = this.ring.bytes.slice(
+      from + socket.takenBytes,
+      from + this.lengths[socket.firstBuffer]!,
+    );
+    this.freeFirst(socket);
+    return copy;
+  }
+
+  private freeFirst(socket: RingSocket): void {
+    const buffer = socket.firstBuffer;
+    socket.firstBuffer = this.following[buffer]!;
+    socket.heldBuffers--;
+    socket.takenBytes = 0;
+    this.freeBuffers++;
+    this.ring.offer(buffer);
+  }
+}

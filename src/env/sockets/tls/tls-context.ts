@@ -1,0 +1,112 @@
+/** Certificates and keys as OpenSSL needs them. Node's TLS is loaded only where it is used. */
+
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { SecureContext, SecureContextOptions, SecureVersion } from "node:tls";
+import { processWide } from "../../process/process-wide.ts";
+
+/** Paths are absolute, or empty. */
+export type TlsIdentity = {
+  readonly cert: string;
+  readonly key: string;
+  readonly password: string;
+};
+
+export type TlsSettings = {
+  readonly server: TlsIdentity;
+  readonly client: TlsIdentity;
+  readonly caFile: string;
+  readonly caFolder: string;
+  readonly dhFile: string;
+  /** Names with blanks between them; empty for TLS 1.2 and 1.3. */
+  readonly protocols: string;
+  readonly ciphers: string;
+  readonly suites: string;
+  readonly prefersOwnCiphers: boolean;
+  /** For how long a session can be resumed; 0: not at all. */
+  readonly sessionSeconds: number;
+};
+
+/** The settings, with the files read. Unlike contexts, they can go to another thread. */
+export type TlsOptions = {
+  readonly server: SecureContextOptions;
+  readonly client: SecureContextOptions;
+};
+
+export type TlsContexts = {
+  readonly server: SecureContext;
+  readonly client: SecureContext;
+  readonly options: TlsOptions;
+};
+
+const VERSIONS: readonly SecureVersion[] = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
+const SSL_OP_NO_TICKET = 0x4000;
+
+/** Reads the files. Returns what is wrong instead, if anything is. */
+export function loadTls(settings: TlsSettings): TlsContexts | string {
+  try {
+    const common = commonOptions(settings);
+    const optionsOf = ({ cert, key, password }: TlsIdentity): SecureContextOptions => ({
+      ...common,
+      cert: read(cert),
+      key: read(key),
+      passphrase: password,
+    });
+    const server = optionsOf(settings.server);
+    return openTls({
+      server: { ...server, ticketKeys: ticketKeysOf(server) },
+      client: optionsOf(settings.client),
+    });
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** Throws OpenSSL's error, unless the options are those of other contexts. */
+export function openTls(options: TlsOptions): TlsContexts {
+  const { createSecureContext } = process.getBuiltinModule("node:tls");
+  return {
+    server: createSecureContext(options.server),
+    client: createSecureContext(options.client),
+    options,
+  };
+}
+
+/**
+ * The same on all threads, so that a session resumes on any of them. A resumed session skips the
+ * check of its certificate, so other authorities or settings must give other keys.
+ */
+function ticketKeysOf(options: SecureContextOptions): Buffer {
+  const { createHmac } = process.getBuiltinModule("node:crypto");
+  // SHA-384 gives the 48 bytes that OpenSSL takes.
+  return createHmac("sha384", processWide().ticketSecret).update(JSON.stringify(options)).digest();
+}
+
+function read(path: string): Buffer {
+  return readFileSync(Buffer.from(path, "latin1"));
+}
+
+function commonOptions(settings: TlsSettings): SecureContextOptions {
+  const { caFile, caFolder, ciphers, dhFile, sessionSeconds, suites } = settings;
+  const names = new Set((settings.protocols || "TLSv1.2 TLSv1.3").toLowerCase().split(" "));
+  const versions = VERSIONS.filter((version) => names.has(version.toLowerCase()));
+  if (versions.length < names.size) throw new Error(`tls-protocols: some of ${VERSIONS.join(" ")}`);
+  const inFolder = caFolder === "" ? [] : readdirSync(caFolder).map((name) => join(caFolder, name));
+  const authorities = [caFile, ...inFolder.filter((path) => statSync(path).isFile())];
+  // Node takes the suites of TLS 1.3 and older ciphers in one list.
+  const usual = process.getBuiltinModule("node:tls").DEFAULT_CIPHERS.split(":");
+  const usualOf = (isSuite: boolean): string =>
+    usual.filter((name) => name.startsWith("TLS_") === isSuite).join(":");
+  return {
+    // Never undefined, for which Node would trust the public authorities.
+    ca: authorities.filter((path) => path !== "").map(read),
+    dhparam: dhFile === "" ? undefined : read(dhFile),
+    minVersion: versions[0],
+    maxVersion: versions.at(-1),
+    ciphers: `${suites || usualOf(true)}:${ciphers || usualOf(false)}`,
+    honorCipherOrder: settings.prefersOwnCiphers,
+    sessionIdContext: "zerohop",
+    sessionTimeout: sessionSeconds,
+    secureOptions: sessionSeconds === 0 ? SSL_OP_NO_TICKET : 0,
+  };
+}

@@ -1,0 +1,78 @@
+/**
+ * Opens a TLS session and checks the peer. As in Redis, a certificate must come from a trusted
+ * authority, and its names are not looked at.
+ */
+import type { Duplex } from "node:stream";
+import type { SecureContext, TLSSocket } from "node:tls";
+import { systemTimers } from "../../system.ts";
+
+const HANDSHAKE_MS = 30_000;
+
+export type TlsRole = {
+  readonly context: SecureContext;
+  /** Whether a client must show a certificate; null for the side that connects. */
+  readonly clientCertificate: "yes" | "optional" | "no" | null;
+  failed(reason: string): void;
+};
+
+export type TlsOwner = {
+  readonly remote: string;
+  trusted(): void;
+  /** The handshake or the session has failed. The owner must destroy the socket. */
+  failed(): void;
+};
+
+export function startTls(wire: Duplex, role: TlsRole, owner: TlsOwner): TLSSocket {
+  const socket = openSocket(wire, role);
+  let isTrusted = false;
+  const fail = (error: Error): void => {
+    if (!isTrusted) role.failed(`${error.message.trim()} (addr=${owner.remote})`);
+    owner.failed();
+  };
+  const stopTimer = systemTimers.after(HANDSHAKE_MS, () => fail(new Error("no handshake")));
+  socket.on("error", fail);
+  // A socket that belongs to no server of Node's reports damaged records under this name only.
+  socket.on("_tlsError", () => owner.failed());
+  socket.once(role.clientCertificate === null ? "secureConnect" : "secure", () => {
+    stopTimer();
+    const distrust = distrustOf(socket, role);
+    isTrusted = distrust === null;
+    if (distrust === null) owner.trusted();
+    else fail(distrust);
+  });
+  return socket.once("close", stopTimer);
+}
+
+/** See `Link.peerName`. */
+export function commonNameOf(socket: TLSSocket): string | undefined {
+  const name: unknown = socket.getPeerCertificate()?.subject?.CN;
+  return typeof name === "string" ? Buffer.from(name).toString("latin1") : undefined;
+}
+
+function openSocket(wire: Duplex, { clientCertificate, context }: TlsRole): TLSSocket {
+  const tls = process.getBuiltinModule("node:tls");
+  if (clientCertificate === null) {
+    return tls.connect({
+      socket: wire,
+      secureContext: context,
+      checkServerIdentity: () => undefined,
+    });
+  }
+  const socket = new tls.TLSSocket(wire, {
+    isServer: true,
+    secureContext: context,
+    requestCert: clientCertificate !== "no",
+    rejectUnauthorized: clientCertificate === "yes",
+  });
+  socket.disableRenegotiation();
+  return socket;
+}
+
+/** Node checks a client's certificate only in its own servers. */
+function distrustOf(socket: TLSSocket, { clientCertificate }: TlsRole): Error | null {
+  if (clientCertificate === "no") return null;
+  // A session that resumes without a certificate has no error of verification.
+  if (clientCertificate !== null && socket.getPeerX509Certificate() === undefined)
+    return clientCertificate === "optional" ? null : new Error("peer did not return a certificate");
+  return (socket as unknown as { ssl: { verifyError(): Error | null } }).ssl.verifyError() ?? null;
+}

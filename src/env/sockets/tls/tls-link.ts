@@ -1,0 +1,25 @@
+/**
+ * TLS over another link. The result can be written to at once, but no byte of the application
+ * passes in either direction before the peer's certificate has been checked.
+ */
+import type { Link, LinkHandler } from "../../env.ts";
+import { SocketLink } from "../libuv/socket-link.ts";
+import { TlsHandleLink } from "./tls-handle-link.ts";
+import type { TlsRole } from "./tls-handshake.ts";
+import { TlsStreamLink } from "./tls-stream-link.ts";
+
+/** Puts TLS on a link and offers the result. Returns the handler for the link below. */
+export function withTls(
+  below: Link,
+  role: TlsRole,
+  offer: (link: Link) => LinkHandler | null,
+): LinkHandler {
+  // A paused node gets its links only after they have begun to read.
+  const link =
+    below instanceof SocketLink && below.handler === null
+      ? new TlsHandleLink(below, role)
+      : new TlsStreamLink(below, role);
+  link.handler = offer(link);
+  if (link.handler === null) link.end();
+  return link.wireHandler;
+}

@@ -1,0 +1,49 @@
+/**
+ * How much a snapshot may keep: at most H_KEPT_MAX, and in a heap with a limit, at most a quarter
+ * of the memory that the data leaves free. The rest is for new data, and for copies that cannot
+ * wait.
+ */
+import { mayFill } from "../../base/headroom.ts";
+import { UNIT_BYTES } from "../../limits.ts";
+import {
+  H_KEPT_MAX,
+  H_KEPT_UNITS,
+  H_SPANS_LIMIT,
+  H_SPANS_USED,
+  SPAN_UNIT_SHIFT,
+} from "../../memory/layout.ts";
+
+const FREE_SHARE = 4;
+/** With less free memory than this, there is no room even for the rows of new keys. */
+const FREE_UNITS_MIN: number = (1 << 20) / UNIT_BYTES;
+
+export function keptUnits(control: Int32Array): number {
+  return Atomics.load(control, H_KEPT_UNITS) >>> 0;
+}
+
+export function setKeptCeiling(control: Int32Array, bytes: number): void {
+  control[H_KEPT_MAX] = Math.min(Math.floor(bytes / UNIT_BYTES), 2 ** 32 - 1) | 0;
+}
+
+/** The part of the limit that depends on the heap, in units. Negative if the heap is full. */
+export function keptHeapLimit(control: Int32Array): number {
+  const spans = control[H_SPANS_LIMIT]!;
+  if (spans === 0) return Number.POSITIVE_INFINITY;
+  const free = (spans - control[H_SPANS_USED]!) * 2 ** SPAN_UNIT_SHIFT;
+  return free < FREE_UNITS_MIN ? -1 : (free + keptUnits(control)) / FREE_SHARE;
+}
+
+/** Whether copies that could not wait have taken half of the free memory. */
+export function shouldSpill(control: Int32Array): boolean {
+  return keptUnits(control) > 2 * keptHeapLimit(control);
+}
+
+/** In units. */
+export function keptLimit(control: Int32Array): number {
+  return Math.min(control[H_KEPT_MAX]! >>> 0, keptHeapLimit(control));
+}
+
+/** Whether `units` more may be kept. */
+export function mayKeep(control: Int32Array, units: number): boolean {
+  return keptUnits(control) + units <= keptLimit(control) && mayFill(0, 0, units * UNIT_BYTES);
+}

@@ -1,0 +1,435 @@
+/**
+ * Lets a snapshot see every key as it was at the snapshot's start, while clients write.
+ *
+ * The snapshot walks each shard in the order of slots, databases and hashes. Before a writer
+ * changes a key that the walk has not reached, it keeps the old state: a row of a hidden table
+ * holds the key's RDB bytes, or records that the key did not exist. So a key is kept once, however
+ * often it changes, and the walk skips keys that have a row.
+ *
+ * A row is an element named by its database (u16, as numbered when the snapshot began) and key:
+ *
+ *   i32 first block of RDB bytes (kept-blocks.ts), or 0 | f64 cursor | i32 next row
+ *
+ * The cursor is SAVED once the snapshot is done with the live value. For a large value that is
+ * written in steps, it is NOT_BEGUN or the last result of `ValueType.save`, and a writer keeps the
+ * unwritten rest. Rows with a block form a list, which the snapshot writes first.
+ *
+ * A write that would take the blocks beyond their limit (kept-limit.ts) waits instead, and the
+ * snapshot writes its large value next. Eviction and the expiry of large values are postponed in
+ * the same way. A write that cannot wait, such as a script's to an undeclared key, exceeds the
+ * limit. In a container, its copy goes to a file before it can fill the heap (spill-file.ts).
+ *
+ * Everything runs under the lock of the key's shard.
+ */
+
+import type { Args } from "../../base/args.ts";
+import { assert } from "../../base/assert.ts";
+import type { ViewedRange } from "../../base/byte-range.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import { keySlot } from "../../base/crc16.ts";
+import { using } from "../../base/working-memory.ts";
+import {
+  H_HELD_BLOCKS,
+  H_KEPT_WAITING,
+  H_RETAINED_UNITS,
+  H_SNAPSHOT,
+  S_INTEREST,
+  S_KEPT,
+  S_KEPT_UNWRITTEN,
+  S_KEPT_WANTED,
+  S_SAVED_DATABASE,
+  S_SAVED_HASH,
+  S_SAVED_SLOT,
+  shardRow,
+} from "../../memory/layout.ts";
+import { RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
+import { Elements } from "../../structures/element.ts";
+import { isBig, KEPT } from "../../structures/record.ts";
+import { dismantle } from "../../structures/table-walks.ts";
+import type { Keeping, StoreContext } from "../context.ts";
+import { type Database, SAVED } from "../database.ts";
+import type { KeyChoice } from "../key-choice.ts";
+import { isHeldForSnapshot } from "../watch/migrating-keys.ts";
+import { freeKeptBlock, KeptBlocks, writeKeptBlock } from "./kept-blocks.ts";
+import { KeptFilter } from "./kept-filter.ts";
+import { keptHeapLimit, keptUnits, mayKeep } from "./kept-limit.ts";
+import { saveKeyHead, saveRest } from "./save-key.ts";
+import { SnapshotTables } from "./snapshot-tables.ts";
+
+/** Bit of S_INTEREST: the running snapshot has not finished the shard. */
+export const KEEPING = 128;
+
+/** H_SNAPSHOT: none; running; memory ran out; a load has replaced the dataset. */
+export const SNAPSHOT_NONE = 0;
+export const SNAPSHOT_RUNS = 1;
+export const SNAPSHOT_NO_MEMORY = 2;
+export const SNAPSHOT_REPLACED = 3;
+
+/** Nothing of a large value is written yet. */
+export const NOT_BEGUN = -2;
+
+/** No row has this pointer. */
+const NOT_NEEDED = -1;
+
+const ROW_BYTES = 16;
+const CURSOR_AT = 4;
+const NEXT_AT = 12;
+const DATABASE_BYTES = 2;
+/** A writer waits for the snapshot to write a larger block, rather than copy it. */
+const COPIED_UNITS_MAX: number = 1 << 17;
+
+export class KeptValues implements Keeping {
+  readonly rows: Elements;
+  /** Meaningful for a shard that has rows. */
+  readonly filter: KeptFilter;
+  readonly tables: SnapshotTables;
+  /** False on a thread whose writes must not wait for a snapshot. */
+  canWait = true;
+  /** Names the folder for the spill file; null outside of a container. */
+  spillFolder: (() => string) | null = null;
+  private readonly store: StoreContext;
+  private readonly control: Int32Array;
+  /** Units that the keys which have passed `mustWait` will take, once their request runs. */
+  private expectedUnits = 0;
+  private writer: RdbWriter | null = null;
+  private name: Uint8Array = new Uint8Array(256);
+  private nameView: DataView = new DataView(this.name.buffer);
+  private nameEnd = 0;
+  private readonly key: ViewedRange;
+  private readonly databases: readonly Database[];
+
+  constructor(store: StoreContext, databases: readonly Database[]) {
+    this.store = store;
+    this.databases = databases;
+    this.control = store.control;
+    this.rows = new Elements(store.heap, store.table.segments);
+    this.filter = new KeptFilter(store.control, store.shards);
+    this.tables = new SnapshotTables(store, databases);
+    this.key = { source: this.name, view: this.nameView, start: 0, end: 0 };
+  }
+
+  forgetViews(): void {
+    this.rows.forgetViews();
+    this.key.source = this.name;
+    this.key.view = this.nameView;
+  }
+
+  /** True if a snapshot still needs keys of a shard. */
+  isNeeded(shard: number): boolean {
+    return (this.control[shardRow(shard) + S_INTEREST]! & KEEPING) !== 0;
+  }
+
+  /** The key in argument `i` is about to be changed, created or removed. */
+  keep(database: number, args: Args, i: number): void {
+    this.forgetExpected();
+    const slot = args.slot[i]!;
+    if (!this.isNeeded(this.store.shardOf(slot))) return;
+    const db = this.databases[database]!;
+    this.takeKey(args, i);
+    this.keepKey(db, slot, args.hash[i]!, this.recordOf(db, slot, args.hash[i]!));
+  }
+
+  private recordOf(db: Database, slot: number, hash: number): number {
+    const { key } = this;
+    const root = db.tables.rootOf(slot);
+    return root === 0 ? 0 : this.store.table.find(root, hash, key.view, key.start, key.end);
+  }
+
+  mustWait(database: number, args: Args, i: number): boolean {
+    const { control } = this;
+    const slot = args.slot[i]!;
+    const isNeeded = this.isNeeded(this.store.shardOf(slot));
+    const hasHolds = control[H_HELD_BLOCKS] !== 0;
+    if (!this.canWait || !(isNeeded || hasHolds)) return false;
+    this.takeKey(args, i);
+    const row = isNeeded ? this.unsavedRow(database, slot, args.hash[i]!) : NOT_NEEDED;
+    if (row === NOT_NEEDED && !hasHolds) return false;
+    const db = this.databases[database]!;
+    const p = this.recordOf(db, slot, args.hash[i]!);
+    if (row === NOT_NEEDED) return p !== 0 && this.isBeingWritten(db, p) && this.wait();
+    if (p === 0) return keptHeapLimit(control) < 0 && this.wait();
+    const units = this.expectedUnits + db.unitsAfter(p);
+    if (!mayKeep(control, units)) return this.waitFor(slot, row, units);
+    this.expectedUnits = units + this.store.heap.blockUnits(p);
+    return false;
+  }
+
+  /** Like `mustWait`, for a script, which may also change keys that it has not declared. */
+  mustScriptWait(): boolean {
+    const { control } = this;
+    this.forgetExpected();
+    return keptUnits(control) > keptHeapLimit(control) && this.mayWait && this.wait();
+  }
+
+  /** Whether a write that finds the heap full can wait for memory that the snapshot will free. */
+  awaitsMemory(): boolean {
+    const { control } = this;
+    const hasMemory = keptUnits(control) !== 0 || control[H_RETAINED_UNITS] !== 0;
+    return hasMemory && this.mayWait && this.wait();
+  }
+
+  postpones(database: number, slot: number, p: number): boolean {
+    if (!this.mayWait || !this.isNeeded(this.store.shardOf(slot))) return false;
+    const db = this.databases[database]!;
+    const units = db.unitsAfter(p);
+    if (mayKeep(this.control, units)) return false;
+    this.takeKeyOf(db, p);
+    const row = this.unsavedRow(database, slot, this.store.table.hashOf(p));
+    return row !== NOT_NEEDED && this.waitFor(slot, row, units);
+  }
+
+  private get mayWait(): boolean {
+    return this.canWait && isHeldForSnapshot(this.store);
+  }
+
+  /** Whether the snapshot is writing a big value that is too large to copy. */
+  private isBeingWritten(db: Database, p: number): boolean {
+    if (!isBig(db.kindOf(p)) || !this.store.heap.held.has(db.blockOf(p))) return false;
+    return db.unitsAfter(p) > Math.min(COPIED_UNITS_MAX, keptHeapLimit(this.control));
+  }
+
+  /** Asks the snapshot to write `key` next. A lone small value waits only for room. */
+  private waitFor(slot: number, row: number, units: number): true {
+    const shard = this.store.shardOf(slot);
+    const wanted = shardRow(shard) + S_KEPT_WANTED;
+    if (units > 0 && row === 0 && this.control[wanted] === 0)
+      this.control[wanted] = this.add(shard, NOT_BEGUN);
+    return this.wait();
+  }
+
+  /** The snapshot resumes the parked sessions after its next turn. */
+  private wait(): true {
+    this.forgetExpected();
+    Atomics.store(this.control, H_KEPT_WAITING, 1);
+    return true;
+  }
+
+  private forgetExpected(): void {
+    this.expectedUnits = 0;
+  }
+
+  /** Like `keep`, for a record that expires or is evicted. */
+  keepRecord(database: number, slot: number, p: number): void {
+    if (!this.isNeeded(this.store.shardOf(slot))) return;
+    const db = this.databases[database]!;
+    this.takeKeyOf(db, p);
+    this.keepKey(db, slot, this.store.table.hashOf(p), p);
+  }
+
+  private takeKeyOf(db: Database, p: number): void {
+    const { key } = this;
+    key.source = db.bytesOf(p);
+    key.view = db.viewOf(p);
+    key.start = db.keyAt(p);
+    key.end = key.start + db.keyLength(p);
+  }
+
+  keepAll(database: number, first: number, last: number): void {
+    if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return;
+    const db = this.databases[database]!;
+    for (let slot = first; slot <= last; slot++) {
+      if (!this.isNeeded(this.store.shardOf(slot)) || this.tables.retain(db, slot)) continue;
+      this.abandon(SNAPSHOT_NO_MEMORY);
+      return;
+    }
+  }
+
+  check(database: number, args: Args, i: number): void {
+    const slot = args.slot[i]!;
+    if (!this.isNeeded(this.store.shardOf(slot))) return;
+    this.takeKey(args, i);
+    const row = this.unsavedRow(database, slot, args.hash[i]!);
+    assert(row === NOT_NEEDED, "a key was changed and not kept before");
+  }
+
+  private takeKey(args: Args, i: number): void {
+    const { key } = this;
+    key.source = args.source(i);
+    key.view = args.viewOf(i);
+    key.start = args.start[i]!;
+    key.end = args.end[i]!;
+  }
+
+  /** NOT_NEEDED unless the snapshot needs the live value of `key`; else its row, or 0. */
+  private unsavedRow(database: number, slot: number, hash: number): number {
+    if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return NOT_NEEDED;
+    const origin = this.tables.originOf(database);
+    if (this.tables.retainedRoot(origin, slot) !== 0) return NOT_NEEDED;
+    const shard = this.store.shardOf(slot);
+    const row = this.find(shard, origin, this.key);
+    const isSaved =
+      row === 0 ? this.isPassed(shard, slot, origin, hash) : this.cursorOf(row) === SAVED;
+    return isSaved ? NOT_NEEDED : row;
+  }
+
+  private keepKey(db: Database, slot: number, hash: number, p: number): void {
+    const found = this.unsavedRow(db.index, slot, hash);
+    if (found === NOT_NEEDED) return;
+    const shard = this.store.shardOf(slot);
+    const cursor = found === 0 ? NOT_BEGUN : this.cursorOf(found);
+    const row = found === 0 ? this.add(shard, SAVED) : found;
+    if (row !== 0 && p !== 0) this.keepBytes(shard, row, db, p, cursor);
+  }
+
+  /** True if the walk has passed this key's position. */
+  private isPassed(shard: number, slot: number, database: number, hash: number): boolean {
+    const { control } = this;
+    const at = shardRow(shard);
+    const savedSlot = control[at + S_SAVED_SLOT]!;
+    if (slot !== savedSlot) return slot < savedSlot;
+    const savedDatabase = control[at + S_SAVED_DATABASE]!;
+    if (database !== savedDatabase) return database < savedDatabase;
+    return hash >>> 0 < control[at + S_SAVED_HASH]! >>> 0;
+  }
+
+  /** Stores the unwritten part of a value in the blocks of its row. */
+  private keepBytes(shard: number, row: number, db: Database, p: number, cursor: number): void {
+    const { heap } = this.store;
+    this.writer ??= Object.assign(new RdbWriter(), { isCompressing: false, uncheckedBytes: 0 });
+    const { writer } = this;
+    // A snapshot stops holding writes when its disk hangs, and they must not block there either.
+    const folder = isHeldForSnapshot(this.store) ? this.spillFolder?.() : null;
+    const blocks = new KeptBlocks(heap, shard, folder ?? null);
+    const flush = (): void => {
+      blocks.append(writer.bytes, 0, writer.length);
+      writer.skip();
+    };
+    writer.borrower = (source, start, end) => {
+      flush();
+      blocks.append(source, start, end);
+    };
+    heap.pool.mayOverdraw = true;
+    if (cursor === NOT_BEGUN) saveKeyHead(db, p, writer);
+    using(null, () => saveRest(db, p, writer, cursor === NOT_BEGUN ? 0 : cursor, flush));
+    heap.pool.mayOverdraw = false;
+    this.setRow(row, blocks.first, SAVED);
+    if (writer.isFull || writer.bytes.length > 4 * STEP_BYTES) this.writer = null;
+    if (writer.isFull || blocks.isFull) {
+      this.dropBlocks(shard, row);
+      this.abandon(SNAPSHOT_NO_MEMORY);
+      return;
+    }
+    const first = shardRow(shard) + S_KEPT_UNWRITTEN;
+    this.rows.viewOf(row).setInt32(this.rows.valueAt(row) + NEXT_AT, this.control[first]!, true);
+    this.control[first] = row;
+  }
+
+  /** Pops a row from the list of those with a block; 0 if the list is empty. */
+  takeUnwritten(shard: number): number {
+    const first = shardRow(shard) + S_KEPT_UNWRITTEN;
+    const row = this.control[first]!;
+    if (row !== 0) {
+      this.control[first] = this.rows.viewOf(row).getInt32(this.rows.valueAt(row) + NEXT_AT, true);
+    }
+    return row;
+  }
+
+  /** Marks the running snapshot as failed. Its thread sees that at its next step. */
+  abandon(why: number): void {
+    Atomics.compareExchange(this.control, H_SNAPSHOT, SNAPSHOT_RUNS, why);
+  }
+
+  private setName(database: number, { source, view, start, end }: ViewedRange): void {
+    const length = end - start;
+    this.nameEnd = DATABASE_BYTES + length;
+    if (this.name.length < this.nameEnd) {
+      this.name = new Uint8Array(2 * this.nameEnd);
+      this.nameView = new DataView(this.name.buffer);
+    }
+    this.nameView.setUint16(0, database, true);
+    copyBytes(this.name, this.nameView, DATABASE_BYTES, source, view, start, length);
+  }
+
+  /** The row of a key, 0 if it has none. */
+  find(shard: number, database: number, key: ViewedRange): number {
+    this.setName(database, key);
+    const root = this.control[shardRow(shard) + S_KEPT]!;
+    return root === 0 ? 0 : this.rows.find(root, this.name, this.nameView, 0, this.nameEnd);
+  }
+
+  /** Adds the row that `find` missed. When memory runs out, fails the snapshot and returns 0. */
+  add(shard: number, cursor: number): number {
+    const { control, filter, rows } = this;
+    if (control[shardRow(shard) + S_KEPT] === 0) filter.clear(shard);
+    filter.add(shard, this.nameView, DATABASE_BYTES, this.nameEnd);
+    rows.seek(this.name, this.nameView, 0, this.nameEnd);
+    const { heap } = this.store;
+    const before = heap.balance;
+    heap.pool.mayOverdraw = true;
+    const row = rows.add(shard, control, shardRow(shard) + S_KEPT, KEPT, ROW_BYTES);
+    heap.pool.mayOverdraw = false;
+    Atomics.add(control, H_RETAINED_UNITS, heap.balance - before);
+    if (row === 0) this.abandon(SNAPSHOT_NO_MEMORY);
+    else this.setRow(row, 0, cursor);
+    return row;
+  }
+
+  private setRow(row: number, block: number, cursor: number): void {
+    const view = this.rows.viewOf(row);
+    const at = this.rows.valueAt(row);
+    view.setInt32(at, block, true);
+    view.setFloat64(at + CURSOR_AT, cursor, true);
+  }
+
+  blockOf(row: number): number {
+    return this.rows.viewOf(row).getInt32(this.rows.valueAt(row), true);
+  }
+
+  cursorOf(row: number): number {
+    return this.rows.viewOf(row).getFloat64(this.rows.valueAt(row) + CURSOR_AT, true);
+  }
+
+  setCursor(row: number, cursor: number): void {
+    this.rows.viewOf(row).setFloat64(this.rows.valueAt(row) + CURSOR_AT, cursor, true);
+  }
+
+  /** Database of the key of a row. */
+  databaseOf(row: number): number {
+    return this.rows.viewOf(row).getUint16(this.rows.nameAt(row), true);
+  }
+
+  /** The key of a row, valid while the shard is locked. */
+  keyOf(row: number): Uint8Array {
+    const at = this.rows.nameAt(row);
+    return this.rows.bytesOf(row).subarray(at + DATABASE_BYTES, at + this.rows.nameLength(row));
+  }
+
+  isChosen(row: number, choice: KeyChoice): boolean {
+    const source = this.rows.bytesOf(row);
+    const start = this.rows.nameAt(row) + DATABASE_BYTES;
+    const end = this.rows.nameAt(row) + this.rows.nameLength(row);
+    return choice.hasName(source, start, end) && choice.hasSlot(keySlot(source, start, end));
+  }
+
+  /** Writes and frees the first block of a row. True if none is left. */
+  writeBlock(shard: number, row: number, to: RdbWriter): boolean {
+    const { heap } = this.store;
+    const block = this.blockOf(row);
+    if (block === 0) return true;
+    writeKeptBlock(heap, block, to);
+    this.setRow(row, freeKeptBlock(heap, shard, block), SAVED);
+    return this.blockOf(row) === 0;
+  }
+
+  dropBlocks(shard: number, row: number): void {
+    for (let block = this.blockOf(row); block !== 0; )
+      block = freeKeptBlock(this.store.heap, shard, block);
+    this.setRow(row, 0, SAVED);
+  }
+
+  /** Frees up to `limit` rows of a shard that is not needed any more. True if none are left. */
+  freeRows(shard: number, limit: number): boolean {
+    const { control, heap } = this.store;
+    let before = heap.balance;
+    const root = shardRow(shard) + S_KEPT;
+    const freed = dismantle(this.rows.table, shard, control, root, limit, (row) => {
+      // The blocks have a counter of their own.
+      before -= heap.balance;
+      this.dropBlocks(shard, row);
+      before += heap.balance;
+      heap.free(shard, row);
+    });
+    Atomics.add(control, H_RETAINED_UNITS, heap.balance - before);
+    return freed < limit;
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * The roots of one database: a block of the heap that is created with its first key, and released
+ * as a whole by a flush.
+ *
+ *   u32 root[16384]      the slot's table
+ *   u32 units[16384]     units of all records of the slot, the blocks of big strings included
+ *   a bit for each slot  set with the slot's first key, and cleared only in a shard found empty
+ *   per shard: u32 keys, u32 keys with an expiry,
+ *              u32 low, u32 high of their average milliseconds to live, as the expiry walk found,
+ *              u32 whether elements of values expire: a state below,
+ *              u32 units of all its records
+ *
+ * A flushed block stays in the garbage list until its tables are freed, slot by slot. The two words
+ * of shard 0's average then hold the list's next block, and the first slot that may not be empty,
+ * with a mark while a thread works on the block.
+ */
+import { SLOTS, UNIT_BYTES } from "../../limits.ts";
+import type { Heap } from "../../memory/heap.ts";
+import {
+  CHUNK_SHIFT,
+  H_EVENT_UNITS,
+  H_KEPT_UNITS,
+  H_RETAINED_UNITS,
+  H_ROOT_UNITS,
+  UNIT_MASK,
+} from "../../memory/layout.ts";
+
+export const ROOT_UNITS_AT: number = SLOTS;
+export const ROOT_MARKS_AT: number = 2 * SLOTS;
+export const ROOT_COUNTERS_AT: number = ROOT_MARKS_AT + SLOTS / 32;
+export const COUNTER_WORDS = 6;
+export const C_KEYS = 0;
+export const C_EXPIRES = 1;
+export const C_TTL_LOW = 2;
+export const C_TTL_HIGH = 3;
+export const C_ELEMENTS = 4;
+export const C_UNITS = 5;
+/** No element expires; the walk has found none since it last started; some may. */
+export const NONE_EXPIRE = 0;
+export const NONE_MET = 1;
+export const SOME_EXPIRE = 2;
+export const C_NEXT_GARBAGE = 2;
+export const C_GARBAGE_SLOT = 3;
+
+/** The first marked slot from `first` to `last`, else `last + 1`. The roots begin at `base`. */
+export function nextMarked(cells: Int32Array, base: number, first: number, last: number): number {
+  const marks = base + ROOT_MARKS_AT;
+  let mask = -1 << (first & 31);
+  for (let word = first >> 5; word <= last >> 5; word++, mask = -1) {
+    const bits = cells[marks + word]! & mask;
+    if (bits !== 0) return Math.min((word << 5) + 31 - Math.clz32(bits & -bits), last + 1);
+  }
+  return last + 1;
+}
+
+/** A block of empty roots, 0 when memory is out. */
+export function makeRoots(heap: Heap, shards: number): number {
+  const words = ROOT_COUNTERS_AT + shards * COUNTER_WORDS;
+  const block = heap.allocLarge((words + 1) >> 1);
+  if (block === 0) return 0;
+  Atomics.add(heap.control, H_ROOT_UNITS, heap.blockUnits(block));
+  const at = (block & UNIT_MASK) << 1;
+  heap.i32[block >>> CHUNK_SHIFT]!.fill(0, at, at + words);
+  return block;
+}
+
+/**
+ * The bytes that `maxmemory` bounds: all blocks of the heap, except the databases' roots, values
+ * kept for a snapshot, and events on their way to another thread.
+ */
+export function usedBytes(heap: Heap): number {
+  const { control } = heap;
+  const roots = Atomics.load(control, H_ROOT_UNITS) >>> 0;
+  const kept =
+    (Atomics.load(control, H_KEPT_UNITS) + Atomics.load(control, H_RETAINED_UNITS)) >>> 0;
+  return Math.max(0, heap.usedUnits() - roots - kept - control[H_EVENT_UNITS]!) * UNIT_BYTES;
+}
+
+export function freeRoots(heap: Heap, block: number): void {
+  Atomics.sub(heap.control, H_ROOT_UNITS, heap.blockUnits(block));
+  heap.freeLarge(block);
+}

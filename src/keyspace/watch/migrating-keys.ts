@@ -1,0 +1,74 @@
+/**
+ * Keys that MIGRATE is sending to another server. Until that answers, they are read-only, and word
+ * I_HELD of their rows (watched-keys.ts) is 1.
+ *
+ * H_HELD counts them, so a write looks up the row only while there are any. FLUSHALL and expiry do
+ * not check, but they increment the row's version, which MIGRATE compares.
+ *
+ * One bit of H_HELD says that a snapshot may make writes wait too: see kept-values.ts.
+ */
+import type { Args } from "../../base/args.ts";
+import { H_HELD } from "../../memory/layout.ts";
+import type { StoreContext } from "../context.ts";
+import type { Database } from "../database.ts";
+import { I_HELD } from "./watched-keys.ts";
+
+const BY_SNAPSHOT: number = 1 << 30;
+
+/** Sets whether writes must ask the running snapshot before they proceed. */
+export function holdForSnapshot({ control }: StoreContext, isOn: boolean): void {
+  if (isOn) Atomics.or(control, H_HELD, BY_SNAPSHOT);
+  else Atomics.and(control, H_HELD, ~BY_SNAPSHOT);
+}
+
+export function isHeldForSnapshot({ control }: StoreContext): boolean {
+  return (control[H_HELD]! & BY_SNAPSHOT) !== 0;
+}
+
+/** Holds the key in argument `i`, whose shard is locked. Returns its version, -1 without memory. */
+export function holdKey(db: Database, args: Args, i: number): number {
+  const { control, interest } = db.store;
+  const row = interest.need(db.store.shardOf(args.slot[i]!), db.index, args.range(i));
+  if (row === 0) return -1;
+  interest.setWord(row, I_HELD, 1);
+  Atomics.add(control, H_HELD, 1);
+  return interest.versionOf(row);
+}
+
+/** Whether MIGRATE is sending any key. */
+export function isAnyMigrating({ control }: StoreContext): boolean {
+  return (control[H_HELD]! & ~BY_SNAPSHOT) !== 0;
+}
+
+/** Whether MIGRATE is sending the key in argument `i`. */
+export function isKeyMigrating(db: Database, args: Args, i: number): boolean {
+  if (!isAnyMigrating(db.store)) return false;
+  const { interest } = db.store;
+  const row = interest.find(db.store.shardOf(args.slot[i]!), db.index, args.range(i));
+  return row !== 0 && interest.word(row, I_HELD) !== 0;
+}
+
+/** Whether a write to the key in argument `i` must wait. It is resumed when it may try again. */
+export function isKeyHeld(db: Database, args: Args, i: number): boolean {
+  if (isKeyMigrating(db, args, i)) return true;
+  return isHeldForSnapshot(db.store) && db.store.kept.mustWait(db.index, args, i);
+}
+
+/** The version of a key that the caller holds. */
+export function heldVersion(db: Database, args: Args, i: number): number {
+  const { interest } = db.store;
+  const row = interest.find(db.store.shardOf(args.slot[i]!), db.index, args.range(i));
+  return interest.versionOf(row);
+}
+
+/** Releases a key and returns its version. The caller resumes the sessions that wait. */
+export function freeKey(db: Database, args: Args, i: number): number {
+  const { control, interest } = db.store;
+  const shard = db.store.shardOf(args.slot[i]!);
+  const row = interest.find(shard, db.index, args.range(i));
+  const version = interest.versionOf(row);
+  interest.setWord(row, I_HELD, 0);
+  Atomics.sub(control, H_HELD, 1);
+  interest.dropIfUnused(shard, row);
+  return version;
+}

@@ -1,0 +1,212 @@
+/**
+ * Clients blocked on a key: a queue on the key's row (watched-keys.ts), first come first served
+ * across threads. A waiter is a block of the heap. It points to its request, so that the thread
+ * that changes the key can run it:
+ *
+ *   i32 next | i32 row of the client | i32 thread | i32 protocol | f64 id of the client
+ *   i32 command | i32 which argument is the key | i32 request | i32 ticket of the wait
+ *
+ * A client's waiters share one request. They are in different shards, so its count is atomic:
+ *
+ *   i32 references | i32 arguments | i32 end of each argument | the arguments
+ *
+ * Only the client's row says whether it still waits (see `ClientTable.claim`). A thread that finds
+ * a waiter of a departed client drops it. Everything runs under the shard's lock.
+ */
+import type { Args } from "../../base/args.ts";
+import type { Heap } from "../../memory/heap.ts";
+import { CHUNK_SHIFT, S_AWAITED_KEYS, UNIT_MASK } from "../../memory/layout.ts";
+import { I_FIRST, I_LAST, type Interest } from "./watched-keys.ts";
+
+const NEXT = 0;
+const ROW = 1;
+const THREAD = 2;
+const PROTO = 3;
+const ID = 4;
+const COMMAND = 6;
+const KEY = 7;
+const REQUEST = 8;
+const TICKET = 9;
+const WAITER_UNITS = 5;
+
+const REFERENCES = 0;
+const COUNT = 1;
+const ENDS = 2;
+
+/** A blocked client, and the ticket of its wait. */
+export type WaitingClient = {
+  readonly id: number;
+  readonly row: number;
+  readonly thread: number;
+  readonly proto: number;
+  readonly ticket: number;
+};
+
+/** A changed key that a client waits for. The key is argument 1. */
+export type ReadyKey = { readonly database: number; readonly args: Args };
+
+export class Waiters {
+  private readonly heap: Heap;
+  private readonly interest: Interest;
+
+  constructor(heap: Heap, interest: Interest) {
+    this.heap = heap;
+    this.interest = interest;
+  }
+
+  private word(p: number, word: number): number {
+    return this.heap.i32[p >>> CHUNK_SHIFT]![((p & UNIT_MASK) << 1) + word]!;
+  }
+
+  private setWord(p: number, word: number, value: number): void {
+    this.heap.i32[p >>> CHUNK_SHIFT]![((p & UNIT_MASK) << 1) + word] = value;
+  }
+
+  /** Copies a request for `add`; the caller holds one reference. 0 when memory is out. */
+  storeRequest(shard: number, args: Args): number {
+    const { heap } = this;
+    let bytes = 0;
+    for (let i = 0; i < args.count; i++) bytes += args.length(i);
+    const header = (ENDS + args.count) * 4;
+    const request = heap.alloc(shard, Math.ceil((header + bytes) / 8));
+    if (request === 0) return 0;
+    this.setWord(request, REFERENCES, 1);
+    this.setWord(request, COUNT, args.count);
+    const start = (request & UNIT_MASK) << 3;
+    const to = heap.u8[request >>> CHUNK_SHIFT]!;
+    let at = start + header;
+    for (let i = 0; i < args.count; i++) {
+      to.set(args.source(i).subarray(args.start[i]!, args.end[i]!), at);
+      at += args.length(i);
+      this.setWord(request, ENDS + i, at - start);
+    }
+    return request;
+  }
+
+  /** Drops a reference, holding the lock of any shard. The last one frees the request. */
+  releaseRequest(shard: number, request: number): void {
+    if (this.addReferences(request, -1) === 0) this.heap.free(shard, request);
+  }
+
+  /** Returns the new count. */
+  private addReferences(request: number, change: number): number {
+    const words = this.heap.i32[request >>> CHUNK_SHIFT]!;
+    return Atomics.add(words, ((request & UNIT_MASK) << 1) + REFERENCES, change) + change;
+  }
+
+  /** True if the last waiter in a row's queue belongs to this request. */
+  endsWith(row: number, request: number): boolean {
+    const last = this.interest.word(row, I_LAST);
+    return last !== 0 && this.requestOf(last) === request;
+  }
+
+  /** Appends a client to a row's queue. False when memory runs out. */
+  add(
+    shard: number,
+    row: number,
+    client: WaitingClient,
+    command: number,
+    request: number,
+    key: number,
+  ): boolean {
+    const { heap, interest } = this;
+    const p = heap.alloc(shard, WAITER_UNITS);
+    if (p === 0) return false;
+    const start = (p & UNIT_MASK) << 3;
+    this.setWord(p, NEXT, 0);
+    this.setWord(p, ROW, client.row);
+    this.setWord(p, THREAD, client.thread);
+    this.setWord(p, PROTO, client.proto);
+    heap.view[p >>> CHUNK_SHIFT]!.setFloat64(start + ID * 4, client.id, true);
+    this.setWord(p, COMMAND, command);
+    this.setWord(p, KEY, key);
+    this.setWord(p, TICKET, client.ticket);
+    this.setWord(p, REQUEST, request);
+    this.addReferences(request, 1);
+    const last = interest.word(row, I_LAST);
+    if (last === 0) interest.count(shard, S_AWAITED_KEYS, 1);
+    if (last === 0) interest.setWord(row, I_FIRST, p);
+    else this.setWord(last, NEXT, p);
+    interest.setWord(row, I_LAST, p);
+    return true;
+  }
+
+  next(p: number): number {
+    return this.word(p, NEXT);
+  }
+
+  idOf(p: number): number {
+    const at = ((p & UNIT_MASK) << 3) + ID * 4;
+    return this.heap.view[p >>> CHUNK_SHIFT]!.getFloat64(at, true);
+  }
+
+  ticketOf(p: number): number {
+    return this.word(p, TICKET);
+  }
+
+  rowOf(p: number): number {
+    return this.word(p, ROW);
+  }
+
+  threadOf(p: number): number {
+    return this.word(p, THREAD);
+  }
+
+  protoOf(p: number): number {
+    return this.word(p, PROTO);
+  }
+
+  commandOf(p: number): number {
+    return this.word(p, COMMAND);
+  }
+
+  keyOf(p: number): number {
+    return this.word(p, KEY);
+  }
+
+  requestOf(p: number): number {
+    return this.word(p, REQUEST);
+  }
+
+  /** Points `args` at a waiter's request. They are valid until the waiter is removed. */
+  load(waiter: number, args: Args): void {
+    const { heap } = this;
+    const p = this.requestOf(waiter);
+    const start = (p & UNIT_MASK) << 3;
+    const count = this.word(p, COUNT);
+    args.reserve(count);
+    args.count = count;
+    args.buffer = heap.u8[p >>> CHUNK_SHIFT]!;
+    args.view = heap.view[p >>> CHUNK_SHIFT]!;
+    let at = start + (ENDS + count) * 4;
+    for (let i = 0; i < count; i++) {
+      args.start[i] = at;
+      at = start + this.word(p, ENDS + i);
+      args.end[i] = at;
+    }
+  }
+
+  /** Takes a waiter out of a row's queue; `before` is the one in front of it, 0 for none. */
+  remove(shard: number, row: number, before: number, p: number): void {
+    const { heap, interest } = this;
+    const next = this.next(p);
+    if (before === 0) interest.setWord(row, I_FIRST, next);
+    else this.setWord(before, NEXT, next);
+    if (next === 0) interest.setWord(row, I_LAST, before);
+    if (before === 0 && next === 0) interest.count(shard, S_AWAITED_KEYS, -1);
+    this.releaseRequest(shard, this.requestOf(p));
+    heap.free(shard, p);
+  }
+
+  /** Takes the waiters of a client out of a row's queue. */
+  removeOf(shard: number, row: number, { id, ticket }: WaitingClient): void {
+    let before = 0;
+    let p = this.interest.word(row, I_FIRST);
+    while (p !== 0) {
+      const next = this.next(p);
+      if (this.idOf(p) === id && this.ticketOf(p) === ticket) this.remove(shard, row, before, p);
+      else before = p;
+      p = next;
+    }
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * On the main thread: samples the threads of `threads auto`, and carries out a policy's decisions.
+ */
+import type { Clock } from "../../../env/env.ts";
+import { Stats } from "../../../observe/counters.ts";
+import { FileStatus } from "../../../observe/file-status.ts";
+import { allRows } from "../../../observe/rows.ts";
+import { ThreadLoads } from "../../../observe/thread-loads.ts";
+import type { Placement } from "../accepting/acceptor.ts";
+import type { Workers } from "../main/workers.ts";
+import type { SharedState } from "../shared-state.ts";
+import type { Sample, ScalingPolicy } from "./scaler.ts";
+
+/** Cores of CPU use from which the machine's idle time is worth reading. */
+const WORKING_CPU = 0.4;
+
+export type BalancerParts = {
+  readonly shared: SharedState;
+  readonly policy: ScalingPolicy;
+  readonly workers: Pick<Workers, "growTo" | "mayGrow" | "order" | "retire">;
+  readonly clock: Pick<Clock, "monotonicMs">;
+  /** Milliseconds of CPU time that the process has used. */
+  cpuMs(): number;
+  /** NaN where the system does not tell. */
+  machineIdleMs(): number;
+  isReplica(): boolean;
+};
+
+export class Balancer implements Placement {
+  open = 1;
+  private readonly parts: BalancerParts;
+  private readonly loads: ThreadLoads;
+  private readonly stats: Stats;
+  private readonly files: FileStatus;
+  private before: { readonly atMs: number; readonly cpuMs: number; readonly commands: number };
+  private idleMs: number = Number.NaN;
+
+  constructor(parts: BalancerParts) {
+    const { files, loads, owners, stats, threads } = parts.shared;
+    this.parts = parts;
+    this.loads = new ThreadLoads(loads);
+    this.stats = new Stats(stats, allRows(threads, owners), threads);
+    this.files = new FileStatus(files);
+    this.before = this.totals();
+  }
+
+  growTo(threads: number): boolean {
+    const { workers } = this.parts;
+    workers.growTo(threads);
+    return workers.mayGrow;
+  }
+
+  step(): void {
+    const { policy, workers } = this.parts;
+    const { open, retired, sheds, wanted } = policy.step(this.sample());
+    this.open = open;
+    for (const { from, ...order } of sheds) workers.order(from, { kind: "shed", ...order });
+    workers.growTo(wanted);
+    if (retired !== null) workers.retire(retired);
+  }
+
+  private totals(): Balancer["before"] {
+    const { clock, cpuMs } = this.parts;
+    const commands = this.stats.sum("commands_processed");
+    return { atMs: clock.monotonicMs(), cpuMs: cpuMs(), commands };
+  }
+
+  private sample(): Sample {
+    const { before, files, loads, stats } = this;
+    const now = this.totals();
+    const ms = Math.max(1, now.atMs - before.atMs);
+    this.before = now;
+    const cpu = (now.cpuMs - before.cpuMs) / ms;
+    const { idleMs } = this;
+    this.idleMs = cpu < WORKING_CPU ? Number.NaN : this.parts.machineIdleMs();
+    const isLoading = files.get("loading_since") !== 0;
+    return {
+      threads: loads.threads.map((thread) => ({
+        thread,
+        load: loads.of(thread, now.atMs),
+        serial: loads.serialOf(thread),
+        isStuck: loads.isStuck(thread, now.atMs),
+        clients: stats.of(thread, "connections_current"),
+      })),
+      cpu,
+      idleCores: (this.idleMs - idleMs) / ms,
+      // The total goes back to 0 at CONFIG RESETSTAT.
+      rate: (Math.max(0, now.commands - before.commands) * 1000) / ms,
+      loadingBytes: isLoading ? Math.max(files.get("loading_bytes"), files.get("loaded_bytes")) : 0,
+      readsLog: isLoading || this.parts.isReplica(),
+    };
+  }
+}

@@ -1,0 +1,340 @@
+/**
+ * Decides, ten times a second, how many threads `threads auto` needs and which of them shed load.
+ * A pure state machine.
+ *
+ * Clients are spread over the first `active` threads. Three rules change that number:
+ *
+ *   1. It doubles when those threads are saturated.
+ *   2. It falls when the load has long been light.
+ *   3. When the threads wait for cores, it falls for a trial, and stays down if throughput rises.
+ *
+ * Serial load runs under one lock, so threads would only wait for each other. It is kept on one
+ * thread, and counts for those rules only while there is other load beside it.
+ *
+ * A spare thread costs some memory, but a missing one caps the throughput. So a tie goes to more
+ * threads, and a trial delays growth by only `HOLD` samples. On a machine without an idle core,
+ * another thread mostly adds CPU time, so there a tie goes to fewer threads, and for longer.
+ *
+ * Shared state is sized for the most threads. Any idle thread can end; those above the gap only
+ * serve their remaining clients until a new thread fills it.
+ */
+import type { SerialShare } from "../../../observe/thread-loads.ts";
+import type { ShedOrder } from "../../session/shedding.ts";
+
+export const SAMPLE_MS = 100;
+
+/** Mean load from which threads are saturated. */
+const SATURATED = 0.85;
+/**
+ * Threads shed load above this, to one that has at least `GAP` less. So either a full thread sheds,
+ * or all are saturated.
+ */
+const BUSY = 0.6;
+const GAP = 0.15;
+/** The load of a thread that is of use in replaying a log. */
+const HELPING = 0.25;
+const IDLE = 0.05;
+/** Load beside the serial one that is worth a thread. */
+const OTHER = 0.1;
+/** The load that each thread may have after the number has fallen. */
+const PLANNED = 0.7;
+/** Threads that run for less than this share of their busy time wait for cores, locks or a disk. */
+const RUNNING = 0.8;
+/** CPU beyond the threads' own that shows the compiler at work. */
+const COMPILER_CPU = 0.25;
+/** Fewer threads must raise the throughput by this factor. */
+const BETTER = 1.05;
+/** The same on a machine with less than `IDLE_CORE` to spare. */
+const BETTER_CROWDED = 0.95;
+const IDLE_CORE = 0.75;
+/** A thread is worth starting for this much data to load. */
+const LOAD_BYTES_PER_THREAD: number = 16 << 20;
+
+// In samples.
+const GROW_AFTER = 3;
+const GROW_COLD_AFTER = 20;
+/** A move shows in the loads only after this long. */
+const SETTLE = 2;
+const WINDOW = 4;
+/** From the start of a successful trial until the threads may double again. */
+const HOLD = 16;
+const HOLD_CROWDED = 300;
+/** Also the pause after a failed trial. */
+const SHRINK_AFTER = 50;
+const GATHER_EVERY = 10;
+/** No multiple of the rhythm of balancing, since a thread follows one order at a time. */
+const JOIN_EVERY = 4;
+/** Saturation for this long keeps the spare threads. */
+const FULL_AFTER = 10;
+const END_AFTER = 300;
+
+export type ThreadSample = {
+  readonly thread: number;
+  readonly load: number;
+  readonly serial: SerialShare;
+  readonly isStuck: boolean;
+  readonly clients: number;
+};
+
+export type Sample = {
+  /** The running threads, in ascending order. Numbers are missing where a thread has ended. */
+  readonly threads: readonly ThreadSample[];
+  /** Cores that the process has used since the last sample. */
+  readonly cpu: number;
+  /** Cores that no process has used meanwhile. Missing or NaN if that is not known. */
+  readonly idleCores?: number;
+  /** Commands a second. */
+  readonly rate: number;
+  /** The size of the dataset that is being loaded, or 0. */
+  readonly loadingBytes: number;
+  /** The first thread reads a log, from a file or a primary, and all threads can help it. */
+  readonly readsLog: boolean;
+};
+
+export type Decision = {
+  /** The threads below this number should run. */
+  readonly wanted: number;
+  /** A thread that should end, or null. */
+  readonly retired: number | null;
+  /** New clients go to the threads below this number. */
+  readonly open: number;
+  readonly sheds: readonly (ShedOrder & { readonly from: number })[];
+};
+
+export type ScalingPolicy = { step(sample: Sample): Decision };
+
+/** The threads below the first missing number. Only they get new work. */
+export function contiguous(threads: readonly ThreadSample[]): ThreadSample[] {
+  return threads.filter(({ thread }, index) => thread === index);
+}
+
+function totalLoad(threads: readonly ThreadSample[]): number {
+  return threads.reduce((sum, { load }) => sum + load, 0);
+}
+
+function serialLoad({ load, serial }: ThreadSample): number {
+  return load * serial.share;
+}
+
+/** The threads whose serial load is under the same lock as that of `one`, the busiest first. */
+function rivalsOf(one: ThreadSample, threads: readonly ThreadSample[]): ThreadSample[] {
+  return threads
+    .filter(({ serial }) => serial.share > 0 && serial.lock === one.serial.lock)
+    .sort((a, b) => serialLoad(b) - serialLoad(a));
+}
+
+/** The load for which threads are provided: none, if one thread would do all of it as fast. */
+function demandOf(threads: readonly ThreadSample[]): number {
+  const total = totalLoad(threads);
+  const serial = threads.map((one) =>
+    rivalsOf(one, threads).reduce((sum, rival) => sum + serialLoad(rival), 0),
+  );
+  return total - Math.max(...serial) < OTHER ? 0 : total;
+}
+
+export class Scaler implements ScalingPolicy {
+  private readonly limit: number;
+  private active = 1;
+  private now = 0;
+  /** The last samples since `active` has changed and its threads run. */
+  private recent: Sample[] = [];
+  /** What held before the trial that is under way. */
+  private trial: { readonly active: number; readonly rate: number } | null = null;
+  /** When the last successful trial began. */
+  private shrunkAt: number = Number.NEGATIVE_INFINITY;
+  private tryFrom = 0;
+  private resizedAt = 0;
+  private balancedAt = 0;
+  private balancings = 0;
+  private stuckFor = 0;
+  /** By thread: when it was last of use. */
+  private usedAt: Map<number, number> = new Map();
+
+  constructor(limit: number) {
+    this.limit = limit;
+  }
+
+  step(sample: Sample): Decision {
+    const usable = contiguous(sample.threads);
+    this.now++;
+    if (usable.length >= this.active) {
+      this.recent = [...this.recent.slice(1 - SHRINK_AFTER), sample];
+      this.resize(sample);
+    } else if (this.now - this.resizedAt > SHRINK_AFTER) {
+      // The threads could not start.
+      this.setActive(usable.length);
+    }
+    const wanted = Math.min(Math.max(this.active, this.helpers(sample, usable)), this.limit);
+    const active = usable.slice(0, this.active);
+    return {
+      wanted,
+      retired: this.longIdle(sample, wanted),
+      // A client that cannot move later must find the spare threads now.
+      open: this.isSaturated(1) && !this.isCrowded ? usable.length : active.length,
+      sheds: [
+        ...this.balance(active),
+        ...this.joinSerial(active),
+        ...this.gather(sample.threads, active),
+      ],
+    };
+  }
+
+  private heldFor(count: number, holds: (sample: Sample) => boolean): boolean {
+    return this.recent.length >= count && this.recent.slice(-count).every(holds);
+  }
+
+  /** The mean over the last `WINDOW` samples. */
+  private average(of: (sample: Sample) => number): number {
+    const samples = this.recent.slice(-WINDOW);
+    return samples.reduce((sum, sample) => sum + of(sample), 0) / samples.length;
+  }
+
+  private isSaturated(count: number): boolean {
+    const { active } = this;
+    // Loading saturates a thread, but says nothing about the clients that come afterwards.
+    const isFull = ({ loadingBytes, threads }: Sample): boolean =>
+      loadingBytes === 0 && demandOf(threads.slice(0, active)) >= SATURATED * active;
+    return this.heldFor(count, isFull);
+  }
+
+  /** No core is left for another thread. */
+  private get isCrowded(): boolean {
+    const known = this.recent.slice(-WINDOW).filter(({ idleCores = Number.NaN }) => idleCores >= 0);
+    return known.reduce((sum, { idleCores }) => sum + idleCores!, 0) < IDLE_CORE * known.length;
+  }
+
+  private resize({ threads }: Sample): void {
+    const { active, now, recent, trial } = this;
+    const hasSettled = recent.length >= SETTLE + WINDOW;
+    const rate = this.average((sample) => sample.rate);
+    if (trial !== null) {
+      const better = this.isCrowded ? BETTER_CROWDED : BETTER;
+      if (hasSettled) this.endTrial(trial.active, rate > better * trial.rate);
+      return;
+    }
+    const cpu = this.average((sample) => sample.cpu);
+    const load = this.average((sample) => totalLoad(sample.threads));
+    // Threads that take their clients' cores are idle at times, so their load hides the shortage.
+    if (active > 1 && cpu < RUNNING * (this.isCrowded ? Math.max(active, load) : load)) {
+      const fewer = Math.max(1, Math.min(Math.round(cpu), active - 1));
+      if (hasSettled && now >= this.tryFrom && load >= SATURATED * fewer) {
+        this.trial = { active, rate };
+        this.setActive(fewer);
+        return;
+      }
+    } else if (this.mayGrow(threads, cpu - load > COMPILER_CPU)) {
+      this.setActive(Math.min(2 * active, this.limit));
+      return;
+    }
+    this.shrinkIfLight();
+  }
+
+  /** While V8's compiler is at work, the threads are about to get faster. A new one starts cold. */
+  private mayGrow(threads: readonly ThreadSample[], isCompiling: boolean): boolean {
+    const clients = threads.reduce((sum, thread) => sum + thread.clients, 0);
+    if (this.active >= Math.min(this.limit, clients)) return false;
+    const { isCrowded } = this;
+    if (this.now < this.shrunkAt + (isCrowded ? HOLD_CROWDED : HOLD)) return false;
+    return this.isSaturated(isCompiling || isCrowded ? GROW_COLD_AFTER : GROW_AFTER);
+  }
+
+  private endTrial(activeBefore: number, isBetter: boolean): void {
+    this.trial = null;
+    if (isBetter) {
+      this.shrunkAt = this.resizedAt;
+      return;
+    }
+    this.tryFrom = this.now + SHRINK_AFTER;
+    this.setActive(activeBefore);
+  }
+
+  private shrinkIfLight(): void {
+    if (this.recent.length < SHRINK_AFTER) return;
+    const loads = this.recent.map(({ threads }) => demandOf(threads)).sort((a, b) => b - a);
+    // The busiest samples may only show a garbage collection or a late report.
+    const enough = Math.max(1, Math.ceil(loads[WINDOW]! / PLANNED));
+    if (enough < this.active && !this.isSaturated(1)) this.setActive(enough);
+  }
+
+  private setActive(active: number): void {
+    this.active = active;
+    this.recent = [];
+    this.resizedAt = this.now;
+  }
+
+  /** Threads for other work than the clients' load. */
+  private helpers({ loadingBytes, readsLog }: Sample, usable: readonly ThreadSample[]): number {
+    const count = usable.length;
+    // A new connection must find a thread that answers. One that comes sooner asks for it.
+    this.stuckFor = usable.every(({ isStuck }) => isStuck) ? this.stuckFor + 1 : 0;
+    if (this.stuckFor >= GROW_AFTER) return count + 1;
+    const isReplaying = (sample: Sample): boolean => {
+      const threads = contiguous(sample.threads);
+      const haveWork = threads.every(
+        ({ load, thread }) => load >= (thread === 0 ? SATURATED : HELPING),
+      );
+      return threads.length === count && haveWork;
+    };
+    const forLog = readsLog && this.heldFor(GROW_AFTER, isReplaying) ? 2 * count : 1;
+    return Math.max(forLog, Math.ceil(loadingBytes / LOAD_BYTES_PER_THREAD));
+  }
+
+  /** The last thread from `wanted` on that has long been of no use, or null. */
+  private longIdle({ readsLog, threads }: Sample, wanted: number): number | null {
+    const { now } = this;
+    const isFull = this.isSaturated(FULL_AFTER);
+    const usedAt = threads.map(({ clients, thread }): [number, number] => {
+      // Any other load of a thread without clients is a garbage collection, or a wait for a core.
+      const helps = (sample: Sample): boolean =>
+        sample.threads.some((one) => one.thread === thread && one.load > IDLE);
+      const isUsed = clients > 0 || isFull || (readsLog && this.heldFor(WINDOW, helps));
+      return [thread, isUsed ? now : (this.usedAt.get(thread) ?? now)];
+    });
+    this.usedAt = new Map(usedAt);
+    return (
+      usedAt.findLast(([thread, at]) => thread >= wanted && now - at >= END_AFTER)?.[0] ?? null
+    );
+  }
+
+  /** Pairs the busy active threads with the least busy. */
+  private balance(active: readonly ThreadSample[]): Decision["sheds"] {
+    if (this.now - this.balancedAt <= SETTLE) return [];
+    const targets = [...active].sort((a, b) => a.load - b.load);
+    const least = targets[0]!.load;
+    const sources = active.filter(
+      ({ clients, load }) => load > BUSY && load - least >= GAP && clients > 1,
+    );
+    if (sources.length === 0) return [];
+    this.balancedAt = this.now;
+    // The sources take turns at the best target, since some may have no load that can move.
+    const first = this.balancings++;
+    return sources.flatMap(({ load, thread }, i) => {
+      const target = targets[(first + i) % sources.length]!;
+      const gap = load - target.load;
+      return gap < GAP ? [] : [{ from: thread, to: target.thread, share: gap / 2 / load }];
+    });
+  }
+
+  /** Serial load goes to the thread that has the most of it. */
+  private joinSerial(active: readonly ThreadSample[]): Decision["sheds"] {
+    if (this.now % JOIN_EVERY !== 0) return [];
+    return active.flatMap((one) => {
+      const [home = one] = rivalsOf(one, active);
+      const moves = home !== one && serialLoad(one) > IDLE && !home.isStuck;
+      return moves ? [{ from: one.thread, to: home.thread, share: "serial" as const }] : [];
+    });
+  }
+
+  /** Empties the spare threads: the busy ones at once, the others once a second. */
+  private gather(
+    threads: readonly ThreadSample[],
+    active: readonly ThreadSample[],
+  ): Decision["sheds"] {
+    return threads.flatMap(({ clients, load, thread: from }) => {
+      const to = from % active.length;
+      const isDue = load > IDLE || this.now % GATHER_EVERY === 0;
+      const moves = from >= this.active && clients > 0 && isDue && !active[to]!.isStuck;
+      return moves ? [{ from, to, share: 1 }] : [];
+    });
+  }
+}
