@@ -1,4 +1,4 @@
-# From the root of the repository: docker build -f deploy/Dockerfile -t zerohop:0.8.0 .
+# From the root of the repository: docker build -f deploy/Dockerfile -t zerohop:local .
 # Add --target like-redis for the defaults of Redis's image.
 FROM node:26-slim AS build
 WORKDIR /src

@@ -2,7 +2,7 @@
 name: zerohop
 services:
   zerohop:
-    image: zerohop:0.8.0
+    image: zerohop:local
     build:
       context: ..
       dockerfile: deploy/Dockerfile

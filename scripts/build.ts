@@ -25,6 +25,7 @@ import { build, type Plugin, transformSync } from "esbuild";
 import { WRAPPERS } from "../src/testing/redirect/node-wrapper.ts";
 import { buildKernels } from "./build-kernels.ts";
 import { writeStamp } from "./build-stamp.ts";
+import { buildVersion } from "./build-version.ts";
 import {
   declarationPath,
   type Entry,
@@ -343,8 +344,9 @@ if (!bundlesOnly && problems.length > 0) {
 if (entries.length === 0) {
   fail(["none of the entries of scripts/entries.ts exists"]);
 }
+buildVersion(root);
 await buildKernels(root);
-// Later than the kernels' module, which counts as a source. File times have fractions of a ms.
+// Later than the generated modules, which count as sources. File times have fractions of a ms.
 const startedAt = new Date(Date.now() + 1);
 const names = await computed(COMPUTED);
 await Promise.all(entries.map(bundle));

@@ -34,7 +34,7 @@ const APART: Readonly<Record<string, readonly string[]>> = {
   console: ["base", "env", "protocol", "client", "tool"],
 };
 /** Files in `src/` that every layer may import: constants only. */
-const COMMON: readonly string[] = ["limits", "version"];
+const COMMON: readonly string[] = ["limits", "package-version", "version"];
 
 /** The folders of `src/commands/` that hold a data type. */
 const DATA_TYPES: readonly string[] = [

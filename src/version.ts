@@ -1,5 +1,7 @@
 /** What we are, and which Redis we are. */
-export const VERSION = "0.8.0";
+import { PACKAGE_VERSION } from "./package-version.ts";
+
+export const VERSION: string = PACKAGE_VERSION;
 /** The Redis whose commands and replies we have. */
 export const COMMANDS_VERSION = "8.8";
 /** What INFO and HELLO report. */

@@ -79,7 +79,7 @@ spec:
               app.kubernetes.io/name: zerohop-cluster
       containers:
         - name: zerohop
-          image: zerohop:0.8.0
+          image: zerohop:local
           args:
             - --admin-bind
             - "* -::*"

@@ -66,7 +66,7 @@ spec:
               app.kubernetes.io/name: zerohop
       containers:
         - name: zerohop
-          image: zerohop:0.8.0
+          image: zerohop:local
           args:
             - --admin-bind
             - "* -::*"

@@ -5,7 +5,6 @@ import path from "node:path";
 import { after, before, describe, type TestContext, test } from "node:test";
 import { Redis } from "ioredis";
 import { applicationMix, RATE_LIMITER } from "../../bench/application/mix.ts";
-import { VERSION } from "../../src/version.ts";
 import { eventually } from "../client/load.ts";
 import { makeCertificate } from "../support/certificate.ts";
 import { repositoryRoot } from "../support/environment.ts";
@@ -15,7 +14,7 @@ import { show } from "../support/resp-parser.ts";
 import { runProgram, startReference } from "../support/servers.ts";
 import { deployPath } from "./files.ts";
 
-const PLAIN = `zerohop:${VERSION}`;
+const PLAIN = "zerohop:local";
 const LIKE_REDIS = `${PLAIN}-like-redis`;
 const seed = testSeed(1);
 const isPrepared = process.env["ZEROHOP_TEST_PODMAN"] !== undefined;

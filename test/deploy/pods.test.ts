@@ -8,7 +8,7 @@ import { withBase } from "../../bench/gate-base.ts";
 import { executable } from "../support/build.ts";
 import { needsLong, needsNamespaces, repositoryRoot } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
-import { needsHistory } from "../support/releases.ts";
+import { needsHistory, revisionOf } from "../support/releases.ts";
 
 const KINDS = ["quorum", "cluster"];
 const SCENES = join(import.meta.dirname, "pods", `scenes${extname(import.meta.filename)}`);
@@ -32,7 +32,7 @@ describe("pods", { ...needsLong(), ...needsNamespaces(), concurrency: 2 }, () =>
     "an update from 0.7.0, a restart of all and lost volumes lose no write",
     needsHistory(),
     (t) =>
-      withBase(repositoryRoot, "e09a87c4", async (base) => {
+      withBase(repositoryRoot, revisionOf("0.7.0"), async (base) => {
         if (base.kind === "none") assert.fail(base.reason);
         for (const kind of KINDS) await t.test(kind, (t) => play(t, "update", kind, base.entry));
       }),

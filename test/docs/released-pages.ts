@@ -1,17 +1,14 @@
 /** The pages of earlier releases, as they run against today's package. */
 import { VERSION } from "../../src/version.ts";
-import { releasedPages, releasedText } from "../support/releases.ts";
+import { releasedPages, releasedText, statedVersion } from "../support/releases.ts";
 import { type Block, blocksOf, pagesWithCode, parseBlocks } from "./pages.ts";
 
 /** It shows that a feature was missing, which is no promise. */
 const isOutgrown = ({ fails, output }: Block) => fails && /is not supported yet/.test(output ?? "");
 
-/** What the releases call themselves. */
-const OWN_VERSIONS = /0\.[14567]\.0/g;
-
 export function releasedBlocks(page: string): Block[] {
-  const blocks = parseBlocks(page, releasedText(page).replaceAll(OWN_VERSIONS, VERSION));
-  return blocks.filter((block) => !isOutgrown(block));
+  const text = releasedText(page).replaceAll(statedVersion(page), VERSION);
+  return parseBlocks(page, text).filter((block) => !isOutgrown(block));
 }
 
 function codeOf(blocks: readonly Block[]): string {

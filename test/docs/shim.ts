@@ -147,7 +147,7 @@ function checkScript(name: string): void {
 function checkInstall(words: readonly string[]): void {
   const { name, version } = manifest(world.root);
   for (const word of words.filter((each) => !each.startsWith("-"))) {
-    const tarball = path.basename(word) === `${name}-${version}.tgz`;
+    const tarball = [version, "*"].some((each) => path.basename(word) === `${name}-${each}.tgz`);
     const folder = path.join("node_modules", word.replace(/(.)@.*/, "$1"));
     if (!tarball && !existsSync(folder))
       fail(`npm install ${word}: this checkout has no such package`);

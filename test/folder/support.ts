@@ -24,6 +24,7 @@ import { eventually } from "../client/load.ts";
 import { copyPackage, executable } from "../support/build.ts";
 import { repositoryRoot } from "../support/environment.ts";
 import { holdPort, removeFolder, temporaryFolder } from "../support/ports.ts";
+import { revisionOf } from "../support/releases.ts";
 import { type Argument, RespClient } from "../support/resp.ts";
 import { runZeroHop } from "../support/servers.ts";
 
@@ -64,7 +65,7 @@ export async function copyAsVersion(folder: string, version: string): Promise<st
 
 /** Builds the package of 0.6.0, the first with folders, into `folder`. Returns its main entry. */
 export function buildFirstRelease(folder: string): Promise<string> {
-  return withBase(repositoryRoot, "0bd681a0", async (base) => {
+  return withBase(repositoryRoot, revisionOf("0.6.0"), async (base) => {
     if (base.kind === "none") throw new Error(base.reason);
     for (const name of ["dist", "package.json"])
       cpSync(path.join(base.entry, "../..", name), path.join(folder, name), { recursive: true });

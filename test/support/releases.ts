@@ -1,16 +1,29 @@
-/** The earlier releases, which are commits of this repository. */
+/** The earlier releases, which `releases.json` lists. */
+import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { VERSION } from "../../src/version.ts";
 import { isCi, repositoryRoot } from "./environment.ts";
 
-export const RELEASES_WITH_CLUSTERS: readonly string[] = [
-  "f5a33ab",
-  "3acce19a",
-  "a72f5cde",
-  "be7b47cb",
-  "0bd681a0",
-  "e09a87c4",
-];
-const RELEASES: readonly string[] = ["a1ee14e", ...RELEASES_WITH_CLUSTERS];
+type Release = { readonly version: string; readonly commit?: string };
+
+const LISTED = JSON.parse(
+  readFileSync(path.join(repositoryRoot, "releases.json"), "utf8"),
+) as readonly Release[];
+
+/** The name of a release in git. Those before the first tag are listed with their commit. */
+export function revisionOf(version: string): string {
+  const release = LISTED.find((each) => each.version === version);
+  assert.ok(release !== undefined, `releases.json does not list ${version}`);
+  return release.commit ?? `v${version}`;
+}
+
+const RELEASES: readonly string[] = LISTED.filter(({ version }) => version !== VERSION).map(
+  ({ version }) => revisionOf(version),
+);
+/** The first release had no clusters. */
+export const RELEASES_WITH_CLUSTERS: readonly string[] = RELEASES.slice(1);
 
 function git(...words: string[]): string {
   return execFileSync("git", words, { cwd: repositoryRoot, encoding: "utf8" });
@@ -42,4 +55,10 @@ export function releasedPages(): string[] {
 
 export function releasedText(page: string): string {
   return git("show", page);
+}
+
+/** The version that the release of a page calls itself. */
+export function statedVersion(page: string): string {
+  const manifest = git("show", page.replace(/:.*/, ":package.json"));
+  return (JSON.parse(manifest) as { version: string }).version;
 }

@@ -16,7 +16,7 @@ import { line, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
 import { needsLong, ownParts, repositoryRoot } from "../support/environment.ts";
 import { documents, everyType } from "../support/every-type.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
-import { needsHistory, RELEASES_WITH_CLUSTERS } from "../support/releases.ts";
+import { needsHistory, RELEASES_WITH_CLUSTERS, revisionOf } from "../support/releases.ts";
 import { type Options, startZeroHop } from "../support/servers.ts";
 
 /** Replicas first. A primary hands its role over before it stops. */
@@ -146,7 +146,7 @@ for (const release of ownParts(RELEASES_WITH_CLUSTERS)) {
       const { entry } = base;
       await t.test("of its files", (t) => openFiles(t, entry));
       await t.test("of a cluster", (t) => upgradeCluster(t, entry));
-      if (release === "0bd681a0")
+      if (release === revisionOf("0.6.0"))
         await t.test("with an index and an old replica", (t) => indexWithOldReplica(t, entry));
       await t.test("of a quorum", (t) => upgradeQuorum(t, entry, ""));
       await t.test("of scopes", needsLong(), (t) => upgradeQuorum(t, entry, "x:=a|b"));
