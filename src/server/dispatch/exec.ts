@@ -269,13 +269,17 @@ export class Exec {
       reply.nilArray();
       return;
     }
+    const start = reply.length;
     reply.array(transaction.count);
+    session.trimMuted?.(reply, start);
     session.isNested = true;
     store.effects?.open();
     for (let index = 0; index < transaction.count; index++) {
       const command = this.commandOf(transaction, index);
       context.mustFinish ||= beginsWrites(context, command);
+      const mark = reply.length;
       host.runNested(session, command, transaction.request(index), reply);
+      session.trimMuted?.(reply, mark);
     }
     context.mustFinish = false;
     store.effects?.close();

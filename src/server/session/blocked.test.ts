@@ -442,6 +442,28 @@ describe("a blocked client that goes", () => {
     assert.ok(w.c.isClosed);
   });
 
+  for (const [wait, end] of [
+    ["BLPOP jobs 0", "RPUSH jobs 1"],
+    ["BLPOP jobs 60", "PING"],
+    ["SET k v", "CLIENT UNPAUSE"],
+  ] as const) {
+    test(`is idle only from its reply on: ${wait}`, () => {
+      const w = world({ settings: { timeout: "100" } });
+      if (end === "CLIENT UNPAUSE") w.a.say("CLIENT PAUSE 1000000 WRITE");
+      w.b.say(wait);
+      pass(w, 60_001);
+      w.a.say(end);
+      pass(w, 100);
+      assert.notEqual(taken(w.b), "");
+      pass(w, 99_000);
+      w.server.slowTick();
+      assert.ok(!w.b.isClosed);
+      pass(w, 2000);
+      w.server.slowTick();
+      assert.ok(w.b.isClosed);
+    });
+  }
+
   test("with the server gets no answer", () => {
     const w = world();
     w.b.send(lines("SET k v", "WAIT 1 100"));

@@ -384,12 +384,18 @@ export class ClientSession
     }
     this.streamEvents?.heard?.();
     if (this.waitsFor !== "nothing") return false;
-    if (this.isMuted && !this.hasPushed) reply.truncate(mark);
+    if (this.isMuted && !this.hasPushed && !this.state.replies.isTrimmed) reply.truncate(mark);
     if (this.isListening) this.writePushes(reply);
     advanceReplyMode(this.state.replies);
     this.output.limitReply();
     this.findAfterRequestWork();
     return this.moveOrder === null || !this.host.stopToMove(this);
+  }
+
+  trimMuted(reply: Reply, mark: number): void {
+    if (!this.isMuted) return;
+    reply.truncate(mark);
+    this.state.replies.isTrimmed = true;
   }
 
   writeEvents(reply: Reply): void {
@@ -531,6 +537,7 @@ export class ClientSession
     const { length } = backlog;
     this.server.countFor(this.ownerPort);
     this.host.dispatcher.readClock();
+    this.state.lastUseMs = this.server.store.clock.unixMs;
     this.turn(backlog.take(), 0, length);
     const isWaiting = backlog.length > 0 && !this.isHeldUp && !this.output.isPaused;
     if (!isWaiting && !this.isClosing && this.phase !== "linkGone") this.resumeReading();

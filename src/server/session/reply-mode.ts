@@ -4,7 +4,8 @@
  *
  *   - the mode after a command applies to its own reply, so ON answers and OFF does not;
  *   - any request consumes a SKIP, even an empty one, a refused one or another SKIP;
- *   - OFF overrides SKIP; RESET ends OFF, but its own reply can be skipped.
+ *   - OFF overrides SKIP; RESET ends OFF, but its own reply can be skipped;
+ *   - a transaction loses only the replies of the commands that ran muted, so its array can be cut.
  */
 import type { ReplySetting } from "../../commands/core/session.ts";
 
@@ -14,14 +15,16 @@ export type ReplyMode = {
   isOff: boolean;
   skips: boolean;
   skipsNext: boolean;
+  /** The current request is an EXEC that has discarded the muted parts of its reply itself. */
+  isTrimmed: boolean;
 };
 
 export function newReplyMode(): ReplyMode {
-  return { isMuted: false, isOff: false, skips: false, skipsNext: false };
+  return { isMuted: false, isOff: false, skips: false, skipsNext: false, isTrimmed: false };
 }
 
 export function replyModeAfterReset({ skips }: ReplyMode): ReplyMode {
-  return { isMuted: skips, isOff: false, skips, skipsNext: false };
+  return { ...newReplyMode(), isMuted: skips, skips };
 }
 
 /** Replies are muted, or the next one will be. */
@@ -35,6 +38,7 @@ export function setReplyMode(mode: ReplyMode, setting: ReplySetting): void {
     return;
   }
   mode.isOff = setting === "off";
+  mode.isTrimmed = false;
   if (setting === "on") mode.skips = false;
   mode.isMuted = mode.isOff || mode.skips;
 }
@@ -43,5 +47,6 @@ export function setReplyMode(mode: ReplyMode, setting: ReplySetting): void {
 export function advanceReplyMode(mode: ReplyMode): void {
   mode.skips = mode.skipsNext;
   mode.skipsNext = false;
+  mode.isTrimmed = false;
   mode.isMuted = mode.isOff || mode.skips;
 }

@@ -61,7 +61,7 @@ export class SessionWaits {
 
   hold(): (write: (reply: Reply) => void) => void {
     const { session } = this;
-    if (session.isNested) return session.transaction.hold(session.server.reply);
+    if (session.isNested) return this.holdInExec();
     this.set("reply");
     session.hasAfterRequestWork = true;
     return (write) => {
@@ -77,11 +77,26 @@ export class SessionWaits {
     };
   }
 
+  private holdInExec(): (write: (reply: Reply) => void) => void {
+    const { server, state, transaction } = this.session;
+    const fill = transaction.hold(server.reply);
+    if (!state.replies.isMuted) return fill;
+    return (write) =>
+      fill((reply) => {
+        const mark = reply.length;
+        write(reply);
+        reply.truncate(mark);
+      });
+  }
+
   /** Sends a deferred reply and resumes. */
   private answer(write: (reply: Reply) => void): void {
     const { session } = this;
     const { reply } = session.server;
     session.server.countFor(session.ownerPort);
+    // The client's idle time counts from the reply.
+    session.state.lastUseMs = session.server.store.clock.unixMs;
+    session.shown.publishUse();
     session.output.limitReply();
     reply.proto = session.proto;
     write(reply);
