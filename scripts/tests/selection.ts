@@ -92,7 +92,7 @@ export const RULES: readonly Rule[] = [
     more: ["test/probabilistic"],
   },
   {
-    changed: /^src\/env\/(sockets|uring)\//,
+    changed: /^src\/env\/(sockets|linux)\//,
     main: ["test/links/contract"],
     more: ["test/links"],
     settings: ["io_uring"],

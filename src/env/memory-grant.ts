@@ -7,9 +7,9 @@
  * for that at every access to a typed array, for good. So the probe is an `mmap` where possible.
  */
 import { isMainThread } from "node:worker_threads";
+import { systemCalls } from "./linux/native.ts";
 import { addressSpaceLeft, largestAddressGap } from "./process/process-limits.ts";
 import { isNode } from "./runtime.ts";
-import { systemCalls } from "./uring/native.ts";
 
 type Resizable = { resize(bytes: number): void; transfer(bytes: number): unknown };
 

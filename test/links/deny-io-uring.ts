@@ -1,6 +1,7 @@
 /** For `node --import`: a seccomp filter that refuses io_uring, as a container's profile does. */
+
+import { KERNEL } from "../../src/env/linux/layouts.ts";
 import { withoutWarnings } from "../../src/env/runtime.ts";
-import { KERNEL } from "../../src/env/uring/layouts.ts";
 
 type Ffi = {
   dlopen(path: null, signatures: object): { functions: { prctl(...words: unknown[]): number } };

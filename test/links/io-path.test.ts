@@ -1,7 +1,7 @@
 /** A server chooses its I/O path, names it, and falls back without a warning. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/uring/layouts.ts";
+import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/linux/layouts.ts";
 import { needs, requireTool, restricted } from "../support/environment.ts";
 import { textOf } from "../support/resp-parser.ts";
 import { type Launch, runZeroHop, startZeroHop } from "../support/servers.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/uring/layouts.ts";
+import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/linux/layouts.ts";
 import { needs, requireTool } from "../support/environment.ts";
 
 const HEADERS = ["errno", "poll", "stddef", "sys/mman", "sys/socket", "sys/syscall"];

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
+import { BUFFERS, Uring } from "../../src/env/linux/uring.ts";
 import { clientLoopUse } from "../../src/env/sockets/client-link.ts";
-import { BUFFERS, Uring } from "../../src/env/uring/uring.ts";
 import { type Kind, needsOf, openPair, type Pair, until } from "./pairs.ts";
 
 const RING: Kind = { base: "io_uring" };

@@ -1,8 +1,8 @@
 /** Returns RAM to the system while its addresses stay valid. That needs `node:ffi` on Linux. */
 
+import { KERNEL } from "../linux/layouts.ts";
+import { systemCalls } from "../linux/native.ts";
 import { collectAllGarbage } from "../system.ts";
-import { KERNEL } from "../uring/layouts.ts";
-import { systemCalls } from "../uring/native.ts";
 
 const PAGE_MASK = 4095n;
 

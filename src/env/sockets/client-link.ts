@@ -3,11 +3,11 @@
  * kit never come here, since a ring takes over the waiting of its thread.
  */
 import type { IoPath, Link, LinkHandler, LoopUse } from "../env.ts";
+import { KERNEL } from "../linux/layouts.ts";
+import { Native, SystemCallError } from "../linux/native.ts";
+import { MEMORY_BYTES } from "../linux/uring.ts";
 import { isNode } from "../runtime.ts";
 import { atExit, loopUse } from "../system.ts";
-import { KERNEL } from "../uring/layouts.ts";
-import { Native, SystemCallError } from "../uring/native.ts";
-import { MEMORY_BYTES } from "../uring/uring.ts";
 import { hasFastPath, ioSetting } from "./io-path.ts";
 import { Batch } from "./libuv/batch.ts";
 import { BatchedLink, BatchedSocketLink } from "./libuv/batched-link.ts";

@@ -11,7 +11,7 @@ import { readSync, writeSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
 import { assert } from "../../../base/assert.ts";
 import type { Link, LinkHandler } from "../../env.ts";
-import { systemCalls } from "../../uring/native.ts";
+import { systemCalls } from "../../linux/native.ts";
 import { OutputQueue } from "../buffers/output-queue.ts";
 import { READ_BYTES, readBuffer } from "../buffers/read-buffer.ts";
 import { renewWriteBuffer, viewToWrite, WRITE_BUFFER_BYTES } from "../buffers/write-buffer.ts";

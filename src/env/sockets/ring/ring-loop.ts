@@ -4,16 +4,16 @@
  * operations there, and the callback returns as soon as the loop has anything to do.
  *
  * The ring receives, and sends a turn's short writes together. Long writes, full sockets and
- * replicas stay with libuv, so the kernel never keeps a caller's buffer. Only `env/uring/` handles
+ * replicas stay with libuv, so the kernel never keeps a caller's buffer. Only `env/linux/` handles
  * addresses.
  */
 import { performance } from "node:perf_hooks";
 import { clearImmediate, setImmediate } from "node:timers";
+import { EventLoop } from "../../linux/event-loop.ts";
+import type { Native } from "../../linux/native.ts";
+import { testLoop, testRing } from "../../linux/self-test.ts";
+import { BUFFERS, Uring } from "../../linux/uring.ts";
 import { holdProcess } from "../../system.ts";
-import { EventLoop } from "../../uring/event-loop.ts";
-import type { Native } from "../../uring/native.ts";
-import { testLoop, testRing } from "../../uring/self-test.ts";
-import { BUFFERS, Uring } from "../../uring/uring.ts";
 import { beginTurn, endTurn } from "../end-of-turn.ts";
 import { type RingSocket, RingSockets, type SocketOwner } from "./ring-sockets.ts";
 

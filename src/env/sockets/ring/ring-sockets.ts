@@ -6,8 +6,7 @@
  */
 import { assert } from "../../../base/assert.ts";
 import { copyLong } from "../../../base/bytes.ts";
-import { block } from "../../system.ts";
-import { KERNEL } from "../../uring/layouts.ts";
+import { KERNEL } from "../../linux/layouts.ts";
 import {
   BUFFERS,
   bufferAt,
@@ -19,7 +18,8 @@ import {
   SENDS_BYTES,
   TIMEOUT,
   type Uring,
-} from "../../uring/uring.ts";
+} from "../../linux/uring.ts";
+import { block } from "../../system.ts";
 
 /** Longer writes are not worth a copy. */
 export const SEND_BYTES_MAX = 32768;
