@@ -50,9 +50,9 @@ export function isQuick(file: string): boolean {
   return !/support\/(?:servers|random)\.ts"|"fast-check"/.test(sourceOf(file));
 }
 
-/** Tests that limit the thread's memory for good, or that watch a module being loaded. */
+/** Tests that watch a module being loaded. */
 function needsOwnProcess(file: string): boolean {
-  return /limitHeadroom|await import\(|moduleLoadList/.test(sourceOf(file));
+  return /await import\(|moduleLoadList/.test(sourceOf(file));
 }
 
 export function startsWithAny(path: string, prefixes: readonly string[]): boolean {

@@ -3,11 +3,10 @@
  * data. Code claims such memory before it allocates it, and before it changes a key. In a container
  * that has no room, the claim throws a `Refusal` with the OOM error.
  *
- * Nothing is released: the headroom is measured, and a claim only says when to measure and how much
- * will follow. So an estimate is enough for many small objects. The first mebibyte is free, and so
+ * Claims go to the budget of the node whose command is running. The first mebibyte is free, and so
  * is everything outside of `using`, such as a load or a replicated write.
  */
-import { headroom, LARGE_BYTES } from "./headroom.ts";
+import { LARGE_BYTES, type MemoryBudget } from "./memory-budget.ts";
 import { refuse } from "./refuse.ts";
 
 /** Higher layers know it as `OOM`. */
@@ -25,18 +24,25 @@ export class WorkingMemory {
   /** Code that catches a `Refusal` may have hidden a failed claim. */
   hasFailed = false;
   private claimed = 0;
+  private budget: MemoryBudget;
 
-  reset(): void {
+  constructor(budget: MemoryBudget) {
+    this.budget = budget;
+  }
+
+  /** Begins another command. */
+  reset(budget: MemoryBudget): void {
+    this.budget = budget;
     this.claimed = 0;
     this.hasFailed = false;
   }
 
   tryClaim(bytes: number, areObjects = false): boolean {
     this.claimed += bytes;
-    if (this.claimed < LARGE_BYTES || headroom === null) return true;
+    if (this.claimed < LARGE_BYTES) return true;
     const spare = areObjects ? Math.min(this.claimed * OBJECT_SPARE_SHARE, OBJECT_SPARE_MAX) : 0;
-    if (headroom.hasRoom(bytes, spare, areObjects)) return true;
-    if (!this.hasFailed && this.claimed - bytes >= LARGE_BYTES) headroom.abandoned();
+    if (this.budget.reserve(bytes, spare, areObjects)) return true;
+    if (!this.hasFailed && this.claimed - bytes >= LARGE_BYTES) this.budget.abandoned();
     this.hasFailed = true;
     return false;
   }

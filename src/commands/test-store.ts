@@ -11,6 +11,7 @@ import { Args } from "../base/args.ts";
 import { assert } from "../base/assert.ts";
 import { equalBytes, latin1, latin1Bytes } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
+import { type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import { Random } from "../base/random.ts";
 import { findDirective } from "../config/table.ts";
 import type { Clock } from "../env/env.ts";
@@ -60,6 +61,7 @@ export type TestStoreOptions = {
   databases?: number;
   chunkBytes?: number;
   checked?: boolean;
+  budget?: MemoryBudget;
   /** Another thread's view of the same store, which then is one of two threads. */
   beside?: TestStore;
 };
@@ -111,6 +113,7 @@ export class TestStore {
       databases: options.databases ?? 2,
       clock: this.clock,
       random: new Random(1),
+      budget: options.budget ?? UNLIMITED_MEMORY,
       stats: new Stats(new SharedArrayBuffer(statsBytes(1)), 1, 0),
     });
     this.store.listener = {

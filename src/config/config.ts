@@ -13,8 +13,8 @@ import { globMatchText } from "../base/glob.ts";
 import { SHARDS_MAX, SHARDS_PER_THREAD, THREADS_MAX } from "../limits.ts";
 import { type Directive, type ParseContext, parseWords, refusal } from "./directive.ts";
 import type { DirectiveName } from "./directive-name.ts";
+import { affordableThreads, leastShards } from "./heap-limit.ts";
 import type { ConfigHost } from "./host.ts";
-import { affordableThreads, leastShards } from "./memory-budget.ts";
 import { DIRECTIVES, directiveNames, findDirective, type Named } from "./table.ts";
 import { parseTarget, redisVersionOf, type Target, valkeyVersionOf } from "./target.ts";
 

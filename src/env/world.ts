@@ -1,5 +1,6 @@
 /** Everything that a node needs from outside, in one object: the system's, or a simulated one. */
 
+import type { Container } from "../base/memory-budget.ts";
 import { entropy } from "./entropy.ts";
 import type { Clock, RandomSource, Timers } from "./env.ts";
 import { type Descriptors, systemDescriptors } from "./files/descriptors.ts";
@@ -15,6 +16,8 @@ export type Devices = {
   readonly lockedDisk: Disk;
   /** Without it, only the thread that has opened a file or link writes to it. */
   readonly descriptors?: Descriptors | undefined;
+  /** Without it, memory has no limit. */
+  readonly container?: Container | undefined;
 };
 
 export type World = Devices & {

@@ -50,6 +50,11 @@ export class DiskWatch {
       remove: blocking((path) => disk.remove(path)),
       list: blocking((folder) => disk.list(folder)),
       makeFolder: blocking((path) => disk.makeFolder(path)),
+      scratch: {
+        ...disk.scratch,
+        write: blocking((file, bytes, position) => disk.scratch.write(file, bytes, position)),
+        read: blocking((file, into, position) => disk.scratch.read(file, into, position)),
+      },
     };
   }
 

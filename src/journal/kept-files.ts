@@ -2,6 +2,7 @@
  * The folder `discarded` keeps dropped data for an operator to recover. Here are the files that a
  * start does not load in full: the torn end of the log, and a snapshot.
  */
+import { UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import type { Done, OutputFile } from "../env/files/disk.ts";
 import { type FileConsumer, FileFeed } from "./load/file-feed.ts";
 import type { JournalDeps } from "./log/journal-deps.ts";
@@ -72,7 +73,7 @@ function copyAside(
   };
   const copied: Done = (error) => (error === null ? output.file.sync(synced) : synced(error));
   const input = disk.openInput(path);
-  if (input.ok) new FileFeed(input.file, copier(from, output.file), copied);
+  if (input.ok) new FileFeed(input.file, copier(from, output.file), UNLIMITED_MEMORY, copied);
   else copied(input.error);
 }
 

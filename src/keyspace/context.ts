@@ -7,6 +7,7 @@
 
 import type { Args } from "../base/args.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
+import { type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
 import { CHUNK_BYTES_MAX, RDB_VERSION_DEFAULT, SLOTS } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
@@ -102,6 +103,7 @@ export type StoreOptions = {
   clock: Clock;
   random: RandomSource;
   stats: Stats;
+  budget?: MemoryBudget;
 };
 
 /** If the system clock steps back by up to this much, the shards' time stands still instead. */
@@ -116,6 +118,8 @@ export type OwnWrites = {
 
 export class StoreContext {
   readonly heap: Heap;
+  /** For memory outside the heap. */
+  readonly budget: MemoryBudget;
   /** This thread's copy of a big string, made without a lock. */
   readonly blockCopy: BlockCopy;
   /** The table code for keys. */
@@ -215,6 +219,7 @@ export class StoreContext {
 
   constructor(options: StoreOptions) {
     this.heap = options.heap;
+    this.budget = options.budget ?? UNLIMITED_MEMORY;
     this.blockCopy = new BlockCopy(options.heap);
     this.control = options.heap.control;
     this.table = new Table(options.heap);

@@ -74,7 +74,7 @@ export const H_INDEX_GARBAGE = 18;
 export const H_ROOT_UNITS = 20;
 /** Units reserved for large requests in progress. */
 export const H_RESERVED_UNITS = 21;
-/** See `base/headroom.ts`. */
+/** See `base/memory-budget.ts`. */
 export const H_PROMISED_MIB = 24;
 /** Holds on large blocks: see `held-blocks.ts`. */
 export const H_HELD_BLOCKS = 29;

@@ -11,8 +11,8 @@
 
 import type { Args, BigArgument } from "../base/args.ts";
 import { copyBytes, copyLong } from "../base/bytes.ts";
-import { mayFill } from "../base/headroom.ts";
 import { int64, int64ToNumber, parseInt64 } from "../base/int64.ts";
+import type { MemoryBudget } from "../base/memory-budget.ts";
 import { bigStart, makeBigBlock } from "../keyspace/values/big-string.ts";
 import { BIG_ARGUMENT_BYTES, INLINE_MAX, MULTIBULK_MAX, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
@@ -135,15 +135,15 @@ export class Parser {
   }
 
   /** False if the container has no room for this much more of the request under way. */
-  mayTake(bytes: number): boolean {
+  mayTake(bytes: number, budget: MemoryBudget): boolean {
     if (this.state === IDLE) return true;
     const { args, big } = this;
     if (big !== null)
-      return big.block === 0 || mayFill(this.bigBytes, this.bulkLength + bytes, bytes);
+      return big.block === 0 || budget.mayFill(this.bigBytes, this.bulkLength + bytes, bytes);
     const more = Math.min(this.wanted - args.count, bytes / ARGUMENT_BYTES_MIN) * ARGUMENT_BYTES;
     return (
-      mayFill(this.buffered, this.buffer.length, bytes) &&
-      mayFill(args.count * ARGUMENT_BYTES, args.start.length * ARGUMENT_BYTES, more)
+      budget.mayFill(this.buffered, this.buffer.length, bytes) &&
+      budget.mayFill(args.count * ARGUMENT_BYTES, args.start.length * ARGUMENT_BYTES, more)
     );
   }
 

@@ -11,10 +11,12 @@
  * The receiver must not have the keys. The parser is a generator that yields when it needs bytes,
  * and between the pieces of a long stream.
  */
+
 import { assert } from "../base/assert.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 import { formatDouble } from "../base/double.ts";
 import { int64, int64ToNumber } from "../base/int64.ts";
+import { type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import { RDB_VERSION_DEFAULT } from "../limits.ts";
 import { DATABASE, EXPIRY_MS, RESIZE, versionOfType } from "../rdb/file.ts";
 import { RdbReader } from "../rdb/reader.ts";
@@ -56,7 +58,7 @@ type Parsing<T = void> = Generator<void, T, void>;
 
 export class Rebuilder {
   /** The commands so far; the caller takes them and clears it. */
-  readonly commands: RequestText = new RequestText();
+  readonly commands: RequestText;
   /** Keys that are complete. */
   keys = 0;
   /** The input so far makes more commands: the caller takes these, and pushes no bytes. */
@@ -64,7 +66,7 @@ export class Rebuilder {
   /** For an input of one key: the bytes that follow the value in its RESTORE. */
   appendix: Uint8Array = new Uint8Array(0);
   private readonly beforeCommand: () => void;
-  private readonly input: RequestText = new RequestText();
+  private readonly input: RequestText;
   private readonly reader: RdbReader = new RdbReader();
   private readonly parsing: Parsing = this.items();
   /** The next byte of the input, and the start of a value that goes into one payload (-1: none). */
@@ -72,11 +74,14 @@ export class Rebuilder {
   private valueAt = -1;
   private key: Uint8Array = new Uint8Array(0);
   /** The words of the piece under way, without command and key. */
-  private readonly piece: RequestText = new RequestText();
+  private readonly piece: RequestText;
   private readonly entry: EntryText = new EntryText();
   private readonly payload: RdbWriter = new RdbWriter();
 
-  constructor(beforeCommand: () => void = () => {}) {
+  constructor(beforeCommand: () => void = () => {}, budget: MemoryBudget = UNLIMITED_MEMORY) {
+    this.commands = new RequestText(budget);
+    this.input = new RequestText(budget);
+    this.piece = new RequestText(budget);
     this.beforeCommand = beforeCommand;
   }
 

@@ -7,11 +7,12 @@
  *
  * All text is binary: one character per byte. Text of an error has no leading "-".
  */
+
 import { tryBuffer } from "../base/allocate.ts";
 import { copyLong, copyWords, latin1Bytes, writeLatin1 } from "../base/bytes.ts";
 import { DOUBLE_CHARS_MAX, writeDouble } from "../base/double.ts";
-import { headroom, LARGE_BYTES, mayFill } from "../base/headroom.ts";
 import { formatInt64, INT64_CHARS_MAX } from "../base/int64.ts";
+import { LARGE_BYTES, type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import { singleLine } from "../base/text.ts";
 import { ERROR_CODE_BYTES_MAX, REPLY_BYTES_MAX } from "../limits.ts";
 
@@ -85,8 +86,10 @@ export class Reply {
   /** Called before the elements of a long array, map or set are written. */
   onLong: (() => void) | null = null;
   private view: DataView;
+  private readonly budget: MemoryBudget;
 
-  constructor() {
+  constructor(budget: MemoryBudget = UNLIMITED_MEMORY) {
+    this.budget = budget;
     this.buffer = new Uint8Array(new ArrayBuffer(INITIAL_BYTES));
     this.view = new DataView(this.buffer.buffer);
   }
@@ -113,12 +116,12 @@ export class Reply {
   private grow(bytes: number): number {
     let size = this.buffer.length * 2;
     while (size < bytes) size *= 2;
-    const fits = bytes <= this.limit && mayFill(0, 0, bytes);
+    const fits = bytes <= this.limit && this.budget.mayFill(0, 0, bytes);
     const memory = fits ? tryBuffer(Math.min(size, REPLY_BYTES_MAX)) : null;
     if (memory === null) return this.overflow();
     this.moveTo(memory);
     // The rest fills without a check. If it needs the room of the old buffer, this frees that.
-    if (bytes >= LARGE_BYTES) headroom?.grants(Math.min(size - bytes, this.length));
+    if (bytes >= LARGE_BYTES) this.budget.reserveBuffer(Math.min(size - bytes, this.length));
     return this.length;
   }
 

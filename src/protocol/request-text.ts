@@ -1,6 +1,7 @@
 /** Commands as requests of RESP, in a buffer that is used again and again. */
+
 import { copyBytes, copyLong, decimalDigits, writeDecimal } from "../base/bytes.ts";
-import { headroom, LARGE_BYTES } from "../base/headroom.ts";
+import { LARGE_BYTES, type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import type { CommandWriter } from "../keyspace/effects.ts";
 
 const INITIAL_BYTES = 4096;
@@ -23,8 +24,10 @@ export class RequestText implements CommandWriter {
    */
   private readonly wordMax: number;
   private readonly longWords: { readonly at: number; readonly pieces: Uint8Array[] }[] = [];
+  private readonly budget: MemoryBudget;
 
-  constructor(wordMax: number = 2 ** 30 - 1) {
+  constructor(budget: MemoryBudget = UNLIMITED_MEMORY, wordMax: number = 2 ** 30 - 1) {
+    this.budget = budget;
     this.wordMax = wordMax;
   }
 
@@ -100,11 +103,11 @@ export class RequestText implements CommandWriter {
     const wanted = this.length + bytes;
     if (wanted <= this.bytes.length) return;
     // The write was admitted, but it may need the room of the buffers that it has outgrown.
-    if (this.length >= LARGE_BYTES) headroom?.hasSpare(this.length);
+    if (this.length >= LARGE_BYTES) this.budget.reclaim(this.length);
     const more = new Uint8Array(Math.max(wanted, 2 * this.bytes.length));
     more.set(this.bytes.subarray(0, this.length));
     this.setBuffer(more);
-    if (this.length >= LARGE_BYTES) headroom?.hasSpare(this.length);
+    if (this.length >= LARGE_BYTES) this.budget.reclaim(this.length);
   }
 
   /** Begins a command of so many words. */

@@ -12,8 +12,8 @@ import { tryBytes } from "../base/allocate.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 import { equalBytes, writeDecimal } from "../base/bytes.ts";
 import { parseDouble } from "../base/double.ts";
-import { headroom, LARGE_BYTES } from "../base/headroom.ts";
 import { int64 } from "../base/int64.ts";
+import { LARGE_BYTES, type MemoryBudget } from "../base/memory-budget.ts";
 import { tryClaim } from "../base/working-memory.ts";
 import { withBackLengths } from "./back-lengths.ts";
 import { type Crc64, crc64, writeCrc64 } from "./crc64.ts";
@@ -83,9 +83,9 @@ export class RdbReader implements ViewedRange {
   }
 
   /** Frees the last string, if it took much memory to decompress. */
-  releaseText(): void {
+  releaseText(budget: MemoryBudget): void {
     if (this.text.length <= KEPT_BUFFER_BYTES) return;
-    headroom?.dropped(this.text.length);
+    budget.dropped(this.text.length);
     this.source = this.text = new Uint8Array(DIGITS_MAX);
     this.view = this.textView = new DataView(this.text.buffer);
   }

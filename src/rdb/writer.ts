@@ -8,8 +8,8 @@
 
 import { tryBytes } from "../base/allocate.ts";
 import { copyLong, copyWords } from "../base/bytes.ts";
-import { LARGE_BYTES, mayFill } from "../base/headroom.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../base/int64.ts";
+import { LARGE_BYTES, type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 import { withBackLengths } from "./back-lengths.ts";
 import { appendCrc64, type Crc64, crc64, writeCrc64 } from "./crc64.ts";
@@ -57,10 +57,10 @@ export class RdbWriter {
   padsListpacks = true;
   /** Values are written with their links to other keys. DUMP leaves those out. */
   keepsLinks = true;
-  /**
-   * Beyond this length, writes check the container's free memory and set `isFull` if it is short.
-   */
-  uncheckedBytes: number = Number.POSITIVE_INFINITY;
+  /** Writes that this has no room for set `isFull`. */
+  budget: MemoryBudget = UNLIMITED_MEMORY;
+  /** Up to this length, writes do not ask the budget. */
+  uncheckedBytes = 0;
   /** If set, receives strings longer than STEP_BYTES, uncompressed and without a copy. */
   borrower: ByteSink | null = null;
   private view: DataView = new DataView(this.bytes.buffer);
@@ -112,8 +112,10 @@ export class RdbWriter {
 
   /** False if the container has no room for this many more bytes. */
   private mayWrite(bytes: number): boolean {
-    const { length } = this;
-    return length + bytes <= this.uncheckedBytes || mayFill(length, this.bytes.length, bytes);
+    const { budget, length } = this;
+    return (
+      length + bytes <= this.uncheckedBytes || budget.mayFill(length, this.bytes.length, bytes)
+    );
   }
 
   /** Makes room for `bytes` more bytes; false if out of memory. */
@@ -272,7 +274,7 @@ export class RdbWriter {
   /** A scratch buffer for assembling a string; null if out of memory. */
   private packOf(bytes: number): Uint8Array | null {
     if (this.pack.length < bytes) {
-      const fits = bytes <= this.uncheckedBytes || mayFill(0, 0, bytes);
+      const fits = bytes <= this.uncheckedBytes || this.budget.mayFill(0, 0, bytes);
       const more = fits ? tryBytes(Math.max(bytes, KEPT_BYTES)) : null;
       if (more === null) this.isFull = true;
       else this.pack = more;

@@ -4,7 +4,7 @@
  */
 
 import { latin1Bytes } from "../base/bytes.ts";
-import { headroom, LARGE_BYTES } from "../base/headroom.ts";
+import { LARGE_BYTES } from "../base/memory-budget.ts";
 import { NO_ID, type ReplicaOptions, type WantedPart } from "../commands/core/hosts/replication.ts";
 import type { ReplicationLimits } from "../journal/log/commit.ts";
 import type { Journal } from "../journal/log/journal.ts";
@@ -254,8 +254,8 @@ export class Primary implements ReplicationLimits {
     journal.streamDatabase = () => this.host.streamDatabase();
     journal.limits.replication = this;
     journal.afterWrites = () => (this.syncReplicas.mustAsk ? GETACK : null);
-    if (headroom !== null) {
-      journal.log.spillTo(() => this.parts.context.config.dir);
+    if (this.parts.context.store.budget.isLimited) {
+      journal.log.spillTo(this.parts.disk.scratch, () => this.parts.context.config.dir);
       journal.log.grown = () => this.parts.soon(() => this.dropLagging());
     }
     this.watcher.watch(journal.log);
@@ -506,11 +506,11 @@ export class Primary implements ReplicationLimits {
 
   /** In a container, closes the replicas whose lag has no room to grow. */
   private dropLagging(): void {
-    if (headroom === null || this.journal?.log.isLagBounded) return;
-    const { log } = this.parts.context;
+    const { log, store } = this.parts.context;
+    if (!store.budget.isLimited || this.journal?.log.isLagBounded) return;
     for (const replica of [...this.replicas.values()]) {
       const lag = replica.offset < 0 ? 0 : this.lagOf(replica);
-      if (lag <= LARGE_BYTES || headroom.hasSpare(LAG_BYTES_PER_TURN)) continue;
+      if (lag <= LARGE_BYTES || store.budget.hasSpare(LAG_BYTES_PER_TURN)) continue;
       log("warning", `Memory is running out: disconnecting the lagging replica ${replica.name}`);
       replica.client.destroy();
     }

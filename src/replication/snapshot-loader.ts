@@ -135,7 +135,7 @@ export class SnapshotLoader {
     // The primary decides when a key expires.
     consumer.keepsExpired = true;
     if (this.staged.length === 0) consumer.beforeKeys = (goOn) => this.empty(goOn);
-    new FileFeed(file, consumer, (error) => {
+    new FileFeed(file, consumer, this.parts.context.store.budget, (error) => {
       if (error === null && !this.isReceived) this.awaitsMark = true;
       else if (this.file === null) this.end(error);
       else this.file.whenSynced(() => this.end(error));

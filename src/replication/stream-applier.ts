@@ -3,7 +3,7 @@
  * match the primary's. A transaction counts only once it has ended.
  */
 
-import { headroom, LARGE_BYTES } from "../base/headroom.ts";
+import { LARGE_BYTES } from "../base/memory-budget.ts";
 import { configuredFilterDefaults } from "../commands/core/filter-defaults.ts";
 import type { FilterGuesses } from "../commands/core/filter-guesses.ts";
 import { defaultsNote } from "../journal/aof/defaults-note.ts";
@@ -251,7 +251,8 @@ export class StreamApplier {
    */
   private hasRoomFor(bytes: number): boolean {
     const { queueSize } = this.session.transaction;
-    return queueSize < LARGE_BYTES || (headroom?.hasRoom(2 * bytes, queueSize, false) ?? true);
+    const { budget } = this.parts.context.store;
+    return queueSize < LARGE_BYTES || budget.reserve(2 * bytes, queueSize);
   }
 
   /** The log must have every command that has run, so that the note precedes only later ones. */

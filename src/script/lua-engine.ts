@@ -12,7 +12,7 @@ import { stackMb } from "../env/system.ts";
 import { LuaError } from "../lua/errors.ts";
 import { seedForThread } from "../lua/library/random.ts";
 import { LuaState } from "../lua/lua-state.ts";
-import { checkMemory, OutOfMemory, resetClaims } from "../lua/memory.ts";
+import { checkMemory, claimFrom, OutOfMemory } from "../lua/memory.ts";
 import { Stop } from "../lua/stop.ts";
 import { type LuaFunction, LuaTable, type LuaValue } from "../lua/table.ts";
 import type { Reply } from "../protocol/reply.ts";
@@ -178,6 +178,7 @@ class LuaEngine implements ScriptEngine {
       checkMemory(line);
     };
     const mark = reply.length;
+    const outerBudget = claimFrom(this.context.store.budget);
     calls.begin(caller);
     try {
       const limits = { interrupt, depthMax: DEPTH_MAX };
@@ -196,7 +197,7 @@ class LuaEngine implements ScriptEngine {
       else throw thrown;
     } finally {
       calls.end();
-      resetClaims();
+      claimFrom(outerBudget);
     }
   }
 

@@ -34,10 +34,11 @@ export class RedisCalls {
   caller: ScriptCaller | null = null;
   private readonly context: ThreadContext;
   private readonly words: CallWords;
-  private readonly reply: Reply = new Reply();
+  private readonly reply: Reply;
 
   constructor(context: ThreadContext, words: CallWords) {
     this.context = context;
+    this.reply = new Reply(context.store.budget);
     this.words = words;
   }
 

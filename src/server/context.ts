@@ -96,7 +96,7 @@ export class ThreadContext implements Server {
   readonly controlLog: ControlLog<ControlEntry>;
   readonly log: (level: string, text: string) => void;
   /** The current turn's replies. */
-  readonly reply: Reply = new Reply();
+  readonly reply: Reply;
   readonly gate: Gate = new Gate();
   readonly syncGuard: SyncGuard = new SyncGuard(this);
   /** Rows that the running session is counted in. */
@@ -130,6 +130,7 @@ export class ThreadContext implements Server {
     this.loads = parts.loads;
     this.shards = parts.store.shards;
     this.store = parts.store;
+    this.reply = new Reply(parts.store.budget);
     this.commands = parts.commands;
     this.config = parts.config;
     this.latencyHistograms = parts.latencyHistograms;

@@ -6,8 +6,9 @@
  * A request fails when its connection closes, when the cluster gives up on the node, or after
  * `cluster-node-timeout` without a byte, but at least SILENCE_MS_MIN.
  */
+
 import { latin1 } from "../base/bytes.ts";
-import { headroom, LARGE_BYTES } from "../base/headroom.ts";
+import { LARGE_BYTES } from "../base/memory-budget.ts";
 import { NODE_USER, type NodeAnswer, type NodesHost } from "../commands/core/hosts/cluster.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
@@ -197,7 +198,8 @@ class NodeLink implements LinkHandler {
   onData(chunk: Uint8Array, length: number): void {
     this.quietMs = 0;
     // The chunks of an answer are copied once more when it is complete.
-    if (this.wanted >= LARGE_BYTES && headroom?.grants(length, this.wanted) === false) {
+    const { budget } = this.host.context.store;
+    if (this.wanted >= LARGE_BYTES && !budget.reserveBuffer(length, this.wanted)) {
       this.close("error", OOM);
       return;
     }

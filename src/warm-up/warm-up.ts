@@ -6,7 +6,6 @@
  * It runs once, in short steps, and only while the thread has time to spare.
  */
 import { forgetScratchRanges } from "../base/byte-range.ts";
-import { headroom } from "../base/headroom.ts";
 import { errorText } from "../env/config-host.ts";
 import { clientLoopUse } from "../env/sockets/client-link.ts";
 import { collectGarbage, systemTimers, systemWaiting } from "../env/system.ts";
@@ -55,7 +54,8 @@ export class WarmUp {
       if (!mayRun) this.sinceMs = nowMs;
       else if (nowMs - this.sinceMs >= SETTLE_MS) this.begin();
     } else if (!isOn) this.end("stopped: it was turned off");
-    else if (headroom?.hasSpare(ROOM_BYTES / 2) === false) this.end("stopped: memory is short");
+    else if (!this.context.store.budget.hasSpare(ROOM_BYTES / 2))
+      this.end("stopped: memory is short");
     else if (nowMs - this.sinceMs > LIMIT_MS) this.end("stopped: the server is busy");
     else this.state = mayRun ? "running" : "suspended";
   }
@@ -72,7 +72,7 @@ export class WarmUp {
   }
 
   private begin(): void {
-    if (headroom?.hasSpare(ROOM_BYTES) === false) {
+    if (!this.context.store.budget.hasSpare(ROOM_BYTES)) {
       this.end("skipped: memory is short");
       return;
     }

@@ -139,6 +139,7 @@ export const ARCOUNT: CommandSpec = {
   name: "ARCOUNT",
   since: "8.8.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Counts the elements of an array, without the gaps.",
   flags: ["readonly", "fast"],
   args: [key(["RO", "access"])],

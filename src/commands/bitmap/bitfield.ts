@@ -34,6 +34,7 @@ export const BITFIELD: CommandSpec = {
   mayFailOnCopy: true,
   since: "3.2.0",
   complexity: "O(1) for each operation.",
+  needsWorkingMemory: false,
   summary: "Reads, writes and increments integers of any width within a string.",
   flags: ["write", "denyoom"],
   args: [
@@ -75,6 +76,7 @@ export const BITFIELD_RO: CommandSpec = {
   name: "BITFIELD_RO",
   since: "6.0.0",
   complexity: "O(1) for each operation.",
+  needsWorkingMemory: false,
   summary: "Like BITFIELD with only GET, so that replicas can run it.",
   flags: ["readonly", "fast"],
   args: [

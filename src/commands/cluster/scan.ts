@@ -55,7 +55,7 @@ function scanCluster(db: Database, args: Args, reply: Reply, session: Session): 
   let last = slot;
   const shardEnd = only >= 0 ? slot : lastSlotOf(db, db.store.shardOf(slot));
   while (last < shardEnd && redirect(last + 1) === null) last++;
-  const page = new Page(options, slot, given === order ? Number(hash) : 0);
+  const page = new Page(db.store.budget, options, slot, given === order ? Number(hash) : 0);
   page.walk(db, last);
   const isOver = page.slot >= SLOTS || (only >= 0 && page.slot > slot);
   reply.array(2);

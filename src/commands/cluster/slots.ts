@@ -198,6 +198,7 @@ export const CLUSTER_COUNTKEYSINSLOT: CursorCommand = {
   name: "CLUSTER COUNTKEYSINSLOT",
   since: "3.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Counts this node's keys in a slot.",
   flags: ["stale"],
   args: [int("slot")],

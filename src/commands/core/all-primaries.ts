@@ -26,6 +26,7 @@
  * `server/node-links.ts` has the connections and their timeouts.
  */
 
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { Refusal } from "../../base/refuse.ts";
 import { parseRanges } from "../../base/slot-ranges.ts";
 import { claim, using, WorkingMemory } from "../../base/working-memory.ts";
@@ -79,8 +80,12 @@ export function hasOtherPrimaries({ cluster }: Server): boolean {
 }
 
 /** Runs a flow to its end, outside of any command. */
-export function runFlow<T>(flow: Flow<T>, done: (outcome: T | Refusal) => void): void {
-  const memory = new WorkingMemory();
+export function runFlow<T>(
+  budget: MemoryBudget,
+  flow: Flow<T>,
+  done: (outcome: T | Refusal) => void,
+): void {
+  const memory = new WorkingMemory(budget);
   const resume = (): void => {
     let step: ReturnType<Flow<T>["next"]>;
     try {
@@ -108,11 +113,12 @@ export function coordinate(
   }
   const { server, user } = session;
   const answer = session.hold();
-  runFlow(flowOf({ server, cluster: server.cluster!, user: user.name }), (outcome) =>
+  const { budget } = server.store;
+  runFlow(budget, flowOf({ server, cluster: server.cluster!, user: user.name }), (outcome) =>
     answer((later) =>
       outcome instanceof Refusal
         ? later.error(outcome.text)
-        : replyUsing(new WorkingMemory(), later, outcome),
+        : replyUsing(new WorkingMemory(budget), later, outcome),
     ),
   );
 }

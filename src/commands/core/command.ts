@@ -5,7 +5,10 @@
  * `runData` both always exist, so a caller that has checked `locks` needs no other test. The one
  * that does not apply throws.
  */
+
 import type { Args } from "../../base/args.ts";
+import type { Database } from "../../keyspace/database.ts";
+import type { Reply } from "../../protocol/reply.ts";
 import {
   ROUTE_ASKING,
   ROUTE_CHANNEL,
@@ -13,7 +16,7 @@ import {
   ROUTE_MIGRATE,
   ROUTE_WRITES,
 } from "../../topology/route-bits.ts";
-import { counted } from "./counted-handler.ts";
+import { counted, replaceReply } from "./counted-handler.ts";
 import {
   categoryBitsOf,
   FLAG_BLOCKING,
@@ -27,6 +30,7 @@ import type { KeySpec } from "./grammar.ts";
 import { arityOf } from "./grammar.ts";
 import type { KeyFinder, KeyList } from "./key-specs.ts";
 import { deriveKeySpecs, findKeys, KEYS_FOUND, keyFlagBitsOf, plainRangeOf } from "./key-specs.ts";
+import type { Session } from "./session.ts";
 import type {
   CursorCommand,
   DataCommand,
@@ -96,13 +100,13 @@ export class Command {
   /** Some argument is, or may be, a key. */
   readonly hasKeys: boolean;
   readonly keySpecs: readonly KeySpec[];
-  /** Its work under locks is bounded, since its time is documented as constant. */
+  /** Its time is documented as constant, so the statistics that check this include it. */
   readonly isBounded: boolean;
   readonly container: Command | null;
   /** By lower-case name without the container, in the order of the specs. */
   readonly subcommands: Map<string, Command>;
-  readonly runSession: SessionCommand["run"];
-  readonly runData: DataCommand["run"];
+  readonly #runSession: SessionCommand["run"];
+  readonly #runData: DataCommand["run"];
   readonly each: EachCommand | null;
   readonly slotOf: CursorCommand["slotOf"];
   readonly #locksOf: ((args: Args) => "none" | "keys" | "all") | null;
@@ -150,11 +154,11 @@ export class Command {
     this.isBounded = /^O\(1\)(?! for each )/.test(spec.complexity);
     this.container = container;
     this.subcommands = new Map();
-    this.runSession =
+    this.#runSession =
       spec.locks === "none" ? spec.run : "runSession" in spec ? spec.runSession : notThisWay;
     const run = "run" in spec && spec.locks !== "none" ? spec.run : notThisWay;
-    // In constant time, a command needs no working memory.
-    this.runData = /^O\(1\)( for each \w+)?\.?$/.test(spec.complexity) ? run : counted(run);
+    const isCounted = run !== notThisWay && spec.needsWorkingMemory !== false;
+    this.#runData = isCounted ? counted(run) : run;
     this.each = spec.locks === "each" ? spec : null;
     this.slotOf = spec.locks === "cursor" ? spec.slotOf : notThisWay;
     this.#locksOf = typeof spec.locks === "function" ? spec.locks : null;
@@ -162,6 +166,26 @@ export class Command {
     this.#findKeys = spec.findKeys ?? ("findLockKeys" in spec ? spec.findLockKeys : null);
     this.#hasOnlyFirstKey =
       this.oneKeyAtOne && this.hasKeys && keySpecs.length === 1 && this.#findKeys === null;
+  }
+
+  /** Runs a handler that locks nothing. A `Refusal` becomes the reply. */
+  runSession(session: Session, args: Args, reply: Reply): void {
+    const mark = reply.length;
+    try {
+      this.#runSession(session, args, reply);
+    } catch (thrown) {
+      replaceReply(reply, mark, thrown);
+    }
+  }
+
+  /** Like `runSession`, under the command's locks. */
+  runData(db: Database, args: Args, reply: Reply, session: Session): void {
+    const mark = reply.length;
+    try {
+      this.#runData(db, args, reply, session);
+    } catch (thrown) {
+      replaceReply(reply, mark, thrown);
+    }
   }
 
   /** True if the arity allows `count` words, including the name. */

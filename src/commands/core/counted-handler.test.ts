@@ -1,10 +1,13 @@
 /** Commands in a container that fills up while they run. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { limitHeadroom } from "../../base/headroom.ts";
+import { refuse } from "../../base/refuse.ts";
+import { testBudget } from "../../base/test-budget.ts";
 import { freeGarbageSlice, HELD_LOCKS } from "../../keyspace/flush.ts";
 import { H_SPANS_LIMIT } from "../../memory/layout.ts";
 import { OOM } from "../../protocol/errors.ts";
+import type { Reply } from "../../protocol/reply.ts";
 import { COMMANDS } from "../all.ts";
 import { TestStore } from "../test-store.ts";
 
@@ -13,16 +16,7 @@ const REFUSAL = `-${OOM}\r\n`;
 
 /** The container is full after this many measurements. */
 let measurements = Infinity;
-limitHeadroom({
-  limitBytes: LIMIT_BYTES,
-  residentBytes: () => (measurements-- > 0 ? 0 : LIMIT_BYTES),
-  objectBytesLeft: () => LIMIT_BYTES,
-  collectGarbage() {},
-  discardIdle() {},
-  shrink() {},
-  promised: new Int32Array(1),
-  soon() {},
-});
+const budget = testBudget({ residentBytes: () => (measurements-- > 0 ? 0 : LIMIT_BYTES) });
 
 /** Calls of `head` that add `thousands` thousand elements. */
 function many(head: string, thousands: number, word: (n: number) => string = String): string[] {
@@ -45,7 +39,7 @@ for (const lines of CASES) {
   const line = lines.at(-1)!;
   test(`${line} changes nothing if a claim fails, and a replica never refuses it`, () => {
     measurements = Infinity;
-    const t = new TestStore({ commands: COMMANDS, shards: 4, checked: false });
+    const t = new TestStore({ commands: COMMANDS, shards: 4, budget, checked: false });
     t.heap.control[H_SPANS_LIMIT] = 1000;
     t.calls(...lines.slice(0, -1), "RPUSH to old");
     const state = () => t.calls("DUMP k", "DUMP to");
@@ -69,9 +63,21 @@ for (const lines of CASES) {
 }
 
 test("a small command measures nothing", () => {
-  const t = new TestStore({ commands: COMMANDS, shards: 4 });
+  const t = new TestStore({ commands: COMMANDS, shards: 4, budget });
   t.calls(...many("SADD k", 1));
   measurements = 0;
   for (let n = 0; n < 100; n++) assert.match(t.call("ZUNION", "2", "k", "k"), /^\*1000/);
   assert.equal(measurements, 0);
+});
+
+test("a refusal replaces the reply, also without a limit or working memory", () => {
+  const run = (_db: unknown, _args: unknown, reply: Reply): void => {
+    reply.array(2);
+    refuse("ERR no");
+  };
+  const commands = COMMANDS.map((spec) =>
+    ["GET", "LRANGE"].includes(spec.name) ? ({ ...spec, run } as typeof spec) : spec,
+  );
+  const t = new TestStore({ commands, shards: 4 });
+  assert.deepEqual(t.calls("GET k", "LRANGE k 0 1"), ["-ERR no\r\n", "-ERR no\r\n"]);
 });

@@ -1,32 +1,31 @@
 /** Gives handlers their working memory: see `base/working-memory.ts`. */
-import { headroom } from "../../base/headroom.ts";
+import { UNLIMITED_MEMORY } from "../../base/memory-budget.ts";
 import { reasonOf } from "../../base/refuse.ts";
 import { switchTo, using, WorkingMemory } from "../../base/working-memory.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { DataCommand } from "./spec.ts";
 
 /** Handlers do not nest, so they share one. */
-const memory = new WorkingMemory();
+const memory = new WorkingMemory(UNLIMITED_MEMORY);
 
-function replaceReply(reply: Reply, mark: number, thrown: unknown): void {
+/** Makes a `Refusal` the reply that began at `mark`. Rethrows any other exception. */
+export function replaceReply(reply: Reply, mark: number, thrown: unknown): void {
   const reason = reasonOf(thrown);
   reply.truncate(mark);
   reply.error(reason);
 }
 
-/** Outside of a container no claim fails, so the handler stays as it is. */
 export function counted(run: DataCommand["run"]): DataCommand["run"] {
-  if (headroom === null) return run;
   return (db, args, reply, session) => {
-    const mark = reply.length;
-    memory.reset();
-    const previous = switchTo(db.store.isApplying ? null : memory);
+    const { budget, isApplying } = db.store;
+    if (!budget.isLimited) return run(db, args, reply, session);
+    memory.reset(budget);
+    const previous = switchTo(isApplying ? null : memory);
     try {
       run(db, args, reply, session);
-    } catch (thrown) {
-      replaceReply(reply, mark, thrown);
+    } finally {
+      switchTo(previous);
     }
-    switchTo(previous);
   };
 }
 

@@ -30,6 +30,8 @@ export type CommandMeta = CommandDescription & {
   findKeys?: KeyFinder;
   /** A write that treats each key by itself, so it can be split; or one that changes all keys. */
   writes?: "each key" | "all keys";
+  /** False if its handler allocates little, whatever the data: see `base/working-memory.ts`. */
+  needsWorkingMemory?: false;
   /** It may need far more memory than its size suggests, or carry a type that a copy lacks. */
   mayFailOnCopy?: true;
   /** For a write: this call only asks the primaries of a cluster, so a replica may run it. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Random } from "../../base/random.ts";
 import { argsOf } from "../../base/test-args.ts";
+import { Reply } from "../../protocol/reply.ts";
 import {
   type Command,
   LOCKS_ALL,
@@ -192,10 +193,9 @@ describe("a command", () => {
   });
 
   test("can only be run as its lock set allows", () => {
-    assert.equal(named("get").runData, run);
-    assert.equal(named("ping").runSession, run);
-    const wrong = named("ping").runData as () => void;
-    assert.throws(() => wrong(), /lock set/);
+    const [none, reply] = [undefined as never, new Reply()];
+    assert.throws(() => named("ping").runData(none, none, reply, none), /lock set/);
+    assert.throws(() => named("get").runSession(none, none, reply), /lock set/);
   });
 
   test("has the plain form of its keys", () => {

@@ -7,7 +7,7 @@
 import { Args, type BigArgument } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { copyBytes } from "../../base/bytes.ts";
-import { mayFill } from "../../base/headroom.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Heap } from "../../memory/heap.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { LateReplies } from "./late-replies.ts";
@@ -81,14 +81,14 @@ export class Transaction {
   }
 
   /** False if the container has no room for it. The lists of arguments double as the bytes do. */
-  mayQueue(args: Args): boolean {
+  mayQueue(args: Args, budget: MemoryBudget): boolean {
     const lists = this.queueSize - this.length;
     const more = args.count * ARGUMENT_BYTES + REQUEST_BYTES;
     const listed = this.all?.start.length ?? 0;
     const listsCapacity = (this.all?.count ?? 0) + args.count > listed ? 0 : lists + more;
     return (
-      mayFill(this.length, this.bytes.length, args.plainBytes()) &&
-      mayFill(lists, listsCapacity, more)
+      budget.mayFill(this.length, this.bytes.length, args.plainBytes()) &&
+      budget.mayFill(lists, listsCapacity, more)
     );
   }
 

@@ -3,6 +3,7 @@
  * lock, it uses pieces of growing size and allocates the next one in advance.
  */
 
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { WorkingMemory } from "../../base/working-memory.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -37,11 +38,15 @@ function firstPiece(): Piece {
 }
 
 export class CopiedKeys {
-  private readonly memory: WorkingMemory = new WorkingMemory();
+  private readonly memory: WorkingMemory;
   private count = 0;
   private last: Piece = firstPiece();
   private spare: Piece | null = null;
   private readonly pieces: Piece[] = [this.last];
+
+  constructor(budget: MemoryBudget) {
+    this.memory = new WorkingMemory(budget);
+  }
 
   /** Keys are missing for lack of memory, so the reply is an error. */
   get isFull(): boolean {

@@ -88,6 +88,7 @@ export const TYPE: CommandSpec = {
   name: "TYPE",
   since: "1.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Names the data type of a key's value.",
   flags: ["readonly", "fast"],
   args: [key(["RO"])],

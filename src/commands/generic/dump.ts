@@ -8,7 +8,6 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import { mayFill } from "../../base/headroom.ts";
 import { addInt64, fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
@@ -69,7 +68,7 @@ function writePayload(db: Database, p: number, hasAppendix: boolean): void {
   const version = Math.max(db.store.rdbWriteVersion, versionOfType(rdbType));
   writer.clear();
   writer.isCompressing = db.store.rdbCompression;
-  writer.uncheckedBytes = 0;
+  writer.budget = db.store.budget;
   writer.keepsLinks = hasAppendix;
   writer.byte(rdbType);
   for (let at = 0; at !== SAVED; ) at = type.save!(db, p, writer, at);
@@ -82,7 +81,7 @@ export function savedLength(db: Database, p: number): number {
   beginValue(db, p, writer);
   writer.clear();
   writer.isCompressing = db.store.rdbCompression;
-  writer.uncheckedBytes = 0;
+  writer.budget = db.store.budget;
   writer.keepsLinks = false;
   let length = 0;
   for (let at = 0; at !== SAVED; writer.length = 0) {
@@ -99,7 +98,7 @@ export function payloadOf(db: Database, p: number): Uint8Array | null {
   writePayload(db, p, true);
   const { bytes, isFull, length } = writer;
   writer.clear();
-  if (isFull || !mayFill(0, 0, length)) return null;
+  if (isFull || !db.store.budget.mayFill(0, 0, length)) return null;
   return length <= KEPT_BYTES ? bytes.slice(0, length) : bytes.subarray(0, length);
 }
 
@@ -204,7 +203,7 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   const shard = db.store.shardOf(args.slot[1]!);
   loaded.begin();
   const outcome = type === null ? LOAD_BAD : type.load!(db, shard, rdbType, reader, loaded);
-  reader.releaseText();
+  reader.releaseText(db.store.budget);
   if (outcome === LOADED) {
     const left = end - FOOTER_BYTES - reader.at;
     if (left > 0) type!.loadAppendix?.(db, loaded.block, reader, left);

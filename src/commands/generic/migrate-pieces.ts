@@ -70,15 +70,16 @@ export class Pieces {
   private readonly plan: PiecesPlan;
   private readonly copy: Uint8Array;
   private readonly writer: RdbWriter = new RdbWriter();
-  private readonly rebuilder: Rebuilder = new Rebuilder(() => this.replies++);
+  private readonly rebuilder: Rebuilder;
   private replies = 0;
   private cursor = 0;
   private hasCopy = false;
 
   constructor(plan: PiecesPlan) {
-    const { random } = plan.db.store;
+    const { budget, random } = plan.db.store;
     const unique = [random.u32(), random.u32()].map((n) => n.toString(36)).join("");
     this.plan = plan;
+    this.rebuilder = new Rebuilder(() => this.replies++, budget);
     this.copy = latin1Bytes(`{${tagOf(plan.args.slot[1]!)}}:migrating:${unique}`);
     this.writer.isCompressing = false;
   }

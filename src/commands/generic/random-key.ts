@@ -79,6 +79,7 @@ export const RANDOMKEY: CommandSpec = {
   name: "RANDOMKEY",
   since: "1.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Picks a key of the current database at random.",
   flags: ["readonly", "touches_arbitrary_keys"],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],

@@ -14,6 +14,7 @@
 import type { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { Glob } from "../../base/glob.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { firstSlotOf, isExpired, lastSlotOf, shownRoot } from "../../keyspace/tables/walk.ts";
 import { INVALID_CURSOR } from "../../protocol/errors.ts";
@@ -31,14 +32,15 @@ const KEYS_VISITS_MAX = 2048;
 /** One SCAN page: its remaining budget, its results and its cursor. */
 export class Page {
   readonly options: ScanOptions;
-  readonly found: CopiedKeys = new CopiedKeys();
+  readonly found: CopiedKeys;
   /** Where the next page begins. It is out of range once the scan is complete. */
   slot: number;
   hash: number;
   private count: number;
   private visits: number = PAGE_VISITS_MAX;
 
-  constructor(options: ScanOptions, slot: number, hash: number) {
+  constructor(budget: MemoryBudget, options: ScanOptions, slot: number, hash: number) {
+    this.found = new CopiedKeys(budget);
     this.options = options;
     this.slot = slot;
     this.hash = hash;
@@ -113,9 +115,14 @@ function pageOf(db: Database, args: Args, isHttp: boolean): Page | string {
   const only = options.glob === null ? -1 : options.glob.slot;
   const slot = Math.floor(cursor / HASH_END);
   const first = Math.max(only, db.firstVisibleSlot);
-  if (slot < first) return new Page(options, first, 0);
+  if (slot < first) return new Page(db.store.budget, options, first, 0);
   const isPast = only >= 0 && slot !== only;
-  return new Page(options, isPast ? db.lastVisibleSlot + 1 : slot, cursor % HASH_END);
+  return new Page(
+    db.store.budget,
+    options,
+    isPast ? db.lastVisibleSlot + 1 : slot,
+    cursor % HASH_END,
+  );
 }
 
 export const SCAN: CommandSpec = {
@@ -165,12 +172,13 @@ export const SCAN: CommandSpec = {
 /** A walk over all keys, and those that match. */
 class Matches {
   readonly glob: Glob;
-  readonly keys: CopiedKeys = new CopiedKeys();
+  readonly keys: CopiedKeys;
   /** The cursor. */
   private slot = 0;
   private hash = 0;
 
-  constructor(glob: Glob) {
+  constructor(budget: MemoryBudget, glob: Glob) {
+    this.keys = new CopiedKeys(budget);
     this.glob = glob;
   }
 
@@ -231,7 +239,7 @@ export const KEYS: CommandSpec = {
     "meanwhile, a part may be seen.",
   locks: "each",
   skipsEmpty: true,
-  begin: (_db, args): Matches => new Matches(new Glob(args.take(1))),
+  begin: (db, args): Matches => new Matches(db.store.budget, new Glob(args.take(1))),
   prepare: (state) => (state as Matches).keys.prepare(),
   part(db, shard, state) {
     const matches = state as Matches;

@@ -52,6 +52,7 @@ export const GEODIST: CommandSpec = {
   since: "3.2.0",
   forms: [UPPER_CASE_UNIT],
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Measures how far apart two members of a geospatial index are.",
   flags: ["readonly"],
   args: [
@@ -82,6 +83,7 @@ export const GEOHASH: CommandSpec = {
   name: "GEOHASH",
   since: "3.2.0",
   complexity: "O(1) for each member.",
+  needsWorkingMemory: false,
   summary: "Encodes the positions of members as geohashes.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), opt(multiple(str("member")))],
@@ -98,6 +100,7 @@ export const GEOPOS: CommandSpec = {
   name: "GEOPOS",
   since: "3.2.0",
   complexity: "O(1) for each member.",
+  needsWorkingMemory: false,
   summary: "Reads the longitude and latitude of members.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), opt(multiple(str("member")))],

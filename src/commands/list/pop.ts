@@ -223,6 +223,7 @@ export const LMOVE: CommandSpec = {
   name: "LMOVE",
   since: "6.2.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Takes an element from one end of a list and puts it at one end of another.",
   flags: ["write", "denyoom"],
   args: [
@@ -289,6 +290,7 @@ export const RPOPLPUSH: CommandSpec = {
   name: "RPOPLPUSH",
   since: "1.2.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Takes the tail of a list and puts it at the head of another.",
   flags: ["write", "denyoom"],
   args: [

@@ -126,6 +126,7 @@ export const LLEN: CommandSpec = {
   name: "LLEN",
   since: "1.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Counts the elements of a list.",
   flags: ["readonly", "fast"],
   args: [key(["RO"])],

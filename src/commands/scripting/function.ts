@@ -74,6 +74,7 @@ const FUNCTION_DELETE: CommandSpec = {
   name: "FUNCTION DELETE",
   since: "7.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Unloads one library.",
   flags: ["write", "noscript"],
   tips: TO_ALL,

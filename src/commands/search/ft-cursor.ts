@@ -87,7 +87,9 @@ export const FT_CURSOR: SessionCommand = {
   locks: "none",
   run(session, args, reply) {
     const outcome = attempt(() =>
-      using(new WorkingMemory(), () => run(session, new WordReader(wordsOfRequest(args)), reply)),
+      using(new WorkingMemory(session.server.store.budget), () =>
+        run(session, new WordReader(wordsOfRequest(args)), reply),
+      ),
     );
     if (outcome instanceof Refusal) reply.error(outcome.text);
   },

@@ -73,7 +73,7 @@ export class QueryRun {
   /** The shard that the next part needs, UNLOCKED or PAUSE. */
   wanted: number = UNLOCKED;
   answer: Answer | null = null;
-  readonly memory: WorkingMemory = new WorkingMemory();
+  readonly memory: WorkingMemory;
   private readonly open: Opener;
   private readonly session: Session;
   private readonly indexes: Indexes;
@@ -82,6 +82,7 @@ export class QueryRun {
 
   constructor(open: Opener, args: Args, session: Session) {
     this.open = open;
+    this.memory = new WorkingMemory(session.server.store.budget);
     this.session = session;
     this.indexes = session.server.services.indexes;
     this.indexes.work = 0;

@@ -40,6 +40,7 @@ export const SADD: CommandSpec = {
   name: "SADD",
   since: "1.0.0",
   complexity: "O(1) for each member.",
+  needsWorkingMemory: false,
   summary: "Puts members into a set and counts the new ones.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "insert"]), multiple(str("member"))],
@@ -85,6 +86,7 @@ export const SMOVE: CommandSpec = {
   name: "SMOVE",
   since: "1.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Transfers a member between two sets in one atomic step.",
   flags: ["write", "fast"],
   args: [

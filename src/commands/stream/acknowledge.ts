@@ -14,6 +14,7 @@ export const XACK: CommandSpec = {
   name: "XACK",
   since: "5.0.0",
   complexity: "O(1) for each ID.",
+  needsWorkingMemory: false,
   summary: "Marks entries as processed, which removes them from a group's pending list.",
   flags: ["write", "fast"],
   args: [key(["RW", "update"]), str("group"), multiple(str("id"))],

@@ -225,6 +225,7 @@ export const XGROUP_CREATE: CommandSpec = {
   since: "5.0.0",
   optionError: oldSubcommandError("XGROUP", "CREATE"),
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Adds a consumer group to a stream, starting after an ID.",
   flags: ["write", "denyoom"],
   args: [
@@ -248,6 +249,7 @@ export const XGROUP_CREATECONSUMER: CommandSpec = {
   name: "XGROUP CREATECONSUMER",
   since: "6.2.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Adds a consumer to a group.",
   flags: ["write", "denyoom"],
   args: [key(["RW", "insert"]), str("group"), str("consumer")],
@@ -259,6 +261,7 @@ export const XGROUP_DELCONSUMER: CommandSpec = {
   name: "XGROUP DELCONSUMER",
   since: "5.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Removes a consumer, and its pending entries, from a group.",
   flags: ["write"],
   args: [key(["RW", "delete"]), str("group"), str("consumer")],
@@ -284,6 +287,7 @@ export const XGROUP_SETID: CommandSpec = {
   since: "5.0.0",
   optionError: oldSubcommandError("XGROUP", "SETID"),
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Moves the position from which a group reads new entries.",
   flags: ["write"],
   args: [

@@ -177,6 +177,7 @@ export const XIDMPRECORD: CommandSpec = {
   name: "XIDMPRECORD",
   since: "8.6.2",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Gives an entry of a stream an idempotent ID. Append-only files of Redis use it.",
   flags: ["write", "denyoom", "fast"],
   args: [key(["RW", "update"]), str("pid"), str("iid"), str("stream-id")],

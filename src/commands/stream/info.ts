@@ -252,6 +252,7 @@ export const XINFO_CONSUMERS: CommandSpec = {
   name: "XINFO CONSUMERS",
   since: "5.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Describes each consumer of a group.",
   flags: ["readonly"],
   args: [key(["RO", "access"]), str("group")],
@@ -271,6 +272,7 @@ export const XINFO_GROUPS: CommandSpec = {
   name: "XINFO GROUPS",
   since: "5.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Describes each consumer group of a stream, with its lag.",
   flags: ["readonly"],
   args: [key(["RO", "access"])],
@@ -288,6 +290,7 @@ export const XINFO_STREAM: CommandSpec = {
   name: "XINFO STREAM",
   since: "5.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Describes a stream: its length, its ends and its groups.",
   flags: ["readonly"],
   args: [

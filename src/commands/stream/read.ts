@@ -53,6 +53,7 @@ export const XLEN: CommandSpec = {
   name: "XLEN",
   since: "5.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Counts the entries of a stream.",
   flags: ["readonly", "fast"],
   args: [key(["RO"])],

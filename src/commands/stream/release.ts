@@ -137,6 +137,7 @@ export const XNACK: CommandSpec = {
   name: "XNACK",
   since: "8.8.0",
   complexity: "O(1) for each ID.",
+  needsWorkingMemory: false,
   summary:
     "Takes pending entries from their consumers, so that any consumer can claim them at once.",
   flags: ["write", "fast"],

@@ -74,6 +74,7 @@ export const XDEL: CommandSpec = {
   name: "XDEL",
   since: "5.0.0",
   complexity: "O(1) for each ID.",
+  needsWorkingMemory: false,
   summary: "Deletes stream entries by ID.",
   flags: ["write", "fast"],
   args: [key(["RW", "delete"]), multiple(str("id"))],
@@ -142,6 +143,7 @@ export const XSETID: CommandSpec = {
   name: "XSETID",
   since: "5.0.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Overwrites a stream's last ID and counters. Replication uses it.",
   flags: ["write", "denyoom", "fast"],
   args: [

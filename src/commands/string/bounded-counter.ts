@@ -230,6 +230,7 @@ export const INCREX: CommandSpec = {
   name: "INCREX",
   since: "8.8.0",
   complexity: "O(1)",
+  needsWorkingMemory: false,
   summary: "Adds to a number within bounds and sets its expiry. A missing key counts as 0.",
   flags: ["write", "denyoom", "fast"],
   args: [

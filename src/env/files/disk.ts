@@ -30,6 +30,7 @@ import { errorText, toPath } from "../config-host.ts";
 import { freeInBackground } from "./background-deletion.ts";
 import { openFile, renameFile, unlinkFile } from "./blocked-files.ts";
 import { type Lendable, systemDescriptors } from "./descriptors.ts";
+import { type ScratchFiles, systemScratch } from "./scratch-file.ts";
 import { syncFolder, syncFolderNow } from "./sync-folder.ts";
 
 export type Done = (error: string | null) => void;
@@ -93,6 +94,7 @@ export type Disk = {
   list(folder: string): readonly string[] | null;
   /** It may be there. */
   makeFolder(path: string): string | null;
+  readonly scratch: ScratchFiles;
 };
 
 /** Adds the remedy to an error that says that a file of `dir` belongs to another user. */
@@ -317,6 +319,7 @@ function systemDisk(calls: Calls): Disk {
     },
     makeFolder: (path) =>
       errorOf(() => mkdirSync(toPath(path), { recursive: true, mode: FOLDER_MODE })),
+    scratch: systemScratch,
   };
 }
 

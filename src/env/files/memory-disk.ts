@@ -2,6 +2,7 @@
 
 import type { Disk, DiskFile, InputFile, Opened } from "./disk.ts";
 import type { MemoryDescriptors } from "./memory-descriptors.ts";
+import type { ScratchFiles } from "./scratch-file.ts";
 
 const MISSING = { ok: false, error: "No such file or directory", isMissing: true } as const;
 
@@ -41,6 +42,9 @@ export class MemoryDisk {
   files: Map<string, MemoryFile> = new Map();
   /** Null if its files cannot be lent. */
   descriptors: MemoryDescriptors | null = null;
+  /** The open files without a name, by descriptor. */
+  readonly scratchFiles: Map<number, MemoryFile> = new Map();
+  private lastScratch = 0;
 
   /** The disk as a node sees it. `later` runs the slow calls, and so decides how long they take. */
   view(later: Later): Disk {
@@ -68,7 +72,33 @@ export class MemoryDisk {
           .filter((path) => folderOf(path) === folder)
           .map((path) => path.slice(folder.length + 1)),
       makeFolder: () => null,
+      scratch: this.scratch(),
     };
+  }
+
+  private scratch(): ScratchFiles {
+    const { scratchFiles } = this;
+    return {
+      open: () => {
+        scratchFiles.set(++this.lastScratch, new MemoryFile());
+        return this.lastScratch;
+      },
+      write: (descriptor, bytes, position) => {
+        const file = scratchFiles.get(descriptor)!;
+        const missing = position + bytes.length - file.size;
+        if (missing > 0 && this.append(file, new Uint8Array(missing)) !== null) return false;
+        file.bytes.set(bytes, position);
+        return true;
+      },
+      read: (descriptor, into, position) =>
+        scratchFiles.get(descriptor)!.bytes.copy(into, 0, position) === into.length,
+      close: (descriptor) => void scratchFiles.delete(descriptor),
+      freeBytes: () => this.freeBytes,
+    };
+  }
+
+  protected get freeBytes(): number {
+    return Number.POSITIVE_INFINITY;
   }
 
   protected append(file: MemoryFile, bytes: Uint8Array): string | null {

@@ -1,13 +1,23 @@
-/** A file without a name, which any thread can use by its descriptor. Reads and writes block. */
+/** Files without a name, which any thread can use by their descriptors. Reads and writes block. */
 import { randomUUID } from "node:crypto";
 import { close, openSync, readSync, statfsSync, unlinkSync, writeSync } from "node:fs";
 import { toPath } from "../config-host.ts";
 
+export type ScratchFiles = {
+  /** Returns the descriptor, or 0 unless the folder is writable and on a disk. */
+  open(folder: string): number;
+  write(file: number, bytes: Uint8Array, position: number): boolean;
+  read(file: number, into: Uint8Array, position: number): boolean;
+  /** Frees the file's space in the background. */
+  close(file: number): void;
+  /** The free bytes of a folder's disk; infinite if the system cannot tell. */
+  freeBytes(folder: string): number;
+};
+
 /** tmpfs and ramfs, whose files count as a container's memory. */
 const IN_MEMORY = [0x01021994, 0x858458f6];
 
-/** Returns the descriptor, or 0 unless the folder is writable and on a disk. */
-export function openScratch(folder: string): number {
+function openScratch(folder: string): number {
   const path = toPath(`${folder}/temp-${randomUUID()}`);
   let file = 0;
   try {
@@ -21,7 +31,7 @@ export function openScratch(folder: string): number {
   }
 }
 
-export function writeScratch(file: number, bytes: Uint8Array, position: number): boolean {
+function writeScratch(file: number, bytes: Uint8Array, position: number): boolean {
   try {
     return writeSync(file, bytes, 0, bytes.length, position) === bytes.length;
   } catch {
@@ -29,7 +39,7 @@ export function writeScratch(file: number, bytes: Uint8Array, position: number):
   }
 }
 
-export function readScratch(file: number, into: Uint8Array, position: number): boolean {
+function readScratch(file: number, into: Uint8Array, position: number): boolean {
   try {
     return readSync(file, into, 0, into.length, position) === into.length;
   } catch {
@@ -37,7 +47,23 @@ export function readScratch(file: number, into: Uint8Array, position: number): b
   }
 }
 
-/** Frees the file's space in the background. */
-export function closeScratch(file: number): void {
+function closeScratch(file: number): void {
   close(file, () => {});
 }
+
+function freeBytes(folder: string): number {
+  try {
+    const { bavail, bsize } = statfsSync(toPath(folder));
+    return bavail * bsize;
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
+}
+
+export const systemScratch: ScratchFiles = {
+  open: openScratch,
+  write: writeScratch,
+  read: readScratch,
+  close: closeScratch,
+  freeBytes,
+};

@@ -150,7 +150,7 @@ export class AppendOnly {
       soon,
       progressed: (bytes) => context.files.set("loaded_bytes", this.earlierBytes + bytes),
     });
-    new FileFeed(opened.file, consumer, (problem) => {
+    new FileFeed(opened.file, consumer, context.store.budget, (problem) => {
       this.lastBytes = consumer.good;
       this.position = positionOfNote(applier.lastNote);
       const { good, hasRest } = consumer;
@@ -181,7 +181,8 @@ export class AppendOnly {
       }
     };
     const opened = this.parts.disk.openInput(path);
-    if (opened.ok) new FileFeed(opened.file, new TornEndCheck(good), checked);
+    const { budget } = this.parts.context.store;
+    if (opened.ok) new FileFeed(opened.file, new TornEndCheck(good), budget, checked);
     else done(opened.error);
   }
 

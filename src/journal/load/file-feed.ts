@@ -1,6 +1,6 @@
 /** Feeds a file to a consumer in pieces, at the consumer's pace. */
 
-import { headroom } from "../../base/headroom.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Done, InputFile } from "../../env/files/disk.ts";
 import { KEPT_BUFFER_BYTES } from "../../rdb/reader.ts";
 
@@ -33,8 +33,10 @@ export class FileFeed {
   private outgrownBytes = 0;
   private isReading = false;
   private hasNext = false;
+  private readonly budget: MemoryBudget;
 
-  constructor(file: InputFile, consumer: FileConsumer, done: Done) {
+  constructor(file: InputFile, consumer: FileConsumer, budget: MemoryBudget, done: Done) {
+    this.budget = budget;
     this.file = file;
     this.consumer = consumer;
     this.done = done;
@@ -58,7 +60,7 @@ export class FileFeed {
 
   private read(): void {
     // What is loaded next needs the room of the buffers that long items have left behind.
-    headroom?.tend();
+    this.budget.tend();
     const { buffer, length, pieceBytes } = this;
     if (length + pieceBytes > buffer.length) this.resize(2 * buffer.length);
     else if (length <= pieceBytes && buffer.length > KEPT_BUFFER_BYTES) this.resize(2 * pieceBytes);
@@ -77,7 +79,7 @@ export class FileFeed {
 
   private taken(bytes: number): void {
     const { consumer } = this;
-    headroom?.dropped(this.outgrownBytes);
+    this.budget.dropped(this.outgrownBytes);
     this.outgrownBytes = 0;
     if (bytes > 0) this.buffer.copyWithin(0, bytes, this.length);
     this.length -= bytes;

@@ -91,7 +91,7 @@ export class KeyLoader {
         : this.longElements.load(from, value, (reader) =>
             type.load!(db, shard, rdbType, reader, value),
           );
-    from.releaseText();
+    from.releaseText(db.store.budget);
     if (outcome === LOADED) return this.link(db, shard);
     if (outcome === LOAD_MORE) from.at = value.next;
     else if (outcome === LOAD_ABOVE_LIMIT)

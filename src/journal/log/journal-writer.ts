@@ -72,7 +72,7 @@ export class JournalWriter implements Effects {
   /** Each command's name in the journal, by command id. */
   private readonly names: readonly Uint8Array[];
   private readonly commandList: readonly Command[];
-  private readonly entry: RequestText = new RequestText(BIG_ARGUMENT_BYTES);
+  private readonly entry: RequestText;
   /** The entry's earlier commands, if they were long. The first part has the room for MULTI. */
   private parts: Uint8Array[] = [];
   private readonly aside: AsideText = new AsideText(() => this.sendAside());
@@ -95,6 +95,7 @@ export class JournalWriter implements Effects {
 
   constructor(store: Store, ring: RingWriter, commands: CommandTable, host: WriterHost) {
     this.store = store;
+    this.entry = new RequestText(store.budget, BIG_ARGUMENT_BYTES);
     this.ring = ring;
     this.names = requestNames(commands);
     this.commandList = commands.list;

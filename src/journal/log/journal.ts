@@ -101,7 +101,7 @@ export class Journal implements Interleaving {
     this.ring = ring;
     this.host = host;
     this.reader = new RingReader(ring);
-    this.log = new StreamLog(offset);
+    this.log = new StreamLog(offset, host.context.store.budget);
     this.log.interleaving = this;
     this.merge = new Merge(this.reader, this.log, new OwnWrites((own) => this.fileOwn(own)));
     this.leaseCheck = new LeaseCheck(host.context, {

@@ -77,7 +77,7 @@ export class Producer {
     const { journals, parts } = this;
     const { context, locks, waiting } = parts;
     const { commands, store } = context;
-    const end = new RingWriter(ring, context.thread);
+    const end = new RingWriter(ring, context.thread, store.budget);
     const writer = new JournalWriter(store, end, commands, {
       guard: context.syncGuard,
       wake: () => this.wakeReader(),

@@ -23,9 +23,10 @@
  * entries are in the order of its changes. Reserving never fails or waits: if there is no room yet,
  * the thread keeps the entry and copies it in later.
  */
+
 import { assert } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
-import { headroom } from "../../base/headroom.ts";
+import { type MemoryBudget, UNLIMITED_MEMORY } from "../../base/memory-budget.ts";
 import { countSince, precedes } from "../../base/wrapping.ts";
 import { SLOTS } from "../../limits.ts";
 import type { Waiting as Sleeper } from "../../memory/lock.ts";
@@ -144,9 +145,11 @@ function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
 export class RingWriter extends RingEnd {
   private readonly thread: number;
   private readonly waiting: Waiting[] = [];
+  private readonly budget: MemoryBudget;
 
-  constructor(buffer: SharedArrayBuffer, thread: number) {
+  constructor(buffer: SharedArrayBuffer, thread: number, budget: MemoryBudget = UNLIMITED_MEMORY) {
     super(buffer);
+    this.budget = budget;
     this.thread = thread;
   }
 
@@ -227,12 +230,12 @@ export class RingWriter extends RingEnd {
       if (!this.hasRoom(place, unitsOf(bytes.length))) break;
       const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
       this.put(place, about, slot, bytes, view, 0, bytes.length);
-      headroom?.dropped(bytes.length);
+      this.budget.dropped(bytes.length);
       done++;
     }
     if (done > 0) waiting.splice(0, done);
     // The log may keep what a replica lacks, and needs the room of these pieces for it.
-    if (done > 0 && waiting.length > 0) headroom?.tend();
+    if (done > 0 && waiting.length > 0) this.budget.tend();
     return waiting.length === 0;
   }
 

@@ -1,28 +1,16 @@
-/** A log that spills in a full container. The headroom belongs to the thread, hence this file. */
+/** A log that spills in a full container. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { repositoryRoot } from "../../../test/support/environment.ts";
 import { seeded } from "../../../test/support/random.ts";
-import { limitHeadroom } from "../../base/headroom.ts";
+import { testBudget } from "../../base/test-budget.ts";
+import { systemScratch } from "../../env/files/scratch-file.ts";
 import { StreamLog } from "./stream-log.ts";
 
 const MB = 1 << 20;
 /** The folder for temporary files may be a tmpfs, where nothing spills. */
 const FOLDER = `${repositoryRoot}/build`;
-
-let limitBytes = 0;
-limitHeadroom({
-  discardIdle() {},
-  shrink() {},
-  get limitBytes() {
-    return limitBytes;
-  },
-  residentBytes: () => 0,
-  objectBytesLeft: () => 0,
-  collectGarbage() {},
-  promised: new Int32Array(1),
-  soon() {},
-});
 
 /** Each word holds its own index. */
 const SOURCE = Buffer.from(new Uint32Array(16 * MB).map((_, n) => n).buffer);
@@ -49,11 +37,10 @@ function addReader(log: StreamLog, maySpill = true) {
 }
 
 test("readers get every byte whatever their lags, and the log's memory stays bounded", () => {
-  limitBytes = 40 * MB;
   seeded(5, (random) => {
-    const log = new StreamLog(random.below(1000));
+    const log = new StreamLog(random.below(1000), testBudget({ limitBytes: 40 * MB }));
     log.backlogBytes = random.pick([0, MB, 3 * MB]);
-    log.spillTo(() => FOLDER);
+    log.spillTo(systemScratch, () => FOLDER);
     const readers = [addReader(log), addReader(log)];
     while (log.end < SOURCE.length - MB) {
       log.append(SOURCE, VIEW, log.end, log.end + random.below(MB));
@@ -76,9 +63,8 @@ for (const [title, folder, maySpill, limit] of [
   ["in a container with much room", FOLDER, true, 1000],
 ] as const) {
   test(`the log stays in memory ${title}`, () => {
-    limitBytes = limit * MB;
-    const log = new StreamLog(0);
-    log.spillTo(() => folder);
+    const log = new StreamLog(0, testBudget({ limitBytes: limit * MB }));
+    log.spillTo(systemScratch, () => folder);
     const reader = addReader(log, maySpill);
     log.append(SOURCE, VIEW, 0, 20 * MB);
     assert.deepEqual([log.start, log.isLagBounded], [0, false]);

@@ -2,19 +2,16 @@
  * The oldest pieces of the log, in a temporary file. All pieces have one size, and a new one reuses
  * the place of a dropped one, so the file is only as large as the longest lag.
  */
+
 import { assert } from "../../base/assert.ts";
-import {
-  closeScratch,
-  openScratch,
-  readScratch,
-  writeScratch,
-} from "../../env/files/scratch-file.ts";
+import type { ScratchFiles } from "../../env/files/scratch-file.ts";
 
 export type SpilledPiece = { readonly offset: number; readonly bytes: Uint8Array };
 
 export class SpilledLog {
   /** The last `add` has failed. */
   isFailing = false;
+  private readonly files: ScratchFiles;
   private readonly folder: () => string;
   private readonly pieceBytes: number;
   /** The descriptor; 0 while there are no pieces. */
@@ -27,7 +24,8 @@ export class SpilledLog {
   /** The piece that each reader is in. */
   private loaded: WeakMap<object, SpilledPiece> = new WeakMap();
 
-  constructor(folder: () => string, pieceBytes: number) {
+  constructor(files: ScratchFiles, folder: () => string, pieceBytes: number) {
+    this.files = files;
     this.folder = folder;
     this.pieceBytes = pieceBytes;
   }
@@ -41,11 +39,11 @@ export class SpilledLog {
     const { pieceBytes, positions, unused } = this;
     if (this.isEmpty) {
       this.start = offset;
-      this.file = openScratch(this.folder());
+      this.file = this.files.open(this.folder());
     }
     assert(offset === this.start + positions.length * pieceBytes, "a gap in the spilled log");
     const position = unused.pop() ?? positions.length * pieceBytes;
-    this.isFailing = this.file === 0 || !writeScratch(this.file, bytes, position);
+    this.isFailing = this.file === 0 || !this.files.write(this.file, bytes, position);
     (this.isFailing ? unused : positions).push(position);
     this.closeIfEmpty();
     return !this.isFailing;
@@ -59,7 +57,7 @@ export class SpilledLog {
     if (known?.offset === offset) return known;
     // A new buffer, since the reader's socket may still refer to the last one.
     const piece = { offset, bytes: new Uint8Array(this.pieceBytes) };
-    if (!readScratch(this.file, piece.bytes, this.positions[index]!)) return null;
+    if (!this.files.read(this.file, piece.bytes, this.positions[index]!)) return null;
     this.loaded.set(reader, piece);
     return piece;
   }
@@ -75,7 +73,7 @@ export class SpilledLog {
 
   private closeIfEmpty(): void {
     if (!this.isEmpty) return;
-    if (this.file !== 0) closeScratch(this.file);
+    if (this.file !== 0) this.files.close(this.file);
     this.file = 0;
     this.unused.length = 0;
     this.loaded = new WeakMap();

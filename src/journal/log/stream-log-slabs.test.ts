@@ -1,27 +1,18 @@
-/** A long log in a container. The headroom belongs to the thread, hence a file of its own. */
+/** A long log in a container. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seeded } from "../../../test/support/random.ts";
-import { limitHeadroom } from "../../base/headroom.ts";
+import { testBudget } from "../../base/test-budget.ts";
 import { StreamLog } from "./stream-log.ts";
 
 const MB = 1 << 20;
 
 test("a reader gets every byte whatever its lag, and a short log keeps no slab", () => {
-  limitHeadroom({
-    discardIdle() {},
-    shrink() {},
-    limitBytes: 512 * MB,
-    residentBytes: () => 0,
-    objectBytesLeft: () => 0,
-    collectGarbage() {},
-    promised: new Int32Array(1),
-    soon() {},
-  });
   seeded(1, (random) => {
     const source = Buffer.from(random.bytes(100_000));
     const view = new DataView(source.buffer, source.byteOffset, source.length);
-    const log = new StreamLog(0);
+    const log = new StreamLog(0, testBudget());
     const read: Uint8Array[] = [];
     log.add({
       offset: 0,

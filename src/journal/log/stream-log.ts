@@ -12,7 +12,8 @@
 
 import { assert } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
-import { headroom } from "../../base/headroom.ts";
+import { type MemoryBudget, UNLIMITED_MEMORY } from "../../base/memory-budget.ts";
+import type { ScratchFiles } from "../../env/files/scratch-file.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 import { SpilledLog } from "./spilled-log.ts";
 
@@ -115,8 +116,10 @@ export class StreamLog {
   /** The last contiguous range added by `appendAside`. */
   private saidStart = -1;
   private saidEnd = -1;
+  private readonly budget: MemoryBudget;
 
-  constructor(offset: number) {
+  constructor(offset: number, budget: MemoryBudget = UNLIMITED_MEMORY) {
+    this.budget = budget;
     this.last = newPiece(offset);
     this.pieces.push(this.last);
   }
@@ -226,8 +229,8 @@ export class StreamLog {
   }
 
   /** Lets the log spill to a temporary file in this folder. */
-  spillTo(folder: () => string): void {
-    this.spilled ??= new SpilledLog(folder, PIECE_BYTES);
+  spillTo(files: ScratchFiles, folder: () => string): void {
+    this.spilled ??= new SpilledLog(files, folder, PIECE_BYTES);
   }
 
   /** Lagging replicas take little memory, and will not take more than the container can spare. */
@@ -246,7 +249,7 @@ export class StreamLog {
     if (spilled === null || lagBytes < UNSPILLED_BYTES + PIECE_BYTES) return false;
     const lagging = [...this.readers].filter(({ offset }) => offset < this.start + PIECE_BYTES);
     if (lagging.length === 0 || !lagging.every(({ maySpill }) => maySpill)) return false;
-    if (spilled.isEmpty && lagBytes < headroom!.left() * LAG_SHARE) return false;
+    if (spilled.isEmpty && lagBytes < this.budget.left() * LAG_SHARE) return false;
     if (!spilled.add(this.pieces[0]!)) return false;
     this.dropPieces(1);
     return true;
@@ -255,7 +258,7 @@ export class StreamLog {
   private addPiece(): void {
     // Two pieces for each new one, so that the memory shrinks without a long pause.
     if (this.spillPiece()) this.spillPiece();
-    const isLong = headroom !== null && this.lagBytes > LAG_BYTES;
+    const isLong = this.budget.isLimited && this.lagBytes > LAG_BYTES;
     const spare = isLong ? undefined : this.spares.pop();
     this.last = newPiece(this.end, isLong ? sliceAfter(this.last.bytes) : spare);
     this.pieces.push(this.last);
@@ -307,7 +310,7 @@ export class StreamLog {
     if (from + taken === PIECE_BYTES) {
       this.trimSpilled();
       // A replica can catch up on many pieces between two ticks, and each is garbage afterwards.
-      headroom!.tend();
+      this.budget.tend();
     }
     return taken > 0;
   }
@@ -346,7 +349,7 @@ export class StreamLog {
 
   private dropPieces(count: number): void {
     for (const { bytes, isLent } of this.pieces.splice(0, count)) {
-      if (bytes.buffer.byteLength === SLAB_BYTES) headroom?.dropped(PIECE_BYTES);
+      if (bytes.buffer.byteLength === SLAB_BYTES) this.budget.dropped(PIECE_BYTES);
       else if (!isLent && this.spares.length < SPARES_MAX) this.spares.push(bytes);
     }
     this.asides.splice(0, this.asidesUpTo(this.start));

@@ -1,6 +1,5 @@
 /** Writes a store's keys in RDB format. Their shards must be locked. */
 
-import { headroom } from "../../base/headroom.ts";
 import { saveKeyHead, saveRest } from "../../keyspace/snapshot/save-key.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { UNIT_BYTES } from "../../limits.ts";
@@ -13,9 +12,9 @@ import { eachRecord } from "../../structures/table-walks.ts";
  * Whether the container lacks room for `bytes`, and for two copies of the longest string that the
  * heap may have: the snapshot's, and the log's for a replica.
  */
-export function isShortOfMemory({ clientBulkMax, control }: Store, bytes: number): boolean {
+export function isShortOfMemory({ budget, clientBulkMax, control }: Store, bytes: number): boolean {
   const largeBytes = (control[H_LARGE_UNITS]! >>> 0) * UNIT_BYTES;
-  return headroom?.hasSpare(bytes + 2 * Math.min(largeBytes, clientBulkMax)) === false;
+  return !budget.hasSpare(bytes + 2 * Math.min(largeBytes, clientBulkMax));
 }
 
 /** Writes all databases, calling `drain` after each step. All shards must be locked. */

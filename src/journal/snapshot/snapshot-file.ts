@@ -95,7 +95,7 @@ export class SnapshotFile {
       context.config.text("replicaof") !== "" || context.replication.primary !== null;
     if (isStart && !isReplica)
       consumer.loader.skipUnsupported(context.config.flag("rdb-skip-unsupported"));
-    new FileFeed(file, consumer, (problem) => {
+    new FileFeed(file, consumer, store.budget, (problem) => {
       store.setApplying(false);
       const { expired, keys, skippedKeys } = consumer.loader;
       // Without some keys, the data is at no position of that history.

@@ -125,7 +125,10 @@ export class SnapshotJob {
     );
     const keptBytes = Math.max(0, keptLimit(store.control)) * UNIT_BYTES;
     this.snapshot.isShortOfMemory = isShortOfMemory(store, THREAD_BYTES + keptBytes);
-    if (this.snapshot.isShortOfMemory) writer.uncheckedBytes = UNCHECKED_BYTES;
+    if (this.snapshot.isShortOfMemory) {
+      writer.budget = this.parts.context.store.budget;
+      writer.uncheckedBytes = UNCHECKED_BYTES;
+    }
     if (choice === ALL_KEYS && most > 0 && !this.snapshot.isShortOfMemory)
       this.threads = new SnapshotThreads(this.threadsHost(most), this.snapshot, writer);
     this.awaitThread(START_MS);

@@ -28,7 +28,6 @@ import {
   SNAPSHOT_RUNS,
 } from "../../keyspace/snapshot/kept-values.ts";
 import { beginValue, saveKey, saveKeyHead } from "../../keyspace/snapshot/save-key.ts";
-import { closeSpillFile } from "../../keyspace/snapshot/spill-file.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { holdForSnapshot } from "../../keyspace/watch/migrating-keys.ts";
 import {
@@ -235,7 +234,7 @@ export class Snapshot {
     if (!this.isDone || this.isHelping) return;
     this.store.kept.tables.end((block, keys) => addGarbage(this.store, block, keys));
     holdForSnapshot(this.store, false);
-    closeSpillFile(this.store.control);
+    this.store.kept.spillFile?.close();
     Atomics.store(this.store.control, H_SNAPSHOT, SNAPSHOT_NONE);
   }
 

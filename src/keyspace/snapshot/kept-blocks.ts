@@ -5,15 +5,16 @@
  *   i32 next block | i32 length | bytes
  *   i32 next block | i32 negated length | i32 position of the bytes in the spill file
  */
+
 import { copyLong } from "../../base/bytes.ts";
-import { mayFill } from "../../base/headroom.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { SPAN_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, H_KEPT_UNITS, UNIT_MASK } from "../../memory/layout.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import { setValueWord, valueWord } from "../values/large-value.ts";
 import { shouldSpill } from "./kept-limit.ts";
-import { NOT_SPILLED, readSpilled, spill } from "./spill-file.ts";
+import { NOT_SPILLED, type SpillFile } from "./spill-file.ts";
 
 const NEXT = 0;
 const LENGTH = 1;
@@ -38,13 +39,15 @@ export class KeptBlocks {
   private bytes = 0;
   private readonly heap: Heap;
   private readonly shard: number;
-  private spillFolder: string | null;
+  private readonly budget: MemoryBudget;
+  private spillFile: SpillFile | null;
 
-  /** Without a `spillFolder`, all bytes stay in the heap. */
-  constructor(heap: Heap, shard: number, spillFolder: string | null) {
+  /** Without a `spillFile`, all bytes stay in the heap. */
+  constructor(heap: Heap, budget: MemoryBudget, shard: number, spillFile: SpillFile | null) {
+    this.budget = budget;
     this.heap = heap;
     this.shard = shard;
-    this.spillFolder = spillFolder;
+    this.spillFile = spillFile;
   }
 
   append(source: Uint8Array, start: number, end: number): void {
@@ -58,7 +61,7 @@ export class KeptBlocks {
   }
 
   private appendToHeap(source: Uint8Array, at: number, length: number): boolean {
-    if (!mayFill(this.bytes, Number.POSITIVE_INFINITY, length)) return false;
+    if (!this.budget.mayFill(this.bytes, Number.POSITIVE_INFINITY, length)) return false;
     const block = this.addBlock(length, length);
     if (block === 0) return false;
     copyLong(this.heap.u8[block >>> CHUNK_SHIFT]!, startOf(block), source, at, length);
@@ -67,10 +70,10 @@ export class KeptBlocks {
   }
 
   private appendToFile(source: Uint8Array, at: number, length: number): boolean {
-    if (this.spillFolder === null) return false;
-    const position = spill(this.heap.control, this.spillFolder, source.subarray(at, at + length));
+    if (this.spillFile === null) return false;
+    const position = this.spillFile.append(source.subarray(at, at + length));
     const block = position === NOT_SPILLED ? 0 : this.addBlock(4, -length);
-    if (block === 0) this.spillFolder = null;
+    if (block === 0) this.spillFile = null;
     else setValueWord(this.heap, block, POSITION, position);
     return block !== 0;
   }
@@ -93,7 +96,12 @@ export function nextKeptBlock(heap: Heap, block: number): number {
   return valueWord(heap, block, NEXT);
 }
 
-export function writeKeptBlock(heap: Heap, block: number, to: RdbWriter): void {
+export function writeKeptBlock(
+  heap: Heap,
+  block: number,
+  spillFile: SpillFile | null,
+  to: RdbWriter,
+): void {
   const length = valueWord(heap, block, LENGTH);
   if (length > 0) {
     to.raw(heap.u8[block >>> CHUNK_SHIFT]!, startOf(block), startOf(block) + length);
@@ -102,7 +110,7 @@ export function writeKeptBlock(heap: Heap, block: number, to: RdbWriter): void {
   readBuffer ??= new Uint8Array(BYTES_MAX);
   const bytes = readBuffer.subarray(0, -length);
   // A writer that is marked as full fails its snapshot.
-  to.isFull ||= !readSpilled(heap.control, valueWord(heap, block, POSITION), bytes);
+  to.isFull ||= !spillFile!.read(valueWord(heap, block, POSITION), bytes);
   to.raw(bytes, 0, bytes.length);
 }
 

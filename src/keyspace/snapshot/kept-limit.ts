@@ -3,7 +3,7 @@
  * of the memory that the data leaves free. The rest is for new data, and for copies that cannot
  * wait.
  */
-import { mayFill } from "../../base/headroom.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { UNIT_BYTES } from "../../limits.ts";
 import {
   H_KEPT_MAX,
@@ -44,6 +44,8 @@ export function keptLimit(control: Int32Array): number {
 }
 
 /** Whether `units` more may be kept. */
-export function mayKeep(control: Int32Array, units: number): boolean {
-  return keptUnits(control) + units <= keptLimit(control) && mayFill(0, 0, units * UNIT_BYTES);
+export function mayKeep(control: Int32Array, budget: MemoryBudget, units: number): boolean {
+  return (
+    keptUnits(control) + units <= keptLimit(control) && budget.mayFill(0, 0, units * UNIT_BYTES)
+  );
 }

@@ -55,6 +55,7 @@ import { KeptFilter } from "./kept-filter.ts";
 import { keptHeapLimit, keptUnits, mayKeep } from "./kept-limit.ts";
 import { saveKeyHead, saveRest } from "./save-key.ts";
 import { SnapshotTables } from "./snapshot-tables.ts";
+import type { SpillFile } from "./spill-file.ts";
 
 /** Bit of S_INTEREST: the running snapshot has not finished the shard. */
 export const KEEPING = 128;
@@ -85,8 +86,8 @@ export class KeptValues implements Keeping {
   readonly tables: SnapshotTables;
   /** False on a thread whose writes must not wait for a snapshot. */
   canWait = true;
-  /** Names the folder for the spill file; null outside of a container. */
-  spillFolder: (() => string) | null = null;
+  /** Null on a thread that neither writes old values to the file nor reads them. */
+  spillFile: SpillFile | null = null;
   private readonly store: StoreContext;
   private readonly control: Int32Array;
   /** Units that the keys which have passed `mustWait` will take, once their request runs. */
@@ -149,7 +150,7 @@ export class KeptValues implements Keeping {
     if (row === NOT_NEEDED) return p !== 0 && this.isBeingWritten(db, p) && this.wait();
     if (p === 0) return keptHeapLimit(control) < 0 && this.wait();
     const units = this.expectedUnits + db.unitsAfter(p);
-    if (!mayKeep(control, units)) return this.waitFor(slot, row, units);
+    if (!mayKeep(control, this.store.budget, units)) return this.waitFor(slot, row, units);
     this.expectedUnits = units + this.store.heap.blockUnits(p);
     return false;
   }
@@ -172,7 +173,7 @@ export class KeptValues implements Keeping {
     if (!this.mayWait || !this.isNeeded(this.store.shardOf(slot))) return false;
     const db = this.databases[database]!;
     const units = db.unitsAfter(p);
-    if (mayKeep(this.control, units)) return false;
+    if (mayKeep(this.control, this.store.budget, units)) return false;
     this.takeKeyOf(db, p);
     const row = this.unsavedRow(database, slot, this.store.table.hashOf(p));
     return row !== NOT_NEEDED && this.waitFor(slot, row, units);
@@ -284,12 +285,12 @@ export class KeptValues implements Keeping {
 
   /** Stores the unwritten part of a value in the blocks of its row. */
   private keepBytes(shard: number, row: number, db: Database, p: number, cursor: number): void {
-    const { heap } = this.store;
-    this.writer ??= Object.assign(new RdbWriter(), { isCompressing: false, uncheckedBytes: 0 });
+    const { budget, heap } = this.store;
+    this.writer ??= Object.assign(new RdbWriter(), { isCompressing: false, budget });
     const { writer } = this;
     // A snapshot stops holding writes when its disk hangs, and they must not block there either.
-    const folder = isHeldForSnapshot(this.store) ? this.spillFolder?.() : null;
-    const blocks = new KeptBlocks(heap, shard, folder ?? null);
+    const spillFile = isHeldForSnapshot(this.store) ? this.spillFile : null;
+    const blocks = new KeptBlocks(heap, budget, shard, spillFile);
     const flush = (): void => {
       blocks.append(writer.bytes, 0, writer.length);
       writer.skip();
@@ -406,7 +407,7 @@ export class KeptValues implements Keeping {
     const { heap } = this.store;
     const block = this.blockOf(row);
     if (block === 0) return true;
-    writeKeptBlock(heap, block, to);
+    writeKeptBlock(heap, block, this.spillFile, to);
     this.setRow(row, freeKeptBlock(heap, shard, block), SAVED);
     return this.blockOf(row) === 0;
   }

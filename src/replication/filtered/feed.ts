@@ -127,7 +127,7 @@ export class Feed implements LogReader, Downstream {
     const { filter, journal, parts } = this;
     const writer = new RdbWriter();
     writer.isCompressing = false;
-    const rebuilder = new Rebuilder();
+    const rebuilder = new Rebuilder(undefined, parts.context.store.budget);
     const flush = (done: Done): void => this.sendKeys(writer, rebuilder, 0, done);
     const end: Done = (error) => {
       if (error === null) journal.mark(() => this.stream());

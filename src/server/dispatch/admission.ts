@@ -319,7 +319,11 @@ export class Admission {
       if (verdict === LATER) return PARKED;
       if (verdict !== ADMITTED) refusal = OOM;
     }
-    if (refusal === null && !session.isApplying && !transaction.mayQueue(args)) {
+    if (
+      refusal === null &&
+      !session.isApplying &&
+      !transaction.mayQueue(args, context.store.budget)
+    ) {
       refusal = OOM;
       // EXEC will abort, so the queue need not keep its memory until then.
       transaction.end(session.server.store.heap);

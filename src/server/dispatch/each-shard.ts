@@ -4,7 +4,9 @@
  */
 
 import type { Args } from "../../base/args.ts";
+import { Refusal } from "../../base/refuse.ts";
 import type { Command } from "../../commands/core/command.ts";
+import { replaceReply } from "../../commands/core/counted-handler.ts";
 import { FLAG_FAST, FLAG_READONLY } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { AfterPart, EachCommand } from "../../commands/core/spec.ts";
@@ -34,6 +36,23 @@ export class EachShard {
 
   /** Returns -1 once the reply is written, else the shard whose lock was busy, or NOT_QUIET. */
   run(session: Session, command: Command, db: Database, args: Args, reply: Reply): number {
+    const mark = reply.length;
+    try {
+      return this.visit(session, command, db, args, reply);
+    } catch (thrown) {
+      replaceReply(reply, mark, thrown);
+      session.progress = null;
+      return -1;
+    }
+  }
+
+  private visit(
+    session: Session,
+    command: Command,
+    db: Database,
+    args: Args,
+    reply: Reply,
+  ): number {
     const { each } = command;
     const { context, locks } = this;
     if (each === null) return -1;
@@ -48,9 +67,9 @@ export class EachShard {
     }
     const last = context.store.shardOf(db.lastVisibleSlot);
     const { state } = progress;
-    let after = "stop" as AfterPart;
+    let after = "stop" as AfterPart | Refusal;
     const part = (): void => {
-      after = each.part(db, progress.shard, state);
+      after = runPart(each, db, progress.shard, state);
       if (each.skipsEmpty && !session.isNested) db.tables.unmarkIfEmpty(progress.shard);
     };
     const recorded = (): void => {
@@ -74,6 +93,7 @@ export class EachShard {
         session.progress = progress;
         return shard;
       }
+      if (after instanceof Refusal) throw after;
       if (after !== "again") progress.shard = after === "stop" ? last + 1 : shard + 1;
     }
     session.progress = null;
@@ -85,9 +105,9 @@ export class EachShard {
   private follow(session: Session, { each, id }: Command, db: Database, state: unknown): number {
     const { locks } = this;
     let shard = each!.wantedShard!(state);
-    let after = "again" as AfterPart;
+    let after = "again" as AfterPart | Refusal;
     const part = (): void => {
-      after = each!.part(db, shard, state);
+      after = runPart(each!, db, shard, state);
     };
     const recorded = (): void => {
       locks.record(shardRow(shard), id, -1);
@@ -97,6 +117,7 @@ export class EachShard {
       if (shard < 0) part();
       else if (!session.isNested && locks.brief.tryShard(shard, recorded)) locks.taken++;
       else if (!locks.withShard(shard, id, part)) return shard;
+      if (after instanceof Refusal) throw after;
       if (after === "stop") return -1;
       shard = each!.wantedShard!(state);
       if (shard === PAUSE && session.mayBlock) {
@@ -110,6 +131,21 @@ export class EachShard {
     const state = each.begin(db, args, session);
     const first = this.context.store.shardOf(db.firstVisibleSlot);
     return { state, shard: each.firstShard?.(db, state) ?? first, spentMs: 0 };
+  }
+}
+
+/** A `Refusal` must not be thrown past the lock of the part. */
+function runPart(
+  each: EachCommand,
+  db: Database,
+  shard: number,
+  state: unknown,
+): AfterPart | Refusal {
+  try {
+    return each.part(db, shard, state);
+  } catch (thrown) {
+    if (thrown instanceof Refusal) return thrown;
+    throw thrown;
   }
 }
 

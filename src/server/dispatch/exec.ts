@@ -34,7 +34,6 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
 import type { MemoryGate } from "./memory-gate.ts";
-import { admitsTransaction } from "./memory-gate-copies.ts";
 import {
   changesLibraries,
   isForKeys,
@@ -46,6 +45,7 @@ import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { beginsWrites, Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
+import { admitsTransaction } from "./write-size.ts";
 
 /** A transaction has these flags only if all its commands do. */
 const FLAGS_OF_ALL: number = FLAG_STALE | FLAG_LOADING;

@@ -21,10 +21,9 @@
  * maxmemory. A thread that evicts also makes room for a few more requests.
  */
 
-import { headroom } from "../../base/headroom.ts";
 import { countSince } from "../../base/wrapping.ts";
 import type { Config } from "../../config/config.ts";
-import { evictionLimit, limitBesideFree } from "../../config/memory-budget.ts";
+import { evictionLimit, limitBesideFree } from "../../config/heap-limit.ts";
 import type { Clock } from "../../env/env.ts";
 import { BEFORE_EVICTION, BEFORE_REFUSAL, Compactor } from "../../keyspace/compaction/compactor.ts";
 import {
@@ -273,7 +272,7 @@ export class MemoryGate {
 
   private admitCommand(bytes: number): number {
     this.release();
-    if (headroom !== null) this.noteGrowth();
+    if (this.store.budget.isLimited) this.noteGrowth();
     const most = mostOf(bytes);
     const { pool } = this.store.heap;
     if (!pool.reserve(most) && !pool.isSealed) {

@@ -8,7 +8,6 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import { headroom } from "../../base/headroom.ts";
 import {
   type Command,
   LOCKS_CONTAINER,
@@ -37,7 +36,6 @@ import { STALE } from "./gate.ts";
 import { groupRefusal } from "./group-check.ts";
 import type { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
-import { WriteSize } from "./memory-gate-copies.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { refusalInScript } from "./permissions.ts";
@@ -48,6 +46,7 @@ import { LEAVES_SLOT, leavesSlot, staysInSlot } from "./script-slot.ts";
 import type { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 import type { TargetCheck } from "./target-check.ts";
+import { WriteSize } from "./write-size.ts";
 
 const MINUS = 45;
 /** The error for a script wrongly classified as confined: waiting could deadlock. */
@@ -368,7 +367,8 @@ export class ScriptCalls implements ScriptCaller {
     if ((this.parts.context.gate.reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) {
       return "ERR Can not execute the command on a stale replica";
     }
-    if (headroom !== null && !this.session!.isApplying && (flagBits & FLAGS_CHANGING) !== 0) {
+    const { isLimited } = this.parts.context.store.budget;
+    if (isLimited && !this.session!.isApplying && (flagBits & FLAGS_CHANGING) !== 0) {
       this.written.add(command, args);
       if (!this.written.admits()) return OOM;
     }

@@ -34,7 +34,7 @@ export class Serving {
   private readonly pause: PauseGate;
   private readonly events: ClientEvents;
   private readonly args: Args = new Args();
-  private readonly reply: Reply = new Reply();
+  private readonly reply: Reply;
   /** An extra shard, locked because serving a waiter changed one of its keys; or -1. */
   private alsoHeld = -1;
 
@@ -47,6 +47,7 @@ export class Serving {
     this.events = events;
     this.pause = pause;
     this.context = context;
+    this.reply = new Reply(context.store.budget);
     this.locks = locks;
   }
 

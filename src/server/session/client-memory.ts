@@ -6,7 +6,7 @@
  * thread that finds it too high scans the client rows of all threads and condemns as many clients
  * as needed. All threads treat them as gone at once; their own threads are woken to close them.
  */
-import { headroom, LARGE_BYTES } from "../../base/headroom.ts";
+import { LARGE_BYTES, type MemoryBudget } from "../../base/memory-budget.ts";
 import { CLIENT_MEMORY_MIN } from "../../limits.ts";
 import { CLIENT_BYTES, type ClientSize, type ClientTable } from "../../observe/client-table.ts";
 
@@ -119,14 +119,14 @@ export class ClientMemory {
   }
 
   /** Condemns the largest client if the container's memory is about to run out. */
-  evictIfExhausted(): void {
-    if (headroom === null) return;
-    headroom.tend();
-    if (this.total() < LARGE_BYTES || !headroom.isExhausted) return;
+  evictIfExhausted(budget: MemoryBudget): void {
+    if (!budget.isLimited) return;
+    budget.tend();
+    if (this.total() < LARGE_BYTES || !budget.isExhausted) return;
     const { clients } = this.host;
     const [largest] = largestFirst(clients.sizes());
     if (largest === undefined || largest.bytes < LARGE_BYTES || !clients.evict(largest)) return;
-    headroom.dropped(largest.bytes);
+    budget.dropped(largest.bytes);
     this.host.log("warning", `Memory is running out: closing the client with id=${largest.id}`);
     this.host.closeKilled(largest);
   }

@@ -10,7 +10,6 @@
 
 import { assert } from "../../base/assert.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
-import { mayFill } from "../../base/headroom.ts";
 import { clientLine } from "../../commands/connection/client-line.ts";
 import type { TrackingOptions } from "../../commands/core/hosts/connection.ts";
 import { listeningBytes, Subscriptions } from "../../commands/core/hosts/pubsub.ts";
@@ -483,8 +482,8 @@ export class ClientSession
    */
   private keep(chunk: Uint8Array, start: number, end: number): void {
     const { backlog } = this.input;
-    if (!mayFill(backlog.length, backlog.capacity, end - start)) {
-      this.overHeadroom();
+    if (!this.server.store.budget.mayFill(backlog.length, backlog.capacity, end - start)) {
+      this.overBudget();
       return;
     }
     backlog.keep(chunk, start, end);
@@ -513,7 +512,7 @@ export class ClientSession
     this.destroy();
   }
 
-  overHeadroom(): void {
+  overBudget(): void {
     const { server } = this;
     server.stats.add(QUERY_LIMIT, 1);
     server.log(

@@ -6,7 +6,7 @@
  * The reply to a write goes by way of `HeldReplies`, and so does everything that follows it.
  */
 
-import { LARGE_BYTES } from "../../base/headroom.ts";
+import { LARGE_BYTES } from "../../base/memory-budget.ts";
 import type { OutputLimit } from "../../config/config.ts";
 import type { Link } from "../../env/env.ts";
 import { REPLY_BYTES_MAX } from "../../limits.ts";

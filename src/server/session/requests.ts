@@ -5,7 +5,7 @@
  */
 
 import { Args } from "../../base/args.ts";
-import { headroom, LARGE_BYTES } from "../../base/headroom.ts";
+import { LARGE_BYTES } from "../../base/memory-budget.ts";
 import type { Session } from "../../commands/core/session.ts";
 import { BIG_ARGUMENT_BYTES, QUERY_BYTES_MAX } from "../../limits.ts";
 import { headsOfBigs } from "../../observe/slow-log.ts";
@@ -17,9 +17,9 @@ import { FAST_ARGS_MAX, ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.
 import type { ThreadContext } from "../context.ts";
 import { breakTransaction, endAsking } from "../dispatch/admission.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { admitsRequest } from "../dispatch/memory-gate-copies.ts";
 import { AGAIN, DONE, PARKED } from "../dispatch/outcome.ts";
 import type { Ahead } from "../dispatch/read-ahead.ts";
+import { admitsRequest } from "../dispatch/write-size.ts";
 import type { SessionInput } from "./input.ts";
 import { sizeRefusal } from "./request-size.ts";
 
@@ -48,7 +48,7 @@ export type RequestSession = Session & {
   /** A request has exceeded client-query-buffer-limit. `start..end` is a sample for the log. */
   overQueryLimit(source: Uint8Array, start: number, end: number): void;
   /** The container has no room for more of its input. */
-  overHeadroom(): void;
+  overBudget(): void;
 };
 
 export class RequestRunner {
@@ -134,8 +134,9 @@ export class RequestRunner {
 
   /** Closes the session if the container has no room for more of its request. */
   private hasRoomFor(session: RequestSession, bytes: number): boolean {
-    if (headroom === null || session.input.parser.mayTake(bytes)) return true;
-    session.overHeadroom();
+    const { budget } = session.server.store;
+    if (!budget.isLimited || session.input.parser.mayTake(bytes, budget)) return true;
+    session.overBudget();
     return false;
   }
 

@@ -11,6 +11,7 @@ import { runLeftOvers } from "../../commands/core/under-shard.ts";
 import { readContent } from "../../commands/search/record-content.ts";
 import { secured } from "../../config/tls.ts";
 import type { Link } from "../../env/env.ts";
+import { SpillFile } from "../../keyspace/snapshot/spill-file.ts";
 import { SideTables } from "../../keyspace/tables/side-table.ts";
 import { Mailboxes } from "../../memory/mailbox.ts";
 import { statIndex } from "../../observe/counters.ts";
@@ -244,6 +245,9 @@ export class ServerThread {
   private persistenceParts(waiting: ThreadParts["waiting"]): PersistenceParts {
     const { context, dispatcher, host, registry, settings } = this;
     const { descriptors, disk, lockedDisk, network } = host.devices;
+    const { config, store } = context;
+    if (store.budget.isLimited)
+      store.kept.spillFile = new SpillFile(store.control, disk.scratch, () => config.dir);
     return {
       context,
       descriptors,
@@ -400,7 +404,8 @@ export class ServerThread {
       soon: (run) => host.soon(run),
       enter: () => this.enterTick(),
       resume: () => this.registry.resumeParked(),
-      grown: () => host.soon(() => this.registry.clientMemory.evictIfExhausted()),
+      grown: () =>
+        host.soon(() => this.registry.clientMemory.evictIfExhausted(this.context.store.budget)),
       evicted: (ms) => times.event("eviction-cycle", ms),
       reservation: host.reservation ?? new Int32Array(1),
     };
@@ -538,7 +543,7 @@ export class ServerThread {
     registry.pollAll();
     registry.held.tick();
     registry.clientMemory.evict();
-    registry.clientMemory.evictIfExhausted();
+    registry.clientMemory.evictIfExhausted(this.context.store.budget);
     store.blockCopy.tick();
     if (this.context.leftOvers.length > 0) runLeftOvers(this.context);
     this.replication.tick();

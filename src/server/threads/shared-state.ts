@@ -3,6 +3,7 @@
  * as it is, by structured clone; a node in one thread uses the same object.
  */
 
+import { type Container, MemoryBudget, UNLIMITED_MEMORY } from "../../base/memory-budget.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 
 /** The ring of ACL LOG. */
@@ -19,6 +20,7 @@ import {
   H_CHUNK_BYTES,
   H_HASH_KEY_0,
   H_HASH_KEY_1,
+  H_PROMISED_MIB,
   H_SHARDS,
   H_SPANS_LIMIT,
 } from "../../memory/layout.ts";
@@ -197,12 +199,27 @@ export type ThreadView = {
   loads: ThreadLoads;
 };
 
+/** What a thread needs for its view of the node's memory budget. */
+type BudgetWorld = {
+  readonly devices: { readonly container?: Container | undefined };
+  soon(run: () => void): void;
+};
+
+function budgetOf({ control, pool }: Heap, world: BudgetWorld | undefined): MemoryBudget {
+  if (world?.devices.container === undefined) return UNLIMITED_MEMORY;
+  return new MemoryBudget(world.devices.container, {
+    discardIdle: () => void pool.discard(Number.POSITIVE_INFINITY),
+    promised: control.subarray(H_PROMISED_MIB),
+    soon: (run) => world.soon(run),
+  });
+}
+
 /** What a thread sees of the shared state. */
 export function viewShared(
   shared: SharedState,
   thread: number,
   databases: number,
-  world: { clock: Clock; random: RandomSource; pool: PoolHost },
+  world: { clock: Clock; random: RandomSource; pool: PoolHost; host?: BudgetWorld },
   chunks: { version: number; chunks: ChunkMessage[] } | null,
 ): ThreadView {
   const control = new Int32Array(shared.control);
@@ -219,9 +236,19 @@ export function viewShared(
   }
   const own = stats[thread]!;
   const { waiting, counters } = world.pool;
+  const budget = budgetOf(heap, world.host);
   const by = { thread, waiting, counters };
   return {
-    store: new Store({ types: VALUE_TYPES, heap, thread, databases, clock, random, stats: own }),
+    store: new Store({
+      types: VALUE_TYPES,
+      heap,
+      thread,
+      databases,
+      clock,
+      random,
+      stats: own,
+      budget,
+    }),
     firstCount: shared.firstCount,
     stats,
     commandStats,

@@ -107,11 +107,12 @@ export class ThreadGroup {
     const config = new Config(options.config.host);
     config.apply(options.config.changes());
     config.clientsMax = options.config.clientsMax;
-    const view = viewShared(shared, thread, config.databases, { clock, random, pool }, null);
+    const host = this.threadHost(thread, bus);
+    const view = viewShared(shared, thread, config.databases, { clock, random, pool, host }, null);
     return new ServerThread({
       ...view,
       ...subsystems,
-      host: this.threadHost(thread, bus),
+      host,
       commands: options.commands,
       config,
       topology: options.nodes === null ? null : new Topology(view.slots, options.nodes, config, ""),

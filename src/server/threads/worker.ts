@@ -16,7 +16,6 @@ import {
 import { BadUsers } from "../../acl/users.ts";
 import { enableVerifying } from "../../base/assert.ts";
 import { forgetScratchRanges } from "../../base/byte-range.ts";
-import { headroom, limitHeadroom } from "../../base/headroom.ts";
 import type { EndOptions } from "../../commands/core/hosts/server.ts";
 import type { Renames } from "../../commands/core/renames.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
@@ -28,10 +27,10 @@ import { errorText, systemConfigHost } from "../../env/config-host.ts";
 import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
 import { abortProcess } from "../../env/process/abort.ts";
-import { discardPages, shrinkProcess } from "../../env/process/discard.ts";
+import { systemContainer } from "../../env/process/container.ts";
+import { discardPages } from "../../env/process/discard.ts";
 import { type OomScoreFile, systemOomScore } from "../../env/process/oom-score.ts";
 import { isVerified } from "../../env/process/process-info.ts";
-import { anonymousBytes } from "../../env/process/resident.ts";
 import { sampledUsage, type Usage } from "../../env/process/usage.ts";
 import type { SideThread } from "../../env/side-thread.ts";
 import {
@@ -63,7 +62,6 @@ import { RelayedLink } from "../../env/sockets/relay/relay.ts";
 import {
   block,
   collectGarbage,
-  heapLeft,
   heapUsed,
   makeSharedBuffer,
   SystemClock,
@@ -77,7 +75,7 @@ import { makeWasmMemory } from "../../env/webassembly.ts";
 import { type Devices, systemWorld } from "../../env/world.ts";
 import { THREAD_BYTES } from "../../limits.ts";
 import { BELL_WORDS, takeBellBack, wakeThread } from "../../memory/doorbell.ts";
-import { H_CHUNK_VERSION, H_CONTROL_LOCK, H_PROMISED_MIB } from "../../memory/layout.ts";
+import { H_CHUNK_VERSION, H_CONTROL_LOCK } from "../../memory/layout.ts";
 import { acquire, release } from "../../memory/lock.ts";
 import type { ChunkMessage } from "../../memory/pool.ts";
 import { statIndex } from "../../observe/counters.ts";
@@ -180,6 +178,7 @@ class WorkerThread implements ThreadHost {
   private readonly spareReader: SpareReader = new SpareReader({
     start: () => this.newReader(),
     chunkVersion: () => this.server!.context.store.control[H_CHUNK_VERSION]!,
+    freeBytes: () => this.server!.context.store.budget.left(),
     after: systemTimers.after,
   });
 
@@ -196,10 +195,11 @@ class WorkerThread implements ThreadHost {
     this.control = new Int32Array(start.shared.control);
     this.config = new Config(systemConfigHost());
     this.config.apply(start.config);
-    this.devices = systemWorld(this.config.tcpKeepalive, (level, text) => this.log(level, text));
+    this.devices = {
+      ...systemWorld(this.config.tcpKeepalive, (level, text) => this.log(level, text)),
+      container: systemContainer(this.config.host.memoryLimit),
+    };
     this.config.file = start.configFile;
-    this.watchHeadroom();
-    // The handlers count their working memory only if there is a headroom by now.
     this.commands = commandsOf(start.renames);
     // An idle thread receives messages as events, so the bus must keep them until they are needed.
     this.channel = openChannel(start.channel, (message) => this.bus.accept(message));
@@ -239,7 +239,7 @@ class WorkerThread implements ThreadHost {
     this.config.apply(message.config);
     if (message.tls !== null) inheritTls(this.config, message.tls);
     this.unixPath = message.unixPath;
-    const world = { clock: new SystemClock(), random, pool };
+    const world = { clock: new SystemClock(), random, pool, host: this };
     const { shared } = this.start;
     const view = viewShared(shared, thread, this.config.databases, world, message.chunks);
     // Closures keep the message alive, so drop its chunks, which may have to be freed sooner.
@@ -270,26 +270,9 @@ class WorkerThread implements ThreadHost {
     if (late !== null) server.join(late.state, late.serial);
     else server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
     this.keepHouse(server);
-    const { config, store } = server.context;
-    if (config.host.memoryLimit !== 0) store.kept.spillFolder = () => config.dir;
     this.listenForBell();
     for (const connect of this.early.splice(0)) connect();
     return server;
-  }
-
-  private watchHeadroom(): void {
-    const limitBytes = this.config.host.memoryLimit;
-    if (limitBytes === 0) return;
-    limitHeadroom({
-      limitBytes,
-      residentBytes: anonymousBytes,
-      objectBytesLeft: heapLeft,
-      collectGarbage,
-      shrink: shrinkProcess,
-      discardIdle: () => void this.server?.context.store.heap.pool.discard(Infinity),
-      promised: this.control.subarray(H_PROMISED_MIB),
-      soon,
-    });
   }
 
   private chunkDropped(): void {
@@ -605,8 +588,9 @@ class WorkerThread implements ThreadHost {
 
   private newReader(): SideThread<unknown, unknown> | null {
     const { channel, shared, url } = this.start;
+    const { store } = this.server!.context;
     // The portable path uses a port, which cannot connect a third thread.
-    if (typeof channel !== "string" || headroom?.hasSpare(THREAD_BYTES) === false) return null;
+    if (typeof channel !== "string" || !store.budget.hasSpare(THREAD_BYTES)) return null;
     const start = {
       isReader: true,
       channel,
@@ -614,7 +598,7 @@ class WorkerThread implements ThreadHost {
       url,
       databases: this.config.databases,
     } as const;
-    return startStoreReader(start, this.server!.context.store, (error) =>
+    return startStoreReader(start, store, (error) =>
       this.log("warning", `A snapshot goes on without a thread of its own: ${errorText(error)}`),
     );
   }

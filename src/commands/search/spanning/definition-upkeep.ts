@@ -59,7 +59,7 @@ export function tendDefinitions(server: Server): void {
   const ids = primaries.map(({ id }) => id).join();
   if (ids === upkeep.agreed || store.clock.monotonicMs() < upkeep.dueMs) return;
   upkeep.dueMs = Infinity;
-  runFlow(reconcile({ server, cluster, user: NODE_USER }), (outcome) => {
+  runFlow(server.store.budget, reconcile({ server, cluster, user: NODE_USER }), (outcome) => {
     const hasFailed = outcome instanceof Refusal;
     if (hasFailed) server.log("verbose", `Comparing the search indexes: ${outcome.text}`);
     else upkeep.agreed = ids;

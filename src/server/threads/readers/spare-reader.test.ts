@@ -11,6 +11,7 @@ function setUp() {
       return { isReady: true, ask() {}, end: () => void state.running-- };
     },
     chunkVersion: () => state.version,
+    freeBytes: () => Infinity,
     after(_, run) {
       timers.add(run);
       return () => timers.delete(run);

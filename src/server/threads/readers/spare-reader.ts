@@ -2,7 +2,6 @@
  * Keeps a snapshot's thread for the next snapshot. A new thread has to load and compile the walk,
  * and V8's compiler threads then compete with clients for the cores.
  */
-import { headroom } from "../../../base/headroom.ts";
 import type { SideThread } from "../../../env/side-thread.ts";
 
 /** A little longer than the 5 minutes between the default save points of a server in use. */
@@ -17,6 +16,8 @@ export type SpareReaderHost = {
   start(): Thread | null;
   /** Changes with the heap's chunks. An idle thread would keep a dropped chunk in memory. */
   chunkVersion(): number;
+  /** What the container has left. */
+  freeBytes(): number;
   after(ms: number, run: () => void): () => void;
 };
 
@@ -44,7 +45,7 @@ export class SpareReader {
   }
 
   private keep(thread: Thread, version: number, leftMs: number): void {
-    const hasRoom = headroom === null || headroom.left() >= ROOM_BYTES;
+    const hasRoom = this.host.freeBytes() >= ROOM_BYTES;
     if (this.spare !== null || leftMs <= 0 || !hasRoom || version !== this.host.chunkVersion()) {
       thread.end();
       return;

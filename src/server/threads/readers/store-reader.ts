@@ -2,8 +2,10 @@
  * A side thread with a view of the store and no clients, for work that would delay clients: walking
  * a snapshot. It takes shard locks like any thread, but does not follow the settings.
  */
+
 import { VALUE_TYPES } from "../../../commands/value-types.ts";
 import { openChannel } from "../../../env/channel.ts";
+import { waitingDisk } from "../../../env/files/disk.ts";
 import { answerRequests, type SideThread, startSideThread } from "../../../env/side-thread.ts";
 import {
   block,
@@ -14,6 +16,7 @@ import {
 } from "../../../env/system.ts";
 import { makeWasmMemory } from "../../../env/webassembly.ts";
 import type { ShardLocks } from "../../../keyspace/flush.ts";
+import { SpillFile } from "../../../keyspace/snapshot/spill-file.ts";
 import { Store } from "../../../keyspace/store.ts";
 import { wakeEach, wakeThread } from "../../../memory/doorbell.ts";
 import { Heap } from "../../../memory/heap.ts";
@@ -62,6 +65,8 @@ export function runStoreReader(start: ReaderStart, makeReader: MakeStoreReader):
   });
   const bus: Bus = new Bus(channel);
   const store = viewStore(start, bus);
+  // This thread changes no key, so it only reads the file and needs no folder.
+  store.kept.spillFile = new SpillFile(store.control, waitingDisk.scratch, () => "");
   const read = makeReader({ store, locks: shardLocks(start.shared, store), sleep: block });
   answerRequests(({ chunks, work }: Request) => {
     if (chunks !== null) store.heap.pool.adopt(chunks);

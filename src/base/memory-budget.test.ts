@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Headroom } from "./headroom.ts";
+import { MemoryBudget } from "./memory-budget.ts";
 
 const MB = 1 << 20;
 
@@ -15,39 +15,39 @@ function processOf(liveMb: number, garbageMb = 0) {
   };
   const later: (() => void)[] = [];
   const promised = new Int32Array(1);
-  const thread = (): Headroom =>
-    new Headroom({
-      discardIdle() {},
-      shrink: () => void state.shrinks++,
-      limitBytes: 512 * MB,
-      residentBytes() {
-        state.measurements++;
-        return state.live + state.garbage;
+  const thread = (): MemoryBudget =>
+    new MemoryBudget(
+      {
+        shrink: () => void state.shrinks++,
+        limitBytes: 512 * MB,
+        residentBytes() {
+          state.measurements++;
+          return state.live + state.garbage;
+        },
+        objectBytesLeft: () => 100 * MB,
+        collectGarbage() {
+          state.collections++;
+          state.garbage = 0;
+        },
       },
-      objectBytesLeft: () => 100 * MB,
-      collectGarbage() {
-        state.collections++;
-        state.garbage = 0;
-      },
-      promised,
-      soon: (run) => later.push(run),
-    });
+      { discardIdle() {}, promised, soon: (run) => later.push(run) },
+    );
   return { state, later, first: thread(), second: thread() };
 }
 
 test("it grants what fits, with all later copies, and counts no garbage", () => {
-  assert.equal(processOf(288).first.grants(100 * MB, 100 * MB), true);
-  assert.equal(processOf(289).first.grants(100 * MB, 100 * MB), false);
-  assert.equal(processOf(200, 250).first.grants(200 * MB), true);
-  assert.equal(processOf(100).first.grants(90 * MB, 0, true), false);
+  assert.equal(processOf(288).first.reserveBuffer(100 * MB, 100 * MB), true);
+  assert.equal(processOf(289).first.reserveBuffer(100 * MB, 100 * MB), false);
+  assert.equal(processOf(200, 250).first.reserveBuffer(200 * MB), true);
+  assert.equal(processOf(100).first.reserveBuffer(90 * MB, 0, true), false);
 });
 
 test("small grants are measured once a mebibyte, and refusals do not each collect", () => {
   const { first, state } = processOf(100);
-  for (let n = 0; n < 4096; n++) assert.ok(first.grants(1024));
+  for (let n = 0; n < 4096; n++) assert.ok(first.reserveBuffer(1024));
   assert.equal(state.measurements, 4);
   state.live = 500 * MB;
-  for (let n = 0; n < 100; n++) assert.equal(first.grants(MB), false);
+  for (let n = 0; n < 100; n++) assert.equal(first.reserveBuffer(MB), false);
   assert.equal(state.collections, 2);
   [state.live, state.garbage] = [100 * MB, 400 * MB];
   first.tend();
@@ -56,10 +56,10 @@ test("small grants are measured once a mebibyte, and refusals do not each collec
 
 test("two threads are not granted the same memory", () => {
   const { first, second, later } = processOf(200);
-  assert.equal(first.grants(200 * MB), true);
-  assert.equal(second.grants(200 * MB), false);
+  assert.equal(first.reserveBuffer(200 * MB), true);
+  assert.equal(second.reserveBuffer(200 * MB), false);
   for (const run of later.splice(0)) run();
-  assert.equal(second.grants(200 * MB), true);
+  assert.equal(second.reserveBuffer(200 * MB), true);
 });
 
 test("an exhausted process returns its free pages, and again only after it has grown", () => {

@@ -1,9 +1,10 @@
 /**
- * The memory that a container has left. The heap has a limit of its own, but requests, replies,
- * scripts and the log's copies of a write lie outside of it, and a client chooses their size.
+ * A node's budget for memory outside the heap: requests, replies, scripts, a command's working
+ * memory, and the log's copies of a write. The node's world injects the `Container`. Each thread
+ * has a view of the budget, as it has of the heap, since only it can collect its garbage.
  *
- * The headroom is measured and not budgeted, so nothing is refused that would have fitted. Callers
- * ask only for a client that holds `LARGE_BYTES` or more: the others are not the cause of a lack.
+ * The budget adds up what is reserved, and measures the process after each `LARGE_BYTES`. So
+ * nothing is released, an estimate is enough, and nothing is refused that would have fitted.
  */
 
 export const LARGE_BYTES: number = 1 << 20;
@@ -18,25 +19,31 @@ const REGROWN_BYTES: number = 4 << 20;
 /** From this size on, other threads must know of granted bytes that are not written yet. */
 const PROMISED_FROM: number = 8 << 20;
 
-export type HeadroomHost = {
+/** The memory of a process that has a limit. */
+export type Container = {
   readonly limitBytes: number;
   /** Memory of the process that the system cannot drop. */
   residentBytes(): number;
   /** What this thread's JavaScript heap may still take. */
   objectBytesLeft(): number;
   collectGarbage(): void;
-  /** Returns the free parts of the heap to the system, where that is possible. */
-  discardIdle(): void;
   /** Slow: makes V8 and malloc return the free pages that they keep for reuse. */
   shrink(): void;
+};
+
+export type BudgetHost = {
+  /** Returns the free parts of the heap to the system, where that is possible. */
+  discardIdle(): void;
   /** One word for all threads: the promised mebibytes. */
   readonly promised: Int32Array;
   /** Runs something once the current turn is over. */
   soon(run: () => void): void;
 };
 
-export class Headroom {
-  private readonly host: HeadroomHost;
+export class MemoryBudget {
+  readonly isLimited: boolean;
+  private readonly container: Container;
+  private readonly host: BudgetHost;
   /** Bytes that were granted since the last measurement. */
   private unmeasured = 0;
   /**
@@ -51,30 +58,39 @@ export class Headroom {
   /** This thread's part of `host.promised`. */
   private promised = 0;
 
-  constructor(host: HeadroomHost) {
+  constructor(container: Container, host: BudgetHost) {
+    this.container = container;
     this.host = host;
+    this.isLimited = Number.isFinite(container.limitBytes);
   }
 
-  /** Like `hasRoom`, for a buffer that should be collected soon after its use. */
-  grants(bytes: number, later = 0, areObjects = false): boolean {
-    const isGranted = this.hasRoom(bytes, later, areObjects);
+  /** Like `reserve`, for a buffer that should be collected soon after its use. */
+  reserveBuffer(bytes: number, later = 0, areObjects = false): boolean {
+    const isGranted = this.reserve(bytes, later, areObjects);
     if (isGranted) this.dropped(bytes);
     return isGranted;
   }
 
+  /** Whether a buffer with `used` of `capacity` bytes may take `more`. To grow, it is copied. */
+  mayFill(used: number, capacity: number, more: number): boolean {
+    if (!this.isLimited || used + more < LARGE_BYTES) return true;
+    return this.reserveBuffer(used + more > capacity ? used + more : more);
+  }
+
   /** Whether `bytes` more may be written now, with `later` more to follow. */
-  hasRoom(bytes: number, later: number, areObjects: boolean): boolean {
+  reserve(bytes: number, later = 0, areObjects = false): boolean {
+    if (!this.isLimited) return true;
     this.unmeasured += bytes;
     if (this.unmeasured < LARGE_BYTES) return true;
     this.promise(bytes < PROMISED_FROM ? 0 : bytes + later);
     const fits = (spare: number): boolean =>
       this.left() >= bytes + later + spare &&
-      (!areObjects || this.host.objectBytesLeft() >= bytes + MARGIN_BYTES + spare);
+      (!areObjects || this.container.objectBytesLeft() >= bytes + MARGIN_BYTES + spare);
     let isGranted = fits(0);
     if (!isGranted && !this.isFutile) {
-      this.reclaim();
+      this.freeUnused();
       // Without some to spare, every further megabyte would cost a collection.
-      if (!fits(GARBAGE_BYTES)) this.host.shrink();
+      if (!fits(GARBAGE_BYTES)) this.container.shrink();
       isGranted = fits(GARBAGE_BYTES);
       this.isFutile = !isGranted;
     }
@@ -95,24 +111,25 @@ export class Headroom {
 
   /** This many bytes have become garbage, or soon will. */
   dropped(bytes: number): void {
-    this.uncollected += bytes;
+    if (this.isLimited) this.uncollected += bytes;
   }
 
   /** Call it many times a second. No thread can collect another's garbage, so each does in time. */
   tend(): void {
-    const { host } = this;
+    if (!this.isLimited) return;
+    const { container } = this;
     this.isFutile = false;
-    const resident = host.residentBytes();
+    const resident = container.residentBytes();
     this.collectedTo = Math.min(this.collectedTo, resident);
     const garbage = Math.max(this.uncollected, resident - this.collectedTo);
-    if (garbage >= Math.max(GARBAGE_BYTES, (host.limitBytes - resident) / 4)) this.collect();
+    if (garbage >= Math.max(GARBAGE_BYTES, (container.limitBytes - resident) / 4)) this.collect();
     this.shrunkTo = Math.min(this.shrunkTo, resident);
     const isNearLimit = this.unused(resident) < 0;
     if (!isNearLimit || resident - this.shrunkTo < REGROWN_BYTES || !this.isExhausted) return;
     // Free pages add up in V8 and malloc even if nobody asks for room.
-    host.discardIdle();
-    host.shrink();
-    this.shrunkTo = host.residentBytes();
+    this.host.discardIdle();
+    container.shrink();
+    this.shrunkTo = container.residentBytes();
   }
 
   /** The process has used half of its margin, and must give memory up. */
@@ -122,22 +139,27 @@ export class Headroom {
 
   /** Whether there is room for what cannot ask as it grows, such as a thread or a replica's lag. */
   hasSpare(bytes: number): boolean {
-    if (this.left() < bytes) this.reclaim();
+    this.reclaim(bytes);
     return this.left() >= bytes;
   }
 
-  private reclaim(): void {
+  /** Frees garbage and idle parts of the heap, unless this many bytes are free already. */
+  reclaim(bytes: number): void {
+    if (this.left() < bytes) this.freeUnused();
+  }
+
+  private freeUnused(): void {
     this.host.discardIdle();
     this.collect();
   }
 
   /** V8 frees buffers in the background. The second collection waits for the first. */
   private collect(): void {
-    const { host } = this;
-    host.collectGarbage();
-    host.collectGarbage();
+    const { container } = this;
+    container.collectGarbage();
+    container.collectGarbage();
     this.uncollected = 0;
-    this.collectedTo = host.residentBytes();
+    this.collectedTo = container.residentBytes();
   }
 
   /** The bytes that are free now, without collecting garbage. */
@@ -146,13 +168,13 @@ export class Headroom {
     return this.unused() - ofOthers * LARGE_BYTES;
   }
 
-  private unused(resident: number = this.host.residentBytes()): number {
-    return this.host.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES - resident;
+  private unused(resident: number = this.container.residentBytes()): number {
+    return this.container.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES - resident;
   }
 
   /** What this thread was granted earlier has been written by now. */
   private promise(bytes: number): void {
-    const mebibytes = Math.ceil(Math.min(bytes, this.host.limitBytes) / LARGE_BYTES);
+    const mebibytes = Math.ceil(Math.min(bytes, this.container.limitBytes) / LARGE_BYTES);
     if (mebibytes === this.promised) return;
     if (this.promised === 0) this.host.soon(() => this.promise(0));
     Atomics.add(this.host.promised, 0, mebibytes - this.promised);
@@ -160,17 +182,14 @@ export class Headroom {
   }
 }
 
-/** This thread's. Null without a limit, and where the server runs in an application. */
-export let headroom: Headroom | null = null;
-
-export function limitHeadroom(host: HeadroomHost): void {
-  headroom = new Headroom(host);
-}
-
-/**
- * Whether a buffer that has `used` of `capacity` bytes may take `more`. To grow, it must be copied.
- */
-export function mayFill(used: number, capacity: number, more: number): boolean {
-  if (headroom === null || used + more < LARGE_BYTES) return true;
-  return headroom.grants(used + more > capacity ? used + more : more);
-}
+/** The budget of a server without a container, or within an application. It keeps no state. */
+export const UNLIMITED_MEMORY: MemoryBudget = new MemoryBudget(
+  {
+    limitBytes: Number.POSITIVE_INFINITY,
+    residentBytes: () => 0,
+    objectBytesLeft: () => Number.POSITIVE_INFINITY,
+    collectGarbage() {},
+    shrink() {},
+  },
+  { discardIdle() {}, promised: new Int32Array(1), soon() {} },
+);

@@ -1,10 +1,11 @@
 /**
- * In a container, admits a large write only if its copies fit too: see `base/headroom.ts`. The
+ * In a container, admits a large write only if its copies fit too: see `base/memory-budget.ts`. The
  * journal's entry is one copy. It moves into the log part by part, but a command's short words are
  * one part, and exist twice if the log keeps them for a replica.
  */
+
 import type { Args } from "../../base/args.ts";
-import { headroom, LARGE_BYTES } from "../../base/headroom.ts";
+import { LARGE_BYTES } from "../../base/memory-budget.ts";
 import { type Command, LOCKS_SCRIPT } from "../../commands/core/command.ts";
 import { FLAG_DENYOOM, FLAG_MAY_REPLICATE, FLAG_WRITE } from "../../commands/core/flags.ts";
 import type { Transaction } from "../../commands/core/transaction.ts";
@@ -52,22 +53,23 @@ export class WriteSize {
 
   /** Whether there is room for all that was added since the last call. */
   admits(): boolean {
-    if (headroom === null || this.total < LARGE_BYTES) return true;
+    if (this.total < LARGE_BYTES) return true;
     const { replication, store } = this.context;
     const isLogged = store.effects !== null;
     const { logged, scripted, stored } = this;
     this.logged = this.stored = this.scripted = 0;
     const { pool } = store.heap;
-    // Idle spans that can be discarded already count as headroom.
+    // Idle spans that can be discarded already count as free.
     const freed = pool.canDiscard ? 0 : pool.idleSpans() * SPAN_BYTES;
     const now = Math.max(0, stored - freed) + scripted + (isLogged ? logged : 0);
-    return headroom.grants(now, isLogged && replication.replicas.length > 0 ? this.longestPart : 0);
+    const later = isLogged && replication.replicas.length > 0 ? this.longestPart : 0;
+    return store.budget.reserveBuffer(now, later);
   }
 }
 
 /** For a request that the parser holds. */
 export function admitsRequest(context: ThreadContext, args: Args): boolean {
-  if (headroom === null) return true;
+  if (!context.store.budget.isLimited) return true;
   if (args.bigs === null && args.plainBytes() < LARGE_BYTES) return true;
   const command = context.commands.resolve(args, 0);
   if (command === null) return true;
@@ -77,7 +79,7 @@ export function admitsRequest(context: ThreadContext, args: Args): boolean {
 }
 
 export function admitsTransaction(context: ThreadContext, transaction: Transaction): boolean {
-  if (headroom === null || transaction.queuedBytes < LARGE_BYTES) return true;
+  if (!context.store.budget.isLimited || transaction.queuedBytes < LARGE_BYTES) return true;
   const size = new WriteSize(context);
   for (let index = 0; index < transaction.count; index++)
     size.add(context.commands.list[transaction.commands[index]!]!, transaction.request(index));
