@@ -95,7 +95,7 @@ export const RULES: readonly Rule[] = [
     changed: /^src\/env\/(sockets|linux)\//,
     main: ["test/links/contract"],
     more: ["test/links"],
-    settings: ["io_uring"],
+    settings: ["aio", "io_uring"],
   },
   { changed: /^src\/testing\//, main: ["test/testing/kit"], more: ["test/docs/busy-thread"] },
   { changed: /^src\/folder\//, main: ["test/folder/life"] },

@@ -7,6 +7,7 @@ export type SettingName =
   | "default"
   | "node-20"
   | "node-24"
+  | "aio"
   | "io_uring"
   | "portable"
   | "16-processors"
@@ -34,19 +35,27 @@ const DEPEND_ON_NODE: readonly string[] = [
   "test/testing/register.",
 ];
 
+const DEPEND_ON_SOCKETS: readonly string[] = [
+  ...["test/links/slow-readers", "test/links/soak", "test/abuse/large"],
+  ...["test/differential/protocol", "test/differential/blocked", "test/differential/pubsub"],
+  ...["test/threads/busy", "test/threads/moves", "test/threads/scaling", "test/persistence/commit"],
+  ...["test/replication/primary", "test/process/connections", "test/process/lifecycle"],
+];
+
 export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
   default: { paths: [""] },
   "node-20": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-20.19" },
   "node-24": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-24" },
-  io_uring: {
+  // The two rings differ only below their sockets, so the one that containers get runs more.
+  aio: {
     paths: [
-      ...["test/abuse", "test/chaos/chaos", "test/differential", "test/persistence"],
-      ...["test/threads", "test/links/slow-readers", "test/links/soak"],
-      ...["test/clients/", "test/http", "test/security", "test/replication/primary"],
-      ...["test/cluster/failover", "test/process/connections", "test/process/lifecycle"],
+      ...DEPEND_ON_SOCKETS,
+      ...["test/abuse", "test/chaos/chaos", "test/persistence", "test/threads"],
+      ...["test/clients/", "test/http", "test/security", "test/cluster/failover"],
     ],
-    environment: { ZEROHOP_IO: "io_uring" },
+    environment: { ZEROHOP_IO: "aio" },
   },
+  io_uring: { paths: DEPEND_ON_SOCKETS, environment: { ZEROHOP_IO: "io_uring" } },
   portable: {
     paths: [
       ...["test/client/", "test/clients/ioredis", "test/clients/node-redis"],

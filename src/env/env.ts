@@ -25,10 +25,12 @@ export type LoopUse = {
 
 /** How a thread reads and writes its clients' sockets. */
 export type IoPath = {
-  readonly name: "io_uring" | "libuv" | "portable" | "host";
+  readonly name: "io_uring" | "aio" | "libuv" | "portable" | "host";
   readonly reason: string;
   /** The most that the buffers which its clients share can take. */
   readonly bufferBytes: number;
+  /** The reason may not hold for the other threads of the process. */
+  readonly mayDiffer?: boolean;
 };
 
 export type RandomSource = {

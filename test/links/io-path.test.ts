@@ -4,7 +4,7 @@ import { describe, test } from "node:test";
 import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/linux/layouts.ts";
 import { needs, requireTool, restricted } from "../support/environment.ts";
 import { textOf } from "../support/resp-parser.ts";
-import { type Launch, runZeroHop, startZeroHop } from "../support/servers.ts";
+import { type Launch, runZeroHop, type Server, startZeroHop } from "../support/servers.ts";
 import { needsOf } from "./pairs.ts";
 
 const AUTO = { ZEROHOP_IO: "auto" };
@@ -58,7 +58,7 @@ for (const path of ["libuv", "portable"]) {
 }
 
 test("an older Node gets libuv", needs("node-24"), () =>
-  assertPath({ node: requireTool("node-24") }, "libuv", /no node:ffi|needs Node on Linux x64/),
+  assertPath({ node: requireTool("node-24") }, "libuv", /no node:ffi|need Node on Linux x64/),
 );
 
 describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
@@ -71,9 +71,9 @@ describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
 
   // Node itself cannot run if only io_uring_enter is denied.
   for (const call of ["setup", "register"] as const) {
-    test(`a seccomp filter that denies io_uring_${call} leaves libuv`, () => {
+    test(`a seccomp filter that denies io_uring_${call} leaves aio`, () => {
       const environment = denying(KERNEL[`__NR_io_uring_${call}`]);
-      return assertPath({ environment }, "libuv", RegExp(`forbids io_uring .io_uring_${call}`));
+      return assertPath({ environment }, "aio", RegExp(`forbids io_uring .io_uring_${call}`));
     });
   }
 
@@ -84,13 +84,74 @@ describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
     assert.match(stderr, /ZEROHOP_IO: cannot use io_uring: .*forbids/);
   });
 
+  test("aio can be forced", () =>
+    assertPath({ environment: { ZEROHOP_IO: "aio" } }, "aio", /ZEROHOP_IO/));
+
+  /** `code` may replace `submit`, in a process without io_uring. */
+  const changingAio = (code: string): Launch =>
+    changingCalls(`const { syscall } = c;
+      let submit = syscall, setUp = syscall;
+      const fail = (errno) => {
+        const { __errno_location } = ffi.dlopen(null, {
+          __errno_location: { return: "pointer", arguments: [] },
+        }).functions;
+        new Int32Array(ffi.toArrayBuffer(__errno_location(), 4, false))[0] = errno;
+        return -1;
+      };
+      ${code};
+      c.syscall = (...words) => {
+        if (words[0] === ${KERNEL.__NR_io_uring_setup}) return fail(${KERNEL.EPERM});
+        if (words[0] === ${KERNEL.__NR_io_setup}) return setUp(...words);
+        return (words[0] === ${KERNEL.__NR_io_submit} ? submit : syscall)(...words);
+      }`);
+
+  for (const [code, reason] of [
+    [`setUp = () => fail(${KERNEL.ENOSYS})`, /forbids io_uring .*; .* lacks aio .io_setup/],
+    [`submit = () => fail(${KERNEL.EINVAL})`, /io_submit takes no transfers/],
+    ["submit = (call, context, count) => Number(count)", /not over when io_submit returns/],
+  ] as const) {
+    test(`without io_uring, aio's self-test leaves libuv: ${reason.source}`, () =>
+      assertPath(changingAio(code), "libuv", reason));
+  }
+
+  /** Many clients at once, so that their reads and writes go in batches. Returns their paths. */
+  async function serveCrowd(server: Server): Promise<Set<string>> {
+    const clients = await Promise.all(Array.from({ length: 40 }, () => server.connect()));
+    for (let round = 1; round <= 20; round++) {
+      const answers = await Promise.all(clients.map((each, n) => each.call("INCRBY", `k${n}`, n)));
+      for (const [n, { reply }] of answers.entries()) assert.equal(textOf(reply), `${round * n}`);
+    }
+    const infos = await Promise.all(clients.map((each) => each.call("INFO", "server")));
+    return new Set(infos.map(({ reply }) => /^io_path:(.*)\r/m.exec(textOf(reply))![1]!));
+  }
+
+  test("aio makes the transfers itself that io_submit leaves", async (t) => {
+    const { environment } = changingAio(`let calls = 0;
+      submit = (call, context, count, list) => {
+        if (calls++ === 0) return syscall(call, context, count, list);
+        return calls & 1 ? syscall(call, context, count / 2n, list) : fail(${KERNEL.EAGAIN});
+      }`);
+    const server = await startZeroHop({ threads: 1 }, { environment: { ...environment, ...AUTO } });
+    t.after(() => server.stop());
+    assert.deepEqual(await serveCrowd(server), new Set(["aio"]));
+  });
+
+  test("a thread that gets no AIO context says why, and serves beside the others", async (t) => {
+    const { environment } = changingAio(`if (get("worker_threads").threadId === 2)
+      setUp = () => fail(${KERNEL.EAGAIN})`);
+    const server = await startZeroHop({ threads: 2 }, { environment: { ...environment, ...AUTO } });
+    t.after(() => server.stop());
+    assert.deepEqual(await serveCrowd(server), new Set(["aio", "libuv"]));
+    assert.match(server.output(), /Using the libuv I\/O path: .*aio-max-nr is used up/);
+  });
+
   test("a changed node:ffi leaves libuv", () => {
     const change = `const get = process.getBuiltinModule;
       process.getBuiltinModule = (name) => name === "node:ffi" ? { open() {} } : get(name);`;
     return assertPath(preloading(change), "libuv", /dlopen/);
   });
 
-  test("a kernel that counts an idle ring as I/O wait gets libuv, unless the ring is forced", async () => {
+  test("a kernel that counts an idle ring as I/O wait gets aio, unless the ring is forced", async () => {
     const launch = changingCalls(`const { syscall } = c;
       c.syscall = (...words) => {
         const result = syscall(...words);
@@ -100,7 +161,7 @@ describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
         params[${STRUCTS.io_uring_params.features >> 2}] &= ~${NEWER_KERNEL.IORING_FEAT_NO_IOWAIT};
         return result;
       };`);
-    await assertPath(launch, "libuv", /I\/O wait/);
+    await assertPath(launch, "aio", /I\/O wait/);
     const environment = { ...launch.environment, ZEROHOP_IO: "io_uring" };
     await assertPath({ environment }, "io_uring", /ZEROHOP_IO/);
   });

@@ -4,12 +4,14 @@ import { test } from "node:test";
 import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/linux/layouts.ts";
 import { needs, requireTool } from "../support/environment.ts";
 
-const HEADERS = ["errno", "poll", "stddef", "sys/mman", "sys/socket", "sys/syscall"];
+const HEADERS = ["errno", "poll", "stddef", "sys/epoll", "sys/mman", "sys/socket", "sys/syscall"];
 const onX64 = process.platform === "linux" && process.arch === "x64";
 
 function compile(facts: readonly [string, number][]): string {
   const lines = [
-    ...[...HEADERS, "linux/io_uring", "linux/time_types"].map((name) => `#include <${name}.h>`),
+    ...[...HEADERS, "linux/aio_abi", "linux/io_uring", "linux/time_types"].map(
+      (name) => `#include <${name}.h>`,
+    ),
     ...facts.map(([what, value]) => {
       const check = `_Static_assert(${what} == ${value}, "${what}");`;
       return what in NEWER_KERNEL ? `#ifdef ${what}\n${check}\n#endif` : check;

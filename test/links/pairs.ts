@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, type TestContext } from "node:test";
 import tls from "node:tls";
 import type { Link, LinkHandler } from "../../src/env/env.ts";
-import { clientLink, clientPath, offerBatched } from "../../src/env/sockets/client-link.ts";
+import { offerBatched } from "../../src/env/sockets/client-link.ts";
 import { Batch } from "../../src/env/sockets/libuv/batch.ts";
 import { BatchedSocketLink } from "../../src/env/sockets/libuv/batched-link.ts";
 import { listenAt, listenUnix } from "../../src/env/sockets/libuv/listen.ts";
@@ -14,13 +14,16 @@ import { type AcceptedHandle, SocketLink } from "../../src/env/sockets/libuv/soc
 import { linkOf, listenNet, type StartableLink } from "../../src/env/sockets/portable/net-link.ts";
 import { Multiplexer, multiplexerEnds } from "../../src/env/sockets/relay/multiplexer.ts";
 import { RelayedLink, relayFrom } from "../../src/env/sockets/relay/relay.ts";
+import { openRing, type RingName } from "../../src/env/sockets/ring/open-ring.ts";
+import { RingLink } from "../../src/env/sockets/ring/ring-link.ts";
+import type { RingLoop } from "../../src/env/sockets/ring/ring-loop.ts";
 import { withTls } from "../../src/env/sockets/tls/tls-link.ts";
 import { type Certificate, makeCertificate } from "../support/certificate.ts";
 import { expectsRing, needs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 
 export type Kind = {
-  readonly base: "libuv" | "batched libuv" | "io_uring" | "portable";
+  readonly base: "libuv" | "batched libuv" | RingName | "portable";
   readonly isUnix?: true;
   readonly above?: "TLS" | "relay";
 };
@@ -33,18 +36,33 @@ export const KINDS: readonly Kind[] = [
   { base: "batched libuv", above: "TLS" },
   { base: "io_uring" },
   { base: "io_uring", isUnix: true },
+  { base: "aio" },
+  { base: "aio", isUnix: true },
   { base: "portable" },
   { base: "portable", above: "TLS" },
   { base: "portable", above: "relay" },
 ];
+
+/** Only one of them may have sockets at a time, since a ring waits in place of Node's loop. */
+const rings = { io_uring: openRing("io_uring", true), aio: openRing("aio", true) };
+
+function isRing(base: Kind["base"]): base is RingName {
+  return base in rings;
+}
+
+export function ringOf(name: RingName): RingLoop {
+  const ring = rings[name];
+  if (typeof ring === "string") throw new Error(ring);
+  return ring;
+}
 
 export function nameOf({ above, base, isUnix }: Kind): string {
   return `${above ? `${above} over ` : ""}${base}${isUnix ? ", unix" : ""}`;
 }
 
 export function needsOf({ above, base }: Kind): { skip?: string } {
-  if (base === "io_uring" && !expectsRing && clientPath().name !== "io_uring")
-    return { skip: clientPath().reason };
+  const ring = isRing(base) && !expectsRing ? rings[base] : null;
+  if (typeof ring === "string") return { skip: ring };
   return above === "TLS" ? needs("openssl") : {};
 }
 
@@ -121,9 +139,8 @@ async function connect(kind: Kind): Promise<[StartableLink, net.Socket]> {
   listener.close();
   if (kind.base === "batched libuv" && kind.above === undefined)
     return [new BatchedSocketLink(new SocketLink(handle, path, 0), batch), socket];
-  if (kind.base !== "io_uring") return [linkOf(handle, path, 0), socket];
-  if (clientPath().name !== "io_uring") throw new Error(clientPath().reason);
-  return [clientLink(handle, path, 0), socket];
+  if (!isRing(kind.base)) return [linkOf(handle, path, 0), socket];
+  return [new RingLink(new SocketLink(handle, path, 0), ringOf(kind.base)), socket];
 }
 
 export async function openPair(t: TestContext, kind: Kind): Promise<Pair> {

@@ -39,7 +39,7 @@ test("a wrong ZEROHOP_IO is refused", async () => {
     environment: { ZEROHOP_IO: "slow" },
   });
   assert.equal(code, 1);
-  assert.match(stderr, /ZEROHOP_IO: must be one of auto, io_uring, libuv, portable/);
+  assert.match(stderr, /ZEROHOP_IO: must be one of auto, io_uring, aio, libuv, portable/);
 });
 
 test("large pipelines, a unix socket, and SCRIPT KILL from a new connection", async (t) => {

@@ -4,6 +4,9 @@
  */
 
 export const KERNEL = {
+  __NR_io_setup: 206,
+  __NR_io_destroy: 207,
+  __NR_io_submit: 209,
   __NR_io_uring_setup: 425,
   __NR_io_uring_enter: 426,
   __NR_io_uring_register: 427,
@@ -33,6 +36,13 @@ export const KERNEL = {
   IORING_CQE_F_BUFFER: 1,
   IORING_CQE_F_MORE: 2,
   IORING_CQE_BUFFER_SHIFT: 16,
+
+  IOCB_CMD_PREAD: 0,
+  IOCB_CMD_PWRITE: 1,
+  EPOLL_CLOEXEC: 0x80000,
+  EPOLL_CTL_ADD: 1,
+  EPOLL_CTL_DEL: 2,
+  EPOLLIN: 1,
 
   AF_UNIX: 1,
   SOCK_STREAM: 1,
@@ -101,5 +111,17 @@ export const STRUCTS = {
   io_uring_buf: { sizeof: 16, addr: 0, len: 8, bid: 12 },
   io_uring_buf_ring: { tail: 14 },
   io_uring_buf_reg: { sizeof: 40, ring_addr: 0, ring_entries: 8 },
+  iocb: {
+    sizeof: 64,
+    aio_data: 0,
+    aio_lio_opcode: 16,
+    aio_fildes: 20,
+    aio_buf: 24,
+    aio_nbytes: 32,
+  },
+  io_event: { sizeof: 32, data: 0, res: 16 },
+  epoll_event: { sizeof: 12, events: 0, data: 4 },
+  iovec: { sizeof: 16, iov_base: 0, iov_len: 8 },
+  msghdr: { sizeof: 56, msg_iov: 16, msg_iovlen: 24 },
   __kernel_timespec: { sizeof: 16, tv_sec: 0, tv_nsec: 8 },
 } as const;

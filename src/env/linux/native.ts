@@ -4,7 +4,7 @@ import { withoutWarnings } from "../runtime.ts";
 import { KERNEL } from "./layouts.ts";
 
 type Pointer = bigint | ArrayBufferView;
-type Signature = { return: string; arguments: string[] };
+export type Signature = { return: string; arguments: string[] };
 
 type Ffi = {
   dlopen<T = Functions>(path: null, signatures: Record<string, Signature>): { functions: T };
@@ -33,11 +33,11 @@ type Functions = {
 
 type Malloc = { malloc_trim(keptBytes: bigint): number };
 
-const INT = "int32";
-const LONG = "int64";
+export const INT = "int32";
+export const LONG = "int64";
 const POINTER = "pointer";
 
-function signature(result: string, ...types: string[]): Signature {
+export function signature(result: string, ...types: string[]): Signature {
   return { return: result, arguments: types };
 }
 
@@ -101,6 +101,16 @@ export class Native {
     this.errnoCell = new Int32Array(ffi.toArrayBuffer(this.c.__errno_location(), 4, false));
   }
 
+  /** Further functions of the C library, for a caller that most processes do not have. */
+  open<T>(signatures: Record<keyof T & string, Signature>): T {
+    return this.ffi.dlopen<T>(null, signatures).functions;
+  }
+
+  /** Memory that the kernel has mapped. It must not be used once that has ended. */
+  memoryAt(address: bigint, bytes: number): ArrayBuffer {
+    return this.ffi.toArrayBuffer(address, bytes, false);
+  }
+
   get errno(): number {
     return this.errnoCell[0]!;
   }
@@ -140,9 +150,7 @@ export class Native {
   /** Does nothing unless the C library is glibc. */
   trimMalloc(): void {
     try {
-      this.malloc ??= this.ffi.dlopen<Malloc>(null, {
-        malloc_trim: signature(INT, LONG),
-      }).functions;
+      this.malloc ??= this.open<Malloc>({ malloc_trim: signature(INT, LONG) });
     } catch {
       return;
     }

@@ -1,11 +1,12 @@
-/** Checks what the ring relies on: the promises of `uring.ts`, and how Node runs its loop. */
+/** Checks what the ring relies on: the promises of `ring.ts`, and how Node runs its loop. */
 import { readSync, writeSync } from "node:fs";
 import { clearImmediate, clearTimeout, setImmediate, setTimeout } from "node:timers";
 import { MessageChannel } from "node:worker_threads";
+import type { AioTransfers } from "./aio-transfers.ts";
 import type { EventLoop } from "./event-loop.ts";
 import { KERNEL } from "./layouts.ts";
 import type { Native } from "./native.ts";
-import { bufferAt, POLL, RECEIVE, SEND, SENDS_AT, type Uring } from "./uring.ts";
+import { bufferAt, POLL, RECEIVE, type Ring, SEND, SENDS_AT } from "./ring.ts";
 
 const TAG = 7;
 const TIMER_MS = 10_000;
@@ -16,8 +17,8 @@ function expect(holds: boolean, what: string): void {
   if (!holds) throw new Error(`the self-test failed: ${what}`);
 }
 
-/** Throws if the ring must not be used. Otherwise it leaves no operation behind. */
-export function testRing(native: Native, ring: Uring): void {
+/** Calls `test` with two connected sockets, of which the first has the smallest send buffer. */
+function withSockets(native: Native, test: (own: number, peer: number) => void): void {
   const { c } = native;
   const pair = new Int32Array(new ArrayBuffer(8));
   const type = KERNEL.SOCK_STREAM | KERNEL.SOCK_NONBLOCK | KERNEL.SOCK_CLOEXEC;
@@ -26,16 +27,39 @@ export function testRing(native: Native, ring: Uring): void {
   try {
     const least = new Int32Array(new ArrayBuffer(4));
     native.check("setsockopt", c.setsockopt(own, KERNEL.SOL_SOCKET, KERNEL.SO_SNDBUF, least, 4));
-    testReceive(ring, own, peer);
-    testSend(ring, own, peer);
-    testEnd(native, ring, own, peer);
+    test(own, peer);
   } finally {
     c.close(own);
     c.close(peer);
   }
 }
 
-function testReceive(ring: Uring, own: number, peer: number): void {
+/** Throws if the ring must not be used. Otherwise it leaves no operation behind. */
+export function testRing(native: Native, ring: Ring): void {
+  withSockets(native, (own, peer) => {
+    testReceive(ring, own, peer);
+    testSend(ring, own, peer);
+    testEnd(native, ring, own, peer);
+  });
+}
+
+/** Throws unless `io_submit` finishes its transfers in order, also on an empty or full socket. */
+export function testTransfers(native: Native, transfers: AioTransfers): void {
+  withSockets(native, (own, peer) => {
+    const [read, write] = [KERNEL.IOCB_CMD_PREAD, KERNEL.IOCB_CMD_PWRITE];
+    transfers.add(read, peer, bufferAt(0), LONG_BYTES);
+    transfers.add(write, own, SENDS_AT, LONG_BYTES);
+    transfers.add(write, own, SENDS_AT, 1);
+    transfers.add(read, peer, bufferAt(0), LONG_BYTES);
+    expect(transfers.run() === 4, "io_submit takes no transfers of sockets");
+    const [fromEmpty, sent = 0, toFull, arrived] = transfers.results;
+    expect(fromEmpty === -KERNEL.EAGAIN, "a read of an empty socket does not fail");
+    expect(toFull === -KERNEL.EAGAIN, "a write to a full socket does not fail");
+    expect(sent > 0 && sent < LONG_BYTES && arrived === sent, "a short write has a wrong count");
+  });
+}
+
+function testReceive(ring: Ring, own: number, peer: number): void {
   const first = new Uint8Array(1);
   ring.receive(own, TAG);
   expect(ring.enter(false) && !ring.next(), "a receive does not wait");
@@ -44,14 +68,14 @@ function testReceive(ring: Uring, own: number, peer: number): void {
   expect(ring.enter(false) && ring.next(), "a receive does not complete");
   const { buffer, isLast, kind, result, tag } = ring;
   expect(kind === RECEIVE && tag === TAG && result === 1 && !isLast, "a receive does not go on");
-  expect(buffer >= 0 && ring.bytes[bufferAt(buffer)] === 2, "a receive has other bytes");
+  expect(buffer >= 0 && ring.memory.bytes[bufferAt(buffer)] === 2, "a receive has other bytes");
   ring.offer(buffer);
   ring.cancelReceive(TAG);
   const hasEnded = ring.enter(false) && ring.next() && ring.isLast;
   expect(hasEnded && ring.result === -KERNEL.ECANCELED, "a receive cannot be canceled");
 }
 
-function testSend(ring: Uring, own: number, peer: number): void {
+function testSend(ring: Ring, own: number, peer: number): void {
   ring.send(own, TAG, SENDS_AT, 1);
   expect(ring.enter(false) && !ring.next(), "a whole send has a completion");
   ring.send(own, TAG, SENDS_AT, LONG_BYTES);
@@ -64,7 +88,7 @@ function testSend(ring: Uring, own: number, peer: number): void {
 }
 
 /** Some kernels lose the end of the input if it arrives together with data. */
-function testEnd(native: Native, ring: Uring, own: number, peer: number): void {
+function testEnd(native: Native, ring: Ring, own: number, peer: number): void {
   ring.receive(own, TAG);
   expect(ring.enter(false) && !ring.next(), "a receive does not wait");
   writeSync(peer, Uint8Array.of(1));
@@ -81,7 +105,7 @@ function testEnd(native: Native, ring: Uring, own: number, peer: number): void {
 }
 
 /** Throws unless the ring can see the work of Node's loop. Otherwise it could sleep through it. */
-export function testLoop(loop: EventLoop, ring: Uring): void {
+export function testLoop(loop: EventLoop, ring: Ring): void {
   let hasTicked = false;
   process.nextTick(() => (hasTicked = true));
   loop.runTicks();
@@ -106,7 +130,7 @@ function testImmediate(loop: EventLoop): void {
   expect(timeoutMs === 0, "Node's loop does not show an immediate");
 }
 
-function testEvent(loop: EventLoop, ring: Uring): void {
+function testEvent(loop: EventLoop, ring: Ring): void {
   const { port1, port2 } = new MessageChannel();
   port1.postMessage(null);
   ring.poll(loop.descriptor);

@@ -1,48 +1,36 @@
-/**
- * One io_uring instance with its buffers. Only this file gives addresses to the kernel, and all of
- * them lie in one mapping of its own:
- *
- *   0          `chunk`, which the kernel never sees
- *   OFFERS_AT  the ring of provided buffers, then a timespec
- *   SENDS_AT   the bytes of the queued sends
- *   POOL_AT    the buffers for receives
- *
- * Callers rely on two properties, which `self-test.ts` checks:
- *   1. The kernel reads from a socket only during `enter`.
- *   2. A send never waits. It is over when `enter` returns, and completes only if it fell short.
- */
+/** The ring of `ring.ts` on io_uring, where a turn takes one system call. */
+import { performance } from "node:perf_hooks";
 import { assert } from "../../base/assert.ts";
 import { KERNEL, NEWER_KERNEL, STRUCTS } from "./layouts.ts";
 import { type Mapping, type Native, SystemCallError } from "./native.ts";
+import {
+  BUFFER_BYTES,
+  BUFFERS,
+  bufferAt,
+  CONTROL_AT,
+  MEMORY_BYTES,
+  POLL,
+  POOL_AT,
+  RECEIVE,
+  type Ring,
+  RingMemory,
+  SEND,
+  SENDS_AT,
+  TIMEOUT,
+} from "./ring.ts";
 
-export const CHUNK_BYTES = 65536;
-/** Room for the sends of one `enter`. */
-export const SENDS_BYTES = 262144;
-/** A power of two. */
-export const BUFFERS = 256;
-export const BUFFER_BYTES = 16384;
-
-/** What a completion belongs to. */
-export const RECEIVE = 1;
-export const SEND = 2;
-export const POLL = 3;
-export const TIMEOUT = 4;
+/** The kind of a completion that callers ignore. */
 const CONTROL = 5;
 
 const SUBMISSIONS = 512;
 const COMPLETIONS = 2048;
-/** Buffers of exactly a power of two would all begin in the same set of the cache. */
-const BUFFER_STRIDE = BUFFER_BYTES + 64;
-const PAGE_BYTES = 4096;
 
 const { io_uring_params: PARAMS, io_uring_sqe: SQE, io_uring_cqe: CQE } = STRUCTS;
 const { io_uring_buf: OFFER, io_uring_buf_reg: REGISTRATION, __kernel_timespec: TIME } = STRUCTS;
 
-const OFFERS_AT = CHUNK_BYTES;
+/** The ring of provided buffers, then a timespec. */
+const OFFERS_AT = CONTROL_AT;
 const TIME_AT = OFFERS_AT + BUFFERS * OFFER.sizeof;
-export const SENDS_AT: number = TIME_AT + PAGE_BYTES;
-const POOL_AT = SENDS_AT + SENDS_BYTES;
-export const MEMORY_BYTES: number = POOL_AT + BUFFERS * BUFFER_STRIDE;
 
 const SETUP_FLAGS =
   KERNEL.IORING_SETUP_CQSIZE |
@@ -70,20 +58,12 @@ const OP_RECEIVE = operation(
 
 /** Making a BigInt allocates. */
 const COUNTS: readonly bigint[] = Array.from({ length: SUBMISSIONS + 1 }, (_, n) => BigInt(n));
-const WORD_RANGE = 2 ** 32;
 
-/** Where a buffer for receives begins in `bytes`. */
-export function bufferAt(buffer: number): number {
-  return POOL_AT + buffer * BUFFER_STRIDE;
-}
-
-export class Uring {
-  /** The whole mapping. */
-  readonly bytes: Uint8Array;
-  readonly words: Int32Array;
+export class Uring implements Ring {
+  readonly memory: RingMemory;
   /** Before Linux 6.15, the system counts a thread that waits in the ring as waiting for a disk. */
   readonly waitsAsIdle: boolean;
-  /** The current completion: see `next`. */
+  idleMs = 0;
   kind = 0;
   tag = 0;
   result = 0;
@@ -93,7 +73,6 @@ export class Uring {
   private readonly descriptor: number;
   private readonly enterFlags: number;
   private readonly mappings: Mapping[] = [];
-  private readonly address: number;
   private readonly halves: Uint16Array;
   private readonly rings: Int32Array;
   private readonly submissions: Int32Array;
@@ -105,6 +84,8 @@ export class Uring {
   private taken = 0;
   private completed = 0;
   private offered = 0;
+  /** Queued since the last call. */
+  private sends = 0;
   private hasCompleted = false;
   private isOpen = true;
 
@@ -139,12 +120,9 @@ export class Uring {
       for (let i = 0; i < SUBMISSIONS; i++) this.rings[order + i] = i;
       const entries = this.map(SUBMISSIONS * SQE.sizeof, KERNEL.IORING_OFF_SQES);
       this.submissions = new Int32Array(entries.buffer);
-      const { address, buffer } = this.map(MEMORY_BYTES, null);
-      this.address = Number(address);
-      assert(Number.isSafeInteger(this.address + MEMORY_BYTES), "an address is too high");
-      this.bytes = new Uint8Array(buffer);
-      this.words = new Int32Array(buffer);
-      this.halves = new Uint16Array(buffer);
+      const mapping = this.map(MEMORY_BYTES, null);
+      this.memory = new RingMemory(mapping);
+      this.halves = new Uint16Array(mapping.buffer);
       this.provideBuffers();
     } catch (error) {
       this.discard();
@@ -161,7 +139,12 @@ export class Uring {
   private provideBuffers(): void {
     const { native } = this;
     const registration = new Int32Array(new ArrayBuffer(REGISTRATION.sizeof));
-    this.putAddress(registration, REGISTRATION.ring_addr >> 2, OFFERS_AT, BUFFERS * OFFER.sizeof);
+    this.memory.putAddress(
+      registration,
+      REGISTRATION.ring_addr >> 2,
+      OFFERS_AT,
+      BUFFERS * OFFER.sizeof,
+    );
     registration[REGISTRATION.ring_entries >> 2] = BUFFERS;
     const call = KERNEL.__NR_io_uring_register;
     const what = BigInt(KERNEL.IORING_REGISTER_PBUF_RING);
@@ -177,21 +160,17 @@ export class Uring {
     for (let buffer = 0; buffer < BUFFERS; buffer++) this.offer(buffer);
   }
 
-  /** Writes the address of `length` bytes of the mapping as two words. */
-  private putAddress(into: Int32Array, index: number, at: number, length: number): void {
-    assert(at >= OFFERS_AT && length > 0 && at + length <= MEMORY_BYTES, "outside of the mapping");
-    const address = this.address + at;
-    into[index] = address | 0;
-    into[index + 1] = address / WORD_RANGE;
-  }
-
-  /** Returns a buffer to the kernel. */
   offer(buffer: number): void {
     assert(buffer >= 0 && buffer < BUFFERS, "no such buffer");
     const entry = OFFERS_AT + (this.offered & (BUFFERS - 1)) * OFFER.sizeof;
     this.offered = (this.offered + 1) & 0xffff;
-    this.putAddress(this.words, (entry + OFFER.addr) >> 2, bufferAt(buffer), BUFFER_BYTES);
-    this.words[(entry + OFFER.len) >> 2] = BUFFER_BYTES;
+    this.memory.putAddress(
+      this.memory.words,
+      (entry + OFFER.addr) >> 2,
+      bufferAt(buffer),
+      BUFFER_BYTES,
+    );
+    this.memory.words[(entry + OFFER.len) >> 2] = BUFFER_BYTES;
     this.halves[(entry + OFFER.bid) >> 1] = buffer;
   }
 
@@ -222,7 +201,6 @@ export class Uring {
     this.submissions[index + 1] = kind;
   }
 
-  /** Receives into the pool until a completion `isLast`. */
   receive(descriptor: number, tag: number): void {
     assert(descriptor >= 0, "no descriptor");
     this.queue(OP_RECEIVE, descriptor, RECEIVE, tag);
@@ -237,47 +215,57 @@ export class Uring {
     assert(descriptor >= 0 && at >= SENDS_AT && at + length <= POOL_AT, "not among the sends");
     const { submissions } = this;
     const entry = this.queue(OP_SEND, descriptor, SEND, tag);
-    this.putAddress(submissions, entry + (SQE.addr >> 2), at, length);
+    this.sends++;
+    this.memory.putAddress(submissions, entry + (SQE.addr >> 2), at, length);
     submissions[entry + (SQE.len >> 2)] = length;
     submissions[entry + (SQE.msg_flags >> 2)] = SEND_FLAGS;
   }
 
-  /** Completes once, when the descriptor is readable. */
   poll(descriptor: number): void {
     assert(descriptor >= 0, "no descriptor");
     const entry = this.queue(operation(KERNEL.IORING_OP_POLL_ADD), descriptor, POLL, 0);
     this.submissions[entry + (SQE.msg_flags >> 2)] = KERNEL.POLLIN;
   }
 
-  /** Starts the one timeout, or moves it if it is running. At most once for each `enter`. */
   timeout(ms: number, isRunning: boolean): void {
     assert(ms >= 0 && ms <= 0x7fffffff, "not a delay");
-    const { submissions, words } = this;
+    const { submissions } = this;
+    const { words } = this.memory;
     words[(TIME_AT + TIME.tv_sec) >> 2] = ms / 1000;
     words[(TIME_AT + TIME.tv_nsec) >> 2] = (ms % 1000) * 1e6;
     if (isRunning) {
       const entry = this.queue(operation(KERNEL.IORING_OP_TIMEOUT_REMOVE, SILENT), -1, CONTROL, 0);
       this.putIdentity(entry + (SQE.addr >> 2), TIMEOUT, 0);
-      this.putAddress(submissions, entry + (SQE.off >> 2), TIME_AT, TIME.sizeof);
+      this.memory.putAddress(submissions, entry + (SQE.off >> 2), TIME_AT, TIME.sizeof);
       submissions[entry + (SQE.msg_flags >> 2)] = KERNEL.IORING_TIMEOUT_UPDATE;
     } else {
       const entry = this.queue(operation(KERNEL.IORING_OP_TIMEOUT), -1, TIMEOUT, 0);
-      this.putAddress(submissions, entry + (SQE.addr >> 2), TIME_AT, TIME.sizeof);
+      this.memory.putAddress(submissions, entry + (SQE.addr >> 2), TIME_AT, TIME.sizeof);
       submissions[entry + (SQE.len >> 2)] = 1;
     }
   }
 
-  /**
-   * Submits what is queued and lets the kernel complete what it can. False if it must be called
-   * again, once the completions are taken. The kernel touches the rings only during the call, so
-   * plain reads and writes are ordered enough.
-   */
-  enter(waits: boolean): boolean {
+  /** Several sends are real work, which must not count as idle time. A busy ring then has input. */
+  enter(mayWait: boolean): boolean {
+    if (!mayWait || this.sends > 1) return this.call(false);
+    const beforeMs = performance.now();
+    const isDone = this.call(true);
+    this.idleMs += performance.now() - beforeMs;
+    return isDone;
+  }
+
+  flush(): boolean {
+    return this.call(false);
+  }
+
+  /** The kernel touches the rings only during the call, so plain reads and writes are enough. */
+  private call(waits: boolean): boolean {
     const { at, native, rings } = this;
     assert(this.isOpen && this.taken === this.completed, "completions are left");
     this.halves[(OFFERS_AT + STRUCTS.io_uring_buf_ring.tail) >> 1] = this.offered;
     rings[at.sqTail] = this.queued;
     rings[at.cqHead] = this.taken;
+    this.sends = 0;
     const result = native.c.syscall(
       KERNEL.__NR_io_uring_enter,
       this.descriptor,
@@ -295,19 +283,17 @@ export class Uring {
   }
 
   /**
-   * The last `enter` may have left ready sockets unreported: since Linux 6.13 it stops after 20 or
-   * 40. The kernel's flag can be stale, so it counts only if that call has completed something.
+   * Since Linux 6.13, a call stops after 20 or 40 sockets. The kernel's flag can be stale, so it
+   * counts only if that call has completed something.
    */
   get mayHaveMore(): boolean {
     return this.hasCompleted && (this.rings[this.at.sqFlags]! & KERNEL.IORING_SQ_TASKRUN) !== 0;
   }
 
-  /** Ends a connection although the ring still refers to its socket. */
   shutDown(descriptor: number): void {
     this.native.c.shutdown(descriptor, KERNEL.SHUT_RDWR);
   }
 
-  /** Makes the next completion the current one. False if there is none. */
   next(): boolean {
     if (this.taken === this.completed) return false;
     const { rings } = this;
@@ -320,12 +306,10 @@ export class Uring {
     return true;
   }
 
-  /** The current completion ends its operation. */
   get isLast(): boolean {
     return (this.flags & KERNEL.IORING_CQE_F_MORE) === 0;
   }
 
-  /** The buffer of the current completion, which must be offered again; -1 if it has none. */
   get buffer(): number {
     if ((this.flags & KERNEL.IORING_CQE_F_BUFFER) === 0) return -1;
     const buffer = this.flags >>> KERNEL.IORING_CQE_BUFFER_SHIFT;
@@ -333,16 +317,11 @@ export class Uring {
     return buffer;
   }
 
-  /** Also detaches the buffers, so that a stale view reads nothing instead of crashing. */
   close(): void {
     for (const { buffer } of this.mappings) buffer.transfer(0);
     this.discard();
   }
 
-  /**
-   * Closes a ring that no link has used. It detaches no buffer, which would slow the thread down
-   * for good: see `memory-grant.ts`.
-   */
   discard(): void {
     if (!this.isOpen) return;
     this.isOpen = false;

@@ -3,74 +3,69 @@
  * kit never come here, since a ring takes over the waiting of its thread.
  */
 import type { IoPath, Link, LinkHandler, LoopUse } from "../env.ts";
-import { KERNEL } from "../linux/layouts.ts";
-import { Native, SystemCallError } from "../linux/native.ts";
-import { MEMORY_BYTES } from "../linux/uring.ts";
-import { isNode } from "../runtime.ts";
+import { MEMORY_BYTES } from "../linux/ring.ts";
 import { atExit, loopUse } from "../system.ts";
 import { hasFastPath, ioSetting } from "./io-path.ts";
 import { Batch } from "./libuv/batch.ts";
 import { BatchedLink, BatchedSocketLink } from "./libuv/batched-link.ts";
 import { type AcceptedHandle, SocketLink } from "./libuv/socket-link.ts";
 import type { StartableLink } from "./portable/net-link.ts";
+import { NO_CONTEXT, openRing, RING_NAMES } from "./ring/open-ring.ts";
 import { RingLink } from "./ring/ring-link.ts";
-import { RingLoop } from "./ring/ring-loop.ts";
-
-const CAUSES: Readonly<Record<number, string>> = {
-  [KERNEL.EPERM]: "the container or the kernel forbids io_uring",
-  [KERNEL.ENOSYS]: "the container or the kernel lacks io_uring",
-  [KERNEL.EINVAL]: "io_uring needs a newer Linux",
-};
+import type { RingLoop } from "./ring/ring-loop.ts";
 
 const batch = new Batch();
 let ring: RingLoop | null = null;
 let chosen: IoPath | null = null;
 
-/** A ring that has passed its self-test, or why there is none. */
-function openRing(isForced: boolean): RingLoop | string {
-  if (process.platform !== "linux" || process.arch !== "x64" || !isNode)
-    return "io_uring needs Node on Linux x64";
-  try {
-    const native = Native.load();
-    return native === null
-      ? "this version of Node has no node:ffi"
-      : new RingLoop(native, isForced);
-  } catch (error) {
-    const text = (error instanceof Error ? error.message : String(error)).split("\n")[0]!;
-    const cause = error instanceof SystemCallError ? CAUSES[error.errno] : undefined;
-    return cause === undefined ? text : `${cause} (${text})`;
+type Choice = { readonly path: IoPath; readonly loop: RingLoop | null };
+
+/** The first ring that the setting allows and that works, or else libuv. */
+function chooseRing(setting: string): Choice {
+  const reasons = new Set(setting === "auto" ? [] : [`ZEROHOP_IO is ${setting}`]);
+  for (const name of RING_NAMES) {
+    if (setting !== "auto" && setting !== name) continue;
+    const opened = openRing(name, setting === name);
+    if (typeof opened !== "string") {
+      const reason = [...reasons].join("; ") || "the self-test passed";
+      return { path: { name, reason, bufferBytes: MEMORY_BYTES }, loop: opened };
+    }
+    if (setting === name) reasons.clear();
+    reasons.add(opened);
   }
+  const reason = [...reasons].join("; ");
+  const mayDiffer = reason.includes(NO_CONTEXT);
+  return { path: { name: "libuv", reason, bufferBytes: 0, mayDiffer }, loop: null };
 }
 
-function choose(): IoPath {
+function choose(): Choice {
   const setting = ioSetting();
-  const forced = `ZEROHOP_IO is ${setting}`;
   // The self-test needs a quiet loop, and `hasFastPath` leaves a handle to be closed.
-  const mayUseRing = setting === "auto" || setting === "io_uring";
-  const opened = mayUseRing ? openRing(setting === "io_uring") : forced;
-  if (!hasFastPath()) {
-    if (typeof opened !== "string") opened.close();
-    const reason = setting === "portable" ? forced : "Node's socket handles are not available";
-    return { name: "portable", reason, bufferBytes: 0 };
-  }
-  if (typeof opened === "string") return { name: "libuv", reason: opened, bufferBytes: 0 };
-  ring = opened;
-  atExit(() => opened.close());
-  const reason = setting === "io_uring" ? forced : "the self-test passed";
-  return { name: "io_uring", reason, bufferBytes: MEMORY_BYTES };
+  const choice = chooseRing(setting);
+  if (hasFastPath()) return choice;
+  choice.loop?.discard();
+  const reason =
+    setting === "portable" ? choice.path.reason : "Node's socket handles are not available";
+  return { path: { name: "portable", reason, bufferBytes: 0 }, loop: null };
 }
 
 /** The first call opens this thread's ring, if it can have one. */
 export function clientPath(): IoPath {
-  chosen ??= choose();
-  return chosen;
+  if (chosen !== null) return chosen;
+  const { loop, path } = choose();
+  if (loop !== null) atExit(() => loop.close());
+  ring = loop;
+  chosen = path;
+  return path;
 }
 
-/** Why the path that `ZEROHOP_IO` forces is not available, or null. */
+/** Why the path that `ZEROHOP_IO` forces is not available, or null. It keeps no ring. */
 export function forcedPathError(): string | null {
   const setting = ioSetting();
   if (setting === "auto" || setting === "portable") return null;
-  const { name, reason } = clientPath();
+  const { loop, path } = choose();
+  loop?.discard();
+  const { name, reason } = path;
   return name === setting ? null : `environment ZEROHOP_IO: cannot use ${setting}: ${reason}`;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Whether the process can use Node's internal handles and pass descriptors between threads: the
- * fast path. The portable one uses `node:net` alone. `client-link.ts` adds io_uring to the first.
+ * fast path. The portable one uses `node:net` alone. `client-link.ts` adds a ring to the first.
  */
 import { binding, hasStreamBinding } from "./libuv/stream-binding.ts";
 
@@ -11,7 +11,7 @@ type Probe = {
 };
 type TcpBinding = { TCP: new (type: number) => Probe; constants: { SERVER: number } };
 
-const SETTINGS: readonly string[] = ["auto", "io_uring", "libuv", "portable"];
+const SETTINGS: readonly string[] = ["auto", "io_uring", "aio", "libuv", "portable"];
 
 export function ioSetting(): string {
   return process.env["ZEROHOP_IO"] || "auto";

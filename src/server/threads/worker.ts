@@ -266,7 +266,8 @@ class WorkerThread implements ThreadHost {
       ...this.subsystems,
     });
     const { ioPath, server } = this;
-    if (thread === 0) this.log("notice", `Using the ${ioPath.name} I/O path: ${ioPath.reason}.`);
+    if (thread === 0 || ioPath.mayDiffer === true)
+      this.log("notice", `Using the ${ioPath.name} I/O path: ${ioPath.reason}.`);
     if (late !== null) server.join(late.state, late.serial);
     else server.begin(message.isLoading, (problem) => this.post({ kind: "loaded", problem }));
     this.keepHouse(server);

@@ -71,7 +71,7 @@ export const SERVER: Section = {
     }),
     field(
       "io_path",
-      "How this thread serves sockets: `io_uring`, `libuv`, `portable`, or `host` in a store or kit.",
+      "How this thread serves sockets: `io_uring`, `aio`, `libuv`, `portable`, or `host` in a store or kit.",
       ({ server }) => server.services.process.ioPath.name,
     ),
     field("io_path_reason", "Why it does.", ({ server }) => server.services.process.ioPath.reason),

@@ -1,5 +1,5 @@
 /**
- * A client's link on the thread's io_uring. The ring receives, and sends the short writes of a
+ * A client's link on the thread's ring. The ring receives, and sends the short writes of a
  * turn together. Everything else stays with the `SocketLink` below: long writes, the rest of a
  * write that the socket did not take, and closing. So the kernel never keeps a caller's buffer.
  *
@@ -160,7 +160,7 @@ export class RingLink implements StartableLink {
   }
 
   private flush(): void {
-    if (this.socket !== null && this.socket.sendLength > 0) this.sockets.submit(false);
+    if (this.socket !== null && this.socket.sendLength > 0) this.sockets.flush();
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {
@@ -168,7 +168,7 @@ export class RingLink implements StartableLink {
     const length = end - start;
     if (length === 0) return true;
     if (length > SEND_BYTES_MAX) this.flush();
-    else if (this.socket !== null && !sockets.canSend(this.socket, length)) sockets.submit(false);
+    else if (this.socket !== null && !sockets.canSend(this.socket, length)) sockets.flush();
     const { socket } = this;
     if (socket === null || length > SEND_BYTES_MAX || below.pending() > 0)
       return below.write(source, start, end);

@@ -7,43 +7,42 @@
  * replicas stay with libuv, so the kernel never keeps a caller's buffer. Only `env/linux/` handles
  * addresses.
  */
-import { performance } from "node:perf_hooks";
 import { clearImmediate, setImmediate } from "node:timers";
 import { EventLoop } from "../../linux/event-loop.ts";
 import type { Native } from "../../linux/native.ts";
+import { BUFFERS, type Ring } from "../../linux/ring.ts";
 import { testLoop, testRing } from "../../linux/self-test.ts";
-import { BUFFERS, Uring } from "../../linux/uring.ts";
 import { holdProcess } from "../../system.ts";
 import { beginTurn, endTurn } from "../end-of-turn.ts";
 import { type RingSocket, RingSockets, type SocketOwner } from "./ring-sockets.ts";
-
-const SHOWS_IO_WAIT = "before Linux 6.15, an idle io_uring counts as I/O wait";
 
 export class RingLoop {
   readonly sockets: RingSockets;
   /** Node counts neither the ring's turns nor its waits. */
   turns = 0;
-  idleMs = 0;
-  private readonly ring: Uring;
+  private readonly ring: Ring;
   private readonly loop: EventLoop;
   /** When the ring's timeout ends, by the loop's clock. */
   private deadlineMs = 0;
   /** Null while it is not running. Without a handle that keeps it alive, libuv never waits. */
   private releaseLoop: (() => void) | null = null;
 
-  /** Throws if this system cannot run a ring, or only one whose idle time looks like I/O wait. */
-  constructor(native: Native, mayShowIoWait: boolean) {
-    this.loop = new EventLoop(native);
-    this.ring = new Uring(native);
+  /** Throws if the ring fails its self-test, and discards it then. */
+  constructor(native: Native, ring: Ring) {
+    this.ring = ring;
     try {
-      if (!this.ring.waitsAsIdle && !mayShowIoWait) throw new Error(SHOWS_IO_WAIT);
-      testRing(native, this.ring);
-      testLoop(this.loop, this.ring);
+      this.loop = new EventLoop(native);
+      testRing(native, ring);
+      testLoop(this.loop, ring);
     } catch (error) {
       this.ring.discard();
       throw error;
     }
     this.sockets = new RingSockets(this.ring);
+  }
+
+  get idleMs(): number {
+    return this.ring.idleMs;
   }
 
   add(descriptor: number, owner: SocketOwner): RingSocket {
@@ -56,7 +55,7 @@ export class RingLoop {
 
   /** Gives the queued sends to the kernel now, and not at the end of the turn. */
   flush(): void {
-    if (this.sockets.queuedSends > 0) this.sockets.submit(false);
+    if (this.sockets.queuedSends > 0) this.sockets.flush();
   }
 
   private readonly run = (): void => {
@@ -103,15 +102,8 @@ export class RingLoop {
     sockets.isPolling = true;
     const mayWait = timeoutMs !== 0 && !sockets.hasWork;
     sockets.startReceives();
-    // Several sends are real work, which must not count as idle time. A busy ring then has input.
-    if (!mayWait || sockets.queuedSends > 1) {
-      sockets.submit(false);
-      return;
-    }
-    if (timeoutMs > 0) this.wakeAfter(timeoutMs);
-    const beforeMs = performance.now();
-    sockets.submit(true);
-    this.idleMs += performance.now() - beforeMs;
+    if (mayWait && timeoutMs > 0) this.wakeAfter(timeoutMs);
+    sockets.submit(mayWait);
   }
 
   private wakeAfter(ms: number): void {
@@ -121,6 +113,11 @@ export class RingLoop {
     this.ring.timeout(ms, sockets.hasTimeout);
     sockets.hasTimeout = true;
     this.deadlineMs = deadlineMs;
+  }
+
+  /** For a ring that has had no socket. */
+  discard(): void {
+    this.ring.discard();
   }
 
   /** For the end of the thread. */

@@ -13,18 +13,17 @@ import {
   CHUNK_BYTES,
   POLL,
   RECEIVE,
+  type Ring,
   SEND,
   SENDS_AT,
   SENDS_BYTES,
+  SENDS_MAX,
   TIMEOUT,
-  type Uring,
-} from "../../linux/uring.ts";
+} from "../../linux/ring.ts";
 import { block } from "../../system.ts";
 
 /** Longer writes are not worth a copy. */
 export const SEND_BYTES_MAX = 32768;
-/** Leaves room in the submission queue for the other operations of the same `enter`. */
-const SENDS_MAX = 128;
 const LOOPED_RECEIVE_BYTES = 256;
 /** A socket that holds this many buffers stops receiving, to leave the pool to the others. */
 const HELD_MAX = 16;
@@ -104,7 +103,7 @@ export class RingSockets {
   /** The ring's two other operations. `RingLoop` sets these, and their completions clear them. */
   isPolling = false;
   hasTimeout = false;
-  private readonly ring: Uring;
+  private readonly ring: Ring;
   private readonly byTag: (RingSocket | null)[] = [];
   private readonly freeTags: number[] = [];
   private readonly readable = new SocketQueue();
@@ -118,9 +117,9 @@ export class RingSockets {
   private readonly following = new Int32Array(BUFFERS);
   private freeBuffers: number = BUFFERS;
 
-  constructor(ring: Uring) {
+  constructor(ring: Ring) {
     this.ring = ring;
-    this.chunk = ring.bytes.subarray(0, CHUNK_BYTES);
+    this.chunk = ring.memory.bytes.subarray(0, CHUNK_BYTES);
   }
 
   add(descriptor: number, owner: SocketOwner): RingSocket {
@@ -183,11 +182,11 @@ export class RingSockets {
       }
       if (cancels > 1) block(1);
       this.ring.cancelReceive(socket.tag);
-      this.submit(false);
+      this.flush();
       // The end of the receive is reported after the sockets that were ready before it.
       while (socket.input === "stopping" && this.ring.mayHaveMore) this.submit(false);
     }
-    if (socket.sendLength > 0) this.submit(false);
+    if (socket.sendLength > 0) this.flush();
   }
 
   /** Fails a connection whose receive cannot be canceled. */
@@ -215,7 +214,7 @@ export class RingSockets {
 
   /** Copies the bytes for the next `submit`. */
   send(socket: RingSocket, source: Uint8Array, start: number, end: number): void {
-    const { bytes } = this.ring;
+    const { bytes } = this.ring.memory;
     const at = this.sendsEnd;
     const length = end - start;
     copyLong(bytes, at, source, start, length);
@@ -228,20 +227,32 @@ export class RingSockets {
     this.sendsEnd = at + length;
   }
 
-  /** One system call for all queued operations. It may wait for the first completion. */
-  submit(waits: boolean): void {
-    const { ring, senders, shortSends } = this;
-    const sends = senders.length;
-    for (let i = 0; i < sends; i++) {
+  /** Runs all queued operations and receives. It may wait for the first completion. */
+  submit(mayWait: boolean): void {
+    this.queueSends();
+    this.takeCompletions(this.ring.enter(mayWait));
+  }
+
+  /** Like `submit(false)`, for a caller that needs no input. */
+  flush(): void {
+    this.queueSends();
+    this.takeCompletions(this.ring.flush());
+  }
+
+  private queueSends(): void {
+    const { ring, senders } = this;
+    for (let left = senders.length; left > 0; left--) {
       const socket = senders.shift();
       ring.send(socket.descriptor, socket.tag, socket.sendAt, socket.sendLength);
       senders.push(socket);
     }
-    let isDone = ring.enter(waits);
-    for (;;) {
+  }
+
+  private takeCompletions(isSubmitted: boolean): void {
+    const { ring, senders, shortSends } = this;
+    for (let isDone = isSubmitted; ; isDone = ring.flush()) {
       while (ring.next()) this.completed();
       if (isDone) break;
-      isDone = ring.enter(false);
     }
     while (senders.length > 0) senders.shift().sendLength = 0;
     this.lastSender = null;
@@ -259,7 +270,7 @@ export class RingSockets {
     } else if (ring.kind === SEND) {
       const socket = this.byTag[ring.tag]!;
       const { sendAt, sendLength } = socket;
-      const bytes = ring.bytes.slice(sendAt + Math.max(ring.result, 0), sendAt + sendLength);
+      const bytes = ring.memory.bytes.slice(sendAt + Math.max(ring.result, 0), sendAt + sendLength);
       this.shortSends.push({ socket, bytes });
     } else if (ring.kind === POLL) {
       this.isPolling = false;
@@ -320,7 +331,7 @@ export class RingSockets {
 
   /** Moves up to `limit` bytes of a socket's input to `chunk`, and returns their number. */
   take(socket: RingSocket, limit: number): number {
-    const { bytes, words } = this.ring;
+    const { bytes, words } = this.ring.memory;
     const room = Math.min(limit, CHUNK_BYTES);
     let filled = 0;
     while (socket.firstBuffer !== NONE && filled < room) {
@@ -342,7 +353,7 @@ export class RingSockets {
   takeCopy(socket: RingSocket): Uint8Array | null {
     if (socket.firstBuffer === NONE) return null;
     const from = bufferAt(socket.firstBuffer);
-    const copy = this.ring.bytes.slice(
+    const copy = this.ring.memory.bytes.slice(
       from + socket.takenBytes,
       from + this.lengths[socket.firstBuffer]!,
     );
