@@ -5,9 +5,10 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { UsageError } from "./options.ts";
+import { join, resolve } from "node:path";
+import { type Options, UsageError } from "./options.ts";
 import { progress } from "./row.ts";
+import { findRoot } from "./server.ts";
 
 export interface Ran {
   readonly ok: boolean;
@@ -109,6 +110,16 @@ export async function withBase<T>(
     process.off("exit", clean);
     clean();
   }
+}
+
+/** Hands `use` the entry of the build that `--base` names: a commit, or a built `main.js`. */
+export function withBaseOf<T>({ base }: Options, use: (entry?: string) => Promise<T>): Promise<T> {
+  if (base === undefined) return use();
+  if (base.endsWith(".js")) return use(resolve(base));
+  return withBase(findRoot(), base, (built) => {
+    if (built.kind === "none") throw new UsageError(`--base: ${built.reason}`);
+    return use(built.entry);
+  });
 }
 
 /** Builds head, so that the gate never measures a stale `dist`. */

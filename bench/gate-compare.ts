@@ -1,11 +1,7 @@
 /**
  * The verdicts of the performance gate: head against the merge-base, metric by metric. The change
- * is the median of the changes within each pair of repetitions, so the machine's drift cancels.
- *
- *   qps_median      band = max(spread of base, 5%). A drop beyond the band is WARN, beyond the
- *                   budget FAIL, whatever the band.
- *   application     like qps_median, with the same budget.
- *   bytes_per_key   band = 0.5%. A rise beyond it is WARN, beyond the budget FAIL.
+ * is the median of the changes within each round, so the machine's drift cancels. A change for the
+ * worse is WARN beyond the metric's band, and FAIL beyond its budget.
  *
  * Without a base everything is WARN: nothing was compared, so nothing passed. A figure that is
  * missing or not a number throws `MissingFigure`; no such value ever reaches a comparison.
@@ -14,26 +10,22 @@ import { UsageError } from "./options.ts";
 import { figure, MissingFigure, pairedRatio, summarize } from "./stats.ts";
 import { formatNumber, formatPercent } from "./table.ts";
 
-const QPS_METRIC = "qps_median";
 export const BYTES_METRICS = [
   "bytes_per_key_int",
   "bytes_per_key_embstr",
   "bytes_per_key_raw",
 ] as const;
-export const APPLICATION_METRICS = ["application_plain", "application_all"] as const;
-type ApplicationMetric = (typeof APPLICATION_METRICS)[number];
-/** A metric with a budget of its own. Those of the application share that of `qps_median`. */
-export type Metric = typeof QPS_METRIC | (typeof BYTES_METRICS)[number];
-const METRICS: readonly Metric[] = [QPS_METRIC, ...BYTES_METRICS];
+/** The names of the budgets. All metrics of speed share one. */
+type Metric = "speed" | (typeof BYTES_METRICS)[number];
+const METRICS: readonly Metric[] = ["speed", ...BYTES_METRICS];
 
-const QPS_BAND_FLOOR = 0.05;
+const SPEED_BAND = 0.04;
 const BYTES_BAND = 0.005;
 /** Keeps a change of exactly the budget inside it in binary arithmetic. */
 const ROUNDING = 1e-9;
 
-export type ApplicationFigures = Partial<Record<ApplicationMetric, readonly number[]>>;
-/** All repetitions of every metric, as measured. */
-export type GateFigures = Readonly<Record<Metric, readonly number[]> & ApplicationFigures>;
+/** By metric, the figure of each round. */
+export type Figures = Readonly<Record<string, readonly number[]>>;
 
 export interface Budget {
   /** The worst change allowed, as a fraction of base. */
@@ -46,10 +38,10 @@ export type Budgets = Readonly<Record<Metric, Budget>>;
 export type GateVerdict = "PASS" | "WARN" | "FAIL";
 
 export interface GateRow {
-  readonly metric: Metric | ApplicationMetric;
+  readonly metric: string;
   readonly base: number | undefined;
   readonly head: number;
-  /** Median of (head - base) / base over the pairs; undefined without a base. */
+  /** Median of (head - base) / base over the rounds; undefined without a base. */
   readonly delta: number | undefined;
   readonly band: number;
   readonly budget: number;
@@ -57,7 +49,7 @@ export interface GateRow {
 }
 
 /** In which direction a metric gets worse, and the name of its budget. */
-function budgetWord(metric: Metric | ApplicationMetric): "drop" | "rise" {
+function budgetWord(metric: string): "drop" | "rise" {
   return metric.startsWith("bytes") ? "rise" : "drop";
 }
 
@@ -98,19 +90,20 @@ export function parseBudgets(text: string): Budgets {
     return { limit, reason: reason.trim() };
   };
   return {
-    qps_median: read("qps_median"),
+    speed: read("speed"),
     bytes_per_key_int: read("bytes_per_key_int"),
     bytes_per_key_embstr: read("bytes_per_key_embstr"),
     bytes_per_key_raw: read("bytes_per_key_raw"),
   };
 }
 
-/** A budget that changed must say why anew. */
-export function assertReasoned(base: Budgets, head: Budgets): void {
+/** A budget that changed must say why anew. The base's file may have other budgets. */
+export function assertReasoned(baseText: string, head: Budgets): void {
+  const base = JSON.parse(baseText) as Record<string, Record<string, unknown> | undefined>;
   for (const metric of METRICS) {
-    if (base[metric].limit !== head[metric].limit && base[metric].reason === head[metric].reason) {
+    const { limit, reason } = head[metric];
+    if (base[metric]?.["reason"] === reason && base[metric][budgetWord(metric)] !== limit)
       throw new UsageError(`budgets: ${metric} changed, its reason did not`);
-    }
   }
 }
 
@@ -133,54 +126,31 @@ function judge(worse: number, band: number, budget: number): GateVerdict {
   return worse > band + ROUNDING ? "WARN" : "PASS";
 }
 
-function compareMetric(
-  metric: Metric | ApplicationMetric,
+/** `base` is undefined if there is none. */
+export function compareMetric(
+  metric: string,
   base: readonly number[] | undefined,
   head: readonly number[] | undefined,
-  budget: number,
+  { limit: budget }: Budget,
 ): GateRow {
-  const headMedian = medianOf("head", metric, head);
-  const isQps = budgetWord(metric) === "drop";
-  if (base === undefined) {
-    const band = isQps ? QPS_BAND_FLOOR : BYTES_BAND;
-    const none = { base: undefined, delta: undefined };
-    return { metric, head: headMedian, ...none, band, budget, verdict: "WARN" };
-  }
+  const isSpeed = budgetWord(metric) === "drop";
+  const band = isSpeed ? SPEED_BAND : BYTES_BAND;
+  const row = { metric, head: medianOf("head", metric, head), band, budget };
+  if (base === undefined) return { ...row, base: undefined, delta: undefined, verdict: "WARN" };
   const baseMedian = medianOf("base", metric, base);
   const delta = pairedRatio(head!, base).median - 1;
-  const band = isQps ? Math.max(summarize(base).spread, QPS_BAND_FLOOR) : BYTES_BAND;
-  const verdict = judge(isQps ? -delta : delta, band, budget);
-  return { metric, base: baseMedian, head: headMedian, delta, band, budget, verdict };
+  const verdict = judge(isSpeed ? -delta : delta, band, budget);
+  return { ...row, base: baseMedian, delta, verdict };
 }
 
-/** One row per metric; `base` undefined means there is none. */
-export function compareGate(
-  base: GateFigures | undefined,
-  head: GateFigures,
-  budgets: Budgets,
-): GateRow[] {
-  const row = (metric: Metric | ApplicationMetric, { limit }: Budget): GateRow =>
-    compareMetric(metric, base?.[metric], head[metric], limit);
-  const measured = APPLICATION_METRICS.filter((metric) => metric in head);
-  return [
-    ...METRICS.map((metric) => row(metric, budgets[metric])),
-    ...measured.map((metric) => row(metric, budgets[QPS_METRIC])),
-  ];
-}
-
-/** True if a rate has dropped by so nearly its budget that the noise of these runs could decide. */
-export function isCloseCall(base: GateFigures, head: GateFigures, budgets: Budgets): boolean {
-  return compareGate(base, head, budgets).some(({ budget, delta, metric }) => {
-    const noise = Math.max(summarize(base[metric]!).spread, summarize(head[metric]!).spread);
-    return (
-      budgetWord(metric) === "drop" && -delta! > budget / 2 && Math.abs(delta! + budget) < noise
-    );
-  });
+/** Of several attempts at a metric of speed, the middle one; of two, the worse. */
+export function middleRow(attempts: readonly GateRow[]): GateRow {
+  return attempts.toSorted((a, b) => a.delta! - b.delta!)[(attempts.length - 1) >> 1]!;
 }
 
 /** The worst verdict of all rows; of no rows there is none. */
 export function overall(rows: readonly GateRow[]): GateVerdict {
-  if (METRICS.some((metric) => !rows.some((row) => row.metric === metric)))
+  if (BYTES_METRICS.some((metric) => !rows.some((row) => row.metric === metric)))
     throw new MissingFigure("a metric has no verdict");
   if (rows.some((row) => row.verdict === "FAIL")) return "FAIL";
   return rows.some((row) => row.verdict === "WARN") ? "WARN" : "PASS";
@@ -199,7 +169,7 @@ export const GATE_COLUMNS: readonly string[] = [
 export function gateCells(row: GateRow): string[] {
   const sign = row.delta !== undefined && row.delta >= 0 ? "+" : "";
   return [
-    row.metric === QPS_METRIC ? "qps_median (peak)" : row.metric.replace("_key_", "_key "),
+    row.metric.replace("_key_", "_key "),
     row.base === undefined ? "none" : formatNumber(row.base),
     formatNumber(row.head),
     row.delta === undefined ? "none" : sign + formatPercent(row.delta),

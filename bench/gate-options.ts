@@ -1,14 +1,12 @@
 /** Options of the performance gate. Whatever is not understood is refused, never defaulted. */
-import { parseCount, parseSeconds, UsageError } from "./options.ts";
+import { parseCount, UsageError } from "./options.ts";
 
 export interface GateOptions {
   readonly base: string;
-  readonly repetitions: number;
-  readonly seconds: number;
   readonly keys: number;
   readonly node: string;
-  /** Also judges the application's traffic, which needs a real server. */
-  readonly hasApplication: boolean;
+  /** Also judges speed, which needs a real server. */
+  readonly hasSpeed: boolean;
   /** Without a base to compare with, the gate fails instead of warning. */
   readonly needsBase: boolean;
   /** The checkout to measure; undefined is the one this code belongs to. */
@@ -16,13 +14,11 @@ export interface GateOptions {
 }
 
 const KNOWN: readonly string[] = [
-  "--application",
   "--base",
-  "--repetitions",
-  "--seconds",
   "--keys",
   "--node",
   "--repository",
+  "--speed",
   "--without-base",
 ];
 
@@ -41,14 +37,12 @@ export function parseGateOptions(args: readonly string[]): GateOptions {
   if (base.startsWith("-")) throw new UsageError(`--base: '${base}' is no revision`);
   const withoutBase = given.get("--without-base") ?? "warn";
   if (!["warn", "fail"].includes(withoutBase)) throw new UsageError("--without-base: warn or fail");
-  const application = given.get("--application") ?? "yes";
-  if (!["yes", "no"].includes(application)) throw new UsageError("--application: yes or no");
+  const speed = given.get("--speed") ?? "yes";
+  if (!["yes", "no"].includes(speed)) throw new UsageError("--speed: yes or no");
   return {
     base,
-    hasApplication: application === "yes",
+    hasSpeed: speed === "yes",
     needsBase: withoutBase === "fail",
-    repetitions: parseCount("--repetitions", given.get("--repetitions") ?? "5", 1, 50),
-    seconds: parseSeconds("--seconds", given.get("--seconds") ?? "2"),
     keys: parseCount("--keys", given.get("--keys") ?? "100k", 1000, 10_000_000),
     node: given.get("--node") ?? process.execPath,
     repository: given.get("--repository"),

@@ -5,15 +5,15 @@
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { FakeFigures } from "./fake-server.ts";
 import { parseGateOptions } from "./gate-options.ts";
-import { type Repetition, runGate } from "./gate-run.ts";
-import { findRoot, type ServerPlan } from "./server.ts";
+import { runGate } from "./gate-run.ts";
+import { findRoot } from "./server.ts";
 
 const gate = fileURLToPath(new URL("./gate.js", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "zerohop-gate-test-"));
@@ -21,7 +21,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 
 const PLAIN: FakeFigures = { bytesPerKey: 40, wasteUs: 0 };
 /** The stand-in has too few commands for the application's traffic. */
-const STAND_IN = ["--application", "no"];
+const STAND_IN = ["--speed", "no"];
 const BUILD = "node build.mjs";
 const BUILD_SCRIPT = `import { cpSync } from "node:fs";
 cpSync("src/main.ts", "dist/main.js");
@@ -73,26 +73,11 @@ interface Ran {
 }
 
 function spawnGate(repository: string, ...args: readonly string[]): Ran {
-  const tiny = ["--repetitions", "1", "--seconds", "0.1", "--keys", "1000"];
+  const tiny = ["--keys", "1000"];
   const all = [gate, "--repository", repository, ...STAND_IN, ...tiny, ...args];
   const ran = spawnSync(process.execPath, all, { encoding: "utf8" });
   assert.equal(git(repository, "worktree", "list").split("\n").length, 1, "a worktree is left");
   return { code: ran.status, out: ran.stdout, err: ran.stderr };
-}
-
-/** Takes what the stand-in of a commit was told for what was measured: no machine is in between. */
-function speedsAsTold(plan: ServerPlan): Repetition {
-  const { wasteUs } = JSON.parse(
-    /serveFake\((\{.*?\})/.exec(readFileSync(plan.entry, "utf8"))?.[1] as string,
-  ) as FakeFigures;
-  const ms = wasteUs / 1000;
-  const times = { cpuUs: wasteUs, p50Ms: ms, p99Ms: ms, p999Ms: ms };
-  return { qps: 1e6 / wasteUs, bytes: [40, 40, 40], ...times };
-}
-
-function judge(repository: string): Promise<{ readonly text: string; readonly isFail: boolean }> {
-  const options = parseGateOptions(["--repository", repository, ...STAND_IN, "--base", "HEAD~1"]);
-  return runGate(options, async (plans) => plans.map(speedsAsTold));
 }
 
 /** The verdict in the line of a metric. */
@@ -110,41 +95,33 @@ test("a rise of bytes per key beyond the budget fails the gate", () => {
   assert.equal(verdictOf(out, "bytes_per_key int"), "FAIL");
   assert.match(out, /bytes_per_key int +40\.0 +44\.0 +\+10\.00%/);
   assert.match(out, /Overall: FAIL/);
-  assert.match(out, /printed, not judged/);
 });
 
-test("a server that became slower fails, one that became faster does not", async () => {
-  const repository = makeRepository("slower", { ...PLAIN, wasteUs: 100 });
-  writeServer(repository, { ...PLAIN, wasteUs: 125 });
-  commit(repository, "slower");
-  const slower = await judge(repository);
-  assert.ok(slower.isFail, slower.text);
-  assert.equal(verdictOf(slower.text, "qps_median (peak)"), "FAIL");
-  assert.match(slower.text, /qps_median \(peak\) +10,000 +8,000 +-20\.00%/);
-  writeServer(repository, { ...PLAIN, wasteUs: 100 });
-  commit(repository, "as before");
-  const faster = await judge(repository);
-  assert.ok(!faster.isFail, faster.text);
-  assert.match(faster.text, /qps_median \(peak\) +8,000 +10,000 +\+25\.00%/);
-  assert.match(faster.text, /Overall: PASS/);
-});
-
-test("a close call among noisy runs is decided by more of them, either way", async () => {
-  const repository = makeRepository("noisy", { ...PLAIN, wasteUs: 100 });
-  writeServer(repository, PLAIN);
+test("a drop of speed fails if most attempts see it, and only a drop is tried again", async () => {
+  const repository = makeRepository("slower", PLAIN);
+  writeServer(repository, { ...PLAIN, wasteUs: 1 });
   commit(repository, "head");
-  const options = parseGateOptions(["--repository", repository, ...STAND_IN, "--base", "HEAD~1"]);
-  for (const [first, later, isFail] of [
-    [8000, 10_000, false],
-    [9000, 8000, true],
+  const options = parseGateOptions([
+    "--repository",
+    repository,
+    "--keys",
+    "1k",
+    "--base",
+    "HEAD~1",
+  ]);
+  for (const [attempts, verdict] of [
+    [[125], "PASS"],
+    [[90, 90], "FAIL"],
+    [[90, 100, 90], "FAIL"],
+    [[90, 100, 100], "PASS"],
   ] as const) {
-    let runs = 0;
-    const outcome = await runGate(options, async (plans) =>
-      plans
-        .map(speedsAsTold)
-        .map((told) => (told.cpuUs === 100 ? told : { ...told, qps: ++runs <= 3 ? first : later })),
-    );
-    assert.equal(outcome.isFail, isFail, outcome.text);
+    const left: number[] = [...attempts];
+    const { isFail, text } = await runGate(options, async (setup, plans) => {
+      assert.ok(plans.every(({ isAuto }) => isAuto));
+      return [setup === "all" ? left.shift()! : 100, 100].map((n) => ({ [`${setup} mix`]: [n] }));
+    });
+    assert.deepEqual([verdictOf(text, "all mix"), isFail, left], [verdict, verdict === "FAIL", []]);
+    assert.equal(verdictOf(text, "plain mix"), "PASS");
   }
 });
 

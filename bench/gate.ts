@@ -7,10 +7,11 @@
  */
 import { EXIT_FAILED, failure } from "./exit.ts";
 import { parseGateOptions } from "./gate-options.ts";
-import { repeat, runGate } from "./gate-run.ts";
+import { runGate } from "./gate-run.ts";
+import { measureSpeed } from "./gate-speed.ts";
 
 try {
-  const { text, isFail } = await runGate(parseGateOptions(process.argv.slice(2)), repeat);
+  const { text, isFail } = await runGate(parseGateOptions(process.argv.slice(2)), measureSpeed);
   process.stdout.write(text);
   if (isFail) process.exitCode = EXIT_FAILED;
 } catch (error) {

@@ -10,14 +10,10 @@
 import type { GeneratorPlan, GeneratorResult } from "./generator.ts";
 import { type Connection, openSocket, openSpinning } from "./generator-connection.ts";
 import { Histogram } from "./histogram.ts";
-import { msUntilTurn } from "./turns.ts";
 import { type Batch, buildBatch, digitsOf, KeyPicker, writeDigits } from "./workload.ts";
 
 const STALL_MS = 10_000;
 const LF = 10;
-/** Turns `performance.now()` into the clock that all processes share. */
-const CLOCK_OFFSET_MS = -performance.now() + Number(process.hrtime.bigint()) / 1e6;
-
 /** What all connections share. Times are `performance.now()`. */
 interface Run {
   readonly plan: GeneratorPlan;
@@ -27,11 +23,6 @@ interface Run {
   answered: number;
   measured: number;
   lastAnswerAt: number;
-  /** Connections that have not had their last reply, and those of them that wait for a turn. */
-  open: number;
-  readonly parked: (() => void)[];
-  /** Time of the measured part in which all open connections were parked. */
-  idleMs: number;
 }
 
 function fail(message: string): never {
@@ -62,21 +53,6 @@ function send(socket: Connection, batch: Batch, picker: KeyPicker, digits: numbe
   const sentAt = performance.now();
   socket.write(buffer);
   return sentAt;
-}
-
-function sendInTurn(run: Run, sendNext: () => void): void {
-  const { turn } = run.plan;
-  const waitMs = turn === undefined ? 0 : msUntilTurn(turn, run.lastAnswerAt + CLOCK_OFFSET_MS);
-  if (waitMs === 0) sendNext();
-  // Node rounds timers down, and the turn must have begun.
-  else if (run.parked.push(sendNext) === 1) setTimeout(beginTurn, Math.ceil(waitMs) + 1, run);
-}
-
-function beginTurn(run: Run): void {
-  if (run.parked.length === run.open) {
-    run.idleMs += Math.max(0, performance.now() - Math.max(run.lastAnswerAt, run.measureFrom));
-  }
-  for (const sendNext of run.parked.splice(0)) sendNext();
 }
 
 /** Runs one connection from its connect to its last reply. */
@@ -116,9 +92,8 @@ function runConnection(run: Run, number: number): Promise<void> {
       got = 0;
       if (batchDone(run, sentAt)) {
         socket.destroy();
-        run.open--;
         resolve();
-      } else sendInTurn(run, sendNext);
+      } else sendNext();
     };
     const opened = (connection: Connection): void => {
       socket = connection;
@@ -132,18 +107,14 @@ function runConnection(run: Run, number: number): Promise<void> {
 async function main(): Promise<void> {
   const plan = JSON.parse(process.argv[2] ?? "") as GeneratorPlan;
   const start = performance.now();
-  const msPerSecond = 1000 * (plan.turn?.count ?? 1);
   const run: Run = {
     plan,
     histogram: new Histogram(),
-    measureFrom: start + plan.warmupSeconds * msPerSecond,
-    endAt: start + (plan.warmupSeconds + plan.seconds) * msPerSecond,
+    measureFrom: start + plan.warmupSeconds * 1000,
+    endAt: start + (plan.warmupSeconds + plan.seconds) * 1000,
     answered: 0,
     measured: 0,
     lastAnswerAt: start,
-    open: plan.connections,
-    parked: [],
-    idleMs: 0,
   };
   const watchdog = setInterval(() => {
     if (performance.now() - run.lastAnswerAt > STALL_MS) fail("no reply for 10 s");
@@ -157,7 +128,7 @@ async function main(): Promise<void> {
   const result: GeneratorResult = {
     answered: run.answered,
     measured: run.measured,
-    seconds: (performance.now() - run.measureFrom - run.idleMs) / 1000,
+    seconds: (performance.now() - run.measureFrom) / 1000,
     cpuSeconds: (usage.user + usage.system) / 1e6,
     histogram: run.histogram.toJSON(),
   };

@@ -9,7 +9,6 @@ import { Histogram, type HistogramData } from "./histogram.ts";
 import type { BenchCommand } from "./options.ts";
 import { trackChild } from "./server.ts";
 import { figure } from "./stats.ts";
-import type { Turn } from "./turns.ts";
 
 export interface GeneratorPlan {
   /** Connection i goes to port i modulo their number. */
@@ -24,8 +23,6 @@ export interface GeneratorPlan {
   readonly seconds: number;
   readonly requestsMax: number;
   readonly seed: number;
-  /** With turns, both durations and the rate count only this generator's share of the time. */
-  readonly turn?: Turn | undefined;
   /** It takes a whole core, so that the server is the limit. */
   readonly spins?: true;
 }

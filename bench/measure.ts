@@ -22,7 +22,6 @@ import { cpuBetweenNs, readCpu } from "./process-stats.ts";
 import { runRedisBenchmark } from "./redis-benchmark.ts";
 import { type RunningServer, type ServerPlan, withServers } from "./server.ts";
 import { alternate, figure, MissingFigure, pairedRatio, type Summary, summarize } from "./stats.ts";
-import type { Turn } from "./turns.ts";
 import { keyPrefix, paddedFill, valueText } from "./workload.ts";
 
 export interface Cell {
@@ -39,8 +38,6 @@ export interface CellOptions {
   readonly pairs: number;
   readonly seconds: number;
   readonly pin: PinPlan;
-  /** Only for the own generator. */
-  readonly turn?: Turn;
 }
 
 /** A server under test with the connection that asks for its counters. */
@@ -107,7 +104,6 @@ async function ownLoad(
     seconds: options.seconds,
     requestsMax: GENERATOR_REQUESTS_MAX,
     seed,
-    turn: options.turn,
   };
   const load = await generate(plan, options.pin.generator);
   const ms = (fraction: number): number => load.histogram.percentileNs(fraction) / NS_PER_MS;

@@ -70,14 +70,14 @@ test("a generator without a core of its own is said, too few cores are refused",
 });
 
 test("the gate takes a base and refuses nonsense", () => {
-  assert.equal(parseGateOptions(["--base", "HEAD~1"]).repetitions, 5);
+  assert.equal(parseGateOptions(["--base", "HEAD~1"]).keys, 100_000);
   for (const args of [
     [],
     ["--base"],
     ["--base", ""],
     ["--base", "-x"],
     ["--base", "a", "--base", "b"],
-    ["--base", "a", "--repetitions", "none"],
+    ["--base", "a", "--keys", "none"],
     ["--base", "a", "--repeat", "3"],
     ["HEAD"],
   ]) {

@@ -25,13 +25,16 @@ export type Subject = (typeof SUBJECTS | typeof PEERS)[number];
 const GENERATORS = ["redis-benchmark", "own"] as const;
 export type Generator = (typeof GENERATORS)[number];
 
-const SETUPS = ["plain", "evicting", "aof", "replica", "tls", "all"] as const;
+const SETUPS = ["plain", "evicting", "aof", "replica", "tls", "all", "young"] as const;
 export type Setup = (typeof SETUPS)[number];
+
+export const SHAPES = ["mix", "pipelines", "transactions", "queue"] as const;
+export type Shape = (typeof SHAPES)[number];
 
 export interface Options {
   readonly subject: Subject;
   readonly peers: readonly Subject[];
-  /** The commit that `start` compares with. */
+  /** The commit or the built `main.js` that a row compares with. */
   readonly base: string | undefined;
   /** Node executable that runs our server; the bench itself stays on its own. */
   readonly node: string;
@@ -47,6 +50,7 @@ export interface Options {
   /** Names of the commands that `sweep` measures; empty is all. */
   readonly calls: readonly string[];
   readonly setups: readonly Setup[];
+  readonly shapes: readonly Shape[];
   readonly pipelines: readonly number[];
   readonly values: readonly number[];
   readonly keys: readonly number[];
@@ -77,6 +81,7 @@ export const DEFAULTS: Options = {
   commands: ["GET", "SET", "INCR", "MSET"],
   calls: [],
   setups: SETUPS,
+  shapes: SHAPES,
   pipelines: [1, 16, 64],
   values: [3],
   keys: [100_000],
@@ -155,6 +160,9 @@ const READERS: Readonly<Record<string, (name: string, text: string) => Change>> 
   "--setups": (name, text) => ({
     setups: list(name, text, (label, item) => parseChoice(label, item, SETUPS)),
   }),
+  "--traffic": (name, text) => ({
+    shapes: list(name, text, (label, item) => parseChoice(label, item, SHAPES)),
+  }),
   "--base": (_name, text) => ({ base: text }),
   "--node": (_name, text) => ({ node: text }),
   "--search-module": (_name, text) => ({ searchModule: text }),
@@ -193,7 +201,8 @@ export const OPTION_HELP: readonly string[] = [
   "--peers redis-server,valkey-server   for commands, scripts, sessions, bullmq and bulk",
   "--auto   threads auto in place of --threads, for fresh, bullmq, bulk, rest and start",
   `--setups ${SETUPS.join()}   for application`,
-  "--base COMMIT   for start",
+  `--traffic ${SHAPES.join()}   for its plain set-up`,
+  "--base COMMIT | dist/main.js   another build, for application and start",
   "--json-module /PATH/rejson.so   for json",
   "--time-series-module /PATH/FILE.so   for time-series",
   "--search-module /PATH/FILE.so   for search and vectors",

@@ -1,13 +1,14 @@
 /** Servers that are set up as in production, for the application's traffic. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import { makeCertificate } from "../../test/support/certificate.ts";
 import { type Target, withTargets } from "../measure.ts";
 import type { Setup } from "../options.ts";
 import { COMMON, link } from "../rows/commit.ts";
 import type { ServerPlan } from "../server.ts";
 import { RATE_LIMITER } from "./mix.ts";
+import { FILL } from "./shapes.ts";
 import type { Destination } from "./traffic.ts";
 
 /** Gives the server the script that the traffic calls. */
@@ -16,7 +17,16 @@ export async function prepare({ control, server }: Target): Promise<Destination>
   return { pid: server.pid, port: server.port };
 }
 
-/** Our servers get libuv, as in a container, unless `ZEROHOP_IO` is set. */
+/** As in a container, our servers are denied io_uring, unless `ZEROHOP_IO` names a path. */
+function containerEnvironment(): NodeJS.ProcessEnv {
+  if (process.env["ZEROHOP_IO"] !== undefined) return process.env;
+  const filter = import.meta.resolve(`../../test/links/deny-io-uring${extname(import.meta.url)}`);
+  return {
+    ...process.env,
+    NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} --import ${filter}`,
+  };
+}
+
 export async function withSetup<T>(
   setup: Setup,
   servers: readonly ServerPlan[],
@@ -33,13 +43,15 @@ export async function withSetup<T>(
       ...(files && { ...files, "tls-port": String(port + 1), "tls-auth-clients": "no" }),
     }).flatMap(([name, value]) => [`--${name}`, value]),
   ];
-  const env = { ZEROHOP_IO: "libuv", ...process.env };
+  const env = containerEnvironment();
   const plans = servers.map((plan) => ({ ...plan, cores: undefined, env }));
   const primaries = plans.map((plan) => ({ ...plan, extra, morePorts: 1 }));
   try {
     return await withTargets([...primaries, ...(has("replica") ? plans : [])], async (targets) => {
       for (const [i, { server }] of targets.slice(plans.length).entries())
         await link(server, targets[i]!.server);
+      for (const { control } of setup === "plain" ? targets : [])
+        await control.call("EVAL", FILL, "0", "");
       const plain = await Promise.all(targets.slice(0, plans.length).map(prepare));
       if (files === null) return use(plain);
       const authority = files["tls-ca-cert-file"];

@@ -2,7 +2,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { extname } from "node:path";
-import { cpuBetweenNs, readCpu } from "../process-stats.ts";
+import type { Shape } from "../options.ts";
 import { trackChild } from "../server.ts";
 
 /** With TLS, `authority` is the file of the certificate to trust. */
@@ -11,21 +11,25 @@ export type Destination = {
   readonly port: number;
   readonly authority?: string;
 };
-export type TrafficOrder = { readonly to: Destination; readonly rate: number };
+export type TrafficOrder = {
+  readonly to: Destination;
+  readonly rate: number;
+  readonly shape: Shape;
+};
+/** `p99Ms` counts from when a request was due. */
 export type TrafficReport = {
   readonly requests: number;
   readonly ms: number;
   readonly p99Ms: number;
 };
-/** `cpuUs` is the server's, for each request. `p99Ms` counts from when a request was due. */
-export type TrafficFigures = TrafficReport & { readonly perSecond: number; readonly cpuUs: number };
 
 /** Sends `rate` requests a second for as long as `during` takes. */
 export type SendTraffic = (
   to: Destination,
   rate: number,
   during: () => Promise<unknown>,
-) => Promise<TrafficFigures>;
+  shape?: Shape,
+) => Promise<TrafficReport>;
 
 /** As a rate: each reply makes the next request due. */
 export const FLAT_OUT = 0;
@@ -36,7 +40,7 @@ export async function withTraffic<T>(
   use: (send: SendTraffic) => Promise<T>,
 ): Promise<T> {
   const script = new URL(`./traffic-process${extname(import.meta.url)}`, import.meta.url);
-  const child = fork(script, [JSON.stringify({ prefix, requests: smoke ? 2000 : 300_000 })]);
+  const child = fork(script, [JSON.stringify({ prefix, smoke })]);
   trackChild(child);
   const ended = new AbortController();
   child.once("exit", () => ended.abort(new Error("the traffic's process has ended")));
@@ -45,13 +49,10 @@ export async function withTraffic<T>(
     return (await once(child, "message", { signal: ended.signal }))[0];
   };
   try {
-    return await use(async (to, rate, during) => {
-      const before = readCpu(to.pid);
-      await ask({ to, rate });
+    return await use(async (to, rate, during, shape = "mix") => {
+      await ask({ to, rate, shape });
       await during();
-      const report = await ask("stop");
-      const cpuUs = cpuBetweenNs(before, readCpu(to.pid)) / 1000 / report.requests;
-      return { ...report, cpuUs, perSecond: (1000 * report.requests) / report.ms };
+      return ask("stop");
     });
   } finally {
     child.kill();

@@ -1,65 +1,81 @@
-/** Row `application`: mixed traffic on servers that are set up as in production. */
-import { setTimeout as delay } from "node:timers/promises";
+/** Row `application`: applications' traffic on servers that are set up as in production. */
+import { compareWarm, type Plan, TURN_MS, takeTurns } from "../application/comparison.ts";
 import { withSetup } from "../application/setups.ts";
-import {
-  FIXED_RATE,
-  FLAT_OUT,
-  type SendTraffic,
-  type TrafficFigures,
-  withTraffic,
-} from "../application/traffic.ts";
+import { type SendTraffic, withTraffic } from "../application/traffic.ts";
+import { withBaseOf } from "../gate-base.ts";
 import type { Options, Setup } from "../options.ts";
 import { kindsOf, peerCells, peerColumns, type Rounds } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
-import { planServer } from "../server.ts";
-import { inTurns } from "../stats.ts";
+import { planServer, type ServerPlan } from "../server.ts";
+import { pairedRatio } from "../stats.ts";
+import { formatRatio, type Table } from "../table.ts";
 
-/** A peer only needs its data. Our server also needs time for V8 to compile its code. */
-const FILL_MS = 5000;
-const WARM_UP_MS = 25_000;
+/** For each server, divided among the shapes. */
+const WARM_UP_TURNS = 240;
+const LIGHT_RATE = 300;
+const YOUNG_MS = 30_000;
 
-function figures(runs: readonly TrafficFigures[][], name: keyof TrafficFigures): Rounds {
-  return runs.map((rounds) => rounds.map((round) => round[name]));
+function cellsOf(options: Options, rounds: Rounds): string[] {
+  const peers = rounds.slice(0, kindsOf(options).length);
+  const base = rounds[peers.length];
+  const toBase = base === undefined ? [] : [formatRatio(pairedRatio(rounds[0]!, base))];
+  return [...peerCells(peers, "higher"), ...toBase];
 }
 
-function measure(options: Options, setup: Setup, send: SendTraffic): Promise<string[][]> {
-  const plans = kindsOf(options).map((kind) => planServer(options, kind, 1, undefined));
+type Run = { readonly options: Options; readonly plans: ServerPlan[]; readonly send: SendTraffic };
+
+/** New servers under a light load, from their first request on. */
+function measureYoung({ options, plans, send }: Run): Promise<string[][]> {
+  return withSetup("plain", plans, async (servers) => {
+    // A server has traffic only during its turns.
+    const load = { shape: "mix", rate: LIGHT_RATE * servers.length } as const;
+    const turns = options.smoke ? 1 : YOUNG_MS / TURN_MS / servers.length;
+    const rounds = (await takeTurns(send, servers, load, turns)).map((figure) => [figure]);
+    return [["young", "mix", ...cellsOf(options, rounds)]];
+  });
+}
+
+function measureWarm({ options, plans, send }: Run, setup: Setup): Promise<string[][]> {
+  const shapes = setup === "plain" ? options.shapes : (["mix"] as const);
+  const plan: Plan = {
+    shapes,
+    warmUpTurns: options.smoke ? 0 : WARM_UP_TURNS / shapes.length,
+    rounds: options.pairs,
+    turnsPerRound: Math.ceil((1000 * options.seconds) / TURN_MS),
+  };
   return withSetup(setup, plans, async (servers) => {
-    for (const [i, server] of options.smoke ? [] : servers.entries())
-      await send(server, FLAT_OUT, () =>
-        delay(plans[i]!.kind === "zerohop" ? WARM_UP_MS : FILL_MS),
-      );
-    const rounds = (rate: number): Promise<TrafficFigures[][]> =>
-      inTurns(servers, options.pairs, (server) =>
-        send(server, rate, () => delay(1000 * options.seconds)),
-      );
-    const busy = await rounds(FLAT_OUT);
-    const paced = await rounds(FIXED_RATE);
-    return [
-      [setup, "requests a second", ...peerCells(figures(busy, "perSecond"), "higher")],
-      [setup, "us of CPU, flat out", ...peerCells(figures(busy, "cpuUs"))],
-      [setup, "us of CPU, fixed rate", ...peerCells(figures(paced, "cpuUs"))],
-      [setup, "p99 in ms, fixed rate", ...peerCells(figures(paced, "p99Ms"))],
-    ];
+    const figures = await compareWarm(send, servers, plan);
+    return shapes.map((shape, s) => [setup, shape, ...cellsOf(options, figures[s]!)]);
+  });
+}
+
+function compare(options: Options, baseEntry?: string): Promise<Table> {
+  const plans = kindsOf(options).map((kind) => planServer(options, kind, 1, undefined));
+  if (baseEntry !== undefined)
+    plans.push(planServer({ ...options, entry: baseEntry }, "zerohop", 1, undefined));
+  return withTraffic(options, async (send) => {
+    const run = { options, plans, send };
+    const rows: string[][] = [];
+    for (const setup of options.setups) {
+      progress(`application: ${setup}`);
+      rows.push(...(await (setup === "young" ? measureYoung(run) : measureWarm(run, setup))));
+    }
+    const toBase = baseEntry === undefined ? [] : [`to ${options.base}`];
+    return {
+      title: "application: requests for each second of CPU, on 32 connections with default threads",
+      columns: ["set-up", "traffic", ...peerColumns(options), ...toBase],
+      rows,
+      notes: [
+        "CPU is the primary's. A request is all that a client sends before it waits.",
+        `young: a new server's first ${YOUNG_MS / 1000} s at ${LIGHT_RATE} requests a second.`,
+      ],
+    };
   });
 }
 
 export const application: Row = {
   name: "application",
-  summary: "an application's mixed traffic, with TLS, an AOF, a replica and eviction",
+  summary: "four shapes of applications' traffic; the mix with TLS, an AOF, a replica and eviction",
   defaults: { isAuto: true, pairs: 7, seconds: 0.8 },
-  run: (options) =>
-    withTraffic(options, async (send) => {
-      const rows: string[][] = [];
-      for (const setup of options.setups) {
-        progress(`application: ${setup}`);
-        rows.push(...(await measure(options, setup, send)));
-      }
-      return {
-        title: "application: mixed traffic on 32 connections, default threads",
-        columns: ["set-up", "figure", ...peerColumns(options)],
-        rows,
-        notes: [`CPU is the primary's, for one request. The fixed rate is ${FIXED_RATE} a second.`],
-      };
-    }),
+  run: (options) => withBaseOf(options, (entry) => compare(options, entry)),
 };

@@ -3,12 +3,12 @@ import { execFile } from "node:child_process";
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
-import { withBase } from "../gate-base.ts";
-import { type Options, threadsText, UsageError } from "../options.ts";
+import { withBaseOf } from "../gate-base.ts";
+import { type Options, threadsText } from "../options.ts";
 import { peerCells } from "../peers.ts";
 import { residentBytes } from "../process-stats.ts";
 import { progress, type Row } from "../row.ts";
-import { entryOf, findRoot, planServer, withServers } from "../server.ts";
+import { entryOf, planServer, withServers } from "../server.ts";
 import { figure, inTurns, summarize } from "../stats.ts";
 import { formatSummary, type Table } from "../table.ts";
 
@@ -73,11 +73,5 @@ export const start: Row = {
   name: "start",
   summary: "start of a server and of the test kit, and RSS at rest, beside an earlier commit",
   defaults: { threads: [2], pairs: 11 },
-  run(options) {
-    if (options.base === undefined) return compare(options);
-    return withBase(findRoot(), options.base, (base) => {
-      if (base.kind === "none") throw new UsageError(`--base: ${base.reason}`);
-      return compare(options, base.entry);
-    });
-  },
+  run: (options) => withBaseOf(options, (entry) => compare(options, entry)),
 };
