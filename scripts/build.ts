@@ -351,8 +351,8 @@ const startedAt = new Date(Date.now() + 1);
 const names = await computed(COMPUTED);
 await Promise.all(entries.map(bundle));
 pruneBundles(entries);
-for (const [name, { folder, script }] of Object.entries(WRAPPERS))
-  replaceIfChanged(join(dist, folder, name), Buffer.from(script), true);
+for (const [path, script] of Object.entries(WRAPPERS))
+  replaceIfChanged(join(dist, path), Buffer.from(script), true);
 writeStamp(root, "bundles", startedAt);
 if (!bundlesOnly && entries.some((entry) => entry.subpath !== undefined)) {
   declarations();

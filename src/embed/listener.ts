@@ -2,6 +2,7 @@
 
 import { StoreError } from "../api/errors.ts";
 import { errorText } from "../env/config-host.ts";
+import { noteStoreListener } from "../env/kit-listeners.ts";
 import { UNIX_PATH_BYTES_MAX } from "../env/runtime.ts";
 import {
   type Listener as Listening,
@@ -72,6 +73,7 @@ export class Listener extends Connections {
   private opened(listening: Listening): Listening {
     const { thread } = this;
     this.listening = listening;
+    noteStoreListener(this.endpoint.path || listening.port, true);
     if (!thread.isOpen) {
       this.halt();
       thread.attend();
@@ -90,7 +92,9 @@ export class Listener extends Connections {
   }
 
   protected override stopListening(): void {
-    this.listening?.close();
+    if (this.listening === null) return;
+    noteStoreListener(this.endpoint.path || this.listening.port, false);
+    this.listening.close();
     this.listening = null;
   }
 }

@@ -33,6 +33,7 @@ async function runHost(terminal: Terminal): Promise<RunHost> {
         redirect,
         flagsAsOptions(directives),
         announceTargets(directives),
+        say,
       );
     },
   };

@@ -10,6 +10,13 @@ export function startTree(
   flags: RedirectFlags,
   directives: ServerOptions,
   targets: TreeTargets,
+  say: (text: string) => void,
 ): Promise<Tree> {
-  return serveTree(new LazyEngine(ownEngine), { ...flags, directives, targets, env: process.env });
+  return serveTree(new LazyEngine(ownEngine), {
+    ...flags,
+    directives,
+    targets,
+    say,
+    env: process.env,
+  });
 }

@@ -1,17 +1,26 @@
 /** The preload of `zerohop run --redirect`. npm, compilers and test workers all load it. */
 import { installDivertHooks } from "../env/divert-hooks.ts";
-import { addToChildEnvironments } from "../env/process/child-environments.ts";
+import { watchEnvReads } from "../env/files/env-reads.ts";
+import { forgetClosedKitListeners } from "../env/kit-listeners.ts";
+import { adaptChildren } from "../env/process/child-environments.ts";
+import { restoreDropped } from "../testing/redirect/node-wrapper.ts";
 import { TreeMember } from "../testing/redirect/tree-member.ts";
-import { settingsIn, treeVariables } from "../testing/redirect/tree-protocol.ts";
+import { settingsIn, treeCommand, treeVariables } from "../testing/redirect/tree-protocol.ts";
+
+restoreDropped(process.env);
 
 const settings = settingsIn(process.env);
 
 if (settings !== null)
-  addToChildEnvironments((env) =>
+  adaptChildren(
     // The child may be the first process of a nested tree.
-    treeVariables(import.meta.dirname, settingsIn(env) ?? settings, env),
+    (env) => treeVariables(import.meta.dirname, settingsIn(env) ?? settings, env),
+    (words, cwd) => treeCommand(import.meta.dirname, words, cwd),
   );
+if (settings?.standIn) watchEnvReads();
+// From here on, stores note where they listen.
+forgetClosedKitListeners();
 
-const member = new TreeMember(settings, process.env);
+const member = new TreeMember(settings, process.env, process.argv);
 member.adaptUrl();
 installDivertHooks(member);

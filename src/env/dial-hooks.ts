@@ -9,6 +9,7 @@
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { workerShared } from "./sandbox.ts";
 import type { DialedSocket, DialOptions } from "./sockets/in-process/memory-socket-dial.ts";
 
@@ -33,6 +34,7 @@ export type DialHooks = {
   skipsLookup(host: string, callers: readonly Caller[]): boolean;
 };
 
+type Site = { readonly scriptName: string; readonly functionName: string };
 type AnyFunction = (this: never, ...values: unknown[]) => unknown;
 
 /** Enough to see past spies, tracing libraries and a second hook of ours. */
@@ -144,18 +146,26 @@ export function replace(holder: object, name: string, replacement: Replacement):
   Reflect.set(holder, name, hooked);
 }
 
+function callerOf(source: string | null | undefined, name: string | null): Caller {
+  const file = source?.startsWith("file:///") ? fileURLToPath(source) : (source ?? "");
+  return { file: file.replaceAll("\\", "/"), name: name ?? "" };
+}
+
 /** Asks for V8's call sites: the text of a stack depends on source maps and on the test runner. */
 function callersOf(callee: AnyFunction): Caller[] {
+  if (Object.isFrozen(Error)) {
+    // Under --frozen-intrinsics. Node 20 has no other way, so there every client is unknown.
+    const util = process.getBuiltinModule("node:util") as { getCallSites?(count: number): Site[] };
+    const sites = util.getCallSites?.(CALLERS_MAX + 2) ?? [];
+    return sites.slice(2).map((site) => callerOf(site.scriptName, site.functionName));
+  }
   const { prepareStackTrace, stackTraceLimit } = Error;
   const holder: { stack?: NodeJS.CallSite[] } = {};
   try {
     Error.prepareStackTrace = (_, sites) => sites;
     Error.stackTraceLimit = CALLERS_MAX;
     Error.captureStackTrace(holder, callee);
-    return holder.stack!.map((site) => ({
-      file: (site.getFileName() ?? "").replaceAll("\\", "/"),
-      name: site.getFunctionName() ?? "",
-    }));
+    return holder.stack!.map((site) => callerOf(site.getFileName(), site.getFunctionName()));
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   }

@@ -37,6 +37,8 @@ export type DivertHooks = Pick<DialHooks, "skipsLookup"> & {
 /** The parts of a `tls.TLSSocket` that Node does not document. */
 type TlsInside = { _start: unknown; _unrefTimer(): void };
 
+type Written = (error?: NodeJS.ErrnoException | null) => void;
+
 /** No server can listen there. */
 const NOWHERE = isWindows ? "NUL" : "/dev/null";
 
@@ -45,6 +47,7 @@ export function installDivertHooks(hooks: DivertHooks): void {
   const open = (socket: Socket, { header, path, refusal }: Diversion): Socket => {
     connect.call(socket, { path: path !== null && isOwnPath(path) ? path : NOWHERE });
     socket.write(header);
+    readAfterPeerCloses(socket);
     (socket as EventEmitter).once(errorMonitor, (error: NodeJS.ErrnoException) => {
       if (error.syscall !== "connect") return;
       Object.assign(error, { code: "ECONNREFUSED", message: `connect ECONNREFUSED ${refusal}` });
@@ -70,6 +73,21 @@ export function installDivertHooks(hooks: DivertHooks): void {
     return real();
   });
   hookLookups(hooks.skipsLookup);
+}
+
+/**
+ * On a local socket the first write after the peer's close fails, and Node then drops the replies
+ * that it has yet to read, such as that of QUIT. Over TCP that write succeeds, so here it does too.
+ */
+function readAfterPeerCloses(socket: Socket): void {
+  const { _write: write, _writev: writev } = socket;
+  const forgiving = (done: Written): Written => {
+    return (error) => done(error?.code === "EPIPE" || error?.code === "ECONNRESET" ? null : error);
+  };
+  socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, forgiving(done));
+  if (writev) socket._writev = (chunks, done) => writev.call(socket, chunks, forgiving(done));
+  // A closed socket may connect again, to something else.
+  socket.once("close", () => Object.assign(socket, { _write: write, _writev: writev }));
 }
 
 /** Makes a TLS socket pass its plain text to `plain`. Its own handle never connects. */

@@ -21,7 +21,22 @@ function listeners(): Map<string, State> {
 
 /** Takes a port of loopback, or the path of a unix socket. */
 export function noteKitListener(at: number | string, state: State): void {
-  const all = listeners().set(typeof at === "number" ? `localhost:${at}` : at, state);
+  share(listeners().set(addressAt(at), state));
+}
+
+/** Notes where an embedded store listens. It does nothing in a thread that redirects no clients. */
+export function noteStoreListener(at: number | string, isOpen: boolean): void {
+  if (!(LISTENERS in workerShared)) return;
+  if (isOpen) listeners().set(addressAt(at), "open");
+  else listeners().delete(addressAt(at));
+  share(listeners());
+}
+
+function addressAt(at: number | string): string {
+  return typeof at === "number" ? `localhost:${at}` : at;
+}
+
+function share(all: ReadonlyMap<string, State>): void {
   const open = [...all.keys()].filter((address) => all.get(address) === "open");
   if (open.length > 0) process.env[VARIABLE] = open.join("\n");
   else delete process.env[VARIABLE];

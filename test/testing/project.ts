@@ -93,7 +93,7 @@ export class Project {
   }
 
   /** Runs Node, which must succeed with that many connections to the listener. Returns its output. */
-  async run(words: readonly string[], dials = 0): Promise<string> {
+  async run(words: readonly string[], dials = 0, within = "."): Promise<string> {
     const { folder } = this;
     const environment = {
       NO_COLOR: "1",
@@ -102,7 +102,7 @@ export class Project {
       REAL_PORT: String(this.realPort),
     };
     this.dials = 0;
-    const options = { folder, environment, limitMs: 300_000 };
+    const options = { folder: path.join(folder, within), environment, limitMs: 300_000 };
     const { code, stderr, stdout } = await runProgram(process.execPath, words, options);
     const output = stdout + stderr;
     assert.equal(code, 0, output);

@@ -1,5 +1,7 @@
 /** `zerohop run --redirect`: a tree of processes that shares its servers, and dials nothing. */
 import assert from "node:assert/strict";
+import { symlinkSync, writeFileSync } from "node:fs";
+import path from "node:path";
 import { before, test } from "node:test";
 import { needs, needsPosix, requireTool } from "../support/environment.ts";
 import { PRELUDE } from "./client-suites.ts";
@@ -103,6 +105,80 @@ test("a script that replaces NODE_OPTIONS is redirected too", needsPosix("a shel
     assert.equal(await underRun(["sh", "-c", "cd own; node --run test"]), "null\nown\n");
 });
 
+test("a Node that the project pins is redirected too", needsPosix("a shell"), async () => {
+  const test = `NODE_OPTIONS=--title=own node -p 'require("../read.cjs"), process.argv[3]' - $REAL_PORT`;
+  project.write({
+    "pinned/package.json": JSON.stringify({ scripts: { test } }),
+    "pinned/node_modules/.bin/other": "",
+    "pinned/src/other": "",
+  });
+  symlinkSync(process.execPath, path.join(project.folder, "pinned/node_modules/.bin/node"));
+  // A runner that finds its shell on the PATH.
+  const runner = 'cd pinned; exec env PATH="$PWD/node_modules/.bin:$PATH" sh -c "$0 a"';
+  assert.equal(await underRun(["sh", "-c", runner, test]), "null\na\n");
+  // Like pnpm, this one takes its shell from a setting.
+  const pnpm = `#!/bin/sh
+    [ "$1" = config ] && exec echo undefined
+    PATH=$PWD/node_modules/.bin:$PATH exec "\${pnpm_config_script_shell:-/bin/sh}" -c "$1 b"`;
+  writeFileSync(path.join(project.folder, "pinned/pnpm"), pnpm, { mode: 0o755 });
+  const run = ["../node_modules/zerohop/dist/main.js", "run", "--redirect", "--"];
+  for (const words of [
+    ["./pnpm"],
+    ["env", `PATH=${process.env["PATH"]}:.`, "node", ...run, "pnpm"],
+  ])
+    assert.equal(await project.run([...run, ...words, test], 0, "pinned"), "null\nb\n");
+  if (process.version.startsWith("v20.")) return;
+  const script = `cd pinned/src; node --run test -- "a 'b"; ! node --run missing 2>/dev/null`;
+  assert.equal(await underRun(["sh", "-c", script]), "null\na 'b\n");
+  await runs(`process.chdir("pinned"); assert.equal(node(["--run=test", "--", "c"]), "null\\nc")`);
+});
+
+test("a wrapper passes on variables that no shell could name", needsPosix("a shell"), async () => {
+  const shown = `JSON.stringify([process.env["DRY-RUN"], process.env["a.b"], process.env.__ZEROHOP_DROPPED])`;
+  const words = ["env", "DRY-RUN=x=1\n* y", "a.b=", "node", "-p", shown];
+  assert.equal(await underRun(words), '["x=1\\n* y","",null]\n');
+});
+
+test("children with --permission or --frozen-intrinsics run", () =>
+  runs(`await new Redis(port, "localhost").set("k", "v");
+    const flag = process.version.startsWith("v20.") ? "--experimental-permission" : "--permission";
+    const flags = ["--no-warnings", flag, "--allow-fs-read=" + require("node:path").resolve("guard.cjs")];
+    assert.equal(node([...flags, "-p", "1"]), "1");
+    const dial = 'require("net").connect(6379).on("data", (d) => (console.log("" + d), process.exit())).write("PING\\\\n")';
+    assert.equal(node(["--no-warnings", "--frozen-intrinsics", "-e", dial]), "+PONG")`));
+
+test("the reply to QUIT arrives although another command follows it", () =>
+  runs(`const socket = net.connect(6379).on("error", assert.fail);
+    socket.write("PING\\r\\n");
+    await once(socket, "data");
+    socket.write("QUIT\\r\\n");
+    // The server has closed the connection once it has served another process.
+    node(["read.cjs", 6379]);
+    socket.write("PING\\r\\n");
+    assert.equal((await socket.toArray()).join(""), "+OK\\r\\n")`));
+
+test("HTTP is left alone at an address that a Redis variable names", () =>
+  runs(`const http = require("node:http");
+    const server = http.createServer((_, reply) => reply.end("ok")).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const own = (process.env.REDIS_PROXY_PORT = server.address().port);
+    assert.equal(await (await fetch("http://127.0.0.1:" + own)).text(), "ok");
+    const [reply] = await once(http.get("http://127.0.0.1:" + own), "response");
+    assert.equal((await reply.toArray()).join(""), "ok");
+    const greet = async () => String(await once(net.connect(own).end("PING\\r\\n"), "data"));
+    assert.equal(await greet(), "+PONG\\r\\n");
+    delete process.env.REDIS_PROXY_PORT;
+    process.env.REDIS_EXPORTER_PORT = own;
+    assert.match(await greet(), /^HTTP/)`));
+
+test("zerohop cli is redirected, and the program's own store is not", () =>
+  runs(`await new Redis(port).set("k", "v");
+    assert.equal(node(["node_modules/zerohop/dist/main.js", "cli", "-p", port, "get", "k"]), "v");
+    const store = require("zerohop").open();
+    store.set("k", "store");
+    const address = await store.listen();
+    assert.equal(await new Redis(address.port).get("k"), "store")`));
+
 test("an unknown client fails before its first command, and other protocols pass", () =>
   runs(`process.removeAllListeners("warning");
     const server = net.createServer().listen(0, "127.0.0.1");
@@ -117,11 +193,13 @@ test("an unknown client fails before its first command, and other protocols pass
     assert.deepEqual(await send("*1\\r\\n$8\\r\\nFLUSHALL\\r\\n"), ["", true]);
     assert.deepEqual(await send("*", "1\\r\\n", Buffer.from("$4\\r\\nSAVE\\r\\n")), ["*1\\r\\n", true]);
     assert.deepEqual(await send("PING\\r\\nDEL k\\r\\n"), ["", true]);
-    for (const line of ["set k v", "Del k", " DEL k", "incr n", "GET k", "get k\\nhset h a b"])
+    for (const line of ["set k v", "Del k", " DEL k", "incr n", "GET k", "client kill id 1", "DEBUG reload", "get k\\nhset h a b"])
       assert.deepEqual(await send(line + "\\r\\n"), ["", true], line);
     for (const text of ["get k\\r\\nincr k 1\\r\\n", "set k 0 -1 1 noreply\\r\\n", "watch tube\\r\\n", "GET /\\r\\n"])
       assert.deepEqual(await send(text), [text, false]);
     for (const text of ["COPY / HTTP/1.1\\r\\n\\r\\n", "set k 0 0 1\\r\\nv\\r\\n", "\\0\\0\\0\\x08", "* OK\\r\\n"])
+      assert.deepEqual(await send(text), [text, false]);
+    for (const text of ["Client connected\\n", "DEBUG cache is warm\\n", "memory used=1\\n"])
       assert.deepEqual(await send(text), [text, false]);
     const encoded = net.connect(server.address().port, "127.0.0.1").on("error", () => {});
     const error = await new Promise((done) => encoded.write(btoa("DEL k\\n"), "base64", done));
@@ -262,6 +340,7 @@ test("under Jest, globalSetup shares with plain files, and a file with the line 
 
 test("bad flags are refused before the program runs", async () => {
   await assert.rejects(underRun(["none"], ["--dir", "data"]), /leave out --dir/);
+  await assert.rejects(underRun(["none"], ["--keep-env", "--port=0"]), /leave out --port/);
   await assert.rejects(
     underRun(["none"], ["--pass-through", "http://db.invalid"]),
     /must be a Redis URL/,

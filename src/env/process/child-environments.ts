@@ -1,4 +1,4 @@
-/** Lets a preload change the environment of every process and thread that this thread starts. */
+/** Lets a preload adapt every process and thread that this thread starts. */
 import childProcess from "node:child_process";
 import threads from "node:worker_threads";
 import { replace } from "../dial-hooks.ts";
@@ -6,13 +6,21 @@ import { replace } from "../dial-hooks.ts";
 /** The variables to set in an environment. */
 export type Additions = (env: NodeJS.ProcessEnv) => Readonly<Record<string, string>>;
 
-type Options = { readonly env?: NodeJS.ProcessEnv };
+/** Takes and returns a program and its arguments. */
+export type Rewrite = (words: readonly string[], cwd: string) => string[];
+
+type Options = { readonly env?: NodeJS.ProcessEnv; readonly cwd?: unknown };
+type Spawning = Options & { file: string; args: string[]; envPairs?: string[] };
 
 function isObject(value: unknown): value is object {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-export function addToChildEnvironments(additions: Additions): void {
+function folderOf(options: Options | undefined): string {
+  return typeof options?.cwd === "string" ? options.cwd : ".";
+}
+
+export function adaptChildren(additions: Additions, rewrite: Rewrite): void {
   const extended = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => {
     const copy: NodeJS.ProcessEnv = {};
     // Node passes inherited properties on too.
@@ -21,10 +29,12 @@ export function addToChildEnvironments(additions: Additions): void {
   };
   // All asynchronous functions end here, also in their promisified forms.
   replace(childProcess.ChildProcess.prototype, "spawn", (_child, [first], _callers, real) => {
-    const options = first as { envPairs?: string[] } | undefined;
+    const options = first as Spawning | undefined;
     if (options?.envPairs !== undefined) {
       const env = Object.fromEntries(options.envPairs.map((pair) => pair.split(/(?!^)=(.*)/s)));
       options.envPairs = Object.entries(extended(env)).map((pair) => pair.join("="));
+      const [file, ...rest] = rewrite([options.file, ...options.args.slice(1)], folderOf(options));
+      Object.assign(options, { file, args: [options.args[0], ...rest] });
     }
     return real();
   });
@@ -33,6 +43,10 @@ export function addToChildEnvironments(additions: Additions): void {
       const at = name === "execSync" || isObject(values[1]) ? 1 : 2;
       const options = values[at] as Options | undefined;
       values[at] = { ...options, env: extended(options?.env ?? process.env) };
+      if (Array.isArray(values[1])) {
+        const [file, ...rest] = rewrite([values[0], ...values[1]].map(String), folderOf(options));
+        if (typeof values[0] === "string") values.splice(0, 2, file, rest);
+      }
       return real();
     });
   threads.Worker = new Proxy(threads.Worker, {

@@ -34,6 +34,8 @@ type Options = Place & {
 
 const LOOPBACK: readonly string[] = ["", "0.0.0.0", "127.0.0.1", "::1"];
 const REDIS_URL = /^(?:redis|valkey)s?:\/\//i;
+/** Ends the stem of a variable that names a service beside Redis, as in `REDIS_EXPORTER_PORT`. */
+const COMPANION = /(?:_HTTPS?|_REST|COMMANDER|EXPORTER|INSIGHT)_?$/;
 const SCHEME = /^(?:(?:redis|valkey)s?:)?\/\//i;
 /** What follows the scheme. The login may contain anything. */
 const SERVER =
@@ -151,7 +153,7 @@ export function placesInEnvironment(env: Readonly<Record<string, string | undefi
     const value = env[name] ?? "";
     const [, stem, kind] =
       /^(.*(?:REDIS|VALKEY).*)(UR[LI]|ADDR(?:ESS)?|HOST|PORT)$/.exec(name) ?? [];
-    if (kind === undefined && !REDIS_URL.test(value)) return [];
+    if ((kind === undefined || COMPANION.test(stem!)) && !REDIS_URL.test(value)) return [];
     if (kind === "PORT" && env[`${stem}HOST`]) return [];
     const place = placeOfText(value);
     if (place === null) return [];

@@ -15,8 +15,20 @@ const MEMCACHED =
   /^(?:(?:set|append) \S+ \d+ -?\d+|(?:incr|decr|touch) \S+) -?\d+(?: noreply)?\s*$/;
 const LINE_BYTES_MAX = 65_536;
 
-function isInlineCommand(word: string): boolean {
+/** Log lines begin with this word too. These subcommands change data or stop a server. */
+const DEBUG_THAT_HARMS =
+  /^(?:change-repl-id|crash-and-recover|flushall|loadaof|oom|panic|populate|reload|restart|segfault|sleep|set-\S+)$/;
+
+function isCommandName(word: string): boolean {
   return COMMAND_NAMES.includes(word.toLowerCase());
+}
+
+/** "Client connected" is no command, since CLIENT has no such subcommand. */
+function isInlineCommand(line: string): boolean {
+  const [name = "", second = ""] = line.toLowerCase().replace(/["']/g, "").split(/\s+/);
+  if (name === "debug") return DEBUG_THAT_HARMS.test(second);
+  const hasSubcommands = name !== "command" && isCommandName(`${name}|help`);
+  return isCommandName(hasSubcommands ? `${name}|${second}` : name);
 }
 
 /** `wasGreeted`: the server spoke first, which Redis never does. */
@@ -30,11 +42,11 @@ export function judgeFirstBytes(sent: string, wasGreeted: boolean): Verdict {
     const word = /^\S*/.exec(line)![0];
     const isCommon = COMMON_WORD.test(word) || COMMON_READ.test(line);
     if (end < 0) {
-      const mayBeCommand = /^[\w.]{0,32}$/.test(line) || isCommon || isInlineCommand(word);
+      const mayBeCommand = /^[\w.]{0,32}$/.test(line) || isCommon || isCommandName(word);
       return mayBeCommand && sent.length < LINE_BYTES_MAX ? "undecided" : "pass";
     }
     if (VERSIONED.test(line) || MEMCACHED.test(line)) return "pass";
-    if (!isCommon) return isInlineCommand(word) ? "refuse" : "pass";
+    if (!isCommon) return isInlineCommand(line) ? "refuse" : "pass";
     rest = rest.slice(end + 1);
   }
   return "refuse";

@@ -5,7 +5,7 @@
 import { type Caller, packageNameOf } from "../../env/dial-hooks.ts";
 
 /** "ioredis" is that package alone; its forks, such as iovalkey, are "other". */
-export type ClientKind = "ioredis" | "zerohop" | "other";
+export type ClientKind = "ioredis" | "zerohop" | "other" | "http";
 
 const IOREDIS_DIALER = /^(.*)\/built\/connectors\/StandaloneConnector\.js$/;
 /** Counts only as the direct caller: it also emits events, whose listeners may dial anything. */
@@ -18,7 +18,16 @@ const OTHER_DIALERS: readonly (readonly [file: RegExp, name: RegExp])[] = [
   [/\/index\.js$/, /(?:^|\.)create_stream$/],
 ];
 
+/** These frames only open connections: none of them calls the application's handlers. */
+const HTTP_DIALERS: readonly (readonly [file: RegExp, name: RegExp])[] = [
+  [/^node:(?:_http_agent|https|internal\/https?\/agent)$/, /create(?:Connection|Socket)$/],
+  [/^node:(?:_http_|internal\/http\/)client$/, /ClientRequest$/],
+  [/^node:internal\/http2\/core$/, /connect$/],
+  [/^node:internal\/deps\/undici\/undici$|\/undici\/lib\/core\/connect\.js$/, /connect$/],
+];
+
 const OWN_CLIENT = /^(.*)\/dist\/client\.cjs$/;
+const OWN_TOOLS = /^(.*)\/dist\/tools\.js$/;
 const OWN_SERVER = /^(.*)\/dist\/(?:engine|server|local-cluster)\.cjs$/;
 
 const names = new Map<string, string>();
@@ -39,10 +48,19 @@ export function dialingClient(callers: readonly Caller[]): ClientKind | null {
     if (match) return kindOf(match[1]!);
     const own = /^dial\d*$/.test(name) && OWN_CLIENT.exec(file);
     if (own && nameOf(own[1]!) === "zerohop") return "zerohop";
-    if (OTHER_DIALERS.some(([files, names]) => files.test(file) && names.test(name)))
-      return "other";
+    const matches = ([files, names]: readonly [RegExp, RegExp]): boolean =>
+      files.test(file) && names.test(name);
+    if (OTHER_DIALERS.some(matches)) return "other";
+    if (HTTP_DIALERS.some(matches)) return "http";
   }
   return null;
+}
+
+/** True for `zerohop cli`. With `--dir` it looks after a real server, like the other tools. */
+export function isCliDialing(callers: readonly Caller[], argv: readonly string[]): boolean {
+  const isCli = argv[2] === "cli" && !argv.some((word) => /^--dir(?:=|$)/.test(word));
+  const tools = isCli && callers.find(({ file }) => OWN_TOOLS.test(file));
+  return tools ? nameOf(OWN_TOOLS.exec(tools.file)![1]!) === "zerohop" : false;
 }
 
 /** True for the links of a ZeroHop server, such as a node of the kit's cluster, to its peers. */

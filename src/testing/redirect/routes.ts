@@ -23,6 +23,8 @@ export type Decision = Route | "closed" | "other";
 
 export class Routes {
   reach: Reach;
+  /** Servers that count as if the environment named them. */
+  named: readonly Place[] = [];
   /** By address, or by host with `ANY_PORT`. */
   private readonly routes: Map<string, Route> = new Map();
 
@@ -63,14 +65,15 @@ export class Routes {
   }
 
   private covers(client: ClientKind | null): boolean {
-    return this.reach === "all" ? client !== null : client === this.reach;
+    return this.reach === "all" ? client !== null && client !== "http" : client === this.reach;
   }
 
   /** A bundled or unknown client is taken by its address, so that it fails safe. */
   private takes(place: Place, client: ClientKind | null, env: NodeJS.ProcessEnv): boolean {
     if (this.covers(client) || isMadeUp(place)) return true;
-    if (this.reach !== "all") return false;
+    if (this.reach !== "all" || client === "http") return false;
     if (!place.path && [DEFAULT_PORT, SENTINEL_PORT].includes(endpointOf(place).port)) return true;
-    return placesInEnvironment(env).some((other) => addressOf(other) === addressOf(place));
+    const named = [...this.named, ...placesInEnvironment(env)];
+    return named.some((other) => addressOf(other) === addressOf(place));
   }
 }

@@ -2,19 +2,20 @@
 import type { Caller, Dial } from "../../env/dial-hooks.ts";
 import type { Diversion, DivertHooks } from "../../env/divert-hooks.ts";
 import { envFiles, workingDirectory } from "../../env/files/env-files.ts";
+import { loadedEnvFiles } from "../../env/files/env-reads.ts";
 import { folderPorts } from "../../env/folder-ports.ts";
 import { warnApplication } from "../../env/log.ts";
 import type { WriteGuard } from "../../env/write-guard.ts";
 import { addressOf, databaseOf, endpointOf, type Place, placesInEnvironment } from "./addresses.ts";
 import { judgeFirstBytes } from "./first-bytes.ts";
-import { dialingClient, isServerDialing } from "./known-clients.ts";
+import { dialingClient, isCliDialing, isServerDialing } from "./known-clients.ts";
 import { projectServer } from "./project-server.ts";
 import { Routes } from "./routes.ts";
 import type { Header, TreeSettings } from "./tree-protocol.ts";
 
 const GLIDE_WARNING =
   "zerohop run --redirect does not cover GLIDE, which connects from native code. " +
-  "It reaches the real server unless it takes its address from REDIS_URL";
+  "It reaches the real server unless it takes its address from the REDIS_URL that run sets";
 
 function isFolderServer(place: Place): boolean {
   const { host, port } = endpointOf(place);
@@ -24,15 +25,18 @@ function isFolderServer(place: Place): boolean {
 export class TreeMember implements DivertHooks {
   private readonly settings: TreeSettings | null;
   private readonly env: NodeJS.ProcessEnv;
+  private readonly argv: readonly string[];
   private readonly routes: Routes = new Routes("all");
   private readonly warned: Set<string> = new Set();
   /** The address in the project's `.env`, which the replaced `REDIS_URL` hides. */
   private projectAddress: string | null = null;
 
   /** Without settings, all Redis clients are refused. */
-  constructor(settings: TreeSettings | null, env: NodeJS.ProcessEnv) {
+  constructor(settings: TreeSettings | null, env: NodeJS.ProcessEnv, argv: readonly string[]) {
+    this.argv = argv;
     this.settings = settings;
     this.env = env;
+    this.routes.named = settings?.named ?? [];
     this.routes.set(settings?.intercept ?? [], "memory");
     this.routes.set(settings?.passThrough ?? [], "network");
   }
@@ -41,17 +45,17 @@ export class TreeMember implements DivertHooks {
   adaptUrl(): void {
     const { env } = this;
     const { REDIS_URL } = env;
-    const own = this.behindStandIn(placesInEnvironment({ REDIS_URL })[0]);
+    if (!this.isStandIn(placesInEnvironment({ REDIS_URL })[0])) return;
+    const own = projectServer(envFiles(), [], env)?.place;
     if (own === undefined) return;
     this.projectAddress = addressOf(own);
     if (this.routes.of(own) === "network") delete env["REDIS_URL"];
     else if (own.db) env["REDIS_URL"] = REDIS_URL!.replace(/(?:\/\d+)?$/, `/${databaseOf(own)}`);
   }
 
-  private behindStandIn(place: Place | undefined): Place | undefined {
+  private isStandIn(place: Place | undefined): boolean {
     const port = this.settings?.standIn;
-    const isStandIn = port && place && addressOf(place) === addressOf({ port });
-    return isStandIn ? projectServer(envFiles(), this.env) : undefined;
+    return Boolean(port && place && addressOf(place) === addressOf({ port }));
   }
 
   readonly skipsLookup = (host: string, callers: readonly Caller[]): boolean =>
@@ -64,10 +68,14 @@ export class TreeMember implements DivertHooks {
     if (decision === "network") return null;
     if (decision === "other") {
       if (isServerDialing(callers) || isFolderServer(place)) return null;
-      if (addressOf(place) !== this.projectAddress) return this.guardOf(place);
+      const isProjects = client !== "http" && addressOf(place) === this.projectAddress;
+      if (!isProjects && !isCliDialing(callers, this.argv)) return this.guardOf(place);
     }
     const header: Header = {
-      place: this.behindStandIn(place) ?? place,
+      place,
+      own: this.isStandIn(place)
+        ? projectServer(envFiles(), loadedEnvFiles(), this.env)
+        : undefined,
       takesEither: client === "zerohop",
       project: { folder: workingDirectory(), variable: this.env["ZEROHOP_TARGET"] },
     };

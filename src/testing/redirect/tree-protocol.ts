@@ -9,16 +9,22 @@
  * A redirected connection goes to the socket of `run`. It begins with a line of JSON, the `Header`.
  */
 
-import { exists } from "../../env/files/paths.ts";
+import { absolutePath, exists } from "../../env/files/paths.ts";
+import { foldersAbove, hasPinnedNode } from "../../env/files/project-folders.ts";
 import { isWindows } from "../../env/runtime.ts";
 import type { Place } from "./addresses.ts";
-import { PRELOAD_FILE, SETTINGS_MARK, WRAPPERS } from "./node-wrapper.ts";
+import { PRELOAD_FILE, PROGRAM_FLAG, SETTINGS_MARK, WRAPPER_FOLDERS } from "./node-wrapper.ts";
+import type { ProjectServer } from "./project-server.ts";
 
 export type TreeSettings = {
   /** Of the socket. */
   readonly path: string;
   readonly intercept: readonly Place[];
   readonly passThrough: readonly Place[];
+  /** The servers in the environment of `run`. A child that lacks the variables may dial them too. */
+  readonly named: readonly Place[];
+  /** Only then does pnpm need its wrapper. */
+  readonly pinsNode: boolean;
   /** The port in `REDIS_URL`, if that was unset before. It stands for each project's own server. */
   readonly standIn: number | null;
 };
@@ -29,6 +35,8 @@ export type Project = { readonly folder: string; readonly variable: string | und
 export type Header = {
   /** What the client has dialed. */
   readonly place: Place;
+  /** If that is the stand-in: the server of the process's `.env` files. */
+  readonly own: ProjectServer | undefined;
   /** See `FileServers.directoryAt`. */
   readonly takesEither: boolean;
   readonly project: Project;
@@ -59,14 +67,38 @@ export function treeVariables(
     ),
   };
   if (isWindows || !env["PATH"]) return variables;
-  const [node, bun] = [WRAPPERS.node, WRAPPERS.bun].map((one) => `${folder}/${one.folder}`);
+  const { bun, node, pnpm } = WRAPPER_FOLDERS;
+  const own = [bun, node, pnpm].map((name) => `${folder}/${name}`);
   const others = env["PATH"]
     .split(":")
-    .filter((one) => one !== node && one !== bun && !one.includes(SETTINGS_MARK));
-  // Tools choose Bun if they find it.
-  const wrappers = others.some((one) => exists(one, "bun")) ? [node, bun] : [node];
+    .filter((one) => !own.includes(one) && !one.includes(SETTINGS_MARK));
+  // Tools choose Bun or pnpm if they find it.
+  const has = (program: string): boolean => others.some((one) => exists(one, program));
+  const needed = [node, has("bun") && bun, settings.pinsNode && has("pnpm") && pnpm];
+  const wrappers = needed.filter(Boolean).map((name) => `${folder}/${name}`);
   const spelled = text.match(NAME_PIECES)!.map((piece) => marked + piece);
   return { ...variables, PATH: [...wrappers, ...others, ...spelled].join(":") };
+}
+
+/** A command that names its program by a full path misses the wrappers, so it is adapted here. */
+export function treeCommand(folder: string, words: readonly string[], cwd: string): string[] {
+  const [program = "", ...rest] = words;
+  if (
+    !isWindows &&
+    program.endsWith("/pnpm") &&
+    !program.startsWith(folder) &&
+    hasPinnedNode(foldersAbove(absolutePath(cwd)))
+  )
+    return [`${folder}/${WRAPPER_FOLDERS.pnpm}/pnpm`, PROGRAM_FLAG, program, ...rest];
+  if (!/(?:^|[\\/])node(?:\.exe)?$/.test(program)) return [...words];
+  const end = rest.findIndex((word) => !word.startsWith("-"));
+  const has = (flag: RegExp): boolean =>
+    rest.some((word, i) => (end < 0 || i < end) && flag.test(word));
+  if (!isWindows && has(/^--run(?:=|$)/) && hasPinnedNode(foldersAbove(absolutePath(cwd))))
+    return [`${folder}/${WRAPPER_FOLDERS.node}/node`, ...rest];
+  const grant = `--allow-fs-read=${absolutePath(folder, PRELOAD_FILE)}`;
+  const needsGrant = has(/^--(?:experimental-)?permission$/) && !rest.includes(grant);
+  return needsGrant ? [program, grant, ...rest] : [...words];
 }
 
 /** Those of the innermost `run`. Null if a program has removed or damaged them. */

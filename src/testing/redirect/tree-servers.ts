@@ -1,12 +1,13 @@
 /**
  * The servers of `zerohop run --redirect`: those of `zerohop/register`, for a tree of processes.
  * Its Node processes reach them through a private socket. For other programs, `REDIS_URL` names a
- * port with a password, which leads to the server at the address that the environment had before.
+ * port with a password, unless `--keep-env` is given. `tree-url.ts` says where that leads.
  */
 import { ReplyReader } from "../../client/reply-reader.ts";
 import { ownFolder } from "../../env/engine-loader.ts";
 import { randomHex } from "../../env/entropy.ts";
-import { envFiles } from "../../env/files/env-files.ts";
+import { workingDirectory } from "../../env/files/env-files.ts";
+import { pinsNode } from "../../env/files/project-folders.ts";
 import {
   type Greeting,
   listenForGreetings,
@@ -19,83 +20,99 @@ import { HOST } from "../runner.ts";
 import type { ServerOptions } from "../types.ts";
 import { addressOf, databaseOf, type Place, placeOf, placesInEnvironment } from "./addresses.ts";
 import { FileServers } from "./file-servers.ts";
-import type { Directory } from "./handshake.ts";
-import { projectServer } from "./project-server.ts";
 import { Routes } from "./routes.ts";
-import { type Header, treeVariables } from "./tree-protocol.ts";
+import { type Header, treeCommand, treeVariables } from "./tree-protocol.ts";
 import type { TreeTargets } from "./tree-targets.ts";
+import { TreeUrl } from "./tree-url.ts";
 
 export type TreeOptions = {
   /** For every server. */
   readonly directives: ServerOptions;
   readonly intercept: readonly string[];
   readonly passThrough: readonly string[];
+  /** Leaves `REDIS_URL` to the application. */
+  readonly keepsEnv: boolean;
   readonly env: NodeJS.ProcessEnv;
   readonly targets: TreeTargets;
+  say(text: string): void;
 };
 
 export type Tree = {
   /** For the environment of the tree's first process. */
   readonly variables: Readonly<Record<string, string>>;
+  /** That process's command, as it must be run. */
+  adapt(command: readonly string[]): string[];
   close(): Promise<void>;
 };
 
 type Accept = (header: Header, link: StartableLink) => void;
+type Door = { readonly port: number; readonly url: string; close(): void };
 
 const NEWLINE = 10;
 
 export async function serveTree(engine: LazyEngine, options: TreeOptions): Promise<Tree> {
-  const { env, targets } = options;
-  const { port = 0, ...directives } = options.directives;
+  const { env, keepsEnv, targets } = options;
+  const { port: _, ...directives } = options.directives;
   const passThrough = options.passThrough.map(placeOf);
   const intercepted = options.intercept.map(placeOf);
   const routes = new Routes("all");
   routes.set(intercepted, "memory");
   routes.set(passThrough, "network");
   const isKept = (place: Place): boolean => routes.of(place) !== "network";
-  // A child that lacks these variables may still dial their addresses.
-  const named = placesInEnvironment(env);
-  const intercept = [...named, ...intercepted].filter(isKept);
-  const hasUrl = Boolean(env["REDIS_URL"]);
-  const main = (hasUrl ? undefined : projectServer(envFiles(), env)) ?? named[0] ?? {};
-  const db = databaseOf(main);
+  const guesses = !keepsEnv && !env["REDIS_URL"];
+  const url = new TreeUrl(env, isKept, guesses ? options.say : null);
   const servers = new FileServers(engine, globalThis, { directives });
   // Bad directives fail here, and not at a client's first connection.
-  servers.at(main);
-  const accept: Accept = ({ place, project, takesEither }, link) => {
-    const own = addressOf(place) === addressOf({ port: door.port }) ? main : place;
+  servers.at(url.main);
+  const door = keepsEnv ? null : await openDoor(servers, url, options);
+  const accept: Accept = ({ own, place, project, takesEither }, link) => {
+    const isUrl = door !== null && addressOf(place) === addressOf({ port: door.port });
+    const { named, server } = isUrl ? url.ofMember(own, project.folder) : url.at(place);
     const target = targets.of(project);
     if (target === null) link.destroy();
-    else servers.at(own).accept(link, servers.directoryAt(own, takesEither, target), target);
+    else servers.at(server).accept(link, servers.directoryAt(named, takesEither, target), target);
   };
-  // Other programs could not follow to an address that exists only in memory.
-  const directoryOfDoor = (): Directory => ({
-    ...servers.directoryAt(main, true),
-    clusterNode: () => null,
-  });
-  const password = String(directives["requirepass"] || randomHex(24));
-  const door = await listenForGreetings({ host: HOST, port: Number(port) || 0 }, () =>
-    loginGreeting(Buffer.from(password).toString("latin1"), (link) =>
-      servers.at(main).accept(link, directoryOfDoor(), targets.own),
-    ),
-  );
   const { path, remove } = makePrivatePath();
   const socket = await listenForGreetings({ path }, () => headerGreeting(accept));
-  const standIn = hasUrl ? null : door.port;
-  const settings = { path, standIn, passThrough, intercept: [...intercept, { port: door.port }] };
-  const login = `default:${encodeURIComponent(password)}`;
-  const url = `redis://${login}@${HOST}:${door.port}${db === 0 ? "" : `/${db}`}`;
+  const settings = {
+    path,
+    standIn: guesses ? door!.port : null,
+    passThrough,
+    intercept: [...intercepted.filter(isKept), ...(door ? [{ port: door.port }] : [])],
+    named: placesInEnvironment(env),
+    pinsNode: pinsNode(workingDirectory()),
+  };
   return {
     variables: {
       ...treeVariables(ownFolder(), settings, env),
-      ...(isKept(main) && { REDIS_URL: url }),
+      ...(door && isKept(url.main) && { REDIS_URL: door.url }),
     },
+    adapt: (command) => treeCommand(ownFolder(), command, "."),
     async close() {
-      door.close();
+      door?.close();
       socket.close();
       remove();
     },
   };
+}
+
+/** Opens the port that `REDIS_URL` names. */
+async function openDoor(servers: FileServers, url: TreeUrl, options: TreeOptions): Promise<Door> {
+  const { directives, targets } = options;
+  const password = String(directives["requirepass"] || randomHex(24));
+  const accept = (link: StartableLink): void => {
+    const { named, server } = url.ofOtherProgram();
+    // Other programs could not follow to an address that exists only in memory.
+    const directory = { ...servers.directoryAt(named, true), clusterNode: () => null };
+    servers.at(server).accept(link, directory, targets.own);
+  };
+  const place = { host: HOST, port: Number(directives["port"]) || 0 };
+  const { close, port } = await listenForGreetings(place, () =>
+    loginGreeting(Buffer.from(password).toString("latin1"), accept),
+  );
+  const db = databaseOf(url.main);
+  const login = `default:${encodeURIComponent(password)}`;
+  return { close, port, url: `redis://${login}@${HOST}:${port}${db === 0 ? "" : `/${db}`}` };
 }
 
 function headerGreeting(accept: Accept): Greeting {
@@ -114,9 +131,11 @@ function headerGreeting(accept: Accept): Greeting {
 
 function headerOf(line: string): Header | null {
   try {
-    const { place, project, takesEither } = JSON.parse(line) as Header;
+    const { own, place, project, takesEither } = JSON.parse(line) as Header;
+    const plain = ({ host, path, port }: Place): Place => ({ host, path, port });
     return {
-      place: { host: place.host, path: place.path, port: place.port },
+      place: plain(place),
+      own: own && { place: plain(own.place), isLoaded: own.isLoaded },
       project: { folder: project.folder, variable: project.variable },
       takesEither,
     };

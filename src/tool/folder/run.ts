@@ -29,7 +29,11 @@ const NOT_FOUND = 127;
 const NOT_RUNNABLE = 126;
 
 type Server = { readonly url: string; close(): Promise<void> };
-type Tree = { readonly variables: Readonly<Record<string, string>>; close(): Promise<void> };
+type Tree = {
+  readonly variables: Readonly<Record<string, string>>;
+  adapt(command: readonly string[]): string[];
+  close(): Promise<void>;
+};
 
 /** The values of the flags that are directives, by name. */
 export type DirectiveFlags = Readonly<Record<string, string>>;
@@ -86,8 +90,8 @@ export async function run(terminal: Terminal, host: RunHost): Promise<Exit> {
   if (!command[0]) flags.refuse("name a COMMAND to run.");
   const server = await serverFor(flags, host);
   try {
-    const variables = "variables" in server ? server.variables : { REDIS_URL: server.url };
-    return await runInForeground(command, variables);
+    if ("url" in server) return await runInForeground(command, { REDIS_URL: server.url });
+    return await runInForeground(server.adapt(command), server.variables);
   } catch (error) {
     const isMissing = (error as { code?: string }).code === "ENOENT";
     const reason = isMissing ? "command not found" : errorText(error);
