@@ -19,6 +19,7 @@ import { ERROR_CODE_BYTES_MAX, REPLY_BYTES_MAX } from "../limits.ts";
 /** No element is shorter than three bytes. */
 const ELEMENTS_MAX: number = Math.floor(REPLY_BYTES_MAX / 3);
 const LONG_ELEMENTS = 4096;
+const QUEUED: Uint8Array = latin1Bytes("+QUEUED\r\n");
 const CR = 13;
 const LF = 10;
 const PARENTHESIS = 40;
@@ -178,6 +179,13 @@ export class Reply {
     b[at + 3] = CR;
     b[at + 4] = LF;
     this.length = at + 5;
+  }
+
+  queued(): void {
+    const at = this.room(QUEUED.length);
+    const b = this.buffer;
+    for (let i = 0; i < QUEUED.length; i++) b[at + i] = QUEUED[i]!;
+    this.length = at + QUEUED.length;
   }
 
   simple(text: string): void {

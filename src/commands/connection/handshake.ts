@@ -33,6 +33,7 @@ export const PING: CommandSpec = {
   flags: ["fast"],
   args: [opt(str("message"))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  isForSubscribers: true,
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     if (args.count > 2) reply.error(wrongArity("ping"));
@@ -240,6 +241,8 @@ export const QUIT: CommandSpec = {
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   arity: -1,
   deprecated: { since: "7.2.0", replacedBy: "a plain disconnect" },
+  isNeverQueued: true,
+  isForSubscribers: true,
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
     reply.ok();
@@ -253,6 +256,8 @@ export const RESET: CommandSpec = {
   complexity: "O(1)",
   summary: "Puts the connection back into the state of a new one.",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+  isNeverQueued: true,
+  isForSubscribers: true,
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
     session.reset();

@@ -97,6 +97,8 @@ export class Command {
   readonly isAlwaysTimed: boolean;
   /** SUBSCRIBE, UNSUBSCRIBE and their forms for patterns and shard channels. */
   readonly changesSubscriptions: boolean;
+  /** After MULTI, it waits for EXEC. */
+  readonly isQueued: boolean;
   /** Some argument is, or may be, a key. */
   readonly hasKeys: boolean;
   readonly keySpecs: readonly KeySpec[];
@@ -148,6 +150,7 @@ export class Command {
       (this.flagBits & (FLAG_SLOW_CLOCK | FLAG_BLOCKING)) !== 0 ||
       (this.locks !== LOCKS_KEYS && (this.flagBits & FLAG_FAST) === 0);
     this.changesSubscriptions = spec.name.endsWith("SUBSCRIBE");
+    this.isQueued = spec.isNeverQueued !== true;
     this.keySpecs = keySpecs;
     this.hasKeys =
       spec.findKeys !== undefined || keySpecs.some(({ flags }) => !flags.includes("not_key"));

@@ -41,6 +41,10 @@ export type CommandMeta = CommandDescription & {
    * keys, and changes nothing. See server/dispatch/linked-key-locks.ts.
    */
   links?(db: Database, args: Args, into: LinkedKeys, session: Session): void;
+  /** It runs at once after MULTI. */
+  isNeverQueued?: true;
+  /** A RESP2 client may send it while it is subscribed, as it may the SUBSCRIBE family. */
+  isForSubscribers?: true;
   /** A cluster does not refuse keys of several slots, and the handler must use only the first. */
   routesByFirstKey?: true;
   /** Arguments that are secrets: the slow log and MONITOR show "(redacted)" in their places. */

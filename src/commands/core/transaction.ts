@@ -1,7 +1,9 @@
 /**
  * What a connection has of a transaction: the requests that it has queued since MULTI, and the keys
- * that it watches. Queued requests share one buffer and one list of arguments, kept for the
- * next transaction while they are small.
+ * that it watches. The queue is one buffer, kept for the next transaction while it is small. Each
+ * request in it has these words, and then its bytes as they were sent:
+ *
+ *   count, isScanned, slot and hash of its only key, start of argument 0, its end, start of 1, ...
  */
 
 import { Args, type BigArgument } from "../../base/args.ts";
@@ -13,14 +15,19 @@ import type { Reply } from "../../protocol/reply.ts";
 import { LateReplies } from "./late-replies.ts";
 
 const NO_BYTES = new Uint8Array(0);
+const NO_WORDS = new Int32Array(0);
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 const INITIAL_BYTES = 1024;
 const KEPT_BYTES = 65536;
 const KEPT_REQUESTS = 256;
-/** Start, end, slot and hash. */
-const ARGUMENT_BYTES = 16;
-/** Command and first argument. */
-const REQUEST_BYTES = 16;
+const COUNT = 0;
+const IS_SCANNED = 1;
+const SLOT = 2;
+const HASH = 3;
+const RANGES = 4;
+/** A request's entries in `commands` and `firsts`. */
+const LISTED_BYTES = 16;
+const LINE_END_BYTES = 2;
 
 export type Watch = {
   readonly db: number;
@@ -47,8 +54,7 @@ export class Transaction {
   watchedBytes = 0;
   /** The rows of interest of `watches`. */
   watchedRows: Set<number> | null = null;
-  /** The arguments of all requests, and the position of each request's first one in them. */
-  private all: Args | null = null;
+  /** The first word of each request. */
   private readonly firsts: number[] = [];
   /** Of the requests that have long arguments, by index. */
   private bigs: Map<number, (BigArgument | null)[]> | null = null;
@@ -57,6 +63,7 @@ export class Transaction {
   private current: Args | null = null;
   private currentIndex = -1;
   private bytes: Uint8Array = NO_BYTES;
+  private words: Int32Array = NO_WORDS;
   private view: DataView = NO_VIEW;
   private length = 0;
 
@@ -66,8 +73,7 @@ export class Transaction {
   }
 
   get queueSize(): number {
-    if (this.count === 0) return 0;
-    return this.length + this.all!.count * ARGUMENT_BYTES + this.count * REQUEST_BYTES;
+    return this.length + this.count * LISTED_BYTES;
   }
 
   /** Bytes of the queued arguments, long ones included, and of their bookkeeping. */
@@ -80,78 +86,108 @@ export class Transaction {
     this.isBroken = false;
   }
 
-  /** False if the container has no room for it. The lists of arguments double as the bytes do. */
+  /** False if the container has no room for it. */
   mayQueue(args: Args, budget: MemoryBudget): boolean {
-    const lists = this.queueSize - this.length;
-    const more = args.count * ARGUMENT_BYTES + REQUEST_BYTES;
-    const listed = this.all?.start.length ?? 0;
-    const listsCapacity = (this.all?.count ?? 0) + args.count > listed ? 0 : lists + more;
-    return (
-      budget.mayFill(this.length, this.bytes.length, args.plainBytes()) &&
-      budget.mayFill(lists, listsCapacity, more)
-    );
+    const listed = this.count * LISTED_BYTES;
+    const more = recordBytes(args) + LISTED_BYTES;
+    return budget.mayFill(this.queueSize, this.bytes.length + listed, more);
   }
 
-  /** Copies a request; long arguments, which have blocks of their own, are taken over. */
-  queue(command: number, args: Args): void {
-    const index = this.count++;
-    this.commands[index] = command;
-    const all = (this.all ??= new Args());
-    const { count, bigs } = args;
-    const first = all.count;
-    this.firsts[index] = first;
-    all.reserve(first + count);
-    all.count += count;
+  /**
+   * Copies a request; long arguments, which have blocks of their own, are taken over. With
+   * `isPlaced`, argument 1 is its only key, and has its slot and hash.
+   */
+  queue(command: number, args: Args, isPlaced: boolean): void {
+    const { count, end, isScanned, start } = args;
+    const first = this.length >> 2;
+    this.commands[this.count] = command;
+    this.firsts[this.count++] = first;
+    this.extend(recordBytes(args));
+    const { words } = this;
+    words[first + COUNT] = count;
+    words[first + IS_SCANNED] = isScanned && args.bigs === null ? 1 : 0;
+    words[first + SLOT] = isPlaced ? args.slot[1]! : -1;
+    words[first + HASH] = args.hash[1]!;
+    const at = (first + RANGES + 2 * count) << 2;
+    if (words[first + IS_SCANNED] === 0) {
+      this.copyArguments(args, first + RANGES, at);
+      return;
+    }
+    const from = start[0]!;
+    const length = end[count - 1]! + LINE_END_BYTES - from;
+    copyBytes(this.bytes, this.view, at, args.buffer, args.view, from, length);
+    for (let i = 0, range = first + RANGES; i < count; i++, range += 2) {
+      words[range] = start[i]! - from + at;
+      words[range + 1] = end[i]! - from + at;
+    }
+  }
+
+  private copyArguments(args: Args, firstRange: number, firstByte: number): void {
+    const { bytes, view, words } = this;
+    const { bigs } = args;
     if (bigs !== null) {
       this.bigs ??= new Map();
       this.bigs.set(
-        index,
+        this.count - 1,
         bigs.map((big) => big && { ...big }),
       );
     }
-    this.reserve(args.plainBytes());
-    for (let i = 0; i < count; i++) {
-      const start = args.start[i]!;
-      const end = args.end[i]!;
+    for (let i = 0, at = firstByte, range = firstRange; i < args.count; i++, range += 2) {
       const big = bigs?.[i] ?? null;
-      if (big !== null) {
+      const length = args.length(i);
+      words[range] = big === null ? at : args.start[i]!;
+      words[range + 1] = words[range]! + length;
+      if (big === null) {
+        copyBytes(bytes, view, at, args.buffer, args.view, args.start[i]!, length);
+        at += length;
+      } else {
         big.block = 0;
-        this.bigBytes += end - start;
-        all.start[first + i] = start;
-        all.end[first + i] = end;
-        continue;
+        this.bigBytes += length;
       }
-      copyBytes(this.bytes, this.view, this.length, args.buffer, args.view, start, end - start);
-      all.start[first + i] = this.length;
-      this.length += end - start;
-      all.end[first + i] = this.length;
     }
   }
 
-  private reserve(bytes: number): void {
-    const wanted = this.length + bytes;
-    if (wanted <= this.bytes.length) return;
-    const more = new Uint8Array(Math.max(wanted, 2 * this.bytes.length, INITIAL_BYTES));
-    more.set(this.bytes.subarray(0, this.length));
+  private extend(bytes: number): void {
+    const used = this.length;
+    this.length += bytes;
+    if (this.length <= this.bytes.length) return;
+    const more = new Uint8Array(Math.max(this.length, 2 * this.bytes.length, INITIAL_BYTES));
+    more.set(this.bytes.subarray(0, used));
     this.bytes = more;
+    this.words = new Int32Array(more.buffer);
     this.view = new DataView(more.buffer);
   }
 
-  /** The queued request with this index, without slots or hashes. It is valid until the next call. */
+  /** The slot of a request that was queued with its only key placed; else -1. */
+  slotOf(index: number): number {
+    return this.words[this.firsts[index]! + SLOT]!;
+  }
+
+  hashOf(index: number): number {
+    return this.words[this.firsts[index]! + HASH]!;
+  }
+
+  /** The queued request with this index. It is valid until the next call. */
   request(index: number): Args {
-    const all = this.all!;
+    const { words } = this;
     const args = (this.current ??= new Args());
     args.buffer = this.bytes;
     args.view = this.view;
     if (index === this.currentIndex) return args;
     this.currentIndex = index;
     const first = this.firsts[index]!;
-    args.count = (index + 1 < this.count ? this.firsts[index + 1]! : all.count) - first;
-    args.reserve(args.count);
+    const count = words[first + COUNT]!;
+    args.count = count;
+    args.reserve(count);
     args.bigs = this.bigs?.get(index) ?? null;
-    for (let i = 0; i < args.count; i++) {
-      args.start[i] = all.start[first + i]!;
-      args.end[i] = all.end[first + i]!;
+    args.isScanned = words[first + IS_SCANNED] !== 0;
+    args.isPlaced = words[first + SLOT]! >= 0;
+    const { end, start } = args;
+    args.slot[1] = words[first + SLOT]!;
+    args.hash[1] = words[first + HASH]!;
+    for (let i = 0, range = first + RANGES; i < count; i++, range += 2) {
+      start[i] = words[range]!;
+      end[i] = words[range + 1]!;
     }
     return args;
   }
@@ -163,7 +199,6 @@ export class Transaction {
         for (const big of bigs) if (big && big.block !== 0) heap.freeLarge(big.block);
       }
     }
-    clear(this.all);
     clear(this.current);
     this.bigs = null;
     this.bigBytes = 0;
@@ -175,6 +210,7 @@ export class Transaction {
     this.length = 0;
     if (this.bytes.length > KEPT_BYTES) {
       this.bytes = NO_BYTES;
+      this.words = NO_WORDS;
       this.view = NO_VIEW;
     }
   }
@@ -184,6 +220,11 @@ export class Transaction {
     this.late ??= new LateReplies();
     return this.late.add(reply);
   }
+}
+
+/** The bytes that a request takes in the queue. */
+function recordBytes(args: Args): number {
+  return 4 * (RANGES + 2 * args.count) + ((args.plainBytes() + LINE_END_BYTES + 3) & ~3);
 }
 
 function clear(args: Args | null): void {

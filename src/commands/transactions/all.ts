@@ -13,6 +13,7 @@ const MULTI: CommandSpec = {
   complexity: "O(1)",
   summary: "Begins to queue commands for EXEC.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  isNeverQueued: true,
   locks: "none",
   run(session, _args, reply) {
     if (session.transaction.isOpen) {
@@ -31,6 +32,7 @@ const EXEC: CommandSpec = {
   complexity: "The sum of the queued commands.",
   summary: "Runs the queued commands in one atomic step, unless a watched key has changed.",
   flags: ["noscript", "loading", "stale", "skip_slowlog"],
+  isNeverQueued: true,
   locks: "queued",
 };
 
@@ -40,6 +42,7 @@ const DISCARD: CommandSpec = {
   complexity: "O(N) for N queued commands.",
   summary: "Drops the queued commands and ends the transaction.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  isNeverQueued: true,
   locks: "none",
   run(session, _args, reply) {
     if (!session.transaction.isOpen) {
@@ -58,6 +61,7 @@ const WATCH: CommandSpec = {
   summary: "Makes the next EXEC fail if any of these keys changes first.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   args: [multiple(key(["RO"]))],
+  isNeverQueued: true,
   locks: "keys",
   run(db, args, reply, session) {
     if (session.transaction.isOpen) {

@@ -161,7 +161,7 @@ export class LogApplier {
         at = batchEnd;
         continue;
       }
-      const count = parser.idle ? ahead.read(chunk, at, end, this.parts.session.db) : 0;
+      const count = parser.idle ? ahead.read(chunk, at, end, this.parts.session) : 0;
       for (let n = 0; n < count; n++) {
         const after = ahead.take(n);
         if (!this.run(ahead.args, after - start)) return at;

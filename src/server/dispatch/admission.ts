@@ -19,7 +19,6 @@ import {
   FLAG_WRITE,
 } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
-import type { Transaction } from "../../commands/core/transaction.ts";
 import { isSentinelCommand } from "../../commands/quorum/sentinel-port.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { CLUSTERDOWN, OOM, unknownCommand } from "../../protocol/errors.ts";
@@ -47,26 +46,6 @@ export const PASSED = -1;
 /** Commands of the keyspace, which a session that monitors or replicates may not use. */
 const FLAGS_KEYSPACE: number = FLAG_WRITE | FLAG_READONLY | FLAG_MAY_REPLICATE;
 
-const RUN_AT_ONCE: ReadonlySet<string> = new Set([
-  "exec",
-  "discard",
-  "multi",
-  "watch",
-  "quit",
-  "reset",
-]);
-/** Commands allowed for a subscribed RESP2 client. */
-const FOR_LISTENERS: ReadonlySet<string> = new Set([
-  "ping",
-  "subscribe",
-  "psubscribe",
-  "ssubscribe",
-  "unsubscribe",
-  "punsubscribe",
-  "sunsubscribe",
-  "quit",
-  "reset",
-]);
 export const ABORTED = "EXECABORT Transaction discarded because of: ";
 const FAILING_OVER = "READONLY You can't write while a FAILOVER is in progress.";
 const NOT_IN_MULTI = "ERR Command not allowed inside a transaction";
@@ -126,7 +105,7 @@ export class Admission {
       breakTransaction(session);
       return DONE;
     }
-    if (session.proto === 2 && !session.subscriptions.isEmpty && !FOR_LISTENERS.has(command.name)) {
+    if (session.proto === 2 && !session.subscriptions.isEmpty && !isForListeners(command)) {
       counts.refuseNested(command, reply, notForListeners(command));
       breakTransaction(session);
       return DONE;
@@ -168,9 +147,8 @@ export class Admission {
     if (mayPause && pause.holds(exec.flagBitsOf(session, command, flagBits))) {
       return this.refusesBeforePause(session, command, args, reply) ? DONE : POSTPONED;
     }
-    if (session.transaction.isOpen && isQueued(command)) {
-      return this.enqueue(session, session.transaction, command, args, reply);
-    }
+    if (session.transaction.isOpen && command.isQueued)
+      return this.enqueue(session, command, args, reply);
     if ((this.parts.context.gate.reasons & JOURNAL_FULL) !== 0 && isNew) {
       if ((exec.flagBitsOf(session, command) & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0)
         return PARKED;
@@ -294,26 +272,20 @@ export class Admission {
   }
 
   private refuseUser(session: Session, command: Command, reply: Reply, text: string): void {
-    const isExec = command.name === "exec";
+    const isExec = command.locks === LOCKS_QUEUED;
     this.parts.counts.refuseNested(command, reply, isExec ? ABORTED + text : text);
     if (isExec) endTransaction(session);
     else breakTransaction(session);
   }
 
   /** Queues a command after MULTI. If it is refused instead, EXEC will abort. */
-  private enqueue(
-    session: Session,
-    transaction: Transaction,
-    command: Command,
-    args: Args,
-    reply: Reply,
-  ): number {
+  enqueue(session: Session, command: Command, args: Args, reply: Reply): number {
     const { context, counts, memory, nested } = this.parts;
+    const { transaction } = session;
+    const isRouted = command.hasKeys && context.router !== null;
+    if (isRouted || (command.isDirect && !args.isPlaced)) nested.findKeys(command, args);
     let refusal = (command.flagBits & FLAG_NO_MULTI) === 0 ? null : NOT_IN_MULTI;
-    if (refusal === null && command.hasKeys && context.router !== null) {
-      nested.findKeys(command, args);
-      refusal = this.redirectQueued(session, command, args);
-    }
+    if (refusal === null && isRouted) refusal = this.redirectQueued(session, command, args);
     if (refusal === null && (command.flagBits & FLAG_DENYOOM) !== 0) {
       const verdict = memory.admit(args.plainBytes());
       if (verdict === LATER) return PARKED;
@@ -330,8 +302,8 @@ export class Admission {
       transaction.begin();
     }
     if (refusal === null) {
-      transaction.queue(command.id, args);
-      reply.simple("QUEUED");
+      transaction.queue(command.id, args, command.isDirect);
+      reply.queued();
       return DONE;
     }
     counts.refuseNested(command, reply, refusal);
@@ -403,7 +375,6 @@ function notForListeners({ name }: Command): string {
   );
 }
 
-/** As in Redis, all commands except RUN_AT_ONCE wait for EXEC. */
-function isQueued({ name }: Command): boolean {
-  return !RUN_AT_ONCE.has(name);
+function isForListeners({ changesSubscriptions, spec }: Command): boolean {
+  return changesSubscriptions || spec.isForSubscribers === true;
 }

@@ -198,6 +198,8 @@ export class Dispatcher implements ShardsHost {
       return DONE;
     }
     this.lastCommand = command.id;
+    if (session.transaction.isOpen && command.isQueued && !this.isSlowPath)
+      return this.admission.enqueue(session, command, args, reply);
     this.earlyFlush.before(command);
     if (this.isSlowPath) {
       const outcome = this.runSlowPath(session, command, args, reply, isLong);
@@ -418,6 +420,7 @@ export class Dispatcher implements ShardsHost {
     const isTimed = mustTime || this.isTimed(command);
     const began = isTimed ? this.waiting.now() : 0;
     if (command.locks === LOCKS_SCRIPT) this.scripts.runInExec(session, command, args, reply);
+    else if (command.isDirect) nested.runDirect(session, command, args, reply);
     else if (caller === null) nested.run(session, command, args, reply);
     else nested.runPlaced(session, command, lockSetOf(command, args), args, reply);
     const ms = isTimed ? this.waiting.now() - began : 0;

@@ -28,6 +28,7 @@ import {
   hasChanged,
   shardOfWatch,
 } from "../../commands/transactions/watch.ts";
+import { PREFETCHED_MAX, Prefetch } from "../../keyspace/tables/prefetch.ts";
 import { H_HELD } from "../../memory/layout.ts";
 import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -42,6 +43,7 @@ import {
   type NestedCalls,
 } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
+import { elementOf } from "./read-ahead.ts";
 import { beginsWrites, Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
@@ -73,6 +75,7 @@ export type ExecParts = {
 
 export class Exec {
   private readonly parts: ExecParts;
+  private readonly prefetch: Prefetch = new Prefetch();
 
   constructor(parts: ExecParts) {
     this.parts = parts;
@@ -177,6 +180,11 @@ export class Exec {
     let awaitsQuiet = false;
     for (const watch of transaction.watches) locks.want(shardOfWatch(context.store, watch));
     for (let index = 0; index < transaction.count; index++) {
+      const slot = transaction.slotOf(index);
+      if (slot >= 0) {
+        locks.want(context.store.shardOf(slot));
+        continue;
+      }
       const command = this.commandOf(transaction, index);
       const args = transaction.request(index);
       const set = lockSetOf(command, args);
@@ -276,6 +284,9 @@ export class Exec {
     store.effects?.open();
     for (let index = 0; index < transaction.count; index++) {
       const command = this.commandOf(transaction, index);
+      const ahead = index % PREFETCHED_MAX;
+      if (ahead === 0) this.prefetchFrom(index, session);
+      store.table.hint = this.prefetch.places[ahead]!;
       context.mustFinish ||= beginsWrites(context, command);
       const mark = reply.length;
       host.runNested(session, command, transaction.request(index), reply);
@@ -284,5 +295,27 @@ export class Exec {
     context.mustFinish = false;
     store.effects?.close();
     session.isNested = false;
+  }
+
+  /** Prefetches the keys and elements of the next few commands. */
+  private prefetchFrom(first: number, { db: index, transaction }: Session): void {
+    const { prefetch } = this;
+    const { databases, table } = this.parts.context.store;
+    const db = databases[index]!;
+    const count = Math.min(transaction.count - first, PREFETCHED_MAX);
+    for (let n = 0; n < count; n++) {
+      prefetch.slots[n] = transaction.slotOf(first + n);
+      prefetch.hashes[n] = transaction.hashOf(first + n);
+    }
+    prefetch.keys(db, count);
+    for (let n = 0; n < count; n++) {
+      const kind = prefetch.collectionKind(db, n);
+      if (kind === 0) continue;
+      const args = transaction.request(first + n);
+      const i = elementOf(this.commandOf(transaction, first + n), kind, args.count);
+      if (i > 0)
+        prefetch.addElement(db, n, table.hash(args.viewOf(i), args.start[i]!, args.end[i]!));
+    }
+    prefetch.elements(db);
   }
 }

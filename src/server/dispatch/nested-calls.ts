@@ -181,6 +181,17 @@ export class NestedCalls {
     this.runPlaced(session, command, locks, args, reply);
   }
 
+  /** Like `run`, for a direct command whose key has its slot and hash. */
+  runDirect(session: Session, command: Command, args: Args, reply: Reply): void {
+    const { store } = this.context;
+    const db = store.databases[session.db]!;
+    if (store.control[H_SNAPSHOT] !== 0 && (command.flagBits & FLAG_WRITE) !== 0)
+      store.kept.keep(db.index, args, 1);
+    command.runData(db, args, reply, session);
+    if (store.blockCopy.isDue) this.runWithCopy(session, command, db, args, reply);
+    store.effects?.commit(command.id, db.index, args.slot[1]!, args);
+  }
+
   /** Like `run`, but the lock set is known and `findKeys` has been called. */
   runPlaced(session: Session, command: Command, locks: number, args: Args, reply: Reply): void {
     const { context } = this;

@@ -9,6 +9,7 @@ import { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { type Command, LOCKS_SCRIPT } from "../../commands/core/command.ts";
 import { FLAG_FAST } from "../../commands/core/flags.ts";
+import type { Session } from "../../commands/core/session.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { PREFETCHED_MAX, Prefetch } from "../../keyspace/tables/prefetch.ts";
 import { ODD, scan } from "../../protocol/scan.ts";
@@ -26,6 +27,15 @@ const FIRST_SCRIPT_KEY = 3;
 function likelyKeyOf({ isDirect, keyFirst, locks }: Command): number {
   if (isDirect) return 1;
   return locks === LOCKS_SCRIPT ? FIRST_SCRIPT_KEY : keyFirst;
+}
+
+/**
+ * The argument that names an element of a large collection of this kind, or 0. It follows the key,
+ * or is the last if a score may come first.
+ */
+export function elementOf({ flagBits }: Command, kind: number, words: number): number {
+  if (words <= 2 || (flagBits & FLAG_FAST) === 0) return 0;
+  return kind === ZSET ? words - 1 : 2;
 }
 
 export class Ahead {
@@ -55,7 +65,7 @@ export class Ahead {
   }
 
   /** Reads up to MOST whole requests. Returns how many. */
-  read(chunk: Uint8Array, start: number, end: number, db: number): number {
+  read(chunk: Uint8Array, start: number, end: number, session: Session): number {
     const { places, scanned } = this;
     const { slots, hashes } = this.prefetch;
     const { commands, store } = this.context;
@@ -94,19 +104,20 @@ export class Ahead {
       slots[n] = keySlot(chunk, keyStart, keyEnd);
       hashes[n] = store.table.hash(view, keyStart, keyEnd);
     }
-    if (n > 1) this.prefetchAll(store.databases[db]!, view, n);
+    // EXEC prefetches for the requests that are queued.
+    if (n > 1 && !session.transaction.isOpen)
+      this.prefetchAll(store.databases[session.db]!, view, n);
     return n;
   }
 
-  /** Commands name an element right after the key, or last if a score may come first. */
   private prefetchAll(db: Database, view: DataView, count: number): void {
     const { places, prefetch } = this;
     prefetch.keys(db, count);
     for (let n = 0; n < count; n++) {
-      const words = places[n * WIDTH + 1]!;
-      const kind = words > 2 ? prefetch.collectionKind(db, n) : 0;
-      if (kind === 0 || (this.commands[n]!.flagBits & FLAG_FAST) === 0) continue;
-      const at = n * WIDTH + 2 + 2 * (kind === ZSET ? words - 1 : 2);
+      const kind = prefetch.collectionKind(db, n);
+      const element = kind === 0 ? 0 : elementOf(this.commands[n]!, kind, places[n * WIDTH + 1]!);
+      if (element === 0) continue;
+      const at = n * WIDTH + 2 + 2 * element;
       prefetch.addElement(db, n, db.store.table.hash(view, places[at]!, places[at + 1]!));
     }
     prefetch.elements(db);

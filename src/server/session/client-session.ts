@@ -341,10 +341,8 @@ export class ClientSession
     dispatcher.lastCommand = this.state.lastCommand;
     this.writePushes(reply);
     const at = host.requests.run(this, chunk, start, end, reply);
-    if (this.isSpecial) {
-      dispatcher.setSlowPath(false);
-      this.shown.publishCounts();
-    }
+    if (this.isSpecial) dispatcher.setSlowPath(false);
+    if (this.isSpecial || this.transaction.isOpen) this.shown.publishCounts();
     host.parserLimits.unauthenticated = false;
     this.state.lastCommand = dispatcher.lastCommand;
     this.totals[2] += dispatcher.count();
@@ -792,7 +790,7 @@ export class ClientSession
   }
 
   updateSlowPath(): void {
-    const { isAuthenticated, subscriptions, transaction, user } = this;
+    const { isAuthenticated, subscriptions, user } = this;
     const mayAll = user.isFree && isAuthenticated;
     const isTracking = this.tracking !== null;
     this.isSpecial =
@@ -801,7 +799,6 @@ export class ClientSession
       isTracking ||
       this.takesRedirects ||
       this.isAsking ||
-      transaction.isOpen ||
       !subscriptions.isEmpty ||
       this.isStream;
     this.findAfterRequestWork();

@@ -84,7 +84,7 @@ export class RequestRunner {
       if (parser.idle) {
         if (next === count) {
           next = 0;
-          count = end - at > AHEAD_BYTES ? ahead.read(chunk, at, end, session.db) : 0;
+          count = end - at > AHEAD_BYTES ? ahead.read(chunk, at, end, session) : 0;
         }
         const isAhead = next < count;
         let request = args;
