@@ -6,7 +6,7 @@
  * or a global `replace` with 100 million matches aborts the process.
  */
 
-import { latin1, latin1Bytes, translate } from "./bytes.ts";
+import { latin1, latin1Bytes, translate, writeLatin1 } from "./bytes.ts";
 
 /** The whitespace of C's `isspace`. */
 const WHITESPACE = " \t\n\v\f\r";
@@ -35,19 +35,32 @@ export function reverseText(text: string): string {
   return latin1(latin1Bytes(text).reverse(), 0, text.length);
 }
 
-/** Replaces each byte that has an entry in `escapes` with that entry. */
+/** Two buffers for text that is rewritten byte by byte, a piece at a time. */
+const PIECE_BYTES = 4096;
+const source = new Uint8Array(PIECE_BYTES);
+const target = new Uint8Array(PIECE_BYTES);
+
+/** Replaces each byte that has an entry in `escapes` with that entry, which must be short. */
 export function escapeText(text: string, escapes: readonly (string | undefined)[]): string {
-  let result: TextBuilder | undefined;
-  let copied = 0;
-  for (let i = 0; i < text.length; i++) {
-    const escaped = escapes[text.charCodeAt(i)];
-    if (escaped === undefined) continue;
-    result ??= new TextBuilder();
-    if (i > copied) result.add(text.slice(copied, i));
-    result.add(escaped);
-    copied = i + 1;
+  let plain = 0;
+  while (plain < text.length && escapes[text.charCodeAt(plain)] === undefined) plain++;
+  if (plain === text.length) return text;
+  let result = text.slice(0, plain);
+  let at = 0;
+  for (let first = plain; first < text.length; first += PIECE_BYTES) {
+    const length = writeLatin1(source, 0, text.slice(first, first + PIECE_BYTES));
+    for (let i = 0; i < length; i++) {
+      const byte = source[i]!;
+      const escaped = escapes[byte];
+      if (at + (escaped === undefined ? 1 : escaped.length) > PIECE_BYTES) {
+        result += latin1(target, 0, at);
+        at = 0;
+      }
+      if (escaped === undefined) target[at++] = byte;
+      else for (let k = 0; k < escaped.length; k++) target[at++] = escaped.charCodeAt(k);
+    }
   }
-  return result === undefined ? text : result.text() + text.slice(copied);
+  return result + latin1(target, 0, at);
 }
 
 /** Replaces CR and LF with spaces. */

@@ -1,6 +1,6 @@
 /** `cjson.decode`: accepts JSON, plus any number that C's strtod accepts. */
 
-import { TextBuilder } from "../../base/text.ts";
+import { latin1, writeLatin1 } from "../../base/bytes.ts";
 import { spend } from "../budget.ts";
 import { fail } from "../errors.ts";
 import { parseNumber } from "../number-text.ts";
@@ -11,31 +11,35 @@ import { ARRAY_MARK, JSON_NULL, type JsonSettings } from "./json-settings.ts";
 type Kind = "T_STRING" | "T_NUMBER" | "T_BOOLEAN" | "T_NULL" | "T_END" | "T_ERROR" | Symbol;
 type Symbol = "T_OBJ_BEGIN" | "T_OBJ_END" | "T_ARR_BEGIN" | "T_ARR_END" | "T_COLON" | "T_COMMA";
 
-const SYMBOLS: Readonly<Record<string, Symbol | undefined>> = {
+/** Entries by the code of their character. */
+function byCode<T>(entries: Readonly<Record<string, T>>): readonly (T | undefined)[] {
+  return Array.from({ length: 256 }, (_, code) => entries[String.fromCharCode(code)]);
+}
+
+const SYMBOLS = byCode<Symbol>({
   "{": "T_OBJ_BEGIN",
   "}": "T_OBJ_END",
   "[": "T_ARR_BEGIN",
   "]": "T_ARR_END",
   ":": "T_COLON",
   ",": "T_COMMA",
-};
-const ESCAPES: Readonly<Record<string, string | undefined>> = {
-  '"': '"',
-  "\\": "\\",
-  "/": "/",
-  b: "\b",
-  t: "\t",
-  n: "\n",
-  f: "\f",
-  r: "\r",
-};
+});
+const ESCAPES = byCode({ '"': 34, "\\": 92, "/": 47, b: 8, t: 9, n: 10, f: 12, r: 13 });
 const WORDS: readonly (readonly [string, Kind, LuaValue])[] = [
   ["true", "T_BOOLEAN", true],
   ["false", "T_BOOLEAN", false],
   ["null", "T_NULL", JSON_NULL],
 ];
 
-const BLANKS = /[ \t\n\r]*/y;
+const QUOTE = 34;
+const MINUS = 45;
+const BACKSLASH = 92;
+const LETTER_U = 117;
+/** A string with escapes is decoded into this, a piece at a time. */
+const piece = new Uint8Array(4096);
+/** What one escape can add. */
+const ESCAPED_BYTES_MAX = 4;
+
 /** Ends at a quote, a backslash or a zero byte. */
 const PLAIN = /[^"\\\0]*/y;
 const NUMBER =
@@ -145,20 +149,24 @@ export class JsonReader {
     this.#problem = problem;
   }
 
+  /** The code at an offset. The end of the text reads as a zero byte, as in C. */
+  #codeAt(at: number): number {
+    return at < this.#text.length ? this.#text.charCodeAt(at) : 0;
+  }
+
   #next(): void {
     spend(1);
-    const text = this.#text;
-    this.#at += this.#match(BLANKS)!.length;
+    let code = this.#codeAt(this.#at);
+    while (code === 32 || code === 9 || code === 10 || code === 13) code = this.#codeAt(++this.#at);
     this.#start = this.#at;
-    const character = text[this.#at];
-    const symbol = SYMBOLS[character ?? ""];
-    if (character === undefined || character === "\0") this.#kind = "T_END";
+    const symbol = SYMBOLS[code];
+    if (code === 0) this.#kind = "T_END";
     else if (symbol !== undefined) {
       this.#kind = symbol;
       this.#at++;
-    } else if (character === '"') this.#string();
-    else if (/[-\d]/.test(character)) this.#number();
-    else this.#word(character);
+    } else if (code === QUOTE) this.#string();
+    else if (code === MINUS || (code >= 48 && code <= 57)) this.#number();
+    else this.#word(String.fromCharCode(code));
   }
 
   #match(pattern: RegExp): string | undefined {
@@ -193,33 +201,53 @@ export class JsonReader {
   }
 
   #string(): void {
-    const text = this.#text;
-    this.#at++;
-    let unescaped: TextBuilder | undefined;
-    let plain: string;
-    for (;;) {
-      plain = this.#match(PLAIN)!;
-      this.#at += plain.length;
-      spend(plain.length >> 5);
-      const end = text[this.#at];
-      if (end === '"') break;
-      if (end !== "\\") {
-        this.#refuse("unexpected end of string");
-        return;
-      }
-      const letter = text[this.#at + 1] ?? "";
-      const escaped = letter === "u" ? this.#unicode() : ESCAPES[letter];
-      if (escaped === undefined) {
-        this.#refuse(letter === "u" ? "invalid unicode escape code" : "invalid escape code");
-        return;
-      }
-      if (letter !== "u") this.#at += 2;
-      unescaped ??= new TextBuilder();
-      unescaped.add(plain + escaped);
-    }
+    const start = ++this.#at;
+    PLAIN.lastIndex = start;
+    PLAIN.test(this.#text);
+    this.#at = PLAIN.lastIndex;
+    const plain = this.#text.slice(start, this.#at);
+    spend(plain.length >> 5);
+    const rest = this.#codeAt(this.#at) === QUOTE ? "" : this.#unescape();
+    if (rest === undefined) return;
     this.#at++;
     this.#kind = "T_STRING";
-    this.#value = unescaped === undefined ? plain : unescaped.text() + plain;
+    this.#value = plain + rest;
+  }
+
+  /** Decodes up to the closing quote. Undefined if the string is refused. */
+  #unescape(): string | undefined {
+    let text = "";
+    let length = 0;
+    for (let code = this.#codeAt(this.#at); code !== QUOTE; code = this.#codeAt(this.#at)) {
+      if (code === 0) return void this.#refuse("unexpected end of string");
+      if (code === BACKSLASH) {
+        length = this.#escape(length);
+        if (length < 0) return undefined;
+      } else {
+        piece[length++] = code;
+        this.#at++;
+      }
+      if (length + ESCAPED_BYTES_MAX <= piece.length) continue;
+      text += latin1(piece, 0, length);
+      spend(length >> 5);
+      length = 0;
+    }
+    return text + latin1(piece, 0, length);
+  }
+
+  /** Adds an escape's bytes to `piece`. Returns its new length, or -1 if the escape is refused. */
+  #escape(length: number): number {
+    const letter = this.#codeAt(this.#at + 1);
+    const byte = ESCAPES[letter];
+    if (byte !== undefined) {
+      piece[length] = byte;
+      this.#at += 2;
+      return length + 1;
+    }
+    const bytes = letter === LETTER_U ? this.#unicode() : undefined;
+    if (bytes !== undefined) return writeLatin1(piece, length, bytes);
+    this.#refuse(letter === LETTER_U ? "invalid unicode escape code" : "invalid escape code");
+    return -1;
   }
 
   /** `\uXXXX`, or two of them for a character beyond 16 bits, as UTF-8. */
