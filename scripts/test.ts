@@ -5,19 +5,13 @@ import { parseArgs } from "node:util";
 import { codeHash } from "../test/support/code-hash.ts";
 import { repositoryRoot } from "../test/support/environment.ts";
 import { readDurations, recordDurations } from "./tests/durations.ts";
-import {
-  allJobs,
-  isQuick,
-  type Job,
-  jobsOf,
-  startsWithAny,
-  testFiles,
-  withoutShortForms,
-} from "./tests/jobs.ts";
+import { allJobs, isQuick, type Job, jobsOf, startsWithAny, testFiles } from "./tests/jobs.ts";
 import { runAll } from "./tests/pool.ts";
 import { type Result, runJob } from "./tests/run-job.ts";
 import { costOf, select } from "./tests/selection.ts";
 import { SETTINGS, type SettingName } from "./tests/settings.ts";
+import { jobsOfShard, parseShard } from "./tests/shards.ts";
+import { fullJobs, neverRun, nightlyJobs } from "./tests/tiers.ts";
 
 const USAGE = `npm test -- [options] [paths]
 
@@ -26,6 +20,8 @@ Without arguments, the quick set. With paths, the test files whose paths start w
   --all           every file
   --since COMMIT  what CI runs after the quick set, for the changes since that commit
   --full          what .ci/run --full runs after the quick set: every file in each of its settings
+  --nightly       likewise for .ci/run --nightly: also every long form; an unexpected skip fails
+  --shard I/N     one of N parts of about equal length
   --setting NAME  one of ${Object.keys(SETTINGS).join(", ")}
   --part TEXT     of a file that is split by page or world, the parts with this in their name
   --list          print the jobs, and run none
@@ -44,8 +40,16 @@ function fail(message: string): never {
 function readArguments() {
   const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const;
   const options = {
-    ...{ all: flag, full: flag, help: flag, list: flag, record: flag, verbose: flag },
-    ...{ since: text, setting: text, part: text },
+    ...{
+      all: flag,
+      full: flag,
+      help: flag,
+      list: flag,
+      nightly: flag,
+      record: flag,
+      verbose: flag,
+    },
+    ...{ since: text, setting: text, shard: text, part: text },
   };
   try {
     return parseArgs({ options, allowPositionals: true });
@@ -96,11 +100,13 @@ function chosenJobs(): Job[] {
   const unknown = paths.find((path) => !files.some((file) => file.startsWith(path)));
   if (unknown !== undefined) fail(`no test file starts with ${unknown}`);
   const isNamed = (file: string): boolean => paths.length === 0 || startsWithAny(file, paths);
-  const { all, full, setting = "default", since } = options;
-  if (full || since !== undefined) {
+  const { all, full, nightly, setting = "default", since } = options;
+  const onlyNamed = (jobs: Job[]): Job[] => jobs.filter((job) => job.files.some(isNamed));
+  if (nightly) return onlyNamed(nightlyJobs());
+  if (full) return onlyNamed(fullJobs());
+  if (since !== undefined) {
     const jobs = allJobs().filter((job) => !(job.isQuick && job.setting === "default"));
-    const chosen = since === undefined ? withoutShortForms(jobs) : selectedJobs(jobs, since);
-    return chosen.filter((job) => job.files.some(isNamed));
+    return onlyNamed(selectedJobs(jobs, since));
   }
   if (!Object.hasOwn(SETTINGS, setting)) fail(`there is no setting ${setting}`);
   const named = files.filter(all || paths.length > 0 ? isNamed : isQuick);
@@ -131,8 +137,15 @@ function printSummary(results: ReadonlyMap<string, Result>): void {
   if (failed.length > 0) process.exitCode = 1;
 }
 
-const jobs = chosenJobs().filter(({ part }) => part.includes(options.part ?? ""));
-if (jobs.length === 0) fail("no test is chosen");
+function withNeverRun(job: Job, result: Result): Result {
+  const titles = neverRun(job, result.skipped).map((title) => `no tier runs ${title}`);
+  return { ...result, failed: [...result.failed, ...titles] };
+}
+
+const shard = parseShard(options.shard ?? "1/1") ?? fail("--shard takes a part such as 2/4");
+const chosen = chosenJobs().filter(({ part }) => part.includes(options.part ?? ""));
+if (chosen.length === 0) fail("no test is chosen");
+const jobs = jobsOfShard(chosen, shard, durations);
 if (options.list) {
   printList(
     "jobs",
@@ -140,13 +153,15 @@ if (options.list) {
   );
 } else {
   const results = new Map<string, Result>();
-  const hasBackground = options.full === true || options.since !== undefined;
+  const hasBackground =
+    options.full === true || options.nightly === true || options.since !== undefined;
   await runAll(jobs, { durations, hasBackground }, async (job, isBackground) => {
-    const result = await runJob(job, { isBackground, isVerbose: options.verbose ?? false });
+    const ran = await runJob(job, { isBackground, isVerbose: options.verbose ?? false });
+    const result = options.nightly ? withNeverRun(job, ran) : ran;
     results.set(job.name, result);
     printResult(job, result);
   });
   const sound = [...results].filter(([, { failed }]) => failed.length === 0);
-  if (options.record) recordDurations(allJobs(), new Map(sound));
+  if (options.record) recordDurations([...allJobs(), ...nightlyJobs()], new Map(sound));
   printSummary(results);
 }

@@ -29,7 +29,7 @@ export function durationOf(durations: Durations, { name, setting }: Job): Durati
 /** Updates the rows of `measured`, and drops those of jobs that do not exist. */
 export function recordDurations(all: readonly Job[], measured: Durations): void {
   const recorded = readDurations();
-  const rows = all.flatMap(({ name }) => {
+  const rows = [...new Set(all.map(({ name }) => name))].flatMap((name) => {
     const found = measured.get(name) ?? recorded.get(name);
     return found ? [`${found.seconds.toFixed(1)} ${found.cpuSeconds.toFixed(1)} ${name}`] : [];
   });

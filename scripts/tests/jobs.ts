@@ -82,10 +82,11 @@ export function jobsOf(files: readonly string[], setting: SettingName): Job[] {
 }
 
 /** Every file in every setting that names it. */
-export function allJobs(): Job[] {
+export function allJobs(isNightly: boolean = false): Job[] {
   const files = testFiles();
   return (Object.keys(SETTINGS) as SettingName[]).flatMap((setting) => {
-    const { paths, hasQuickSet = false } = SETTINGS[setting];
+    const { paths, hasQuickSet = false, isOnlyNightly = false } = SETTINGS[setting];
+    if (isOnlyNightly && !isNightly) return [];
     for (const path of paths)
       if (!files.some((file) => file.startsWith(path))) throw new Error(`no test is at ${path}`);
     const own = files.filter(
@@ -93,10 +94,4 @@ export function allJobs(): Job[] {
     );
     return jobsOf(own, setting);
   });
-}
-
-/** Without the short forms whose long form is there too: a long form does all that they do. */
-export function withoutShortForms(jobs: readonly Job[]): Job[] {
-  const long = new Set(jobs.filter(({ setting }) => setting === "long").map(({ file }) => file));
-  return jobs.filter(({ file, setting }) => setting !== "default" || !long.has(file));
 }

@@ -6,6 +6,7 @@ import { onMachine } from "../../test/support/machine.ts";
 export type SettingName =
   | "default"
   | "node-20"
+  | "node-22"
   | "node-24"
   | "aio"
   | "io_uring"
@@ -17,6 +18,7 @@ export type Setting = {
   /** The tests that run in it, by the start of their paths. */
   readonly paths: readonly string[];
   readonly hasQuickSet?: boolean;
+  readonly isOnlyNightly?: boolean;
   /** Another Node than the runner's own. */
   readonly node?: Tool;
   /** Cores that its jobs count as using, whatever they were recorded to get. */
@@ -45,6 +47,7 @@ const DEPEND_ON_SOCKETS: readonly string[] = [
 export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
   default: { paths: [""] },
   "node-20": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-20.19" },
+  "node-22": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-22", isOnlyNightly: true },
   "node-24": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-24" },
   // The two rings differ only below their sockets, so the one that containers get runs more.
   aio: {
@@ -75,7 +78,8 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
     },
     cores: 2,
   },
-  // The long forms that guard a promise of durability, and those that install other versions.
+  // The long forms that guard a promise of durability, and those that install other versions. The
+  // nightly run has all others, among them the products of all values, paths and commands.
   long: {
     paths: [
       "test/chaos/bullmq",
@@ -84,12 +88,12 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
       "test/testing/versions",
       ...["test/testing/target-keyv", "test/differential/targets"],
       ...["test/folder/deployed", "test/folder/churn", "test/process/install"],
-      ...["test/quorum/stalled-clients", "test/abuse/capped"],
+      ...["test/quorum/stalled-clients", "test/abuse/capped."],
       ...["test/cluster/spanning", "test/search/spanning-answers"],
       "test/deploy/pods",
       "test/soak",
       "test/upgrade",
-      "test/values",
+      "test/abuse/capped-snapshots",
     ],
     environment: { ZEROHOP_LONG: "1" },
     cores: 1,

@@ -8,7 +8,7 @@
  *   ZEROHOP_TEST_ORACLE   an older redis-server for interop, default the one on PATH
  *   REDIS8, VALKEY9       the folders with the programs of the references, Redis 8.8 and Valkey 9.1
  *   REDIS6_2, REDIS7_0, REDIS7_2, REDIS7_4   likewise for older versions, to compare `target` with
- *   NODE_20_19, NODE_20_20, NODE_24   the folders with other versions of Node
+ *   NODE_20_19, NODE_20_20, NODE_22, NODE_24   the folders with other versions of Node
  *   ZEROHOP_TEST_THREADS  what servers get in place of any number of threads above one
  *   ZEROHOP_TEST_PART     one part of a file that the runner splits, such as a page or a world
  *   ZEROHOP_TEST_SEED     the seed of every seeded test, as printed by a failure
@@ -39,6 +39,7 @@ export type Tool =
   | "kubernetes-validate"
   | "node-20.19"
   | "node-20.20"
+  | "node-22"
   | "node-24"
   | "prometheus"
   | "systemd-analyze"
@@ -58,6 +59,7 @@ export type Tool =
 const REFERENCES: { readonly [tool in Tool]?: readonly [variable: string, program: string] } = {
   "node-20.19": ["NODE_20_19", "node"],
   "node-20.20": ["NODE_20_20", "node"],
+  "node-22": ["NODE_22", "node"],
   "node-24": ["NODE_24", "node"],
   "redis-6.2": ["REDIS6_2", "redis-server"],
   "redis-7.0": ["REDIS7_0", "redis-server"],
