@@ -24,15 +24,14 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
-      - run: npm test
-        env:
-          # With CI=true, a test fails where an optional program or io_uring is missing.
-          CI: "false"
+      # With CI=true, a test fails where an optional program or io_uring is missing.
+      - run: CI=false npm test
+        shell: bash

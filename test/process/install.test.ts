@@ -1,11 +1,12 @@
 /** The README's programs in a new project, after an install with each tool's default settings. */
 import assert from "node:assert/strict";
-import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Folder } from "../folder/support.ts";
 import { packedTarball } from "../support/build.ts";
 import { needsLong, repositoryRoot } from "../support/environment.ts";
+import { README_OUTPUTS, readmePrograms } from "../support/readme.ts";
 import { runProgram } from "../support/servers.ts";
 
 const NPM = ["install", "--no-audit", "--no-fund"];
@@ -44,9 +45,8 @@ for (const [tool, words, source] of INSTALLS) {
     writeFileSync(path.join(folder, "package.json"), '{ "private": true, "type": "module" }');
     const from = source === "a git URL" ? `git+file://${repositoryRoot}` : await tarball(folder);
     await withTool(...words, hasLoader ? `zerohop@${from}` : from, "ioredis");
-    const readme = readFileSync(path.join(repositoryRoot, "README.md"), "utf8");
     const printed: string[] = [];
-    for (const [, program = ""] of readme.matchAll(/```js\n(.*?)```/gs)) {
+    for (const program of readmePrograms()) {
       writeFileSync(path.join(folder, "example.js"), program);
       printed.push(
         await (hasLoader
@@ -54,7 +54,7 @@ for (const [tool, words, source] of INSTALLS) {
           : run(process.execPath, "example.js")),
       );
     }
-    assert.deepEqual(printed, ["42\n", "paid\n", ""]);
+    assert.deepEqual(printed, README_OUTPUTS);
     const zerohop = (...rest: string[]) =>
       hasLoader
         ? withTool("yarn", "zerohop", ...rest)

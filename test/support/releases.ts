@@ -6,22 +6,22 @@ import path from "node:path";
 import { VERSION } from "../../src/version.ts";
 import { isCi, repositoryRoot } from "./environment.ts";
 
-type Release = { readonly version: string; readonly commit?: string };
+export type Release = { readonly version: string; readonly commit?: string };
 
-const LISTED = JSON.parse(
+export const LISTED_RELEASES: readonly Release[] = JSON.parse(
   readFileSync(path.join(repositoryRoot, "releases.json"), "utf8"),
 ) as readonly Release[];
 
 /** The name of a release in git. Those before the first tag are listed with their commit. */
 export function revisionOf(version: string): string {
-  const release = LISTED.find((each) => each.version === version);
+  const release = LISTED_RELEASES.find((each) => each.version === version);
   assert.ok(release !== undefined, `releases.json does not list ${version}`);
   return release.commit ?? `v${version}`;
 }
 
-const RELEASES: readonly string[] = LISTED.filter(({ version }) => version !== VERSION).map(
-  ({ version }) => revisionOf(version),
-);
+const RELEASES: readonly string[] = LISTED_RELEASES.filter(
+  ({ version }) => version !== VERSION,
+).map(({ version }) => revisionOf(version));
 /** The first release had no clusters. */
 export const RELEASES_WITH_CLUSTERS: readonly string[] = RELEASES.slice(1);
 

@@ -1,0 +1,45 @@
+# Adding a version to releases.json releases it, once the full run has passed.
+name: release
+
+on:
+  push:
+    branches: [main]
+    paths: [releases.json]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency: release
+
+jobs:
+  full:
+    strategy:
+      matrix:
+        shard: [1, 2, 3, 4]
+    uses: ./.github/workflows/run.yml
+    with:
+      options: --full --shard ${{ matrix.shard }}/4
+
+  publish:
+    needs: full
+    if: github.ref == 'refs/heads/main'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      # For the tag.
+      contents: write
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - run: npm ci
+      - run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          npm run release
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}

@@ -1,0 +1,31 @@
+/** Decides whether a checkout is to be released. */
+import type { Release } from "../test/support/releases.ts";
+
+export type ReleaseState = {
+  readonly isDryRun: boolean;
+  /** Of package.json. */
+  readonly version: string;
+  /** The last entry of releases.json. */
+  readonly listed: Release;
+  readonly tags: readonly string[];
+  readonly changelog: string;
+  readonly isClean: boolean;
+};
+
+export type ReleaseStep = { readonly kind: "release" | "skip" | "refuse"; readonly text: string };
+
+export function releaseStep(state: ReleaseState): ReleaseStep {
+  const { changelog, isClean, isDryRun, listed, tags, version } = state;
+  const refuse = (text: string): ReleaseStep => ({ kind: "refuse", text });
+  if (!isDryRun) {
+    if (listed.commit !== undefined || tags.includes(`v${listed.version}`))
+      return { kind: "skip", text: `${listed.version} is released already.` };
+    if (listed.version !== version)
+      return refuse(`releases.json ends with ${listed.version}, but package.json has ${version}.`);
+    if (!isClean) return refuse("The checkout has changes that are not committed.");
+  }
+  if (!changelog.split(/\r?\n/).includes(`## ${version}`))
+    return refuse(`CHANGELOG.md has no section for ${version}.`);
+  const text = isDryRun ? `${version} is ready to release.` : `${version} is published and tagged.`;
+  return { kind: "release", text };
+}

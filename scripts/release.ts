@@ -1,0 +1,86 @@
+/**
+ * Releases the last version of `releases.json`, unless it has a tag or is listed with its commit.
+ * It packs, runs the README's programs on the installed tarball, publishes, and tags.
+ *
+ *   npm run release -- [--dry-run]
+ *
+ * A dry run does all but the upload and the tag, for the version of package.json, listed or not.
+ * A run that has failed after the upload can be repeated.
+ */
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { repositoryRoot } from "../test/support/environment.ts";
+import { README_OUTPUTS, readmePrograms } from "../test/support/readme.ts";
+import { LISTED_RELEASES } from "../test/support/releases.ts";
+import { type ReleaseState, releaseStep } from "./release-plan.ts";
+
+const read = (path: string): string => readFileSync(join(repositoryRoot, path), "utf8");
+
+function run(folder: string, program: string, ...words: string[]): string {
+  console.log(`$ ${program} ${words.join(" ")}`);
+  const stdio = ["ignore", "pipe", "inherit"] as const;
+  return execFileSync(program, words, { cwd: folder, encoding: "utf8", stdio: [...stdio] });
+}
+
+/** Installs the tarball in a new project, as a user would. */
+function tryTarball(folder: string, tarball: string, version: string): void {
+  writeFileSync(join(folder, "package.json"), '{ "private": true, "type": "module" }');
+  run(folder, "npm", "install", "--no-audit", "--no-fund", tarball, "ioredis");
+  const zerohop = (...words: string[]): string =>
+    run(folder, join(folder, "node_modules/.bin/zerohop"), ...words);
+  if (!zerohop("--version").includes(` v=${version} `))
+    throw new Error("the tarball has another version");
+  try {
+    const printed = readmePrograms().map((program, n) => {
+      writeFileSync(join(folder, `example-${n + 1}.js`), program);
+      return run(folder, process.execPath, `example-${n + 1}.js`);
+    });
+    if (JSON.stringify(printed) !== JSON.stringify(README_OUTPUTS))
+      throw new Error(`the README's programs printed ${JSON.stringify(printed)}`);
+  } finally {
+    // The last program leaves a folder's server, which would stay for a while.
+    spawnSync(join(folder, "node_modules/.bin/zerohop"), ["stop", "--dir", ".data/redis"], {
+      cwd: folder,
+    });
+  }
+}
+
+/** Whether an earlier run has uploaded this very tarball. */
+function isPublished(id: string, integrity: string): boolean {
+  const found = spawnSync("npm", ["view", id, "dist.integrity"], { encoding: "utf8" });
+  return found.stdout.trim() === integrity;
+}
+
+function release(version: string, isDryRun: boolean): void {
+  const folder = mkdtempSync(join(tmpdir(), "zerohop-release-"));
+  try {
+    const packed = run(repositoryRoot, "npm", "pack", "--json", "--pack-destination", folder);
+    const [{ filename, id, integrity }] = JSON.parse(packed.slice(packed.indexOf("["))) as [
+      { filename: string; id: string; integrity: string },
+    ];
+    const tarball = join(folder, filename);
+    tryTarball(folder, tarball, version);
+    if (isDryRun) return;
+    if (!isPublished(id, integrity)) run(repositoryRoot, "npm", "publish", tarball);
+    run(repositoryRoot, "git", "push", "origin", `HEAD:refs/tags/v${version}`);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+const { values } = parseArgs({ options: { "dry-run": { type: "boolean" } } });
+const state: ReleaseState = {
+  isDryRun: values["dry-run"] === true,
+  version: (JSON.parse(read("package.json")) as { version: string }).version,
+  listed: LISTED_RELEASES.at(-1)!,
+  tags: run(repositoryRoot, "git", "tag").split("\n"),
+  changelog: read("CHANGELOG.md"),
+  isClean: run(repositoryRoot, "git", "status", "--porcelain") === "",
+};
+const step = releaseStep(state);
+if (step.kind === "release") release(state.version, state.isDryRun);
+console.log(step.text);
+if (step.kind === "refuse") process.exitCode = 1;
