@@ -19,7 +19,7 @@ import type { Database } from "../keyspace/database.ts";
 import { Store } from "../keyspace/store.ts";
 import { bigStart, makeBigBlock } from "../keyspace/values/big-string.ts";
 import { BIG_STRING_BYTES, SLOTS } from "../limits.ts";
-import { CHUNK_SHIFT, H_BASE_SECONDS, H_SPANS_LIMIT } from "../memory/layout.ts";
+import { CHUNK_SHIFT, H_SPANS_LIMIT } from "../memory/layout.ts";
 import type { PoolHost } from "../memory/pool.ts";
 import { MIB, newControl, poolHosts, RefusingHeap } from "../memory/test-heap.ts";
 import { Stats, statsBytes } from "../observe/counters.ts";
@@ -317,7 +317,6 @@ export class TestStore {
 
 function controlOf({ shards = 1, chunkBytes = 16 * MIB }: TestStoreOptions): Int32Array {
   const control = newControl(shards, chunkBytes);
-  control[H_BASE_SECONDS] = Math.floor(TEST_START_MS / 1000) - 1000;
   return control;
 }
 

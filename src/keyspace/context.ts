@@ -13,7 +13,6 @@ import { CHUNK_BYTES_MAX, RDB_VERSION_DEFAULT, SLOTS } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
 import {
   CHUNK_SHIFT,
-  H_BASE_SECONDS,
   H_SHARDS,
   S_EXPIRY_DUE,
   S_TIME_LOW,
@@ -46,6 +45,8 @@ const BULK_MAX: number = 512 << 20;
 const SLOT_BITS = 14;
 /** Up to this many expiring keys per shard and database, the expiry walk is exact to its tick. */
 export const EXACT_KEYS_MAX = 256;
+/** The latest expiry that a segment can store. */
+export const LAST_EXPIRY_SECOND = 0xfffffffe;
 /** No record has this access value. */
 const NEVER_TOUCHED = -1;
 
@@ -146,7 +147,6 @@ export class StoreContext {
   readonly below: (n: number) => number;
   /** The counters for the running command. */
   stats: Stats;
-  readonly baseSeconds: number;
   /** The time of the running command, in Unix milliseconds. */
   now = 0;
   /** The running command has not read the clock yet, and does so only if a key may expire. */
@@ -243,7 +243,6 @@ export class StoreContext {
         : options.heap.view[item >>> CHUNK_SHIFT]!.getUint16((item & UNIT_MASK) << 3, true);
     this.indexTree = new OrderTree(options.heap, (item, other) => restOf(item) - restOf(other));
     this.shards = this.control[H_SHARDS]!;
-    this.baseSeconds = this.control[H_BASE_SECONDS]! >>> 0;
     this.thread = options.thread;
     this.clock = options.clock;
     this.setBackMs = options.clock.hasFakeWallClock ? 0 : SET_BACK_MS;
@@ -383,12 +382,14 @@ export class StoreContext {
 
   /** The Unix milliseconds at the end of a second, given as segments store it. */
   secondAfter(seconds: number): number {
-    return (this.baseSeconds + (seconds >>> 0) + 1) * 1000;
+    return ((seconds >>> 0) + 1) * 1000;
   }
 
-  /** Seconds after the store's base, rounded down, as segments keep their earliest expiry. */
+  /**
+   * Unix seconds, rounded down, as segments keep their earliest expiry: the bits of a uint32. They
+   * count from 1970, since the clock may be set back to any time. Later ones than 2106 are equal.
+   */
   expirySeconds(unixMs: number): number {
-    const seconds = Math.floor(unixMs / 1000) - this.baseSeconds;
-    return Math.min(Math.max(seconds, 0), 0xfffffffe) | 0;
+    return Math.min(Math.max(Math.floor(unixMs / 1000), 0), LAST_EXPIRY_SECOND) | 0;
   }
 }

@@ -58,8 +58,6 @@ export const H_CHUNK_BYTES = 6;
 export const H_LARGE_UNITS = 7;
 export const H_HASH_KEY_0 = 8;
 export const H_HASH_KEY_1 = 9;
-/** Unix seconds from which segments count their earliest expiry. */
-export const H_BASE_SECONDS = 10;
 /** 1 once any value has had a link to another key: see keyspace/indexes/linked-keys.ts. */
 export const H_HAS_LINKS = 11;
 /** Serial of the control log's newest entry. */

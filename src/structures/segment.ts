@@ -2,7 +2,7 @@
  * Segments: where the hash table keeps its entries, a pointer to a record and a tag each.
  *
  *   u32 word: count (10 bits), capacity code (4), expiring entries (10), depth (5), overflow (1)
- *   u32 earliest expiry, seconds after the store's base; all ones = none
+ *   u32 earliest expiry, in Unix seconds; all ones = none
  *   u32 pointer[capacity], u8 tag[capacity]
  *   with overflow: u32 pointer to the next segment at OVERFLOW_WORD
  *

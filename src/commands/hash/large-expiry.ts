@@ -51,7 +51,7 @@ function noteSeconds(store: StoreContext, head: number, seconds: number): void {
 export function earliestTime(store: StoreContext, head: number): number {
   const seconds = valueWord(store.heap, head, V_OWN);
   // Expiry times are tracked in whole seconds, so round down to get a lower bound.
-  return seconds === NO_EXPIRY ? 0 : store.secondAfter(seconds) - 1000;
+  return seconds === NO_EXPIRY ? 0 : Math.max(1, store.secondAfter(seconds) - 1000);
 }
 
 /**
@@ -64,7 +64,7 @@ export function findDue(store: StoreContext, head: number, found: Int32Array): n
   due.hash = valueWord(heap, head, V_OWN_2) >>> 0;
   due.visits = VISITS_MAX;
   due.earliest = NO_EXPIRY;
-  const nowSeconds = store.expirySeconds(store.now);
+  const nowSeconds = store.expirySeconds(store.now) >>> 0;
   const secondsOf = (field: number): number => {
     const ms = elements.expiryOf(field);
     return ms === 0 ? NO_EXPIRY : store.expirySeconds(ms);

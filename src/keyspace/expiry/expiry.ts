@@ -27,7 +27,7 @@ import {
   earliestOfSmall,
   HASH_END,
 } from "../../structures/table-walks.ts";
-import { EXACT_KEYS_MAX, type StoreContext } from "../context.ts";
+import { EXACT_KEYS_MAX, LAST_EXPIRY_SECOND, type StoreContext } from "../context.ts";
 import type { Database } from "../database.ts";
 import type { Store } from "../store.ts";
 import {
@@ -190,8 +190,9 @@ function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
     db.tables.setElementExpiry(shard, NONE_MET);
   }
   const last = store.firstSlot(shard + 1) - 1;
-  walk.waits = expires > EXACT_KEYS_MAX && !walk.isExact;
-  const seconds = store.expirySeconds(store.now) - (walk.waits ? 1 : 0);
+  const nowSeconds = store.expirySeconds(store.now) >>> 0;
+  walk.waits = expires > EXACT_KEYS_MAX && !walk.isExact && nowSeconds < LAST_EXPIRY_SECOND;
+  const seconds = nowSeconds - (walk.waits ? 1 : 0);
   const secondsOf = (p: number): number => {
     const unixMs = dueTime(db, p);
     return unixMs === 0 ? NO_EXPIRY : store.expirySeconds(unixMs);

@@ -16,7 +16,6 @@ import { BELL_WORDS } from "../../memory/doorbell.ts";
 import { Heap } from "../../memory/heap.ts";
 import {
   controlWords,
-  H_BASE_SECONDS,
   H_CHUNK_BYTES,
   H_HASH_KEY_0,
   H_HASH_KEY_1,
@@ -106,7 +105,6 @@ export function makeSharedState(options: SharedOptions): SharedState {
   words[H_HASH_KEY_0] = options.random.u32() | 0;
   words[H_HASH_KEY_1] = options.random.u32() | 0;
   words[H_CHUNK_BYTES] = options.chunkBytes;
-  words[H_BASE_SECONDS] = Math.floor(options.unixMs / 1000) | 0;
   words[H_SPANS_LIMIT] = Math.floor(options.memoryLimit / SPAN_BYTES);
   const rows = allRows(options.threads, options.owners);
   const threads = threadRows(options.threads);
