@@ -17,7 +17,7 @@ export class DataRank {
   /** What the files held at startup; null while they are loading. */
   restored: Restored | null = null;
   /**
-   * The offset at which this primary shut down: the previous process's, until `ended` is called.
+   * The offset at which this node shut down: the previous process's, until `ended` is called.
    */
   private endOffset: number | undefined;
   private hasEnded = false;
@@ -60,7 +60,15 @@ export class DataRank {
 
   /** Saved in nodes.conf at shutdown, so it is absent after a crash. */
   get finalOffset(): number | undefined {
-    return this.hasEnded && this.view.shardPeers.length > 0 ? this.endOffset : undefined;
+    const { myself, shardPeers } = this.view;
+    const isShared = myself.isReplica || shardPeers.length > 0;
+    return this.hasEnded && isShared ? this.endOffset : undefined;
+  }
+
+  get isBackFromStop(): boolean {
+    const { status } = this;
+    const hasLinked = status.get("primary_is_up") !== 0 || status.get("link_ended_at") !== 0;
+    return this.endOffset !== undefined && !hasLinked;
   }
 
   /** Called at shutdown, after the last write. */

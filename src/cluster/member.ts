@@ -23,6 +23,7 @@
  */
 
 import type { ClusterAnswer, ClusterOrder } from "../commands/core/hosts/cluster.ts";
+import type { Leave } from "../commands/core/hosts/server.ts";
 import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
 import { SLOTS } from "../limits.ts";
 import type { ReplicationStatus } from "../observe/replication-status.ts";
@@ -61,6 +62,7 @@ import { ShardLeader } from "./shard-leader.ts";
 import { SlotRows } from "./slot-rows.ts";
 import { findSlotsWithKeys } from "./slots-with-keys.ts";
 import { ClusterState } from "./state/cluster-state.ts";
+import { announceFinalRank } from "./state/final-rank.ts";
 import type { ClusterHost, ClusterSettings, Save } from "./state/host.ts";
 import type { ClusterNode } from "./state/node.ts";
 import type { SavedCluster } from "./state/nodes-conf.ts";
@@ -137,6 +139,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private streamWaits = 0;
   /** The shard status last sent to the journal's thread. */
   private toldShard = "";
+  /** A shutdown is under way, after which the files will have all the data. */
+  private isStoppingCleanly = false;
 
   constructor(parts: MemberParts) {
     this.parts = parts;
@@ -201,8 +205,19 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     status.set("announced_offset", this.view.myself.isPrimary ? offset : status.get("log_end"));
   }
 
+  /** The replicas of a shard do not vote, so nothing waits for this node. */
+  leave({ keepsData }: Leave, done: () => void): void {
+    this.isStoppingCleanly = keepsData;
+    done();
+  }
+
+  stay(): void {
+    this.isStoppingCleanly = false;
+  }
+
   whenSaved(then: () => void): void {
     this.data.ended();
+    if (this.isStoppingCleanly) announceFinalRank(this.view, this.state.busSender);
     this.state.whenSaved(then);
   }
 

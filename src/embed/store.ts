@@ -247,6 +247,7 @@ export class Store extends Database {
       thread.breakIfCutOff();
       thread.node.links.catchUp();
       thread.guarded(() => thread.node.links.stopReplicatedWrites());
+      if (thread.server.context.groups !== null) await thread.node.leave();
       await Promise.all([...endings].map((ending) => ending.close()));
     }
     thread.close();

@@ -78,7 +78,8 @@ export function setKeysAside(
     done();
   };
   const problem = disk.makeFolder(pathOf(FOLDER));
-  const isWanted = (): boolean => !context.isFrozen;
+  // A member that shuts down may still take a copy, which drops these keys.
+  const isWanted = (): boolean => true;
   if (problem !== null) end(problem);
   else saveSnapshot(parts, { path, choice, isWanted, isBase: false, begun: () => {}, done: end });
 }

@@ -21,6 +21,8 @@ const FLUSHED = 0;
 const ASKED = 1;
 const FLUSHING = 2;
 
+type Settled = (position: Position | null) => void;
+
 export type ShutdownParts = {
   readonly appendOnly: AppendOnly;
   readonly journals: JournalOwner;
@@ -94,7 +96,8 @@ export class Shutdown {
     return follows && killLateReads(store.control, threads);
   }
 
-  private save({ forces, isNow, saves }: EndOptions, isWanted: boolean, done: Done): void {
+  private save(options: EndOptions, isWanted: boolean, done: Done): void {
+    const { forces, isNow, saves } = options;
     const { context, hosting, settings } = this.parts;
     const { config, files } = context;
     const failures = files.get("rewrite_failures");
@@ -102,6 +105,7 @@ export class Shutdown {
       context.log("warning", warning);
       settings.freeze(false);
       if (context.replication.hasBacklog) context.services.replication.unsettle();
+      else context.services.process.stay();
       done(error);
     };
     settings.freeze(true);
@@ -140,20 +144,36 @@ export class Shutdown {
       // A key that MIGRATE has delivered must not come back here.
       const awaitsKeys = !isNow && context.isFrozen && isAnyMigrating(context.store);
       if (awaitsKeys && hosting.retryAfter(POLL_MS, begin)) return;
-      if (!hosting.savesInBackground || !context.replication.hasBacklog) save(null);
-      else if (isNow) context.services.replication.settle(0, save);
-      else this.settle(isWanted || config.appendOnly, save);
+      if (hosting.savesInBackground) this.leave(options, isWanted || config.appendOnly, save);
+      else save(null);
     };
     begin();
   }
 
+  /** Waits for the other members and for the replicas, which share one `shutdown-timeout`. */
+  private leave({ forces, isNow, saves }: EndOptions, persists: boolean, done: Settled): void {
+    const { context } = this.parts;
+    const { cluster, config, groups, services, store } = context;
+    const limitMs = isNow ? 0 : config.number("shutdown-timeout") * 1000;
+    const startMs = store.clock.monotonicMs();
+    const settle = (): void => {
+      const waitMs = Math.max(0, limitMs - (store.clock.monotonicMs() - startMs));
+      if (!context.replication.hasBacklog) done(null);
+      else if (isNow) services.replication.settle(0, done);
+      else this.settle(persists, waitMs, done);
+    };
+    const keepsData = persists && !isNow && !forces && saves !== "nosave" && this.hasData;
+    if ((cluster === null && groups === null) || !context.isFrozen) settle();
+    else services.process.leave({ limitMs, keepsData }, settle);
+  }
+
   /** A snapshot that is being loaded may be the last copy of the data. */
-  private settle(keepsData: boolean, done: (position: Position | null) => void): void {
-    const { config, isFrozen, replicationStatus, services } = this.parts.context;
+  private settle(keepsData: boolean, waitMs: number, done: Settled): void {
+    const { isFrozen, replicationStatus, services } = this.parts.context;
     if (!isFrozen) done(null);
     else if (keepsData && replicationStatus.get("loads_snapshot") !== 0)
-      this.parts.after(POLL_MS, () => this.settle(keepsData, done));
-    else services.replication.settle(config.number("shutdown-timeout") * 1000, done);
+      this.parts.after(POLL_MS, () => this.settle(keepsData, waitMs, done));
+    else services.replication.settle(waitMs, done);
   }
 
   /** Writes are frozen. Calls back once the journal's thread has synced the earlier ones. */

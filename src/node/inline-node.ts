@@ -184,9 +184,14 @@ export class InlineNode {
           after: own.timers.after,
         })),
         soonOnMain: world.soon,
-        shutdown: () => world.soon(() => this.coordinator.whenSaved(() => this.end())),
+        shutdown: () => this.exit(),
       },
     );
+  }
+
+  /** Ends the node without saving its data. */
+  exit(): void {
+    this.life.world.soon(() => this.coordinator.whenSaved(() => this.end()));
   }
 
   private end(): void {

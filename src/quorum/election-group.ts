@@ -6,7 +6,7 @@
 
 import { assert, verify } from "../base/assert.ts";
 import type { ListedGroup, Roster } from "../config/roster.ts";
-import type { Clock, RandomSource } from "../env/env.ts";
+import type { Clock, RandomSource, Timers } from "../env/env.ts";
 import type { Done } from "../env/files/disk.ts";
 import { OUTSIDE, type Parts } from "../replication/groups/earlier-scopes.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/groups/group-data.ts";
@@ -17,6 +17,7 @@ import type { GroupRow } from "../topology/group-map.ts";
 import { type LeaseEnd, storeLease } from "../topology/lease.ts";
 import type { Service } from "../topology/service.ts";
 import type { Assignment } from "./assignment.ts";
+import { Departure } from "./departure.ts";
 import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
 import type { GroupFile } from "./group-file.ts";
 import { INHERITED, Lineage, type SavedLineage, SPREAD } from "./lineage.ts";
@@ -24,8 +25,10 @@ import { LoadingMembers } from "./loading-members.ts";
 import type { Mesh } from "./mesh.ts";
 import type { GroupMessage, Position } from "./message.ts";
 import type { Landmark } from "./primary-trail.ts";
+import { SavedFloor } from "./saved-floor.ts";
 import { formatParts, parseParts, ScopeChange } from "./scope-change.ts";
 import { type Transfer, VOIDED } from "./transfer.ts";
+import { WriteFence } from "./write-fence.ts";
 
 /** A record of `elect.meta`. The generation ranks data files that have no position notes. */
 export type SavedGroup = Vote & {
@@ -55,7 +58,8 @@ export type GroupParts = {
   readonly service: Service;
   readonly clock: Clock;
   readonly random: RandomSource;
-  readonly links: Pick<Mesh, "isLinked" | "isMismatched">;
+  readonly timers: Timers;
+  readonly links: Pick<Mesh, "isLinked" | "isMismatched" | "knowsLeave">;
   newId(): string;
   /** False with `replica-priority 0`. */
   mayBePrimary(): boolean;
@@ -76,6 +80,7 @@ export type GroupParts = {
   /** Tells every thread of the group's row at once, if it has changed. */
   show(): void;
   log(text: string): void;
+  warn(text: string): void;
   elected(event: ElectionEvent): void;
 };
 
@@ -83,8 +88,6 @@ export type GroupParts = {
 const LINK_MS = 1000;
 /** A write pause for the same purpose is shorter, as it holds up the member's other groups too. */
 const PAUSE_MS = 500;
-/** A floor that keeps rising is saved once in so many timeouts. */
-const FLOOR_TIMEOUTS = 10;
 const NEW_GROUP: SavedGroup = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
 type Stage = "closed" | "promoting" | "linking" | "promoted" | "open";
@@ -104,6 +107,9 @@ export class ElectionGroup implements ElectionHost {
   readonly random: RandomSource;
   readonly election: Election;
   readonly lineage: Lineage;
+  readonly departure: Departure = new Departure(this);
+  readonly fence: WriteFence = new WriteFence(this);
+  readonly floor: SavedFloor;
   /** The last planned hand-over from this member, running or not. */
   transfer: Transfer | null = null;
   private stage: Stage = "closed";
@@ -137,7 +143,6 @@ export class ElectionGroup implements ElectionHost {
   waitText = "";
   /** See `Election.laggingMembers`. */
   lagging: readonly string[] = [];
-  private floorKeptMs = 0;
   /** A generation from before the prefix was removed and added again; 0 for none. */
   private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
@@ -167,6 +172,29 @@ export class ElectionGroup implements ElectionHost {
     );
     this.loading = new LoadingMembers(parts.clock, parts.settings.downAfterMs);
     this.election = new Election(parts.settings, this, this.saved, this.saved.floor);
+    const { trail } = this.election;
+    this.floor = new SavedFloor(
+      {
+        clock: parts.clock,
+        downAfterMs: parts.settings.downAfterMs,
+        current: () => (trail.isBelowFloor(this.known) ? trail.floor : null),
+        write: (floor, done) => this.keep({ floor }, done),
+      },
+      saved.floor ?? null,
+    );
+  }
+
+  get isLeaving(): boolean {
+    return this.departure.phase !== "staying";
+  }
+
+  get needsNoCopy(): boolean {
+    return this.leaderTerm !== null && this.stage === "closed" && this.followed === 0;
+  }
+
+  advanceDepartures(): void {
+    this.fence.update();
+    this.departure.update();
   }
 
   /** This member owns the group, and no other can. */
@@ -198,7 +226,7 @@ export class ElectionGroup implements ElectionHost {
     const { epoch } = election;
     const { fallback } = assignment;
     const isOpen = stage === "open" && target === "" && !this.isStandIn;
-    return { owner, writer, fallback, epoch, state, isOpen, target };
+    return { owner, writer, fallback, epoch, state, isOpen, isFenced: this.fence.isUp, target };
   }
 
   /** Why this member does not count as a copy of the group's data, or null. */
@@ -235,7 +263,9 @@ export class ElectionGroup implements ElectionHost {
       this.broadcast({ verb: "EARLIER", parts: formatParts(scopeChange.own), asks: true });
     this.logWait();
     this.logLag();
-    this.keepFloor();
+    if (this.isRanked) this.floor.tick();
+    this.advanceDepartures();
+    this.fence.announce();
     if (this.isLooking) return;
     this.isLooking = true;
     const fetch = this.isPrimaryGroup ? scopeChange?.nextFetch(this.parts.votes.prefixes) : null;
@@ -315,19 +345,6 @@ export class ElectionGroup implements ElectionHost {
     this.lagging = this.election.laggingMembers;
   }
 
-  /** A restart must not lift the bound on what an election gives up. */
-  private keepFloor(): void {
-    const { trail } = this.election;
-    const floor = trail.isBelowFloor(this.known) ? trail.floor : null;
-    const kept = this.saved.floor ?? null;
-    const nowMs = this.clock.monotonicMs();
-    const isDue = nowMs - this.floorKeptMs >= this.parts.settings.downAfterMs * FLOOR_TIMEOUTS;
-    const hasMoved = JSON.stringify(floor) !== JSON.stringify(kept);
-    if (!this.isRanked || !hasMoved || (floor !== null && kept !== null && !isDue)) return;
-    this.floorKeptMs = nowMs;
-    this.keep({ floor }, () => {});
-  }
-
   private broadcast(message: GroupMessage): void {
     for (const id of this.parts.settings.others) this.send(id, message);
   }
@@ -339,7 +356,29 @@ export class ElectionGroup implements ElectionHost {
 
   heard(from: string, message: Exclude<GroupMessage, { verb: "LINEAGE" }>): void {
     if (this.loading.heard(from, message)) return;
+    this.handle(from, message);
+    this.advanceDepartures();
+  }
+
+  private handle(from: string, message: Exclude<GroupMessage, { verb: "LINEAGE" }>): void {
     switch (message.verb) {
+      case "HB":
+        if (message.answers >= 0) this.fence.heardStay(from);
+        this.election.heard(from, message);
+        return;
+      case "LEAVE":
+        this.fence.heardLeave(from);
+        this.election.heard(from, { ...message, verb: "HB", isEligible: false });
+        return;
+      case "RELEASE":
+        this.departure.heardRelease(from);
+        return;
+      case "FINAL":
+        this.departure.heardFinal(from, message.position);
+        return;
+      case "KEPT":
+        this.fence.heardKept(from, message.position);
+        return;
       case "WRITER":
         this.parts.assignment.heard(message);
         return;
@@ -417,9 +456,8 @@ export class ElectionGroup implements ElectionHost {
     if (state !== "loading") this.contents = { hasCopy: this.known.generation > 0, hasKeys };
     if (leaderTerm === null) return;
     const isCurrent = generation === leaderTerm.origin.start.generation;
-    const needsNoCopy = this.stage === "closed" && this.followed === 0;
     this.hasJoined =
-      needsNoCopy || (generation > 0 && (this.hasJoined || (isCurrent && !hasOldFiles)));
+      this.needsNoCopy || (generation > 0 && (this.hasJoined || (isCurrent && !hasOldFiles)));
     // Followers accept only the announced replication ID, which DEBUG CHANGE-REPL-ID changes.
     if (this.stage === "open" && isCurrent && origin !== null)
       this.leaderTerm = { ...leaderTerm, origin };
@@ -454,7 +492,9 @@ export class ElectionGroup implements ElectionHost {
   }
 
   send(to: string, message: GroupMessage): void {
-    if (!this.lineage.isUnrelated(to)) this.parts.send(to, message);
+    if (this.lineage.isUnrelated(to)) return;
+    const isAnswer = message.verb === "HB" && message.answers >= 0;
+    this.parts.send(to, isAnswer ? this.departure.answer(to, message) : message);
   }
 
   save(vote: Vote, done: Done): void {
@@ -506,7 +546,7 @@ export class ElectionGroup implements ElectionHost {
 
   /** A partial copy must never replace the complete one on a member that is down. */
   isEligible(): boolean {
-    return this.isCandidate() && this.mayStandIn();
+    return this.isCandidate() && this.mayStandIn() && !this.isLeaving;
   }
 
   private isCandidate(): boolean {
@@ -585,8 +625,11 @@ export class ElectionGroup implements ElectionHost {
     const wasOwner = this.stage !== "closed";
     this.advance("closed");
     this.leaderTerm = null;
+    this.fence.update();
     this.parts.show();
-    this.parts.commitLease.end(this, this.transfer?.state === "resigned");
+    const isHandOver = this.transfer?.state === "resigned";
+    if (isHandOver && wasOwner) this.departure.resigned();
+    this.parts.commitLease.end(this, isHandOver);
     verify(() => !this.parts.commitLease.holds(this), "a closed group may acknowledge writes");
     if (wasOwner) this.order({ kind: "close" });
   }
@@ -659,7 +702,7 @@ export class ElectionGroup implements ElectionHost {
       // The owner resigns based on this report, so it must cover only durable data.
       this.parts.order({ kind: "secure" }, ({ isUnsafe }) => {
         const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };
-        const rank = isUnsafe || !this.parts.service.isFit ? NOTHING : known;
+        const rank = isUnsafe || !this.parts.service.isFit || this.isLeaving ? NOTHING : known;
         this.send(to, { verb: "HAS", rank, keys, bytes, ...about });
       });
     });

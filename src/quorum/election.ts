@@ -66,6 +66,8 @@ export type ElectionHost = {
   readonly isIntact?: boolean;
   /** This member must not stand yet, whatever its rank. */
   readonly isGathering?: boolean;
+  /** This member is shutting down. It still votes, but stands only as a hand-over's target. */
+  readonly isLeaving?: boolean;
   /** The members that are up, but cannot rank their data yet. */
   readonly loadingIds?: readonly string[];
   /** An operator has given up the data of the members that are missing. */
@@ -112,9 +114,9 @@ export class Election {
   readonly peers: Map<string, Peer> = new Map();
   readonly lease: Lease;
   readonly trail: PrimaryTrail;
+  readonly majority: number;
   private readonly settings: ElectionSettings;
   private readonly host: ElectionHost;
-  private readonly majority: number;
   private readonly startedMs: number;
   /** The start of this member's promise not to vote for another candidate. */
   private primaryHeardMs: number;
@@ -408,7 +410,7 @@ export class Election {
     const { downAfterMs, electionTimeoutMs } = this.settings;
     const silence = now - this.primaryHeardMs;
     if (silence < downAfterMs || now < this.nextTryMs || !this.isSettled()) return false;
-    if (this.host.isGathering) return false;
+    if (this.host.isGathering || this.host.isLeaving) return false;
     if (!this.host.isEligible() && !this.isNeededAsStandIn(now)) return false;
     if (this.awaited() !== null) return false;
     return silence > downAfterMs + electionTimeoutMs || this.winsTies(now);

@@ -26,6 +26,8 @@ export class Lease {
   private readonly answered = new Map<string, number>();
   /** Heartbeats sent up to this moment do not count. */
   private validFromMs = 0;
+  /** The same for single members, which have left. */
+  private readonly forgottenMs = new Map<string, number>();
 
   constructor(clock: Clock, times: LeaseTimes, needed: number) {
     this.clock = clock;
@@ -43,8 +45,27 @@ export class Lease {
   /** `member` has answered the heartbeat sent at `sentMs`. */
   answer(member: string, sentMs: number): void {
     this.holds();
-    if (sentMs <= this.validFromMs || sentMs > this.clock.monotonicMs()) return;
-    this.answered.set(member, Math.max(sentMs, this.answered.get(member) ?? 0));
+    const validFromMs = Math.max(this.validFromMs, this.forgottenMs.get(member) ?? 0);
+    if (sentMs <= validFromMs || sentMs > this.clock.monotonicMs()) return;
+    this.answered.set(member, Math.max(sentMs, this.answeredMs(member)));
+    this.count();
+  }
+
+  /** Stops counting this member's answers to the heartbeats so far. That may end the lease. */
+  forget(member: string): void {
+    this.holds();
+    this.forgottenMs.set(member, this.clock.monotonicMs());
+    if (!this.answered.delete(member)) return;
+    this.end = NO_LEASE;
+    this.count();
+  }
+
+  /** When the last heartbeat that this member answered was sent; 0 for none. */
+  answeredMs(member: string): number {
+    return this.answered.get(member) ?? 0;
+  }
+
+  private count(): void {
     // The majority is this member and the `needed` others that answered last.
     const latest = [...this.answered.values()].sort((a, b) => b - a)[this.needed - 1];
     if (latest !== undefined) this.extend(latest);

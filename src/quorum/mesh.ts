@@ -7,7 +7,7 @@
  *
  * The dialler proves itself first, so a stranger who connects learns nothing about the secret.
  * Leases and majorities depend on the shared settings, so members that disagree on them do not
- * link. A nonce that ends in `KNOWS_LINEAGE` says that its sender understands that message.
+ * link. The suffixes of a nonce say which of the later messages its sender understands.
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { hostOf, normalIp } from "../base/ip-address.ts";
@@ -21,7 +21,17 @@ import { PeerDialer } from "../topology/peer-dialer.ts";
 import type { GroupMessage } from "./message.ts";
 import { messageWords, parseMessage, WordReader } from "./wire.ts";
 
+/** 0.8.0 looks for this one at the very end. */
 const KNOWS_LINEAGE = "+lineage";
+const KNOWS_LEAVE = "+leave";
+/** A member closes the link at a verb that it does not know. */
+const NEEDS: Partial<Record<GroupMessage["verb"], string>> = {
+  LINEAGE: KNOWS_LINEAGE,
+  LEAVE: KNOWS_LEAVE,
+  RELEASE: KNOWS_LEAVE,
+  FINAL: KNOWS_LEAVE,
+  KEPT: KNOWS_LEAVE,
+};
 
 export type MeshParts = {
   readonly roster: Roster;
@@ -89,11 +99,15 @@ export class Mesh {
     return this.open.has(id);
   }
 
+  /** The member is linked, and takes part in planned stops: see `departure.ts`. */
+  knowsLeave(id: string): boolean {
+    return this.open.get(id)?.peerNonce.includes(KNOWS_LEAVE) === true;
+  }
+
   /** Drops the message if there is no link: every message is repeated until it takes effect. */
   send(to: string, group: number, message: GroupMessage): void {
     const wire = this.open.get(to);
-    if (wire === undefined) return;
-    if (message.verb !== "LINEAGE" || wire.peerNonce.endsWith(KNOWS_LINEAGE))
+    if (wire?.peerNonce.includes(NEEDS[message.verb] ?? ""))
       this.write(wire, messageWords(group, message));
   }
 
@@ -147,7 +161,7 @@ export class Mesh {
     const wire: Wire = {
       link,
       isDialled: peer !== "",
-      nonce: newId() + KNOWS_LINEAGE,
+      nonce: newId() + KNOWS_LEAVE + KNOWS_LINEAGE,
       stage: "hello",
       peer,
       peerNonce: "",

@@ -74,6 +74,19 @@ export type GroupMessage =
   | ({ readonly verb: "ORIGIN" } & Origin)
   /** With each heartbeat, once a scope has moved. */
   | ({ readonly verb: "WRITER" } & Move)
+  /** In place of a heartbeat's answer, and once unasked: I am shutting down. See `departure.ts`. */
+  | {
+      readonly verb: "LEAVE";
+      readonly epoch: number;
+      readonly answers: number;
+      readonly rank: Rank;
+    }
+  /** Your answers to the heartbeats before this message do not count for my lease. */
+  | { readonly verb: "RELEASE" }
+  /** From an owner whose writes have stopped at this position: answer with KEPT when you can. */
+  | { readonly verb: "FINAL"; readonly position: Position }
+  /** I have the writes up to there, or will not vote for a copy that lacks them. */
+  | { readonly verb: "KEPT"; readonly position: Position }
   /** To the target of a hand-over: follow me, and answer with HAS. */
   | { readonly verb: "COPY" }
   | ({ readonly verb: "HAS" } & Progress)

@@ -5,6 +5,8 @@
  *
  * A voter applies the bound too, so it holds for a candidate that was down and has heard nothing.
  * A voter that has lost its folder cannot, so such a candidate needs a majority without it.
+ *
+ * A planned stop gives up nothing: the position of the last write then becomes the bound.
  */
 import { compareRanks, type Rank } from "../replication/rank.ts";
 
@@ -18,31 +20,48 @@ export type Landmark = { readonly id: string; readonly rank: Rank };
 
 type Sample = Landmark & { readonly atMs: number };
 
+function isBelow(rank: Rank, landmark: Landmark | null): boolean {
+  return landmark !== null && compareRanks(rank, landmark.rank) < 0;
+}
+
 export class PrimaryTrail {
-  /** The least rank that may replace that member while it is missing; null for any. */
-  floor: Landmark | null;
+  /** What the primary had ten timeouts ago. */
+  private oldest: Landmark | null;
+  /** Where its writes have last stopped for a shutdown. */
+  private final: Landmark | null = null;
   private readonly timeoutMs: number;
-  /** Those after the floor, oldest first. */
+  /** Those after `oldest`, oldest first. */
   private samples: Sample[] = [];
   private notedMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(timeoutMs: number, floor: Landmark | null) {
     this.timeoutMs = timeoutMs;
-    this.floor = floor;
+    this.oldest = floor;
+  }
+
+  /** The least rank that may replace that member while it is missing; null for any. */
+  get floor(): Landmark | null {
+    const { final, oldest } = this;
+    return oldest === null || isBelow(oldest.rank, final) ? final : oldest;
+  }
+
+  noteFinal(final: Landmark): void {
+    this.final = final;
   }
 
   /** The primary, which may be this member, has this rank now. */
   note(id: string, rank: Rank, nowMs: number): void {
     this.notedMs = nowMs;
-    const latest = this.samples.at(-1) ?? this.floor;
+    const latest = this.samples.at(-1) ?? this.oldest;
     // An election has given up the rest already.
-    if (latest !== null && compareRanks(rank, latest.rank) < 0) this.clear();
+    if (isBelow(rank, latest) || isBelow(rank, this.final)) this.clear();
+    this.final &&= { id, rank: this.final.rank };
     const { samples, timeoutMs } = this;
     const isDue = nowMs - (samples.at(-1)?.atMs ?? -Infinity) >= timeoutMs / SAMPLES_PER_TIMEOUT;
     if (isDue) samples.push({ id, rank, atMs: nowMs });
-    let least = this.floor?.rank;
+    let least = this.oldest?.rank;
     while (nowMs - samples[0]!.atMs >= LOSS_TIMEOUTS * timeoutMs) least = samples.shift()!.rank;
-    if (least !== undefined) this.floor = { id, rank: least };
+    if (least !== undefined) this.oldest = { id, rank: least };
   }
 
   /** This member has heard a primary so lately that the bound holds by its own knowledge. */
@@ -51,12 +70,13 @@ export class PrimaryTrail {
   }
 
   clear(): void {
-    this.floor = null;
+    this.oldest = null;
+    this.final = null;
     this.samples = [];
   }
 
   isBelowFloor(rank: Rank): boolean {
-    return this.floor !== null && compareRanks(rank, this.floor.rank) < 0;
+    return isBelow(rank, this.floor);
   }
 
   /** A copy of this rank lacks what the primary had two timeouts ago. */
@@ -64,6 +84,6 @@ export class PrimaryTrail {
     const sample = this.samples.findLast(
       ({ atMs }) => nowMs - atMs >= LAG_TIMEOUTS * this.timeoutMs,
     );
-    return sample === undefined ? this.isBelowFloor(rank) : compareRanks(rank, sample.rank) < 0;
+    return isBelow(rank, sample ?? this.oldest);
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/core/hosts/quorum.ts";
+import type { Leave } from "../commands/core/hosts/server.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config/roster.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
@@ -53,6 +54,9 @@ export type QuorumParts = {
   elected?(event: ElectionEvent): void;
   log(level: string, text: string): void;
 };
+
+/** How long a shutdown that is out of time still waits for `elect.meta`. */
+const FLOOR_SAVE_MS = 1000;
 
 const ROLES = {
   leader: "primary",
@@ -210,6 +214,43 @@ export class QuorumMember {
     );
   }
 
+  /** Calls back once this member may exit without putting a write at risk, or at the limit. */
+  leave({ limitMs }: Leave, done: () => void): void {
+    this.depart(limitMs, true, done);
+  }
+
+  stay(): void {
+    for (const group of this.groups) {
+      group.departure.cancel();
+      group.advanceDepartures();
+    }
+  }
+
+  /** A member that is stopped while it loads gets here without `leave`. */
+  whenSaved(then: () => void): void {
+    this.depart(this.parts.config.number("shutdown-timeout") * 1000, false, then);
+  }
+
+  private depart(limitMs: number, takesWrites: boolean, done: () => void): void {
+    const { groups } = this;
+    const why = limitMs === 0 ? "this shutdown does not wait" : "shutdown-timeout has passed";
+    let left = groups.length;
+    const end = (): void => {
+      left = 0;
+      cancel();
+      done();
+    };
+    const cancel = this.parts.timers.after(limitMs, () => {
+      for (const { departure } of groups) departure.giveUp(why);
+      // The floor is not saved yet, and the disk may hang.
+      if (left > 0) this.parts.timers.after(FLOOR_SAVE_MS, () => left > 0 && end());
+    });
+    for (const group of groups) {
+      group.departure.begin(takesWrites, () => --left === 0 && end());
+      group.advanceDepartures();
+    }
+  }
+
   get isLeader(): boolean {
     return this.groups.some(({ election }) => election.phase === "leader");
   }
@@ -266,6 +307,7 @@ export class QuorumMember {
       service: this.parts.service,
       clock,
       random,
+      timers: this.parts.timers,
       mayBePrimary: () => config.number("replica-priority") > 0,
       silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
       delayLimitMs: () => config.number("repl-timeout") * 1000,
@@ -290,6 +332,7 @@ export class QuorumMember {
       show: () => this.show(group),
       elected: (event) => this.parts.elected?.(event),
       log: (text) => log("notice", `${name}: ${text}`),
+      warn: (text) => log("warning", `${name}: ${text}`),
     });
   }
 

@@ -111,6 +111,7 @@ class ThreadReplication implements Replication {
 
   unsettle(): void {
     this.parts.settings.freeze(false);
+    this.parts.context.services.process.stay();
     this.parts.journal.ask(SETTLE, null, () => {});
   }
 

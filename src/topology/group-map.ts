@@ -24,6 +24,8 @@ export type GroupRow = {
   readonly state: "stable" | "copying" | "quiescing" | "fallback" | "returning";
   /** This member takes writes while its lease holds. */
   readonly isOpen: boolean;
+  /** It takes none even so, because too many members are shutting down. */
+  readonly isFenced?: boolean;
   /** The member that is about to take writes; else empty. */
   readonly target: string;
 };
@@ -144,7 +146,11 @@ export class GroupMap {
   }
 
   mayWrite(group: number): boolean {
-    return this.view.rows[group]!.isOpen && this.leaseLeftMs(group) > 0;
+    return this.view.rows[group]!.isOpen && this.hasMajority(group);
+  }
+
+  private hasMajority(group: number): boolean {
+    return this.view.rows[group]!.isFenced !== true && this.leaseLeftMs(group) > 0;
   }
 
   /**
@@ -155,7 +161,7 @@ export class GroupMap {
     const { leases, rows } = this.view;
     const untilMs = leases[group * LEASE_DOUBLES]!;
     const untilUnixMs = leases[group * LEASE_DOUBLES + 1]!;
-    const hasEnded = !mustFinish && this.leaseLeftMs(group) === 0;
+    const hasEnded = !mustFinish && !this.hasMajority(group);
     if (!rows[group]!.isOpen || hasEnded) return this.refusal(group);
     if (this.admittedGroup < 0 || untilMs < this.admittedLease[0]!) {
       this.admittedGroup = group;

@@ -40,6 +40,8 @@ export const MESSAGE_YIELDING: number = 32 << 16;
 export const MESSAGE_UNFIT: number = 32 << 16;
 /** In a ping or pong: the receiver counts as failed, so the sender may vote for its replica. */
 export const MESSAGE_NO_LEASE: number = 64 << 16;
+/** The same bit in a vote request: the sender was shut down, and has had no link since. */
+export const MESSAGE_RESTARTED: number = 64 << 16;
 /** In a ping or pong: the sender voted for a replica of the receiver that has since been silent. */
 export const MESSAGE_OPEN_VOTE: number = 128 << 16;
 /** The same bit from a replica: it won an election, and is saving that before claiming slots. */
@@ -130,7 +132,7 @@ export type Body =
       readonly configEpoch: number;
       readonly slots: Uint8Array;
     }
-  /** Ours: see `sync/message.ts` and `state/slot-move-notices.ts`. */
+  /** Ours: see `sync/message.ts`, `state/slot-move-notices.ts` and `state/final-rank.ts`. */
   | { readonly kind: "module"; readonly text: string }
   | { readonly kind: "auth-req" | "auth-ack" | "mfstart" };
 

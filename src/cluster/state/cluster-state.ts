@@ -26,6 +26,7 @@ import { Claims } from "./claims.ts";
 import { ConfigFile } from "./config-file.ts";
 import { Election } from "./election.ts";
 import { FailureDetector } from "./failure.ts";
+import { noteEnding, noteFinalRank } from "./final-rank.ts";
 import { addressIn, Gossip, hasAddress } from "./gossip.ts";
 import { Health } from "./health.ts";
 import type { ClusterHost } from "./host.ts";
@@ -327,6 +328,7 @@ export class ClusterState {
     sender.generation = header.generation;
     if (!sender.says(MESSAGE_LOADING)) sender.loadingMs = view.nowMs;
     sender.messageFlags = header.messageFlags;
+    noteEnding(view, sender, header);
     view.currentEpoch = Math.max(view.currentEpoch, header.currentEpoch);
     if (header.replicaOf === "" && header.configEpoch > sender.configEpoch) {
       sender.configEpoch = header.configEpoch;
@@ -409,6 +411,7 @@ export class ClusterState {
           this.#claims.heard(sender, header);
         if (message !== null) this.sync?.heard(sender, message);
         else this.moveNotices.heard(sender, body.text);
+        noteFinalRank(this.view, sender, header, body.text);
         this.#host.heardText?.(sender, body.text);
         break;
       }

@@ -16,6 +16,7 @@ import {
   MESSAGE_FORCEACK,
   MESSAGE_LOADING,
   MESSAGE_RECENT,
+  MESSAGE_RESTARTED,
   MESSAGE_YIELDING,
   NODE_FAIL,
   NODE_NOFAILOVER,
@@ -25,6 +26,7 @@ import { VOTE_FRESH_MS, VOTE_TIMEOUTS } from "./ballot.ts";
 import { copyOf, judgeCopy, type OrphanedReplica } from "./better-copy.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
+import { lacksFinalWrites } from "./final-rank.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
 import type { Role } from "./role.ts";
@@ -50,6 +52,7 @@ const TIMEOUT_MS_MIN = 2000;
 export type Obstacle =
   | "none"
   | "old-data"
+  | "last-writes"
   | "witnesses"
   | "no-majority"
   | "delay"
@@ -61,6 +64,7 @@ const EXPLANATIONS: Partial<Record<Obstacle, string>> = {
   "old-data":
     "it has no data of its primary, or older data than cluster-replica-validity-factor allows. " +
     REMEDY,
+  "last-writes": `its primary was shut down with writes that it lacks. ${REMEDY}`,
   witnesses: `other nodes of its shard may have acknowledged writes that it lacks. ${REMEDY}`,
   "no-majority": `half of the primaries or more do not answer. ${REMEDY}`,
   expired: "no majority of the primaries has voted for it in time",
@@ -237,6 +241,10 @@ export class Election {
       this.obstacle = "witnesses";
       return null;
     }
+    if (!isManual && lacksFinalWrites(this.#view, primary, this.#view.rank)) {
+      this.obstacle = "last-writes";
+      return null;
+    }
     if (isManual || this.#view.hasRecentData || this.#isBestOfRecent(primary)) return primary;
     this.obstacle = "old-data";
     return null;
@@ -381,9 +389,8 @@ export class Election {
     this.#staleMs = view.nowMs + this.#freshMs;
     const epoch = ++view.currentEpoch;
     this.#epoch = epoch;
-    const messageFlags = { operator: MESSAGE_FORCEACK, crash: MESSAGE_CRASH, silence: 0 }[
-      this.#cause
-    ];
+    const cause = { operator: MESSAGE_FORCEACK, crash: MESSAGE_CRASH, silence: 0 }[this.#cause];
+    const messageFlags = cause | (view.host.data?.isBackFromStop ? MESSAGE_RESTARTED : 0);
     view.changed();
     this.#file.persist((error) => {
       if (error !== null || this.#epoch !== epoch) return;

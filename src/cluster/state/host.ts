@@ -55,6 +55,8 @@ export type ClusterHost = {
     readonly rank: ReportedRank;
     readonly isFlushed: boolean;
     readonly finalOffset: number | undefined;
+    /** This node was shut down, and has not been linked to a primary since its start. */
+    readonly isBackFromStop: boolean;
   };
   /** 40 random hexadecimal digits that no other node ever gets. */
   newId(): string;

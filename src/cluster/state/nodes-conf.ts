@@ -8,6 +8,7 @@
  *     [finalOffset <n>] [sync:<entry of a shard, see sync/record.ts> 1]...
  *     [openVote:<id of the primary>:<id of the candidate> <epoch>]...
  *     [expendableFrom <slot> expendableTo <slot>]...
+ *     [finalRank:<id of the primary>:<epoch>:<ms>:<history> <offset>]...
  *
  * Redis skips the variables that it does not know.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
@@ -29,6 +30,7 @@ import {
 } from "../bus/packet.ts";
 import { formatEntry, parseEntry, type ShardEntry } from "../sync/record.ts";
 import type { ClusterNode } from "./node.ts";
+import type { ReportedRank } from "./reported-rank.ts";
 import type { OwnedRange } from "./slots.ts";
 import type { View } from "./view.ts";
 
@@ -45,6 +47,7 @@ const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
 ];
 const SYNC_VAR = "sync:";
 const OPEN_VOTE_VAR = /^openvote:(\w+):(\w+)$/;
+const FINAL_RANK_VAR = /^finalrank:(\w+):(\d+):(\d+):(\d+)$/;
 const NO_FLAGS = "noflags";
 const OPEN_SLOT = /^\[(\d+)-([<>])-([a-z0-9]{40})\]$/;
 const SLOT_RANGE = /^(\d+)(?:-(\d+))?$/;
@@ -81,6 +84,8 @@ export type SavedCluster = {
   finalOffset?: number;
   shardEntries?: ShardEntry[];
   openVotes?: (readonly [primaryId: string, candidateId: string, epoch: number])[];
+  /** See `final-rank.ts`. */
+  finalRanks?: (readonly [primaryId: string, rank: ReportedRank])[];
 };
 
 export function formatNodesConf(view: View): string {
@@ -102,6 +107,9 @@ export function formatNodesConf(view: View): string {
   for (const { id, openVotes } of view.nodes.all)
     for (const { candidate, epoch } of openVotes.values())
       text += ` openVote:${id}:${candidate.id} ${epoch}`;
+  for (const { ending, id } of view.nodes.all)
+    if (typeof ending === "object")
+      text += ` finalRank:${id}:${ending.generation!.join(":")} ${ending.offset}`;
   for (const [first, last] of view.myself.isReplica ? view.expendable : [])
     text += ` expendableFrom ${first} expendableTo ${last}`;
   return `${text}\n`;
@@ -212,6 +220,11 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
     const vote = OPEN_VOTE_VAR.exec(name);
     if (vote !== null) saved.openVotes = [...(saved.openVotes ?? []), [vote[1]!, vote[2]!, value]];
+    const final = FINAL_RANK_VAR.exec(name);
+    if (final !== null) {
+      const generation = [Number(final[2]), Number(final[3]), Number(final[4])] as const;
+      saved.finalRanks = [...(saved.finalRanks ?? []), [final[1]!, { generation, offset: value }]];
+    }
     if (!name.startsWith(SYNC_VAR)) continue;
     const entry = parseEntry(name.slice(SYNC_VAR.length));
     if (entry === null) return `wrong record "${name}"`;

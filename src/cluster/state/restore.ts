@@ -40,6 +40,10 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
     if (candidate !== null)
       primary?.openVotes.set(candidate, { candidate, epoch, atMs: nowMs, isOverdue: true });
   }
+  for (const [id, rank] of saved.finalRanks ?? []) {
+    const primary = view.nodes.find(id);
+    if (primary !== null) primary.ending = rank;
+  }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
   view.expendable = saved.expendable ?? [];
   view.release(

@@ -182,6 +182,17 @@ export class StoreNode {
     releases.push(atExit(() => this.finishLog()));
   }
 
+  /** For a member of a quorum whose writes have stopped: waits until the others can do without it. */
+  leave(): Promise<void> {
+    const { handle } = this;
+    const { config, groups, services } = handle.server.context;
+    const how = { limitMs: config.number("shutdown-timeout") * 1000, keepsData: true };
+    return new Promise((resolve) => {
+      const ask = (): void => services.process.leave(how, resolve);
+      if (groups === null || handle.row > 0 || !handle.guarded(ask)) resolve();
+    });
+  }
+
   /** Returns the error, or null. */
   private load(): string | null {
     const { context, persistence } = this.handle.server;
@@ -439,6 +450,7 @@ export class StoreNode {
       this.writeFiles(isLast);
     } catch (error) {
       if (this.isCreator) members.creator = "open";
+      if (this.isCreator) this.handle.guarded(() => this.coordinator.stay());
       throw error;
     }
     if (this.handle.row === 0) this.handle.guarded(() => this.links.endClosing());

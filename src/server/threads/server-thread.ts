@@ -41,6 +41,7 @@ import {
   HAND_OVER,
   IS_ENDING,
   JOB,
+  LEAVE,
   QUORUM,
   SPREAD,
   type Spread,
@@ -349,6 +350,8 @@ export class ServerThread {
       process: {
         listenOn: (endpoint, done) => main.ask(LISTEN, endpoint, done),
         handOver: (done) => main.ask(HAND_OVER, null, done),
+        leave: (how, done) => main.ask(LEAVE, how, done),
+        stay: () => main.ask(LEAVE, null, () => {}),
         shutdown: () => host.shutdown(),
         sleep: (ms) => host.sleep(ms),
         isThread: (other) => host.isThread(other),

@@ -56,6 +56,14 @@ export type PersistenceHost = {
   prepareEnd(options: EndOptions, done: (error: string | null) => void): void;
 };
 
+/** How a member of a cluster or quorum shuts down. */
+export type Leave = {
+  /** How long it may wait for the other members. */
+  readonly limitMs: number;
+  /** It will return with all its data, so the others may wait for it rather than lose writes. */
+  readonly keepsData: boolean;
+};
+
 export type ProcessHost = {
   /**
    * Listens on another plain port, or on none (0), or on other addresses, and no more where it did
@@ -64,6 +72,10 @@ export type ProcessHost = {
   listenOn(place: ListenEndpoint, done: (error: ListenError | null) => void): void;
   /** In a cluster or a quorum: calls back when a replica has taken over, or none can. */
   handOver(done: () => void): void;
+  /** Writes are frozen: tells the other members, if any, and calls back when this one may exit. */
+  leave(how: Leave, done: () => void): void;
+  /** The shutdown is called off. */
+  stay(): void;
   /** Ends the process once what is under way has been answered. */
   shutdown(): void;
   /** Blocks this thread alone, as DEBUG SLEEP does. */

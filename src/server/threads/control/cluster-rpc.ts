@@ -2,6 +2,7 @@
 
 import type { ClusterAnswer, ClusterOrder } from "../../../commands/core/hosts/cluster.ts";
 import type { QuorumAnswer, QuorumOrder } from "../../../commands/core/hosts/quorum.ts";
+import type { Leave } from "../../../commands/core/hosts/server.ts";
 import type { Link, LinkHandler } from "../../../env/env.ts";
 import type { CommitLeaseWriter } from "../../../topology/commit-lease.ts";
 import type { ShardJob } from "../shard-jobs.ts";
@@ -26,6 +27,8 @@ export const JOB: Topic<ShardJob, number> = { name: "job" };
 
 /** To main, before a shutdown: answered when a replica has taken over, or none can. */
 export const HAND_OVER: Topic<null, null> = { name: "hand-over" };
+/** To main: see `ProcessHost.leave`. Null stands for `stay`. */
+export const LEAVE: Topic<Leave | null, null> = { name: "leave" };
 /** To the first thread: whether a shutdown is under way. */
 export const IS_ENDING: Topic<null, boolean> = { name: "is-ending" };
 

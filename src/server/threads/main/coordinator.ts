@@ -4,6 +4,7 @@
  * single-threaded node uses the same object.
  */
 
+import type { Leave } from "../../../commands/core/hosts/server.ts";
 import type { BusPort } from "../../../config/bus-port.ts";
 import type { Link, LinkHandler } from "../../../env/env.ts";
 import type { Network } from "../../../env/network.ts";
@@ -16,6 +17,7 @@ import {
   type ClusterThreads,
   HAND_OVER,
   JOB,
+  LEAVE,
   SPREAD,
 } from "../control/cluster-rpc.ts";
 import type { ControlEntry } from "../control/control-entry.ts";
@@ -28,8 +30,11 @@ export type Member = {
   accept(link: Link): LinkHandler | null;
   /** Why it does not count as a copy of its data yet, or null. */
   lacksCopy(): string | null;
-  /** For a member that writes its file lazily: calls back once the file is up to date. */
-  whenSaved?(then: () => void): void;
+  /** See `ProcessHost`. */
+  leave(how: Leave, done: () => void): void;
+  stay(): void;
+  /** The threads have ended. Calls back once the member's own files are up to date. */
+  whenSaved(then: () => void): void;
 };
 
 export type MemberGroup = {
@@ -73,6 +78,11 @@ export class Coordinator {
     this.shared = shared;
     this.host = host;
     this.first = new RpcClient((question) => host.askFirst(question));
+    this.rpcServer.on(LEAVE, (how, done) => {
+      if (how === null) this.stay();
+      if (how === null || this.member === null) done(null);
+      else this.member.leave(how, () => done(null));
+    });
   }
 
   asked(thread: number, question: Question, send: (answer: Answer) => void): void {
@@ -86,6 +96,11 @@ export class Coordinator {
     else this.rpcServer.asked(-1, { number: 0, topic: HAND_OVER.name, question: null }, done);
   }
 
+  /** A shutdown is called off. */
+  stay(): void {
+    this.member?.stay();
+  }
+
   /** Refuses a connection to the bus until the member exists: the other side tries again. */
   accept(link: Link): LinkHandler | null {
     return this.member?.accept(link) ?? null;
@@ -97,7 +112,7 @@ export class Coordinator {
 
   /** Calls back once the process may end without the member forgetting anything. */
   whenSaved(then: () => void): void {
-    if (this.member?.whenSaved === undefined) then();
+    if (this.member === null) then();
     else this.member.whenSaved(then);
   }
 

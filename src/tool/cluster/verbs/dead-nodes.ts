@@ -71,7 +71,10 @@ function doubtOf(view: View, replica: Member): string | null {
   // Its election may be waiting for a sibling that has not applied all of its stream.
   const hasSibling = candidates(view, memberById(view, replica.primaryId)!).length > 1;
   if (obstacle === "delay" && hasSibling) return "may have less data than another";
-  const isOld = obstacle === "old-data" || figure(replica, "cluster_behind_primary") > 0;
+  const isOld =
+    obstacle === "old-data" ||
+    obstacle === "last-writes" ||
+    figure(replica, "cluster_behind_primary") > 0;
   return trailing(view, replica) ?? (isOld ? "has old data" : null);
 }
 
