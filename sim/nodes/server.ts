@@ -254,6 +254,12 @@ export class SimServer {
     this.start();
   }
 
+  /** Does what the supervisor of a real server does on SIGTERM. */
+  terminate(): void {
+    if (this.phase === "loading") this.node!.exit();
+    else this.open(0).send([["SHUTDOWN", "FAILOVER"]]);
+  }
+
   kill(isPowerCut = false): void {
     if (this.node !== null) this.onDown(isPowerCut);
     this.node?.life.close();

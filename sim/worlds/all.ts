@@ -13,6 +13,7 @@ import { replicationWorld } from "./replication.ts";
 import { OF_RESTARTS } from "./restarts.ts";
 import { slowBasesWorld } from "./slow-bases.ts";
 import { clusterPodsWorld, quorumPodsWorld } from "./stateful-set.ts";
+import { clusterStopsWorld, quorumStopsWorld, scopesStopsWorld } from "./stops.ts";
 import { clusterStormWorld, quorumStormWorld } from "./storms.ts";
 import { syncReplicationWorld } from "./sync-replication.ts";
 
@@ -28,6 +29,9 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<vo
   "quorum-restarts": (stage) => quorumStormWorld(stage, OF_RESTARTS),
   "cluster-pods": clusterPodsWorld,
   "quorum-pods": quorumPodsWorld,
+  "cluster-stops": clusterStopsWorld,
+  "quorum-stops": quorumStopsWorld,
+  "scopes-stops": scopesStopsWorld,
   outages: outagesWorld,
   "outage-storm": outageStormWorld,
   "sync-replication": (stage) => syncReplicationWorld(stage, { isOn: true }),

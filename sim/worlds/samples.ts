@@ -41,6 +41,8 @@ const PODS = {
   "partial resyncs": 1,
 };
 
+const STOPS = { "judged writes": 20, stops: 4, "stops of all": 1 };
+
 export const SAMPLES: Readonly<Record<string, Sample>> = {
   journal: {
     fixed: 920,
@@ -117,6 +119,9 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   },
   "cluster-pods": { fixed: 5, fresh: 4, least: PODS },
   "quorum-pods": { fixed: 10, fresh: 10, least: PODS },
+  "cluster-stops": { fixed: 4, fresh: 10, least: STOPS },
+  "quorum-stops": { fixed: 6, fresh: 15, least: STOPS },
+  "scopes-stops": { fixed: 3, fresh: 6, least: STOPS },
   outages: {
     fixed: 10,
     fresh: 8,
