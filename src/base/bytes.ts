@@ -107,6 +107,12 @@ export function copyWords(
   start: number,
   length: number,
 ): void {
+  if (length < 4) {
+    for (let i = 0; i < length; i++) to.setUint8(at + i, from.getUint8(start + i));
+    return;
+  }
+  // The last word may overlap the others, which saves a loop over the last bytes.
+  const last = from.getInt32(start + length - 4, true);
   let i = 0;
   // Doubles are the widest loads there are. Only a NaN may lose bits on its way.
   for (const pairs = length - 15; i < pairs; i += 16) {
@@ -116,10 +122,10 @@ export function copyWords(
     to.setFloat64(at + i, first, true);
     to.setFloat64(at + i + 8, second, true);
   }
-  for (const words = length - 3; i < words; i += 4) {
+  for (const words = length - 4; i < words; i += 4) {
     to.setInt32(at + i, from.getInt32(start + i, true), true);
   }
-  for (; i < length; i++) to.setUint8(at + i, from.getUint8(start + i));
+  to.setInt32(at + length - 4, last, true);
 }
 
 /** Up to this length a copy by words beats a call into Node. */

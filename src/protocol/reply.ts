@@ -19,7 +19,6 @@ import { ERROR_CODE_BYTES_MAX, REPLY_BYTES_MAX } from "../limits.ts";
 /** No element is shorter than three bytes. */
 const ELEMENTS_MAX: number = Math.floor(REPLY_BYTES_MAX / 3);
 const LONG_ELEMENTS = 4096;
-const QUEUED: Uint8Array = latin1Bytes("+QUEUED\r\n");
 const CR = 13;
 const LF = 10;
 const PARENTHESIS = 40;
@@ -31,11 +30,21 @@ const DOLLAR = 36;
 const PERCENT = 37;
 const TILDE = 126;
 const GREATER = 62;
-const UNDERSCORE = 95;
 const COMMA = 44;
 const HASH = 35;
 const EQUALS = 61;
 const BAR = 124;
+
+/** Four bytes of a fixed reply, to be written at once. */
+function wordOf(text: string): number {
+  return new DataView(latin1Bytes(text).buffer).getInt32(0, true);
+}
+
+const NIL_BULK = wordOf("$-1\r");
+const NIL_ARRAY = wordOf("*-1\r");
+const NULL = wordOf("_\r\n\0");
+const QUEUED_FIRST = wordOf("+QUE");
+const QUEUED_SECOND = wordOf("UED\r");
 
 /** Copies up to this long go by words, longer ones by `copyLong`, which allocates a view. */
 const WORD_COPY_MAX = 256;
@@ -182,10 +191,11 @@ export class Reply {
   }
 
   queued(): void {
-    const at = this.room(QUEUED.length);
-    const b = this.buffer;
-    for (let i = 0; i < QUEUED.length; i++) b[at + i] = QUEUED[i]!;
-    this.length = at + QUEUED.length;
+    const at = this.room(9);
+    this.view.setInt32(at, QUEUED_FIRST, true);
+    this.view.setInt32(at + 4, QUEUED_SECOND, true);
+    this.buffer[at + 8] = LF;
+    this.length = at + 9;
   }
 
   simple(text: string): void {
@@ -335,14 +345,20 @@ export class Reply {
   }
 
   nil(): void {
-    if (this.proto === 3) this.line(UNDERSCORE, "");
-    else this.line(DOLLAR, "-1");
+    this.nothing(NIL_BULK);
   }
 
   /** No array, where there could be one. */
   nilArray(): void {
-    if (this.proto === 3) this.line(UNDERSCORE, "");
-    else this.line(STAR, "-1");
+    this.nothing(NIL_ARRAY);
+  }
+
+  private nothing(inResp2: number): void {
+    const at = this.room(5);
+    const isResp3 = this.proto === 3;
+    this.view.setInt32(at, isResp3 ? NULL : inResp2, true);
+    this.buffer[at + 4] = LF;
+    this.length = at + (isResp3 ? 3 : 5);
   }
 
   /** One that cannot fit overflows at once, before its elements take time and memory. */

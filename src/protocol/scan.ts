@@ -75,3 +75,52 @@ export function scan(
   args.isScanned = true;
   return at;
 }
+
+/** The most arguments that `scanShort` takes. */
+export const SHORT_ARGS_MAX = 15;
+const LINE_END = 0x0a0d;
+const NEXT_ARGUMENT = 0x240a0d;
+/** "\r\n$0\r\n\r\n" is the least that can follow an argument, or the count, before another. */
+const ARGUMENT_BYTES_MIN = 8;
+
+/**
+ * Like `scan`, for a request of few arguments. It compares several bytes at once, and writes the
+ * count and then the start and end of each argument to `ranges`, from index `first`.
+ */
+export function scanShort(
+  view: DataView,
+  start: number,
+  end: number,
+  ranges: Int32Array,
+  first: number,
+): number {
+  if (end - start < 11) return ODD;
+  const head = view.getInt32(start, true);
+  let count = ((head >>> 8) & 0xff) - ZERO;
+  if ((head & 0xff) !== STAR || count < 1 || count > 9) return ODD;
+  let at = start + 2;
+  if (head >>> 16 !== LINE_END) {
+    const digit = ((head >>> 16) & 0xff) - ZERO;
+    count = count * 10 + digit;
+    if (digit < 0 || count > SHORT_ARGS_MAX) return ODD;
+    at++;
+  }
+  ranges[first] = count;
+  for (let range = first + 1; count > 0; count--, range += 2) {
+    if (at + ARGUMENT_BYTES_MIN > end) return ODD;
+    const word = view.getInt32(at, true);
+    let length = (word >>> 24) - ZERO;
+    if ((word & 0xffffff) !== NEXT_ARGUMENT || length < 0 || length > 9) return ODD;
+    at += 4;
+    for (let two = view.getUint16(at, true); two !== LINE_END; two = view.getUint16(at, true)) {
+      const digit = (two & 0xff) - ZERO;
+      if (length === 0 || digit < 0 || digit > 9) return ODD;
+      length = length * 10 + digit;
+      if (length > 65536 || ++at + 2 > end) return ODD;
+    }
+    ranges[range] = at + 2;
+    at += 2 + length;
+    ranges[range + 1] = at;
+  }
+  return at + 2 <= end && view.getUint16(at, true) === LINE_END ? at + 2 : ODD;
+}

@@ -19,14 +19,15 @@ const NO_WORDS = new Int32Array(0);
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 const INITIAL_BYTES = 1024;
 const KEPT_BYTES = 65536;
-const KEPT_REQUESTS = 256;
+const INITIAL_REQUESTS = 16;
+const KEPT_REQUESTS = 1024;
 const COUNT = 0;
 const IS_SCANNED = 1;
 const SLOT = 2;
 const HASH = 3;
 const RANGES = 4;
 /** A request's entries in `commands` and `firsts`. */
-const LISTED_BYTES = 16;
+const LISTED_BYTES = 8;
 const LINE_END_BYTES = 2;
 
 export type Watch = {
@@ -48,14 +49,14 @@ export class Transaction {
   /** The number of queued requests. */
   count = 0;
   /** Their command ids, in the first `count` entries. */
-  readonly commands: number[] = [];
+  commands: Int32Array = NO_WORDS;
   watches: Watch[] = [];
   /** What `watches` takes outside the heap, unless it is empty. */
   watchedBytes = 0;
   /** The rows of interest of `watches`. */
   watchedRows: Set<number> | null = null;
   /** The first word of each request. */
-  private readonly firsts: number[] = [];
+  private firsts: Int32Array = NO_WORDS;
   /** Of the requests that have long arguments, by index. */
   private bigs: Map<number, (BigArgument | null)[]> | null = null;
   private bigBytes = 0;
@@ -100,6 +101,10 @@ export class Transaction {
   queue(command: number, args: Args, isPlaced: boolean): void {
     const { count, end, isScanned, start } = args;
     const first = this.length >> 2;
+    if (this.count === this.commands.length) {
+      this.commands = doubled(this.commands);
+      this.firsts = doubled(this.firsts);
+    }
     this.commands[this.count] = command;
     this.firsts[this.count++] = first;
     this.extend(recordBytes(args));
@@ -171,8 +176,10 @@ export class Transaction {
   request(index: number): Args {
     const { words } = this;
     const args = (this.current ??= new Args());
-    args.buffer = this.bytes;
-    args.view = this.view;
+    if (args.buffer !== this.bytes) {
+      args.buffer = this.bytes;
+      args.view = this.view;
+    }
     if (index === this.currentIndex) return args;
     this.currentIndex = index;
     const first = this.firsts[index]!;
@@ -205,7 +212,7 @@ export class Transaction {
     this.currentIndex = -1;
     this.isOpen = false;
     this.isBroken = false;
-    if (this.count > KEPT_REQUESTS) this.commands.length = this.firsts.length = 0;
+    if (this.count > KEPT_REQUESTS) this.commands = this.firsts = NO_WORDS;
     this.count = 0;
     this.length = 0;
     if (this.bytes.length > KEPT_BYTES) {
@@ -225,6 +232,12 @@ export class Transaction {
 /** The bytes that a request takes in the queue. */
 function recordBytes(args: Args): number {
   return 4 * (RANGES + 2 * args.count) + ((args.plainBytes() + LINE_END_BYTES + 3) & ~3);
+}
+
+function doubled(list: Int32Array): Int32Array {
+  const longer = new Int32Array(Math.max(2 * list.length, INITIAL_REQUESTS));
+  longer.set(list);
+  return longer;
 }
 
 function clear(args: Args | null): void {

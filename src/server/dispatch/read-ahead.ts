@@ -12,13 +12,12 @@ import { FLAG_FAST } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { PREFETCHED_MAX, Prefetch } from "../../keyspace/tables/prefetch.ts";
-import { ODD, scan } from "../../protocol/scan.ts";
+import { ODD, SHORT_ARGS_MAX, scanShort } from "../../protocol/scan.ts";
 import { ZSET } from "../../structures/record.ts";
 import type { ThreadContext } from "../context.ts";
 
 const MOST = PREFETCHED_MAX;
-const WIDTH = 32;
-const ARGS_MAX = 15;
+const WIDTH: number = 2 + 2 * SHORT_ARGS_MAX;
 
 /** In EVAL, EVALSHA and FCALL, the first key follows the script and the key count. */
 const FIRST_SCRIPT_KEY = 3;
@@ -41,12 +40,9 @@ export function elementOf({ flagBits }: Command, kind: number, words: number): n
 export class Ahead {
   /** The request that `take` has chosen. */
   readonly args: Args = new Args();
-  private readonly scanned: Args = new Args();
   private readonly places: Int32Array = new Int32Array(MOST * WIDTH);
   private readonly commands: (Command | null)[] = new Array(MOST).fill(null);
   private readonly prefetch: Prefetch = new Prefetch();
-  /** Where the first request that was read begins. */
-  private firstStart = 0;
   private readonly context: ThreadContext;
   private lastChunk: Uint8Array = new Uint8Array(0);
   private lastView: DataView = new DataView(this.lastChunk.buffer);
@@ -66,33 +62,21 @@ export class Ahead {
 
   /** Reads up to MOST whole requests. Returns how many. */
   read(chunk: Uint8Array, start: number, end: number, session: Session): number {
-    const { places, scanned } = this;
+    const { places } = this;
     const { slots, hashes } = this.prefetch;
     const { commands, store } = this.context;
     const view = this.viewOf(chunk);
     this.args.buffer = chunk;
     this.args.view = view;
     this.args.isScanned = true;
-    this.firstStart = start;
-    let command: Command | null = null;
     let at = start;
     let n = 0;
     for (; n < MOST; n++) {
       const to = n * WIDTH;
-      if (n === 0 || !this.isAlike(view, at, end, to)) {
-        at = scan(chunk, at, end, scanned, ARGS_MAX);
-        const { count } = scanned;
-        if (at === ODD) break;
-        places[to] = at;
-        places[to + 1] = count;
-        for (let i = 0; i < count; i++) {
-          places[to + 2 + 2 * i] = scanned.start[i]!;
-          places[to + 3 + 2 * i] = scanned.end[i]!;
-        }
-        command = commands.lookup(chunk, places[to + 2]!, places[to + 3]!);
-      } else {
-        at = places[to]!;
-      }
+      at = scanShort(view, at, end, places, to + 1);
+      if (at === ODD) break;
+      places[to] = at;
+      const command = commands.lookup(chunk, places[to + 2]!, places[to + 3]!);
       this.commands[n] = command;
       const key = command === null ? 0 : likelyKeyOf(command);
       if (key <= 0 || places[to + 1]! <= key) {
@@ -121,44 +105,6 @@ export class Ahead {
       prefetch.addElement(db, n, db.store.table.hash(view, places[at]!, places[at + 1]!));
     }
     prefetch.elements(db);
-  }
-
-  /**
-   * True if the request at `at` matches the previous one up to its key and has the same argument
-   * lengths, so its positions are known without parsing. Handles up to three arguments.
-   */
-  private isAlike(view: DataView, at: number, end: number, to: number): boolean {
-    const { places } = this;
-    const last = to - WIDTH;
-    const count = places[last + 1]!;
-    if (count !== 2 && count !== 3) return false;
-    const before = last === 0 ? this.firstStart : places[last - WIDTH]!;
-    const shift = at - before;
-    const after = places[last]! + shift;
-    if (after > end) return false;
-    let i = before;
-    const keyStart = places[last + 4]!;
-    for (const whole = keyStart - 3; i < whole; i += 4) {
-      if (view.getInt32(i, true) !== view.getInt32(i + shift, true)) return false;
-    }
-    for (; i < keyStart; i++) if (view.getUint8(i) !== view.getUint8(i + shift)) return false;
-    const keyEnd = places[last + 5]!;
-    if (count === 3) {
-      const valueStart = places[last + 6]!;
-      for (i = keyEnd; i < valueStart; i++) {
-        if (view.getUint8(i) !== view.getUint8(i + shift)) return false;
-      }
-      places[to + 6] = valueStart + shift;
-      places[to + 7] = places[last + 7]! + shift;
-    }
-    if (view.getInt16(after - 2, true) !== 0x0a0d) return false;
-    places[to] = after;
-    places[to + 1] = count;
-    places[to + 2] = places[last + 2]! + shift;
-    places[to + 3] = places[last + 3]! + shift;
-    places[to + 4] = keyStart + shift;
-    places[to + 5] = keyEnd + shift;
-    return true;
   }
 
   /** Puts request `n` into `args`. Returns the index after it. */
