@@ -2,6 +2,7 @@
  * On the main thread: samples the threads of `threads auto`, and carries out a policy's decisions.
  */
 import type { Clock } from "../../../env/env.ts";
+import { H_SNAPSHOT } from "../../../memory/layout.ts";
 import { Stats } from "../../../observe/counters.ts";
 import { FileStatus } from "../../../observe/file-status.ts";
 import { allRows } from "../../../observe/rows.ts";
@@ -32,12 +33,14 @@ export class Balancer implements Placement {
   private readonly loads: ThreadLoads;
   private readonly stats: Stats;
   private readonly files: FileStatus;
+  private readonly control: Int32Array;
   private before: { readonly atMs: number; readonly cpuMs: number; readonly commands: number };
   private idleMs: number = Number.NaN;
 
   constructor(parts: BalancerParts) {
     const { files, loads, owners, stats, threads } = parts.shared;
     this.parts = parts;
+    this.control = new Int32Array(parts.shared.control);
     this.loads = new ThreadLoads(loads);
     this.stats = new Stats(stats, allRows(threads, owners), threads);
     this.files = new FileStatus(files);
@@ -88,6 +91,7 @@ export class Balancer implements Placement {
       rate: (Math.max(0, now.commands - before.commands) * 1000) / ms,
       loadingBytes: isLoading ? Math.max(files.get("loading_bytes"), files.get("loaded_bytes")) : 0,
       readsLog: isLoading || this.parts.isReplica(),
+      isSaving: Atomics.load(this.control, H_SNAPSHOT) !== 0,
     };
   }
 }

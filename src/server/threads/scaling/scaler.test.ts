@@ -112,6 +112,26 @@ test("a thread that the compiler is still speeding up gets two seconds", () => {
   assert.equal(model.shares.length, 2);
 });
 
+test("a snapshot or the compiler that takes the last core starts no thread", () => {
+  for (const sideWork of [{ isSaving: true }, { cpu: 1.6 }]) {
+    const model = new LoadModel(2);
+    const world = { demand: 3, cores: 2 };
+    model.run(60, world, { ...sideWork, idleCores: 0.1 });
+    model.run(1.9, world, { idleCores: 0.1 });
+    assert.equal(model.shares.length, 1);
+    model.run(0.1, world, { idleCores: 0.1 });
+    assert.equal(model.shares.length, 2);
+  }
+});
+
+test("beside idle cores, only a lasting load starts a thread during a snapshot", () => {
+  const model = new LoadModel(8);
+  model.run(1.9, { demand: 3, cores: 8 }, { isSaving: true, idleCores: 6 });
+  assert.equal(model.shares.length, 1);
+  model.run(0.1, { demand: 3, cores: 8 }, { isSaving: true, idleCores: 6 });
+  assert.equal(model.shares.length, 2);
+});
+
 test("the load of a restart does not spread the first clients over cold threads", () => {
   const scaler = new Scaler(2);
   const step = (clients: number, loadingBytes: number) => {

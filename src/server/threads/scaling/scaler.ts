@@ -4,7 +4,7 @@
  *
  * Clients are spread over the first `active` threads. Three rules change that number:
  *
- *   1. It doubles when those threads are saturated.
+ *   1. It doubles when their clients saturate those threads.
  *   2. It falls when the load has long been light.
  *   3. When the threads wait for cores, it falls for a trial, and stays down if throughput rises.
  *
@@ -89,6 +89,8 @@ export type Sample = {
   readonly loadingBytes: number;
   /** The first thread reads a log, from a file or a primary, and all threads can help it. */
   readonly readsLog: boolean;
+  /** A snapshot is under way. */
+  readonly isSaving?: boolean;
 };
 
 export type Decision = {
@@ -130,6 +132,18 @@ function demandOf(threads: readonly ThreadSample[]): number {
     rivalsOf(one, threads).reduce((sum, rival) => sum + serialLoad(rival), 0),
   );
   return total - Math.max(...serial) < OTHER ? 0 : total;
+}
+
+/** A snapshot or V8's compiler is at work. The threads will be faster once it has finished. */
+function hasSideWork({ cpu, isSaving = false, threads }: Sample): boolean {
+  return isSaving || cpu - totalLoad(threads) > COMPILER_CPU;
+}
+
+/** Whether the threads' load shows what their clients need. */
+function showsDemand(sample: Sample): boolean {
+  const { idleCores = Number.NaN, loadingBytes } = sample;
+  // A thread that waits for a core counts as busy, and a further one would only wait with it.
+  return loadingBytes === 0 && !(hasSideWork(sample) && idleCores < IDLE_CORE);
 }
 
 export class Scaler implements ScalingPolicy {
@@ -191,9 +205,8 @@ export class Scaler implements ScalingPolicy {
 
   private isSaturated(count: number): boolean {
     const { active } = this;
-    // Loading saturates a thread, but says nothing about the clients that come afterwards.
-    const isFull = ({ loadingBytes, threads }: Sample): boolean =>
-      loadingBytes === 0 && demandOf(threads.slice(0, active)) >= SATURATED * active;
+    const isFull = (sample: Sample): boolean =>
+      showsDemand(sample) && demandOf(sample.threads.slice(0, active)) >= SATURATED * active;
     return this.heldFor(count, isFull);
   }
 
@@ -222,20 +235,20 @@ export class Scaler implements ScalingPolicy {
         this.setActive(fewer);
         return;
       }
-    } else if (this.mayGrow(threads, cpu - load > COMPILER_CPU)) {
+    } else if (this.mayGrow(threads)) {
       this.setActive(Math.min(2 * active, this.limit));
       return;
     }
     this.shrinkIfLight();
   }
 
-  /** While V8's compiler is at work, the threads are about to get faster. A new one starts cold. */
-  private mayGrow(threads: readonly ThreadSample[], isCompiling: boolean): boolean {
+  private mayGrow(threads: readonly ThreadSample[]): boolean {
     const clients = threads.reduce((sum, thread) => sum + thread.clients, 0);
     if (this.active >= Math.min(this.limit, clients)) return false;
     const { isCrowded } = this;
     if (this.now < this.shrunkAt + (isCrowded ? HOLD_CROWDED : HOLD)) return false;
-    return this.isSaturated(isCompiling || isCrowded ? GROW_COLD_AFTER : GROW_AFTER);
+    const mayPass = this.average((sample) => Number(hasSideWork(sample))) >= 0.5;
+    return this.isSaturated(mayPass || isCrowded ? GROW_COLD_AFTER : GROW_AFTER);
   }
 
   private endTrial(activeBefore: number, isBetter: boolean): void {
