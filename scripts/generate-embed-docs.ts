@@ -35,7 +35,7 @@ const SECTIONS: readonly (readonly [title: string, file: string, className: stri
   ["Geo", "api/geo", "GeoMethods"],
   ["Streams", "api/stream", "StreamMethods"],
   ["Stream groups", "api/stream-groups", "StreamGroupMethods"],
-  ["Waiting", "embed/blocking", "BlockingMethods"],
+  ["Waiting", "api/blocking", "BlockingMethods"],
   ["Sorting", "api/sort", "SortMethods"],
   ["Keys", "api/keys", "KeyMethods"],
   ["Any command, transactions", "embed/store", "Database"],
@@ -102,7 +102,7 @@ function commandLink(method: string): string {
 export function typesOf(text: string): string[] {
   // It ends on its own line, or with the first later one that is no deeper.
   const declaration =
-    /((?:\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?)export (type (\w+).*(?:;|(?:\n {2}.*)*(?:\n\}.*)?))(?=\n)/g;
+    /((?:\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?)export (type (\w+).*(?:;|(?:\n {2}.*|\n\} & \{)*(?:\n\}.*)?))(?=\n)/g;
   return [...text.matchAll(declaration)]
     .filter(([, about, , name]) => name !== OTHER_OPTIONS && !about?.includes("@internal"))
     .map(([, about = "", type = ""]) => about + type);

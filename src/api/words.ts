@@ -44,3 +44,10 @@ export function isUint8Array(word: unknown): word is Uint8Array {
 export function countedWords(key: Text, count?: number): Word[] {
   return count === undefined ? [key] : [key, count];
 }
+
+/** The whole command for `runScript`. */
+export function scriptWords(source: string, keys: readonly Text[], args: readonly Word[]): Word[] {
+  if (!Array.isArray(keys) || !Array.isArray(args))
+    throw new TypeError('keys and args are arrays: runScript(source, ["key"], [1])');
+  return ["EVAL", source, keys.length, ...keys, ...args];
+}

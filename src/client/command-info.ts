@@ -17,6 +17,9 @@ export type Info = {
 export const STATEFUL: RegExp =
   /^(multi|exec|discard|(un)?watch|[ps]?(un)?subscribe|monitor|p?sync|replconf|select|hello|auth|reset|quit|asking|read(only|write)|client\|(reply|tracking)|script\|debug)$/;
 
+/** For a server that does not tell. */
+const BLOCKING = /^b(?:[lr]pop|lmove|rpoplpush|[lz]mpop|zpopm(?:in|ax))$/;
+
 export function lowerWord(word: Word | undefined): string {
   return String(typeof word === "object" ? Buffer.from(word) : word).toLowerCase();
 }
@@ -45,15 +48,25 @@ export function keysOf(info: Info, words: Request): Word[] {
 }
 
 export function blocks({ name, marks }: Info, words: Request): boolean {
-  if (name.startsWith("xread")) return words.some((word) => lowerWord(word) === "block");
-  return marks.has("@blocking");
+  if (!name.startsWith("xread")) return marks.has("@blocking") || BLOCKING.test(name);
+  // A group, a consumer or a key may be called "block" too.
+  for (let i = 1; i < words.length; i++) {
+    const word = lowerWord(words[i]);
+    if (word === "block" || word === "streams") return word === "block";
+    if (word === "group") i += 2;
+  }
+  return false;
+}
+
+export function waitsForWrites({ name }: Info): boolean {
+  return name === "wait" || name === "waitaof";
 }
 
 export class CommandInfo {
   readonly #byName = new Map<string, Info>();
-  readonly #containers = new Set<string>();
+  readonly #containers = new Set<string>(["client", "script"]);
 
-  /** Takes the reply of COMMAND. */
+  /** Takes the reply of COMMAND. If that is an error, all commands are unknown. */
   constructor(reply: ServerReply) {
     for (const entry of itemsOf(reply)) this.#add(entry);
   }

@@ -8,6 +8,7 @@ import {
   type TlsOptions,
 } from "../env/sockets/client-socket.ts";
 import { ReplyReader, type ServerReply } from "./reply-reader.ts";
+import { itemsOf, stringOf } from "./reply-values.ts";
 
 export type Word = string | Uint8Array | number | bigint;
 
@@ -15,6 +16,7 @@ type Waiting = {
   resolve(reply: ServerReply): void;
   reject(error: Error): void;
   readonly patienceMs: number;
+  readonly words: readonly Word[] | null;
   next: Waiting | null;
 };
 
@@ -26,6 +28,10 @@ export class Connection {
   /** Called with messages that answer no request. */
   onPush: (message: ServerReply) => void = () => {};
   isOpen = true;
+  /** As the server's HELLO has told it. */
+  clientId = "";
+  /** For subscribers: the push that confirms a request with one channel is its reply. */
+  takesPushAsReply = false;
   /** Resolves when either side has ended the connection. */
   readonly ended: Promise<void>;
   private readonly socket: ClientSocket;
@@ -75,12 +81,24 @@ export class Connection {
   request(words: readonly Word[], patienceMs: number): Promise<ServerReply> {
     if (!this.isOpen) return Promise.reject(new Error("Server closed the connection"));
     this.send(words);
-    if (patienceMs < Infinity) this.stopTicks ??= repeat(TICK_MS, () => this.tick());
+    this.stopTicks ??= repeat(TICK_MS, () => this.tick());
     return new Promise((resolve, reject) => {
-      const waiting = { resolve, reject, patienceMs, next: null };
+      const kept = this.takesPushAsReply ? words : null;
+      const waiting = { resolve, reject, patienceMs, words: kept, next: null };
       if (this.last === null) this.first = waiting;
       else this.last.next = waiting;
       this.last = waiting;
+    });
+  }
+
+  /** Resolves when all requests so far have got their replies, or have failed. */
+  answered(): Promise<void> {
+    const { last } = this;
+    if (last === null) return Promise.resolve();
+    const { reject, resolve } = last;
+    return new Promise((done) => {
+      last.resolve = (reply) => done(resolve(reply));
+      last.reject = (error) => done(reject(error));
     });
   }
 
@@ -121,18 +139,29 @@ export class Connection {
     return waiting;
   }
 
+  private confirmsFirst(push: ServerReply): boolean {
+    const words = this.first?.words;
+    return words?.every((word, i) => stringOf(itemsOf(push)[i]) === word) ?? false;
+  }
+
   private received(chunk: Buffer): void {
     this.silentMs = 0;
     this.reader.push(chunk);
     try {
       for (let reply = this.reader.next(); reply !== null; reply = this.reader.next()) {
-        const waiting = reply.mark === ">" ? null : this.shift();
+        const waiting = reply.mark === ">" && !this.confirmsFirst(reply) ? null : this.shift();
         if (waiting === null) this.onPush(reply);
         else waiting.resolve(reply);
       }
     } catch (error) {
       this.close(error as Error);
     }
+  }
+
+  /** Makes the server close the connection, after the replies that it has sent already. */
+  end(): void {
+    this.isOpen = false;
+    this.socket.end();
   }
 
   /** Unanswered requests reject with `reason`. */

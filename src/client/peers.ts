@@ -1,16 +1,19 @@
 /** One logged-in connection for each server, opened on first use and again after it is lost. */
 import { acceptingNames } from "../env/certificate-names.ts";
+import { nowMs } from "../env/client-time.ts";
 import type { TlsOptions } from "../env/sockets/client-socket.ts";
 import { parseAddress } from "./addresses.ts";
-import { ConnectionError } from "./client-errors.ts";
+import { ConnectionError, ReplyError } from "./client-errors.ts";
 import { Connection, type Word } from "./connection.ts";
 import type { ServerReply } from "./reply-reader.ts";
-import { checked } from "./reply-values.ts";
+import { checked, mapOf, stringOf } from "./reply-values.ts";
 
 export type Access = {
   readonly username?: string | undefined;
   readonly password?: string | undefined;
   readonly tls?: TlsOptions | undefined;
+  /** The database; 0 by default. */
+  readonly db?: number | undefined;
   /** Maps an address or host that a node announces to one that this client can reach. */
   readonly addressMap?:
     | Readonly<Record<string, string>>
@@ -24,7 +27,14 @@ const announcedNames = new WeakMap<TlsOptions, Map<string, readonly string[]>>()
 export type Request = readonly Word[];
 
 const CONNECT_MS_MAX = 5000;
-const IDLE_MAX = 8;
+/** Idle connections beyond this number are closed once they have been unused for `IDLE_MS`. */
+const IDLE_KEPT = 8;
+const IDLE_MS = 10_000;
+
+/** A server that does not know AUTH repeats its arguments, which are cut off here. */
+function checkLogin(reply: ServerReply): void {
+  if (reply.mark === "-") throw new ReplyError(stringOf(reply).replace(/,? with args .*/s, ""));
+}
 
 export class Peers {
   readonly access: Access;
@@ -32,9 +42,13 @@ export class Peers {
   readonly #greeting: readonly Request[];
   readonly #patienceMs: number;
   readonly #shared = new Map<string, Promise<Connection>>();
+  /** What those promises have resolved with. */
+  readonly #opened = new WeakMap<Promise<Connection>, Connection>();
   readonly #open = new Map<Connection, string>();
-  /** Connections that `borrow` has lent and got back. */
-  readonly #idle = new Set<Connection>();
+  /** After `takeShared`: resolves when the requests on the taken connection have been answered. */
+  readonly #handovers = new Map<string, Promise<void>>();
+  /** Connections that were given back, and when; the oldest first. */
+  readonly #idle = new Map<Connection, number>();
   isClosed = false;
 
   constructor(access: Access, patienceMs: number, greeting: readonly Request[] = []) {
@@ -65,7 +79,7 @@ export class Peers {
 
   /** Opens a connection for the caller alone. A refused login rejects with a ReplyError. */
   async open(address: string): Promise<Connection> {
-    const { username, password } = this.access;
+    const { db, username, password } = this.access;
     const unreachable = (error: Error): never => {
       const { message } = (error.cause ?? error) as Error;
       throw new ConnectionError("UNREACHABLE", `${address}: ${message}`);
@@ -84,9 +98,11 @@ export class Peers {
     const ask = (words: Request) => connection.request(words, limitMs).catch(unreachable);
     try {
       this.#assertOpen();
-      if (username) checked(await ask(["AUTH", username, password ?? ""]));
-      else if (password) checked(await ask(["AUTH", password]));
-      await Promise.all(this.#greeting.map(ask));
+      const login = username ? [username, password ?? ""] : password ? [password] : null;
+      if (login !== null) checkLogin(await ask(["AUTH", ...login]));
+      if (db) checked(await ask(["SELECT", db]));
+      const [hello] = await Promise.all(this.#greeting.map(ask));
+      connection.clientId = stringOf(mapOf(hello).get("id"));
       return connection;
     } catch (error) {
       connection.close();
@@ -96,18 +112,60 @@ export class Peers {
 
   /** Like `open`, but reuses a connection that was given back. */
   async borrow(address: string): Promise<Connection> {
-    for (const connection of this.#idle) {
-      if (this.#open.get(connection) !== address || !connection.isOpen) continue;
-      this.#idle.delete(connection);
-      return connection;
-    }
-    return this.open(address);
+    const connection = this.idle(address).at(-1);
+    return connection !== undefined && this.takeIdle(connection) ? connection : this.open(address);
+  }
+
+  /** Like `borrow`, but also waits for the calls that were made before. Later calls do not wait. */
+  async borrowInTurn(address: string): Promise<Connection> {
+    await this.answered(address);
+    return this.borrow(address);
+  }
+
+  /** Resolves when the requests that `send` has got so far have been answered, or have failed. */
+  answered(address: string): Promise<void> {
+    const shared = this.#shared.get(address);
+    if (shared === undefined) return this.#handovers.get(address) ?? Promise.resolve();
+    return shared.then(
+      (connection) => connection.answered(),
+      () => {},
+    );
+  }
+
+  idle(address: string): Connection[] {
+    return [...this.#idle.keys()].filter((each) => each.isOpen && this.#open.get(each) === address);
+  }
+
+  /** Borrows this very connection. False if it is in use. */
+  takeIdle(connection: Connection): boolean {
+    return this.#idle.delete(connection);
   }
 
   /** Takes back a borrowed connection, which must be in the state of a new one. */
   giveBack(connection: Connection): void {
-    if (connection.isOpen && this.#idle.size < IDLE_MAX) this.#idle.add(connection);
+    if (connection.isOpen) this.#idle.set(connection, nowMs());
     else connection.close();
+  }
+
+  closeSurplus(): void {
+    for (const [connection, sinceMs] of [...this.#idle].slice(0, -IDLE_KEPT))
+      if (nowMs() - sinceMs > IDLE_MS) connection.close();
+  }
+
+  /**
+   * Borrows the shared connection. Later requests get another, once the earlier ones have been
+   * answered. If there are none until `release`, the connection is shared again.
+   */
+  takeShared(address: string): { connection: Promise<Connection>; release(): void } {
+    const connection = this.#connection(address);
+    const handover = this.answered(address);
+    this.#shared.delete(address);
+    this.#handovers.set(address, handover);
+    const release = (): void => {
+      if (this.#handovers.get(address) === handover) void this.#share(address, connection);
+      else connection.then((each) => this.giveBack(each)).catch(() => {});
+    };
+    return { connection, release };
   }
 
   #assertOpen(): void {
@@ -115,14 +173,24 @@ export class Peers {
   }
 
   #connection(address: string): Promise<Connection> {
-    let opening = this.#shared.get(address);
-    if (opening === undefined) {
-      opening = this.open(address);
-      this.#shared.set(address, opening);
-      const forget = (): void => void this.#shared.delete(address);
-      opening.then((connection) => connection.ended.then(forget), forget);
-    }
+    const shared = this.#shared.get(address);
+    if (shared !== undefined && this.#opened.get(shared)?.isOpen !== false) return shared;
+    const next = this.#handovers.get(address)?.then(() => this.borrow(address));
+    return this.#share(address, next ?? this.open(address));
+  }
+
+  #share(address: string, opening: Promise<Connection>): Promise<Connection> {
+    this.#handovers.delete(address);
+    this.#shared.set(address, opening);
+    opening.then(
+      (connection) => this.#opened.set(opening, connection),
+      () => this.#unshare(address, opening),
+    );
     return opening;
+  }
+
+  #unshare(address: string, opening: Promise<Connection>): void {
+    if (this.#shared.get(address) === opening) this.#shared.delete(address);
   }
 
   /** Sends requests with nothing between them. Error replies are returned like any other. */
@@ -131,9 +199,10 @@ export class Peers {
     requests: readonly Request[],
     patienceMs: number = this.#patienceMs,
   ): Promise<ServerReply[]> {
-    const connection = await this.#connection(address);
+    const opening = this.#connection(address);
+    const connection = await opening;
     if (connection.isOpen) return exchange(connection, address, requests, patienceMs);
-    await connection.ended;
+    this.#unshare(address, opening);
     return this.send(address, requests, patienceMs);
   }
 

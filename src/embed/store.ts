@@ -2,13 +2,13 @@
  * The embedded store as an application sees it: an open handle, and views of its databases.
  */
 
+import { type BlockingMethods, blockingMethods } from "../api/blocking.ts";
 import { CLOSED, StoreError } from "../api/errors.ts";
 import { defineMethods, type Methods } from "../api/methods.ts";
 import { checkOptions, kindOf, optionKinds } from "../api/options.ts";
 import { withText } from "../api/text.ts";
-import type { Text, Word } from "../api/words.ts";
+import { scriptWords, type Text, type Word } from "../api/words.ts";
 import { unixUrl } from "../env/sockets/listeners/unix-path.ts";
-import { BLOCKING_METHODS, type BlockingMethods } from "./blocking.ts";
 import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
 import { checkPlace, INSPECT } from "./checks.ts";
@@ -35,7 +35,10 @@ export interface Database extends Methods, BlockingMethods {}
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the static block adds these methods.
 export class Database {
   static {
-    defineMethods(Database.prototype, [...TYPED_METHODS, ...Object.entries(BLOCKING_METHODS)]);
+    const blocking = blockingMethods<Database>(({ caller }, words, signal) =>
+      waitFor(caller, words, signal),
+    );
+    defineMethods(Database.prototype, [...TYPED_METHODS, ...Object.entries(blocking)]);
   }
 
   /** @internal Symbols cannot be cloned, so posting a store fails with this text in the error. */
@@ -77,9 +80,7 @@ export class Database {
 
   /** Runs a Lua script atomically, and returns its result as `call` does. It is compiled once. */
   runScript(source: string, keys: readonly Text[] = [], args: readonly Word[] = []): unknown {
-    if (!Array.isArray(keys) || !Array.isArray(args))
-      throw new TypeError('keys and args are arrays: runScript(source, ["key"], [1])');
-    return this.caller.call("EVAL", [source, keys.length, ...keys, ...args], false);
+    return this.caller.call("EVAL", scriptWords(source, keys, args).slice(1), false);
   }
 
   /** Begins a transaction: `multi().incr("a").get("b").exec()`. */

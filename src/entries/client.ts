@@ -1,4 +1,5 @@
 /** `zerohop/client`. It does not load the engine. */
+export type { Keys, WaitOptions } from "../api/blocking.ts";
 // biome-ignore lint/performance/noBarrelFile: this is an entry of the package.
 export { ConnectionError, ReplyError } from "../client/client-errors.ts";
 export type {
@@ -7,6 +8,7 @@ export type {
   ClientWatch,
   Gap,
   Listener,
+  ServerAddress,
   Subscriber,
 } from "../client/routing/client-types.ts";
 export { type ClientSession, ClusterClient } from "../client/routing/cluster-client.ts";

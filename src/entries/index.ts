@@ -6,6 +6,7 @@
 /// <reference types="node" preserve="true" />
 
 import type { BitfieldStep, BitRange } from "../api/bitmap.ts";
+import type { Keys, WaitOptions } from "../api/blocking.ts";
 import { StoreBroken, StoreError } from "../api/errors.ts";
 import type {
   BloomInsertOptions,
@@ -80,7 +81,6 @@ import type {
 } from "../api/time-series.ts";
 import type { Text, Word } from "../api/words.ts";
 import type { CommandTable } from "../commands/core/table.ts";
-import type { Keys, WaitOptions } from "../embed/blocking.ts";
 import type { Multi, Watch } from "../embed/sessions/multi.ts";
 import type { Database, Store } from "../embed/store.ts";
 import type {

@@ -25,3 +25,12 @@ export function repeat(ms: number, run: () => void): () => void {
 export function jittered(ms: number): number {
   return ms * (0.5 + crypto.getRandomValues(new Uint8Array(1))[0]! / 510);
 }
+
+/** Resolves with null if `promise` takes longer than `ms`. Keeps no process alive. */
+export function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
+  if (!(ms < 2 ** 31)) return promise;
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => resolve(null), Math.max(0, ms)).unref();
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

@@ -1,10 +1,21 @@
 /** The published types of `zerohop/client`. */
 import type { Overloads } from "../../api/codec.ts";
 import type { MethodName, Methods } from "../../api/methods.ts";
-import type { Word } from "../../api/words.ts";
+import type { Text, Word } from "../../api/words.ts";
 import type { Access } from "../peers.ts";
 
-export type ClientOptions = Access & {
+/** A server, as `ensureServer` and the test kit describe it. */
+export type ServerAddress = {
+  readonly url?: string | undefined;
+  readonly host?: string | undefined;
+  readonly port?: number | undefined;
+  /** Of a unix socket. */
+  readonly path?: string | undefined;
+};
+
+export type ClientOptions = Omit<Access, "tls"> & {
+  /** With the options of Node's `tls.connect`, or with its defaults. */
+  readonly tls?: Access["tls"] | boolean;
   /** The most redirects that one call follows; 16 by default. */
   readonly retries?: number | undefined;
   /** How long a call keeps retrying, and how long it waits for a silent node; 20 s by default. */
@@ -54,6 +65,13 @@ export type ClientTransaction<Results extends unknown[] = [], Failure = never> =
     : never;
 } & {
   call(...words: Word[]): ClientTransaction<[...Results, unknown], Failure>;
+  publish(channel: Text, message: Text): ClientTransaction<[...Results, number], Failure>;
+  spublish(channel: Text, message: Text): ClientTransaction<[...Results, number], Failure>;
+  runScript(
+    source: string,
+    keys?: readonly Text[],
+    args?: readonly Word[],
+  ): ClientTransaction<[...Results, unknown], Failure>;
   /**
    * Resolves with the results. If a command fails, the rest still run, and this rejects with the
    * first error.

@@ -1,5 +1,6 @@
 /** The client that `zerohop/client` exports. Its typed methods are the embedded store's own. */
 
+import { type BlockingMethods, blockingMethods } from "../../api/blocking.ts";
 import {
   defineMethods,
   METHOD_NAMES,
@@ -12,16 +13,16 @@ import {
 } from "../../api/methods.ts";
 import { withText } from "../../api/text.ts";
 import type { Text, Word } from "../../api/words.ts";
-import { checkWord } from "../../api/words.ts";
-import { sha1Hex } from "../../base/sha1.ts";
-import { normalAddress } from "../addresses.ts";
+import { checkWord, scriptWords } from "../../api/words.ts";
 import { ReplyError } from "../client-errors.ts";
+import { settingsOf } from "./client-settings.ts";
 import type {
   ClientOptions,
   ClientTransaction,
   ClientWatch,
   Listener,
   RemoteMethods,
+  ServerAddress,
   Subscriber,
 } from "./client-types.ts";
 import { Router } from "./router.ts";
@@ -63,6 +64,19 @@ class Queue {
     return this;
   }
 
+  publish(channel: Text, message: Text): this {
+    return this.call("PUBLISH", channel, message);
+  }
+
+  spublish(channel: Text, message: Text): this {
+    return this.call("SPUBLISH", channel, message);
+  }
+
+  runScript(source: string, keys: readonly Text[] = [], args: readonly Word[] = []): this {
+    this.#calls.push({ words: valid(scriptWords(source, keys, args)), decode: withText });
+    return this;
+  }
+
   async exec(): Promise<unknown[] | null> {
     const calls = this.#calls.splice(0);
     const values = (await this.#sender.send(
@@ -76,7 +90,7 @@ class Queue {
   }
 }
 
-export interface ClientSession extends RemoteMethods {}
+export interface ClientSession extends RemoteMethods, BlockingMethods {}
 
 /** The command methods, which a client and its sessions share. */
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the static block adds these methods.
@@ -98,7 +112,15 @@ export class ClientSession {
           cursor = page.cursor;
         } while (cursor !== "0");
       };
+    const blocking = blockingMethods<ClientSession>((session, words, signal) =>
+      session.#sender.send([valid(words)], { signal }),
+    );
+    const rejecting = (method: (...args: unknown[]) => unknown) =>
+      async function (this: ClientSession, ...args: unknown[]) {
+        return method.apply(this, args);
+      };
     defineMethods(ClientSession.prototype, [
+      ...Object.entries(blocking).map(([name, method]) => [name, rejecting(method)] as const),
       ...METHOD_NAMES.map((name) => [name, sending(name)] as const),
       ...SCAN_NAMES.map((name) => [`${name}Iterator`, iterating(name)] as const),
     ]);
@@ -126,26 +148,17 @@ export class ClientSession {
 
   /** Sends a command to every primary, and returns their replies by address. */
   async callAll(...words: Word[]): Promise<Map<string, unknown>> {
-    const { directory } = this.#sender.router;
-    await directory.refresh();
-    const replies = [...directory.primaries()].map(
-      async ([address, slot]) =>
-        [address, withText(await this.#sender.send([valid(words)], { slot }))] as const,
-    );
-    return new Map(await Promise.all(replies));
+    return withText(await this.#sender.sendToAll(valid(words))) as Map<string, unknown>;
   }
 
-  /** Runs a Lua script by its hash, and sends the source only to nodes that lack it. */
+  /** Runs a Lua script by its hash, and sends the source only where it may be missing. */
   async runScript(
     source: string,
     keys: readonly Text[] = [],
     args: readonly Word[] = [],
   ): Promise<unknown> {
-    const rest = [keys.length, ...keys, ...args];
-    return this.callAny("EVALSHA", sha1Hex(Buffer.from(source)), ...rest).catch((error) => {
-      if ((error as ReplyError).code !== "NOSCRIPT") throw error;
-      return this.callAny("EVAL", source, ...rest);
-    });
+    const rest = valid(scriptWords(source, keys, args)).slice(2);
+    return withText(await this.#sender.runScript(source, rest));
   }
 
   multi(): ClientTransaction {
@@ -183,19 +196,20 @@ export class ClusterClient extends ClientSession {
   }
 
   /** Connects to any node, and finds the others. */
+  static connect(url: string, options?: ClientOptions): Promise<ClusterClient>;
+  static connect(options: ClientOptions & ServerAddress): Promise<ClusterClient>;
+  static connect(host: string, port: number, options?: ClientOptions): Promise<ClusterClient>;
   static async connect(
-    host: string,
-    port: number,
-    options: ClientOptions = {},
+    first: unknown,
+    second?: unknown,
+    third: unknown = undefined,
   ): Promise<ClusterClient> {
-    const seeds = [`${host}:${port}`, ...(options.seeds ?? [])].map((seed) => normalAddress(seed));
-    const router = new Router(seeds, options);
+    const settings = settingsOf([first, second, third]);
+    const router = new Router(settings);
     try {
       const failure = await router.directory.refresh();
       if (failure !== null) throw failure;
-      return new ClusterClient(
-        new Sender(router, await readTraits(router), options.readFrom ?? "primary"),
-      );
+      return new ClusterClient(new Sender(router, await readTraits(router), settings.readFrom));
     } catch (error) {
       router.close();
       throw error;

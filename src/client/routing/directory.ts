@@ -6,7 +6,7 @@ import { keySlot } from "../../base/crc16.ts";
 import { jittered, nowMs, sleep } from "../../env/client-time.ts";
 import { SLOTS } from "../../limits.ts";
 import { normalAddress } from "../addresses.ts";
-import { ConnectionError } from "../client-errors.ts";
+import { ConnectionError, ReplyError } from "../client-errors.ts";
 import type { Word } from "../connection.ts";
 import type { Peers } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
@@ -18,6 +18,7 @@ type Scope = { readonly prefix: Buffer; address: string };
 const REFRESH_GAP_MS = 100;
 /** A refresh takes this many incomplete answers as the truth. */
 const OPINIONS_MAX = 3;
+const REFUSED_LOGIN = /^(?:NOAUTH|WRONGPASS|NOPERM) |^ERR .*(?:AUTH|password)/;
 
 export function bytesOfWord(word: Word): Uint8Array {
   return typeof word === "object" ? word : Buffer.from(String(word));
@@ -40,6 +41,8 @@ function addressIn([host, port]: readonly ServerReply[], asked: string): string 
 export class Directory {
   readonly shards: (Shard | undefined)[] = new Array(SLOTS).fill(undefined);
   isCluster = false;
+  /** The client knows one server, and no other that could take its place. */
+  isLone = false;
   /** The node that answered the last refresh. */
   informant: string;
   /** Nodes that failed lately, and when. They are asked last. */
@@ -71,6 +74,7 @@ export class Directory {
 
   /** Each primary with its first slot, in the order of those. */
   primaries(): Map<string, number> {
+    if (!this.isCluster && this.shards[0]) return new Map([[this.shards[0].primary, 0]]);
     const first = new Map<string, number>();
     this.shards.forEach((shard, slot) => {
       if (shard !== undefined && shard !== this.shards[slot - 1] && !first.has(shard.primary))
@@ -87,41 +91,61 @@ export class Directory {
     return [...new Set([...shards, ...this.#scopes.map(({ address }) => address)])];
   }
 
-  /** Joins the refresh that runs, or starts one. Resolves with an error if no node answered. */
-  refresh(): Promise<Error | null> {
-    this.#refreshing ??= this.#askAround().finally(() => {
+  #candidates(): string[] {
+    return [...new Set([...this.nodes(), ...this.#members, ...this.#seeds])];
+  }
+
+  /** Updates the primaries with one question on a connection of `peers`, or else by a refresh. */
+  async confirm(peers: Peers): Promise<void> {
+    if (this.isLone) return;
+    const [address = this.informant] = this.primaries().keys();
+    const question = this.isCluster ? ["CLUSTER", "SLOTS"] : ["ROLE"];
+    const reply = await peers.call(address, ...question).catch(() => null);
+    const isSure =
+      reply !== null &&
+      (this.isCluster ? this.#takeSlots(reply, address) : stringOf(itemsOf(reply)[0]) === "master");
+    if (!isSure) await this.refresh();
+  }
+
+  /**
+   * Joins the refresh that runs, or starts one. Resolves with an error if no node answered. With
+   * `willRepeat`, the connection stays open for the next one.
+   */
+  refresh(willRepeat = false): Promise<Error | null> {
+    this.#refreshing ??= this.#askAround(willRepeat).finally(() => {
       this.#refreshing = null;
       this.#nextRefreshMs = nowMs() + jittered(REFRESH_GAP_MS);
     });
     return this.#refreshing;
   }
 
-  async #askAround(): Promise<Error | null> {
+  async #askAround(willRepeat: boolean): Promise<Error | null> {
     if (nowMs() < this.#nextRefreshMs) await sleep(this.#nextRefreshMs - nowMs());
-    const ranked = [...new Set([...this.nodes(), ...this.#members, ...this.#seeds])]
+    const ranked = this.#candidates()
       .map((address) => ({ address, rank: (this.suspects.get(address) ?? 0) + jittered(1) }))
       .sort((a, b) => a.rank - b.rank);
     const causes: string[] = [];
     let opinions = 0;
+    let refusal: ReplyError | null = null;
     for (const { address } of ranked) {
       try {
         const isComplete = await this.#ask(address);
         this.informant = address;
+        this.isLone = !this.isCluster && this.#candidates().length === 1;
         if (isComplete || ++opinions === OPINIONS_MAX) return null;
       } catch (error) {
         const { message } = error as Error;
         this.suspects.set(address, nowMs());
+        if (error instanceof ReplyError && REFUSED_LOGIN.test(message)) refusal = error;
         causes.push(error instanceof ConnectionError ? message : `${address}: ${message}`);
       } finally {
-        this.#peers.drop(address);
+        if (!willRepeat) this.#peers.drop(address);
       }
     }
-    return opinions > 0
-      ? null
-      : new ConnectionError(
-          "UNREACHABLE",
-          `No node tells who serves the keys. ${causes.join("; ")}`,
-        );
+    if (opinions > 0) return null;
+    const text = `No node tells who serves the keys. ${causes.join("; ")}`;
+    if (refusal === null) return new ConnectionError("UNREACHABLE", text);
+    return causes.length === 1 ? refusal : new ReplyError(`${refusal.code} ${text}`);
   }
 
   /** Returns whether the answer covered every slot. */

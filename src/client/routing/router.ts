@@ -8,10 +8,13 @@ import { ConnectionError, ReplyError, refusalIn } from "../client-errors.ts";
 import type { Connection, Word } from "../connection.ts";
 import { exchange, Peers, type Request } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
-import { stringOf } from "../reply-values.ts";
-import { BackOff, TIMEOUT_MS } from "./back-off.ts";
-import type { ClientOptions } from "./client-types.ts";
+import { checked, stringOf } from "../reply-values.ts";
+import { BackOff } from "./back-off.ts";
+import { sendBlocking } from "./blocked-call.ts";
+import type { ClientSettings } from "./client-settings.ts";
 import { Directory, isDialable } from "./directory.ts";
+import { PushLines } from "./push-lines.ts";
+import { WriteWaits } from "./write-waits.ts";
 
 /** A session's last write to a slot. Without a token, only the primary is sure to have it. */
 export type Written = { token: string | null };
@@ -23,7 +26,12 @@ export type Errand = {
   readonly slot: number | null;
   readonly key?: Word | undefined;
   readonly isRead: boolean;
-  readonly blocks?: boolean;
+  /** For a command that blocks: what it waits for. */
+  readonly awaits?: "data" | "writes" | undefined;
+  /** Ends a wait for data. */
+  readonly signal?: AbortSignal | undefined;
+  /** Told which node has answered. */
+  readonly answeredBy?: ((address: string) => void) | undefined;
   readonly prefersReplica?: boolean;
   /** A write fills this in; a read must see it. */
   readonly written?: Written | undefined;
@@ -50,32 +58,39 @@ const REFRESH_PATIENCE_MS = 5000;
 export class Router {
   readonly peers: Peers;
   readonly directory: Directory;
+  readonly pushLines: PushLines;
   readonly timeoutMs: number;
+  /** The hashes of the scripts whose source has been sent. */
+  readonly scripts: Set<string> = new Set();
+  readonly #writeWaits: WriteWaits;
   /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
   readonly #readers: Peers;
   readonly #redirectsMax: number;
   readonly #stopWatching: () => void;
   #turn = 0;
 
-  constructor(seeds: readonly string[], options: ClientOptions) {
-    this.timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
-    this.#redirectsMax = options.retries ?? 16;
+  constructor(options: ClientSettings) {
+    this.timeoutMs = options.timeoutMs;
+    this.#redirectsMax = options.retries;
     this.peers = new Peers(options, this.timeoutMs, [["HELLO", 3]]);
     this.#readers = new Peers(options, this.timeoutMs, [["HELLO", 3], ["READONLY"]]);
     this.directory = new Directory(
-      new Peers(options, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS)),
-      seeds,
+      new Peers({ ...options, db: 0 }, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS)),
+      options.seeds,
     );
+    this.pushLines = new PushLines(this.peers, this.timeoutMs);
+    this.#writeWaits = new WriteWaits(this.peers);
     this.#stopWatching = repeat(STALL_MS / 2, () => void this.#dropReplaced());
   }
 
   /** A machine that lost power closes nothing. Its calls end once another node has its place. */
   async #dropReplaced(): Promise<void> {
     for (const peers of [this.peers, this.#readers]) {
+      peers.closeSurplus();
       const stalled = peers.stalled(STALL_MS);
-      if (stalled.length === 0) continue;
+      if (stalled.length === 0 || this.directory.isLone) continue;
       for (const address of stalled) this.directory.suspects.set(address, nowMs());
-      await this.directory.refresh();
+      await this.directory.refresh(true);
       const listed = this.directory.nodes();
       for (const address of peers.stalled(STALL_MS))
         if (!listed.includes(address)) peers.drop(address);
@@ -98,10 +113,12 @@ export class Router {
 
   /** Returns the last reply. Throws the first error, which is the cause of a later EXECABORT. */
   async #attempt(
-    { requests, isRead, blocks, written }: Errand,
+    errand: Errand,
     { address, kind }: Target,
     pinned: Connection | null = null,
   ): Promise<ServerReply> {
+    const { requests, isRead, awaits, written } = errand;
+    if (awaits === "writes") return checked(await this.#writeWaits.send(address, requests[0]!));
     const all = [...requests];
     if (kind === "importer") all.unshift(["ASKING"]);
     if (kind === "replica" && written?.token)
@@ -109,9 +126,8 @@ export class Router {
     const wantsToken = written !== undefined && !isRead;
     if (wantsToken) all.push(["REPL", "TOKEN"]);
     const peers = kind === "replica" ? this.#readers : this.peers;
-    const own = blocks ? await peers.open(address) : null;
-    const replies = await (own
-      ? exchange(own, address, all, Infinity).finally(() => own.close())
+    const replies = await (awaits === "data"
+      ? sendBlocking(peers, address, all, errand.signal)
       : pinned
         ? exchange(pinned, address, all, this.timeoutMs)
         : peers.send(address, all));
@@ -119,6 +135,7 @@ export class Router {
     const error = replies.find(({ mark }) => mark === "-");
     if (error !== undefined) throw new ReplyError(refusalIn(stringOf(error)));
     if (token?.mark === "$") written!.token = stringOf(token);
+    errand.answeredBy?.(address);
     return replies.at(-1)!;
   }
 
@@ -173,7 +190,7 @@ export class Router {
   /** Like `run`, on a connection that the caller keeps: to be closed, or given back to `peers`. */
   pin(errand: Errand): Promise<Pinned> {
     return this.#retry(errand, async (target) => {
-      const connection = await this.peers.borrow(target.address);
+      const connection = await this.peers.borrowInTurn(target.address);
       try {
         await this.#attempt(errand, target, connection);
       } catch (error) {
@@ -205,12 +222,13 @@ export class Router {
     attempt: (target: Target) => Promise<Result>,
   ): Promise<Result> {
     // A blocking command may wait for any time before its first refusal.
-    let backOff = errand.blocks ? null : new BackOff(this.timeoutMs);
+    let backOff = errand.awaits ? null : new BackOff(this.timeoutMs);
     let target = this.#choose(errand, true);
     for (let redirects = 0; ; ) {
       try {
         return await attempt(target);
       } catch (thrown) {
+        if (errand.signal?.aborted && thrown === errand.signal.reason) throw thrown;
         const error = thrown as Error;
         backOff ??= new BackOff(this.timeoutMs);
         const next = this.#redirect(errand, error, target);

@@ -1,6 +1,14 @@
 /** Turns commands into errands: finds their keys, and splits those that span slots or nodes. */
+import { sha1Hex } from "../../base/sha1.ts";
 import { ReplyError } from "../client-errors.ts";
-import { blocks, CommandInfo, keysOf, STATEFUL } from "../command-info.ts";
+import {
+  blocks,
+  CommandInfo,
+  type Info,
+  keysOf,
+  STATEFUL,
+  waitsForWrites,
+} from "../command-info.ts";
 import type { Word } from "../connection.ts";
 import type { Request } from "../peers.ts";
 import { checked, fieldsOf, valueOf } from "../reply-values.ts";
@@ -16,9 +24,20 @@ export type Traits = {
   readonly sharesKeyspace: boolean;
 };
 
-type Sending = { slot?: number; key?: Word; isAtomic?: boolean; watch?: OpenWatch | undefined };
+type Sending = Pick<Errand, "answeredBy" | "signal"> & {
+  readonly slot?: number;
+  readonly key?: Word;
+  readonly isAtomic?: boolean;
+  readonly watch?: OpenWatch | undefined;
+};
+
+/** Primaries, each with one of its slots. */
+type Holders = [address: string, slot: number][];
 
 type Merge = (values: unknown[]) => unknown;
+
+/** A server keeps the last 500 scripts of EVAL. */
+const SCRIPTS_MAX = 400;
 
 const total: Merge = (values) => (values as number[]).reduce((a, b) => a + b, 0);
 const SPLIT = new Set(["del", "unlink", "exists", "touch", "mget"]);
@@ -44,10 +63,16 @@ export async function readTraits({ peers, directory }: Router): Promise<Traits> 
   ]);
   const settings = fieldsOf(config)["shard-owners"] === "no" ? {} : fieldsOf(config);
   return {
-    commands: new CommandInfo(checked(table!)),
+    // Only a cluster needs the places of keys, and some services deny COMMAND.
+    commands: new CommandInfo(directory.isCluster ? checked(table!) : table!),
     takesCrossSlot: !directory.isCluster || settings["shard-owners-cross-slot"] === "yes",
     sharesKeyspace: settings["shard-owners-keyspace"] === "all",
   };
+}
+
+function awaitedBy(info: Info, words: Request): Errand["awaits"] {
+  if (waitsForWrites(info)) return "writes";
+  return blocks(info, words) ? "data" : undefined;
 }
 
 export class Sender {
@@ -84,13 +109,43 @@ export class Sender {
       return this.#split(words, name);
     const merge = EVERYWHERE.get(name);
     if (merge === undefined) return this.send([words]);
-    await this.router.directory.refresh();
-    return merge(
-      await Promise.all(this.#keyHolders().map(([, slot]) => this.send([words], { slot }))),
-    );
+    return merge([...(await this.#sendToEach(words, () => this.#keyHolders())).values()]);
   }
 
-  #keyHolders(): [address: string, slot: number][] {
+  /** Sends any command to every primary, and returns their replies by address. */
+  async sendToAll(words: Request): Promise<Map<string, unknown>> {
+    const { directory, peers } = this.router;
+    // If two shards have become one, a command for both would run twice.
+    if (directory.isCluster) await directory.confirm(peers);
+    return this.#sendToEach(words, () => [...directory.primaries()], directory.isCluster);
+  }
+
+  /**
+   * Sends to the known primaries at once, which keeps the order of calls. Primaries that the
+   * directory learns of meanwhile get the command afterwards.
+   */
+  async #sendToEach(
+    words: Request,
+    holders: () => Holders,
+    isConfirmed = false,
+  ): Promise<Map<string, unknown>> {
+    const { directory, peers } = this.router;
+    const replies = new Map<string, unknown>();
+    const sendTo = async ([address, slot]: Holders[number]): Promise<[string, unknown]> => {
+      if (replies.has(address)) return [address, replies.get(address)];
+      let actual = address;
+      const reply = await this.send([words], { slot, answeredBy: (by) => (actual = by) });
+      replies.set(actual, reply);
+      return [actual, reply];
+    };
+    if (!isConfirmed) {
+      const known = directory.primaries().size > 0 ? holders() : [];
+      await Promise.all([...known.map(sendTo), directory.confirm(peers)]);
+    }
+    return new Map(await Promise.all(holders().map(sendTo)));
+  }
+
+  #keyHolders(): Holders {
     const all = [...this.router.directory.primaries()];
     if (all.length === 0) throw new ReplyError("CLUSTERDOWN Hash slot not served");
     return this.#traits.sharesKeyspace ? all.slice(0, 1) : all;
@@ -112,20 +167,37 @@ export class Sender {
 
   /** The cursor is `slot/cursor/address`. A shard whose primary has changed starts over. */
   async #scan([command, given, ...options]: Request): Promise<unknown> {
-    if (String(given) === "0") await this.router.directory.refresh();
-    const [from, cursor, scanned] = String(given).split("/");
+    const { directory, peers } = this.router;
+    if (String(given) === "0" && directory.isCluster) await directory.confirm(peers);
+    const [from, cursor, ...place] = String(given).split("/");
+    const scanned = place.join("/");
     const [here, following] = this.#keyHolders().filter(
       ([address, slot]) => slot >= Number(from) || address === scanned,
     );
     if (here === undefined) return [Buffer.from("0"), []];
     const [address, slot] = here;
-    const [next, keys] = (await this.send(
-      [[command!, address === scanned ? cursor! : 0, ...options]],
-      { slot },
-    )) as Buffer[];
-    const isSameNode = this.router.directory.shards[slot]?.primary === address;
+    const [page] = await Promise.all([
+      this.send([[command!, address === scanned ? cursor! : 0, ...options]], { slot }),
+      String(given) === "0" && !directory.isCluster && directory.confirm(peers),
+    ]);
+    const [next, keys] = page as Buffer[];
+    const isSameNode = directory.shards[slot]?.primary === address;
     const isOver = isSameNode && String(next) === "0";
     return [Buffer.from(isOver ? String(following?.[1] ?? 0) : `${slot}/${next}/${address}`), keys];
+  }
+
+  /** Sends the source the first time: waiting for NOSCRIPT would put later calls before this one. */
+  runScript(source: string, rest: Request): Promise<unknown> {
+    const { scripts } = this.router;
+    const hash = sha1Hex(Buffer.from(source));
+    const bySource = (): Promise<unknown> => this.send([["EVAL", source, ...rest]]);
+    const byHash = (): Promise<unknown> => this.send([["EVALSHA", hash, ...rest]]);
+    const orElse = (refusal: RegExp, send: () => Promise<unknown>) => (error: Error) =>
+      refusal.test(error.message) ? send() : Promise.reject(error);
+    if (scripts.has(hash)) return byHash().catch(orElse(/^NOSCRIPT /, bySource));
+    if (scripts.size === SCRIPTS_MAX) scripts.clear();
+    scripts.add(hash);
+    return bySource().catch(orElse(/^NOPERM .*'eval'/, byHash));
   }
 
   #refuseCrossSlot(keys: readonly Word[], slots: readonly number[]): void {
@@ -178,8 +250,10 @@ export class Sender {
     const info = commands.map((words) => this.#traits.commands.of(words));
     const stateful = info.find(({ name }) => STATEFUL.test(name));
     if (stateful !== undefined) {
+      const remedy =
+        stateful.name === "select" ? "the option db" : "multi(), watch() and subscribe()";
       throw new TypeError(
-        `${stateful.name.toUpperCase()} would change a connection that all calls share; see multi(), watch() and subscribe()`,
+        `${stateful.name.toUpperCase()} would change a connection that all calls share; see ${remedy}`,
       );
     }
     const keys = info.flatMap((each, i) =>
@@ -193,6 +267,7 @@ export class Sender {
       this.#refuseCrossSlot(all, [...how.watch.slots, ...slots]);
       this.#refuseCrossWriter(all);
     }
+    if (info.some(({ name }) => name === "script|flush")) this.router.scripts.clear();
     const isRead = info.every(({ marks }) => marks.has("readonly"));
     // No token covers a write without keys, such as FLUSHALL.
     if (
@@ -206,7 +281,9 @@ export class Sender {
       slot: how.slot ?? slots[0] ?? null,
       key: keys[0],
       isRead,
-      blocks: !how.isAtomic && blocks(info[0]!, commands[0]!),
+      awaits: how.isAtomic ? undefined : awaitedBy(info[0]!, commands[0]!),
+      signal: how.signal,
+      answeredBy: how.answeredBy,
       prefersReplica:
         this.#prefersReplica &&
         isRead &&

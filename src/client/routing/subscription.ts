@@ -1,19 +1,14 @@
-/** Keeps channels subscribed on whichever nodes serve them, over connections of its own. */
+/** Keeps channels subscribed on whichever nodes serve them. */
 import { repeat, unixMs } from "../../env/client-time.ts";
 import { ConnectionError } from "../client-errors.ts";
-import type { Connection } from "../connection.ts";
-import { exchange } from "../peers.ts";
-import type { ServerReply } from "../reply-reader.ts";
-import { checked, itemsOf, stringOf } from "../reply-values.ts";
 import { BackOff } from "./back-off.ts";
 import type { Gap, Listener, Subscriber } from "./client-types.ts";
 import { slotOf } from "./directory.ts";
+import type { PushLine, Tenant, Verb } from "./push-lines.ts";
 import type { Router } from "./router.ts";
 
 /** "keyspace" is PSUBSCRIBE on every primary, since each node tells only of its own keys. */
-export type Kind = "subscribe" | "psubscribe" | "ssubscribe" | "keyspace";
-
-type Line = { readonly connection: Connection; readonly channels: Set<string>; heardMs: number };
+export type Kind = Verb | "keyspace";
 
 const CHECK_MS = 2000;
 
@@ -21,9 +16,11 @@ export class Subscription implements Subscriber {
   readonly #router: Router;
   readonly #kind: Kind;
   readonly #channels: readonly string[];
-  readonly #listener: Listener;
+  readonly #verb: Verb;
+  readonly #tenant: Tenant;
   readonly #gapListeners: ((gap: Gap) => void)[] = [];
-  readonly #lines = new Map<string, Line>();
+  /** Each with the channels that it carries for this subscription. */
+  readonly #lines = new Map<PushLine, Set<string>>();
   /** Broken channels, each with the last time that it is known to have worked. */
   readonly #broken = new Map<string, number>();
   readonly #stopChecks = repeat(CHECK_MS, () => this.#repair());
@@ -34,7 +31,15 @@ export class Subscription implements Subscriber {
     this.#router = router;
     this.#kind = kind;
     this.#channels = channels;
-    this.#listener = listener;
+    this.#verb = kind === "keyspace" ? "psubscribe" : kind;
+    this.#tenant = {
+      heard: (message, channel) => tell(() => listener(message, channel)),
+      lost: (line, channel) => {
+        this.#forget(line, channel);
+        this.#noteBroken(channel, line.heardMs);
+        this.#repair();
+      },
+    };
   }
 
   /** Resolves when the servers have confirmed every channel. */
@@ -57,9 +62,10 @@ export class Subscription implements Subscriber {
   async #settle(backOff: BackOff, isPassing: (error: Error) => boolean): Promise<void> {
     for (;;) {
       try {
-        if (this.#kind === "keyspace" || this.#broken.size > 0)
-          await this.#router.directory.refresh();
-        if (await this.#subscribeAll()) break;
+        const { directory, peers } = this.#router;
+        if (this.#broken.size > 0) await directory.refresh();
+        else if (this.#kind === "keyspace") await directory.confirm(peers);
+        if ((await this.#subscribeAll()) || this.#phase === "closed") break;
       } catch (error) {
         if (this.#phase === "closed" || this.#router.peers.isClosed || !isPassing(error as Error))
           throw error;
@@ -77,69 +83,63 @@ export class Subscription implements Subscriber {
   }
 
   #homesOf(channel: string): string[] {
-    const { directory } = this.#router;
+    const { directory, pushLines } = this.#router;
     if (this.#kind === "keyspace") return [...directory.primaries().keys()];
     // A subscription stays where it is until its node ends it.
-    for (const [address, { channels }] of this.#lines) if (channels.has(channel)) return [address];
-    const isAnywhere = this.#kind !== "ssubscribe" && directory.isCluster;
-    return [
-      (isAnywhere ? undefined : directory.shards[slotOf(channel)]?.primary) ?? directory.informant,
-    ];
+    for (const [{ address }, channels] of this.#lines) if (channels.has(channel)) return [address];
+    if (this.#kind === "ssubscribe" || !directory.isCluster)
+      return [directory.shards[slotOf(channel)]?.primary ?? directory.informant];
+    const sound = pushLines.addresses().find((address) => !directory.suspects.has(address));
+    return [sound ?? directory.informant];
   }
 
   /** Returns false if something broke meanwhile. */
   async #subscribeAll(): Promise<boolean> {
-    const wanted = this.#channels.flatMap((channel) =>
-      this.#homesOf(channel).map((address) => ({ address, channel })),
+    const wanted = new Map<string, string[]>();
+    for (const channel of this.#channels)
+      for (const address of this.#homesOf(channel))
+        wanted.get(address)?.push(channel) ?? wanted.set(address, [channel]);
+    for (const line of this.#lines.keys()) if (!wanted.has(line.address)) this.#leave(line);
+    const joined = new Map<PushLine, string[]>();
+    for (const [address, channels] of wanted) {
+      const { peers, pushLines } = this.#router;
+      const [line] = await Promise.all([pushLines.at(address), peers.answered(address)]);
+      if (this.#phase === "closed") return true;
+      joined.set(line, channels);
+      await Promise.all([line.check(), ...channels.map((channel) => this.#join(line, channel))]);
+    }
+    return [...joined].every(([line, channels]) =>
+      channels.every((channel) => this.#lines.get(line)?.has(channel)),
     );
-    for (const [address, { connection }] of this.#lines) {
-      if (!wanted.some((each) => each.address === address)) connection.close();
-    }
-    for (const address of new Set(wanted.map((each) => each.address))) {
-      const line = this.#lines.get(address) ?? (await this.#open(address));
-      if (this.#phase === "closed") line.connection.close();
-      for (const { channel } of wanted.filter((each) => each.address === address)) {
-        if (line.channels.has(channel)) continue;
-        if (this.#checkedMs !== null) this.#noteBroken(channel, this.#checkedMs);
-        line.connection.send([this.#kind === "keyspace" ? "psubscribe" : this.#kind, channel]);
-      }
-      // Confirmations are pushes. So the next reply is PONG, or the error of a subscription.
-      const [reply] = await exchange(line.connection, address, [["PING"]], this.#router.timeoutMs);
-      if (reply!.mark === "-") line.connection.close();
-      checked(reply!);
-      line.heardMs = unixMs();
-    }
-    return wanted.every(({ address, channel }) => this.#lines.get(address)?.channels.has(channel));
   }
 
-  async #open(address: string): Promise<Line> {
-    const connection = await this.#router.peers.open(address);
-    const line = { connection, channels: new Set<string>(), heardMs: unixMs() };
-    this.#lines.set(address, line);
-    connection.onPush = (push) => this.#heard(line, push);
-    void connection.ended.then(() => {
-      this.#lines.delete(address);
-      for (const channel of line.channels) this.#noteBroken(channel, line.heardMs);
-      this.#repair();
+  async #join(line: PushLine, channel: string): Promise<void> {
+    const channels = this.#lines.get(line) ?? new Set();
+    if (channels.has(channel)) return;
+    if (this.#checkedMs !== null) this.#noteBroken(channel, this.#checkedMs);
+    this.#lines.set(line, channels.add(channel));
+    await line.join(this.#verb, channel, this.#tenant).catch((error: unknown) => {
+      this.#forget(line, channel);
+      throw error;
     });
-    return line;
+  }
+
+  #forget(line: PushLine, channel: string): void {
+    const channels = this.#lines.get(line);
+    channels?.delete(channel);
+    if (channels?.size === 0) this.#lines.delete(line);
+  }
+
+  #leave(line: PushLine): void {
+    for (const channel of this.#lines.get(line)!) {
+      line.leave(this.#verb, channel, this.#tenant);
+      this.#noteBroken(channel, line.heardMs);
+    }
+    this.#lines.delete(line);
   }
 
   #noteBroken(channel: string, sinceMs: number): void {
     if (!this.#broken.has(channel)) this.#broken.set(channel, sinceMs);
-  }
-
-  #heard(line: Line, push: ServerReply): void {
-    const [kind = "", ...rest] = itemsOf(push).map(stringOf);
-    if (kind.endsWith("message")) {
-      tell(() => this.#listener(rest.at(-1)!, rest.at(-2)!));
-    } else if (kind === "sunsubscribe") {
-      line.channels.delete(rest[0]!);
-      this.#noteBroken(rest[0]!, line.heardMs);
-      this.#repair();
-    } else if (kind.endsWith("subscribe")) {
-      line.channels.add(rest[0]!);
-    }
   }
 
   on(_event: "gap", listener: (gap: Gap) => void): this {
@@ -150,7 +150,7 @@ export class Subscription implements Subscriber {
   close(): void {
     this.#phase = "closed";
     this.#stopChecks();
-    for (const { connection } of this.#lines.values()) connection.close();
+    for (const line of this.#lines.keys()) this.#leave(line);
   }
 }
 

@@ -47,7 +47,8 @@ export class Watches {
     if (!this.#open.delete(watch))
       throw new ReplyError("ERR This watch has ended: call watch() again");
     const { peers } = this.#router;
-    const { connection } = watch.pinned;
+    const { connection, target } = watch.pinned;
+    await peers.answered(target.address);
     if (peers.isClosed) throw new ConnectionError("CLOSED", "The client is closed");
     if (!connection.isOpen) return null;
     const reply = await this.#router.runPinned(errand, watch.pinned).catch((error: unknown) => {

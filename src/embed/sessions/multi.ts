@@ -13,7 +13,7 @@ import {
   prepare,
 } from "../../api/methods.ts";
 import { withText } from "../../api/text.ts";
-import type { Text, Word } from "../../api/words.ts";
+import { scriptWords, type Text, type Word } from "../../api/words.ts";
 import type { Watch as WatchedKey } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import type { Caller } from "../caller.ts";
@@ -41,6 +41,13 @@ export type Multi<Results extends unknown[] = [], Failure = never> = {
   [Name in MethodName]: Step<Methods[Name], Results, Failure>;
 } & {
   call(command: string, ...words: Word[]): Multi<[...Results, unknown], Failure>;
+  publish(channel: Text, message: Text): Multi<[...Results, number | StoreError], Failure>;
+  spublish(channel: Text, message: Text): Multi<[...Results, number | StoreError], Failure>;
+  runScript(
+    source: string,
+    keys?: readonly Text[],
+    args?: readonly Word[],
+  ): Multi<[...Results, unknown], Failure>;
   /**
    * Runs the commands atomically and returns their results, with a StoreError for each that failed.
    * If a command cannot be queued, `exec` throws and none runs.
@@ -83,6 +90,19 @@ class Queue {
 
   call(command: string, ...words: Word[]): this {
     this.#steps.push({ words: [command, ...words], decode: withText });
+    return this;
+  }
+
+  publish(channel: Text, message: Text): this {
+    return this.call("PUBLISH", channel, message);
+  }
+
+  spublish(channel: Text, message: Text): this {
+    return this.call("SPUBLISH", channel, message);
+  }
+
+  runScript(source: string, keys: readonly Text[] = [], args: readonly Word[] = []): this {
+    this.#steps.push({ words: scriptWords(source, keys, args), decode: withText });
     return this;
   }
 

@@ -12,6 +12,8 @@ export type ClientSocket = {
   /** Resolves when there is room for more writes, or the connection has ended. */
   drained(): Promise<void>;
   listen(onData: (chunk: Buffer) => void, onClose: () => void): void;
+  /** Closes only the sending half. */
+  end(): void;
   destroy(): void;
 };
 
@@ -45,6 +47,7 @@ function wrap(socket: Socket): ClientSocket {
         else resolve();
       }),
     listen: (onData, onClose) => void socket.on("data", onData).on("close", onClose),
+    end: () => void socket.end(),
     destroy: () => void socket.destroy(),
   };
 }

@@ -1,0 +1,205 @@
+/**
+ * Checks the arguments of `connect`. Users pass the options of ioredis and node-redis too: one that
+ * would change which data the client touches works or is refused, and any other gets a warning.
+ */
+import { kindOf } from "../../api/options.ts";
+import { nearest } from "../../base/nearest.ts";
+import { warnOnce } from "../../env/warn-once.ts";
+import { isLoopbackHost, normalAddress } from "../addresses.ts";
+import type { Access } from "../peers.ts";
+import { TIMEOUT_MS } from "./back-off.ts";
+import { parseServerUrl, portOf, type ServerUrl } from "./server-url.ts";
+
+export type ClientSettings = Access & {
+  /** The caller's own address comes first. */
+  readonly seeds: readonly string[];
+  readonly retries: number;
+  readonly timeoutMs: number;
+  readonly readFrom: "primary" | "replica";
+};
+
+type Given = Readonly<Record<string, unknown>>;
+
+const DEFAULT_PORT = 6379;
+const RETRIES = 16;
+const KNOWN: readonly string[] = [
+  ..."addressMap database db host password path port readFrom retries seeds".split(" "),
+  ..."socket timeoutMs tls url username".split(" "),
+];
+const PREFIX = "put the prefix into the keys";
+const SENTINELS = "connect to a member of the quorum, or to the primary";
+/** Each with its remedy. */
+const REFUSED: ReadonlyMap<string, string> = new Map([
+  ["keyPrefix", PREFIX],
+  ["prefix", PREFIX],
+  ["sentinels", SENTINELS],
+  ["sentinelRootNodes", SENTINELS],
+  ["rootNodes", "name one node, and the others in seeds"],
+  ["Connector", "name the server's address"],
+]);
+/** The cluster clients keep the options of their connections in these. */
+const NESTED: readonly string[] = ["redisOptions", "defaults", "nodeClientOptions"];
+const OUR_NAMES: ReadonlyMap<string, string> = new Map([
+  ["natMap", "addressMap"],
+  ["nodeAddressMap", "addressMap"],
+  ["scaleReads", "readFrom"],
+  ["useReplicas", "readFrom"],
+  ["commandTimeout", "timeoutMs"],
+  ["connectTimeout", "timeoutMs"],
+  ["maxRedirections", "retries"],
+]);
+const READ_FROM: ReadonlyMap<unknown, ClientSettings["readFrom"]> = new Map([
+  ["primary", "primary"],
+  ["master", "primary"],
+  ["replica", "replica"],
+  ["slave", "replica"],
+] as const);
+
+function isObject(value: unknown): value is Given {
+  return (
+    typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof URL)
+  );
+}
+
+function isEmpty(value: unknown): boolean {
+  return !value || ((value as { length?: number }).length === 0 && typeof value !== "function");
+}
+
+function refuse(name: string, reason: string): never {
+  throw new TypeError(`option ${name} ${reason}`);
+}
+
+function checkNames(options: Given): void {
+  const ignored = Object.keys(options).filter((name) => !KNOWN.includes(name));
+  for (const name of ignored) {
+    const value = options[name];
+    if (REFUSED.has(name) && !isEmpty(value))
+      refuse(name, `is not supported: ${REFUSED.get(name)}`);
+    if (!NESTED.includes(name) || !isObject(value)) continue;
+    for (const inner of [...REFUSED.keys(), "db", "database"])
+      if (!isEmpty(value[inner]) && value[inner] !== "0")
+        refuse(`${name}.${inner}`, `is not supported: ${REFUSED.get(inner) ?? "write { db }"}`);
+  }
+  for (const name of ignored) {
+    if (REFUSED.has(name) || options[name] === undefined || options[name] === null) continue;
+    const meant = OUR_NAMES.get(name) ?? nearest(name, KNOWN);
+    warnOnce(`zerohop/client ignores the option ${name}${meant ? `; did you mean ${meant}?` : ""}`);
+  }
+}
+
+function numberOf(name: string, value: unknown, fallback: number): number {
+  if (value === undefined || value === null || value === "") return fallback;
+  const number = typeof value === "number" || typeof value === "string" ? Number(value) : -1;
+  return number >= 0 ? number : refuse(name, "must be a number of at least 0");
+}
+
+/** Database 0 is every client's default, so it yields to another. */
+function databaseOf(sources: readonly Given[]): number {
+  const given = sources.flatMap((source) =>
+    ["db", "database"].map((name) => numberOf(name, source[name], 0)),
+  );
+  const [db = 0, other] = new Set(given.filter((each) => each !== 0));
+  if (other !== undefined) refuse("db", `is given twice, as ${db} and as ${other}`);
+  return Number.isInteger(db) ? db : refuse("db", "must be a whole number");
+}
+
+function tlsOf(sources: readonly Given[]): Access["tls"] {
+  const fromText = (tls: unknown): unknown =>
+    tls === "true" || tls === "false" ? tls === "true" : tls;
+  const given = sources.map(({ tls }) => fromText(tls) ?? "").filter((tls) => tls !== "");
+  if (given.some((tls) => typeof tls !== "boolean" && !isObject(tls)))
+    refuse("tls", "must be true, false or the options of tls.connect");
+  if (!given.some(Boolean)) return undefined;
+  if (given.includes(false)) refuse("tls", "is false, but the address asks for TLS");
+  return given.find(isObject) ?? {};
+}
+
+function urlOf(name: string, text: unknown): ServerUrl {
+  if (typeof text === "string" || typeof text === "number" || text instanceof URL)
+    return parseServerUrl(String(text));
+  throw new TypeError(`${name} is ${kindOf(text)}: a string`);
+}
+
+function addressOf({ host, port }: Pick<ServerUrl, "host" | "port">): string {
+  return normalAddress(host.startsWith("/") ? host : `${host}:${port ?? DEFAULT_PORT}`);
+}
+
+/** Reads `host`, `port` and `path`. */
+function placeIn(source: Given): ServerUrl {
+  const url = urlOf("option host", source["path"] || source["host"] || "");
+  return { ...url, port: url.port ?? portOf(source["port"]) };
+}
+
+/** The servers that the options `url` and `socket` of node-redis name. */
+function serversIn(options: Given): ServerUrl[] {
+  const socket = isObject(options["socket"]) ? options["socket"] : {};
+  const { host: _host, path: _path, port: _port, tls, ...rest } = socket;
+  if (!tls)
+    checkNames(Object.fromEntries(Object.entries(rest).map(([n, v]) => [`socket.${n}`, v])));
+  const own = { ...placeIn(socket), options: { tls: tls && rest } };
+  return options["url"] ? [urlOf("option url", options["url"]), own] : [own];
+}
+
+/** The first host and the first port count. Null if a later one differs, and is not the default. */
+function commonAddress(servers: readonly ServerUrl[]): string | null {
+  const hosts = servers.map(({ host }) => host).filter(Boolean);
+  const ports = servers.flatMap(({ port }) => (port === undefined ? [] : [port]));
+  const agrees =
+    hosts.every((host) => host === hosts[0] || isLoopbackHost(host)) &&
+    ports.every((port) => port === ports[0] || port === DEFAULT_PORT);
+  return agrees ? addressOf({ host: hosts[0] ?? "", port: ports[0] }) : null;
+}
+
+function firstAddress(servers: readonly ServerUrl[], options: Given): string {
+  const address = commonAddress([...servers, placeIn(options)]);
+  if (address !== null) return address;
+  const own = options["path"] ? null : commonAddress(servers);
+  if (own === null) throw new TypeError("the address and the options name different servers");
+  // As in ioredis.
+  warnOnce("zerohop/client ignores the options host and port, since it has got another address");
+  return own;
+}
+
+function seedOf(seed: unknown): string {
+  if (isObject(seed)) return firstAddress(serversIn(seed), seed);
+  // Redis writes IPv6 without brackets, with the port after the last colon.
+  const text =
+    typeof seed === "string" ? seed.replace(/^([\da-f:]*:[\da-f:.]*):(?=\d+$)/i, "[$1]:") : seed;
+  return addressOf(urlOf("a seed", text));
+}
+
+/** Takes `(host, port, options?)`, `(url, options?)`, `(port, host?, options?)` or `(options)`. */
+export function settingsOf(args: readonly unknown[]): ClientSettings {
+  const options = args.find(isObject) ?? {};
+  const words = args.filter((arg) => arg !== options && (arg ?? "") !== "" && arg !== 0);
+  // An unset variable must not lead to whatever listens on this machine.
+  if (words.length === 0 && args[0] !== options) {
+    const given = args[0] === "" ? "empty" : kindOf(args[0]);
+    throw new TypeError(`the address is ${given}: write connect("redis://localhost:6379")`);
+  }
+  const named = words.map((word) =>
+    urlOf("the address", typeof word === "number" ? portOf(word) : word),
+  );
+  const servers = [...named, ...serversIn(options)];
+  // As in both libraries, a URL's login wins.
+  const sources = [...servers.map((server) => server.options), placeIn(options).options, options];
+  for (const source of sources) checkNames(source);
+  const first = (name: string): unknown =>
+    sources.map((source) => source[name]).find((value) => (value ?? "") !== "");
+  const addressMap = first("addressMap");
+  if (addressMap !== undefined && !isObject(addressMap) && typeof addressMap !== "function")
+    refuse("addressMap", `is ${kindOf(addressMap)}: an object or a function`);
+  return {
+    seeds: [firstAddress(servers, options), ...[first("seeds") ?? []].flat().map(seedOf)],
+    username: (first("username") || undefined)?.toString(),
+    password: (first("password") || undefined)?.toString(),
+    tls: tlsOf(sources),
+    db: databaseOf(sources),
+    addressMap: addressMap as Access["addressMap"],
+    retries: numberOf("retries", first("retries"), RETRIES),
+    timeoutMs: numberOf("timeoutMs", first("timeoutMs"), TIMEOUT_MS),
+    readFrom:
+      READ_FROM.get(first("readFrom") ?? "primary") ??
+      refuse("readFrom", 'must be "primary" or "replica"'),
+  };
+}

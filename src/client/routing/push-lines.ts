@@ -1,0 +1,129 @@
+/** The connections that carry all of a client's subscriptions, one for each node. */
+import { unixMs } from "../../env/client-time.ts";
+import type { Connection } from "../connection.ts";
+import { exchange, type Peers } from "../peers.ts";
+import type { ServerReply } from "../reply-reader.ts";
+import { checked, itemsOf, stringOf } from "../reply-values.ts";
+
+export type Verb = "subscribe" | "psubscribe" | "ssubscribe";
+
+/** A subscription, as a line sees it. */
+export type Tenant = {
+  heard(message: string, channel: string): void;
+  /** The server has ended the subscription to this name, or the line has broken. */
+  lost(line: PushLine, name: string): void;
+};
+
+type Topic = {
+  readonly name: string;
+  readonly tenants: Set<Tenant>;
+  readonly confirmed: Promise<unknown>;
+};
+
+/** A line that was heard this recently is not pinged. */
+const QUIET_MS = 1000;
+
+export class PushLine {
+  readonly address: string;
+  /** The last Unix time at which the line is known to have worked. */
+  heardMs: number = unixMs();
+  readonly #connection: Connection;
+  readonly #patienceMs: number;
+  /** By verb and name. */
+  readonly #topics = new Map<string, Topic>();
+  #pinging: Promise<void> | null = null;
+
+  constructor(address: string, connection: Connection, patienceMs: number) {
+    this.address = address;
+    this.#connection = connection;
+    this.#patienceMs = patienceMs;
+    connection.onPush = (push) => this.#heard(push);
+    void connection.ended.then(() => {
+      for (const key of this.#topics.keys()) this.#lose(key);
+    });
+  }
+
+  /** Resolves when the server has confirmed the name. */
+  async join(verb: Verb, name: string, tenant: Tenant): Promise<void> {
+    const key = `${verb} ${name}`;
+    let topic = this.#topics.get(key);
+    if (topic === undefined) {
+      const confirmed = this.#ask(verb, name).catch((error: unknown) => {
+        if (this.#topics.get(key) === topic) this.#topics.delete(key);
+        throw error;
+      });
+      topic = { name, tenants: new Set(), confirmed };
+      this.#topics.set(key, topic);
+    }
+    topic.tenants.add(tenant);
+    await topic.confirmed;
+  }
+
+  leave(verb: Verb, name: string, tenant: Tenant): void {
+    const key = `${verb} ${name}`;
+    const tenants = this.#topics.get(key)?.tenants;
+    if (!tenants?.delete(tenant) || tenants.size > 0) return;
+    this.#topics.delete(key);
+    // If it is refused, the messages still come, and are dropped here.
+    this.#ask(verb.replace("sub", "unsub"), name).catch(() => {});
+  }
+
+  /** Rejects if the line is dead, or the node refuses. */
+  async check(): Promise<void> {
+    if (Math.abs(unixMs() - this.heardMs) < QUIET_MS) return;
+    this.#pinging ??= this.#ask("PING").finally(() => (this.#pinging = null));
+    await this.#pinging;
+  }
+
+  async #ask(...words: string[]): Promise<void> {
+    const [reply] = await exchange(this.#connection, this.address, [words], this.#patienceMs);
+    this.heardMs = unixMs();
+    checked(reply!);
+  }
+
+  #heard(push: ServerReply): void {
+    const [kind = "", name, ...rest] = itemsOf(push).map(stringOf);
+    if (kind === "sunsubscribe") this.#lose(`ssubscribe ${name}`);
+    if (!kind.endsWith("message")) return;
+    const topic = this.#topics.get(`${kind.replace("message", "subscribe")} ${name}`);
+    for (const tenant of topic?.tenants ?? []) tenant.heard(rest.at(-1)!, rest.at(-2) ?? name!);
+  }
+
+  #lose(key: string): void {
+    const topic = this.#topics.get(key);
+    this.#topics.delete(key);
+    for (const tenant of topic?.tenants ?? []) tenant.lost(this, topic!.name);
+  }
+}
+
+export class PushLines {
+  readonly #peers: Peers;
+  readonly #patienceMs: number;
+  readonly #lines = new Map<string, Promise<PushLine>>();
+
+  constructor(peers: Peers, patienceMs: number) {
+    this.#peers = peers;
+    this.#patienceMs = patienceMs;
+  }
+
+  /** The nodes that have a line. */
+  addresses(): string[] {
+    return [...this.#lines.keys()];
+  }
+
+  /** A line stays open for later subscriptions. */
+  at(address: string): Promise<PushLine> {
+    let line = this.#lines.get(address);
+    if (line === undefined) {
+      const forget = (): void => void this.#lines.delete(address);
+      line = this.#peers.open(address).then((connection) => {
+        void connection.ended.then(forget);
+        connection.takesPushAsReply = true;
+        return new PushLine(address, connection, this.#patienceMs);
+      });
+      line.catch(forget);
+      this.#lines.set(address, line);
+    }
+    return line;
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * WAIT and WAITAOF, which count only the writes of their own connection. So a wait takes the shared
+ * connection, and later calls move to another one. Earlier writes may also have gone over the
+ * connections of other waits, of watches and of blocking calls. Each of those is asked too, and the
+ * lowest count is the answer.
+ */
+import { nowMs, within } from "../../env/client-time.ts";
+import { lowerWord } from "../command-info.ts";
+import type { Connection } from "../connection.ts";
+import { exchange, type Peers, type Request } from "../peers.ts";
+import type { ServerReply } from "../reply-reader.ts";
+import { itemsOf, numberOf } from "../reply-values.ts";
+
+/** How long after its timeout a wait still takes the answers of other connections. */
+const GRACE_MS = 500;
+const ZERO: ServerReply = { mark: ":", bytes: Buffer.from("0") };
+
+type Answer = { readonly connection: Connection; readonly reply: ServerReply };
+type Asking = { readonly address: string; readonly name: string; readonly answer: Promise<Answer> };
+
+function countsOf(reply: ServerReply): ServerReply[] {
+  return "items" in reply ? itemsOf(reply) : [reply];
+}
+
+/** A connection that has not answered in time counts as 0. */
+function lowest(own: ServerReply, others: readonly (ServerReply | null)[]): ServerReply {
+  const counts = countsOf(own).map((count, i) =>
+    others
+      .map((other) => (other === null ? ZERO : (countsOf(other)[i] ?? ZERO)))
+      .reduce((a, b) => (numberOf(b) < numberOf(a) ? b : a), count),
+  );
+  return "items" in own ? { ...own, items: counts } : counts[0]!;
+}
+
+export class WriteWaits {
+  readonly #peers: Peers;
+  readonly #asking = new Set<Asking>();
+
+  constructor(peers: Peers) {
+    this.#peers = peers;
+  }
+
+  /** The last word is the timeout, and those before it are the wanted counts. */
+  async send(address: string, words: Request): Promise<ServerReply> {
+    const peers = this.#peers;
+    const name = lowerWord(words[0]);
+    const numbers = words.slice(1).map((word) => Number(lowerWord(word)));
+    const endMs = nowMs() + (numbers.at(-1) || Infinity);
+    const askOther = async (connection: Connection): Promise<ServerReply> => {
+      const leftMs = endMs === Infinity ? 0 : Math.max(1, Math.ceil(endMs - nowMs()));
+      const release = peers.takeIdle(connection) ? () => peers.giveBack(connection) : () => {};
+      const again = words.with(-1, leftMs);
+      return (await this.#ask(address, again, Promise.resolve(connection), release)).reply;
+    };
+    const afterEarlier = async (earlier: Asking): Promise<ServerReply> => {
+      const { connection, reply } = await earlier.answer;
+      const isEnough = countsOf(reply).every((count, i) => numberOf(count) >= numbers[i]!);
+      const covers = earlier.name === name && reply.mark !== "-" && isEnough;
+      return covers || !connection.isOpen ? reply : askOther(connection);
+    };
+    const earlier = [...this.#asking].filter((each) => each.address === address);
+    const others = Promise.all(
+      [...earlier.map(afterEarlier), ...peers.idle(address).map(askOther)].map((reply) =>
+        within(
+          endMs - nowMs() + GRACE_MS,
+          reply.catch(() => null),
+        ),
+      ),
+    );
+    const { connection, release } = peers.takeShared(address);
+    const { reply } = await this.#ask(address, words, connection, release);
+    return reply.mark === "-" ? reply : lowest(reply, await others);
+  }
+
+  #ask(
+    address: string,
+    words: Request,
+    opening: Promise<Connection>,
+    release: () => void,
+  ): Promise<Answer> {
+    const answer = opening
+      .then(async (connection) => {
+        const [reply] = await exchange(connection, address, [words], Infinity);
+        return { connection, reply: reply! };
+      })
+      .finally(() => {
+        this.#asking.delete(asking);
+        release();
+      });
+    const asking = { address, answer, name: lowerWord(words[0]) };
+    this.#asking.add(asking);
+    return answer;
+  }
+}
