@@ -21,10 +21,8 @@ export type Target = {
 
 /** In ascending order. redis-7.1 and valkey-8.2 are ElastiCache's own. */
 const RELEASES: readonly string[] = [
-  ...["6.0", "6.2", "7.0", "7.1", "7.2", "7.4", "8.0", "8.2", "8.4", "8.6", "8.8", "8.10"].map(
-    (v) => `redis-${v}`,
-  ),
-  ...["7.2", "8.0", "8.1", "8.2", "9.0", "9.1"].map((v) => `valkey-${v}`),
+  ..."6.0 6.2 7.0 7.1 7.2 7.4 8.0 8.2 8.4 8.6 8.8 8.10 8.12".split(" ").map((v) => `redis-${v}`),
+  ...["7.2", "8.0", "8.1", "8.2", "9.0", "9.1", "9.2"].map((v) => `valkey-${v}`),
 ];
 const SERVICES = ["elasticache", "elasticache-serverless", "azure-cache", "memorystore"] as const;
 const WORDS: readonly string[] = [...RELEASES, "modules", "cluster", ...SERVICES];

@@ -19,6 +19,12 @@ async function start(t: TestContext, options: ClusterOptions) {
   return { ...opened, three: opened.clients as [RespClient, RespClient, RespClient] };
 }
 
+test("with version 8 reported, a missing index has Redis 8's text", needsOurs(), async (t) => {
+  const { clients } = await openCluster(t, { target: "redis-8.12" });
+  for (const line of ["INFO i", "TAGVALS i g", "DROPINDEX i", "ALTER i SCHEMA ADD n NUMERIC"])
+    assert.match(await said(clients[0]!, `FT.${line}`), /^-i: no such index/, line);
+});
+
 test("any node defines, changes, queries and drops an index", needsOurs(), async (t) => {
   const { clients, three, write } = await start(t, { requirepass: "secret" });
   const [a, b, c] = three;

@@ -41,7 +41,7 @@ import type { CommandMeta, CommandSpec } from "../core/spec.ts";
 import { propagateSelect } from "../server/propagate-databases.ts";
 import { deleteDocuments, KEYS_MIGRATING } from "./delete-documents.ts";
 import { checkPermission, checkPlacement, checkSlot, findIndex } from "./index-access.ts";
-import { UNKNOWN_INDEX, wordsOfRequest } from "./query-command.ts";
+import { UNKNOWN_INDEX, unknownIndex, wordsOfRequest } from "./query-command.ts";
 import { countedList } from "./query-options.ts";
 import { changeEverywhere, type Edited } from "./spanning/agreed-definitions.ts";
 import { namesSpanning, replyOk } from "./spanning/spanned-index.ts";
@@ -113,7 +113,8 @@ const alter: Edit = (change, all) => {
   const { isLenient, session, words } = change;
   const reader = new WordReader(words);
   const index = change.find(reader.text("the index"));
-  if (index === undefined) return mayLackIndex(change) ? all : refuse(UNKNOWN_INDEX);
+  if (index === undefined)
+    return mayLackIndex(change) ? all : refuse(unknownIndex(words[0]!, session));
   const { aliases, definition } = index;
   checkAccess(change, definition);
   if (reader.take("SKIPINITIALSCAN") && !session.isApplying)
@@ -139,7 +140,8 @@ const drop: Edit = (change, all) => {
   // redis-py 5 sends an empty word in place of DD.
   reader.take("");
   if (reader.hasMore) refuse(`Unknown argument \`${reader.text(command)}\``);
-  if (index === undefined) return isLenient ? all : refuse(NOTHING_TO_DROP);
+  if (index === undefined)
+    return isLenient ? all : refuse(unknownIndex(change.words[0]!, session, NOTHING_TO_DROP));
   checkAccess(change, index.definition);
   if (deletesKeys) {
     checkPermission(session, command, index.definition, "delete");

@@ -25,7 +25,7 @@ import {
   type QueryCommand,
   queryCommand,
   type Request,
-  UNKNOWN_INDEX,
+  unknownIndex,
 } from "./query-command.ts";
 
 /** A number is an integer. */
@@ -172,7 +172,7 @@ export const FT_INFO: QueryCommand = queryCommand(
     args: [str("index")],
   },
   info,
-  () => UNKNOWN_INDEX,
+  unknownIndex,
 );
 
 export function replySet(reply: Reply, texts: readonly string[]): void {
@@ -200,7 +200,7 @@ export const FT_TAGVALS: QueryCommand = queryCommand(
     args: [str("index"), str("field")],
   },
   tagValues,
-  () => UNKNOWN_INDEX,
+  unknownIndex,
 );
 
 export const FT_LIST: CommandSpec = {

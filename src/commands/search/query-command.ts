@@ -3,7 +3,7 @@ import type { Args } from "../../base/args.ts";
 import { Refusal } from "../../base/refuse.ts";
 import { switchTo, WorkingMemory } from "../../base/working-memory.ts";
 import { SEARCH_REQUEST_BYTES_MAX } from "../../limits.ts";
-import { dataError } from "../../protocol/data-errors.ts";
+import { dataError, dataErrorAbout } from "../../protocol/data-errors.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { Index } from "../../search/definitions/index-catalog.ts";
@@ -50,7 +50,9 @@ type Opened = { readonly index: Index; readonly steps: Steps<Answer>; check?(): 
 /** Begins a query, or begins it again. It gets the words after the command's name. */
 export type Opener = (session: Session, words: readonly string[]) => Opened | Answer;
 
-export type QueryCommand = EachCommand & { unknown(name: string): string };
+export type QueryCommand = EachCommand & {
+  unknown(name: string, asker: Pick<Session, "server">): string;
+};
 
 export function requestOf(
   { isNested, server }: Session,
@@ -164,7 +166,7 @@ export function queryCommand(
 ): QueryCommand {
   const name = meta.name.toLowerCase();
   const open: Opener = (session, words) => {
-    const index = findIndex(session, words[0]!, "read") ?? refuse(unknown(words[0]!));
+    const index = findIndex(session, words[0]!, "read") ?? refuse(unknown(words[0]!, session));
     checkPermission(session, name, index.definition, "read");
     // The keys may also leave while the query runs.
     const check = (): void => checkPlacement(session, index.definition, "read");
@@ -174,5 +176,14 @@ export function queryCommand(
   return { ...steppedCommand(meta, open), unknown };
 }
 
-export const noSuchIndex = (name: string): string => `${name}: no such index`;
+export const noSuchIndex: (name: string) => string = dataErrorAbout("", ": no such index");
 export const UNKNOWN_INDEX: string = dataError("Unknown index name");
+
+/** Clients choose the text to look for by the reported version. `old` is that of Redis Stack. */
+export function unknownIndex(
+  name: string,
+  { server }: Pick<Session, "server">,
+  old: string = UNKNOWN_INDEX,
+): string {
+  return Number.parseInt(server.config.redisVersion, 10) >= 8 ? noSuchIndex(name) : old;
+}

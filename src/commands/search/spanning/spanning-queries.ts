@@ -62,7 +62,7 @@ function* agreedIndex(caller: Caller, { command }: SplitQuery, name: string): Fl
   const index = indexes.find((one) => namesOf(one).includes(name));
   if (index !== undefined) return index;
   const owner = copies.find(({ reserved }) => reserved.includes(name))?.node;
-  if (owner === undefined || command.unknown !== noSuchIndex) refuse(command.unknown(name));
+  if (owner === undefined || command.unknown !== noSuchIndex) refuse(command.unknown(name, caller));
   const why = `its prefixes have a hash tag, so only ${addressOf(caller, owner)} has it`;
   return refuse(`${noSuchIndex(name)} on this node: ${why}. Put the tag into its name too`);
 }
@@ -94,7 +94,7 @@ function* query(
     } catch (error) {
       if (!(error instanceof NodeRefusal)) throw error;
       // No index can span a cluster with such a node.
-      if (error.isUnsupported && own === undefined) refuse(command.unknown(name));
+      if (error.isUnsupported && own === undefined) refuse(command.unknown(name, caller));
       if (error.text !== NO_INDEX) throw error;
       const what = `The primary ${addressOf(caller, error.node)} lacks the definition of ${name}`;
       if (left === 1) refuse(`ERR ${what}: send it again, or run zerohop cluster fix`);
