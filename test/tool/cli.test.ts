@@ -10,7 +10,7 @@ import { runCli } from "../../src/tool/cli/cli.ts";
 import { executable } from "../support/build.ts";
 import { needs, needsOurs, requireTool } from "../support/environment.ts";
 import { type Owners, startOwners } from "../support/owners.ts";
-import { startScripted } from "../support/scripted-server.ts";
+import { HANG_UP, startScripted } from "../support/scripted-server.ts";
 import { type RunResult, runProgram, type Server, startRedis } from "../support/servers.ts";
 
 type Run = Pick<RunResult, "code" | "stdout" | "stderr">;
@@ -250,4 +250,18 @@ test("-c follows MISDIRECTED, except in a transaction", async (t) => {
     "multi\nincr n\ndiscard\nincr n\n",
   );
   assert.deepEqual(stdout.trim().split(/\n+/), ["OK", refusal, "OK", "7"]);
+});
+
+test("SHUTDOWN succeeds if the server closes the connection, and fails without one", async (t) => {
+  const server = await startScripted(t, () => HANG_UP);
+  const words = ["-p", String(server.port)];
+  assert.deepEqual(await ours([...words, "SHUTDOWN", "nosave"]), {
+    code: 0,
+    stdout: "",
+    stderr: "",
+  });
+  assert.equal((await ours(words, "shutdown\n")).code, 0);
+  assert.equal((await ours([...words, "ping"])).code, 1);
+  server.stop();
+  assert.equal((await ours([...words, "shutdown"])).code, 1);
 });

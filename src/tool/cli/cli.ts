@@ -157,7 +157,13 @@ class Cli {
       terminal.print(await commandHelp(caller, name.slice(1)));
       return 0;
     }
-    const reply = await caller.call(command);
+    // Only a connection that was open can be closed by SHUTDOWN, which has no reply if it works.
+    if (name[0] === "shutdown") await caller.open();
+    const reply = await caller.call(command).catch((lost: Error) => {
+      if (name[0] !== "shutdown") throw lost;
+      return null;
+    });
+    if (reply === null) return 0;
     const error = errorOf(reply);
     if (error !== null && options.failsOnError) {
       terminal.complain(`${error}\n`);
