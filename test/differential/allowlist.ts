@@ -36,6 +36,14 @@ export function allowed(step: Step, ours: Reply): boolean {
   return differences.some((row) => row.line.test(step.line) && row.ours.test(text));
 }
 
+/**
+ * Whether a step makes `commandstats` and `errorstats` differ: Redis refuses STRINGMATCH-LEN, and
+ * does not count the error that DEBUG ERROR asks for.
+ */
+export function countsDiffer({ line }: Step): boolean {
+  return /^DEBUG (?:STRINGMATCH-LEN|ERROR) /.test(line);
+}
+
 /** Rows whose line is in none of the given. */
 export function unusedRows(lines: readonly string[]): Difference[] {
   return differences.filter((row) => !lines.some((line) => row.line.test(line)));

@@ -220,6 +220,7 @@ export const rules: readonly Rule[] = [
     same: byText((reply) =>
       textOf(reply)
         .replace(/usec=\d+,usec_per_call=[\d.]+/g, "usec=n,usec_per_call=n")
+        .replace(/,slowlog_\w+=[\d.]+/g, "")
         .split("\r\n")
         .sort(),
     ),

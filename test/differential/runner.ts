@@ -8,8 +8,8 @@
 import type net from "node:net";
 import { type Address, encodeCommand, isDisconnect, RespClient } from "../support/resp.ts";
 import type { Frame, Reply } from "../support/resp-parser.ts";
-import { integerOf, show } from "../support/resp-parser.ts";
-import { allowed } from "./allowlist.ts";
+import { integerOf, show, textOf } from "../support/resp-parser.ts";
+import { allowed, countsDiffer } from "./allowlist.ts";
 import { ruleFor, type Side, type Span } from "./compare.ts";
 import { type Case, commandLine, connectionCount, isStateless, type Step } from "./script.ts";
 
@@ -45,7 +45,7 @@ export class Lane {
   /** An empty keyspace and `count` connections, fresh ones unless `reuse`. */
   async prepare(count: number, reuse: boolean): Promise<void> {
     const fromMs = Date.now();
-    await this.#flush();
+    await this.#ask("FLUSHALL");
     if (!reuse) {
       this.close();
       // A case may count clients, and the server may not have noticed yet that the old ones left.
@@ -59,18 +59,27 @@ export class Lane {
       await client.call("HELLO", String(this.#protocol));
       this.#clients.push(client);
     }
+    await this.#control!.call("CONFIG", "RESETSTAT");
     this.prepared = { fromMs, toMs: Date.now() };
   }
 
+  /** The rows of `commandstats` and `errorstats` since `prepare`, without what depends on time. */
+  async counts(): Promise<string[]> {
+    const reply = await this.#ask("INFO", "commandstats", "errorstats");
+    const text = textOf(reply).replace(/,(?:usec|slowlog)\w*=[\d.]+/g, "");
+    return [...text.matchAll(/^(?:cmd|error)stat_.*/gm)].map(([row]) => row).sort();
+  }
+
   /** A case may kill every other connection, the one for this included. */
-  async #flush(): Promise<void> {
+  async #ask(...words: string[]): Promise<Reply> {
     const before = this.#control;
     if (before !== undefined && !before.isClosed) {
-      before.sendRaw(encodeCommand(["FLUSHALL"]));
-      if (typeof (await outcome(before)) === "object") return;
+      before.sendRaw(encodeCommand(words));
+      const frame = await outcome(before);
+      if (typeof frame === "object") return frame.reply;
     }
     this.#control = await RespClient.connect(this.#address);
-    await this.#control.call("FLUSHALL");
+    return (await this.#control.call(...words)).reply;
   }
 
   close(): void {
@@ -193,8 +202,23 @@ export class Differential {
       const difference = this.#judge(step, redis.slice(0, upTo), ours.slice(0, upTo));
       if (difference !== undefined) found.push({ where, title: one.name, ...difference });
     }
+    const difference =
+      found.length === 0 && !one.steps.some(countsDiffer) ? await this.#judgeCounts() : undefined;
+    if (difference !== undefined) found.push({ where, title: one.name, ...difference });
     if (!reuse) for (const lane of lanes) lane.close();
     return found;
+  }
+
+  async #judgeCounts(): Promise<Omit<Mismatch, "where" | "title"> | undefined> {
+    const [redis, ours] = await Promise.all([this.#oracle.counts(), this.#subject.counts()]);
+    if (redis.join() === ours.join()) return undefined;
+    const only = (rows: string[], others: string[]): string =>
+      rows.filter((row) => !others.includes(row)).join(" ");
+    return {
+      line: "INFO commandstats errorstats",
+      ours: only(ours, redis),
+      redis: only(redis, ours),
+    };
   }
 
   /** Of the last one of each. */

@@ -17,6 +17,8 @@ const ELEMENTS_VISITED_MAX = statIndex("work_elements_visited_max");
 export class CallCounts {
   commandsRun = 0;
   keyedRun = 0;
+  /** The last EXEC has run its commands, so the errors in its reply are theirs, and counted. */
+  hasRunQueue = false;
   /** The current request was refused before it ran. */
   private wasRefused = false;
   private readonly context: ThreadContext;
@@ -48,7 +50,7 @@ export class CallCounts {
 
   /** Counts a call; false if it was refused before it ran. */
   ran(command: Command, errors: number, reply: Reply = this.context.reply): boolean {
-    if (errors !== 0) {
+    if (errors !== 0 && !(this.hasRunQueue && command.name === "exec")) {
       if (this.wasRefused) {
         // Already counted as rejected, so it does not count as a call.
         this.wasRefused = false;

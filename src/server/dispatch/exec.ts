@@ -34,6 +34,7 @@ import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
+import type { CallCounts } from "./call-counts.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import {
   changesLibraries,
@@ -62,6 +63,7 @@ export type ExecHost = {
 export type ExecParts = {
   readonly context: ThreadContext;
   readonly locks: DispatchLocks;
+  readonly counts: CallCounts;
   readonly memory: MemoryGate;
   readonly nested: NestedCalls;
   readonly serving: Serving;
@@ -115,6 +117,7 @@ export class Exec {
 
   run(session: Session, command: Command, reply: Reply): number {
     const { transaction } = session;
+    this.parts.counts.hasRunQueue = false;
     if (!transaction.isOpen) {
       reply.error("ERR EXEC without MULTI");
       return DONE;
@@ -277,6 +280,7 @@ export class Exec {
       reply.nilArray();
       return;
     }
+    this.parts.counts.hasRunQueue = true;
     const start = reply.length;
     reply.array(transaction.count);
     session.trimMuted?.(reply, start);
