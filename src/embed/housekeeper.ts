@@ -3,7 +3,7 @@
  * checks for threads that have ended. Only the holder of the lease expires keys, frees memory and
  * releases pages. The lease is a word of shared memory, plus the time of its last renewal; any
  * handle may take over a stale one. A thread that never returns to its event loop does none of
- * this, but its calls still remove the expired keys that they access.
+ * this, but its calls still remove the expired keys that they access, and all before an OOM.
  */
 import { H_LEASE, H_LEASE_TIME } from "../memory/layout.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";

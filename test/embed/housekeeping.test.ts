@@ -60,3 +60,19 @@ test("the lease is free once its holder is closed", async () => {
   await until("the other one does", () => left.dbsize() === 0);
   await left.close();
 });
+
+test("a synchronous loop gets OOM only for keys that have not expired", async () => {
+  const store = open({ maxmemory: "2mb" });
+  const value = "v".repeat(200);
+  const pause = new Int32Array(new SharedArrayBuffer(4));
+  for (let i = 0; i < 60_000; i++) {
+    if (i % 2 === 0) store.set(`key:${i}`, value, { PX: 1 });
+    else store.multi().set(`key:${i}`, value).pexpire(`key:${i}`, 1).exec();
+    // However fast the machine is, the keys of one millisecond fit.
+    if (i % 2000 === 0) Atomics.wait(pause, 0, 0, 2);
+  }
+  assert.throws(() => {
+    for (let i = 0; i < 60_000; i++) store.set(`kept:${i}`, value, { EX: 1000 });
+  }, /OOM/);
+  await store.close();
+});

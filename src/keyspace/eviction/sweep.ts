@@ -24,13 +24,16 @@ export class ExpirySweep {
   private nextRoundMs = 0;
   private pauseMs = 0;
   private spentMs = 0;
+  /** On the monotonic clock. */
+  private nextForcedMs = 0;
+  private removed = 0;
   private readonly slice: () => void;
 
   constructor(store: Store, locks: ShardLocks) {
     this.store = store;
     this.locks = locks;
     this.slice = () => {
-      expireSlice(store, this.shard, SLICE_RECORDS, true);
+      this.removed += expireSlice(store, this.shard, SLICE_RECORDS, true);
     };
   }
 
@@ -58,6 +61,34 @@ export class ExpirySweep {
     }
     this.spentMs += clock.monotonicMs() - began;
     if (this.shardsLeft === 0) this.end();
+  }
+
+  /**
+   * A whole round at once, however recent the last one is. True if it has removed anything. Rounds
+   * that find nothing take at most a fifth of the time.
+   */
+  force(): boolean {
+    const { store } = this;
+    const { clock } = store;
+    const began = clock.monotonicMs();
+    if (began < this.nextForcedMs) return false;
+    clock.refresh();
+    this.removed = 0;
+    for (this.shard = 0; this.shard < store.shards; this.shard++) this.sweepShard();
+    this.shard = 0;
+    if (this.removed === 0) this.nextForcedMs = began + 5 * (clock.monotonicMs() - began);
+    return this.removed > 0;
+  }
+
+  private sweepShard(): void {
+    const { shard, store } = this;
+    if (store.databases.every(({ tables }) => tables.shardKeys(shard) === 0)) return;
+    const now = (): number => Math.max(store.clock.unixMs, store.timeOf(shard));
+    let since = now();
+    while (this.locks.tryShard(shard, this.slice)) {
+      since = Math.min(since, now());
+      if (isSwept(store, shard, Math.floor(now()) - Math.floor(since) + 1)) return;
+    }
   }
 
   private begin(): void {

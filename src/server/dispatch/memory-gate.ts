@@ -125,6 +125,8 @@ export class MemoryGate {
   private readonly host: MemoryHost;
   private readonly eviction: Eviction;
   private readonly sweep: ExpirySweep;
+  /** For an embedded store, whose caller may never return to the event loop that expires keys. */
+  sweepsBeforeRefusal = false;
   /** In bytes, or infinite. With nothing to evict, commands are refused only above this. */
   private maxmemory = Number.POSITIVE_INFINITY;
   private evicts = false;
@@ -605,6 +607,8 @@ export class MemoryGate {
 
   private outcomeOfNothing(wanted: number): number {
     if (this.poll() >= wanted) return ENOUGH;
+    const hasSwept = this.sweepsBeforeRefusal && !this.store.isApplying && this.sweep.force();
+    if (hasSwept && this.poll() >= wanted) return ENOUGH;
     // Garbage that is locked, or that other threads are freeing, will make room soon.
     return hasGarbage(this.store) ? TIME_IS_UP : NOTHING_TO_EVICT;
   }
