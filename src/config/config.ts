@@ -105,7 +105,6 @@ export class Config {
   logFormat = "legacy";
   logTimeFormat = "legacy";
   pidfile = "";
-  debugCommand: Allowed = "no";
   protectedConfigs: Allowed = "no";
 
   /** Microseconds; negative: never. */
@@ -276,7 +275,6 @@ export class Config {
     this.logTimeFormat = this.text("log-timestamp-format");
     this.logLevel = this.text("loglevel") as LogLevel;
     this.pidfile = this.text("pidfile");
-    this.debugCommand = this.text("enable-debug-command") as Allowed;
     this.protectedConfigs = this.text("enable-protected-configs") as Allowed;
   }
 

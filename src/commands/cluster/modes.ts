@@ -43,6 +43,7 @@ export const ASKING: CommandSpec = {
   complexity: "O(1)",
   summary: "Lets the next command use a slot that this node is importing.",
   flags: ["fast"],
+  traits: { setsAsking: true },
   categories: ["connection"],
   locks: "none",
   run: inAnyCluster((session, _args, reply) => {

@@ -151,6 +151,7 @@ export const CLIENT_CACHING: CommandSpec = {
   complexity: "O(1)",
   summary: "Opts the keys of the next command in to tracking, or out of it.",
   flags: ["noscript", "loading", "stale"],
+  traits: { setsCaching: true },
   args: [oneOf("mode", token("YES"), token("NO"))],
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {

@@ -31,9 +31,9 @@ export const PING: CommandSpec = {
   complexity: "O(1)",
   summary: "Replies with PONG, or with its argument.",
   flags: ["fast"],
+  traits: { isForSubscribers: true, reportsDiskErrors: true },
   args: [opt(str("message"))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  isForSubscribers: true,
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     if (args.count > 2) reply.error(wrongArity("ping"));
@@ -239,10 +239,9 @@ export const QUIT: CommandSpec = {
   complexity: "O(1)",
   summary: "Asks the server to hang up after its reply.",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+  traits: { isNeverQueued: true, isForSubscribers: true },
   arity: -1,
   deprecated: { since: "7.2.0", replacedBy: "a plain disconnect" },
-  isNeverQueued: true,
-  isForSubscribers: true,
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
     reply.ok();
@@ -256,8 +255,7 @@ export const RESET: CommandSpec = {
   complexity: "O(1)",
   summary: "Puts the connection back into the state of a new one.",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  isNeverQueued: true,
-  isForSubscribers: true,
+  traits: { isNeverQueued: true, isForSubscribers: true },
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
     session.reset();

@@ -38,6 +38,7 @@ import type {
   GroupedCommand,
   SessionCommand,
 } from "./spec.ts";
+import { NO_TRAITS, type Traits } from "./traits.ts";
 
 export const LOCKS_NONE = 0;
 /** The shards of the keys. */
@@ -97,8 +98,7 @@ export class Command {
   readonly isAlwaysTimed: boolean;
   /** SUBSCRIBE, UNSUBSCRIBE and their forms for patterns and shard channels. */
   readonly changesSubscriptions: boolean;
-  /** After MULTI, it waits for EXEC. */
-  readonly isQueued: boolean;
+  readonly traits: Traits;
   /** Some argument is, or may be, a key. */
   readonly hasKeys: boolean;
   readonly keySpecs: readonly KeySpec[];
@@ -126,12 +126,13 @@ export class Command {
     this.spec = spec;
     this.arity = spec.arity ?? (spec.locks === "container" ? -2 : arityOf(words, args));
     this.flagBits = flagBitsOf(spec.flags) | (range.movable ? FLAG_MOVABLE_KEYS : 0);
+    this.traits = spec.traits === undefined ? NO_TRAITS : { ...NO_TRAITS, ...spec.traits };
     this.routing =
       (spec.flags.includes("write") ? ROUTE_WRITES : 0) |
       (spec.flags.includes("asking") ? ROUTE_ASKING : 0) |
       (spec.flags.includes("pubsub") ? ROUTE_CHANNEL : 0) |
       (spec.routesByFirstKey ? ROUTE_FIRST_KEY : 0) |
-      (spec.name === "MIGRATE" ? ROUTE_MIGRATE : 0);
+      (this.traits.migrates ? ROUTE_MIGRATE : 0);
     this.categoryBits = categoryBitsOf(
       spec.locks === "container" ? null : spec.group,
       this.flagBits,
@@ -150,7 +151,6 @@ export class Command {
       (this.flagBits & (FLAG_SLOW_CLOCK | FLAG_BLOCKING)) !== 0 ||
       (this.locks !== LOCKS_KEYS && (this.flagBits & FLAG_FAST) === 0);
     this.changesSubscriptions = spec.name.endsWith("SUBSCRIBE");
-    this.isQueued = spec.isNeverQueued !== true;
     this.keySpecs = keySpecs;
     this.hasKeys =
       spec.findKeys !== undefined || keySpecs.some(({ flags }) => !flags.includes("not_key"));

@@ -17,6 +17,7 @@ import type { KeySpec } from "./grammar.ts";
 import type { ClusterOrder } from "./hosts/cluster.ts";
 import type { KeyFinder } from "./key-specs.ts";
 import type { Session } from "./session.ts";
+import type { Traits } from "./traits.ts";
 
 /** Everything about a command except its handler. */
 export type CommandMeta = CommandDescription & {
@@ -41,10 +42,7 @@ export type CommandMeta = CommandDescription & {
    * keys, and changes nothing. See server/dispatch/linked-key-locks.ts.
    */
   links?(db: Database, args: Args, into: LinkedKeys, session: Session): void;
-  /** It runs at once after MULTI. */
-  isNeverQueued?: true;
-  /** A RESP2 client may send it while it is subscribed, as it may the SUBSCRIBE family. */
-  isForSubscribers?: true;
+  traits?: Partial<Traits>;
   /** A cluster does not refuse keys of several slots, and the handler must use only the first. */
   routesByFirstKey?: true;
   /** Arguments that are secrets: the slow log and MONITOR show "(redacted)" in their places. */

@@ -293,6 +293,7 @@ export const MIGRATE: CommandSpec = {
   complexity: "O(N) for N bytes of values, on both servers and on the network.",
   summary: "Sends keys to another server and, unless COPY is given, removes them here.",
   flags: ["write"],
+  traits: { migrates: true },
   categories: ["dangerous"],
   args: [
     str("host"),

@@ -227,6 +227,7 @@ export const SORT: CommandSpec = {
   summary:
     "Orders the elements of a list, set or sorted set, and replies with them or stores them.",
   flags: ["write", "denyoom"],
+  traits: { readsByPattern: true },
   args: [
     key(["RO", "access"]),
     ...OPTIONS,
@@ -255,6 +256,7 @@ export const SORT_RO: CommandSpec = {
   complexity: "O(N*log(N)) for N elements; O(N) if BY turns sorting off.",
   summary: "Like SORT without STORE, so that replicas can run it.",
   flags: ["readonly"],
+  traits: { readsByPattern: true },
   args: [key(["RO", "access"]), ...OPTIONS],
   categories: ["set", "sortedset", "list", "dangerous"],
   keys: KEYS,

@@ -48,6 +48,7 @@ export const PTTL: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Tells how many milliseconds a key has left.",
   flags: ["readonly", "fast"],
+  traits: { onlyInspects: true },
   args: [key(["RO", "access"])],
   tips: ["nondeterministic_output"],
   history: [["2.8.0", "Replies -2 for a missing key."]],

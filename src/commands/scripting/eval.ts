@@ -34,6 +34,7 @@ export const EVAL: ScriptCommand = {
   complexity: COMPLEXITY,
   summary: "Runs a Lua script in one atomic step.",
   flags: WRITING,
+  traits: { scriptAt: 1 },
   args: writes("script"),
   locks: "script",
 };
@@ -54,6 +55,7 @@ export const EVAL_RO: ScriptCommand = {
   complexity: COMPLEXITY,
   summary: "Like EVAL, but the script may not write.",
   flags: READING,
+  traits: { scriptAt: 1 },
   args: reads("script"),
   locks: "script",
 };
@@ -74,6 +76,7 @@ export const FCALL: ScriptCommand = {
   complexity: "That of the function.",
   summary: "Runs a function of a loaded library in one atomic step.",
   flags: WRITING,
+  traits: { libraries: "calls" },
   args: writes("function"),
   locks: "script",
 };
@@ -84,6 +87,7 @@ export const FCALL_RO: ScriptCommand = {
   complexity: "That of the function.",
   summary: "Like FCALL, for a function that is declared not to write.",
   flags: READING,
+  traits: { libraries: "calls" },
   args: reads("function"),
   locks: "script",
 };

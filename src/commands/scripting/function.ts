@@ -49,6 +49,7 @@ const FUNCTION_LOAD: CommandSpec = {
   complexity: "O(1) plus the time to compile.",
   summary: "Compiles a library and registers its functions.",
   flags: ["write", "denyoom", "noscript"],
+  traits: { libraries: "changes" },
   tips: TO_ALL,
   args: [opt(token("REPLACE")), str("function-code")],
   locks: "all",
@@ -77,6 +78,7 @@ const FUNCTION_DELETE: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Unloads one library.",
   flags: ["write", "noscript"],
+  traits: { libraries: "changes" },
   tips: TO_ALL,
   args: [str("library-name")],
   locks: "all",
@@ -94,6 +96,7 @@ const FUNCTION_FLUSH: CommandSpec = {
   complexity: "O(N) for N functions.",
   summary: "Unloads all libraries.",
   flags: ["write", "noscript"],
+  traits: { libraries: "changes" },
   tips: TO_ALL,
   args: [opt(oneOf("flush-type", token("ASYNC"), token("SYNC")))],
   locks: "all",
@@ -118,6 +121,7 @@ const FUNCTION_RESTORE: CommandSpec = {
   complexity: "O(N) for N functions.",
   summary: "Loads the libraries in a payload of FUNCTION DUMP.",
   flags: ["write", "denyoom", "noscript"],
+  traits: { libraries: "changes" },
   tips: TO_ALL,
   args: [
     str("serialized-value"),
@@ -176,6 +180,7 @@ const FUNCTION_DUMP: CommandSpec = {
   complexity: "O(N) for N functions.",
   summary: "Serializes all libraries in the format that FUNCTION RESTORE reads.",
   flags: ["noscript"],
+  traits: { libraries: "shows" },
   locks: "all",
   run(_db, _args, reply, { server }) {
     const { services, store } = server;
@@ -197,6 +202,7 @@ const FUNCTION_LIST: CommandSpec = {
   complexity: "O(N) for N functions.",
   summary: "Describes the loaded libraries and their functions.",
   flags: ["noscript"],
+  traits: { libraries: "shows" },
   tips: ["nondeterministic_output_order"],
   args: [opt(token("LIBRARYNAME", str("library-name-pattern"))), opt(token("WITHCODE"))],
   locks: "all",

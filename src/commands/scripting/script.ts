@@ -104,6 +104,7 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
     complexity: "O(N) for a script of N bytes.",
     summary: "Compiles and caches a script, and replies with its SHA-1.",
     flags: ["noscript", "stale"],
+    traits: { scriptAt: 2 },
     tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
     args: [str("script")],
     locks: "none",

@@ -53,12 +53,14 @@ export const MODULE_COMMANDS: readonly CommandSpec[] = [
     summary: "Fails, since modules cannot be loaded.",
     flags: FLAGS,
     args: [str("path"), opt(multiple(str("arg")))],
+    traits: { enabledBy: "enable-module-command" },
     locks: "none",
     run: (_session, _args, reply) => reply.error(NO_MODULES),
   },
   {
     ...ADMIN,
     name: "MODULE LOADEX",
+    traits: { enabledBy: "enable-module-command" },
     since: "7.0.0",
     summary: "Fails like MODULE LOAD.",
     flags: FLAGS,
@@ -76,6 +78,7 @@ export const MODULE_COMMANDS: readonly CommandSpec[] = [
     summary: "Fails, since the modules are built in.",
     flags: FLAGS,
     args: [str("name")],
+    traits: { enabledBy: "enable-module-command" },
     locks: "none",
     run(_session, args, reply) {
       const isBuiltIn = MODULES.some(({ name }) => args.is(2, name.toUpperCase()));

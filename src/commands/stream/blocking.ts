@@ -116,6 +116,7 @@ export const XREADGROUP: CommandSpec = readingCommand(
     complexity: "O(N) for N entries returned. Waiting consumers add to the time of XADD.",
     summary: "Reads stream entries as a consumer of a group, optionally waiting for new ones.",
     flags: ["blocking", "write"],
+    traits: { changesReadKeys: true },
     args: [
       token("GROUP", block("group-block", str("group"), str("consumer"))),
       opt(token("COUNT", int("count"))),

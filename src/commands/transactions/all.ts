@@ -13,7 +13,7 @@ const MULTI: CommandSpec = {
   complexity: "O(1)",
   summary: "Begins to queue commands for EXEC.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  isNeverQueued: true,
+  traits: { isNeverQueued: true },
   locks: "none",
   run(session, _args, reply) {
     if (session.transaction.isOpen) {
@@ -32,7 +32,7 @@ const EXEC: CommandSpec = {
   complexity: "The sum of the queued commands.",
   summary: "Runs the queued commands in one atomic step, unless a watched key has changed.",
   flags: ["noscript", "loading", "stale", "skip_slowlog"],
-  isNeverQueued: true,
+  traits: { isNeverQueued: true },
   locks: "queued",
 };
 
@@ -42,7 +42,7 @@ const DISCARD: CommandSpec = {
   complexity: "O(N) for N queued commands.",
   summary: "Drops the queued commands and ends the transaction.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  isNeverQueued: true,
+  traits: { isNeverQueued: true },
   locks: "none",
   run(session, _args, reply) {
     if (!session.transaction.isOpen) {
@@ -60,8 +60,8 @@ const WATCH: CommandSpec = {
   complexity: "O(1) per key.",
   summary: "Makes the next EXEC fail if any of these keys changes first.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  traits: { isNeverQueued: true },
   args: [multiple(key(["RO"]))],
-  isNeverQueued: true,
   locks: "keys",
   run(db, args, reply, session) {
     if (session.transaction.isOpen) {

@@ -147,7 +147,7 @@ export class Admission {
     if (mayPause && pause.holds(exec.flagBitsOf(session, command, flagBits))) {
       return this.refusesBeforePause(session, command, args, reply) ? DONE : POSTPONED;
     }
-    if (session.transaction.isOpen && command.isQueued)
+    if (session.transaction.isOpen && !command.traits.isNeverQueued)
       return this.enqueue(session, command, args, reply);
     if ((this.parts.context.gate.reasons & JOURNAL_FULL) !== 0 && isNew) {
       if ((exec.flagBitsOf(session, command) & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0)
@@ -363,7 +363,7 @@ export function breakTransaction({ transaction }: Session): void {
 
 /** ASKING holds for the next command, or for the next transaction. */
 export function endAsking(session: Session, command: Command | null): void {
-  if (session.transaction.isOpen || command?.name === "asking") return;
+  if (session.transaction.isOpen || command?.traits.setsAsking) return;
   session.isAsking = false;
   session.updateSlowPath();
 }
@@ -375,6 +375,6 @@ function notForListeners({ name }: Command): string {
   );
 }
 
-function isForListeners({ changesSubscriptions, spec }: Command): boolean {
-  return changesSubscriptions || spec.isForSubscribers === true;
+function isForListeners({ changesSubscriptions, traits }: Command): boolean {
+  return changesSubscriptions || traits.isForSubscribers;
 }

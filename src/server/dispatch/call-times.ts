@@ -100,9 +100,14 @@ export class CallTimes {
   }
 
   /** Charges the first key's slot, and samples that key for HOTKEYS once in SAMPLE_EVERY calls. */
-  sampleKey({ keyFirst, container, name }: Command, args: Args, ms: number, weight: number): void {
+  sampleKey(
+    { keyFirst, container, traits }: Command,
+    args: Args,
+    ms: number,
+    weight: number,
+  ): void {
     // Tools that watch a key, as with MEMORY USAGE, must not make it hot.
-    if (container !== null || name === "type" || name === "pttl") return;
+    if (container !== null || traits.onlyInspects) return;
     if (keyFirst <= 0 || keyFirst >= args.count || args.length(keyFirst) >= BIG_ARGUMENT_BYTES)
       return;
     const { keySamples, slotUsec, store } = this.context;

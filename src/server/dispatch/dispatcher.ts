@@ -198,7 +198,7 @@ export class Dispatcher implements ShardsHost {
       return DONE;
     }
     this.lastCommand = command.id;
-    if (session.transaction.isOpen && command.isQueued && !this.isSlowPath)
+    if (session.transaction.isOpen && !command.traits.isNeverQueued && !this.isSlowPath)
       return this.admission.enqueue(session, command, args, reply);
     this.earlyFlush.before(command);
     if (this.isSlowPath) {
@@ -266,14 +266,26 @@ export class Dispatcher implements ShardsHost {
       return DONE;
     }
     if (this.counts.ran(command, reply.errors - before)) {
-      this.times.sampleKey(command, args, ms, weight);
       this.hotKeys.record(command, args, ms, reply.length + reply.sharedBytes - sent, false);
-      if (this.times.record(command, spentMs + ms, weight)) {
-        this.times.log(session, spentMs + ms, shownWords(command, args, bigHeads));
-      }
+      this.recordTime(session, command, args, bigHeads, spentMs + ms, weight);
     }
     if ((command.flagBits & FLAG_SLOW_CLOCK) !== 0) this.readClock();
     return DONE;
+  }
+
+  /** Records a timed call in the statistics and, if it was slow, in the slow log. */
+  private recordTime(
+    caller: SlowCaller,
+    command: Command,
+    args: Args,
+    bigHeads: readonly string[] | null,
+    ms: number,
+    weight: number,
+  ): void {
+    const { times } = this;
+    times.sampleKey(command, args, ms, weight);
+    if (times.record(command, ms, weight))
+      times.log(caller, ms, shownWords(command, args, bigHeads));
   }
 
   /** Adds the last request to COMMANDLOG if it or its reply was large. */
@@ -333,7 +345,7 @@ export class Dispatcher implements ShardsHost {
         : this.runUntimed(session, command, args, reply);
     tracking.writer = 0;
     if (isGuarded) context.syncGuard.afterRead(slot);
-    if (outcome === DONE && !session.transaction.isOpen && command.name !== "client|caching")
+    if (outcome === DONE && !session.transaction.isOpen && !command.traits.setsCaching)
       session.caching = null;
     if (this.counts.commandsRun !== before || session.isBlocked) this.afterLockedRun(session);
     this.unshown = null;
@@ -427,11 +439,8 @@ export class Dispatcher implements ShardsHost {
     const weight = this.weightOf(command, mustTime);
     if (isTracked)
       this.hotKeys.record(command, args, ms, reply.length + reply.sharedBytes - sent, true);
-    if (isTimed) this.times.sampleKey(command, args, ms, weight);
-    const isCounted = this.counts.ran(command, reply.errors - before, reply) && isTimed;
-    if (isCounted && this.times.record(command, ms, weight)) {
-      this.times.log(caller?.inSlowLog ?? session, ms, shownWords(command, args, bigHeads));
-    }
+    if (this.counts.ran(command, reply.errors - before, reply) && isTimed)
+      this.recordTime(caller?.inSlowLog ?? session, command, args, bigHeads, ms, weight);
     if (isShown) monitors.ran(session, caller?.inMonitor);
   }
 
@@ -444,10 +453,7 @@ export class Dispatcher implements ShardsHost {
     this.counts.ran(command, reply.errors - before);
     if (!isTimed) return;
     const ms = this.waiting.now() - began;
-    const weight = this.weightOf(command, false);
-    this.times.sampleKey(command, args, ms, weight);
-    if (this.times.record(command, ms, weight))
-      this.times.log(session, ms, shownWords(command, args, null));
+    this.recordTime(session, command, args, null, ms, this.weightOf(command, false));
   }
 
   show(session: Session, command: Command, args: Args): void {

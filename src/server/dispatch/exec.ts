@@ -37,9 +37,9 @@ import type { ScriptEngine } from "../scripts.ts";
 import type { CallCounts } from "./call-counts.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import {
-  changesLibraries,
   isForKeys,
   lockSetOf,
+  locksLibraries,
   mayVisitShards,
   type NestedCalls,
 } from "./nested-calls.ts";
@@ -191,7 +191,7 @@ export class Exec {
       const command = this.commandOf(transaction, index);
       const args = transaction.request(index);
       const set = lockSetOf(command, args);
-      if (set === LOCKS_SCRIPT || changesLibraries(command, set)) locks.wantScripts();
+      if (set === LOCKS_SCRIPT || locksLibraries(command, set)) locks.wantScripts();
       if (command.each?.awaitsQuiet) awaitsQuiet = true;
       if (hasLinks && command.followsLinks) areKnown = false;
       if (set === LOCKS_KEYS || set === LOCKS_SCRIPT) {

@@ -69,9 +69,8 @@ export class Gate {
   /** The error that refuses a command, or null. */
   refusal(command: Command, flagBits: number = command.flagBits): string | null {
     const { reasons } = this;
-    // As in Redis, PING reports disk errors too, for health checks.
     const isWrite = (flagBits & FLAG_WRITE) !== 0;
-    const isRefusedByDisk = isWrite || command.name === "ping";
+    const isRefusedByDisk = isWrite || command.traits.reportsDiskErrors;
     if ((reasons & DISK) !== 0 && isRefusedByDisk) {
       return this.errors.get(reasons & SNAPSHOT_FAILS ? SNAPSHOT_FAILS : LOG_FAILS)!;
     }

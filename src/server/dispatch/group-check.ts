@@ -59,10 +59,9 @@ function refusalOfOne(
 function refusalOfSync(context: ThreadContext, command: Command, args: Args): string | null {
   const { syncGuard } = context;
   const groups = context.groups!;
-  const { flagBits, hasKeys, name } = command;
+  const { flagBits, hasKeys, traits } = command;
   let refusal: string | null = null;
-  // BY and GET of SORT read keys that the request does not name.
-  if (hasKeys && name !== "sort" && name !== "sort_ro") {
+  if (hasKeys && !traits.readsByPattern) {
     keys.clear();
     command.keyPositions(args, keys);
     for (let k = 0; k < keys.count; k++) {
@@ -72,7 +71,7 @@ function refusalOfSync(context: ThreadContext, command: Command, args: Args): st
     }
   } else if (!hasKeys && (flagBits & FLAG_WRITE) !== 0 && command.spec.writes !== "all keys") {
     refusal = syncGuard.scopeRefusal(PRIMARY_GROUP);
-  } else if (name !== "dbsize") {
+  } else if (!traits.onlyCounts) {
     for (let group = 0; group < groups.view.rows.length; group++)
       refusal ??= syncGuard.scopeRefusal(group);
   }
@@ -129,9 +128,8 @@ function refusalOfKeys(
   return null;
 }
 
-/** Redis marks the keys of XREADGROUP as read-only, although it changes their consumer groups. */
 function changesKey(command: Command, keyFlags: number): boolean {
-  return (keyFlags & KEY_RO) === 0 || command.name === "xreadgroup";
+  return (keyFlags & KEY_RO) === 0 || command.traits.changesReadKeys;
 }
 
 /** An election group without an owner gets its own error, which tells the client to try again. */

@@ -40,7 +40,7 @@ import { NOT_QUIET } from "./await-writes.ts";
 import type { CallCounts } from "./call-counts.ts";
 import { type EachShard, setScope } from "./each-shard.ts";
 import type { MemoryGate } from "./memory-gate.ts";
-import { changesLibraries, isForKeys, type NestedCalls } from "./nested-calls.ts";
+import { isForKeys, locksLibraries, type NestedCalls } from "./nested-calls.ts";
 import { AGAIN, DONE, PARKED } from "./outcome.ts";
 import { lockedRedirectOfKey, routingOf } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
@@ -296,7 +296,7 @@ export class LockedCalls {
       locks.want(context.store.shardOf(Math.min(slot, db.lastVisibleSlot)));
     } else if (lockSet === LOCKS_ALL) {
       locks.wantAll();
-      if (changesLibraries(command, lockSet)) locks.wantScripts();
+      if (locksLibraries(command, lockSet)) locks.wantScripts();
     }
     if ((command.flagBits & FLAG_DENYOOM) !== 0) {
       const verdict = this.memory.admit(args.plainBytes());

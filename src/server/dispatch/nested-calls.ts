@@ -31,8 +31,8 @@ export function isForKeys(command: Command, lockSet: number): boolean {
 }
 
 /** Such a call waits for the script that runs, which may hold no shard yet. */
-export function changesLibraries(command: Command, lockSet: number): boolean {
-  return lockSet === LOCKS_ALL && command.name.startsWith("function|");
+export function locksLibraries(command: Command, lockSet: number): boolean {
+  return lockSet === LOCKS_ALL && command.traits.libraries !== null;
 }
 
 /** The lock set of this call. */

@@ -74,9 +74,7 @@ export class Naming {
   private mayUseProtected(session: Session, command: Command, args: Args): boolean {
     // Version 0.1.0 logs DEBUG POPULATE as it was sent.
     if (session.isApplying && args.is(0, "DEBUG") && args.is(1, "POPULATE")) return true;
-    const { config } = this.context;
-    const isModule = command.container?.name === "module";
-    const allowed = isModule ? config.text("enable-module-command") : config.debugCommand;
+    const allowed = this.context.config.text(command.traits.enabledBy);
     return allowed === "yes" || (allowed === "local" && session.isLocal);
   }
 

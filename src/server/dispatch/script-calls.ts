@@ -19,6 +19,7 @@ import {
   FLAG_DENYOOM,
   FLAG_MAY_REPLICATE,
   FLAG_NOSCRIPT,
+  FLAG_PROTECTED,
   FLAG_READONLY,
   FLAG_STALE,
   FLAG_WRITE,
@@ -177,7 +178,7 @@ export class ScriptCalls implements ScriptCaller {
   ): number {
     const { context, host, locked } = this.parts;
     // A transaction may have deleted the library, and be about to load it again.
-    if (command.name.startsWith("fcall")) {
+    if (command.traits.libraries === "calls") {
       const failed = this.passLibraryChanges();
       if (failed >= 0) return locked.wait(session, command, reply, failed);
       if (context.store.control[H_LIBRARIES] !== libraries) return AGAIN;
@@ -380,7 +381,8 @@ export class ScriptCalls implements ScriptCaller {
 
   /** Other commands that scripts may not call would take locks or wait, so they stay refused. */
   private isAllowedForTests(command: Command, args: Args): boolean {
-    if (!this.parts.context.allowsDebugInScripts || command.name !== "debug") return false;
+    const isDebug = (command.flagBits & FLAG_PROTECTED) !== 0 && command.container === null;
+    if (!this.parts.context.allowsDebugInScripts || !isDebug) return false;
     return args.is(1, "PROTOCOL") || args.is(1, "SLEEP");
   }
 

@@ -35,8 +35,8 @@ const CHANGING_OWNER = "NOREPLICAS The scope is changing its owner.";
 /** In place of a slot: the command reads only scopes that this member follows. */
 export const FOLLOWED_KEYS = -2;
 
-function showsFunctions({ name }: Command): boolean {
-  return name === "function|list" || name === "function|dump";
+function showsFunctions({ traits }: Command): boolean {
+  return traits.libraries === "shows";
 }
 
 /** Whether the reply of a command may depend on keys or functions. */
@@ -165,7 +165,7 @@ export class SyncGuard {
     const { commitPoint } = this.context;
     if (slot === FOLLOWED_KEYS) return null;
     // Tools send these to every node, and INFO reveals the same numbers anyway.
-    if (!this.holdsLease && command.name !== "dbsize" && !showsFunctions(command))
+    if (!this.holdsLease && !command.traits.onlyCounts && !showsFunctions(command))
       return UNCONFIRMED;
     const mustWait = commitPoint !== null && !commitPoint.isSlotCommitted(slot);
     return mustWait && this.lacksReplicas ? UNCONFIRMED : null;

@@ -40,10 +40,10 @@ const IN_SCRIPT: Partial<Record<Refusal["kind"], string>> = {
 const ARGUMENTS_MAX = 3999;
 const SCRIPT_BYTES_MAX: number = 4 << 20;
 
-function excessOf({ name }: Command, args: Args): string | null {
+function excessOf({ traits }: Command, args: Args): string | null {
   if (args.count - 1 > ARGUMENTS_MAX)
     return `ERR a request may have at most ${ARGUMENTS_MAX} arguments`;
-  const scriptAt = name === "script|load" ? 2 : name === "eval" || name === "eval_ro" ? 1 : 0;
+  const { scriptAt } = traits;
   return args.length(scriptAt) > SCRIPT_BYTES_MAX ? "ERR a script may have at most 4 MiB" : null;
 }
 

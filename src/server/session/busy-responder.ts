@@ -7,7 +7,7 @@
  * answers -BUSY to others. What it cannot handle stays in the session's backlog for later.
  */
 import { Args } from "../../base/args.ts";
-import { LOCKS_NONE } from "../../commands/core/command.ts";
+import { LOCKS_NONE, LOCKS_QUEUED } from "../../commands/core/command.ts";
 import { FLAG_ALLOW_BUSY } from "../../commands/core/flags.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { splitInline } from "../../protocol/inline.ts";
@@ -88,7 +88,7 @@ export class BusyResponder {
     const refusal =
       (isSound ? refusalFor(session, command, args) : null) ?? (isAllowed ? null : busy);
     if (refusal !== null) {
-      const isExec = command?.name === "exec";
+      const isExec = command?.locks === LOCKS_QUEUED;
       reply.error(isExec ? ABORTED + refusal : refusal);
       if (isExec) endTransaction(session);
       else breakTransaction(session);

@@ -1,0 +1,45 @@
+/** What the dispatcher must know of a few commands, beyond the flags that Redis gives them. */
+
+export type Traits = {
+  /** It runs at once after MULTI. */
+  readonly isNeverQueued: boolean;
+  /** A RESP2 client may send it while it is subscribed, as it may the SUBSCRIBE family. */
+  readonly isForSubscribers: boolean;
+  /** It sets the session's ASKING, or its CLIENT CACHING, for the next command. */
+  readonly setsAsking: boolean;
+  readonly setsCaching: boolean;
+  /** Tools send it to watch a key, which must not make that key hot. */
+  readonly onlyInspects: boolean;
+  /** It fails like a write while the disk does, for health checks. */
+  readonly reportsDiskErrors: boolean;
+  /** It may read keys that the request does not name. */
+  readonly readsByPattern: boolean;
+  /** It changes its keys, although Redis marks them as read-only. */
+  readonly changesReadKeys: boolean;
+  /** Its reply is a number that INFO has too. */
+  readonly onlyCounts: boolean;
+  /** What it does with the libraries of functions. */
+  readonly libraries: "changes" | "shows" | "calls" | null;
+  /** The argument that is a script's text, or 0. */
+  readonly scriptAt: number;
+  /** It sends its keys to another node. */
+  readonly migrates: boolean;
+  /** For a protected command: the directive that enables it. */
+  readonly enabledBy: "enable-debug-command" | "enable-module-command";
+};
+
+export const NO_TRAITS: Traits = {
+  isNeverQueued: false,
+  isForSubscribers: false,
+  setsAsking: false,
+  setsCaching: false,
+  onlyInspects: false,
+  reportsDiskErrors: false,
+  readsByPattern: false,
+  changesReadKeys: false,
+  onlyCounts: false,
+  libraries: null,
+  scriptAt: 0,
+  migrates: false,
+  enabledBy: "enable-debug-command",
+};
