@@ -4,7 +4,8 @@ import { chmodSync, chownSync, readdirSync, readFileSync, statSync, writeFileSyn
 import path from "node:path";
 import { after, before, describe, type TestContext, test } from "node:test";
 import { Redis } from "ioredis";
-import { applicationMix, RATE_LIMITER } from "../../bench/application/mix.ts";
+import { applicationMix, RATE_LIMITER, type Request } from "../../bench/application/mix.ts";
+import { FILL, MAKERS } from "../../bench/application/shapes.ts";
 import { eventually } from "../client/load.ts";
 import { makeCertificate } from "../support/certificate.ts";
 import { repositoryRoot } from "../support/environment.ts";
@@ -13,6 +14,8 @@ import { seedText, testSeed } from "../support/random.ts";
 import { show } from "../support/resp-parser.ts";
 import { runProgram, startReference } from "../support/servers.ts";
 import { deployPath } from "./files.ts";
+
+type Options = { host: string; port: number; tls: object; retryStrategy(): null };
 
 const PLAIN = "zerohop:local";
 const LIKE_REDIS = `${PLAIN}-like-redis`;
@@ -156,7 +159,8 @@ describe("the images", isPrepared ? {} : { skip: "run .ci/image" }, () => {
     });
   }
 
-  test(`an application's traffic over TLS reaches the AOF and a replica (${seedText(seed)})`, async (t) => {
+  /** Starts a primary with an AOF and a replica. Returns the options of a TLS client. */
+  async function serveWithReplica(t: TestContext): Promise<Options> {
     const dir = volume(t);
     const files = makeCertificate(dir, "DNS:redis");
     for (const file of [dir, ...Object.values(files)]) chownSync(file, 1000, 1000);
@@ -175,24 +179,62 @@ describe("the images", isPrepared ? {} : { skip: "run .ci/image" }, () => {
     const replicaOf = ["--replicaof", "redis", "6380"];
     await podman("run", "-d", "--name", "replica", "--network", "app", ...server, ...replicaOf);
     const tls = { ca: readFileSync(files["tls-ca-cert-file"]), servername: "redis" };
-    const options = { host: await address(), port: 6380, tls, retryStrategy: () => null };
-    const nextRequest = applicationMix({ seed });
-    const visit = async (): Promise<void> => {
-      const client = new Redis(options);
-      await client.script("LOAD", RATE_LIMITER);
-      for (let n = 0; n < 2000; n++)
-        await Promise.all(nextRequest().map(([name, ...words]) => client.call(name!, ...words)));
-      assert.deepEqual(await client.call("WAITAOF", 1, 1, 60_000), [1, 1]);
-      await client.quit();
-    };
     await eventually(async () => /state=online/.test(await inside("redis-cli info replication")));
-    await Promise.all(Array.from({ length: 16 }, visit));
+    return { host: await address(), port: 6380, tls, retryStrategy: () => null };
+  }
+
+  async function assertEqualCopies(): Promise<void> {
     assert.ok(Number(await inside("redis-cli dbsize")) > 1000);
     await inside("redis-cli debug set-active-expire 0");
     await eventually(async () => {
       const digests = await inside("redis-cli debug digest; redis-cli -h replica debug digest");
       return /^([0-9a-f]{40})\n\1$/.test(digests);
     });
+  }
+
+  const sendAll = (client: Redis, commands: Request): Promise<unknown> =>
+    Promise.all(commands.map(([name, ...words]) => client.call(name!, ...words)));
+
+  test(`an application's traffic over TLS reaches the AOF and a replica (${seedText(seed)})`, async (t) => {
+    const options = await serveWithReplica(t);
+    const nextRequest = applicationMix({ seed });
+    const visit = async (): Promise<void> => {
+      const client = new Redis(options);
+      await client.script("LOAD", RATE_LIMITER);
+      for (let n = 0; n < 2000; n++) await sendAll(client, nextRequest());
+      assert.deepEqual(await client.call("WAITAOF", 1, 1, 60_000), [1, 1]);
+      await client.quit();
+    };
+    await Promise.all(Array.from({ length: 16 }, visit));
+    await assertEqualCopies();
+  });
+
+  test("under the default seccomp profile, aio carries each shape of traffic", async (t) => {
+    const { host } = await serveWithReplica(t);
+    const connect = (): Redis => new Redis({ host, retryStrategy: () => null });
+    assert.match(await inside("redis-cli info server"), /^io_path:aio\r$/m);
+    assert.match(await inside("cat /proc/1/status"), /^Seccomp:\s+2$/m);
+    const first = connect();
+    await first.eval(FILL, 0, "");
+    await first.script("LOAD", RATE_LIMITER);
+    await first.quit();
+    const shapes = Object.values(MAKERS).map(({ make }) => make(""));
+    const visit = async (): Promise<void> => {
+      const waiting = connect();
+      let client = connect();
+      for (let n = 0; n < 400; n++) {
+        const { blocking, commands, reconnects } = shapes[n % shapes.length]!();
+        if (reconnects) client = await client.quit().then(connect);
+        await Promise.all([
+          sendAll(waiting, blocking ? [blocking] : []),
+          sendAll(client, commands),
+        ]);
+      }
+      assert.deepEqual(await client.call("WAITAOF", 1, 1, 60_000), [1, 1]);
+      await Promise.all([waiting.quit(), client.quit()]);
+    };
+    await Promise.all(Array.from({ length: 16 }, visit));
+    await assertEqualCopies();
   });
 
   for (const image of [PLAIN, LIKE_REDIS]) {
