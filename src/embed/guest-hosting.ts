@@ -4,6 +4,7 @@
  */
 import { nodeThread } from "../env/thread-life.ts";
 import { blockingBarrier } from "../server/dispatch/barrier.ts";
+import { warnApplication } from "../env/log.ts";
 import type { Hosting } from "../server/hosting.ts";
 import { NO_PEERS } from "../server/migrate-connections.ts";
 
@@ -15,6 +16,7 @@ export function guestHosting(): Hosting {
     helpers: () => 0,
     parkWriters: () => {},
     openPeers: () => NO_PEERS,
+    alert: (_context, text) => warnApplication(text),
     commitOptions: { mayLend: nodeThread === 0, mayPassReplicas: true, maySyncSlowly: true },
     savesInBackground: false,
     hasDirectCalls: true,

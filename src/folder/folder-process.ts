@@ -18,7 +18,7 @@ import { detachedProcess, networkId } from "../env/process/detached.ts";
 import { processInfo } from "../env/process/process-info.ts";
 import { keepingAlive } from "../env/real-time.ts";
 import { systemTimers } from "../env/system.ts";
-import { checkLogHasManifest, checkLogIsRead, manifestPath } from "../node/folder-log.ts";
+import { checkLogHasManifest, checkLogIsRead, manifestPath, setOutdatedLogAside } from "../node/folder-log.ts";
 import { StartError } from "../node/start-error.ts";
 import type { Supervisor } from "../server/threads/main/supervisor.ts";
 import { VERSION } from "../version.ts";
@@ -150,6 +150,7 @@ export async function serveFolder(dir: string, configure: Configure): Promise<vo
   const { config, start } = configure(wordsOf(dir, plan));
   const log = manifestPath(config);
   checkLogIsRead(config, log);
+  setOutdatedLogAside(config);
   checkLogHasManifest(config);
   protectFiles(dir, [config.text("appenddirname"), config.text("dbfilename")].map(toPath), false);
   supervisor = await start(afterCallers(config, control));

@@ -129,7 +129,8 @@ export class FilePersistence implements Persistence {
       this.beginLog((error) => {
         if (!this.isMember && notes.offset !== null) this.journals.current?.file?.note(ALONE_LINE);
         if (notes.isFlushed) this.journals.current?.notes?.noteGeneration(null);
-        done(error);
+        if (error !== null) done(error);
+        else this.appendOnly.rewriteAtStart(this.journals.of("file")!, () => done(null));
       });
     if (!this.isMember || !notes.hasForeignWrites) {
       begin();

@@ -6,8 +6,9 @@
 import type { Config } from "../config/config.ts";
 import { fromPath, toPath } from "../env/config-host.ts";
 import { readAddress } from "../env/files/folder-address.ts";
-import { exists, fileSizes } from "../env/files/paths.ts";
+import { absolutePath, exists, fileSizes, modifiedMs, move } from "../env/files/paths.ts";
 import { manifestName } from "../journal/aof/manifest.ts";
+import { FOLDER } from "../journal/kept-files.ts";
 import { StartError } from "./start-error.ts";
 
 /** Within `dir`. */
@@ -24,12 +25,61 @@ export function folderManifest(config: Config): string {
   }
 }
 
+/**
+ * Without `appendonly`, BGREWRITEAOF leaves a base alone, which no write ever follows. A server
+ * that logs always has an incremental file too.
+ */
+function isBaseAlone(dir: string, manifest: string): boolean {
+  const names = [...fileSizes(dir, manifest, "..").keys()];
+  const hasPart = (suffix: string): boolean => names.some((name) => name.endsWith(suffix));
+  return hasPart(".base.rdb") && !hasPart(".incr.aof");
+}
+
+/** The snapshot was written after every file of the log with this manifest. */
+function isSnapshotNewer(config: Config, manifest: string): boolean {
+  const dir = toPath(config.dir);
+  const name = toPath(config.text("dbfilename"));
+  const times = [...fileSizes(dir, manifest, "..").keys()].map((part) =>
+    modifiedMs(dir, manifest, "..", part),
+  );
+  return name !== "" && modifiedMs(dir, name) > Math.max(...times);
+}
+
+/**
+ * For a folder's server that turns `appendonly` on: moves an earlier BGREWRITEAOF's base to
+ * `discarded`, since the start would load it in place of the newer snapshot.
+ */
+export function setOutdatedLogAside(config: Config): void {
+  const [dir, manifest] = [toPath(config.dir), manifestPath(config)];
+  if (!config.appendOnly || !exists(dir, manifest) || !isBaseAlone(dir, manifest)) return;
+  if (!isSnapshotNewer(config, manifest)) return;
+  const logs = toPath(config.text("appenddirname"));
+  const time = Math.floor(modifiedMs(dir, manifest));
+  move(absolutePath(dir, logs), absolutePath(dir, FOLDER, `${time}-${logs}`));
+}
+
+/** For a store, which prints no log: a warning if its `dir` has a log that it ignores, or null. */
+export function ignoredLogWarning(config: Config): string | null {
+  const isIgnored = !config.appendOnly && config.text("dbfilename") !== "";
+  if (!isIgnored || !exists(toPath(config.dir), manifestPath(config))) return null;
+  const logs = toPath(config.text("appenddirname"));
+  return (
+    `${toPath(config.dir)} has an append-only file, which this store neither loads nor writes. ` +
+    "If that file has the latest data, write nothing now, and open the store with appendonly: " +
+    `true. Otherwise move ${logs} away, or such an open would lack this store's writes.`
+  );
+}
+
 /** Throws a StartError if the log with this manifest exists, and the node would not load it. */
 export function checkLogIsRead(config: Config, manifest: string): void {
   if (!exists(toPath(config.dir), manifest)) return;
   const isLogged = config.appendOnly;
   if (isLogged && manifest === manifestPath(config)) return;
-  const way = isLogged ? "Keep appenddirname and appendfilename" : "Set appendonly yes";
+  if (isBaseAlone(toPath(config.dir), manifest)) return;
+  const logs = fromPath(manifest.slice(0, manifest.lastIndexOf("/")));
+  let way = isLogged ? "Keep appenddirname and appendfilename" : "Set appendonly yes";
+  if (isSnapshotNewer(config, manifest))
+    way = `${config.text("dbfilename")} is newer, so move ${logs} away to start from that snapshot`;
   const shown = fromPath(manifest);
   throw new StartError(
     `${config.dir} is a folder of ensureServer, and this start would ignore its append-only ` +

@@ -34,6 +34,8 @@ export type Hosting = {
   parkWriters(context: ThreadContext, settings: { updateSlowPath(): void }, isOn: boolean): void;
   /** Connections to other servers, for MIGRATE. */
   openPeers(context: ThreadContext): PeersHost;
+  /** Logs a warning that must reach the user, who may have no log to read. */
+  alert(context: ThreadContext, text: string): void;
   readonly commitOptions: CommitOptions;
   /** Otherwise a save finishes under the locks, within its call, and waits for no replica. */
   readonly savesInBackground: boolean;
@@ -67,6 +69,7 @@ export function serverHosting(loop: EventLoop): Hosting {
       const network = secured(loop.devices.network, config, "tls-cluster", log);
       return new MigrateConnections(network, (ms, run) => loop.after(ms, run), soon);
     },
+    alert: ({ log }, text) => log("warning", text),
     commitOptions: { mayLend: true, mayPassReplicas: false, maySyncSlowly: false },
     savesInBackground: true,
     hasDirectCalls: false,

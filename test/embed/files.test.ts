@@ -1,6 +1,6 @@
 /** An embedded store with a folder has its data again when it is opened anew. */
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { open, StoreError } from "../../src/entries/index.ts";
@@ -9,6 +9,38 @@ import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram } from "../support/servers.ts";
 
 describe("a store with a folder", () => {
+  test("keeps its log bounded, though each run closes at once", async (t) => {
+    const dir = temporaryFolder();
+    t.after(() => removeFolder(dir));
+    const logs = path.join(dir, "appendonlydir");
+    for (let run = 1; run <= 8; run++) {
+      const store = open({ dir, appendonly: true, autoAofRewriteMinSize: "50kb" });
+      assert.equal(Number(store.incr("runs")), run);
+      store.set("k", "v".repeat(20_000));
+      await store.close();
+      const sizes = readdirSync(logs).map((name) => statSync(path.join(logs, name)).size);
+      assert.ok(sizes.reduce((sum, size) => sum + size) < 90_000, `${sizes}`);
+    }
+  });
+
+  test("warns when it ignores a log, and when a log hides its newer snapshot", async (t) => {
+    const dir = temporaryFolder();
+    t.after(() => removeFolder(dir));
+    const warn = t.mock.method(process, "emitWarning", () => {});
+    const warningsOf = async (appendonly: boolean): Promise<string> => {
+      warn.mock.resetCalls();
+      const store = open({ dir, appendonly });
+      store.incr("runs");
+      await store.close();
+      return warn.mock.calls.map((call) => call.arguments[0]).join("\n");
+    };
+    assert.equal(await warningsOf(false), "");
+    assert.equal(await warningsOf(true), "");
+    assert.equal(await warningsOf(true), "");
+    assert.match(await warningsOf(false), /has an append-only file, which this store neither/);
+    assert.match(await warningsOf(true), /Only the append-only file is loaded. The snapshot is kept/);
+  });
+
   test("saves what it has when its first and last handles close, and loads it", async () => {
     const dir = temporaryFolder();
     const store = open({ dir });

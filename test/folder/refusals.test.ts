@@ -6,6 +6,7 @@ import path from "node:path";
 import { describe, test } from "node:test";
 import { copyPackage } from "../support/build.ts";
 import { needsNamespaces, needsPosix } from "../support/environment.ts";
+import { until } from "../support/owners.ts";
 import { runProgram, runZeroHop, startZeroHop } from "../support/servers.ts";
 import { ask, built, Folder, setting } from "./support.ts";
 
@@ -210,6 +211,18 @@ describe("files", () => {
       assert.equal(await ask(await folder.ensure(), "EXISTS", "old", "new"), ":2");
     });
   }
+
+  test("a BGREWRITEAOF without appendonly neither blocks a start nor hides later writes", async (t) => {
+    const folder = new Folder(t);
+    const server = await folder.ensure({ appendonly: false });
+    await ask(server, "BGREWRITEAOF");
+    await until("the rewrite has ended", async () =>
+      /aof_rewrites:1/.test(await ask(server, "INFO", "persistence")),
+    );
+    await server.close({ stop: true });
+    await fill(folder, { appendonly: false });
+    assert.equal(await ask(await folder.ensure(), "GET", "k"), "v");
+  });
 
   test("stores and plain servers open its files with their log, and never while it runs", async (t) => {
     const folder = new Folder(t);

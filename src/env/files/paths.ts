@@ -1,6 +1,6 @@
 /** Paths as applications write them, for the layers that do not see Node's modules. */
-import { existsSync, readdirSync, realpathSync, rmSync, statSync } from "node:fs";
-import { resolve } from "node:path";
+import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 
 export function absolutePath(...parts: string[]): string {
   return resolve(...parts);
@@ -22,6 +22,17 @@ export function checkAccess(folder: string): boolean {
 
 export function removeFile(...parts: string[]): void {
   rmSync(resolve(...parts), { force: true });
+}
+
+/** Unix milliseconds; 0 if there is no such file. */
+export function modifiedMs(...parts: string[]): number {
+  return statSync(resolve(...parts), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+/** Makes the folder of `to` if it is missing. Throws the system's error. */
+export function move(from: string, to: string): void {
+  mkdirSync(dirname(to), { recursive: true });
+  renameSync(from, to);
 }
 
 /** The sizes of a folder's files by name; none if it cannot be read. */

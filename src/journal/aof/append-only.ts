@@ -215,7 +215,10 @@ export class AppendOnly {
     // The last note may have been cut off with a torn end.
     if (this.hasDefaultsNote) journal.defaultsNote = null;
     this.countBytes(journal);
-    this.parts.context.files.set("log_base_bytes", this.earlierBytes + this.lastBytes);
+    // Growth counts from the last rewrite, or a server that restarts often would never rewrite.
+    const { base } = this.files.manifest;
+    const baseBytes = base && this.parts.disk.sizeOf(this.files.pathOf(base.name));
+    this.parts.context.files.set("log_base_bytes", baseBytes ?? 0);
     if (this.files.hasDamagedPart) {
       journal.exclusively(() => journal.file!.failSync(EARLIER_SYNC));
       this.failed(EARLIER_SYNC);
@@ -275,22 +278,38 @@ export class AppendOnly {
   /** Many times a second: rewrites the log when it was asked for or is due. */
   tick(journal: Journal): void {
     const { context, unixSeconds } = this.parts;
-    const { config, files, log } = context;
+    const { files } = context;
     this.countBytes(journal);
     if (files.get("rewriting_since") !== 0 || (context.isFrozen && !files.needsLogBase)) return;
     // A shutdown waits for a base that is needed, and after a failed sync so do all writes.
     const failures = context.isFrozen ? 0 : files.get("rewrite_failures");
     const pause = journal.file?.isDamaged ? Math.min(failures - 1, RETRY_SECONDS) : RETRY_SECONDS;
     if (failures > 0 && unixSeconds() - this.triedAt <= pause) return;
+    if (this.noteIfDue() || files.needsLogBase || files.get("rewrite_asked") !== 0)
+      this.rewrite(journal, () => {});
+  }
+
+  /**
+   * Finishes a due rewrite before clients are served, since this run may be too short for one in
+   * the background. If it fails, the loaded log goes on.
+   */
+  rewriteAtStart(journal: Journal, done: () => void): void {
+    if (this.parts.context.files.get("log_failed") === 0 && this.noteIfDue())
+      this.rewrite(journal, done);
+    else done();
+  }
+
+  /** True if the log has grown enough for an automatic rewrite, which the caller must begin. */
+  private noteIfDue(): boolean {
+    const { config, files, log } = this.parts.context;
     const bytes = files.get("log_bytes");
     const base = Math.max(files.get("log_base_bytes"), 1);
     const growth = Math.floor((100 * (bytes - base)) / base);
     const percentage = config.number("auto-aof-rewrite-percentage");
     const isGrown = percentage > 0 && growth >= percentage;
     const isDue = isGrown && bytes > config.number("auto-aof-rewrite-min-size");
-    if (!files.needsLogBase && !isDue && files.get("rewrite_asked") === 0) return;
     if (isDue) log("notice", `Starting automatic rewriting of AOF on ${growth}% growth`);
-    this.rewrite(journal, () => {});
+    return isDue;
   }
 
   /** Writes a new base, and sends later changes to a new part. */

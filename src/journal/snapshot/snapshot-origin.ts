@@ -31,8 +31,8 @@ export function checkSnapshotBeside(
   const isNewer = name !== "" && timeOf(pathOf(name)) > Math.max(...log.map(timeOf));
   const opened = isNewer ? disk.openInput(pathOf(name)) : null;
   const warn = (where: string): void => {
-    context.log(
-      "warning",
+    parts.hosting.alert(
+      context,
       `Another server has written ${name} after the last write to the append-only file. Only the ` +
         `append-only file is loaded. ${where}. To load it instead, stop this server, put it back ` +
         `as ${name}, and move ${context.config.text("appenddirname")} away.`,

@@ -1,0 +1,45 @@
+/** The append-only file stays bounded, however short each run is. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Directives, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+import { figure } from "./pair.ts";
+
+const MIN_SIZE = 50_000;
+const RUN_BYTES = 20_000;
+const RUNS = 12;
+
+/** Returns the largest size that the log had after a run. */
+function shortRuns(directives: Directives, end: "kill" | "SHUTDOWN", refusesBases = false): number {
+  const stage = new Stage("log growth");
+  const all = { appendonly: "yes", save: "", "auto-aof-rewrite-min-size": MIN_SIZE, ...directives };
+  const server = new SimServer(stage, 1, all, 1);
+  let most = 0;
+  for (let run = 1; run <= RUNS; run++) {
+    stage.until(() => (server.phase === "running" ? null : "it does not start"));
+    server.disk.refuses = (call, path) => refusesBases && call === "open" && path.endsWith(".rdb");
+    assert.equal(server.ask("INCR", "runs"), String(run));
+    if (refusesBases && run === RUNS) assert.equal(figure(server, "aof_last_bgrewrite_status"), "err");
+    assert.equal(server.ask("SET", "k", "v".repeat(RUN_BYTES)), "OK");
+    if (end === "kill") server.kill();
+    else server.ask("SHUTDOWN");
+    const parts = [...server.disk.files].filter(([path]) => path.includes("appendonlydir"));
+    most = Math.max(most, parts.reduce((sum, [, { size }]) => sum + size, 0));
+    server.start();
+  }
+  return most;
+}
+
+for (const end of ["kill", "SHUTDOWN"] as const) {
+  test(`runs that end at once by ${end} leave a bounded log`, () => {
+    assert.ok(shortRuns({}, end) < MIN_SIZE + 2 * RUN_BYTES);
+  });
+}
+
+test("without automatic rewrites, a start does not rewrite", () => {
+  assert.ok(shortRuns({ "auto-aof-rewrite-percentage": 0 }, "SHUTDOWN") > RUNS * RUN_BYTES);
+});
+
+test("a rewrite that fails costs neither a start nor a write", () => {
+  assert.ok(shortRuns({}, "SHUTDOWN", true) > RUNS * RUN_BYTES);
+});
