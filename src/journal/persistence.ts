@@ -11,6 +11,7 @@ import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import type { SharedLoad } from "../server/threads/control/control-entry.ts";
 import { AppendOnly } from "./aof/append-only.ts";
+import { withMemoryRemedy } from "./load/lack-of-memory.ts";
 import { LoadHelper } from "./load/load-helper.ts";
 import { Journal } from "./log/journal.ts";
 import { atOnce, type JournalDeps, journalDeps } from "./log/journal-deps.ts";
@@ -68,7 +69,7 @@ export class FilePersistence implements Persistence {
         prepare();
         settings.setReason(LOADING, false);
       }
-      done(problem && withRemedy(problem, context.config.dir));
+      done(problem && withRemedy(withMemoryRemedy(problem), context.config.dir));
     };
     const loaded: Done = (problem) => {
       const source = isLogged && !files.isEmpty ? this.appendOnly : this.snapshot;

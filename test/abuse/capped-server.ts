@@ -1,11 +1,17 @@
-/** A server in a container. The short form has half the memory, and scales every size. */
+/**
+ * A server in a container. The short form has half the memory, and scales every size. After its
+ * test, a server that has written an AOF or a snapshot must load that under the same cap.
+ */
 
+import { existsSync } from "node:fs";
+import path from "node:path";
 import type { TestContext } from "node:test";
 import { isLong } from "../support/environment.ts";
 import { makeMemoryGroup } from "../support/memory-group.ts";
 import { until } from "../support/owners.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { isDisconnect, type RespClient } from "../support/resp.ts";
-import { type Options, type Server, startZeroHop } from "../support/servers.ts";
+import { type Launch, type Options, type Server, startZeroHop } from "../support/servers.ts";
 
 export const GROUP_BYTES: number = (isLong ? 512 : 256) << 20;
 /** A mebibyte in the long form. The heap of the short one is less than a third as large. */
@@ -38,16 +44,31 @@ export async function startCapped(
   environment: NodeJS.ProcessEnv = {},
 ): Promise<Capped | undefined> {
   // Before the group's own hook, which waits until the group is empty.
-  const started: Server[] = [];
-  t.after(() => started[0]?.end("SIGKILL"));
+  let end = async (): Promise<void> => {};
+  t.after(() => end());
   const group = makeMemoryGroup(groupBytes);
   if (typeof group === "string") return void t.skip(group);
   const options = { maxmemory: 300 * MB, appendonly: "yes", threads: "auto" };
   const rest = { "enable-debug-command": "yes", "repl-diskless-sync-delay": 0 };
-  const server = await startZeroHop({ ...options, ...rest, ...more }, { ...group, environment });
-  started.push(server);
+  const dir = temporaryFolder();
+  const all = { dir, ...options, ...rest, ...more };
+  const launch = { ...group, environment };
+  end = async () => removeFolder(dir);
+  const server = await startZeroHop(all, launch);
+  end = async () => {
+    await server.end("SIGKILL");
+    await loadFiles(all, launch).finally(() => removeFolder(dir));
+  };
   const connect = async () => Object.assign(await server.connect(), { timeoutMs: 120_000 });
   return { server, group, connect };
+}
+
+/** A start fails unless the server is ready, with its data loaded. */
+async function loadFiles(options: Options, launch: Launch): Promise<void> {
+  const file = options["appendonly"] === "yes" ? "appendonlydir" : options["dbfilename"];
+  if (!existsSync(path.join(String(options["dir"]), String(file ?? "dump.rdb")))) return;
+  const server = await startZeroHop({ ...options, "rdb-key-save-delay": 0 }, launch);
+  await server.end("SIGKILL");
 }
 
 /** Waits for the running snapshot, and returns its result. */

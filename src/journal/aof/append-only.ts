@@ -29,6 +29,7 @@ import { LogFiles } from "./log-files.ts";
 import { type LogEvent, type LogState, nextLogState } from "./log-state.ts";
 import type { LogPart } from "./manifest.ts";
 import { TornEndCheck } from "./torn-end.ts";
+import { TransactionEnds } from "./transaction-ends.ts";
 
 const STOPPED = "the log was stopped";
 const MISCONF = "MISCONF Errors writing to the AOF file: ";
@@ -138,12 +139,15 @@ export class AppendOnly {
       },
       dispatcher,
       session,
+      splitsTransactions: true,
       parallel: () => this.parts.replay,
       mayDiffer: () => true,
       failed: (command, error, offset) =>
         log("warning", `${name}: ${command} at offset ${offset} has failed: ${error}`),
     });
+    const ends = new TransactionEnds(disk, path);
     const consumer = new LogConsumer({
+      ends,
       rdb: this.snapshot.makeConsumer(locked, notes),
       applier,
       notes,
@@ -156,6 +160,7 @@ export class AppendOnly {
       const { good, hasRest } = consumer;
       notes.endFile(applier.applied);
       applier.release();
+      ends.close();
       const end: Done = (error) => done(error === null ? null : `${name}: ${error}`);
       if (problem !== null) end(`${problem}, at offset ${good}${applier.isGarbled ? GARBLED : ""}`);
       // Even a snapshot of no keys has a header.

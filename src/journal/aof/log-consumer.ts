@@ -7,6 +7,7 @@ import type { FileConsumer } from "../load/file-feed.ts";
 import type { RdbConsumer } from "../load/rdb-consumer.ts";
 import type { NoteReader } from "../position-notes.ts";
 import type { LogApplier } from "../replay/apply.ts";
+import type { TransactionEnds } from "./transaction-ends.ts";
 
 const SNAPSHOT = /^(?:REDIS|VALK)/;
 const MAGIC_BYTES = 5;
@@ -15,19 +16,24 @@ export type LogConsumerParts = {
   readonly rdb: RdbConsumer;
   readonly applier: LogApplier;
   readonly notes: NoteReader;
+  readonly ends: TransactionEnds;
   soon(run: () => void): void;
   /** Reports how many bytes of the file have been applied. */
   progressed(bytes: number): void;
 };
 
 export class LogConsumer implements FileConsumer {
-  readonly isDone = false;
   private readonly parts: LogConsumerParts;
   private stage: "unknown" | "snapshot" | "commands" | "zeros" = "unknown";
   problem = "";
 
   constructor(parts: LogConsumerParts) {
     this.parts = parts;
+  }
+
+  /** Nothing of a transaction without an end runs, so there is no need to read it. */
+  get isDone(): boolean {
+    return this.parts.applier.transactionEnd === "missing";
   }
 
   /** The file is fully applied up to this offset. */
@@ -79,8 +85,22 @@ export class LogConsumer implements FileConsumer {
       if (isRead) this.problem = applier.problem;
       next(end);
     } else if (at === end && !applier.isStuck) next(end);
-    // A lock was unavailable.
-    else soon(() => this.apply(bytes, view, at, end, next));
+    else {
+      const again = (): void => soon(() => this.apply(bytes, view, at, end, next));
+      // Otherwise a lock was unavailable.
+      if (applier.transactionEnd === "sought") this.findEnd(again, () => next(end));
+      else again();
+    }
+  }
+
+  private findEnd(found: () => void, missing: () => void): void {
+    const { applier, ends, rdb } = this.parts;
+    ends.find(rdb.taken + applier.applied, (end, error) => {
+      applier.transactionEnd = typeof end === "number" ? end - rdb.taken : end;
+      this.problem = error ?? "";
+      if (end === "missing") missing();
+      else found();
+    });
   }
 
   ended(): string {

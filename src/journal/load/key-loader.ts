@@ -17,10 +17,10 @@ import type { KeyHead } from "../../rdb/file.ts";
 import { RDB_MODULE_VALUE } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import { LongElements } from "./long-elements.ts";
+import { NO_MEMORY } from "./lack-of-memory.ts";
 
 const KEY = 1;
 const SHOWN_BYTES = 100;
-const NO_MEMORY = "there is no memory for it";
 
 /** One standard deviation above the mean keys per slot: enough for five slots in six. */
 function keysPerSlot(keys: number): number {

@@ -1,7 +1,7 @@
 /** Replays commands, chunk by chunk, from an append-only file or a primary's stream. */
 
 import { Args } from "../../base/args.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { DIRTY } from "../../keyspace/changes.ts";
 import { statIndex } from "../../observe/counters.ts";
@@ -18,6 +18,7 @@ import { ODD, scan } from "../../protocol/scan.ts";
 import type { Dispatcher } from "../../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../../server/dispatch/outcome.ts";
 import { Ahead } from "../../server/dispatch/read-ahead.ts";
+import { NO_MEMORY } from "../load/lack-of-memory.ts";
 import type { ApplySession } from "./apply-session.ts";
 import { type ParallelReplay, RUN_BYTES_MIN } from "./parallel-replay.ts";
 import { stopsReplay } from "./replay-errors.ts";
@@ -29,9 +30,21 @@ const SHOWN_BYTES = 128;
 /** The longest annotation is that of aof/defaults-note.ts. */
 const NOTE_BYTES_MAX = 1024;
 
+/** A transaction in a file is queued only up to this size. */
+const QUEUED_BYTES_MAX: number = 16 << 10;
+const EXEC_BYTES: Uint8Array = latin1Bytes("*1\r\n$4\r\nEXEC\r\n");
+
+/** The offset after a transaction's EXEC, or why it has none. */
+export type TransactionEnd = number | "discarded" | "missing";
+
 export type ApplyParts = {
   readonly session: ApplySession;
   readonly dispatcher: Dispatcher;
+  /**
+   * No client sees the data meanwhile, so a long transaction may run in pieces. The caller must
+   * then find each `transactionEnd` that is sought.
+   */
+  readonly splitsTransactions?: boolean;
   /** Unless null, it runs batches. For `mustWait` and `ran`, a batch is one request. */
   parallel?(): ParallelReplay | null;
   /** The replay has stopped within a batch or a transaction, so writes past `applied` have run. */
@@ -59,6 +72,8 @@ export class LogApplier {
   isGarbled = false;
   /** The last annotation, unless a command has followed it. */
   lastNote = "";
+  /** The end of the current transaction, if it is long; the caller replaces "sought". */
+  transactionEnd: TransactionEnd | "sought" | null = null;
   private readonly parts: ApplyParts;
   private readonly args: Args = new Args();
   private readonly ahead: Ahead;
@@ -132,7 +147,7 @@ export class LogApplier {
 
   /** The last request has not run, even if all its bytes were taken. */
   get isStuck(): boolean {
-    return this.hasRequest || this.problem !== "";
+    return this.hasRequest || this.problem !== "" || this.transactionEnd === "sought";
   }
 
   /** Frees a request or transaction that will never be whole. */
@@ -183,7 +198,7 @@ export class LogApplier {
       if (result === NEED_MORE || result === NO_ROOM) break;
       if (result !== COMPLETE || parser.outOfMemory) {
         this.isGarbled = result === FAILED;
-        this.problem = this.isGarbled ? parser.error : "there is no memory for a value";
+        this.problem = this.isGarbled ? parser.error : NO_MEMORY;
         return at;
       }
       this.hasRequest = true;
@@ -236,9 +251,38 @@ export class LogApplier {
 
   /** Runs a request that ends `bytes` into the current call's input. */
   private run(request: Args, bytes: number): boolean {
+    const end = this.before + bytes;
+    if (this.parts.mustWait?.()) return false;
+    if (this.parts.splitsTransactions && this.isInTransaction && !this.split(end)) return false;
+    const isSpentExec = this.transactionEnd !== null && this.transactionEnd === end;
+    if (!isSpentExec && !this.execute(request)) return false;
+    if (this.hasRequest) this.parser.finish();
+    this.hasRequest = false;
+    if (isSpentExec || (this.transactionEnd === "discarded" && !this.isInTransaction))
+      this.transactionEnd = null;
+    if (!this.isInTransaction && this.problem === "") this.applied = end;
+    return this.problem === "";
+  }
+
+  /**
+   * Ends a long transaction early once its EXEC is known to follow, so that the rest runs without
+   * a queue. False if the request that ends at `end` must wait.
+   */
+  private split(end: number): boolean {
+    if (end - this.applied <= QUEUED_BYTES_MAX || this.transactionEnd === "discarded") return true;
+    this.transactionEnd ??= "sought";
+    if (typeof this.transactionEnd !== "number") return false;
+    const exec = new Args();
+    scan(EXEC_BYTES, 0, EXEC_BYTES.length, exec);
+    exec.buffer = EXEC_BYTES;
+    exec.view = new DataView(EXEC_BYTES.buffer, EXEC_BYTES.byteOffset);
+    return this.execute(exec) && this.problem === "";
+  }
+
+  /** False if the request has not run, and must be tried again. */
+  private execute(request: Args): boolean {
     const { dispatcher, session } = this.parts;
     const { commands, reply, stats } = session.server;
-    if (this.parts.mustWait?.()) return false;
     if (request.count > 0) request.named = commands.logged(request);
     let outcome: number = request.count === 0 ? DONE : AGAIN;
     const dirty = stats.own(DIRTY);
@@ -258,10 +302,7 @@ export class LogApplier {
     this.lastNote = "";
     reply.discard();
     reply.errors = 0;
-    if (this.hasRequest) this.parser.finish();
-    this.hasRequest = false;
-    if (!this.isInTransaction && this.problem === "") this.applied = this.before + bytes;
-    return this.problem === "";
+    return true;
   }
 
   private object(request: Args, reason: string): void {
