@@ -334,3 +334,31 @@ test("rejoin names the way back for a node whose whole shard was given up", asyn
   assert.match(await runVerb(stage, ["rejoin", seed, empty]), /Add it as a new node/);
   assert.equal(await runVerb(stage, ["add", seed, empty]), "");
 });
+
+for (const restarts of [false, true]) {
+  test(`a member that stays out${restarts ? ", and restarts," : ""} blocks no election`, () => {
+    const { stage, pods, a, b, c } = trio();
+    const named = (server: SimServer): string =>
+      String(server.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"));
+    pods.kill(a);
+    renew(pods, b, c);
+    assertCopied(pods, "new");
+    pods.start(a);
+    stage.time.run(3000);
+    const primary = writer(pods);
+    const follower = primary === b ? c : b;
+    pods.kill(follower);
+    loseVolume(follower);
+    // Longer than the primary trusts its own knowledge of who is ahead.
+    stage.time.run(15_000);
+    if (restarts) restart(pods, a);
+    pods.start(follower);
+    stage.time.run(500);
+    for (const server of [a, follower]) assert.match(named(server), /^-(IDONTKNOW|NOQUORUM) /);
+    stage.time.run(4000);
+    assert.deepEqual(writersOf(pods.servers, "k"), [primary]);
+    assert.deepEqual([a.ask("GET", "k"), follower.ask("GET", "k")], ["old", "new"]);
+    assert.match(named(a), /^-NOQUORUM /);
+    assert.equal(named(follower), named(primary));
+  });
+}

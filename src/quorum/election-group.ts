@@ -42,6 +42,8 @@ export type SavedGroup = Vote & {
   readonly floor?: Landmark | null;
   /** Missing in the files of earlier releases. */
   readonly lineage?: SavedLineage;
+  /** See `Lineage.staysOut`. */
+  readonly staysOut?: boolean;
 };
 
 export type GroupParts = {
@@ -89,6 +91,8 @@ const LINK_MS = 1000;
 /** A write pause for the same purpose is shorter, as it holds up the member's other groups too. */
 const PAUSE_MS = 500;
 const NEW_GROUP: SavedGroup = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
+
+type Admitted = Exclude<GroupMessage, { verb: "LINEAGE" | "OUTSIDE" }>;
 
 type Stage = "closed" | "promoting" | "linking" | "promoted" | "open";
 
@@ -165,10 +169,15 @@ export class ElectionGroup implements ElectionHost {
         others: parts.settings.others,
         role: () => ({ ...this.contents, leads: this.stage !== "closed" }),
         newId: parts.newId,
-        send: (to, claim) => parts.send(to, { ...claim, verb: "LINEAGE" }),
+        isLinked: (id) => parts.links.isLinked(id),
+        send: (to, claim, staysOut) => {
+          parts.send(to, { ...claim, verb: "LINEAGE" });
+          if (staysOut) parts.send(to, { verb: "OUTSIDE" });
+        },
         save: (changed) => this.keep({ lineage: changed }, () => {}),
       },
       lineage,
+      saved.staysOut,
     );
     this.loading = new LoadingMembers(parts.clock, parts.settings.downAfterMs);
     this.election = new Election(parts.settings, this, this.saved, this.saved.floor);
@@ -242,6 +251,12 @@ export class ElectionGroup implements ElectionHost {
     return settings.others.filter((id) => links.isLinked(id) && this.lineage.isUnrelated(id));
   }
 
+  /** The running members that take no part in this member's elections. */
+  get ignoredIds(): string[] {
+    const { links, settings } = this.parts;
+    return settings.others.filter((id) => links.isLinked(id) && this.lineage.ignores(id));
+  }
+
   private get isLeftOut(): boolean {
     return !this.election.hasPrimary && this.unrelatedIds.length > 0;
   }
@@ -250,6 +265,8 @@ export class ElectionGroup implements ElectionHost {
     // Members of another lineage never depose a primary that has lost its majority to them.
     const lacksMajority = 2 * this.election.countAlive() <= this.parts.roster.members.length;
     if (lacksMajority && !this.isHeld && this.unrelatedIds.length > 0) this.election.resign();
+    if (this.lineage.judge(this.election.hasPrimary))
+      this.keep({ staysOut: this.lineage.staysOut }, () => {});
     this.lineage.update();
     this.spreadMove();
     if (this.isRanked || this.election.phase !== "follower") this.election.tick();
@@ -354,13 +371,13 @@ export class ElectionGroup implements ElectionHost {
     if (move.epoch !== 0) this.broadcast({ ...move, verb: "WRITER" });
   }
 
-  heard(from: string, message: Exclude<GroupMessage, { verb: "LINEAGE" }>): void {
+  heard(from: string, message: Admitted): void {
     if (this.loading.heard(from, message)) return;
     this.handle(from, message);
     this.advanceDepartures();
   }
 
-  private handle(from: string, message: Exclude<GroupMessage, { verb: "LINEAGE" }>): void {
+  private handle(from: string, message: Admitted): void {
     switch (message.verb) {
       case "HB":
         if (message.answers >= 0) this.fence.heardStay(from);
@@ -492,7 +509,7 @@ export class ElectionGroup implements ElectionHost {
   }
 
   send(to: string, message: GroupMessage): void {
-    if (this.lineage.isUnrelated(to)) return;
+    if (this.lineage.ignores(to)) return;
     const isAnswer = message.verb === "HB" && message.answers >= 0;
     this.parts.send(to, isAnswer ? this.departure.answer(to, message) : message);
   }

@@ -70,6 +70,8 @@ export type ElectionHost = {
   readonly isLeaving?: boolean;
   /** The members that are up, but cannot rank their data yet. */
   readonly loadingIds?: readonly string[];
+  /** The members that are up, but have unrelated data. */
+  readonly ignoredIds?: readonly string[];
   /** An operator has given up the data of the members that are missing. */
   readonly acceptsLoss?: boolean;
   /** The member that wins ties, a scope's writer; empty for none. */
@@ -390,14 +392,15 @@ export class Election {
   ): AwaitedMembers | null {
     const { acceptsLoss = false, clock, loadingIds = [], wasOwned = false } = this.host;
     const { others, syncReplicas } = this.settings;
-    const live = this.livePeers(clock.monotonicMs());
+    const ignored = this.host.ignoredIds ?? [];
+    const live = this.livePeers(clock.monotonicMs()).filter(([id]) => !ignored.includes(id));
     return awaitedMembers({
       rank,
       rivals: live
         .filter(([id, peer]) => id !== candidate && peer.mayStand)
         .map(([id, peer]) => ({ id, rank: peer.rank })),
       loading: loadingIds,
-      missing: others.filter((id) => !live.some(([liveId]) => liveId === id)),
+      missing: others.filter((id) => !ignored.includes(id) && !live.some(([one]) => one === id)),
       farAhead: this.trail.isBelowFloor(rank) ? this.trail.floor!.id : undefined,
       lacksWitness: candidate === this.settings.id && this.lacksWitness,
       wasOwned,

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { INHERITED, Lineage, SPREAD } from "./lineage.ts";
 
 const HOLDER = { hasCopy: true, hasKeys: true, leads: false };
+const HOST = { others: ["b", "c"], isLinked: () => true, newId: () => "new", send() {}, save() {} };
 
 function founder(): Lineage {
-  const host = { others: ["b", "c"], role: () => HOLDER, newId: () => "new", send() {}, save() {} };
-  const lineage = new Lineage(host, { id: "", spread: SPREAD.some });
+  const lineage = new Lineage({ ...HOST, role: () => HOLDER }, { id: "", spread: SPREAD.some });
   lineage.elected(true);
   return lineage;
 }
@@ -39,4 +39,15 @@ test("a founding is in doubt until every member has joined", () => {
     lineage.heard(id, { ...HOLDER, id: "new", spread: SPREAD.some });
   }
   assert.ok(!lineage.isInDoubt);
+});
+
+test("an empty member sides with the younger of two lineages, unless that one stays out", () => {
+  const role = () => ({ hasCopy: false, hasKeys: false, leads: false });
+  const lineage = new Lineage({ ...HOST, role }, { id: "", spread: SPREAD.some });
+  const admitted = (): string[] => HOST.others.filter((id) => lineage.admits(id));
+  lineage.heard("b", { ...HOLDER, id: "new", spread: SPREAD.some });
+  lineage.heard("c", { ...HOLDER, id: "old", spread: SPREAD.all });
+  assert.deepEqual(admitted(), ["b"]);
+  lineage.heardOutside("b");
+  assert.deepEqual(admitted(), ["c"]);
 });

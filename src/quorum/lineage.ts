@@ -4,7 +4,8 @@
  * Such a founding gets a random ID, like etcd's cluster ID. Each follower adopts its primary's.
  *
  * Invariant: members of different lineages exchange no other message, unless one of them has
- * nothing to lose. So neither can outvote or overwrite the other.
+ * nothing to lose. So neither can outvote or overwrite the other. A member without a copy that hears
+ * two lineages sides with one of them, since it could not compare their ranks.
  */
 
 /** The lineage of data that came from a backup, a single server or an earlier release. */
@@ -41,12 +42,18 @@ function mayBelongTo(one: SavedLineage, other: SavedLineage): boolean {
   return one.id === INHERITED && other.spread === SPREAD.earlierRelease;
 }
 
+function areUnrelated(one: LineageClaim, other: LineageClaim): boolean {
+  if (mayBelongTo(one, other) || mayBelongTo(other, one)) return false;
+  return !yieldsTo(one, other) && !yieldsTo(other, one);
+}
+
 export type LineageHost = {
   /** All members except this one. */
   readonly others: readonly string[];
   role(): LineageRole;
   newId(): string;
-  send(to: string, claim: LineageClaim): void;
+  isLinked(id: string): boolean;
+  send(to: string, claim: LineageClaim, staysOut: boolean): void;
   save(lineage: SavedLineage): void;
 };
 
@@ -58,10 +65,15 @@ export class Lineage {
   /** Members of earlier releases send no claim. */
   private readonly claims = new Map<string, LineageClaim>();
   private lastSent = "";
+  /** Since this member last had a primary, it has seen another lineage have one. */
+  staysOut: boolean;
+  /** The members that say the same. */
+  private readonly outsiders = new Set<string>();
 
-  constructor(host: LineageHost, saved: SavedLineage) {
+  constructor(host: LineageHost, saved: SavedLineage, staysOut = false) {
     this.host = host;
     this.saved = saved;
+    this.staysOut = staysOut;
   }
 
   private get claim(): LineageClaim {
@@ -76,34 +88,73 @@ export class Lineage {
 
   isUnrelated(id: string): boolean {
     const theirs = this.claims.get(id);
-    const lineage = this.proposed ?? this.saved;
-    if (!theirs || mayBelongTo(lineage, theirs) || mayBelongTo(theirs, lineage)) return false;
+    return theirs !== undefined && areUnrelated(this.claim, theirs);
+  }
+
+  /** This member's elections neither hear that one nor wait for it. */
+  ignores(id: string): boolean {
+    const theirs = this.claims.get(id);
+    if (theirs === undefined) return false;
     const own = this.claim;
-    return !yieldsTo(own, theirs) && !yieldsTo(theirs, own);
+    if (areUnrelated(own, theirs)) return true;
+    const chosen = own.hasCopy || own.leads ? undefined : this.chosenClaim();
+    return chosen !== undefined && areUnrelated(chosen, theirs);
+  }
+
+  /**
+   * The lineage with a primary, else one that does not stay out, else this member's own, else the
+   * younger one: a lineage that has not spread to all was founded without the other.
+   */
+  private chosenClaim(): LineageClaim | undefined {
+    const keyOf = ([id, claim]: [string, LineageClaim]): string => {
+      const isYoung = claim.id !== INHERITED && claim.spread === SPREAD.some;
+      const merits = [claim.leads, !this.outsiders.has(id), claim.id === this.saved.id, isYoung];
+      return merits.map(Number).join("") + claim.id;
+    };
+    return [...this.claims]
+      .filter(([id, { hasCopy, leads }]) => this.host.isLinked(id) && (hasCopy || leads))
+      .sort((a, b) => (keyOf(a) < keyOf(b) ? 1 : -1))[0]?.[1];
+  }
+
+  /** Returns whether `staysOut` has changed. */
+  judge(hasPrimary: boolean): boolean {
+    const { host, staysOut } = this;
+    const isLed = (id: string): boolean =>
+      host.isLinked(id) && this.isUnrelated(id) && this.claims.get(id)!.leads;
+    this.staysOut = !hasPrimary && (staysOut || host.others.some(isLed));
+    return this.staysOut !== staysOut;
+  }
+
+  /** It holds until that member's next claim. */
+  heardOutside(from: string): void {
+    this.outsiders.add(from);
   }
 
   /** A link has opened. The claim is its first message, in both directions. */
   linked(id: string): void {
     this.claims.delete(id);
-    this.host.send(id, this.claim);
+    this.host.send(id, this.claim, this.staysOut);
   }
 
   heard(from: string, claim: LineageClaim): void {
     this.claims.set(from, claim);
+    this.outsiders.delete(from);
     this.update();
   }
 
   /** False if any other message from this member must be ignored. */
   admits(from: string): boolean {
     if (!this.claims.has(from)) this.spreadTo(SPREAD.earlierRelease);
-    return !this.isUnrelated(from);
+    return !this.ignores(from);
   }
 
   /** This member has won. With `isFounding`, it has no data and knows of none. */
   elected(isFounding: boolean): void {
     if (isFounding) this.proposed = { id: this.host.newId(), spread: SPREAD.some };
     else if (this.saved.id === "") {
-      const known = [...this.claims.values()].filter(({ id }) => id !== "");
+      const known = [...this.claims]
+        .filter(([member, { id }]) => id !== "" && !this.ignores(member))
+        .map(([, claim]) => claim);
       this.proposed ??= lineageOf(known.find(({ hasCopy }) => hasCopy) ?? known[0]);
     }
     this.update();
@@ -132,10 +183,10 @@ export class Lineage {
     if (joined.length === others.length) this.spreadTo(SPREAD.all);
     for (const { spread } of joined) this.spreadTo(spread);
     const { claim } = this;
-    const text = JSON.stringify(claim);
+    const text = JSON.stringify([claim, this.staysOut]);
     if (text === this.lastSent) return;
     this.lastSent = text;
-    for (const id of others) this.host.send(id, claim);
+    for (const id of others) this.host.send(id, claim, this.staysOut);
   }
 
   private spreadTo(spread: number): void {

@@ -27,6 +27,7 @@ const KNOWS_LEAVE = "+leave";
 /** A member closes the link at a verb that it does not know. */
 const NEEDS: Partial<Record<GroupMessage["verb"], string>> = {
   LINEAGE: KNOWS_LINEAGE,
+  OUTSIDE: KNOWS_LEAVE,
   LEAVE: KNOWS_LEAVE,
   RELEASE: KNOWS_LEAVE,
   FINAL: KNOWS_LEAVE,

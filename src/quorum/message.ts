@@ -70,6 +70,8 @@ export type GroupMessage =
   | ElectionMessage
   /** First on each link, and again when it changes. Earlier releases do not get it. */
   | ({ readonly verb: "LINEAGE" } & LineageClaim)
+  /** Follows each LINEAGE of a member that stays out: see `Lineage.staysOut`. */
+  | { readonly verb: "OUTSIDE" }
   /** With each heartbeat of an owner whose data leads: follow me. */
   | ({ readonly verb: "ORIGIN" } & Origin)
   /** With each heartbeat, once a scope has moved. */

@@ -134,6 +134,7 @@ export class QuorumMember {
         this.probes.get(from)?.reset();
         const { lineage } = this.groups[group]!;
         if (message.verb === "LINEAGE") lineage.heard(from, message);
+        else if (message.verb === "OUTSIDE") lineage.heardOutside(from);
         else if (lineage.admits(from)) {
           this.groups[group]!.heard(from, message);
           this.sentinel.heard(message);

@@ -33,6 +33,7 @@ export class Sentinel {
   private readonly parts: SentinelParts;
   /** The last known primary, or the guess that a client was given. */
   private primary: ListedMember | null = null;
+  private isGuess = true;
   /** When `primary` last changed. */
   private switchedMs: number;
   /** Since it last followed another, this member was the primary, or clients were told so. */
@@ -91,12 +92,16 @@ export class Sentinel {
     // The clients of a default scope are redirected, like those of any scope.
     if (group.isHeld && group.parts.listed.writer === "") this.hasClients = true;
     const old = this.primary;
-    const primary = roster.members.find(({ id }) => id === group.election.primary) ?? old;
+    const elected = roster.members.find(({ id }) => id === group.election.primary);
+    // Another lineage has had a primary since this member was one.
+    const isOusted = old === roster.self && group.lineage.staysOut;
+    const primary = elected ?? (isOusted ? this.guess() : old);
+    this.isGuess = elected === undefined && (this.isGuess || isOusted);
     this.primary = primary;
     if (primary === null) return;
     const name = config.text("quorum-name");
     const address = `${primary.host} ${primary.port}`;
-    const isSwitched = old !== null && primary !== old;
+    const isSwitched = old !== null && primary !== old && !this.isGuess;
     if (isSwitched) this.switchedMs = this.nowMs();
     if (isSwitched) this.publish("+switch-master", `${name} ${old.host} ${old.port} ${address}`);
     this.report(`master ${primary.id}`, `master ${name} ${address}`, this.isPrimaryUp(primary));
@@ -129,9 +134,10 @@ export class Sentinel {
 
   describe(about: SentinelTopic): Shown[] {
     const { members, self } = this.parts.roster;
+    if (about === "address" && this.isGuess) return [];
     // A guess is remembered, so that the client hears of the switch to the elected primary.
-    const primary = (this.primary ??= self);
-    if (about === "primary") return [this.describePrimary(primary)];
+    const primary = (this.primary ??= this.guess());
+    if (about === "address" || about === "primary") return [this.describePrimary(primary)];
     if (about === "replicas")
       return members
         .filter((one) => one !== primary)
@@ -140,6 +146,12 @@ export class Sentinel {
       .filter((one) => one !== self)
       .map((one) => (about === "sentinels" ? one : { ...one, port: this.sentinelPortOf(one) }))
       .map((one) => this.describeSentinel(one));
+  }
+
+  /** The member that is listed as a primary that is down, while none is known. */
+  private guess(): ListedMember {
+    const { members, self } = this.parts.roster;
+    return members.find((one) => one !== self) ?? self;
   }
 
   /** On every member, `sentinel-port` is at the same distance from the port for clients. */

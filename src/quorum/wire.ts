@@ -26,6 +26,7 @@ const FIELDS: Fields = {
   SUCCEED: { epoch: "number" },
   ORIGIN: { id: "text", start: "position", base: "position", isFinal: "flag" },
   LINEAGE: { id: "text", spread: "number", hasCopy: "flag", hasKeys: "flag", leads: "flag" },
+  OUTSIDE: {},
   LEAVE: { epoch: "number", answers: "number", rank: "position" },
   RELEASE: {},
   FINAL: { position: "position" },

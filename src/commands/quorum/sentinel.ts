@@ -14,11 +14,13 @@ type Query = {
   /** Other spellings follow the first. */
   readonly names: readonly string[];
   readonly summary: string;
-  readonly about: "primary" | "replicas" | "sentinels";
+  readonly about: "address" | "primary" | "replicas" | "sentinels";
   /** The answer to a name other than `quorum-name`; null if the query takes no name. */
   readonly unknown: ((reply: Reply) => void) | null;
   write(reply: Reply, maps: readonly Shown[], groups: GroupMap): void;
 };
+
+const NO_PRIMARY = "IDONTKNOW No primary has been elected since this member started";
 
 const noSuchName = (reply: Reply): void => reply.error(NO_SUCH_NAME);
 const writeAll: Query["write"] = (reply, maps) => replyAnswer(reply, { maps });
@@ -35,18 +37,18 @@ const QUERIES: readonly Query[] = [
   {
     names: ["GET-MASTER-ADDR-BY-NAME", "GET-PRIMARY-ADDR-BY-NAME"],
     summary: "Returns the host and port of the primary; during an election, of the last one.",
-    about: "primary",
+    about: "address",
     unknown: (reply) => reply.nilArray(),
     write(reply, [primary], groups) {
       // A client that is refused asks another member, which may know the new primary.
-      const isSelf = primary!["runid"] === sentinelId(groups.roster.self.id);
-      if (isSelf && !hasMajority(groups)) {
-        reply.error(noQuorum(groups));
-        return;
+      const isSelf = primary?.["runid"] === sentinelId(groups.roster.self.id);
+      if ((primary === undefined || isSelf) && !hasMajority(groups)) reply.error(noQuorum(groups));
+      else if (primary === undefined) reply.error(NO_PRIMARY);
+      else {
+        reply.array(2);
+        reply.text(String(primary["ip"]));
+        reply.text(String(primary["port"]));
       }
-      reply.array(2);
-      reply.text(String(primary!["ip"]));
-      reply.text(String(primary!["port"]));
     },
   },
   {

@@ -12,7 +12,8 @@ export type MoveOrder = {
 };
 
 /** "sentinel-ports" is "sentinels" with the ports of `sentinel-port`. */
-export type SentinelTopic = "primary" | "replicas" | "sentinels" | "sentinel-ports";
+/** "address" is like "primary", but has no answer while no primary is known. */
+export type SentinelTopic = "address" | "primary" | "replicas" | "sentinels" | "sentinel-ports";
 
 export type QuorumOrder =
   | MoveOrder
