@@ -1,6 +1,7 @@
 /** What the probes say. Data counts as current only once the server knows that it is. */
 import { rosterOf } from "../config/roster.ts";
 import { hasElectedData } from "../journal/position-notes.ts";
+import { LAGGING } from "../replication/lag-watch.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
 import type { Figures } from "./figures.ts";
 import { isClusterUp } from "./standing-metrics.ts";
@@ -30,10 +31,14 @@ export class Readiness {
     return hasLinked && replicationStatus.get("has_primary_data") !== 0 ? null : "syncing";
   }
 
-  /** Like `lacksFirstSync`, but a cluster's primary does not wait for the other shards. */
+  /**
+   * Like `lacksFirstSync`, but a cluster's primary does not wait for the other shards, and a replica
+   * fails again if it has long been unable to link to a live primary.
+   */
   lacksOwnSync(): string | null {
     const lack = this.lacksFirstSync();
-    return lack === "clusterdown" ? null : lack;
+    if (lack !== null && lack !== "clusterdown") return lack;
+    return this.figures.replicationStatus.get("is_shut_out") === 0 ? null : LAGGING;
   }
 
   /** Why the server has no current data to serve, or null. */

@@ -6,6 +6,7 @@
  */
 import type { Config } from "../config/config.ts";
 import type { ReplicationStatus } from "../observe/replication-status.ts";
+import { LAGGING } from "../replication/lag-watch.ts";
 import { type ProbeParts, probeBus } from "./bus/bus-probe.ts";
 import type { ClusterNode } from "./state/node.ts";
 
@@ -37,7 +38,8 @@ export class CopyCheck {
     const { myself, recovery, shardPeers } = state.view;
     if (myself.isReplica) {
       const hasLinked = status.get("primary_is_up") !== 0 || status.get("link_ended_at") !== 0;
-      return hasLinked && status.get("has_primary_data") !== 0 ? null : "syncing";
+      if (!hasLinked || status.get("has_primary_data") === 0) return "syncing";
+      return state.lag.isLagging ? LAGGING : null;
     }
     if (this.#isOutside) return this.#peersVerdict;
     // A replica that this node has not heard since its start may have replaced it.

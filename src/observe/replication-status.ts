@@ -32,6 +32,8 @@ const NAMES = [
   "primary_down_since",
   /** When the link last went down, by the monotonic clock. */
   "link_ended_at",
+  /** 1 if the primary has answered for two timeouts while the link was down, until it is up. */
+  "is_shut_out",
   /** 1 while the primary's replication stream is being received. */
   "primary_is_up",
   /** 1 if the data was replicated from the current primary, perhaps before a restart. */

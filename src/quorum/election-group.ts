@@ -10,6 +10,7 @@ import type { Clock, RandomSource, Timers } from "../env/env.ts";
 import type { Done } from "../env/files/disk.ts";
 import { OUTSIDE, type Parts } from "../replication/groups/earlier-scopes.ts";
 import type { DataOrder, Holding, Origin, Report } from "../replication/groups/group-data.ts";
+import { LAGGING, LagWatch } from "../replication/lag-watch.ts";
 import { compareRanks, NOTHING, type Rank } from "../replication/rank.ts";
 import type { CommitLease } from "../topology/commit-lease.ts";
 import type { ElectionEvent } from "../topology/election-event.ts";
@@ -147,6 +148,7 @@ export class ElectionGroup implements ElectionHost {
   waitText = "";
   /** See `Election.laggingMembers`. */
   lagging: readonly string[] = [];
+  private readonly lag: LagWatch<Rank> = new LagWatch();
   /** A generation from before the prefix was removed and added again; 0 for none. */
   private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
@@ -242,6 +244,7 @@ export class ElectionGroup implements ElectionHost {
   lacksCopy(): string | null {
     if (this.isLeftOut) return "unrelated data: see quorum_wait in INFO";
     if (!this.hasJoined) return this.election.hasPrimary ? "syncing" : "noquorum";
+    if (this.lag.isLagging) return LAGGING;
     return this.lineage.isInDoubt ? "new quorum: waiting for all members to join it" : null;
   }
 
@@ -383,6 +386,10 @@ export class ElectionGroup implements ElectionHost {
         if (message.answers >= 0) this.fence.heardStay(from);
         this.election.heard(from, message);
         return;
+      case "ANNOUNCE":
+        this.election.heard(from, message);
+        if (from === this.election.primary) this.watchLag(message.rank);
+        return;
       case "LEAVE":
         this.fence.heardLeave(from);
         this.election.heard(from, { ...message, verb: "HB", isEligible: false });
@@ -423,6 +430,12 @@ export class ElectionGroup implements ElectionHost {
       default:
         this.election.heard(from, message);
     }
+  }
+
+  private watchLag(primary: Rank): void {
+    const times = { nowMs: this.clock.monotonicMs(), timeoutMs: this.parts.settings.downAfterMs };
+    if (this.needsNoCopy) this.lag.reset();
+    else this.lag.heard({ own: this.known, primary }, compareRanks, times);
   }
 
   private heardParts(from: string, parts: Parts, asks: boolean): void {
@@ -598,6 +611,7 @@ export class ElectionGroup implements ElectionHost {
     const isEmpty = compareRanks(this.known, NOTHING) === 0;
     this.lineage.elected(isEmpty && !this.wasOwned && !this.acceptsLoss);
     this.hasOwned = true;
+    this.lag.reset();
     this.wasElectedToStandIn = !this.isCandidate();
     this.noteOwner();
     this.leaderTerm = null;

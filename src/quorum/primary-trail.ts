@@ -8,11 +8,11 @@
  *
  * A planned stop gives up nothing: the position of the last write then becomes the bound.
  */
+import { LAG_TIMEOUTS } from "../replication/lag-watch.ts";
 import { compareRanks, type Rank } from "../replication/rank.ts";
 
-/** In timeouts: the most that an election gives up, and the lag from which a member is reported. */
+/** In timeouts: the most that an election gives up. */
 const LOSS_TIMEOUTS = 10;
-const LAG_TIMEOUTS = 2;
 const SAMPLES_PER_TIMEOUT = 4;
 
 /** A rank that this member had as the primary. */

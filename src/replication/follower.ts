@@ -17,6 +17,7 @@ import { PeerDialer } from "../topology/peer-dialer.ts";
 import { Backoff } from "./backoff.ts";
 import { BatchedReads } from "./batched-reads.ts";
 import { type Agreement, type Introduction, loginWords, type SyncOffer } from "./handshake.ts";
+import { LAG_TIMEOUTS } from "./lag-watch.ts";
 import { isOtherHistory, NOT_ELECTED, type PrimaryEndpoint } from "./primary-endpoint.ts";
 import { showPrimary } from "./primary-row.ts";
 import type { ReceivedFile } from "./received-file.ts";
@@ -30,6 +31,9 @@ const REPL_INPUT = statIndex("net_repl_input_bytes");
 const SECOND_MS = 1000;
 /** Reading from the primary pauses while more than this many bytes wait to be applied. */
 const WAITING_BYTES_MAX: number = 32 << 20;
+
+/** Refusals by a primary that has an outage of its own. */
+const OUTAGE = /-(?:LOADING|NOMASTERLINK|MASTERDOWN)/;
 
 /** In addition, any state returns to "connect" when the link ends. */
 const NEXT_STATES: Readonly<Record<UpstreamState, readonly UpstreamState[]>> = {
@@ -108,6 +112,8 @@ export class Follower implements UpstreamHost {
   private readonly backoff: Backoff;
   private saidMs = 0;
   private heardMs = 0;
+  /** Since when the primary has answered every attempt while the link was down; else null. */
+  private shutOutSinceMs: number | null = null;
   /**
    * Only a full sync helps: the last snapshot could not be kept, or a command of the stream has
    * failed. Resuming before that command would fail again, and repeat part of its transaction.
@@ -194,6 +200,7 @@ export class Follower implements UpstreamHost {
 
   begin(endpoint: PrimaryEndpoint): void {
     this.endpoint = endpoint;
+    this.shutOutSinceMs = null;
     this.unsupported = null;
     this.backoff.reset();
     this.triedMs = Number.NEGATIVE_INFINITY;
@@ -233,8 +240,11 @@ export class Follower implements UpstreamHost {
     assert(isListed, `the link to the primary goes from ${this.state} to ${state}`);
     this.state = state;
     status.set("primary_is_up", state === "connected" ? 1 : 0);
-    if (state === "connected") status.set("primary_down_since", 0);
-    else if (wasUp) {
+    if (state === "connected") {
+      status.set("primary_down_since", 0);
+      status.set("is_shut_out", 0);
+      this.shutOutSinceMs = null;
+    } else if (wasUp) {
       status.set("link_ended_at", store.clock.monotonicMs());
       status.set("primary_down_since", store.clock.unixMs);
     }
@@ -268,7 +278,7 @@ export class Follower implements UpstreamHost {
     const { context } = this.parts;
     const endpoint = this.endpoint!;
     this.triedMs = this.nowMs;
-    this.heardMs = this.nowMs;
+    this.heardMs = this.triedMs;
     this.setState("connecting");
     context.log("notice", `Connecting to MASTER ${endpoint.host}:${endpoint.port}`);
     const lastSeen = (): string | undefined => context.groups?.lastSeenAt(endpoint.member);
@@ -365,6 +375,7 @@ export class Follower implements UpstreamHost {
     if (this.loader?.isReceived) return;
     const { log } = this.parts.context;
     log("warning", reason);
+    if (this.heardMs <= this.triedMs || OUTAGE.test(reason)) this.shutOutSinceMs = null;
     this.close();
     this.host.switchover.answered(false);
     if (this.endpoint === null) return;
@@ -388,6 +399,15 @@ export class Follower implements UpstreamHost {
     store.clock.refresh();
     this.heardMs = this.nowMs;
     status.set("primary_heard_at", store.clock.unixMs);
+    if (this.state !== "connected") this.noteShutOut();
+  }
+
+  private noteShutOut(): void {
+    const { cluster, config, replicationStatus } = this.parts.context;
+    const timeoutMs = config.number(cluster ? "cluster-node-timeout" : "quorum-down-after-ms");
+    this.shutOutSinceMs ??= this.heardMs;
+    if (this.heardMs - this.shutOutSinceMs >= LAG_TIMEOUTS * timeoutMs)
+      replicationStatus.set("is_shut_out", 1);
   }
 
   agreed(how: Agreement): void {

@@ -603,6 +603,7 @@ export class ReplicationManager {
     settings.publishConfig([{ name: "replicaof", text: "" }]);
     this.changeHistory({ primary: null });
     context.replicationStatus.set("has_gap", 0);
+    context.replicationStatus.set("is_shut_out", 0);
     if (hasGap || this.hasUnloggedWrites) this.persistence.outdated();
     this.persistence.refilled();
     context.log("notice", "MASTER MODE enabled");

@@ -3,6 +3,7 @@
  * in; messages and orders to the host go out. Every entry point ends in `#settle`, which updates
  * the cluster's health, nodes.conf and the rest of the process.
  */
+import { LagWatch } from "../../replication/lag-watch.ts";
 import { decode, kindOf } from "../bus/codec.ts";
 import {
   type Body,
@@ -37,6 +38,7 @@ import { Operations, type Refusal } from "./operations.ts";
 import { Pings } from "./pings.ts";
 import { Recovery } from "./recovery.ts";
 import { ReplicaMigration } from "./replica-migration.ts";
+import type { ReportedRank } from "./reported-rank.ts";
 import { Role } from "./role.ts";
 import { SlotMoveNotices } from "./slot-move-notices.ts";
 import type { View } from "./view.ts";
@@ -54,6 +56,7 @@ export class ClusterState {
   readonly election: Election;
   readonly operations: Operations;
   readonly sync: ShardSync | null;
+  readonly lag: LagWatch<ReportedRank> = new LagWatch();
   /** Messages received, by kind. */
   readonly received: number[] = PACKET_KINDS.map(() => 0);
   readonly #host: ClusterHost;
@@ -112,6 +115,7 @@ export class ClusterState {
     const { nowMs, settings } = this.view;
     const silenceMs = nowMs - this.#lastTickMs;
     this.#lastTickMs = nowMs;
+    if (this.view.myself.isPrimary) this.lag.reset();
     this.#introduceMyself();
     this.#health.pollClock();
     this.#pings.tick(silenceMs > settings.nodeTimeoutMs / 2);
@@ -329,6 +333,11 @@ export class ClusterState {
     if (!sender.says(MESSAGE_LOADING)) sender.loadingMs = view.nowMs;
     sender.messageFlags = header.messageFlags;
     noteEnding(view, sender, header);
+    if (sender === view.myself.primary && !sender.says(MESSAGE_LOADING)) {
+      const primary = { generation: header.generation, offset: header.offset };
+      const times = { nowMs: view.nowMs, timeoutMs: view.settings.nodeTimeoutMs };
+      this.lag.heard({ own: view.rank, primary }, view.rankOrder(), times);
+    }
     view.currentEpoch = Math.max(view.currentEpoch, header.currentEpoch);
     if (header.replicaOf === "" && header.configEpoch > sender.configEpoch) {
       sender.configEpoch = header.configEpoch;

@@ -1,0 +1,42 @@
+/**
+ * Whether a replica has long been behind a live primary, for `/readyz/copy`. Only the primary's own
+ * reports advance the time, so an outage neither raises the verdict nor lifts it.
+ */
+
+/** A replica lags once it has been behind for this many timeouts. */
+export const LAG_TIMEOUTS = 2;
+export const LAGGING = "lagging: this replica has long been behind its primary";
+
+export class LagWatch<Rank> {
+  isLagging = false;
+  /** What the primary had when the replica last reached a goal; null while it has everything. */
+  private goal: Rank | null = null;
+  private behindMs = 0;
+  private heardMs = 0;
+
+  /** The primary has just reported `primary`. `compare` is positive if its first rank is higher. */
+  heard(
+    { own, primary }: { own: Rank; primary: Rank },
+    compare: (a: Rank, b: Rank) => number,
+    { nowMs, timeoutMs }: { nowMs: number; timeoutMs: number },
+  ): void {
+    const { goal } = this;
+    const limitMs = LAG_TIMEOUTS * timeoutMs;
+    if (nowMs - this.heardMs <= timeoutMs) this.behindMs += nowMs - this.heardMs;
+    this.heardMs = nowMs;
+    if (compare(own, primary) >= 0) this.reset();
+    else if (goal === null || compare(own, goal) >= 0) {
+      // A replica that reaches each goal too late never catches up.
+      this.isLagging &&= this.behindMs >= limitMs;
+      this.goal = primary;
+      this.behindMs = 0;
+    } else if (compare(primary, goal) < 0) this.goal = primary;
+    else this.isLagging ||= this.behindMs >= limitMs;
+  }
+
+  /** The replica has caught up, or is promoted. */
+  reset(): void {
+    this.isLagging = false;
+    this.goal = null;
+  }
+}
