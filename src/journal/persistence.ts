@@ -309,14 +309,29 @@ export class FilePersistence implements Persistence {
   }
 
   save(done: Done): void {
-    const { context, hosting, unixSeconds } = this.parts;
-    if (!hosting.savesInBackground || !context.replication.hasBacklog) this.snapshot.save(done);
-    else if (this.locate !== null) this.snapshot.save(done, this.locate);
-    else {
-      // Only the journal's thread knows the position of a snapshot.
-      context.files.set("saving_since", unixSeconds());
-      context.services.replication.save(done);
-    }
+    if (this.savesElsewhere()) this.parts.context.services.replication.save(done);
+    else this.snapshot.save(done, this.locator);
+  }
+
+  startSave(started: () => void): void {
+    if (this.savesElsewhere()) this.parts.context.services.replication.startSave(started);
+    else this.snapshot.save(() => {}, this.locator, started);
+  }
+
+  private get savesPosition(): boolean {
+    const { context, hosting } = this.parts;
+    return hosting.savesInBackground && context.replication.hasBacklog;
+  }
+
+  private get locator(): Locate | null {
+    return this.savesPosition ? this.locate : null;
+  }
+
+  /** Only the journal's thread knows the position of a snapshot. If true, the caller must ask it. */
+  private savesElsewhere(): boolean {
+    if (!this.savesPosition || this.locate !== null) return false;
+    this.parts.context.files.set("saving_since", this.parts.unixSeconds());
+    return true;
   }
 
   flushed(): void {

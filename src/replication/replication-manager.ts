@@ -79,6 +79,7 @@ export type Restored = {
 export const TOKEN: Topic<null, string> = { name: "token" };
 export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
 export const SAVE: Topic<null, string | null> = { name: "save" };
+export const START_SAVE: Topic<null, null> = { name: "start-save" };
 /** Answered once the files are loaded. */
 export const RESTORED: Topic<null, Restored> = {
   name: "restored",
@@ -223,6 +224,7 @@ export class ReplicationManager {
     const { persistence } = this;
     rpcServer.on(RELOAD_LOG, (_, answer) => persistence.reloadLog(answer));
     rpcServer.on(SAVE, (_, answer) => persistence.save(answer));
+    rpcServer.on(START_SAVE, (_, answer) => persistence.startSave(() => answer(null)));
     rpcServer.on(RESTORED, (_, answer) => {
       this.orders.push(() => {
         const { position, restored } = persistence;

@@ -22,6 +22,7 @@ import {
   ReplicationManager,
   SAVE,
   SETTLE,
+  START_SAVE,
   TOKEN,
 } from "./replication-manager.ts";
 import { type NewReplica, SocketSender } from "./socket-passing.ts";
@@ -117,6 +118,10 @@ class ThreadReplication implements Replication {
 
   save(done: (error: string | null) => void): void {
     this.parts.journal.ask(SAVE, null, done);
+  }
+
+  startSave(started: () => void): void {
+    this.parts.journal.ask(START_SAVE, null, started);
   }
 
   reloadLog(done: (error: string | null) => void): void {

@@ -9,6 +9,7 @@ import type { Server, Session } from "../core/session.ts";
 import type { CommandSpec } from "../core/spec.ts";
 
 const IN_PROGRESS = "ERR Background save already in progress";
+const STARTED = "Background saving started";
 
 export const SAVE: CommandSpec = {
   name: "SAVE",
@@ -53,16 +54,21 @@ export const BGSAVE: CommandSpec = {
   history: [["3.2.2", "Takes `SCHEDULE`."]],
   differs: "Takes `CANCEL`, as Valkey does, which ends the snapshot under way.",
   locks: "none",
-  run({ server }: Session, args: Args, reply: Reply): void {
+  run(session: Session, args: Args, reply: Reply): void {
+    const { server } = session;
     if (args.count === 2 && args.is(1, "CANCEL")) {
       cancelSave(server, reply);
     } else if (args.count > 2 || (args.count === 2 && !args.is(1, "SCHEDULE"))) {
       reply.error(SYNTAX_ERROR);
     } else if (server.files.get("saving_since") !== 0) {
       reply.error(IN_PROGRESS);
-    } else {
+    } else if (session.isNested || session.isApplying) {
       server.services.persistence.save(() => {});
-      reply.simple("Background saving started");
+      reply.simple(STARTED);
+    } else {
+      // No write that follows the reply may get into the snapshot.
+      const answer = session.hold();
+      server.services.persistence.startSave(() => answer((late) => late.simple(STARTED)));
     }
   },
 };

@@ -20,6 +20,8 @@ export type SavePlan = {
   readonly choice?: KeyChoice;
   /** See `SnapshotPlan`. It may write more aux fields. */
   begun(to: RdbWriter): void;
+  /** See `SnapshotPlan`. */
+  tried?(): void;
   /**
    * Called at the same moment as `begun`. Once the journal reaches that moment, it passes `found` a
    * writer for the trailing aux fields. A small snapshot finishes sooner and waits for it.
@@ -71,6 +73,7 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
       });
       plan.begun(writer);
     },
+    tried: () => plan.tried?.(),
     flush: (flushed) => file.flush(flushed),
     done(error) {
       hasKeys = error === null;

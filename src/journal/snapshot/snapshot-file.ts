@@ -122,15 +122,18 @@ export class SnapshotFile {
     });
   }
 
-  save(done: Done, locate: Locate | null = null): void {
+  /** For `started`, see `PersistenceHost.startSave`. */
+  save(done: Done, locate: Locate | null = null, started: () => void = () => {}): void {
     const { context, hosting, locked, soon } = this.parts;
     if (!hosting.savesInBackground) {
-      locked(
-        () => this.saveLocked(done),
-        () => {},
-      );
+      locked(() => this.saveLocked(done), started);
       return;
     }
+    let isStarted = false;
+    const tried = (): void => {
+      if (!isStarted) started();
+      isStarted = true;
+    };
     let changes = 0;
     const ended = this.begin(() => changes, done);
     const isFinal = context.isFrozen;
@@ -146,6 +149,7 @@ export class SnapshotFile {
       isWanted: () => !isOvertaken() && (isFinal || !isCancelled()),
       path: this.path,
       isBase: false,
+      tried,
       begun: (to) => {
         changes = context.stats.sum("dirty");
         flushSaves = files.get("flush_saves");
@@ -159,13 +163,12 @@ export class SnapshotFile {
         else locate((position) => found((to) => writePosition(to, position)));
       },
       done(error: string | null) {
-        if (!isOvertaken()) {
-          ended(error);
-          return;
-        }
-        // The newer snapshot supersedes this one.
-        files.set("saving_since", 0);
-        done(files.get("save_failed") === 0 ? null : CANCELLED);
+        if (isOvertaken()) {
+          // The newer snapshot supersedes this one.
+          files.set("saving_since", 0);
+          done(files.get("save_failed") === 0 ? null : CANCELLED);
+        } else ended(error);
+        tried();
       },
     };
     // Deferred: the session may not be marked as waiting yet.

@@ -60,6 +60,8 @@ export type SnapshotPlan = {
    * at the matching log offset.
    */
   begun(): void;
+  /** Called without locks after each attempt to begin. One fails if another snapshot is running. */
+  tried?(): void;
   /** Once this is false the snapshot ends with `CANCELLED`, and makes way for the next. */
   isWanted(): boolean;
   /** Empties the writer. An error ends the snapshot. */
@@ -101,6 +103,7 @@ export class SnapshotJob {
       this.plan.begun();
     };
     const goOn = (): void => {
+      this.plan.tried?.();
       if (this.snapshot.isBegun) this.firstTurn();
       else after(BUSY_MS, () => this.begin());
     };

@@ -169,6 +169,8 @@ export type ReplicationHost = {
   unsettle(): void;
   /** Saves a snapshot with its place in the stream, on the thread that keeps the journal. */
   save(done: (error: string | null) => void): void;
+  /** Like `save`, but see `PersistenceHost.startSave`. */
+  startSave(started: () => void): void;
   /** DEBUG LOADAOF. */
   reloadLog(done: (error: string | null) => void): void;
   /** A replica with a bound on staleness needs to hear from this server often. */

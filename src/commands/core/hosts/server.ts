@@ -48,6 +48,11 @@ export type PersistenceHost = {
   /** Writes a snapshot. */
   save(done: (error: string | null) => void): void;
   /**
+   * Starts a snapshot. Calls back once its point in time is fixed, or it has failed, or it must wait
+   * for another snapshot.
+   */
+  startSave(started: () => void): void;
+  /**
    * DEBUG RELOAD: takes the dataset from the file, which is written first if `saves`; the keys
    * there are now go first if `empties`.
    */
