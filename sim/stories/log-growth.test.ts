@@ -19,12 +19,16 @@ function shortRuns(directives: Directives, end: "kill" | "SHUTDOWN", refusesBase
     stage.until(() => (server.phase === "running" ? null : "it does not start"));
     server.disk.refuses = (call, path) => refusesBases && call === "open" && path.endsWith(".rdb");
     assert.equal(server.ask("INCR", "runs"), String(run));
-    if (refusesBases && run === RUNS) assert.equal(figure(server, "aof_last_bgrewrite_status"), "err");
+    if (refusesBases && run === RUNS)
+      assert.equal(figure(server, "aof_last_bgrewrite_status"), "err");
     assert.equal(server.ask("SET", "k", "v".repeat(RUN_BYTES)), "OK");
     if (end === "kill") server.kill();
     else server.ask("SHUTDOWN");
     const parts = [...server.disk.files].filter(([path]) => path.includes("appendonlydir"));
-    most = Math.max(most, parts.reduce((sum, [, { size }]) => sum + size, 0));
+    most = Math.max(
+      most,
+      parts.reduce((sum, [, { size }]) => sum + size, 0),
+    );
     server.start();
   }
   return most;

@@ -57,7 +57,11 @@ test(`a log that is cut anywhere yields its whole entries (${seedText(seed)})`, 
 });
 
 const LONG: Buffer = Buffer.from(
-  encodeRequests([["MULTI"], ...new Array(2000).fill(["RPUSH", "list", "v".repeat(500)]), ["EXEC"]]),
+  encodeRequests([
+    ["MULTI"],
+    ...new Array(2000).fill(["RPUSH", "list", "v".repeat(500)]),
+    ["EXEC"],
+  ]),
 );
 
 test("a long transaction is not queued, whether it is whole or torn", (t) => {

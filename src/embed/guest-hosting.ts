@@ -2,9 +2,10 @@
  * An embedded store runs on its program's threads, which may end at any time. Its calls finish
  * without returning to the event loop.
  */
+
+import { warnApplication } from "../env/log.ts";
 import { nodeThread } from "../env/thread-life.ts";
 import { blockingBarrier } from "../server/dispatch/barrier.ts";
-import { warnApplication } from "../env/log.ts";
 import type { Hosting } from "../server/hosting.ts";
 import { NO_PEERS } from "../server/migrate-connections.ts";
 

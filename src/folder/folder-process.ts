@@ -18,7 +18,12 @@ import { detachedProcess, networkId } from "../env/process/detached.ts";
 import { processInfo } from "../env/process/process-info.ts";
 import { keepingAlive } from "../env/real-time.ts";
 import { systemTimers } from "../env/system.ts";
-import { checkLogHasManifest, checkLogIsRead, manifestPath, setOutdatedLogAside } from "../node/folder-log.ts";
+import {
+  checkLogHasManifest,
+  checkLogIsRead,
+  manifestPath,
+  setOutdatedLogAside,
+} from "../node/folder-log.ts";
 import { StartError } from "../node/start-error.ts";
 import type { Supervisor } from "../server/threads/main/supervisor.ts";
 import { VERSION } from "../version.ts";

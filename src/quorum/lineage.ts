@@ -4,8 +4,8 @@
  * Such a founding gets a random ID, like etcd's cluster ID. Each follower adopts its primary's.
  *
  * Invariant: members of different lineages exchange no other message, unless one of them has
- * nothing to lose. So neither can outvote or overwrite the other. A member without a copy that hears
- * two lineages sides with one of them, since it could not compare their ranks.
+ * nothing to lose. So neither can outvote or overwrite the other. A member without a copy that
+ * hears two lineages sides with one of them, since it could not compare their ranks.
  */
 
 /** The lineage of data that came from a backup, a single server or an earlier release. */

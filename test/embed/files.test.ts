@@ -38,7 +38,10 @@ describe("a store with a folder", () => {
     assert.equal(await warningsOf(true), "");
     assert.equal(await warningsOf(true), "");
     assert.match(await warningsOf(false), /has an append-only file, which this store neither/);
-    assert.match(await warningsOf(true), /Only the append-only file is loaded. The snapshot is kept/);
+    assert.match(
+      await warningsOf(true),
+      /Only the append-only file is loaded. The snapshot is kept/,
+    );
   });
 
   test("saves what it has when its first and last handles close, and loads it", async () => {

@@ -14,6 +14,7 @@ import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
 import { RETRY_MS } from "../../journal/aof/append-file.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
+import { warnApplication } from "../../env/log.ts";
 import { ignoredLogWarning } from "../../node/folder-log.ts";
 import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
@@ -196,10 +197,10 @@ export class StoreNode {
 
   /** Returns the error, or null. */
   private load(): string | null {
-    const { context, hosting, persistence } = this.handle.server;
+    const { context, persistence } = this.handle.server;
     const { config } = context;
     const warning = ignoredLogWarning(config);
-    if (warning !== null) hosting.alert(context, warning);
+    if (warning !== null) warnApplication(warning);
     if (config.text(config.appendOnly ? "appenddirname" : "dbfilename") === "") return null;
     return this.finish((done) => persistence.load(done));
   }

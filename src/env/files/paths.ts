@@ -1,5 +1,13 @@
 /** Paths as applications write them, for the layers that do not see Node's modules. */
-import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, statSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from "node:fs";
 import { dirname, resolve } from "node:path";
 
 export function absolutePath(...parts: string[]): string {

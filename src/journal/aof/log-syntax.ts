@@ -1,6 +1,7 @@
 /**
  * Checks that bytes are a prefix of a well-formed log, without keeping any. The request parser
- * cannot do that: it is as lenient as Redis's, and takes any line without a CR for an unfinished one.
+ * cannot do that: it is as lenient as Redis's, and takes any line without a CR for an
+ * unfinished one.
  */
 import { MULTIBULK_MAX } from "../../limits.ts";
 

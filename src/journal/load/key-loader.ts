@@ -16,8 +16,8 @@ import { H_SPANS_LIMIT } from "../../memory/layout.ts";
 import type { KeyHead } from "../../rdb/file.ts";
 import { RDB_MODULE_VALUE } from "../../rdb/module-value.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
-import { LongElements } from "./long-elements.ts";
 import { NO_MEMORY } from "./lack-of-memory.ts";
+import { LongElements } from "./long-elements.ts";
 
 const KEY = 1;
 const SHOWN_BYTES = 100;

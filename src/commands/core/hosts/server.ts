@@ -48,8 +48,8 @@ export type PersistenceHost = {
   /** Writes a snapshot. */
   save(done: (error: string | null) => void): void;
   /**
-   * Starts a snapshot. Calls back once its point in time is fixed, or it has failed, or it must wait
-   * for another snapshot.
+   * Starts a snapshot. Calls back once its point in time is fixed, or it has failed, or it must
+   * wait for another snapshot.
    */
   startSave(started: () => void): void;
   /**
