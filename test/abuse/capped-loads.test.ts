@@ -1,6 +1,7 @@
 /** What a server in a container has logged, it loads there: see `startCapped`. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { figure, until } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { startZeroHop } from "../support/servers.ts";
@@ -20,14 +21,31 @@ test("a script that overwrites more than the heap has free", async (t) => {
   assert.equal(await outcomeOf(client.call("EVAL", again, 0, valuesIn(40), "s", VALUE)), ":1");
 });
 
-test("scripts that fill the heap", { skip: !isLong }, async (t) => {
-  const client = await (await startCapped(t, { ...NO_REWRITES, maxmemory: 0 }))?.connect();
+test("expiries that move every record of a base", { skip: !isLong }, async (t) => {
+  const options = { ...NO_REWRITES, maxmemory: "100mb", threads: 1 };
+  const client = await (await startCapped(t, options, 300 << 20))?.connect();
   if (client === undefined) return;
-  let outcome = ":1";
-  for (let n = 0; outcome === ":1"; n++)
-    outcome = await outcomeOf(client.call("EVAL", WRITE, 0, valuesIn(15), `${n}:`, VALUE));
-  assert.match(outcome, /^-OOM /);
+  const each = (call: string): string => `for i = ARGV[1], ARGV[2] do redis.call(${call}) end`;
+  const set = each("'SET', 'session:' .. i, string.rep('v', 1000)");
+  for (let n = 0; n < 90_000; n += 1000) await client.call("EVAL", set, 0, n, n + 999);
+  await client.call("BGREWRITEAOF");
+  await until("the rewrite", async () => (await figure(client, "aof_rewrites")) === "2");
+  const expire = each("'EXPIRE', 'session:' .. i, 86400");
+  assert.equal(await outcomeOf(client.call("EVAL", expire, 0, 0, 89_999)), "$-1");
 });
+
+for (const appendonly of isLong ? ["yes", "no"] : []) {
+  test(`scripts that fill the heap, with appendonly ${appendonly}`, async (t) => {
+    const options = { ...NO_REWRITES, appendonly, maxmemory: 0 };
+    const client = await (await startCapped(t, options, 256 << 20))?.connect();
+    if (client === undefined) return;
+    let outcome = ":1";
+    for (let n = 0; outcome === ":1"; n++)
+      outcome = await outcomeOf(client.call("EVAL", WRITE, 0, 5000, `${n}:`, "v".repeat(1000)));
+    assert.match(outcome, /^-OOM /);
+    if (appendonly === "no") assert.equal(await outcomeOf(client.call("SAVE")), "+OK");
+  });
+}
 
 for (const appendonly of isLong ? ["yes", "no"] : ["yes"]) {
   test(`a load that lacks memory says so, with appendonly ${appendonly}`, async (t) => {

@@ -28,6 +28,7 @@ import { LogConsumer } from "./log-consumer.ts";
 import { LogFiles } from "./log-files.ts";
 import { type LogEvent, type LogState, nextLogState } from "./log-state.ts";
 import type { LogPart } from "./manifest.ts";
+import { ReplayRoom } from "./replay-room.ts";
 import { TornEndCheck } from "./torn-end.ts";
 import { TransactionEnds } from "./transaction-ends.ts";
 
@@ -130,6 +131,7 @@ export class AppendOnly {
     const session = new ApplySession(context, dispatcher);
     session.filterGuesses = guesses;
     this.hasDefaultsNote = false;
+    const room = new ReplayRoom(this.parts);
     const applier = new LogApplier({
       noted: (line, end) => {
         notes.readLine(line, end);
@@ -140,7 +142,8 @@ export class AppendOnly {
       dispatcher,
       session,
       splitsTransactions: true,
-      parallel: () => this.parts.replay,
+      parallel: () => room.parallel(),
+      mustWait: () => room.mustWait(),
       mayDiffer: () => true,
       failed: (command, error, offset) =>
         log("warning", `${name}: ${command} at offset ${offset} has failed: ${error}`),
@@ -161,6 +164,7 @@ export class AppendOnly {
       notes.endFile(applier.applied);
       applier.release();
       ends.close();
+      room.release();
       const end: Done = (error) => done(error === null ? null : `${name}: ${error}`);
       if (problem !== null) end(`${problem}, at offset ${good}${applier.isGarbled ? GARBLED : ""}`);
       // Even a snapshot of no keys has a header.

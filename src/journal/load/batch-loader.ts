@@ -6,6 +6,7 @@ import { KeyHead } from "../../rdb/file.ts";
 import { RdbReader } from "../../rdb/reader.ts";
 import type { SharedLoad } from "../../server/threads/control/control-entry.ts";
 import { KeyLoader } from "./key-loader.ts";
+import { overdrawing } from "./lack-of-memory.ts";
 import {
   B_EXPIRED,
   B_KEYS,
@@ -88,7 +89,9 @@ export class BatchLoader {
     const { isApplying } = store;
     const { expired, keys } = loader;
     store.setApplying(this.keepsExpired);
-    for (let at = start; at < end && loader.problem === ""; ) at = this.loadRecord(at);
+    overdrawing(store.heap.pool, () => {
+      for (let at = start; at < end && loader.problem === ""; ) at = this.loadRecord(at);
+    });
     store.setApplying(isApplying);
     store.heap.work.settle(false);
     words[row + B_KEYS] = loader.keys - keys;

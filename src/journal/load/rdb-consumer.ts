@@ -11,6 +11,7 @@ import { atOnce, type JournalDeps } from "../log/journal-deps.ts";
 import { KeyDelay } from "../snapshot/key-delay.ts";
 import { BatchLoader } from "./batch-loader.ts";
 import type { FileConsumer } from "./file-feed.ts";
+import { overdrawing } from "./lack-of-memory.ts";
 import { QUEUE_BYTES } from "./load-queue.ts";
 import type { RdbLoader } from "./rdb-loader.ts";
 
@@ -71,7 +72,9 @@ export class RdbConsumer implements FileConsumer {
     const before = this.taken;
     const load = (): void => {
       if (this.keepsExpired) store.setApplying(true);
-      this.taken = before + loader.take(bytes, view, this.taken - before, length);
+      overdrawing(store.heap.pool, () => {
+        this.taken = before + loader.take(bytes, view, this.taken - before, length);
+      });
       if (this.keepsExpired) store.setApplying(false);
     };
     const run = (): void => {

@@ -1,0 +1,49 @@
+/**
+ * Keeps the heap ready for the next commands of a load, which lays keys out in another order than
+ * the server that logged them.
+ *
+ * - A command that is never refused, such as EXPIRE, may still move a record, and nothing compacts
+ *   for it. So the load compacts.
+ * - A script may have filled the heap to its last span, where a single command would be refused.
+ *   So the load may overdraw the heap, in memory that no client is using yet.
+ */
+import { SPAN_BYTES } from "../../limits.ts";
+import { H_SPANS_USED } from "../../memory/layout.ts";
+import type { JournalDeps } from "../log/journal-deps.ts";
+import type { ParallelReplay } from "../replay/parallel-replay.ts";
+import { REQUESTS_MAX } from "../replay/replay-batch.ts";
+
+/** More than the admission of a command asks for, unless it has a long argument. */
+const COMMAND_BYTES: number = 2 << 20;
+/** A batch cannot compact, and each of its commands may move a record of up to a span. */
+const BATCH_BYTES_MAX: number = REQUESTS_MAX * SPAN_BYTES;
+
+export class ReplayRoom {
+  private readonly parts: JournalDeps;
+
+  constructor(parts: JournalDeps) {
+    this.parts = parts;
+  }
+
+  /** Before each command. True while it must wait for compaction. */
+  mustWait(): boolean {
+    const { context, dispatcher } = this.parts;
+    const { pool } = context.store.heap;
+    pool.mayOverdraw = false;
+    if (pool.allows(COMMAND_BYTES)) return false;
+    if (dispatcher.memory.awaitsBlock(COMMAND_BYTES)) return true;
+    pool.mayOverdraw = true;
+    return false;
+  }
+
+  /** Null unless a whole batch is sure to fit. */
+  parallel(): ParallelReplay | null {
+    const { control, heap } = this.parts.context.store;
+    const bytes = Math.min(control[H_SPANS_USED]! * SPAN_BYTES, BATCH_BYTES_MAX);
+    return heap.pool.allows(bytes) ? this.parts.replay : null;
+  }
+
+  release(): void {
+    this.parts.context.store.heap.pool.mayOverdraw = false;
+  }
+}
