@@ -11,10 +11,13 @@ import { Journal } from "../../src/journal/log/journal.ts";
 import { JournalWriter } from "../../src/journal/log/journal-writer.ts";
 import { LeaseCheck } from "../../src/journal/log/lease-check.ts";
 import { RingWriter } from "../../src/journal/log/ring.ts";
+import { StoreContext } from "../../src/keyspace/context.ts";
 import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/snapshot/kept-values.ts";
 import { ReplicationStatus } from "../../src/observe/replication-status.ts";
+import { Departure } from "../../src/quorum/departure.ts";
 import { ElectionGroup } from "../../src/quorum/election-group.ts";
 import { PrimaryTrail } from "../../src/quorum/primary-trail.ts";
+import { WriteFence } from "../../src/quorum/write-fence.ts";
 import { Primary } from "../../src/replication/primary.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
@@ -163,5 +166,24 @@ test("planted: a lease that outlasts a sleep", async (t) => {
 
 test("planted: an empty member that is ready", async (t) => {
   plant(t, ElectionGroup.prototype, "lacksCopy", () => null);
-  await assertFound(t, "quorum-pods", 2, /is ready, but empty/);
+  await assertFound(t, "quorum-pods", 3, /is ready, but empty/);
+});
+
+test("planted: a primary that lets the last member of its majority go, and writes on", async (t) => {
+  plant(t, WriteFence.prototype, "update", () => {});
+  plant(t, Departure.prototype, "begin", (_takesWrites: boolean, done: () => void) => done());
+  await assertFound(t, "quorum-stops", 9, /is lost/);
+});
+
+test("planted: a cluster's primary that shuts down without its final rank", async (t) => {
+  plant(t, ClusterMember.prototype, "leave", (_how: unknown, done: () => void) => done());
+  await assertFound(t, "cluster-stops", 36, /is lost/);
+});
+
+test("planted: expiry that cannot count from before the start", async (t) => {
+  const startSeconds = 1_800_000_000;
+  plant(t, StoreContext.prototype, "expirySeconds", (unixMs: number) =>
+    Math.max(Math.floor(unixMs / 1000), startSeconds),
+  );
+  await assertFound(t, "quorum-stops", 6, /keeps expired/);
 });

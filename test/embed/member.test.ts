@@ -71,6 +71,27 @@ test("the writer dies, the fallback takes over, the writer returns", async (t) =
   await untilGives(() => reader.incr("billing:n"), 4);
 });
 
+test("the close() that ends the majority stops the writes at once, and keeps the last", async (t) => {
+  const stores: Store[] = [];
+  t.after(() => Promise.all(stores.map((store) => store.close())));
+  const [a, b, c] = await planTrio(t, {});
+  const start = (member: Member, replicaPriority: number): Store => {
+    stores.push(open({ ...optionsOf(member), replicaPriority }));
+    return stores.at(-1)!;
+  };
+  const [primary, first, second] = [start(a, 100), start(b, 0), start(c, 0)];
+  await untilGives(() => primary.incr("n"), 1);
+  await untilGives(() => second.get("n"), "1");
+  await first.close();
+  assert.equal(primary.incr("n"), 2);
+  await second.close();
+  assert.throws(() => primary.incr("n"), { code: "NOREPLICAS" });
+  await primary.close();
+  const successor = start(b, 100);
+  start(c, 0);
+  await untilGives(() => successor.incr("n"), 3);
+});
+
 test("close() lets a follower catch up with a large flush", async (t) => {
   let owner: Store | undefined;
   t.after(() => owner?.close());

@@ -191,6 +191,8 @@ export class StoreNode {
     const how = { limitMs: config.number("shutdown-timeout") * 1000, keepsData: true };
     return new Promise((resolve) => {
       const ask = (): void => services.process.leave(how, resolve);
+      // A synchronous close ends the member meanwhile.
+      this.releases.push(resolve);
       if (groups === null || handle.row > 0 || !handle.guarded(ask)) resolve();
     });
   }
