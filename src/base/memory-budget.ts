@@ -42,6 +42,8 @@ export type BudgetHost = {
 
 export class MemoryBudget {
   readonly isLimited: boolean;
+  /** The free bytes at the last measurement, less what was allocated since. */
+  estimatedLeft: number = Number.POSITIVE_INFINITY;
   private readonly container: Container;
   private readonly host: BudgetHost;
   /** Bytes that were granted since the last measurement. */
@@ -104,6 +106,16 @@ export class MemoryBudget {
     return false;
   }
 
+  /** Counts memory that could not be refused, such as a client's input or a piece of the log. */
+  allocated(bytes: number): void {
+    if (!this.isLimited) return;
+    this.estimatedLeft -= bytes;
+    this.unmeasured += bytes;
+    if (this.unmeasured < LARGE_BYTES) return;
+    this.unmeasured = 0;
+    this.collectIfDue();
+  }
+
   /** A refused command gives up much memory, so another collection is worth trying. */
   abandoned(): void {
     this.isFutile = false;
@@ -117,24 +129,43 @@ export class MemoryBudget {
   /** Call it many times a second. No thread can collect another's garbage, so each does in time. */
   tend(): void {
     if (!this.isLimited) return;
-    const { container } = this;
     this.isFutile = false;
-    const resident = container.residentBytes();
-    this.collectedTo = Math.min(this.collectedTo, resident);
-    const garbage = Math.max(this.uncollected, resident - this.collectedTo);
-    if (garbage >= Math.max(GARBAGE_BYTES, (container.limitBytes - resident) / 4)) this.collect();
+    const resident = this.collectIfDue();
     this.shrunkTo = Math.min(this.shrunkTo, resident);
-    const isNearLimit = this.unused(resident) < 0;
-    if (!isNearLimit || resident - this.shrunkTo < REGROWN_BYTES || !this.isExhausted) return;
     // Free pages add up in V8 and malloc even if nobody asks for room.
-    this.host.discardIdle();
-    container.shrink();
-    this.shrunkTo = container.residentBytes();
+    if (this.isExhausted && resident - this.shrunkTo >= REGROWN_BYTES) this.shrink();
   }
 
-  /** The process has used half of its margin, and must give memory up. */
+  /** Measures the process, and returns its resident bytes. */
+  private collectIfDue(): number {
+    let resident = this.container.residentBytes();
+    this.collectedTo = Math.min(this.collectedTo, resident);
+    const garbage = Math.max(this.uncollected, resident - this.collectedTo);
+    if (garbage >= Math.max(GARBAGE_BYTES, (this.container.limitBytes - resident) / 4)) {
+      this.collect();
+      resident = this.collectedTo;
+    }
+    this.estimatedLeft = this.usableBytes - resident;
+    return resident;
+  }
+
+  /** Slow: returns all that the process does not need to the system. */
+  shrink(): void {
+    this.host.discardIdle();
+    this.container.shrink();
+    this.uncollected = 0;
+    this.shrunkTo = this.container.residentBytes();
+    this.estimatedLeft = this.usableBytes - this.shrunkTo;
+  }
+
+  /** By the estimate, the process has used half of its margin, and must give memory up. */
   get isExhausted(): boolean {
-    return this.unused() < -MARGIN_BYTES / 2;
+    return this.estimatedLeft < -MARGIN_BYTES / 2;
+  }
+
+  /** The limit, less the margins. */
+  get usableBytes(): number {
+    return this.container.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES;
   }
 
   /** Whether there is room for what cannot ask as it grows, such as a thread or a replica's lag. */
@@ -165,11 +196,8 @@ export class MemoryBudget {
   /** The bytes that are free now, without collecting garbage. */
   left(): number {
     const ofOthers = Atomics.load(this.host.promised, 0) - this.promised;
-    return this.unused() - ofOthers * LARGE_BYTES;
-  }
-
-  private unused(resident: number = this.container.residentBytes()): number {
-    return this.container.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES - resident;
+    this.estimatedLeft = this.usableBytes - this.container.residentBytes();
+    return this.estimatedLeft - ofOthers * LARGE_BYTES;
   }
 
   /** What this thread was granted earlier has been written by now. */

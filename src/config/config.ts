@@ -42,8 +42,6 @@ export class Config {
   readonly host: ConfigHost;
   /** Counts the calls of `apply`. */
   generation = 0;
-  /** Counts the changes of `tls-` directives. */
-  tlsGeneration = 0;
   /** Absolute path of the file it was loaded from, or empty. */
   file = "";
   /** Connections the server has room for; CONFIG SET maxclients may not go beyond. */
@@ -165,7 +163,6 @@ export class Config {
   apply(changes: readonly Change[]): void {
     for (const { name, text, shownOnly } of changes) {
       assert(this.#texts.has(name), `no directive ${name}`);
-      if (name.startsWith("tls-")) this.tlsGeneration++;
       if (name === "reported-redis-version") this.#hasOwnVersion = true;
       if (shownOnly === true) {
         this.#shown.set(name, text);

@@ -1,7 +1,7 @@
 /**
- * TLS as the directives describe it. Each thread reads the certificates when it first needs them,
- * and again after any CONFIG SET of a `tls-` directive or once `tls-auto-reload-interval` has
- * passed. Connections that are open keep the old ones.
+ * TLS as the directives describe it. The certificates are read once at the start and at each CONFIG
+ * SET of a `tls-` directive, and all threads adopt them. A thread reads the files by itself only
+ * once `tls-auto-reload-interval` has passed. Connections that are open keep the old ones.
  */
 
 import type { Link, LinkHandler } from "../env/env.ts";
@@ -68,37 +68,38 @@ export function tlsProblem(config: Config, changes: readonly Change[] = []): str
   return typeof result === "string" ? `Failed to configure TLS: ${result}` : null;
 }
 
-type Loaded = { generation: number; sinceMs: number; contexts: TlsContexts };
+/** `contexts` is made at the first use. */
+type Loaded = { sinceMs: number; readonly options: TlsOptions; contexts?: TlsContexts };
 
 const loaded = new WeakMap<Config, Loaded>();
-const inherited = new WeakMap<Config, TlsOptions>();
 
-/** What the files hold now. Null if nothing uses TLS, or if they are unusable. */
-export function readTls(config: Config): TlsOptions | null {
-  const contexts = load(config, []);
-  return typeof contexts === "string" ? null : (contexts?.options ?? null);
+/** What the files hold now. Undefined if nothing uses TLS, or if they are unusable. */
+export function readTls(config: Config, changes: readonly Change[] = []): TlsOptions | undefined {
+  const contexts = load(config, changes);
+  return typeof contexts === "string" ? undefined : contexts?.options;
 }
 
-/** For a thread that has not read the files yet, in case they are unusable by then. */
-export function inheritTls(config: Config, options: TlsOptions): void {
-  inherited.set(config, options);
+/** Serves these certificates from now on. With `mayBeOld`, a reload by the interval is due. */
+export function adoptTls(config: Config, options: TlsOptions | undefined, mayBeOld = false): void {
+  const sinceMs = mayBeOld ? Number.NEGATIVE_INFINITY : systemWaiting.now();
+  if (options !== undefined) loaded.set(config, { sinceMs, options });
 }
 
 /** If the files have become unusable since they were checked, the contexts from before serve on. */
 function contextsOf(config: Config, log: Log): TlsContexts | undefined {
-  const generation = config.tlsGeneration;
-  const nowMs = systemWaiting.now();
-  const intervalMs = config.number("tls-auto-reload-interval") * 1000 || Number.POSITIVE_INFINITY;
-  const last = loaded.get(config);
-  if (last?.generation === generation && nowMs - last.sinceMs < intervalMs) return last.contexts;
-  const contexts = load(config, []);
-  if (typeof contexts === "string") log("warning", `Failed to configure TLS: ${contexts}`);
-  else if (contexts !== null) loaded.set(config, { generation, sinceMs: nowMs, contexts });
-  if (last !== undefined) last.sinceMs = nowMs;
-  const before = inherited.get(config);
-  if (before !== undefined && !loaded.has(config))
-    loaded.set(config, { generation, sinceMs: nowMs, contexts: openTls(before) });
-  return loaded.get(config)?.contexts;
+  const sinceMs = systemWaiting.now();
+  const intervalMs = config.number("tls-auto-reload-interval") * 1000;
+  let last = loaded.get(config);
+  if (last === undefined || (intervalMs > 0 && sinceMs - last.sinceMs >= intervalMs)) {
+    const contexts = load(config, []);
+    if (typeof contexts === "string") log("warning", `Failed to configure TLS: ${contexts}`);
+    else if (contexts !== null) last = { sinceMs, options: contexts.options, contexts };
+    if (last === undefined) return undefined;
+    last.sinceMs = sinceMs;
+    loaded.set(config, last);
+  }
+  last.contexts ??= openTls(last.options);
+  return last.contexts;
 }
 
 /** Offers a link with TLS on it, and returns the handler for the bare one; null to close that. */

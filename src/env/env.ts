@@ -67,6 +67,8 @@ export type Link = {
   inTransit?(): number;
   /** Bytes that it has received, and keeps until it is resumed. */
   keptInput?(): number;
+  /** While memory is short: takes at most 16 KiB from the socket before the handler can pause. */
+  limitReads?(isOn: boolean): void;
   /** Stops and resumes reading. */
   pause(): void;
   resume(): void;
@@ -87,6 +89,8 @@ export type Link = {
   detach?(): readonly Uint8Array[] | null;
   /** From now on each write goes to the kernel at once, and not at the end of the turn. */
   stopBatching?(): void;
+  /** It will carry a replication stream, which is worth larger buffers than a client gets. */
+  carryStream?(): void;
   readonly isSecure?: true;
   /** It carries the commands of HTTP requests. */
   readonly isHttp?: true;

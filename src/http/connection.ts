@@ -5,6 +5,7 @@ import type { Config } from "../config/config.ts";
 import type { Link } from "../env/env.ts";
 import type { HttpConnection, HttpResponse, HttpStream } from "../env/sockets/http/link-http.ts";
 import { REST_BODY_BYTES_MAX, REST_PIPELINED_MAX } from "../limits.ts";
+import { SHORT_REQUEST_BYTES, SMALL_BYTES } from "../server/session/memory-pressure.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { Access, FROM_A_PAGE } from "./access.ts";
 import { Exchange, formatOf, refuse } from "./exchange.ts";
@@ -43,6 +44,7 @@ export class RestConnection implements HttpConnection, SessionEvents {
     const count = this.responses.push(response);
     if (count === 1) this.begin(response);
     else if (count > REST_PIPELINED_MAX) this.stream.destroy();
+    else if (this.session.isShortOfMemory) this.session.holdInput(true);
   }
 
   get isAnswering(): boolean {
@@ -62,9 +64,11 @@ export class RestConnection implements HttpConnection, SessionEvents {
   private readonly finished = (): void => {
     this.exchange = null;
     this.responses.shift();
+    if (this.session.client !== null) this.session.holds(0);
     // The session may have stopped while a long response was on its way.
     this.session.client?.onDrain();
     const [next] = this.responses;
+    if (next === undefined) this.session.holdInput(false);
     if (next !== undefined) this.begin(next);
     else if (this.session.ending !== null) this.stream.end();
   };
@@ -83,8 +87,28 @@ export class RestConnection implements HttpConnection, SessionEvents {
       refusal ??= WRONG_METHOD;
     }
     if (Number(headers["content-length"]) > REST_BODY_BYTES_MAX) refusal ??= TOO_LONG;
-    if (refusal === null) readBody(request, (body) => this.run(response, target, body));
+    if (refusal === null) this.read(response, target);
     else this.refuse(response, refusal);
+  }
+
+  /** While memory is short, a long body stays in the socket. */
+  private read(response: HttpResponse, target: Target): void {
+    const { session } = this;
+    const { headers } = response.req;
+    if (response.headersSent || this.responses[0] !== response) return;
+    const declared = Number(headers["content-length"] ?? 0);
+    const isLong = declared > SHORT_REQUEST_BYTES || headers["transfer-encoding"] !== undefined;
+    if (isLong && session.client!.mustWaitForMemory()) {
+      session.holdInput(true);
+      session.whenResumed(() => this.read(response, target));
+      return;
+    }
+    if (this.responses.length === 1) session.holdInput(false);
+    // A long body counts as begun before it arrives.
+    const expected = Math.min(declared, SMALL_BYTES + 1);
+    const grown = (length: number): void => session.holds(Math.max(length, expected));
+    grown(0);
+    readBody(response.req, grown, (body) => this.run(response, target, body));
   }
 
   private run(response: HttpResponse, target: Target, body: Buffer | null): void {
@@ -132,13 +156,18 @@ export class RestConnection implements HttpConnection, SessionEvents {
 }
 
 /** Calls back with null as soon as the body is too long. */
-function readBody(request: HttpResponse["req"], done: (body: Buffer | null) => void): void {
+function readBody(
+  request: HttpResponse["req"],
+  grown: (length: number) => void,
+  done: (body: Buffer | null) => void,
+): void {
   const chunks: Buffer[] = [];
   let length = 0;
   request.on("data", (chunk: Buffer) => {
     length += chunk.length;
     if (length <= REST_BODY_BYTES_MAX) {
       chunks.push(chunk);
+      grown(length);
       return;
     }
     request.removeAllListeners("data").removeAllListeners("end");

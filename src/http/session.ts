@@ -2,12 +2,14 @@
  * The client that an HTTP connection is to the server: an ordinary session, on a link that ends
  * here. A session writes in the middle of the server's work, so its replies are passed on later.
  */
+
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
 import type { Link } from "../env/env.ts";
 import { feedInput } from "../env/sockets/buffers/feed-input.ts";
 import { soon } from "../env/system.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
+import { SMALL_BYTES } from "../server/session/memory-pressure.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { NOT_LOOPBACK } from "./access.ts";
 import { Refusal } from "./refusal.ts";
@@ -50,13 +52,17 @@ export class RestSession implements Link {
   ending: Refusal | null = null;
   /** Returns a function that cancels the call. */
   readonly after: (ms: number, run: () => void) => () => void;
+  /** Calls back in line with the sessions that are parked. */
+  readonly whenResumed: (resume: () => void) => void;
   private readonly events: SessionEvents;
+  private readonly wire: Link;
   private readonly replies: ReplySplitter = new ReplySplitter();
   /** Bytes that the replies to the current request may still have. */
   private room: number = REST_REPLY_BYTES_MAX;
   /** The current request has no last reply. */
   isStreaming = false;
   private isDeliveryDue = true;
+  private isInputHeld = false;
 
   constructor(server: ServerThread, link: Link, events: SessionEvents) {
     this.remote = link.remote;
@@ -64,7 +70,9 @@ export class RestSession implements Link {
     this.descriptor = link.descriptor;
     if (link.isSecure) this.isSecure = true;
     this.events = events;
+    this.wire = link;
     this.after = (ms, run) => server.host.after(ms, run);
+    this.whenResumed = (resume) => server.registry.parked({ resume });
     this.client = server.connect(this, -1, false);
     this.isDeliveryDue = false;
     if (this.client === null) {
@@ -94,6 +102,25 @@ export class RestSession implements Link {
     if (this.ending === null) feedInput(this.client!, text);
   }
 
+  get isShortOfMemory(): boolean {
+    return this.client !== null && this.client.host.pressure.level !== "none";
+  }
+
+  /** Node would buffer much of a request that has to wait, where nothing counts it. */
+  holdInput(isOn: boolean): void {
+    if (isOn) this.wire.pause();
+    else if (this.isInputHeld) this.wire.resume();
+    this.isInputHeld = isOn;
+  }
+
+  /** Counts the bytes that the current request holds outside of its session. */
+  holds(bytes: number): void {
+    const { input, shown } = this.client!;
+    const isShown = Math.max(bytes, input.httpBytes) > SMALL_BYTES;
+    input.httpBytes = bytes;
+    if (isShown) shown.publishUse();
+  }
+
   private deliverSoon(): void {
     if (this.isDeliveryDue) return;
     this.isDeliveryDue = true;
@@ -106,7 +133,11 @@ export class RestSession implements Link {
     if (this.isStreaming) this.room = REST_REPLY_BYTES_MAX;
     for (let reply = replies.next(); reply !== null; reply = replies.next()) events.reply(reply);
     this.isDeliveryDue = false;
-    if (events.unsent() > 0) this.client?.shown.publishUse();
+    if (this.client !== null && events.unsent() > 0) {
+      // The replies are output now.
+      this.client.input.httpBytes = 0;
+      this.client.shown.publishUse();
+    }
     if (this.ending !== null) events.ended(this.ending);
   }
 
@@ -114,6 +145,8 @@ export class RestSession implements Link {
     this.room -= end - start;
     if (this.room < 0) this.ending ??= TOO_LONG;
     if (this.ending === null) this.replies.push(Buffer.from(source.subarray(start, end)));
+    // The constructor has no client yet when the server refuses the connection.
+    if (this.client && !this.isStreaming) this.holds(this.client.input.httpBytes + end - start);
     this.deliverSoon();
     return true;
   }
@@ -129,6 +162,10 @@ export class RestSession implements Link {
 
   unsent(): number {
     return this.events.unsent();
+  }
+
+  limitReads(isOn: boolean): void {
+    this.wire.limitReads?.(isOn);
   }
 
   pause(): void {}

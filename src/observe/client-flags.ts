@@ -17,3 +17,5 @@ export const FLAG_TRACKING: number = 1 << 11;
 export const FLAG_BROADCAST: number = 1 << 12;
 /** CLIENT CAPA redirect; shown as a field of its own. */
 export const FLAG_REDIRECTS: number = 1 << 13;
+/** It uses TLS. Not shown. */
+export const FLAG_SECURE: number = 1 << 14;

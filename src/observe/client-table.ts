@@ -21,12 +21,20 @@
  */
 
 import { cString, latin1, writeLatin1 } from "../base/bytes.ts";
-import { FLAG_BLOCKED, FLAG_CLOSING, FLAG_NO_EVICT, FLAG_UNBLOCKED } from "./client-flags.ts";
+import {
+  FLAG_BLOCKED,
+  FLAG_CLOSING,
+  FLAG_NO_EVICT,
+  FLAG_SECURE,
+  FLAG_UNBLOCKED,
+} from "./client-flags.ts";
 import { ClientMoves, THREAD_BITS } from "./client-moves.ts";
 
 export const ROW_BYTES = 1088;
 /** Memory of an idle client: its row, plus the overhead measured by `npm run bench -- rest`. */
 export const CLIENT_BYTES: number = ROW_BYTES + 12 * 1024;
+/** What TLS adds to that, once the client has sent and received long values. */
+export const TLS_BYTES: number = 60 * 1024;
 /** The header has the last id in 64 bits, then the connected clients, then `usedRows`. */
 const HEADER_BYTES = 64;
 const CONNECTED = 2;
@@ -137,7 +145,12 @@ export type ClientSize = {
 /** Bytes that the client of a row takes. */
 export function rowMemory(client: ClientRow): number {
   const { queryBytes, queryFreeBytes, outputBytes, argumentBytes } = client;
-  return CLIENT_BYTES + queryBytes + queryFreeBytes + outputBytes + argumentBytes;
+  const buffers = queryBytes + queryFreeBytes + outputBytes + argumentBytes;
+  return CLIENT_BYTES + tlsBytes(client.flags) + buffers;
+}
+
+function tlsBytes(flags: number): number {
+  return (flags & FLAG_SECURE) === 0 ? 0 : TLS_BYTES;
 }
 
 export function clientTableBytes(rows: number): number {
@@ -471,6 +484,7 @@ export class ClientTable {
         id,
         thread: this.threadOf(row),
         bytes:
+          tlsBytes(flags) +
           this.i32[at + 12]! +
           this.i32[at + 13]! +
           this.i32[at + 15]! +

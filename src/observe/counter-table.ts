@@ -58,6 +58,10 @@ const TABLE = {
     counter: "memory_waits_total",
     help: "Times that a session was set aside until keys were evicted.",
   },
+  buffer_waits: {
+    counter: "buffer_waits_total",
+    help: "Times that a session was set aside until other clients' buffers had drained.",
+  },
   dirty: {
     gauge: "rdb_changes_since_last_save",
     help: "Changes of keys since the last snapshot, or the start. The first sample holds them all.",

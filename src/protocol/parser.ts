@@ -123,6 +123,11 @@ export class Parser {
     return this.state === IDLE ? 0 : this.used + this.lineBytes;
   }
 
+  /** Bytes that the request under way has, or has a block for, until `finish`. */
+  get heldBytes(): number {
+    return this.argumentBytes + (this.big === null ? this.unparsed : this.bulkLength);
+  }
+
   /** Bytes of memory that are taken for requests, heap blocks included. */
   get capacity(): number {
     const { args, big, heap, buffer } = this;

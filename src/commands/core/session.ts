@@ -96,6 +96,8 @@ export type Session = {
   hold(): (write: (reply: Reply) => void) => void;
   /** Adds a listening client's pending pushes to its replies. */
   writeEvents?(reply: Reply): void;
+  /** Whether memory allows a command on data: ADMITTED, LATER, or REFUSED for this connection. */
+  admitData?(): number;
   /** Within EXEC: discards the reply from `mark` on, if CLIENT REPLY has muted the session. */
   trimMuted?(reply: Reply, mark: number): void;
   /** The client connected to `sentinel-port`. */

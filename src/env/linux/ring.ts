@@ -78,8 +78,11 @@ export type Ring = {
 
   /** Returns a buffer to the pool. */
   offer(buffer: number): void;
-  /** Receives into the pool until a completion `isLast`. */
-  receive(descriptor: number, tag: number): void;
+  /**
+   * Receives into the pool until a completion `isLast`. With `isPaced`, it fills at most one buffer
+   * for each `enter`.
+   */
+  receive(descriptor: number, tag: number, isPaced?: boolean): void;
   cancelReceive(tag: number): void;
   send(descriptor: number, tag: number, at: number, length: number): void;
   /** Completes once, when the descriptor is readable. It must be the same one each time. */

@@ -50,6 +50,7 @@ function operation(opcode: number, flags = 0, priority = 0): number {
 
 const SILENT = KERNEL.IOSQE_CQE_SKIP_SUCCESS;
 const OP_SEND = operation(KERNEL.IORING_OP_SEND, SILENT);
+const OP_RECEIVE_ONCE = operation(KERNEL.IORING_OP_RECV, KERNEL.IOSQE_BUFFER_SELECT);
 const OP_RECEIVE = operation(
   KERNEL.IORING_OP_RECV,
   KERNEL.IOSQE_BUFFER_SELECT,
@@ -201,9 +202,9 @@ export class Uring implements Ring {
     this.submissions[index + 1] = kind;
   }
 
-  receive(descriptor: number, tag: number): void {
+  receive(descriptor: number, tag: number, isPaced = false): void {
     assert(descriptor >= 0, "no descriptor");
-    this.queue(OP_RECEIVE, descriptor, RECEIVE, tag);
+    this.queue(isPaced ? OP_RECEIVE_ONCE : OP_RECEIVE, descriptor, RECEIVE, tag);
   }
 
   cancelReceive(tag: number): void {

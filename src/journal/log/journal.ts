@@ -31,6 +31,9 @@ const AWAKE_MS = 100;
 const POLL_MS_MAX = 16;
 /** With this many bytes waiting for the disk, the ring is left to fill, and writers wait. */
 const FILE_LAG_MAX: number = 64 << 20;
+/** In a container, that limit is this share of the free memory, but at least FILE_LAG_MIN. */
+const FILE_LAG_SHARE: number = 1 / 8;
+const FILE_LAG_MIN: number = 2 << 20;
 /** How long work that can be done later waits for a commit on another thread. */
 const LOCK_WAIT_MS = 20;
 
@@ -257,7 +260,7 @@ export class Journal implements Interleaving {
   private take(runsMarks: boolean): number {
     const { file, gap, log, merge, reader } = this;
     assert(!this.delegation?.isActive, "two threads read the ring");
-    const isFileBehind = file !== null && gap === null && file.lag > FILE_LAG_MAX;
+    const isFileBehind = file !== null && gap === null && file.lag > this.fileLagMax;
     if (!reader.isEmpty && runsMarks) this.stamp();
     const taken = isFileBehind
       ? 0
@@ -273,6 +276,11 @@ export class Journal implements Interleaving {
     if (waiting !== 0) this.host.wakeAll(waiting);
     log.feedAll();
     return taken;
+  }
+
+  private get fileLagMax(): number {
+    const share = this.host.context.store.budget.estimatedLeft * FILE_LAG_SHARE;
+    return Math.min(Math.max(share, FILE_LAG_MIN), FILE_LAG_MAX);
   }
 
   get flushedNote(): string {

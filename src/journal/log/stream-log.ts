@@ -262,7 +262,9 @@ export class StreamLog {
     const spare = isLong ? undefined : this.spares.pop();
     this.last = newPiece(this.end, isLong ? sliceAfter(this.last.bytes) : spare);
     this.pieces.push(this.last);
-    if (spare === undefined) this.grown();
+    if (spare !== undefined) return;
+    this.budget.allocated(PIECE_BYTES);
+    this.grown();
   }
 
   /** Adds a reader, whose offset must still be within the log. */

@@ -22,10 +22,11 @@ import type { Session } from "../../commands/core/session.ts";
 import { isSentinelCommand } from "../../commands/quorum/sentinel-port.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { CLUSTERDOWN, OOM, unknownCommand } from "../../protocol/errors.ts";
-import { ADMITTED, LATER } from "../../protocol/parser.ts";
+import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ROUTE_WRITES } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
+import { NO_ROOM_FOR_CLIENT } from "../session/memory-pressure.ts";
 import type { CallCounts } from "./call-counts.ts";
 import type { Exec } from "./exec.ts";
 import { JOURNAL_FULL } from "./gate.ts";
@@ -147,15 +148,30 @@ export class Admission {
     if (mayPause && pause.holds(exec.flagBitsOf(session, command, flagBits))) {
       return this.refusesBeforePause(session, command, args, reply) ? DONE : POSTPONED;
     }
+    const forMemory = isNew ? this.admitData(session, command, reply) : PASSED;
+    if (forMemory !== PASSED) return forMemory;
     if (session.transaction.isOpen && !command.traits.isNeverQueued)
       return this.enqueue(session, command, args, reply);
-    if ((this.parts.context.gate.reasons & JOURNAL_FULL) !== 0 && isNew) {
-      if ((exec.flagBitsOf(session, command) & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0)
-        return PARKED;
-    }
+    if (isNew && this.awaitsJournal(session, command)) return PARKED;
     return isNew && !session.isApplying
       ? this.afterHandOver(session, command, args, reply)
       : PASSED;
+  }
+
+  /** Commands that use no data never wait for the memory of other clients. */
+  private admitData(session: Session, command: Command, reply: Reply): number {
+    if (!usesData(command) && (command.flagBits & FLAG_MAY_REPLICATE) === 0) return PASSED;
+    const verdict = session.admitData?.() ?? ADMITTED;
+    if (verdict !== REFUSED) return verdict === LATER ? PARKED : PASSED;
+    this.parts.counts.refuseNested(command, reply, NO_ROOM_FOR_CLIENT);
+    session.closeAfterReply();
+    return DONE;
+  }
+
+  private awaitsJournal(session: Session, command: Command): boolean {
+    const { context, exec } = this.parts;
+    if ((context.gate.reasons & JOURNAL_FULL) === 0) return false;
+    return (exec.flagBitsOf(session, command) & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0;
   }
 
   /**

@@ -74,6 +74,8 @@ const COMPACTION_VISITS = 1024;
 /** `compactNow` gives up after this many waits for a shard, whose holder may wait for ours. */
 const LOCK_WAITS_MAX = 100;
 
+/** Connections that take less than this are not the reason why a container is full. */
+const CROWD_BYTES: number = 8 << 20;
 const GROWN_UNITS: number = (2 << 20) / UNIT_BYTES;
 
 /** Outcomes of `makeRoom`. */
@@ -92,6 +94,8 @@ export type MemoryHost = {
   readonly retriesAtOnce: boolean;
   /** Bytes of unfinished requests of all threads that are not in the heap. */
   receivedBytes(): number;
+  /** Bytes that the connections of all threads take while they are idle. */
+  connectionBytes(): number;
   /** Runs something on this thread once the current turn is over. */
   soon(run: () => void): void;
   /** Prepares the thread for background work, as at the start of a tick. */
@@ -274,7 +278,7 @@ export class MemoryGate {
 
   private admitCommand(bytes: number): number {
     this.release();
-    if (this.store.budget.isLimited) this.noteGrowth();
+    if (this.store.budget.isLimited && !this.mayGrow(bytes)) return REFUSED;
     const most = mostOf(bytes);
     const { pool } = this.store.heap;
     if (!pool.reserve(most) && !pool.isSealed) {
@@ -286,11 +290,18 @@ export class MemoryGate {
     return need + taken * UNIT_BYTES <= this.allowance ? ADMITTED : this.admitSlowly(need);
   }
 
-  private noteGrowth(): void {
-    const { allocatedUnits } = this.store.heap;
-    if (countSince(this.grownAt, allocatedUnits) < GROWN_UNITS) return;
-    this.grownAt = allocatedUnits;
-    this.host.grown?.();
+  /** False if connections have taken the RAM that the heap would grow into. */
+  private mayGrow(bytes: number): boolean {
+    const { budget, heap, isApplying } = this.store;
+    if (countSince(this.grownAt, heap.allocatedUnits) >= GROWN_UNITS) {
+      this.grownAt = heap.allocatedUnits;
+      budget.allocated(GROWN_UNITS * UNIT_BYTES);
+      this.host.grown?.();
+    }
+    if (!budget.isExhausted || isApplying || this.isPaused) return true;
+    // A cache at its limit takes the room of the keys that it evicts.
+    const hasRoom = heap.pool.idleSpans() * SPAN_BYTES > 2 * bytes || this.room() < RESERVE_BYTES;
+    return hasRoom || this.host.connectionBytes() < CROWD_BYTES;
   }
 
   /**

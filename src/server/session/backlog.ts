@@ -3,15 +3,15 @@
  * as needed, and is handed over all at once.
  */
 const NO_BYTES = new Uint8Array(0);
+const LEAST_BYTES = 1024;
 
 export class Backlog {
-  length = 0;
   bytes: Uint8Array = NO_BYTES;
-  private readonly leastBytes: number;
+  start = 0;
+  end = 0;
 
-  /** The first buffer has `leastBytes`. */
-  constructor(leastBytes: number) {
-    this.leastBytes = leastBytes;
+  get length(): number {
+    return this.end - this.start;
   }
 
   /** Bytes allocated. */
@@ -21,21 +21,34 @@ export class Backlog {
 
   /** Adds `chunk[start..end]`. */
   keep(chunk: Uint8Array, start: number, end: number): void {
-    const needed = this.length + end - start;
-    if (needed > this.bytes.length) {
-      const bigger = new Uint8Array(Math.max(needed, this.bytes.length * 2, this.leastBytes));
-      bigger.set(this.bytes.subarray(0, this.length));
+    const { length } = this;
+    if (this.end + end - start > this.bytes.length) {
+      const bigger = new Uint8Array(Math.max(length + end - start, 2 * length, LEAST_BYTES));
+      bigger.set(this.bytes.subarray(this.start, this.end));
       this.bytes = bigger;
+      this.start = 0;
+      this.end = length;
     }
-    this.bytes.set(chunk.subarray(start, end), this.length);
-    this.length = needed;
+    this.bytes.set(chunk.subarray(start, end), this.end);
+    this.end += end - start;
   }
 
-  /** Hands over the buffer and resets `length`, so read that first. */
+  /** Hands over the buffer and resets `start` and `end`, so read those first. */
   take(): Uint8Array {
     const { bytes } = this;
     this.bytes = NO_BYTES;
-    this.length = 0;
+    this.start = this.end = 0;
     return bytes;
+  }
+
+  /** Takes back the rest of a buffer from `take`. It is copied only once that frees most of it. */
+  putBack(bytes: Uint8Array, start: number, end: number): void {
+    if (this.length > 0 || end - start < bytes.length / 4) {
+      this.keep(bytes, start, end);
+      return;
+    }
+    this.bytes = bytes;
+    this.start = start;
+    this.end = end;
   }
 }

@@ -43,21 +43,21 @@ export class BusyResponder {
     // Read before checking the output: a relayed link only learns what was sent by reading.
     const read = backlog.length < READ_BYTES ? (link.readNow?.(buffer) ?? 0) : 0;
     backlog.keep(buffer, 0, Math.max(0, read));
-    const { length } = backlog;
+    const { end, start } = backlog;
     if (session.outputBytes > 0) return;
-    if (length === 0) {
+    if (start === end) {
       if (read < 0) free(session);
       return;
     }
     const bytes = backlog.take();
     reply.proto = session.proto;
-    let at = 0;
-    while (at < length && session.isBetweenRequests) {
-      const after = this.parse(bytes, at, length);
+    let at = start;
+    while (at < end && session.isBetweenRequests) {
+      const after = this.parse(bytes, at, end);
       if (after === ODD || (args.count > 0 && !this.answer(session, busy))) break;
       at = after;
     }
-    backlog.keep(bytes, at, length);
+    backlog.putBack(bytes, at, end);
     if (reply.length > 0) link.write(reply.copy(), 0, reply.length);
     reply.discard();
     if (session.phase !== "closing") return;

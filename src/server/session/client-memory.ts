@@ -6,21 +6,28 @@
  * thread that finds it too high scans the client rows of all threads and condemns as many clients
  * as needed. All threads treat them as gone at once; their own threads are woken to close them.
  */
-import { LARGE_BYTES, type MemoryBudget } from "../../base/memory-budget.ts";
 import { CLIENT_MEMORY_MIN } from "../../limits.ts";
-import { CLIENT_BYTES, type ClientSize, type ClientTable } from "../../observe/client-table.ts";
+import {
+  CLIENT_BYTES,
+  type ClientSize,
+  type ClientTable,
+  TLS_BYTES,
+} from "../../observe/client-table.ts";
 
 /** Classes go by powers of two: below 2^15 bytes, below 2^16, ..., from 2^32 on. */
 const CLASS_BITS_MIN = 15;
 const CLASS_BITS_MAX = 33;
 
-/** Doubles per thread's row: one cache line. Only two are used. */
+/** Doubles per thread's row: one cache line. Only three are used. */
 const ROW_DOUBLES = 16;
 /** Index of the client bytes that count toward `maxmemory`: requests and subscriptions. */
 const REQUESTS = 1;
+/** Index of the bytes that connections take even while they are idle. */
+const FIXED = 2;
 
 /** The part of a session that memory accounting needs. */
 export type MemoryClient = {
+  readonly isSecure: boolean;
   /** The bytes counted for the session in total, and for its requests. Maintained by this file. */
   memoryBytes: number;
   requestBytes: number;
@@ -32,6 +39,8 @@ export type MemoryHost = {
   readonly clients: ClientTable;
   /** Asks a condemned client's thread to close it. */
   closeKilled(client: ClientSize): void;
+  /** A session's buffers may have changed, by this much in total. */
+  changed(session: MemoryClient, bytes: number): void;
   log(level: "warning", text: string): void;
 };
 
@@ -60,15 +69,32 @@ export class ClientMemory {
 
   /** Bytes of the clients of all threads. */
   total(): number {
-    let bytes = 0;
-    for (let t = 0; t < this.host.threads; t++) bytes += this.f64[rowAt(t)]!;
-    return bytes;
+    return this.sum(0);
   }
 
   /** The part of the total in unfinished requests and subscriptions, excluding heap blocks. */
   requests(): number {
+    return this.sum(REQUESTS);
+  }
+
+  /** The part of the total that connections take even while they are idle. */
+  fixed(): number {
+    return this.sum(FIXED);
+  }
+
+  /** The rest of the total. */
+  buffers(): number {
+    return this.total() - this.fixed();
+  }
+
+  /** Like `buffers`, for this thread alone. */
+  get ownBuffers(): number {
+    return this.f64[this.own]! - this.f64[this.own + FIXED]!;
+  }
+
+  private sum(index: number): number {
     let bytes = 0;
-    for (let t = 0; t < this.host.threads; t++) bytes += this.f64[rowAt(t) + REQUESTS]!;
+    for (let t = 0; t < this.host.threads; t++) bytes += this.f64[rowAt(t) + index]!;
     return bytes;
   }
 
@@ -85,11 +111,13 @@ export class ClientMemory {
    * Records a session's `bytes` above the fixed overhead, including `requests` bytes of requests.
    */
   update(session: MemoryClient, bytes: number, requests: number): void {
-    const now = CLIENT_BYTES + bytes;
+    const fixed = fixedBytes(session);
+    const growth = fixed + bytes - session.memoryBytes;
     if (requests !== session.requestBytes) this.updateRequests(session, requests);
-    if (now === session.memoryBytes) return;
-    this.f64[this.own] = this.f64[this.own]! + now - session.memoryBytes;
-    session.memoryBytes = now;
+    if (session.memoryBytes === 0) this.f64[this.own + FIXED]! += fixed;
+    if (growth !== 0) this.f64[this.own]! += growth;
+    session.memoryBytes += growth;
+    this.host.changed(session, growth);
   }
 
   private updateRequests(session: MemoryClient, bytes: number): void {
@@ -101,6 +129,7 @@ export class ClientMemory {
   /** Stops counting a closed session. */
   forget(session: MemoryClient): void {
     this.updateRequests(session, 0);
+    if (session.memoryBytes > 0) this.f64[this.own + FIXED]! -= fixedBytes(session);
     this.f64[this.own] = this.f64[this.own]! - session.memoryBytes;
     session.memoryBytes = 0;
   }
@@ -116,19 +145,6 @@ export class ClientMemory {
     const condemned = this.condemn();
     Atomics.store(this.i32, 0, 0);
     for (const client of condemned) this.host.closeKilled(client);
-  }
-
-  /** Condemns the largest client if the container's memory is about to run out. */
-  evictIfExhausted(budget: MemoryBudget): void {
-    if (!budget.isLimited) return;
-    budget.tend();
-    if (this.total() < LARGE_BYTES || !budget.isExhausted) return;
-    const { clients } = this.host;
-    const [largest] = largestFirst(clients.sizes());
-    if (largest === undefined || largest.bytes < LARGE_BYTES || !clients.evict(largest)) return;
-    budget.dropped(largest.bytes);
-    this.host.log("warning", `Memory is running out: closing the client with id=${largest.id}`);
-    this.host.closeKilled(largest);
   }
 
   /** Returns the clients that have to go. */
@@ -149,6 +165,11 @@ export class ClientMemory {
     this.isHelpless = true;
     return condemned;
   }
+}
+
+/** What a connection takes while it is idle. */
+export function fixedBytes({ isSecure }: MemoryClient): number {
+  return isSecure ? CLIENT_BYTES + TLS_BYTES : CLIENT_BYTES;
 }
 
 function rowAt(thread: number): number {

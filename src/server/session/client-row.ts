@@ -16,6 +16,7 @@ import {
   FLAG_READING_PAUSED,
   FLAG_READONLY,
   FLAG_REDIRECTS,
+  FLAG_SECURE,
   FLAG_SUBSCRIBED,
   FLAG_TRACKING,
   FLAG_UNIX,
@@ -36,6 +37,7 @@ export type ShownSession = Session &
   MemoryClient & {
     readonly kind: number;
     readonly input: SessionInput;
+    readonly output: { readonly countedBytes: number };
     readonly phase: Phase;
     readonly waitsFor: WaitsFor;
     readonly isReadingPaused: boolean;
@@ -60,6 +62,7 @@ export class SessionRow {
   private get flags(): number {
     const { session } = this;
     return (
+      (this.link.isSecure ? FLAG_SECURE : 0) |
       (session.isUnix ? FLAG_UNIX : 0) |
       (session.subscriptions.isEmpty ? 0 : FLAG_SUBSCRIBED) |
       (session.transaction.isOpen ? FLAG_IN_MULTI : 0) |
@@ -154,7 +157,7 @@ export class SessionRow {
     const { parser } = input;
     const { server, row } = session;
     const { lastUseMs, lastCommand } = session.state;
-    const outputBytes = link.pending();
+    const outputBytes = session.output.countedBytes;
     const held = session.transaction.size + session.subscriptions.bytes;
     const isBare = input.capacity === 0 && outputBytes === 0 && held === 0;
     if (isBare && this.isBare) {

@@ -5,7 +5,8 @@
  * `phase` holds its lifecycle state, and `waits` the reason it is not running requests. It also
  * stops while it has too much pending output. It keeps reading meanwhile, up to
  * client-query-buffer-limit, both to notice a disconnect and because a client may send a whole
- * pipeline before reading. It stops reading early only while it waits for the server.
+ * pipeline before reading. It stops reading early only while it waits for the server, or memory is
+ * short: see `memory-pressure.ts`.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -35,6 +36,7 @@ import type { MemoryClient } from "./client-memory.ts";
 import { SessionRow, type ShownSession } from "./client-row.ts";
 import { type ConnectionState, newState, stateAfterReset } from "./connection-state.ts";
 import { SessionInput } from "./input.ts";
+import type { BufferLimits, PressedClient } from "./memory-pressure.ts";
 import { type OutputOwner, SessionOutput } from "./output.ts";
 import { comesAfter, type Phase, type WaitsFor } from "./phase.ts";
 import { Pushes } from "./pushes.ts";
@@ -55,14 +57,13 @@ const EVICTED = statIndex("evicted_clients");
 const KEEP_BUFFER_MS = 2000;
 /** How many bytes of an oversized request are logged. */
 const SHOWN_BYTES = 64;
-/** Input buffered by a waiting session before reading stops. Small, since many may wait at once. */
-const INPUT_KEPT_BYTES = 128 << 10;
 
 export class ClientSession
   implements
     LinkHandler,
     MemoryClient,
     OutputOwner,
+    PressedClient,
     RequestSession,
     Session,
     ShownSession,
@@ -106,7 +107,7 @@ export class ClientSession
   /** It waits, is muted, listens, or should move. */
   hasAfterRequestWork = false;
   /** It subscribes, tracks or monitors: pushes take their place among its replies. */
-  private isListening = false;
+  isListening = false;
   readonly input: SessionInput;
   /** The session's commands need the slow path. */
   private isSpecial = false;
@@ -119,6 +120,8 @@ export class ClientSession
   isGivenAway = false;
   memoryBytes = 0;
   requestBytes = 0;
+  awaitedBytes = 0;
+  isReserved = false;
   readonly pushes: Pushes = new Pushes();
   readonly host: SessionHost<ClientSession>;
   readonly output: SessionOutput;
@@ -238,6 +241,7 @@ export class ClientSession
       !this.isListening &&
       !this.isStream &&
       this.replica === null &&
+      !this.isReserved &&
       !this.server.clients.moves.isPinned(this.row)
     );
   }
@@ -317,12 +321,12 @@ export class ClientSession
     } else if (this.isStopped || this.isRunning || this.input.backlog.length > 0) {
       this.keep(chunk, 0, length);
     } else {
-      this.turn(chunk, 0, length);
+      this.turn(chunk, 0, length, false);
     }
   }
 
   /** Runs as much of `start..end` as possible and writes the replies. */
-  private turn(chunk: Uint8Array, start: number, end: number): void {
+  private turn(chunk: Uint8Array, start: number, end: number, isBacklog: boolean): void {
     const { host, server } = this;
     const { dispatcher } = host;
     const { reply } = server;
@@ -346,14 +350,17 @@ export class ClientSession
     host.parserLimits.unauthenticated = false;
     this.state.lastCommand = dispatcher.lastCommand;
     this.totals[2] += dispatcher.count();
-    if (at < end && !this.isClosing) this.keep(chunk, at, end);
+    if (at < end && !this.isClosing) {
+      if (isBacklog) this.input.backlog.putBack(chunk, at, end);
+      else this.keep(chunk, at, end);
+    }
     // Publish first: a client that has the reply may ask another thread about this session.
     this.shown.publishUse();
     this.output.flush();
     this.isRunning = false;
     host.isInTurn = false;
     this.turnDone();
-    if (host.hasTurnHooks) host.afterTurn();
+    if (host.hasTurnHooks) host.afterTurn(this);
     host.events.take();
     if (host.hasDue) host.sendDue();
   }
@@ -369,7 +376,7 @@ export class ClientSession
       else if (!this.hasWork) this.advance("closing");
     }
     if (this.phase === "closing") this.output.end();
-    else if (this.phase !== "closed" && this.link.pending() > 0) this.shown.publishUse();
+    else if (this.phase !== "closed" && this.output.countedBytes > 0) this.shown.publishUse();
   }
 
   requestDone(reply: Reply, mark: number): boolean {
@@ -485,17 +492,55 @@ export class ClientSession
       return;
     }
     backlog.keep(chunk, start, end);
-    if (this.isHeldUp || this.output.isPaused) {
-      const most = this.host.parserLimits.queryMax;
-      if (backlog.length > most) this.overQueryLimit(backlog.bytes, 0, backlog.length);
-      else if (backlog.length > INPUT_KEPT_BYTES) this.shown.publishUse();
+    const { length } = backlog;
+    if (this.waitsForOthers && length > this.host.parserLimits.queryMax) {
+      this.overQueryLimit(backlog.bytes, backlog.start, backlog.end);
       return;
     }
-    if (backlog.length <= INPUT_KEPT_BYTES || this.phase === "linkGone") return;
-    this.isReadingPaused = true;
-    this.link.pause();
-    this.shown.publishFlags();
+    if (length <= this.bufferLimits.inputBytes) {
+      if (this.server.store.budget.isLimited) this.shown.publishUse();
+      return;
+    }
+    if (!this.buffersInput && this.phase !== "linkGone") {
+      this.isReadingPaused = true;
+      this.link.pause();
+      this.shown.publishFlags();
+    }
     this.shown.publishUse();
+  }
+
+  /** It waits for an event or for its own client, and not for the server. */
+  private get waitsForOthers(): boolean {
+    return this.isHeldUp || this.output.isPaused;
+  }
+
+  private get buffersInput(): boolean {
+    return this.waitsForOthers && this.host.pressure.keepsReading(this);
+  }
+
+  readOn(): boolean {
+    if (!this.buffersInput || this.isClosing || this.phase === "linkGone") return false;
+    this.resumeReading();
+    return true;
+  }
+
+  get bufferLimits(): BufferLimits {
+    return this.host.pressure.limitsOf(this);
+  }
+
+  get unfinishedBytes(): number {
+    const { input, transaction } = this;
+    return (
+      input.parser.heldBytes + input.httpBytes + (transaction.isOpen ? transaction.queuedBytes : 0)
+    );
+  }
+
+  admitData(): number {
+    return this.host.pressure.admit(this);
+  }
+
+  mustWaitForMemory(): boolean {
+    return this.host.pressure.holdsBack(this);
   }
 
   overQueryLimit(source: Uint8Array, start: number, end: number): void {
@@ -531,12 +576,12 @@ export class ClientSession
       return;
     }
     const { backlog } = this.input;
-    const { length } = backlog;
+    const { end, start } = backlog;
     this.server.countFor(this.ownerPort);
     this.host.dispatcher.readClock();
     this.state.lastUseMs = this.server.store.clock.unixMs;
-    this.turn(backlog.take(), 0, length);
-    const isWaiting = backlog.length > 0 && !this.isHeldUp && !this.output.isPaused;
+    this.turn(backlog.take(), start, end, true);
+    const isWaiting = backlog.length > 0 && !this.buffersInput;
     if (!isWaiting && !this.isClosing && this.phase !== "linkGone") this.resumeReading();
   }
 
@@ -564,6 +609,15 @@ export class ClientSession
       parser.trim();
       this.shown.publishUse();
     }
+  }
+
+  /** Frees the buffer of the last request at once, rather than after KEEP_BUFFER_MS. */
+  trimInput(): void {
+    const { hasRequest, parser } = this.input;
+    const { inputBytes } = this.bufferLimits;
+    if (hasRequest || parser.capacity <= inputBytes || parser.heldBytes > inputBytes) return;
+    parser.trim();
+    this.shown.publishUse();
   }
 
   onDrain(): void {
@@ -796,6 +850,7 @@ export class ClientSession
     this.isSpecial =
       !mayAll ||
       this.isSentinel ||
+      this.isReserved ||
       isTracking ||
       this.takesRedirects ||
       this.isAsking ||
@@ -879,6 +934,7 @@ export class ClientSession
 
   beginStream(events: StreamEvents, kind: number = CLASS_REPLICA): void {
     this.link.stopBatching?.();
+    this.link.carryStream?.();
     this.streamEvents = events;
     this.kind = kind;
     this.isPausable = false;

@@ -43,7 +43,7 @@ export type HeldHost = {
 export type HeldTarget = {
   /** True if the buffer may be used again at once. */
   sendHeld(bytes: Uint8Array, length: number): boolean;
-  /** An entry of length `bytes` was sent. True if the session was paused and needs `goOn`. */
+  /** An entry of length `bytes` was sent. True if the session needs `goOn`. */
   released(bytes: number): boolean;
   goOn(): void;
   /** Closes the connection, as the client cannot be told whether a write will last. False if gone. */

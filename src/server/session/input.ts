@@ -1,6 +1,5 @@
 /** What a session has received and not run yet. */
 import { Args } from "../../base/args.ts";
-import { BIG_ARGUMENT_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { Parser } from "../../protocol/parser.ts";
 import { Backlog } from "./backlog.ts";
@@ -8,9 +7,11 @@ import { Backlog } from "./backlog.ts";
 export class SessionInput {
   readonly parser: Parser;
   /** Bytes that were read while nothing could be run. */
-  readonly backlog: Backlog = new Backlog(BIG_ARGUMENT_BYTES);
+  readonly backlog: Backlog = new Backlog();
   /** The parser holds a whole request, which could not be run. */
   hasRequest = false;
+  /** What HTTP holds for the current request: its body, and the replies that wait for the rest. */
+  httpBytes = 0;
 
   constructor(heap: Heap) {
     this.parser = new Parser(heap, new Args());
@@ -22,7 +23,7 @@ export class SessionInput {
 
   /** Bytes allocated for input. */
   get capacity(): number {
-    return this.parser.capacity + this.backlog.capacity;
+    return this.parser.capacity + this.backlog.capacity + this.httpBytes;
   }
 
   /** Bytes not yet parsed into arguments. */

@@ -111,7 +111,7 @@ export class SessionMoves {
       id,
       entries: controlLog.applied,
       state: stateToMove(session.state),
-      input: backlog.bytes.slice(0, backlog.length),
+      input: backlog.bytes.slice(backlog.start, backlog.end),
       awaited: output.awaited,
     };
     pipe.send(snapshot, link.giveAway!() as AcceptedHandle);

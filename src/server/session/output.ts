@@ -15,13 +15,12 @@ import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { Awaited, HeldReplies, HeldTarget } from "./held-replies.ts";
+import { type BufferLimits, SMALL_BYTES } from "./memory-pressure.ts";
 import { OutputWatch } from "./output-limit.ts";
 import type { Phase } from "./phase.ts";
 
 /** Redis buffers this many reply bytes before it counts any. */
 const UNCOUNTED_BYTES = 16384;
-/** A session with more unsent output than this runs nothing until it has drained. */
-const OUTPUT_PAUSE_BYTES: number = 4 << 20;
 
 const NET_OUTPUT = statIndex("net_output_bytes");
 const WRITES = statIndex("writes_processed");
@@ -35,6 +34,7 @@ export type OutputOwner = {
   /** Its replies are thrown away. */
   readonly isMuted: boolean;
   readonly phase: Phase;
+  readonly bufferLimits: BufferLimits;
   /** The line of CLIENT LIST. */
   describe(unwritten?: number): string;
   onDrain(): void;
@@ -54,6 +54,8 @@ export class SessionOutput implements HeldTarget {
   /** Its entries in `held`, and their bytes. */
   private heldCount = 0;
   private heldBytes = 0;
+  /** Those bytes have exceeded SMALL_BYTES since there were none. */
+  private holdsMuch = false;
   /** What the next reply waits for: the journal, if the session has written since its last one. */
   awaited: Awaited = "nothing";
 
@@ -66,6 +68,11 @@ export class SessionOutput implements HeldTarget {
   /** Bytes that the kernel does not have yet. */
   get pending(): number {
     return this.link.pending() + this.heldBytes;
+  }
+
+  /** Like `pending`, but without short replies that wait for the journal, as most writes do. */
+  get countedBytes(): number {
+    return this.holdsMuch ? this.pending : this.link.pending();
   }
 
   /** Some output waits for the journal. */
@@ -129,6 +136,8 @@ export class SessionOutput implements HeldTarget {
     } else if (link.write(reply.buffer, 0, reply.length)) {
       reply.length = 0;
     } else {
+      // The link keeps the whole buffer, however little of it is filled.
+      store.budget.allocated(reply.buffer.length - reply.length);
       reply.renew();
     }
     const { pending } = this;
@@ -179,6 +188,7 @@ export class SessionOutput implements HeldTarget {
   private countHeld(bytes: number): void {
     this.heldCount++;
     this.heldBytes += bytes;
+    this.holdsMuch ||= this.heldBytes > SMALL_BYTES;
   }
 
   sendHeld(bytes: Uint8Array, length: number): boolean {
@@ -187,7 +197,10 @@ export class SessionOutput implements HeldTarget {
 
   released(bytes: number): boolean {
     this.heldBytes -= bytes;
-    return --this.heldCount === 0 && this.isPaused;
+    if (--this.heldCount > 0) return false;
+    const wasCounted = this.holdsMuch;
+    this.holdsMuch = false;
+    return wasCounted || this.isPaused;
   }
 
   goOn(): void {
@@ -259,7 +272,7 @@ export class SessionOutput implements HeldTarget {
   private check(pending: number): void {
     const now = this.owner.server.store.clock.unixMs;
     if (this.watch.isOver(this.limit, pending, now)) this.closeOverLimit();
-    else if (pending > OUTPUT_PAUSE_BYTES) this.isPaused = true;
+    else if (pending > this.owner.bufferLimits.outputBytes) this.isPaused = true;
   }
 
   closeOverLimit(unwritten = 0): void {

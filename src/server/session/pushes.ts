@@ -7,6 +7,8 @@ const JOINED_BYTES = 1 << 16;
 
 /** A buffer, shared by all sessions, for joining messages into one write. */
 let joined: Uint8Array | null = null;
+/** The last messages that did not go through that buffer, and their copy. */
+let last: { readonly messages: readonly Uint8Array[]; readonly pieces: Uint8Array[] } | null = null;
 
 export type PushTarget = {
   readonly outputBytes: number;
@@ -64,25 +66,44 @@ export class Pushes {
 
 function sendAll(messages: readonly Uint8Array[], target: PushTarget): void {
   let length = 0;
-  for (const message of messages) {
-    if (length + message.length > JOINED_BYTES) {
-      sendJoined(length, target);
-      length = 0;
-    }
-    if (message.length > JOINED_BYTES) {
-      target.send(message, 0, message.length);
-      continue;
-    }
+  for (const message of messages) length += message.length;
+  if (length === 0) return;
+  if (length <= JOINED_BYTES && target.outputBytes === 0) {
     joined ??= new Uint8Array(JOINED_BYTES);
-    joined.set(message, length);
-    length += message.length;
+    if (!target.send(join(messages, joined), 0, length)) joined = null;
+    return;
   }
-  sendJoined(length, target);
+  // A backed-up link keeps its input, so the recipients of the same messages share one copy.
+  const isSame =
+    last?.messages.length === messages.length &&
+    last.messages.every((one, i) => one === messages[i]);
+  if (!isSame) last = { messages, pieces: piecesOf(messages) };
+  for (const piece of last!.pieces) target.send(piece, 0, piece.length);
 }
 
-function sendJoined(length: number, target: PushTarget): void {
-  if (length === 0) return;
-  // A backed-up link keeps its input, so give it a copy rather than the whole buffer.
-  if (target.outputBytes > 0) target.send(joined!.slice(0, length), 0, length);
-  else if (!target.send(joined!, 0, length)) joined = null;
+/** All sessions have sent their messages. */
+export function forgetJoined(): void {
+  last = null;
+}
+
+/** Long messages as they are, and the others joined. */
+function piecesOf(messages: readonly Uint8Array[]): Uint8Array[] {
+  const pieces: Uint8Array[] = [];
+  for (let from = 0, to = 0; from < messages.length; from = to) {
+    let length = messages[to++]!.length;
+    while (to < messages.length && length + messages[to]!.length <= JOINED_BYTES)
+      length += messages[to++]!.length;
+    const isAlone = to === from + 1;
+    pieces.push(isAlone ? messages[from]! : join(messages.slice(from, to), new Uint8Array(length)));
+  }
+  return pieces;
+}
+
+function join(messages: readonly Uint8Array[], into: Uint8Array): Uint8Array {
+  let at = 0;
+  for (const message of messages) {
+    into.set(message, at);
+    at += message.length;
+  }
+  return into;
 }

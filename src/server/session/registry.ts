@@ -23,6 +23,7 @@ import { type ClientEvents, EVENT_SERVED } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import { yieldingBarrier } from "../dispatch/barrier.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
+import { BUFFERS_FULL } from "../dispatch/gate.ts";
 import { logRefusal, refusalFor } from "../dispatch/permissions.ts";
 import { Ahead } from "../dispatch/read-ahead.ts";
 import { BlockedSessions } from "./blocked.ts";
@@ -30,10 +31,12 @@ import { BusyResponder } from "./busy-responder.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
 import { HeldReplies } from "./held-replies.ts";
+import { MemoryPressure, NO_ROOM_FOR_CLIENT } from "./memory-pressure.ts";
 import type { Monitors } from "./monitors.ts";
 import { SessionMoves, type SessionPipe } from "./moves.ts";
 import type { Pause } from "./pause.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "./protected-mode.ts";
+import { forgetJoined } from "./pushes.ts";
 import { RequestRunner } from "./requests.ts";
 import { SerialLoad } from "./serial-load.ts";
 import type { SessionHost, SessionStart } from "./session-host.ts";
@@ -80,6 +83,8 @@ export type RegistryParts = {
   readonly pause: Pause;
   readonly clientMemory: SharedArrayBuffer;
   readonly host: RegistryHost;
+  /** The reasons of the gate have changed. */
+  updateSlowPath(): void;
 };
 
 /** False for subscribers, Sentinel clients, replicas and the embedding program. */
@@ -94,6 +99,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   readonly requests: RequestRunner;
   readonly parserLimits: ParserLimits;
   readonly clientMemory: ClientMemory;
+  readonly pressure: MemoryPressure;
   readonly monitors: Monitors;
   readonly blocked: BlockedSessions;
   readonly held: HeldReplies;
@@ -106,7 +112,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   readonly sessions: Map<number, ClientSession> = new Map();
   isInTurn = false;
   hasTurnHooks = false;
-  private readonly parkedSessions: ClientSession[] = [];
+  private readonly parkedSessions: { resume(): void }[] = [];
   /** Sessions with output to send. */
   private readonly dueSessions: ClientSession[] = [];
   private readonly pushedSessions: ClientSession[] = [];
@@ -142,7 +148,9 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
         if (client.thread === thread) this.find(client.id)?.closeKilled();
         else this.closeKilled(client);
       },
+      changed: (session, bytes) => this.pressure.count(session as ClientSession, bytes),
     });
+    this.pressure = this.openPressure(parts);
     const soon = (run: () => void): void => host.soon(run);
     const { locks } = dispatcher;
     this.held = new HeldReplies(context, {
@@ -170,6 +178,22 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.serialLoad = new SerialLoad(meterHost, context.shards + 1);
     this.shedding = this.openShedding();
     this.receiveMail();
+  }
+
+  private openPressure({ updateSlowPath }: RegistryParts): MemoryPressure {
+    const { gate } = this.context;
+    const levelChanged = (): void => {
+      const isFull = this.pressure.level === "full";
+      this.updateTurnHooks();
+      if (isFull === ((gate.reasons & BUFFERS_FULL) !== 0)) return;
+      gate.hold(BUFFERS_FULL, isFull);
+      updateSlowPath();
+      if (!isFull) this.host.soon(() => this.resumeParked());
+    };
+    return new MemoryPressure(this.context, this.clientMemory, {
+      sessions: this.sessions,
+      levelChanged,
+    });
   }
 
   private openMoves(): SessionMoves {
@@ -202,6 +226,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   updateTurnHooks(): void {
     this.hasTurnHooks =
       this.clientMemory.isLimited ||
+      this.pressure.level !== "none" ||
       this.shedding.isTiming ||
       this.serialLoad.isTiming ||
       this.turnListener !== null;
@@ -215,6 +240,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   /** Some session waits for something that a tick may have to notice. */
   get hasWaiting(): boolean {
+    if (this.pressure.level !== "none") return true;
     return this.parkedSessions.length > 0 || this.pause.isOn || this.pause.hasWaiting;
   }
 
@@ -235,6 +261,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private forget(session: ClientSession): void {
     const { context } = this;
     this.clientMemory.forget(session);
+    this.pressure.forget(session);
     context.keepingRows(() => {
       context.countFor(session.ownerPort);
       context.stats.add(CURRENT, -1);
@@ -262,6 +289,11 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       this.refuse(link, PROTECTED_MODE_ERROR);
       return null;
     }
+    // Replicas and operators do not come by HTTP, so it gets none of the reserved connections.
+    if (link.isHttp && !this.pressure.hasRoomForConnection()) {
+      this.refuse(link, latin1Bytes(`-${NO_ROOM_FOR_CLIENT}\r\n`));
+      return null;
+    }
     if (!clients.enter(config.maxclients)) {
       this.refuse(link);
       return null;
@@ -277,6 +309,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     // Keep these two together: the acceptor adds up current and in-transit connections.
     context.stats.add(ARRIVED, 1);
     if (context.isTalkative) context.log("verbose", acceptedLine(link, isUnix));
+    if (!isOutgoing) this.pressure.connected(session);
     return session;
   }
 
@@ -307,7 +340,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.shedding.stopToMove(session);
   }
 
-  parked(session: ClientSession): void {
+  parked(session: { resume(): void }): void {
     this.context.stats.add(PARKED, 1);
     this.parkedSessions.push(session);
   }
@@ -434,7 +467,11 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   sendDue(): void {
     const { dueSessions } = this;
     this.isSending = true;
-    for (let n = 0; n < dueSessions.length; n++) dueSessions[n]!.sendDue();
+    for (let n = 0; n < dueSessions.length; n++) {
+      dueSessions[n]!.sendDue();
+      if (this.pressure.level !== "none") this.pressure.relieve();
+    }
+    forgetJoined();
     dueSessions.length = 0;
     this.isSending = false;
   }
@@ -469,9 +506,13 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (this.serialLoad.isTiming) this.serialLoad.turnBegins(session);
   }
 
-  afterTurn(): void {
+  afterTurn(session?: ClientSession): void {
     if (this.shedding.isTiming) this.shedding.turnEnded();
     if (this.serialLoad.isTiming) this.serialLoad.turnEnded();
+    if (this.pressure.level !== "none") {
+      session?.trimInput();
+      this.pressure.relieve();
+    }
     this.clientMemory.evict();
   }
 

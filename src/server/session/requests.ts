@@ -21,17 +21,19 @@ import { AGAIN, DONE, PARKED } from "../dispatch/outcome.ts";
 import type { Ahead } from "../dispatch/read-ahead.ts";
 import { admitsRequest } from "../dispatch/write-size.ts";
 import type { SessionInput } from "./input.ts";
+import { type BufferLimits, SHORT_REQUEST_BYTES, SMALL_BYTES } from "./memory-pressure.ts";
 import { sizeRefusal } from "./request-size.ts";
 
 /** Reads longer than this use read-ahead. */
 const AHEAD_BYTES = 128;
-/** Output of one turn is written in pieces of about this size. */
-const WRITE_PIECE_BYTES = 1 << 20;
 
 /** The part of a session that the runner needs. */
 export type RequestSession = Session & {
   readonly server: ThreadContext;
   readonly input: SessionInput;
+  readonly bufferLimits: BufferLimits;
+  /** It must not begin a long request now. */
+  mustWaitForMemory(): boolean;
   /** Nothing more is run. */
   readonly isClosing: boolean;
   /** `requestDone` must be called after each request. */
@@ -111,9 +113,13 @@ export class RequestRunner {
           dispatcher.measured(session, request, null, after - at, sizeOf(reply) - sent);
           at = after;
           if (session.hasAfterRequestWork && !session.requestDone(reply, mark)) return at;
-          if (isLong(reply) && session.flush()) return at;
+          if (isLong(session, reply) && session.flush()) return at;
           continue;
         }
+      }
+      if (parser.heldBytes + end - at > SHORT_REQUEST_BYTES && session.mustWaitForMemory()) {
+        session.waits.stopHere(PARKED);
+        return at;
       }
       const fedEnd = Math.min(end, at + LARGE_BYTES);
       if (!this.hasRoomFor(session, fedEnd - at)) return end;
@@ -174,7 +180,7 @@ export class RequestRunner {
     }
     parser.finish();
     if (session.hasAfterRequestWork && !session.requestDone(reply, mark)) return false;
-    return !(isLong(reply) && session.flush());
+    return !(isLong(session, reply) && session.flush());
   }
 }
 
@@ -182,8 +188,9 @@ function sizeOf(reply: Reply): number {
   return reply.length + reply.sharedBytes;
 }
 
-function isLong(reply: Reply): boolean {
-  return sizeOf(reply) > WRITE_PIECE_BYTES;
+function isLong(session: RequestSession, reply: Reply): boolean {
+  const size = sizeOf(reply);
+  return size > SMALL_BYTES && size > session.bufferLimits.pieceBytes;
 }
 
 /** Only for a request that the parser holds. */

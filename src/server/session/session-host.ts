@@ -1,4 +1,5 @@
 /** What a session is created with: its thread's services and its connection's details. */
+
 import type { ParserLimits } from "../../protocol/parser.ts";
 import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
@@ -7,6 +8,7 @@ import type { BlockedSessions } from "./blocked.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import type { ConnectionState } from "./connection-state.ts";
 import type { HeldReplies } from "./held-replies.ts";
+import type { MemoryPressure } from "./memory-pressure.ts";
 import type { Monitors } from "./monitors.ts";
 import type { RequestRunner } from "./requests.ts";
 
@@ -19,15 +21,16 @@ export type SessionHost<S> = {
   readonly requests: RequestRunner;
   readonly parserLimits: ParserLimits;
   readonly clientMemory: ClientMemory;
+  readonly pressure: MemoryPressure;
   readonly monitors: Monitors;
   readonly blocked: BlockedSessions;
   /** A turn of some session is under way. */
   isInTurn: boolean;
-  /** `beforeTurn` and `afterTurn` must be called, to enforce maxmemory-clients or shed load. */
+  /** `beforeTurn` and `afterTurn` must be called, to bound client memory or shed load. */
   readonly hasTurnHooks: boolean;
   /** A session is about to run what it has received; it may be closed instead. */
   beforeTurn(session: S): void;
-  afterTurn(): void;
+  afterTurn(session: S): void;
   /** A session with a `moveOrder` has finished a request. True if it has stopped to move. */
   stopToMove(session: S): boolean;
   /** The session is waiting for a lock or memory. `resume` is called when a retry may succeed. */

@@ -123,6 +123,7 @@ export class ServerThread {
       monitors,
       pause,
       clientMemory: parts.clientMemory,
+      updateSlowPath: () => this.settings.updateSlowPath(),
       host,
     });
     const { registry } = this;
@@ -404,11 +405,11 @@ export class ServerThread {
     return {
       retriesAtOnce: this.hosting.hasDirectCalls,
       receivedBytes: () => this.registry.clientMemory.requests(),
+      connectionBytes: () => this.registry.clientMemory.fixed(),
       soon: (run) => host.soon(run),
       enter: () => this.enterTick(),
       resume: () => this.registry.resumeParked(),
-      grown: () =>
-        host.soon(() => this.registry.clientMemory.evictIfExhausted(this.context.store.budget)),
+      grown: () => host.soon(() => this.registry.pressure.relieve()),
       evicted: (ms) => times.event("eviction-cycle", ms),
       reservation: host.reservation ?? new Int32Array(1),
     };
@@ -546,7 +547,7 @@ export class ServerThread {
     registry.pollAll();
     registry.held.tick();
     registry.clientMemory.evict();
-    registry.clientMemory.evictIfExhausted(this.context.store.budget);
+    registry.pressure.tick();
     store.blockCopy.tick();
     if (this.context.leftOvers.length > 0) runLeftOvers(this.context);
     this.replication.tick();

@@ -2,9 +2,11 @@
  * Runs any number of server "threads" and their main thread on one real thread, using the same
  * objects as real threads do. Doorbells, questions and answers are tasks that the host schedules.
  */
+
 import type { ServerStatus } from "../../commands/core/session.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
 import { Config } from "../../config/config.ts";
+import { adoptTls } from "../../config/tls.ts";
 import type { Clock, RandomSource } from "../../env/env.ts";
 import type { Usage } from "../../env/process/usage.ts";
 import { H_CONTROL_SERIAL } from "../../memory/layout.ts";
@@ -83,6 +85,7 @@ export class ThreadGroup {
     for (const inbox of this.inboxes) if (inbox !== sender) inbox.push(message);
     if (message.to === "control" && message.entry.kind === "config") {
       this.options.config.apply(message.entry.changes);
+      adoptTls(this.options.config, message.entry.tls);
     }
   }
 

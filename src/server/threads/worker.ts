@@ -21,7 +21,7 @@ import type { Renames } from "../../commands/core/renames.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
 import { isUnsafe } from "../../commands/server/shutdown.ts";
 import { Config } from "../../config/config.ts";
-import { acceptTls, inheritTls } from "../../config/tls.ts";
+import { acceptTls, adoptTls } from "../../config/tls.ts";
 import { openChannel, type ThreadChannel } from "../../env/channel.ts";
 import { errorText, systemConfigHost } from "../../env/config-host.ts";
 import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
@@ -237,7 +237,7 @@ class WorkerThread implements ThreadHost {
       dropped: () => this.chunkDropped(),
     };
     this.config.apply(message.config);
-    if (message.tls !== null) inheritTls(this.config, message.tls);
+    adoptTls(this.config, message.tls, late !== null);
     this.unixPath = message.unixPath;
     const world = { clock: new SystemClock(), random, pool, host: this };
     const { shared } = this.start;

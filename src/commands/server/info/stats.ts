@@ -84,7 +84,11 @@ export const STATS: Section = {
       Math.round(view.server.stats.sum("expire_cycle_usec") / 1000),
     ),
     counter("evicted_keys", "Keys evicted because of `maxmemory`.", "evicted_keys"),
-    counter("evicted_clients", "Clients closed by `maxmemory-clients`.", "evicted_clients"),
+    counter(
+      "evicted_clients",
+      "Clients closed by `maxmemory-clients`, or to keep the container alive.",
+      "evicted_clients",
+    ),
     counter("evicted_scripts", "Scripts of EVAL that made room for others.", "evicted_scripts"),
     field(
       "total_eviction_exceeded_time",

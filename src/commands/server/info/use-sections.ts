@@ -185,6 +185,7 @@ export const THREADS: Section = {
     ),
     total("parked_sessions", "Times that a session was set aside because of a lock or of memory."),
     total("memory_waits", "Of those, until keys were evicted."),
+    total("buffer_waits", "Of those, until the buffers of other clients had drained."),
     most("eviction_slice_max_usec", "Longest that a thread evicted at a stretch."),
     most("eviction_slice_max_keys", "Most keys that it removed then."),
     most("eviction_slice_max_visits", "Most slots, segments and records that it looked at then."),

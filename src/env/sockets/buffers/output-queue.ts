@@ -3,7 +3,7 @@
  * where they are. Short writes are copied together, since each would otherwise keep its caller's
  * whole buffer alive. So the memory behind the queue is close to `bytes`.
  *
- * Links that must copy, such as TLS, take 128 KiB at a time.
+ * Links that must copy, such as TLS, take a window at a time.
  */
 
 /** Up to this length a write is copied. Also the size of the blocks that gather such writes. */

@@ -14,6 +14,7 @@ export type CopyingSink = {
 };
 
 export class PacedOutput {
+  windowBytes: number = WINDOW_BYTES;
   private readonly sink: CopyingSink;
   private readonly queue: OutputQueue = new OutputQueue();
   private isClosed = false;
@@ -34,7 +35,7 @@ export class PacedOutput {
   /** As `Link.write`. */
   write(source: Uint8Array, start: number, end: number): boolean {
     if (this.isClosed || start === end) return true;
-    if (this.isFed && this.sink.buffered() + end - start <= WINDOW_BYTES) {
+    if (this.isFed && this.sink.buffered() + end - start <= this.windowBytes) {
       this.sink.send(source.subarray(start, end));
       return true;
     }
@@ -51,8 +52,8 @@ export class PacedOutput {
 
   feed(): void {
     const { queue, sink } = this;
-    while (queue.bytes > 0 && sink.buffered() < WINDOW_BYTES)
-      queue.take(WINDOW_BYTES - sink.buffered(), this.send);
+    while (queue.bytes > 0 && sink.buffered() < this.windowBytes)
+      queue.take(this.windowBytes - sink.buffered(), this.send);
   }
 
   private readonly send = (piece: Uint8Array, done: (() => void) | null): void => {

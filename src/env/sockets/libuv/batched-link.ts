@@ -125,6 +125,14 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
     return this.input.bytes + (this.below.keptInput?.() ?? 0);
   }
 
+  carryStream(): void {
+    this.below.carryStream?.();
+  }
+
+  limitReads(isOn: boolean): void {
+    this.below.limitReads?.(isOn);
+  }
+
   peerName(): string | undefined {
     return this.below.peerName?.();
   }

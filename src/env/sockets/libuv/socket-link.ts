@@ -13,7 +13,7 @@ import { assert } from "../../../base/assert.ts";
 import type { Link, LinkHandler } from "../../env.ts";
 import { systemCalls } from "../../linux/native.ts";
 import { OutputQueue } from "../buffers/output-queue.ts";
-import { READ_BYTES, readBuffer } from "../buffers/read-buffer.ts";
+import { READ_BYTES, readBuffer, SHORT_READ_BYTES } from "../buffers/read-buffer.ts";
 import { renewWriteBuffer, viewToWrite, WRITE_BUFFER_BYTES } from "../buffers/write-buffer.ts";
 import { keepAlive } from "../keep-alive.ts";
 import { closeConnection } from "./recalled.ts";
@@ -70,6 +70,7 @@ export class SocketLink implements Link {
   /** Called while the descriptor is still open. */
   beforeClose: (() => void) | null = null;
   private readsToEnd = false;
+  private hasShortReads = false;
   private readonly handle: StreamHandle;
   private readonly queue: OutputQueue = new OutputQueue();
   /** Of the request that is on its way, for which the queue waits; 0 if there is none. */
@@ -193,6 +194,13 @@ export class SocketLink implements Link {
 
   unsent(): number {
     return this.isWriting ? this.queue.bytes + (this.handle.writeQueueSize ?? 0) : 0;
+  }
+
+  /** It stays on, since a handle keeps a little memory for each buffer that it was ever given. */
+  limitReads(isOn: boolean): void {
+    if (!isOn || this.hasShortReads || this.state !== "open") return;
+    this.hasShortReads = true;
+    this.handle.useUserBuffer(readBuffer.subarray(0, SHORT_READ_BYTES));
   }
 
   pause(): void {

@@ -198,6 +198,10 @@ export class RingLink implements StartableLink {
     return this.keptBytes;
   }
 
+  limitReads(isOn: boolean): void {
+    if (this.socket !== null) this.sockets.limitReads(this.socket, isOn);
+  }
+
   pause(): void {
     if (this.input !== "reading") return;
     this.input = "paused";

@@ -54,6 +54,7 @@ export class RingSocket {
   firstBuffer: number = NONE;
   lastBuffer: number = NONE;
   heldBuffers = 0;
+  heldMax: number = HELD_MAX;
   /** Bytes of the first buffer that were delivered. */
   takenBytes = 0;
   /** It is among the readable sockets. */
@@ -167,8 +168,16 @@ export class RingSockets {
       const socket = due.shift();
       if (socket.input !== "due") continue;
       socket.input = "receiving";
-      ring.receive(socket.descriptor, socket.tag);
+      ring.receive(socket.descriptor, socket.tag, socket.heldMax === 1);
     }
+  }
+
+  /** See `Link.limitReads`. */
+  limitReads(socket: RingSocket, isOn: boolean): void {
+    socket.heldMax = isOn ? 1 : HELD_MAX;
+    if (!isOn || socket.input !== "receiving") return;
+    this.ring.cancelReceive(socket.tag);
+    this.flush();
   }
 
   /** Submits the socket's send and ends its receive. Afterwards the kernel does not refer to it. */
@@ -286,7 +295,7 @@ export class RingSockets {
     else if (buffer >= 0) ring.offer(buffer);
     if (socket.isAbandoned) return;
     if (!ring.isLast) {
-      if (socket.heldBuffers === HELD_MAX) ring.cancelReceive(socket.tag);
+      if (socket.heldBuffers === socket.heldMax) ring.cancelReceive(socket.tag);
       return;
     }
     if (result > 0 || result === -KERNEL.ENOBUFS || result === -KERNEL.ECANCELED) {

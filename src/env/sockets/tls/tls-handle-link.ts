@@ -3,6 +3,9 @@
  * passes through its native handle, with no JavaScript stream above or below.
  *
  * That handle copies a write at once, takes one at a time, and completes it in a later turn.
+ *
+ * Node keeps its buffers until the connection closes, and sizes them by their first use: 64 KiB if
+ * it reads the socket itself. So a server reads a client's first bytes, and passes them on.
  */
 import type { SocketConstructorOpts } from "node:net";
 import { setImmediate } from "node:timers";
@@ -16,7 +19,7 @@ import { OutputQueue } from "../buffers/output-queue.ts";
 import { WINDOW_BYTES } from "../buffers/paced-output.ts";
 import { READ_BYTES, readBuffer } from "../buffers/read-buffer.ts";
 import { viewToWrite } from "../buffers/write-buffer.ts";
-import { shutDownIfRecalled } from "../libuv/recalled.ts";
+import { closeConnection, shutDownIfRecalled } from "../libuv/recalled.ts";
 import {
   isReset,
   readDescriptor,
@@ -31,9 +34,16 @@ import {
   type WriteRequest,
 } from "../libuv/stream-binding.ts";
 import { relayFrom } from "../relay/relay.ts";
-import { commonNameOf, startTls, type TlsRole } from "./tls-handshake.ts";
+import {
+  CLIENT_WINDOW_BYTES,
+  commonNameOf,
+  HANDSHAKE_MS,
+  startTls,
+  type TlsRole,
+} from "./tls-handshake.ts";
 
 const STALL_CHECK_MS = 500;
+const RECORD_BYTES = 16_384;
 
 export class TlsHandleLink implements Link, InputHost {
   readonly remote: string;
@@ -50,14 +60,17 @@ export class TlsHandleLink implements Link, InputHost {
   handler: LinkHandler | null = null;
   private readonly below: SocketLink;
   private readonly role: TlsRole;
-  private readonly socket: TLSSocket;
+  /** Like `handle`, it is missing in the state `accepted`. */
+  private socket!: TLSSocket;
   /** The handles for encrypted bytes, and for those of the application. */
   private readonly wire: StreamHandle;
-  private readonly handle: StreamHandle & { receive(encrypted: Uint8Array): void };
+  private handle!: StreamHandle & { receive(encrypted: Uint8Array): void };
   private readonly input: InputQueue = new InputQueue(this);
   private readonly output: OutputQueue = new OutputQueue();
   /** `reset`: the peer is gone, and what it has sent is still being read. */
-  private state: "handshake" | "open" | "reset" | "closed" = "handshake";
+  private state: "accepted" | "handshake" | "open" | "reset" | "closed" = "accepted";
+  private stopTimer: (() => void) | null = null;
+  private windowBytes: number;
   private reading: "on" | "paused" | "ended" = "on";
   /** The length of the write that is under way; 0 if there is none. */
   private writingBytes = 0;
@@ -78,9 +91,40 @@ export class TlsHandleLink implements Link, InputHost {
       deliverNow: () => this.deliverNow(),
       destroy: () => this.close(),
     });
+    this.windowBytes = this.isClient ? WINDOW_BYTES : CLIENT_WINDOW_BYTES;
+    if (this.isClient) this.beginHandshake();
+    else this.awaitFirstBytes();
+  }
+
+  private awaitFirstBytes(): void {
+    this.stopTimer = systemTimers.after(HANDSHAKE_MS, () => {
+      this.role.failed(`no handshake (addr=${this.remote})`);
+      this.close();
+    });
+    this.wire.onread = () => {
+      const result = lastRead();
+      if (result > 0) this.receive(Buffer.from(readBuffer.subarray(0, result)));
+      else if (result < 0) this.close();
+    };
+    if (this.wire.readStart() !== 0) this.close();
+  }
+
+  /** Passes on encrypted bytes that Node has not read itself. */
+  private receive(encrypted: Buffer): void {
+    if (this.state === "accepted") {
+      this.stopTimer!();
+      this.wire.readStop();
+      this.beginHandshake();
+    }
+    for (let at = 0; at < encrypted.length && this.state !== "closed"; at += RECORD_BYTES)
+      this.handle.receive(encrypted.subarray(at, at + RECORD_BYTES));
+  }
+
+  private beginHandshake(): void {
+    this.state = "handshake";
     const { Socket } = process.getBuiltinModule("node:net");
     const options = { handle: this.wire, manualStart: true, allowHalfOpen: true };
-    this.socket = startTls(new Socket(options as SocketConstructorOpts), role, {
+    this.socket = startTls(new Socket(options as SocketConstructorOpts), this.role, {
       remote: this.remote,
       trusted: () => this.trust(),
       failed: () => this.close(),
@@ -88,11 +132,17 @@ export class TlsHandleLink implements Link, InputHost {
     this.handle = Reflect.get(this.socket, "_handle");
     this.handle.useUserBuffer(readBuffer);
     this.handle.onread = () => this.read(lastRead());
-    this.socket.once("close", () => {
-      this.close();
-      this.output.clear();
-      below.handler?.onClose();
-    });
+    this.socket.once("close", () => this.closed());
+  }
+
+  private closed(): void {
+    this.close();
+    this.output.clear();
+    this.below.handler?.onClose();
+  }
+
+  private get isEstablished(): boolean {
+    return this.state === "open" || this.state === "reset";
   }
 
   private get isClient(): boolean {
@@ -156,20 +206,20 @@ export class TlsHandleLink implements Link, InputHost {
     if (length <= 0) return;
     // The caller may be working on another link's chunk.
     const saved = readBuffer.slice();
-    this.handle.receive(encrypted.subarray(0, length));
+    this.receive(encrypted.subarray(0, length));
     readBuffer.set(saved);
   }
 
   pauseSource(): void {
     if (this.reading !== "on") return;
     this.reading = "paused";
-    if (this.state !== "handshake") this.handle.readStop();
+    if (this.isEstablished) this.handle.readStop();
   }
 
   resumeSource(): void {
     if (this.reading !== "paused") return;
     this.reading = "on";
-    if (this.state !== "handshake") this.handle.readStart();
+    if (this.isEstablished) this.handle.readStart();
   }
 
   private get dropsOutput(): boolean {
@@ -178,7 +228,7 @@ export class TlsHandleLink implements Link, InputHost {
 
   write(source: Uint8Array, start: number, end: number): boolean {
     if (start === end || this.dropsOutput) return true;
-    if (this.state === "open" && this.pending() === 0 && end - start <= WINDOW_BYTES) {
+    if (this.state === "open" && this.pending() === 0 && end - start <= this.windowBytes) {
       this.send(viewToWrite(source, start, end));
       return true;
     }
@@ -195,7 +245,7 @@ export class TlsHandleLink implements Link, InputHost {
 
   private feed(): void {
     if (this.state !== "open" || this.writingBytes > 0 || this.output.bytes === 0) return;
-    this.output.take(WINDOW_BYTES, (piece, done) => {
+    this.output.take(this.windowBytes, (piece, done) => {
       this.send(piece);
       done?.();
     });
@@ -231,6 +281,10 @@ export class TlsHandleLink implements Link, InputHost {
     else if (this.state === "open" && this.pending() === 0) this.below.handler?.onDrain();
   }
 
+  carryStream(): void {
+    this.windowBytes = WINDOW_BYTES;
+  }
+
   peerName(): string | undefined {
     return this.state === "open" ? commonNameOf(this.socket) : undefined;
   }
@@ -262,6 +316,7 @@ export class TlsHandleLink implements Link, InputHost {
 
   giveAway(): string {
     this.isRelayed = true;
+    this.carryStream();
     const name = `zerohop relay ${randomHex(12)}`;
     this.handler = relayFrom(this, name, () => this.close());
     return name;
@@ -281,11 +336,13 @@ export class TlsHandleLink implements Link, InputHost {
 
   private close(): void {
     if (this.state === "closed") return;
-    const { socket, wire } = this;
+    const { socket, state, wire } = this;
     this.state = "closed";
+    this.stopTimer?.();
     this.input.close();
     this.handler?.onClosing?.();
-    if (socket.destroyed || wire.writeQueueSize! > 0) socket.destroy();
+    if (state === "accepted") closeConnection(wire, () => this.closed());
+    else if (socket.destroyed || wire.writeQueueSize! > 0) socket.destroy();
     else shutDownIfRecalled(wire, () => socket.destroy());
   }
 }

@@ -6,7 +6,12 @@ import type { Duplex } from "node:stream";
 import type { SecureContext, TLSSocket } from "node:tls";
 import { systemTimers } from "../../system.ts";
 
-const HANDSHAKE_MS = 30_000;
+export const HANDSHAKE_MS = 30_000;
+/**
+ * The longest write to a client. Node keeps a buffer for the longest write until the connection
+ * closes, and one record of this length fits in the buffer that the handshake has left.
+ */
+export const CLIENT_WINDOW_BYTES = 16_320;
 
 export type TlsRole = {
   readonly context: SecureContext;

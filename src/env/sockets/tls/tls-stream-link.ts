@@ -2,10 +2,10 @@
 import type { TLSSocket } from "node:tls";
 import { randomHex } from "../../entropy.ts";
 import type { Link, LinkHandler } from "../../env.ts";
-import { PacedOutput } from "../buffers/paced-output.ts";
+import { PacedOutput, WINDOW_BYTES } from "../buffers/paced-output.ts";
 import { streamOf } from "../link-stream.ts";
 import { relayFrom } from "../relay/relay.ts";
-import { commonNameOf, startTls, type TlsRole } from "./tls-handshake.ts";
+import { CLIENT_WINDOW_BYTES, commonNameOf, startTls, type TlsRole } from "./tls-handshake.ts";
 
 export class TlsStreamLink implements Link {
   readonly remote: string;
@@ -48,6 +48,7 @@ export class TlsStreamLink implements Link {
       buffered: () => socket.writableLength,
       send: (bytes) => void socket.write(Buffer.from(bytes), this.written),
     });
+    if (role.clientCertificate !== null) this.output.windowBytes = CLIENT_WINDOW_BYTES;
     socket.cork();
     socket.on("end", () => (this.isTrusted ? this.handler?.onEnd() : socket.destroy()));
     socket.once("close", () => {
@@ -83,6 +84,10 @@ export class TlsStreamLink implements Link {
     else if (this.pending() === 0) this.handler?.onDrain();
   };
 
+  carryStream(): void {
+    this.output.windowBytes = WINDOW_BYTES;
+  }
+
   peerName(): string | undefined {
     return this.isTrusted ? commonNameOf(this.socket) : undefined;
   }
@@ -114,6 +119,7 @@ export class TlsStreamLink implements Link {
 
   giveAway(): string {
     this.isRelayed = true;
+    this.carryStream();
     const name = `zerohop relay ${randomHex(12)}`;
     this.handler = relayFrom(this, name, () => this.socket.destroy());
     return name;

@@ -3,6 +3,7 @@
 import type { SlotRange } from "../../../base/slot-ranges.ts";
 import type { ReplicationView } from "../../../commands/core/hosts/replication.ts";
 import type { Change } from "../../../config/config.ts";
+import type { TlsOptions } from "../../../env/sockets/tls/tls-context.ts";
 import type { HotKeyTracking } from "../../../observe/hot-keys.ts";
 import type { ClusterRow } from "../../../topology/cluster-map.ts";
 import type { GroupsView } from "../../../topology/group-map.ts";
@@ -16,7 +17,8 @@ export type SharedLoad = {
 };
 
 export type ControlEntry =
-  | { kind: "config"; changes: Change[] }
+  /** `tls` has the certificates that were read for these changes. */
+  | { kind: "config"; changes: Change[]; tls?: TlsOptions | undefined }
   | { kind: "active-expire"; on: boolean }
   /** Applies rules to a user in order, creating the user if needed. */
   | { kind: "user"; name: string; rules: readonly string[] }

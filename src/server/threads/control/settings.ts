@@ -10,6 +10,7 @@ import type { SettingsHost } from "../../../commands/core/hosts/server.ts";
 import type { Change } from "../../../config/config.ts";
 import { applyOomScore } from "../../../config/oom-score.ts";
 import { readThresholds } from "../../../config/thresholds.ts";
+import { adoptTls, readTls } from "../../../config/tls.ts";
 import type { OomScoreFile } from "../../../env/process/oom-score.ts";
 import { OwnKeys } from "../../../keyspace/expiry/own-keys.ts";
 import { keysOfSlots } from "../../../keyspace/key-choice.ts";
@@ -88,6 +89,7 @@ export class ThreadSettings implements SettingsHost {
     const { context, dispatcher, registry } = this.parts;
     switch (entry.kind) {
       case "config":
+        adoptTls(context.config, entry.tls);
         this.applyConfig(entry.changes);
         return;
       case "user":
@@ -359,7 +361,9 @@ export class ThreadSettings implements SettingsHost {
       files.set("log_restarts", 1);
       replicationStatus.set("log_synced", -1);
     }
-    this.publish({ kind: "config", changes });
+    const isOfTls = changes.some(({ name }) => name.startsWith("tls-"));
+    const tls = isOfTls ? readTls(this.parts.context.config, changes) : undefined;
+    this.publish({ kind: "config", changes, tls });
     this.parts.dispatcher.times.trimSlowLog();
   }
 

@@ -51,7 +51,7 @@ export type ThreadServe = {
   late: { state: ControlEntry[]; serial: number } | null;
   config: Change[];
   /** The certificates as of the start, or of the last CONFIG SET of a `tls-` directive. */
-  tls: TlsOptions | null;
+  tls: TlsOptions | undefined;
   status: ServerStatus;
   /** There may be a dataset to load: clients are answered -LOADING until that is done. */
   isLoading: boolean;

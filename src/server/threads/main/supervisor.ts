@@ -8,7 +8,7 @@ import { enableVerifying } from "../../../base/assert.ts";
 import type { Renames } from "../../../commands/core/renames.ts";
 import type { ServerStatus } from "../../../commands/core/session.ts";
 import type { Change, Config } from "../../../config/config.ts";
-import { readTls } from "../../../config/tls.ts";
+import { adoptTls, readTls } from "../../../config/tls.ts";
 import {
   openChannel,
   openPorts,
@@ -128,7 +128,7 @@ export class Supervisor {
   private readonly clock: SystemClock = new SystemClock();
   /** The message that every thread gets when it starts serving. */
   private serveMessage!: Omit<ThreadServe, "chunks" | "thread" | "tls">;
-  private tls: TlsOptions | null;
+  private tls: TlsOptions | undefined;
   private readonly acceptor: Acceptor;
   private readonly channel: ThreadChannel<BusMessage>;
   private readonly signals: EndSignals;
@@ -162,6 +162,7 @@ export class Supervisor {
     this.plan = plan;
     this.config = plan.config;
     this.tls = readTls(plan.config);
+    adoptTls(plan.config, this.tls);
     this.bells = new Int32Array(plan.shared.bells);
     this.loads = new ThreadLoads(plan.shared.loads);
     this.files = new FileStatus(plan.shared.files);
@@ -513,10 +514,9 @@ export class Supervisor {
     if (message.to === "control") {
       this.note(message.entry);
       if (message.entry.kind === "config") {
-        const { tlsGeneration } = this.config;
         this.config.apply(message.entry.changes);
-        if (this.config.tlsGeneration !== tlsGeneration)
-          this.tls = readTls(this.config) ?? this.tls;
+        adoptTls(this.config, message.entry.tls);
+        this.tls = message.entry.tls ?? this.tls;
         this.showTitle();
       }
       return;

@@ -1,0 +1,350 @@
+/**
+ * What a thread does when its clients' buffers outgrow the container. The remedies, in their order:
+ *
+ *   1  Reclaim. The budget collects garbage as buffers grow, and shrinks the process when it is full.
+ *   2  Slow down. `tight`: a client whose replies have not drained runs nothing, and is not read
+ *      until it looks like one that sends its whole pipeline first. `full`: no client begins a
+ *      command on data until the output and the unfinished requests of the others have drained.
+ *   3  Refuse connections, except for a few that can only replicate or administer.
+ *   4  Close the largest of the clients that cannot be slowed down: listeners that lag, and clients
+ *      that have stopped. If the process is about to be killed, close the largest of any kind.
+ *
+ * Replication streams and the embedding program are exempt, and the main thread is not involved.
+ * Each step is taken only while clients hold enough memory for it to help.
+ */
+import { LARGE_BYTES, type MemoryBudget } from "../../base/memory-budget.ts";
+import { SERVER_BYTES, SPAN_BYTES } from "../../limits.ts";
+import { H_SPANS_LIMIT } from "../../memory/layout.ts";
+import { statIndex } from "../../observe/counters.ts";
+import { MAX_CLIENTS } from "../../protocol/errors.ts";
+import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
+import type { ThreadContext } from "../context.ts";
+import { type ClientMemory, fixedBytes, type MemoryClient } from "./client-memory.ts";
+import { type StallingClient, Stalls } from "./stalls.ts";
+
+/** Less output, or less of an unfinished request, is not worth waiting for. */
+export const SMALL_BYTES: number = 16 << 10;
+/** A request up to this size may be an operator's, so it is read even at `full`. */
+export const SHORT_REQUEST_BYTES = 1024;
+/** One client counts at most this much toward `full`, so a few large ones stop nobody else. */
+const AWAITED_BYTES_MAX: number = 256 << 10;
+/** Clients that hold less than this together are not the cause of a shortage. */
+const CAUSE_BYTES: number = 2 << 20;
+/** What a connection may bring before it can be told to wait: usually, and with limited reads. */
+const USUAL_READ_BYTES: number = 256 << 10;
+const READ_BYTES: number = 32 << 10;
+/** Connections that are taken without room, for replicas and operators. */
+const RESERVED_CONNECTIONS = 16;
+/** A client that takes no output for this long may be waiting to send, or has stopped. */
+const SENDING_MS = 1000;
+const STOPPED_MS = 10_000;
+/** No thread stays `full` for longer, however its clients trickle. */
+const FULL_MS_MAX = 30_000;
+/** Few pipelines are read at a time, so that some of them end before the room does. */
+const RESUMED_PER_TICK = 8;
+/** With this little left, the budget's margin is nearly gone, and any client may be closed. */
+const LAST_RESORT_AT: number = -14 << 20;
+const SHRINK_EVERY_MS = 1000;
+/** Looking for clients to close visits all of them. */
+const RELIEVE_EVERY_MS = 5;
+
+export const NO_ROOM_FOR_CLIENT: string = `${MAX_CLIENTS}: no memory for more connections`;
+
+const EVICTED = statIndex("evicted_clients");
+const REJECTED = statIndex("connections_rejected");
+const WAITS = statIndex("buffer_waits");
+
+/** The limits of each session. */
+export type BufferLimits = {
+  /** A session with more unsent output than this runs nothing until it has drained. */
+  readonly outputBytes: number;
+  /** Output of one turn is written in pieces of about this size. */
+  readonly pieceBytes: number;
+  /** Input that a waiting session buffers before reading stops. */
+  readonly inputBytes: number;
+};
+
+const USUAL: BufferLimits = { outputBytes: 4 << 20, pieceBytes: 1 << 20, inputBytes: 128 << 10 };
+const TIGHT: BufferLimits = { outputBytes: SMALL_BYTES, pieceBytes: 30_000, inputBytes: 4 << 10 };
+
+export type PressedClient = MemoryClient &
+  StallingClient & {
+    readonly ownerPort: number;
+    /** False for replication streams and the embedding program. */
+    readonly isPausable: boolean;
+    readonly noEvict: boolean;
+    /** It gets output without asking: it subscribes, tracks or monitors. */
+    readonly isListening: boolean;
+    readonly isReadingPaused: boolean;
+    readonly transitBytes: number;
+    /** Its part of the bytes that `full` waits for. Maintained by this file. */
+    awaitedBytes: number;
+    /** It is one of the reserved connections. Maintained by this file. */
+    isReserved: boolean;
+    readonly state: { readonly lastUseMs: number };
+    /** Resumes reading if `keepsReading` allows it. True if it has. */
+    readOn(): boolean;
+    updateSlowPath(): void;
+    describe(): string;
+    refuse(error: string): void;
+    destroy(): void;
+  };
+
+export type PressureHost = {
+  readonly sessions: ReadonlyMap<number, PressedClient>;
+  /** `level` has changed. It may be called within a command. */
+  levelChanged(): void;
+};
+
+export class MemoryPressure {
+  level: "none" | "tight" | "full" = "none";
+  private readonly context: ThreadContext;
+  private readonly budget: MemoryBudget;
+  private readonly memory: ClientMemory;
+  private readonly host: PressureHost;
+  private readonly stalls: Stalls;
+  private readonly reserved: Set<PressedClient> = new Set();
+  /** Output and unfinished requests of this thread that go away while the other clients wait. */
+  private awaitedBytes = 0;
+  /** What the heap may still take below `maxmemory`, as of the last tick. */
+  private heapGrowth = 0;
+  private limitsReads = false;
+  private fullSinceMs = 0;
+  private relievedMs = Number.NEGATIVE_INFINITY;
+  private lastResortAt: number = LAST_RESORT_AT;
+  private shrunkMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: ThreadContext, memory: ClientMemory, host: PressureHost) {
+    this.context = context;
+    this.budget = context.store.budget;
+    this.memory = memory;
+    this.host = host;
+    this.stalls = new Stalls(context.store.clock);
+  }
+
+  private get nowMs(): number {
+    return this.context.store.clock.monotonicMs();
+  }
+
+  /** The bytes that are free for clients. */
+  private get room(): number {
+    return this.budget.estimatedLeft - this.heapGrowth;
+  }
+
+  /** The part of the heap that is promised to keys. */
+  private get keysBytes(): number {
+    const { config, store } = this.context;
+    return Math.min(config.maxmemory, store.control[H_SPANS_LIMIT]! * SPAN_BYTES);
+  }
+
+  /** Counts a session whose memory has changed by `growth`. It closes nobody. */
+  count(session: PressedClient, growth: number): void {
+    if (!this.budget.isLimited) return;
+    const awaited = awaitedBytesOf(session);
+    if (growth === 0 && awaited === session.awaitedBytes) return;
+    this.awaitedBytes += awaited - session.awaitedBytes;
+    session.awaitedBytes = awaited;
+    if (growth > 0) this.budget.allocated(growth);
+    else if (growth < -SMALL_BYTES && !session.isListening) this.budget.dropped(-growth);
+    this.findLevel();
+  }
+
+  forget(session: PressedClient): void {
+    this.awaitedBytes -= session.awaitedBytes;
+    session.awaitedBytes = 0;
+    this.reserved.delete(session);
+    if (this.level !== "none") this.findLevel();
+  }
+
+  /** `full` begins below this room: for one more read of each client, and for what has begun. */
+  private fullRoom(buffers: number): number {
+    const reads = READ_BYTES * this.host.sessions.size * this.context.loads.running;
+    return Math.min(reads, 3 * buffers) + this.awaitedBytes;
+  }
+
+  /** A level ends later than it begins, so that it does not change with every reply. */
+  private findLevel(): void {
+    const { level, room } = this;
+    const buffers = this.memory.buffers();
+    const isTight = buffers * (level === "none" ? 1 : 2) > Math.max(room / 3, CAUSE_BYTES);
+    const isAwaiting = this.awaitedBytes >= (level === "full" ? CAUSE_BYTES / 2 : CAUSE_BYTES);
+    const isFull = isAwaiting && room < this.fullRoom(buffers);
+    this.level = isFull ? "full" : isTight ? "tight" : "none";
+    if (this.level === level) return;
+    if (isFull) this.fullSinceMs = this.stalls.nowMs;
+    const isCrowded = this.host.sessions.size * USUAL_READ_BYTES > Math.max(room, 4 * CAUSE_BYTES);
+    if (this.level !== "none" && isCrowded) this.limitReads(true);
+    this.host.levelChanged();
+  }
+
+  private limitReads(isOn: boolean): void {
+    if (isOn === this.limitsReads) return;
+    this.limitsReads = isOn;
+    for (const { isPausable, link } of this.host.sessions.values())
+      if (isPausable || !isOn) link.limitReads?.(isOn);
+  }
+
+  limitsOf(session: PressedClient): BufferLimits {
+    return this.level === "none" || !session.isPausable ? USUAL : TIGHT;
+  }
+
+  /** Whether a session must wait before it begins a command on data, or a long request. */
+  holdsBack(session: PressedClient): boolean {
+    // Only its end frees what a session has begun.
+    const isHeld =
+      this.level === "full" && session.isPausable && session.unfinishedBytes <= SMALL_BYTES;
+    if (isHeld) this.context.stats.add(WAITS, 1);
+    return isHeld;
+  }
+
+  /** Admits a command on data: ADMITTED, LATER, or REFUSED for a reserved connection. */
+  admit(session: PressedClient): number {
+    if (session.isReserved && session.isPausable) {
+      if (!this.hasRoomForConnection()) {
+        this.context.stats.add(REJECTED, 1);
+        return REFUSED;
+      }
+      this.setReserved(session, false);
+    }
+    return this.holdsBack(session) ? LATER : ADMITTED;
+  }
+
+  /** Whether to buffer the input of a session that waits for its client, or for an event. */
+  keepsReading(session: PressedClient): boolean {
+    if (this.level === "none" || !session.isPausable) return true;
+    const hasRoom = this.room > this.memory.buffers();
+    return this.stalls.msOf(session) >= (hasRoom ? SENDING_MS : STOPPED_MS);
+  }
+
+  /** Without room, a new connection is a reserved one. It replaces the one that is idle longest. */
+  connected(session: PressedClient): void {
+    if (this.limitsReads) session.link.limitReads?.(true);
+    if (this.hasRoomForConnection() || session.link.isHttp) return;
+    const others = [...this.reserved].filter(({ isPausable }) => isPausable);
+    this.setReserved(session, true);
+    if (others.length < RESERVED_CONNECTIONS) return;
+    const idle = others.reduce((a, b) => (b.state.lastUseMs < a.state.lastUseMs ? b : a));
+    this.reserved.delete(idle);
+    this.context.stats.add(REJECTED, 1);
+    // Over TLS, the error would take the memory of a handshake.
+    if (this.budget.isExhausted && idle.isSecure) idle.destroy();
+    else idle.refuse(NO_ROOM_FOR_CLIENT);
+  }
+
+  private setReserved(session: PressedClient, isReserved: boolean): void {
+    session.isReserved = isReserved;
+    if (isReserved) this.reserved.add(session);
+    else this.reserved.delete(session);
+    session.updateSlowPath();
+  }
+
+  /** The sum counts too, since a new connection has not allocated all its buffers yet. */
+  hasRoomForConnection(): boolean {
+    if (!this.budget.isLimited) return true;
+    const fixed = this.memory.fixed();
+    if (fixed < CAUSE_BYTES) return true;
+    if (fixed > this.budget.usableBytes - SERVER_BYTES - this.keysBytes) return false;
+    if (this.room < 0) this.shrink();
+    return this.room >= 0;
+  }
+
+  private shrink(): void {
+    if (this.nowMs - this.shrunkMs < SHRINK_EVERY_MS) return;
+    this.budget.shrink();
+    this.shrunkMs = this.nowMs;
+  }
+
+  /** Many times a second. */
+  tick(): void {
+    const { budget, context, host, stalls } = this;
+    if (!budget.isLimited) return;
+    const touched = context.store.heap.pool.touchedSpans() * SPAN_BYTES;
+    this.heapGrowth = Math.max(0, this.keysBytes - touched);
+    budget.tend();
+    if (!budget.isExhausted) this.lastResortAt = LAST_RESORT_AT;
+    if (this.level === "full" && budget.estimatedLeft < 0) this.shrink();
+    this.findLevel();
+    if (this.level === "none") this.limitReads(false);
+    stalls.update(host.sessions.values());
+    this.relieve();
+    if (this.level === "full") this.closeStopped();
+    const paused = this.largest(({ isReadingPaused }) => isReadingPaused);
+    let left = this.level === "none" ? paused.length : RESUMED_PER_TICK;
+    for (const session of paused) if (left > 0 && session.readOn()) left--;
+  }
+
+  /** Closes clients if that cannot wait for the next tick. Call it between turns. */
+  relieve(): void {
+    const { budget, memory, stalls } = this;
+    if (budget.estimatedLeft >= 0 || memory.ownBuffers < LARGE_BYTES) return;
+    // The thread that holds the most acts first.
+    if (memory.ownBuffers * this.context.loads.running < memory.buffers()) return;
+    if (this.nowMs - this.relievedMs < RELIEVE_EVERY_MS) return;
+    const isStuck = (session: PressedClient): boolean =>
+      isLagging(session) || (budget.isExhausted && stalls.msOf(session) >= SENDING_MS);
+    const holders = this.largest((session) => buffersOf(session) > SMALL_BYTES);
+    this.close(holders.filter(isStuck), () => -budget.estimatedLeft);
+    if (budget.estimatedLeft < this.lastResortAt) {
+      this.shrunkMs = Number.NEGATIVE_INFINITY;
+      this.close(holders, () => (budget.estimatedLeft < this.lastResortAt ? CAUSE_BYTES : 0));
+      // Closing more does not help a process that cannot shrink, but has stopped growing.
+      this.lastResortAt = Math.min(LAST_RESORT_AT, budget.left() - LARGE_BYTES);
+    }
+    this.relievedMs = this.nowMs;
+  }
+
+  private closeStopped(): void {
+    const isOverdue = this.stalls.nowMs - this.fullSinceMs >= FULL_MS_MAX;
+    const stopped = this.largest(
+      (session) =>
+        session.awaitedBytes > 0 && (isOverdue || this.stalls.msOf(session) >= STOPPED_MS),
+    );
+    this.close(stopped, () => this.fullRoom(this.memory.buffers()) - this.room);
+  }
+
+  /** Closes the first of these sessions, until they have given up the bytes that are `missing`. */
+  private close(sessions: readonly PressedClient[], missing: () => number): void {
+    const { budget, context } = this;
+    const closable = sessions.filter((one) => one.isPausable && !one.noEvict && one.memoryBytes > 0);
+    if (closable.length === 0) return;
+    this.shrink();
+    let bytes = missing();
+    if (bytes <= 0) return;
+    for (const session of closable) {
+      if (bytes <= 0) break;
+      bytes -= session.memoryBytes;
+      budget.dropped(session.memoryBytes);
+      // The buffers are freed only when the link has closed, after this turn.
+      budget.estimatedLeft += session.memoryBytes;
+      context.log("warning", `Memory is running out: closing client ${session.describe()}`);
+      context.countFor(session.ownerPort);
+      context.stats.add(EVICTED, 1);
+      session.destroy();
+    }
+    this.shrunkMs = Number.NEGATIVE_INFINITY;
+  }
+
+  private largest(matches: (session: PressedClient) => boolean): PressedClient[] {
+    const found: PressedClient[] = [];
+    for (const session of this.host.sessions.values()) if (matches(session)) found.push(session);
+    return found.sort((a, b) => b.memoryBytes - a.memoryBytes);
+  }
+}
+
+function buffersOf(session: PressedClient): number {
+  return session.memoryBytes - fixedBytes(session);
+}
+
+/** A listener whose socket is full. */
+function isLagging({ isListening, outputBytes, transitBytes }: PressedClient): boolean {
+  return isListening && outputBytes > SMALL_BYTES && transitBytes === 0;
+}
+
+/** Nobody waits for a listener, except while the server itself is behind with its output. */
+function awaitedBytesOf(session: PressedClient): number {
+  if (!session.isPausable || buffersOf(session) <= SMALL_BYTES) return 0;
+  // The rest of a request cannot be held back, so it counts from the start.
+  if (session.unfinishedBytes > SMALL_BYTES) return AWAITED_BYTES_MAX;
+  const output = session.isListening ? session.transitBytes : session.outputBytes;
+  return output > SMALL_BYTES ? Math.min(output, AWAITED_BYTES_MAX) : 0;
+}

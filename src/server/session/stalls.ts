@@ -1,0 +1,59 @@
+/** For how long clients that hold memory have made no progress that was up to them. */
+import type { Clock, Link } from "../../env/env.ts";
+import type { ClientTotals } from "../../observe/client-table.ts";
+import type { WaitsFor } from "./phase.ts";
+
+export type StallingClient = {
+  readonly link: Link;
+  readonly totals: ClientTotals;
+  readonly waitsFor: WaitsFor;
+  readonly outputBytes: number;
+  readonly awaitedBytes: number;
+  /** Of a request or transaction that it has begun. */
+  readonly unfinishedBytes: number;
+};
+
+/** `progress` is a count of bytes that changes whenever the client moves on. */
+type Stall = { readonly progress: number; readonly sinceMs: number };
+
+/** A longer gap between two updates means that this thread was stalled itself. */
+const GAP_MS_MAX = 1000;
+
+export class Stalls {
+  /** The time that has passed while this thread served its clients. */
+  nowMs = 0;
+  private updatedMs = 0;
+  private readonly clock: Clock;
+  private readonly stalls: WeakMap<StallingClient, Stall> = new WeakMap();
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+  }
+
+  update(sessions: Iterable<StallingClient>): void {
+    const clockMs = this.clock.monotonicMs();
+    this.nowMs += Math.min(clockMs - this.updatedMs, GAP_MS_MAX);
+    this.updatedMs = clockMs;
+    for (const session of sessions) {
+      const progress = progressOf(session);
+      if (progress < 0) this.stalls.delete(session);
+      else if (this.stalls.get(session)?.progress !== progress)
+        this.stalls.set(session, { progress, sinceMs: this.nowMs });
+    }
+  }
+
+  msOf(session: StallingClient): number {
+    const stall = this.stalls.get(session);
+    return stall?.progress === progressOf(session) ? this.nowMs - stall.sinceMs : 0;
+  }
+}
+
+/** The output that it has taken, or else the input that it has sent; -1 if it owes neither. */
+function progressOf(session: StallingClient): number {
+  const { awaitedBytes, link, outputBytes, totals, waitsFor } = session;
+  const pending = link.pending();
+  if (pending > 0) return totals[1] - (outputBytes - pending) - link.unsent();
+  const isSending = awaitedBytes > 0 && outputBytes === 0 && waitsFor === "nothing";
+  // The body of an HTTP request is not among the input until it is whole.
+  return isSending ? totals[0] + session.unfinishedBytes : -1;
+}

@@ -1,0 +1,139 @@
+/**
+ * A seeded crowd of ordinary clients, on a full cache in the container that the manual gives.
+ * The process lives, every client that keeps reading gets its replies, and the files load under the
+ * same cap. `ZEROHOP_CROWDS` is the number of seeds, and `ZEROHOP_CROWD_MAIN` another build.
+ */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { type TestContext, test } from "node:test";
+import tls from "node:tls";
+import { digests, figure, follow, linked, say, until } from "../replication/support.ts";
+import { makeCertificate } from "../support/certificate.ts";
+import { isLong, needs } from "../support/environment.ts";
+import { makeMemoryGroup } from "../support/memory-group.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
+import { Random, seedText, testSeed } from "../support/random.ts";
+import type { RespClient } from "../support/resp.ts";
+import { type Server, startZeroHop } from "../support/servers.ts";
+import { CrowdClient } from "./crowd-client.ts";
+import { type Crowd, drawCrowd, pages } from "./crowd-plans.ts";
+
+const MAXMEMORY = 100 << 20;
+const GROUP_BYTES = 300 << 20;
+const BALLAST_BYTES = 10_000;
+const FIRST_SEED = testSeed(1);
+const isRepeat = process.env["ZEROHOP_TEST_SEED"] !== undefined;
+const SEEDS = Number(process.env["ZEROHOP_CROWDS"] ?? (isRepeat || !isLong ? 1 : 6));
+const entry = process.env["ZEROHOP_CROWD_MAIN"];
+
+async function fill(admin: RespClient, random: Random): Promise<void> {
+  await admin.pipeline(pages(random));
+  await admin.call("SET", "ballast", random.bytes(BALLAST_BYTES), "EX", 3600);
+  for (let n = 0; Number(await figure(admin, "used_memory")) < 0.95 * MAXMEMORY; n++)
+    await admin.pipeline(Array.from({ length: 200 }, (_, i) => ["COPY", "ballast", `${n}:${i}`]));
+  await until(
+    "no rewrite runs",
+    async () => (await figure(admin, "aof_rewrite_in_progress")) === "0",
+  );
+}
+
+/** Begins what the server does meanwhile. Returns the function that checks its end. */
+async function begin(
+  { activity }: Crowd,
+  server: Server,
+  admin: RespClient,
+): Promise<() => Promise<void>> {
+  if (activity === "nothing") return async () => {};
+  if (activity === "rewrite" || activity === "save") {
+    const [command, running, status] =
+      activity === "save"
+        ? ["BGSAVE", "rdb_bgsave_in_progress", "rdb_last_bgsave_status"]
+        : ["BGREWRITEAOF", "aof_rewrite_in_progress", "aof_last_bgrewrite_status"];
+    assert.match(await say(admin, command), /started/);
+    return async () => {
+      await until(`${command} ends`, async () => (await figure(admin, running)) === "0");
+      assert.equal(await figure(admin, status), "ok");
+    };
+  }
+  const replica = await startZeroHop({ threads: 1, save: "", "enable-debug-command": "yes" });
+  const copy = await replica.connect();
+  if (activity === "sync") await copy.call("REPLICAOF", "127.0.0.1", server.port);
+  else await follow(copy, server).then(() => replica.freeze());
+  return async () => {
+    replica.child.kill("SIGCONT");
+    await linked(copy);
+    const [ours, theirs] = await digests(admin, copy);
+    assert.equal(theirs, ours);
+    await replica.stop();
+  };
+}
+
+async function runCrowd(t: TestContext, random: Random, crowd: Crowd): Promise<void> {
+  const dir = temporaryFolder();
+  const servers: Server[] = [];
+  const clients: CrowdClient[] = [];
+  // Before the group's own hook, which waits until the group is empty.
+  t.after(async () => {
+    for (const client of clients) client.close();
+    await servers.at(-1)?.end("SIGKILL");
+    removeFolder(dir);
+  });
+  const group = makeMemoryGroup(GROUP_BYTES);
+  if (typeof group === "string") return t.skip(group);
+  const certificate = makeCertificate(dir);
+  const options = {
+    ...{ dir, maxmemory: MAXMEMORY, "maxmemory-policy": "volatile-lru", threads: "auto" },
+    ...{
+      appendonly: "yes",
+      save: "",
+      "enable-debug-command": "yes",
+      "repl-diskless-sync-delay": 0,
+    },
+    ...{ ...certificate, "tls-port": await freePort(), "http-port": "auto" },
+  };
+  const start = async (): Promise<RespClient> => {
+    servers.push(await startZeroHop(options, { ...group, ...(entry && { entry }) }));
+    const admin = await servers.at(-1)!.connect();
+    await until("it has loaded", async () => (await figure(admin, "loading")) === "0");
+    return admin;
+  };
+  const admin = await start();
+  const server = servers[0]!;
+  await fill(admin, random);
+  const [cert, key] = [certificate["tls-cert-file"], certificate["tls-key-file"]].map((path) =>
+    readFileSync(path),
+  );
+  const context = tls.createSecureContext({ ca: cert!, cert: cert!, key: key! });
+  const portOf = (name: string): number => Number(server.listeners.get(name)!.split(":").pop());
+  for (let at = 0; at < crowd.plans.length; at += 50) {
+    const plans = crowd.plans.slice(at, at + 50);
+    const some = plans.map((plan) => new CrowdClient(plan, portOf(plan.transport), context));
+    clients.push(...some);
+    await Promise.all(some.map((client) => client.greet()));
+  }
+  const checkActivity = await begin(crowd, server, admin);
+  await Promise.all(clients.map((client) => client.run()));
+  assert.equal(group.kills(), 0, "the system has killed the server");
+  // Clients that have stopped are still there, and a command on data must not wait for ever.
+  assert.equal(await say(admin, "EXISTS", "page:100"), ":1");
+  const shown = ["buffer_waits", "evicted_clients", "rejected_connections", "used_memory_rss"];
+  for (const name of shown) t.diagnostic(`${name}: ${await figure(admin, name)}`);
+  for (const client of clients) client.check();
+  for (const client of clients) client.close();
+  await until("the crowd has left", async () => (await figure(admin, "connected_clients")) === "1");
+  await checkActivity();
+  const digest = await say(admin, "DEBUG", "DIGEST");
+  await server.stop();
+  assert.equal(await say(await start(), "DEBUG", "DIGEST"), digest);
+  assert.equal(group.kills(), 0, "the system has killed the server");
+}
+
+for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+  const options = { ...needs("openssl"), timeout: 600_000 };
+  test(`a crowd, ${seedText(seed)}`, options, (t) => {
+    const random = new Random(seed);
+    const crowd = drawCrowd(random);
+    t.diagnostic(crowd.summary);
+    return runCrowd(t, random, crowd);
+  });
+}
