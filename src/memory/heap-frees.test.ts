@@ -49,7 +49,7 @@ test("classes fit exactly up to 1 KiB, then within a quarter, and fill their sla
     if (units <= 128) assert.equal(size, units);
     else assert.ok(size <= smaller * 1.26, `${units} units take ${size}`);
   }
-  assert.equal(blockSize(SLAB_BLOCK_MAX + 1), 2 * SLAB_BLOCK_MAX);
+  assert.equal(blockSize(SLAB_BLOCK_MAX + 1), 1.25 * SLAB_BLOCK_MAX);
   for (let cls = 0; cls < CLASS_COUNT; cls++) {
     const size = CLASS_UNITS[cls]!;
     const slab = SLAB_UNITS[cls]!;
@@ -142,7 +142,7 @@ test("units in use are counted past 2^31, however they are spread over counters"
     control[H_LARGE_UNITS] = large;
     const p = heap.alloc(0, 8);
     const q = heap.allocLarge(10_000);
-    assert.equal(heap.usedUnits(), a + b + large + 8 + 16_384);
+    assert.equal(heap.usedUnits(), a + b + large + 8 + 10_240);
     heap.free(0, p);
     heap.freeLarge(q);
     assert.equal(heap.usedUnits(), a + b + large);

@@ -1,8 +1,8 @@
 /**
  * The heap: chunks of shared memory, cut into spans of 64 KiB. Spans are cut into slabs, each of
  * one size class and 1 to 8 adjacent pages of 8 KiB; a wide slab has whole spans (size-classes.ts).
- * A slab is named by its first page. Blocks up to a span come from slabs; larger ones are runs of
- * spans that belong to no shard. When memory runs out, an allocation returns 0 and changes nothing.
+ * A slab is named by its first page. Blocks up to a span come from slabs; larger ones belong to no
+ * shard (large-blocks.ts). When memory runs out, an allocation returns 0 and changes nothing.
  *
  * Every thread has a Heap object with its own views of the same chunks. A shard's lock guards its
  * slabs and counters. The pool of spans has its own lock, the last in the lock order. Freeing a
@@ -23,12 +23,14 @@ import { assert } from "../base/assert.ts";
 import { CHUNK_BYTES_MAX, UNIT_BYTES } from "../limits.ts";
 import { BlockMap } from "./checked.ts";
 import { HeldBlocks } from "./held-blocks.ts";
+import { LargeBlocks } from "./large-blocks.ts";
 import {
   CHUNK_SHIFT,
   FLUSH_MASK,
   H_GARBAGE,
   H_LARGE_UNITS,
   H_SHARDS,
+  H_SPANS_USED,
   KIND_LARGE,
   KIND_SLAB,
   KIND_SLAB_BODY,
@@ -51,7 +53,6 @@ import {
   S_REMOTE_FREE,
   S_REMOTE_REST,
   S_UNITS_USED,
-  SPAN_UNIT_SHIFT,
   shardRow,
   UNIT_MASK,
   USED_MASK,
@@ -71,7 +72,6 @@ import {
 import { StagedStrings } from "./staged-strings.ts";
 import { Work } from "./work.ts";
 
-const SPAN_UNITS = 1 << SPAN_UNIT_SHIFT;
 /** The most remote frees that one allocation drains. */
 const DRAIN_MAX = 512;
 /** The most old slabs that one `trim` renews. */
@@ -82,6 +82,7 @@ const QUARANTINE_BLOCKS = 64;
 export class Heap {
   readonly pool: ChunkPool;
   readonly pages: Pages;
+  readonly large: LargeBlocks;
   readonly control: Int32Array;
   /** The thread that owns these views. */
   readonly thread: number;
@@ -101,6 +102,9 @@ export class Heap {
    * difference across a write is the growth of the value.
    */
   balance = 0;
+  /** The last large block that did not fit, or 0, and the spans in use then. The gate clears it. */
+  missedBytes = 0;
+  missedAtSpans = 0;
   /** Null unless checked mode is on. */
   readonly blocks: BlockMap | null;
   readonly isChecked: boolean;
@@ -110,6 +114,7 @@ export class Heap {
     this.thread = host.thread;
     this.pool = new ChunkPool(control, host, checked);
     this.pages = new Pages(control, this.pool);
+    this.large = new LargeBlocks(control, this.pool, this.pages);
     this.i32 = this.pool.i32;
     this.u8 = this.pool.u8;
     this.view = this.pool.view;
@@ -138,21 +143,21 @@ export class Heap {
     return p;
   }
 
-  /** First page of the slab or run of spans that holds the block. */
+  /** First page of a large block, or of the slab that holds a small one. */
   firstPage(p: number): number {
     const page = p >>> PAGE_UNIT_SHIFT;
     const kind = this.i32[p >>> CHUNK_SHIFT]![pageRow(page) + P_KIND]!;
     return (kind & 0xff) === KIND_SLAB_BODY ? page - ((kind >>> 8) & 0xff) : page;
   }
 
-  /** The real size of a block, in units: its size class or its run of spans. */
+  /** The real size of a block, in units: its size class or its pages. */
   blockUnits(p: number): number {
     const m = this.i32[p >>> CHUNK_SHIFT]!;
     const row = pageRow(this.firstPage(p));
     const kind = m[row + P_KIND]!;
     if ((kind & 0xff) === KIND_SLAB) return CLASS_UNITS[(kind >>> 8) & 0xff]!;
     assert((kind & 0xff) === KIND_LARGE, "blockUnits: not a block");
-    return m[row + P_USED]! << SPAN_UNIT_SHIFT;
+    return m[row + P_USED]! << PAGE_UNIT_SHIFT;
   }
 
   /** Frees a block under the lock of `shard`, whichever shard allocated it. */
@@ -173,15 +178,18 @@ export class Heap {
   }
 
   /**
-   * Allocates a block over 64 KiB as a run of spans, without a shard's lock. Its first two words
+   * Allocates a block over 64 KiB, without a shard's lock. Its first two words
    * are set to 0 and `mark` before another thread can find it.
    */
   allocLarge(units: number, mark = 0): number {
     if (units > CHUNK_BYTES_MAX / UNIT_BYTES) return 0;
-    const spans = (units + SPAN_UNITS - 1) >>> SPAN_UNIT_SHIFT;
-    const p = this.pool.takeLarge(spans, mark);
-    if (p === 0) return 0;
-    this.allocatedUnits = (this.allocatedUnits + (spans << SPAN_UNIT_SHIFT)) | 0;
+    const p = this.large.take(units, mark);
+    if (p === 0) {
+      this.missedBytes = units * UNIT_BYTES;
+      this.missedAtSpans = this.control[H_SPANS_USED]!;
+      return 0;
+    }
+    this.allocatedUnits = (this.allocatedUnits + this.blockUnits(p)) | 0;
     if (this.blocks !== null) this.blocks.allocated(p);
     return p;
   }
@@ -201,7 +209,7 @@ export class Heap {
     assert(m[row + P_KIND]! === KIND_LARGE, "freeLarge: not a large block");
     if (this.held.defersFree(p)) return;
     if (this.blocks !== null) this.blocks.freed(p);
-    this.pool.giveLarge(p);
+    this.large.give(p);
   }
 
   private takeFromSlab(row: number, slab: number, cls: number): number {

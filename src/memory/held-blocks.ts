@@ -2,7 +2,8 @@
  * A snapshot holds a large block while it writes the block's bytes without a lock. Freeing a held
  * block takes effect at its release. The holds are in the page table, so a block needs no header.
  */
-import { SPAN_BYTES } from "../limits.ts";
+
+import { LARGE_PAGE_STEP } from "./large-blocks.ts";
 import {
   CHUNK_SHIFT,
   H_HELD_BLOCKS,
@@ -11,12 +12,13 @@ import {
   P_HOLDS,
   P_KIND,
   P_USED,
+  PAGE_BYTES,
   PAGE_UNIT_SHIFT,
   PAGES_PER_SPAN,
   pageRow,
-  SPAN_UNIT_SHIFT,
 } from "./layout.ts";
 import type { ChunkPool } from "./pool.ts";
+import { GROUPED_PAGES } from "./size-classes.ts";
 
 /** Flags of P_HOLDS, above the count. */
 const FREED = 1 << 30;
@@ -41,12 +43,16 @@ export class HeldBlocks {
   blockAt(source: Uint8Array, at: number): number {
     const { i32, u8 } = this.heap.pool;
     const chunk = u8.indexOf(source);
-    const last = Math.floor(at / SPAN_BYTES);
-    for (let span = last; chunk >= 0 && span > 0; span--) {
-      const row = pageRow(span * PAGES_PER_SPAN);
-      if (i32[chunk]![row + P_KIND] !== KIND_LARGE) continue;
-      const contains = span + i32[chunk]![row + P_USED]! > last;
-      return contains ? (chunk << CHUNK_SHIFT) | (span << SPAN_UNIT_SHIFT) : 0;
+    const last = Math.floor(at / PAGE_BYTES);
+    for (let page = last - (last % LARGE_PAGE_STEP); chunk >= 0 && page > 0; ) {
+      const row = pageRow(page);
+      if (i32[chunk]![row + P_KIND] === KIND_LARGE) {
+        const contains = page + i32[chunk]![row + P_USED]! > last;
+        return contains ? (chunk << CHUNK_SHIFT) | (page << PAGE_UNIT_SHIFT) : 0;
+      }
+      // Only a block in a group can begin within a span.
+      const isFar = last - page > GROUPED_PAGES.at(-1)! && page % PAGES_PER_SPAN === 0;
+      page -= isFar ? PAGES_PER_SPAN : LARGE_PAGE_STEP;
     }
     return 0;
   }

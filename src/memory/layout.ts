@@ -145,6 +145,8 @@ export const H_KEPT_MAX = 153;
 /** The descriptor, or 0, and the length of `keyspace/snapshot/spill-file.ts`. */
 export const H_SPILL_FILE = 210;
 export const H_SPILL_UNITS = 211;
+/** Five words: the lists of `large-blocks.ts`. */
+export const H_GROUP_LISTS = 216;
 /** 1 if a writer waits for the snapshot. */
 export const H_KEPT_WAITING = 154;
 /** Units of the snapshot's rows, and of flushed keys that it still needs. */
@@ -284,6 +286,8 @@ export const PAGE_ROW_WORDS = 8;
 export const P_KIND = 0;
 /** Unit offset in the slab of the first free block, plus 1; 0 none. */
 export const P_FREE_HEAD = 1;
+/** For a large block: the second page of its group, or 0. */
+export const P_GROUP = 1;
 /** A slab's blocks in use. The bits from USED_SHIFT hold S_FLUSHES at the slab's creation. */
 export const P_USED = 2;
 export const USED_MASK = 0xffff;
@@ -309,8 +313,10 @@ export const KIND_FREE = 0;
 export const KIND_SLAB = 1;
 /** Another page of a slab; detail: how many pages back the first one is. */
 export const KIND_SLAB_BODY = 2;
-/** First page of a run of spans; P_USED: how many. */
+/** First page of a large block; P_USED: its pages. */
 export const KIND_LARGE = 3;
+/** Second page of a group of large blocks; detail: class; P_USED: a bit for each free block. */
+export const KIND_GROUP = 4;
 
 /** Page number in its chunk. */
 export const PAGE_IN_CHUNK = 0x1ffff;

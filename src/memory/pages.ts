@@ -3,31 +3,20 @@
  * pages, and its slabs in lists by class; both change only under that shard's lock.
  */
 import { assert } from "../base/assert.ts";
-import { CHUNKS_MAX } from "../limits.ts";
 import {
-  BITMAP_WORDS,
-  BITMAPS_AT,
-  CHUNK_FIRST_SPAN,
-  CHUNK_ROW_WORDS,
-  CHUNK_ROWS_AT,
   CHUNK_SHIFT,
-  CHUNK_SPANS,
-  CHUNK_STATE,
   KIND_FREE,
-  KIND_LARGE,
   KIND_SLAB_BODY,
   P_KIND,
   P_NEXT,
   P_PREVIOUS,
   P_SPAN_MASK,
   P_SPAN_OWNER,
-  P_USED,
   PAGE_UNIT_SHIFT,
   PAGES_PER_SPAN,
   pageRow,
   S_SPAN_LISTS,
   S_SPANS,
-  SPAN_UNIT_SHIFT,
   shardRow,
 } from "./layout.ts";
 import type { ChunkPool } from "./pool.ts";
@@ -207,28 +196,5 @@ export class Pages {
     }
     m[at + P_NEXT] = 0;
     m[at + P_PREVIOUS] = 0;
-  }
-
-  /** Calls `visit` with every large block. Only for use within `pool.frozen`. */
-  eachLarge(visit: (p: number) => void): void {
-    const { control } = this;
-    for (let chunk = 0; chunk < CHUNKS_MAX; chunk++) {
-      const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;
-      if (control[row + CHUNK_STATE] === 0) continue;
-      const m = this.i32[chunk]!;
-      const bits = BITMAPS_AT + chunk * BITMAP_WORDS;
-      let span = control[row + CHUNK_FIRST_SPAN]!;
-      const end = span + control[row + CHUNK_SPANS]!;
-      while (span < end) {
-        const isFree = (control[bits + (span >>> 5)]! & (1 << (span & 31))) !== 0;
-        const at = pageRow(span * PAGES_PER_SPAN);
-        if (isFree || m[at + P_KIND] !== KIND_LARGE) {
-          span++;
-          continue;
-        }
-        visit((chunk << CHUNK_SHIFT) | (span << SPAN_UNIT_SHIFT));
-        span += m[at + P_USED]!;
-      }
-    }
   }
 }

@@ -34,20 +34,12 @@ import {
   H_CHUNK_BYTES,
   H_CHUNK_VERSION,
   H_FREE_SPANS,
-  H_LARGE_UNITS,
   H_POOL_LOCK,
   H_SPANS_LIMIT,
   H_SPANS_PEAK,
   H_SPANS_USED,
-  KIND_FREE,
-  KIND_LARGE,
-  P_HOLDS,
-  P_KIND,
-  P_USED,
   PAGE_BYTES,
   PAGE_ROW_WORDS,
-  PAGE_UNIT_SHIFT,
-  pageRow,
   SPAN_UNIT_SHIFT,
   UNIT_MASK,
 } from "./layout.ts";
@@ -175,32 +167,8 @@ export class ChunkPool {
     return p;
   }
 
-  /**
-   * Allocates a large block in one step, since the thread may end at any moment. See
-   * `Heap.allocLarge` for the mark.
-   */
-  takeLarge(spans: number, mark: number): number {
-    if (!this.claims(spans)) return 0;
-    this.lock();
-    const p = this.takeLocked(spans);
-    if (p !== 0) {
-      const m = this.i32[p >>> CHUNK_SHIFT]!;
-      const row = pageRow(p >>> PAGE_UNIT_SHIFT);
-      m[row + P_KIND] = KIND_LARGE;
-      m[row + P_USED] = spans;
-      m[row + P_HOLDS] = 0;
-      // Written even without a mark, since an earlier block may have left one.
-      const at = (p & UNIT_MASK) << 1;
-      m[at] = 0;
-      m[at + 1] = mark;
-      this.countLarge(spans);
-    }
-    this.unlock();
-    return p;
-  }
-
   /** A command's working memory may have taken the RAM that new spans would need. */
-  private claims(spans: number): boolean {
+  claims(spans: number): boolean {
     if (this.control[H_SPANS_LIMIT] === 0 || this.mayOverdraw || !this.isAllowed(spans))
       return true;
     const missing = spans - this.idleSpans();
@@ -208,14 +176,8 @@ export class ChunkPool {
     return missing <= 0 || tryClaim((this.canDiscard ? spans : missing) * SPAN_BYTES);
   }
 
-  /** Units of large blocks; an int32 that wraps. */
-  private countLarge(spans: number): void {
-    const { control } = this;
-    const units = spans << SPAN_UNIT_SHIFT;
-    control[H_LARGE_UNITS] = (control[H_LARGE_UNITS]! + units) | 0;
-  }
-
-  private takeLocked(spans: number): number {
+  /** Like `take`, within `frozen` and after `claims`. */
+  takeLocked(spans: number): number {
     // `find` may choose a chunk that another thread created.
     this.sync();
     const isAllowed = (this.mayOverdraw || !this.isSealed) && this.isAllowed(spans);
@@ -234,31 +196,6 @@ export class ChunkPool {
   give(p: number, spans: number): void {
     this.lock();
     this.giveLocked(p, spans);
-    this.unlock();
-  }
-
-  /** Undoes `takeLarge`. */
-  giveLarge(p: number): void {
-    this.lock();
-    const m = this.i32[p >>> CHUNK_SHIFT]!;
-    const row = pageRow(p >>> PAGE_UNIT_SHIFT);
-    const spans = m[row + P_USED]!;
-    m[row + P_KIND] = KIND_FREE;
-    this.countLarge(-spans);
-    this.giveLocked(p, spans);
-    this.unlock();
-  }
-
-  /** Frees all but the first `spans` spans of a large block. */
-  shrinkLarge(p: number, spans: number): void {
-    this.lock();
-    const m = this.i32[p >>> CHUNK_SHIFT]!;
-    const row = pageRow(p >>> PAGE_UNIT_SHIFT);
-    const freed = m[row + P_USED]! - spans;
-    assert(spans > 1 && freed >= 0, "shrinkLarge: not a smaller large block");
-    m[row + P_USED] = spans;
-    this.countLarge(-freed);
-    if (freed > 0) this.giveLocked(p + (spans << SPAN_UNIT_SHIFT), freed);
     this.unlock();
   }
 
@@ -343,7 +280,7 @@ export class ChunkPool {
     for (let i = 0; i < CHUNKS_MAX; i++) this.install(i, NO_BUFFER, NO_BUFFER);
   }
 
-  /** For checks: calls `run` while no thread, including this one, takes or frees spans. */
+  /** Calls `run` while no other thread takes or frees spans. */
   frozen(run: () => void): void {
     this.lock();
     this.sync();

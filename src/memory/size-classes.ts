@@ -78,8 +78,19 @@ function widePages(units: number): number {
   return slab / PAGE_UNITS;
 }
 
+/** Pages of the blocks just over a span that share spans in groups: 80 KiB to 224 KiB. */
+export const GROUPED_PAGES: readonly number[] = [10, 12, 14, 20, 28];
+
+/** The fewest blocks of this many pages that fill whole spans. */
+export function groupBlocks(pages: number): number {
+  return PAGES_PER_SPAN / (pages & -pages);
+}
+
 /** The real size of an allocation of `units`: its class, or whole spans. */
 export function blockSize(units: number): number {
   if (units <= SLAB_BLOCK_MAX) return CLASS_UNITS[CLASS_OF_UNITS[units]!]!;
-  return (units + SPAN_UNITS - 1) & -SPAN_UNITS;
+  const whole = (units + SPAN_UNITS - 1) & -SPAN_UNITS;
+  for (const pages of GROUPED_PAGES)
+    if (units <= pages * PAGE_UNITS) return Math.min(pages * PAGE_UNITS, whole);
+  return whole;
 }

@@ -2,8 +2,10 @@
  * Long strings that a load has decoded into large blocks, before their element is complete. The
  * value then takes over the block instead of copying the string. One instance per thread.
  */
+
 import type { ByteRange } from "../base/byte-range.ts";
-import { SPAN_BYTES, UNIT_BYTES } from "../limits.ts";
+import { UNIT_BYTES } from "../limits.ts";
+import type { LargeBlocks } from "./large-blocks.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "./layout.ts";
 import type { ChunkPool } from "./pool.ts";
 
@@ -12,6 +14,7 @@ export type StagedString = ByteRange & { block: number };
 
 type StagedHeap = {
   readonly pool: ChunkPool;
+  readonly large: LargeBlocks;
   balance: number;
   blockUnits(p: number): number;
   freeLarge(p: number): void;
@@ -73,7 +76,7 @@ export class StagedStrings {
   }
 
   private shrink(block: number, bytes: number): void {
-    this.heap.pool.shrinkLarge(block, Math.ceil(bytes / SPAN_BYTES));
+    this.heap.large.shrink(block, Math.ceil(bytes / UNIT_BYTES));
   }
 
   private remove(string: StagedString): void {

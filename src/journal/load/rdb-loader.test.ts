@@ -205,7 +205,7 @@ test("a big value that is cut or damaged is refused, and its block is freed", ()
       const t = new TestStore({ commands: COMMANDS, shards: 4 });
       const largeBlocks = (): number => {
         let count = 0;
-        t.heap.pages.eachLarge(() => void count++);
+        t.heap.large.each(() => void count++);
         return count;
       };
       feed(loaderOf(t), file, 10_000);

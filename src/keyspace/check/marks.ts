@@ -14,7 +14,6 @@ import {
   P_USED,
   PAGE_UNIT_SHIFT,
   pageRow,
-  SPAN_UNIT_SHIFT,
   UNIT_MASK,
 } from "../../memory/layout.ts";
 import { CLASS_COUNT, CLASS_UNITS } from "../../memory/size-classes.ts";
@@ -106,7 +105,7 @@ export function unitsAt(heap: Heap, p: number): number {
       return unit % units === 0 && unit < m[row + P_BUMP]! ? units : 0;
     }
     case KIND_LARGE:
-      return (p & ((1 << SPAN_UNIT_SHIFT) - 1)) === 0 ? m[row + P_USED]! << SPAN_UNIT_SHIFT : 0;
+      return unit === 0 ? m[row + P_USED]! << PAGE_UNIT_SHIFT : 0;
     default:
       return 0;
   }

@@ -16,15 +16,18 @@ import {
   CHUNK_SPANS,
   CHUNK_STATE,
   H_FREE_SPANS,
+  H_GROUP_LISTS,
   H_LARGE_UNITS,
   H_SHARDS,
   H_SPANS_USED,
   KIND_FREE,
+  KIND_GROUP,
   KIND_LARGE,
   KIND_SLAB,
   KIND_SLAB_BODY,
   P_BUMP,
   P_FREE_HEAD,
+  P_GROUP,
   P_KIND,
   P_NEXT,
   P_PREVIOUS,
@@ -50,7 +53,13 @@ import {
   USED_SHIFT,
 } from "../../memory/layout.ts";
 import { pagesOfSlab } from "../../memory/pages.ts";
-import { CLASS_COUNT, CLASS_UNITS, WIDE_SLAB_PAGES } from "../../memory/size-classes.ts";
+import {
+  CLASS_COUNT,
+  CLASS_UNITS,
+  GROUPED_PAGES,
+  groupBlocks,
+  WIDE_SLAB_PAGES,
+} from "../../memory/size-classes.ts";
 import { BIG_BLOCK_ORPHAN, isLoose } from "../values/big-string.ts";
 import { type HeapCheck, hex, unitsAt } from "./marks.ts";
 
@@ -109,6 +118,7 @@ export function checkPages(check: HeapCheck): void {
     checkSpanLists(check, shard, totals);
     checkClassLists(check, shard, totals);
   }
+  checkGroupLists(check, totals);
   for (const first of totals.spansWithRoom) {
     check.findings.add(`span ${hex(first << PAGE_UNIT_SHIFT)} has free pages and is in no list`);
   }
@@ -202,12 +212,46 @@ function checkChunk(check: HeapCheck, chunk: number, totals: Totals): void {
 function checkSpan(check: HeapCheck, p: number, totals: Totals): number {
   const first = p >>> PAGE_UNIT_SHIFT;
   const m = viewOf(check, first);
+  const second = m[pageRow(first + 1) + P_KIND]!;
+  if ((second & 0xff) === KIND_GROUP) return checkGroup(check, first + 1, second >>> 8, totals);
   if ((m[pageRow(first) + P_KIND]! & 0xff) !== KIND_LARGE)
     return checkShardSpan(check, first, totals);
-  const spans = Math.max(1, m[pageRow(first) + P_USED]!);
-  totals.largeUnits += spans << SPAN_UNIT_SHIFT;
+  return Math.max(1, Math.ceil(checkLarge(check, first, 0, totals) / PAGES_PER_SPAN));
+}
+
+/** Returns the pages of the block. */
+function checkLarge(check: HeapCheck, page: number, group: number, totals: Totals): number {
+  const m = viewOf(check, page);
+  const p = page << PAGE_UNIT_SHIFT;
+  expect(check, `the group of large block ${hex(p)}`, m[pageRow(page) + P_GROUP]!, group);
+  totals.largeUnits += m[pageRow(page) + P_USED]! << PAGE_UNIT_SHIFT;
   if (!check.reached.has(p)) checkLoose(check, p);
-  return spans;
+  return m[pageRow(page) + P_USED]!;
+}
+
+/** Returns the spans of the group that has this second page. */
+function checkGroup(check: HeapCheck, group: number, cls: number, totals: Totals): number {
+  const m = viewOf(check, group);
+  const pages = GROUPED_PAGES[cls] ?? PAGES_PER_SPAN;
+  let free = 0;
+  for (let n = 0; n < groupBlocks(pages); n++) {
+    const page = group - 1 + n * pages;
+    if (m[pageRow(page) + P_KIND] !== KIND_LARGE) free |= 1 << n;
+    else expect(check, "pages in a group", checkLarge(check, page, group, totals), pages);
+  }
+  const what = `free blocks of group ${hex((group - 1) << PAGE_UNIT_SHIFT)}`;
+  expect(check, what, m[pageRow(group) + P_USED]!, free);
+  if (free !== 0) totals.slabsWithRoom.add(group);
+  return (groupBlocks(pages) * pages) / PAGES_PER_SPAN;
+}
+
+function checkGroupLists(check: HeapCheck, totals: Totals): void {
+  for (const cls of GROUPED_PAGES.keys()) {
+    let group = check.heap.control[H_GROUP_LISTS + cls]!;
+    while (totals.slabsWithRoom.delete(group))
+      group = viewOf(check, group)[pageRow(group) + P_NEXT]!;
+    if (group !== 0) check.findings.add(`group ${hex(group << PAGE_UNIT_SHIFT)} is listed wrongly`);
+  }
 }
 
 /**

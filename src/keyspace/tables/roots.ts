@@ -14,7 +14,7 @@
  * of shard 0's average then hold the list's next block, and the first slot that may not be empty,
  * with a mark while a thread works on the block.
  */
-import { SLOTS, UNIT_BYTES } from "../../limits.ts";
+import { SLOTS, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import {
   CHUNK_SHIFT,
@@ -56,7 +56,8 @@ export function nextMarked(cells: Int32Array, base: number, first: number, last:
 /** A block of empty roots, 0 when memory is out. */
 export function makeRoots(heap: Heap, shards: number): number {
   const words = ROOT_COUNTERS_AT + shards * COUNTER_WORDS;
-  const block = heap.allocLarge((words + 1) >> 1);
+  // Whole spans: most servers have one database, whose group of blocks would stay half empty.
+  const block = heap.allocLarge((Math.ceil((words * 4) / SPAN_BYTES) * SPAN_BYTES) / UNIT_BYTES);
   if (block === 0) return 0;
   Atomics.add(heap.control, H_ROOT_UNITS, heap.blockUnits(block));
   const at = (block & UNIT_MASK) << 1;

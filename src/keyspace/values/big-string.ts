@@ -44,7 +44,7 @@ export function isLoose(m: Int32Array, at: number): boolean {
 export function freeLooseOf(heap: Heap, thread: number): number {
   const loose: number[] = [];
   heap.pool.frozen(() => {
-    heap.pages.eachLarge((block) => {
+    heap.large.each((block) => {
       const m = heap.i32[block >>> CHUNK_SHIFT]!;
       const at = (block & UNIT_MASK) << 1;
       if (m[at] === 0 && m[at + BIG_BLOCK_LOOSE] === looseBy(thread)) loose.push(block);
