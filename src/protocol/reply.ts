@@ -473,6 +473,18 @@ export class Reply {
     for (const piece of this.shared) if (piece.before > mark) piece.before += header.length;
   }
 
+  /** Whether the reply that began at `mark` is an error. */
+  isErrorAt(mark: number): boolean {
+    return this.length > mark && this.buffer[mark] === MINUS;
+  }
+
+  /** Like `truncate`, for such a reply. */
+  retractError(mark: number): void {
+    this.errors--;
+    this.errorLog?.pop();
+    this.truncate(mark);
+  }
+
   /** Forgets everything written since `length` was `mark`. */
   truncate(mark: number): void {
     while (this.shared.length > 0 && (this.shared.at(-1)?.before ?? 0) > mark) {

@@ -130,8 +130,12 @@ export class Dispatcher implements ShardsHost {
     this.earlyFlush = new EarlyFlush(context, parts.flushClients);
     const each = new EachShard(context, locks);
     this.counts = new CallCounts(context, locks, parts.times.estimates);
-    this.nested = new NestedCalls(context, each, new LinkedKeyLocks(context, locks), (bytes) =>
-      parts.memory.compactNow(bytes, locks.withinCommand),
+    this.nested = new NestedCalls(
+      context,
+      each,
+      new LinkedKeyLocks(context, locks),
+      parts.memory,
+      locks.withinCommand,
     );
     this.serving = new Serving(context, locks, parts.pause, events);
     this.takeTarget();

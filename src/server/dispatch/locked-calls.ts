@@ -156,6 +156,8 @@ export class LockedCalls {
     if ((control[line + S_INTEREST]! & KEEPING) !== 0 && (command.flagBits & FLAG_WRITE) !== 0) {
       context.store.kept.keep(db.index, args, 1);
     }
+    const mark = reply.length;
+    const { changes } = context.store;
     if (this.host.isSlowPath) this.runObserved(session, command, db, args, reply);
     else command.runData(db, args, reply, session);
     const { effects, ready } = context.store;
@@ -165,7 +167,14 @@ export class LockedCalls {
     else locks.releaseOne(shard);
     this.counts.keyedRun++;
     locks.taken++;
-    return this.copy.isDue ? this.runWithCopy(session, command, args, reply) : DONE;
+    if (this.copy.isDue) return this.runWithCopy(session, command, args, reply);
+    return context.store.heap.missedBytes === 0 ? DONE : this.afterMiss(reply, mark, changes);
+  }
+
+  /** A block did not fit. The command starts over if room can be made for it. */
+  private afterMiss(reply: Reply, mark: number, changes: number): number {
+    const verdict = this.memory.afterMiss(reply, mark, changes);
+    return verdict === ADMITTED ? AGAIN : verdict === LATER ? PARKED : DONE;
   }
 
   /** The batch's leader has the lock, and has made the checks of `runOneKey`. */
@@ -222,7 +231,7 @@ export class LockedCalls {
     while (copy.isWanted) {
       this.counts.keyedRun--;
       context.store.heap.work.settle(command.isBounded);
-      if (this.memory.awaitsBlock(copy.wantedBytes)) {
+      if (this.memory.makeRoomForBlock(copy.wantedBytes) === LATER) {
         copy.finish();
         return PARKED;
       }
@@ -306,8 +315,13 @@ export class LockedCalls {
         return DONE;
       }
     }
+    const mark = reply.length;
+    const { changes, heap } = context.store;
     const outcome = this.runLocked(session, command, db, args, reply, lockSet);
-    return this.copy.isDue ? this.runWithCopy(session, command, args, reply) : outcome;
+    if (this.copy.isDue) return this.runWithCopy(session, command, args, reply);
+    return heap.missedBytes === 0 || outcome !== DONE
+      ? outcome
+      : this.afterMiss(reply, mark, changes);
   }
 
   private takeShortcut(command: Command, db: Database, reply: Reply): boolean {

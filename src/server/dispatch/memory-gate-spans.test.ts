@@ -97,3 +97,33 @@ describe("where the heap has only so many spans", () => {
     assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
   });
 });
+
+describe("a block that only compaction has room for", () => {
+  const COPY = "return redis.call('SET', KEYS[1], redis.call('GET', KEYS[2]))";
+  for (const requests of [
+    [["BITOP", "NOT", "new", "bits"]],
+    [["BF.RESERVE", "new", "0.01", "2200000"]],
+    [["EVAL", COPY, "2", "new", "bits"]],
+    [["MULTI"], ["INCR", "n"], ["BITOP", "NOT", "new", "bits"], ["EXEC"]],
+  ]) {
+    test(`is made for ${requests.map(([name]) => name)}`, () => {
+      const server = newServer({ "memory-chunk": String(64 << 20) });
+      const { control, heap } = server.host.servers[0]!.context.store;
+      control[H_SPANS_LIMIT] = 400;
+      // As with `node:ffi`, the spans that compaction frees need not be adjacent.
+      Object.defineProperty(heap.pool, "canDiscard", { value: true });
+      const client = server.connect();
+      client.say("SETRANGE bits 3000000 x");
+      let keys = 0;
+      while (client.call("SET", `{a}${keys}`, "v".repeat(4000)) === "+OK\r\n") keys++;
+      for (let n = 0; n < keys; n += 2) client.say(`DEL {a}${n}`);
+      for (const words of requests) {
+        client.call(...words);
+        server.host.settle();
+        assert.match(client.link.sent, /^[+:*][^-]*$/);
+      }
+      assert.equal(client.say("EXISTS new"), ":1\r\n");
+      assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
+    });
+  }
+});

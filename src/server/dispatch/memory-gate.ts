@@ -21,6 +21,7 @@
  * maxmemory. A thread that evicts also makes room for a few more requests.
  */
 
+import type { Args } from "../../base/args.ts";
 import { countSince } from "../../base/wrapping.ts";
 import type { Config } from "../../config/config.ts";
 import { evictionLimit, limitBesideFree } from "../../config/heap-limit.ts";
@@ -37,10 +38,11 @@ import { ExpirySweep } from "../../keyspace/eviction/sweep.ts";
 import { freeGarbageSlice, hasGarbage, type ShardLocks } from "../../keyspace/flush.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { usedBytes } from "../../keyspace/tables/roots.ts";
-import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
+import { BIG_ARGUMENT_BYTES, CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import { H_RESERVED_UNITS, H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
+import type { Reply } from "../../protocol/reply.ts";
 import { ExceededTime } from "./exceeded-time.ts";
 
 /** Span bytes that a command may need in addition to its request. */
@@ -71,7 +73,7 @@ const FAILURES_MAX = 4;
 
 /** What a step of compaction counts toward the work of a round. */
 const COMPACTION_VISITS = 1024;
-/** `compactNow` gives up after this many waits for a shard, whose holder may wait for ours. */
+/** A command stops compacting after this many waits for a shard, whose holder may wait for ours. */
 const LOCK_WAITS_MAX = 100;
 
 /** Connections that take less than this are not the reason why a container is full. */
@@ -170,6 +172,8 @@ export class MemoryGate {
   /** This thread's visit count when the round began. */
   private visitedBefore = 0;
   private hasFreed = false;
+  /** A block that did not fit within the last script or transaction. */
+  private nestedBlockBytes = 0;
   /** Room that the last round left. */
   private roomLeft = 0;
 
@@ -315,28 +319,79 @@ export class MemoryGate {
   private admitBlock(bytes: number): number {
     if (bytes > this.maxmemory && !(this.exemptsApplied && this.store.isApplying)) return REFUSED;
     this.release();
-    // Its chunks are created together with the block, since its spans must be contiguous.
-    const { pool } = this.store.heap;
-    const most = bytes + SPAN_BYTES;
-    if (!pool.allows(most) && this.reclaimSpans(most, () => pool.allows(most)) === LATER) {
-      return LATER;
-    }
+    if (this.makeRoomForBlock(bytes) === LATER) return LATER;
     if (this.maxmemory === Number.POSITIVE_INFINITY) return ADMITTED;
-    if (this.evictForRun(most) === LATER) return LATER;
     const verdict = this.admitSlowly(Math.ceil(bytes / SPAN_BYTES + 1) * SPAN_BYTES);
     return verdict === REFUSED ? ADMITTED : verdict;
+  }
+
+  /**
+   * Makes adjacent spans free for one block, whoever wants it: frees garbage, compacts, and in a
+   * cache evicts. A script or transaction passes its locks. It cannot wait, and no key may vanish
+   * within it, so it only compacts; the next one begins by making the room.
+   */
+  makeRoomForBlock(bytes: number, withinCommand: ShardLocks | null = null): number {
+    const { pool } = this.store.heap;
+    const most = bytes + SPAN_BYTES;
+    const isThere = (): boolean => pool.allows(most);
+    if (isThere()) return ADMITTED;
+    if (pool.isSealed) return REFUSED;
+    if (withinCommand === null) {
+      const verdict = this.reclaimSpans(most, isThere);
+      return verdict === REFUSED ? this.evictForRun(most) : verdict;
+    }
+    for (let waits = 0; waits < LOCK_WAITS_MAX && !isThere(); ) {
+      const outcome = this.compactor.step(BEFORE_REFUSAL, withinCommand);
+      if (outcome === "idle") break;
+      if (outcome === "locked") waits++;
+    }
+    if (isThere()) return ADMITTED;
+    this.nestedBlockBytes = bytes;
+    return REFUSED;
   }
 
   /** A full heap's free spans may be scattered. A cache evicts until enough are contiguous. */
   private evictForRun(bytes: number): number {
     const { heap, isApplying } = this.store;
-    const isCache = this.heapBytes !== Number.POSITIVE_INFINITY;
-    const mayEvict = isCache && !this.isPaused && !isApplying && bytes < this.heapBytes / 2;
-    if (!mayEvict || heap.pool.allows(bytes)) return ADMITTED;
+    if (!this.evicts || this.isPaused || isApplying || bytes >= this.heapBytes / 2) return REFUSED;
     const outcome = this.isSpent ? TIME_IS_UP : this.makeRoom(this.room() + bytes);
-    if (outcome === NOTHING_TO_EVICT || heap.pool.allows(bytes)) return ADMITTED;
+    if (heap.pool.allows(bytes)) return ADMITTED;
+    if (outcome === NOTHING_TO_EVICT) return REFUSED;
     this.wait(0);
     return LATER;
+  }
+
+  /** Like `admit`, for a script. It may store a copy of a long argument, and cannot evict then. */
+  admitScript(args: Args): number {
+    let bytes = this.nestedBlockBytes;
+    for (let i = 0; args.bigs !== null && i < args.count; i++)
+      if (args.length(i) > BIG_ARGUMENT_BYTES) bytes = Math.max(bytes, args.length(i));
+    if (bytes > 0 && this.makeRoomForBlock(bytes) === LATER) return LATER;
+    this.nestedBlockBytes = 0;
+    return this.admit(args.plainBytes());
+  }
+
+  /**
+   * Call it after a handler if the heap has `missedBytes`. If the handler has only replied with an
+   * error, this makes room for the block. Unless it returns REFUSED, the error is taken back, and
+   * the command must run again. `mark` and `changes` are from before the handler.
+   */
+  afterMiss(
+    reply: Reply,
+    mark: number,
+    changes: number,
+    withinCommand: ShardLocks | null = null,
+  ): number {
+    const { control, heap } = this.store;
+    // The handler has freed its earlier blocks again, and will want them too.
+    const freed = Math.max(0, heap.missedAtSpans - control[H_SPANS_USED]!);
+    const bytes = heap.missedBytes + freed * SPAN_BYTES;
+    heap.missedBytes = 0;
+    const hasFailed = this.store.changes === changes && reply.isErrorAt(mark);
+    if (!hasFailed || heap.pool.allows(bytes)) return REFUSED;
+    const verdict = this.makeRoomForBlock(bytes, withinCommand);
+    if (verdict !== REFUSED) reply.retractError(mark);
+    return verdict;
   }
 
   private get isImporting(): boolean {
@@ -400,10 +455,7 @@ export class MemoryGate {
     return verdict === REFUSED && kept.awaitsMemory() ? LATER : verdict;
   }
 
-  /**
-   * Compacts for a block that a handler has asked for, since its request did not show that size.
-   * True if the session must wait for more compaction. No lock is held.
-   */
+  /** Compacts for a load, which must evict nothing. True if it must wait for more compaction. */
   awaitsBlock(bytes: number): boolean {
     const { pool } = this.store.heap;
     const isThere = (): boolean => pool.allows(bytes + SPAN_BYTES);
@@ -411,19 +463,6 @@ export class MemoryGate {
     const mustWait = this.compactUntil(isThere, this.clock.monotonicMs()) === LATER;
     if (mustWait) this.wait(0);
     return mustWait;
-  }
-
-  /** Like `awaitsBlock`, for a script or transaction, which cannot yield. */
-  compactNow(bytes: number, locks: ShardLocks): void {
-    const { pool } = this.store.heap;
-    for (
-      let waits = 0;
-      waits < LOCK_WAITS_MAX && !pool.isSealed && !pool.allows(bytes + SPAN_BYTES);
-    ) {
-      const outcome = this.compactor.step(BEFORE_REFUSAL, locks);
-      if (outcome === "idle") return;
-      if (outcome === "locked") waits++;
-    }
   }
 
   /** ADMITTED once there is room, REFUSED if compaction cannot make it, or LATER. */

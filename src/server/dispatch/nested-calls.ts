@@ -2,6 +2,7 @@
  * Commands within EXEC or a script. They run under the enclosing command's locks, and never yield,
  * evict or defer work.
  */
+
 import type { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
 import {
@@ -17,12 +18,15 @@ import { FLAG_FAST, FLAG_READONLY, FLAG_WRITE } from "../../commands/core/flags.
 import { KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { Database } from "../../keyspace/database.ts";
+import type { ShardLocks } from "../../keyspace/flush.ts";
 import { isAnyMigrating, isKeyHeld } from "../../keyspace/watch/migrating-keys.ts";
 import { H_SNAPSHOT } from "../../memory/layout.ts";
+import { ADMITTED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import { type EachShard, setScope } from "./each-shard.ts";
 import type { LinkedKeyLocks } from "./linked-key-locks.ts";
+import type { MemoryGate } from "./memory-gate.ts";
 import { Route, redirectOfKeys, routingOf } from "./routing.ts";
 
 /** True if a call is about keys that its arguments name, though it may lock more than those. */
@@ -51,15 +55,19 @@ export class NestedCalls {
   readonly links: LinkedKeyLocks;
   private readonly context: ThreadContext;
   private readonly each: EachShard;
-  private readonly compactFor: (bytes: number) => void;
+  private readonly memory: MemoryGate;
+  /** For compaction between two commands. */
+  private readonly locks: ShardLocks;
 
   constructor(
     context: ThreadContext,
     each: EachShard,
     links: LinkedKeyLocks,
-    compactFor: (bytes: number) => void,
+    memory: MemoryGate,
+    locks: ShardLocks,
   ) {
-    this.compactFor = compactFor;
+    this.memory = memory;
+    this.locks = locks;
     this.links = links;
     this.context = context;
     this.each = each;
@@ -187,8 +195,7 @@ export class NestedCalls {
     const db = store.databases[session.db]!;
     if (store.control[H_SNAPSHOT] !== 0 && (command.flagBits & FLAG_WRITE) !== 0)
       store.kept.keep(db.index, args, 1);
-    command.runData(db, args, reply, session);
-    if (store.blockCopy.isDue) this.runWithCopy(session, command, db, args, reply);
+    this.runHandler(session, command, db, args, reply);
     store.effects?.commit(command.id, db.index, args.slot[1]!, args);
   }
 
@@ -213,9 +220,28 @@ export class NestedCalls {
       }
     }
     if (command.hasKeys) this.keepKeys(command, db, args);
-    command.runData(db, args, reply, session);
-    if (context.store.blockCopy.isDue) this.runWithCopy(session, command, db, args, reply);
+    this.runHandler(session, command, db, args, reply);
     context.store.effects?.commit(command.id, db.index, this.slotUsed(command, locks, args), args);
+  }
+
+  /** Runs the handler, and again if compaction has made room for a block that did not fit. */
+  private runHandler(
+    session: Session,
+    command: Command,
+    db: Database,
+    args: Args,
+    reply: Reply,
+  ): void {
+    const { store } = this.context;
+    const { changes, heap } = store;
+    const mark = reply.length;
+    do {
+      command.runData(db, args, reply, session);
+      if (store.blockCopy.isDue) this.runWithCopy(session, command, db, args, reply);
+    } while (
+      heap.missedBytes !== 0 &&
+      this.memory.afterMiss(reply, mark, changes, this.locks) === ADMITTED
+    );
   }
 
   /** Copies a big string under the locks. The handler has returned, so blocks may move first. */
@@ -228,7 +254,7 @@ export class NestedCalls {
   ): void {
     const { blockCopy, heap } = this.context.store;
     while (blockCopy.isWanted) {
-      this.compactFor(blockCopy.wantedBytes);
+      this.memory.makeRoomForBlock(blockCopy.wantedBytes, this.locks);
       blockCopy.make();
       if (blockCopy.block !== 0) heap.work.copied(blockCopy.wantedBytes);
       command.runData(db, args, reply, session);

@@ -122,7 +122,7 @@ export class ScriptCalls implements ScriptCaller {
     // No script starts during a runaway one, or they could occupy every thread.
     if (!session.isApplying && running.refusal() !== null)
       return locked.wait(session, command, reply, 0);
-    const verdict = memory.admit(args.plainBytes());
+    const verdict = memory.admitScript(args);
     if (verdict === LATER) return PARKED;
     locks.wantNone();
     this.staysInSlot = this.mustStayInSlot(session, script, args);

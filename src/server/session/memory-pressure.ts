@@ -1,7 +1,7 @@
 /**
  * What a thread does when its clients' buffers outgrow the container. The remedies, in their order:
  *
- *   1  Reclaim. The budget collects garbage as buffers grow, and shrinks the process when it is full.
+ *   1  Reclaim. The budget collects garbage as buffers grow, and shrinks a process that is full.
  *   2  Slow down. `tight`: a client whose replies have not drained runs nothing, and is not read
  *      until it looks like one that sends its whole pipeline first. `full`: no client begins a
  *      command on data until the output and the unfinished requests of the others have drained.
@@ -305,7 +305,9 @@ export class MemoryPressure {
   /** Closes the first of these sessions, until they have given up the bytes that are `missing`. */
   private close(sessions: readonly PressedClient[], missing: () => number): void {
     const { budget, context } = this;
-    const closable = sessions.filter((one) => one.isPausable && !one.noEvict && one.memoryBytes > 0);
+    const closable = sessions.filter(
+      (one) => one.isPausable && !one.noEvict && one.memoryBytes > 0,
+    );
     if (closable.length === 0) return;
     this.shrink();
     let bytes = missing();
