@@ -9,6 +9,8 @@ const NAMES = [
   /** Start and exclusive end offsets of the retained log. */
   "log_start",
   "log_end",
+  /** The size of the temporary file with the log that replicas lack. */
+  "spilled_bytes",
   /**
    * The log offset after the last write, committed or not. It is tracked even without a backlog.
    */

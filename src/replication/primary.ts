@@ -18,6 +18,7 @@ import { UNSENT_MOST } from "./file-transfer.ts";
 import { FullSync } from "./full-sync.ts";
 import { isCommon, newHistoryId } from "./history.ts";
 import { LagNotice } from "./lag-notice.ts";
+import { logSpillHost } from "./log-spill.ts";
 import { LogWatcher } from "./log-watcher.ts";
 import { Progress } from "./progress.ts";
 import { Replica } from "./replica.ts";
@@ -255,7 +256,7 @@ export class Primary implements ReplicationLimits {
     journal.limits.replication = this;
     journal.afterWrites = () => (this.syncReplicas.mustAsk ? GETACK : null);
     if (this.parts.context.store.budget.isLimited) {
-      journal.log.spillTo(this.parts.disk.scratch, () => this.parts.context.config.dir);
+      journal.log.spillTo(logSpillHost(this.parts.context, this.parts.disk));
       journal.log.grown = () => this.parts.soon(() => this.dropLagging());
     }
     this.watcher.watch(journal.log);
@@ -458,6 +459,7 @@ export class Primary implements ReplicationLimits {
     const { nowMs } = this;
     this.configure();
     if (!this.parts.context.isFrozen) this.fullSync.isGivenUp = false;
+    this.journal?.log.freeDisk();
     this.progress.tick();
     this.syncReplicas.recount();
     this.scopeSync?.update();
@@ -495,7 +497,10 @@ export class Primary implements ReplicationLimits {
       return;
     }
     if (replica.isLost) {
-      log("warning", `Cannot read the temporary file with the writes for replica ${replica.name}`);
+      log(
+        "warning",
+        `Disconnecting replica ${replica.name}: its writes were in a file that is lost`,
+      );
       client.destroy();
       return;
     }

@@ -12,6 +12,11 @@ const MB = 1 << 20;
 /** The folder for temporary files may be a tmpfs, where nothing spills. */
 const FOLDER = `${repositoryRoot}/build`;
 
+function hostOf(folder: string) {
+  const files = systemScratch;
+  return { files, folder: () => folder, hasRoom: () => true, resized() {}, givingWay() {} };
+}
+
 /** Each word holds its own index. */
 const SOURCE = Buffer.from(new Uint32Array(16 * MB).map((_, n) => n).buffer);
 const VIEW = new DataView(SOURCE.buffer);
@@ -40,7 +45,7 @@ test("readers get every byte whatever their lags, and the log's memory stays bou
   seeded(5, (random) => {
     const log = new StreamLog(random.below(1000), testBudget({ limitBytes: 40 * MB }));
     log.backlogBytes = random.pick([0, MB, 3 * MB]);
-    log.spillTo(systemScratch, () => FOLDER);
+    log.spillTo(hostOf(FOLDER));
     const readers = [addReader(log), addReader(log)];
     while (log.end < SOURCE.length - MB) {
       log.append(SOURCE, VIEW, log.end, log.end + random.below(MB));
@@ -64,7 +69,7 @@ for (const [title, folder, maySpill, limit] of [
 ] as const) {
   test(`the log stays in memory ${title}`, () => {
     const log = new StreamLog(0, testBudget({ limitBytes: limit * MB }));
-    log.spillTo(systemScratch, () => folder);
+    log.spillTo(hostOf(folder));
     const reader = addReader(log, maySpill);
     log.append(SOURCE, VIEW, 0, 20 * MB);
     assert.deepEqual([log.start, log.isLagBounded], [0, false]);

@@ -1,6 +1,7 @@
 /**
  * The oldest pieces of the log, in a temporary file. All pieces have one size, and a new one reuses
- * the place of a dropped one, so the file is only as large as the longest lag.
+ * the place of a dropped one, so the file is only as large as the longest lag. It gives way
+ * to the files that hold the data.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -8,11 +9,21 @@ import type { ScratchFiles } from "../../env/files/scratch-file.ts";
 
 export type SpilledPiece = { readonly offset: number; readonly bytes: Uint8Array };
 
+export type SpillHost = {
+  readonly files: ScratchFiles;
+  folder(): string;
+  /** Whether the disk can spare a file that has `bytes` now, and will have `more` on top. */
+  hasRoom(bytes: number, more: number): boolean;
+  /** The file has grown, or was deleted. */
+  resized(bytes: number): void;
+  /** The readers of the file are about to be dropped, since the disk has no room for it. */
+  givingWay(bytes: number): void;
+};
+
 export class SpilledLog {
   /** The last `add` has failed. */
   isFailing = false;
-  private readonly files: ScratchFiles;
-  private readonly folder: () => string;
+  private readonly host: SpillHost;
   private readonly pieceBytes: number;
   /** The descriptor; 0 while there are no pieces. */
   private file = 0;
@@ -24,10 +35,20 @@ export class SpilledLog {
   /** The piece that each reader is in. */
   private loaded: WeakMap<object, SpilledPiece> = new WeakMap();
 
-  constructor(files: ScratchFiles, folder: () => string, pieceBytes: number) {
-    this.files = files;
-    this.folder = folder;
+  constructor(host: SpillHost, pieceBytes: number) {
+    this.host = host;
     this.pieceBytes = pieceBytes;
+  }
+
+  private get bytes(): number {
+    return (this.positions.length + this.unused.length) * this.pieceBytes;
+  }
+
+  /** True if other files need the disk, so that the caller must drop the readers of this one. */
+  givesWay(): boolean {
+    if (this.isEmpty || this.host.hasRoom(this.bytes, 0)) return false;
+    this.host.givingWay(this.bytes);
+    return true;
   }
 
   get isEmpty(): boolean {
@@ -36,15 +57,19 @@ export class SpilledLog {
 
   /** Appends the next piece. False if the disk does not take it. */
   add({ bytes, offset }: SpilledPiece): boolean {
-    const { pieceBytes, positions, unused } = this;
+    const { host, pieceBytes, positions, unused } = this;
+    const grows = unused.length === 0;
+    this.isFailing = grows && !host.hasRoom(this.bytes, pieceBytes);
+    if (this.isFailing) return false;
     if (this.isEmpty) {
       this.start = offset;
-      this.file = this.files.open(this.folder());
+      this.file = host.files.open(host.folder());
     }
     assert(offset === this.start + positions.length * pieceBytes, "a gap in the spilled log");
     const position = unused.pop() ?? positions.length * pieceBytes;
-    this.isFailing = this.file === 0 || !this.files.write(this.file, bytes, position);
+    this.isFailing = this.file === 0 || !host.files.write(this.file, bytes, position);
     (this.isFailing ? unused : positions).push(position);
+    if (grows && !this.isFailing) host.resized(this.bytes);
     this.closeIfEmpty();
     return !this.isFailing;
   }
@@ -57,7 +82,7 @@ export class SpilledLog {
     if (known?.offset === offset) return known;
     // A new buffer, since the reader's socket may still refer to the last one.
     const piece = { offset, bytes: new Uint8Array(this.pieceBytes) };
-    if (!this.files.read(this.file, piece.bytes, this.positions[index]!)) return null;
+    if (!this.host.files.read(this.file, piece.bytes, this.positions[index]!)) return null;
     this.loaded.set(reader, piece);
     return piece;
   }
@@ -73,7 +98,10 @@ export class SpilledLog {
 
   private closeIfEmpty(): void {
     if (!this.isEmpty) return;
-    if (this.file !== 0) this.files.close(this.file);
+    if (this.file !== 0) {
+      this.host.files.close(this.file);
+      this.host.resized(0);
+    }
     this.file = 0;
     this.unused.length = 0;
     this.loaded = new WeakMap();

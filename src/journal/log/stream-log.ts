@@ -13,9 +13,8 @@
 import { assert } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { type MemoryBudget, UNLIMITED_MEMORY } from "../../base/memory-budget.ts";
-import type { ScratchFiles } from "../../env/files/scratch-file.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
-import { SpilledLog } from "./spilled-log.ts";
+import { SpilledLog, type SpillHost } from "./spilled-log.ts";
 
 /** Bytes per allocation. */
 const PIECE_BYTES = 1 << 20;
@@ -52,7 +51,7 @@ export type LogReader = {
   readonly isAwaited?: boolean;
   /** Its connection, if that gets the bytes of the log as they are. */
   readonly socket?: StreamClient | undefined;
-  /** The reader's next bytes were dropped, or cannot be read back from their file. */
+  /** The reader's next bytes were dropped, or are lost with their file. */
   lost(): void;
 };
 
@@ -113,6 +112,8 @@ export class StreamLog {
   private readonly spares: Uint8Array[] = [];
   /** What readers lack from before `start`; null outside of a container. */
   private spilled: SpilledLog | null = null;
+  /** A piece was added since the last `freeDisk`. */
+  private hasGrown = false;
   /** The last contiguous range added by `appendAside`. */
   private saidStart = -1;
   private saidEnd = -1;
@@ -228,9 +229,9 @@ export class StreamLog {
     return low;
   }
 
-  /** Lets the log spill to a temporary file in this folder. */
-  spillTo(files: ScratchFiles, folder: () => string): void {
-    this.spilled ??= new SpilledLog(files, folder, PIECE_BYTES);
+  /** Lets the log spill to a temporary file. */
+  spillTo(host: SpillHost): void {
+    this.spilled ??= new SpilledLog(host, PIECE_BYTES);
   }
 
   /** Lagging replicas take little memory, and will not take more than the container can spare. */
@@ -256,6 +257,7 @@ export class StreamLog {
   }
 
   private addPiece(): void {
+    this.hasGrown = true;
     // Two pieces for each new one, so that the memory shrinks without a long pause.
     if (this.spillPiece()) this.spillPiece();
     const isLong = this.budget.isLimited && this.lagBytes > LAG_BYTES;
@@ -325,6 +327,16 @@ export class StreamLog {
   feedAll(): void {
     for (const reader of this.readers) this.feed(reader);
     this.trim();
+    if (this.hasGrown) this.freeDisk();
+  }
+
+  /** Drops the readers of the temporary file if other files need its space. */
+  freeDisk(): void {
+    this.hasGrown = false;
+    if (this.spilled?.givesWay() !== true) return;
+    this.claim();
+    this.dropReaders();
+    this.trimSpilled();
   }
 
   private pieceAt(offset: number): Piece {
@@ -342,6 +354,11 @@ export class StreamLog {
     while (dropped < pieces.length - 1 && pieces[dropped + 1]!.offset <= needed) dropped++;
     if (dropped === 0) return;
     this.dropPieces(dropped);
+    this.dropReaders();
+  }
+
+  /** Drops those that lack bytes from before `start`. */
+  private dropReaders(): void {
     for (const reader of this.readers) {
       if (reader.offset >= this.start) continue;
       this.readers.delete(reader);

@@ -268,7 +268,7 @@ export class Feed implements LogReader, Downstream {
   }
 
   lost(): void {
-    this.parts.soon(() => this.fail("its writes cannot be read from their temporary file"));
+    this.parts.soon(() => this.fail("its writes were in a temporary file that is lost"));
   }
 
   heard(offset: number): void {

@@ -169,5 +169,10 @@ export const REPLICATION: Section = {
       server.replication.hasBacklog ? server.replicationStatus.get("log_start") + 1 : 0,
     ),
     field("repl_backlog_histlen", "Bytes that are there.", keptLogBytes),
+    field(
+      "repl_temp_file_bytes",
+      "Size of the temporary file with the writes that replicas lack.",
+      ({ server }) => server.replicationStatus.get("spilled_bytes"),
+    ),
   ],
 };
