@@ -17,6 +17,8 @@ export class FaultyDisk extends MemoryDisk {
    * opens, links, renames, deletions and syncs of folders fail.
    */
   state: "sound" | "slow" | "full" | "failing" | "hung" | "refusing" = "sound";
+  /** Of all files together. */
+  capacityBytes: number = Number.POSITIVE_INFINITY;
   /** As set by `ulimit -f`. */
   fileBytesMax: number = Number.POSITIVE_INFINITY;
   /** Files in which a power cut has left a sector of zeros. */
@@ -76,6 +78,16 @@ export class FaultyDisk extends MemoryDisk {
     return this.state === "refusing" && this.random.chance(0.3);
   }
 
+  get usedBytes(): number {
+    const files = new Set([...this.files.values(), ...this.scratchFiles.values()]);
+    return [...files].reduce((sum, { size }) => sum + size, 0);
+  }
+
+  protected override get freeBytes(): number {
+    const { capacityBytes } = this;
+    return Number.isFinite(capacityBytes) ? capacityBytes - this.usedBytes : capacityBytes;
+  }
+
   delayMs(): number {
     return this.random.float() * (this.state === "slow" ? 300 : 3);
   }
@@ -86,6 +98,7 @@ export class FaultyDisk extends MemoryDisk {
       file.append(bytes.subarray(0, Math.max(0, this.fileBytesMax - file.size)));
       return "File too large";
     }
+    if (bytes.length > this.freeBytes && this.state !== "full") return "No space left on device";
     if (this.state !== "full") return super.append(file, bytes);
     file.append(bytes.subarray(0, this.random.below(bytes.length + 1)));
     return "No space left on device";

@@ -4,6 +4,7 @@ import { writersOf } from "./checks.ts";
 import type { SimClient } from "./client.ts";
 import type { FaultyDisk } from "./disk.ts";
 import { PORT, type SimServer } from "./server.ts";
+import { causeShortages } from "./shortages.ts";
 import { withinReads } from "./slow-reads.ts";
 import type { Stage } from "./stage.ts";
 
@@ -238,6 +239,7 @@ export function inflict(stage: Stage, servers: readonly SimServer[], weather: We
       if ((isStalled || server.isStalled) && server.phase === "paused") end(server);
     });
   };
+  const endShortages = stage.hasShortages ? causeShortages(stage, servers) : nothing;
   for (let round = 0; round < weather.rounds; round++) {
     const server = random.pick(victims);
     let afterReadsMs = 0;
@@ -253,6 +255,7 @@ export function inflict(stage: Stage, servers: readonly SimServer[], weather: We
     end(weather.recover === null ? random.pick(victims) : server);
     weather.recover?.();
   }
+  endShortages();
   for (const server of servers) end(server);
 }
 

@@ -19,6 +19,7 @@ import {
   type Value,
   valueOf,
 } from "../../src/testing/exchange.ts";
+import { SimContainer } from "./container.ts";
 import { FaultyDisk } from "./disk.ts";
 import type { Stage } from "./stage.ts";
 
@@ -107,6 +108,8 @@ export class SimServer {
   /** It may change while the server is down. */
   host: string;
   readonly disk: FaultyDisk;
+  /** Undefined if its memory has no limit. */
+  readonly container: SimContainer | undefined;
   readonly threads: number;
   phase: "down" | "loading" | "running" | "paused" = "down";
   /** How far its wall clock is ahead. */
@@ -153,6 +156,8 @@ export class SimServer {
     this.disk.descriptors = stage.network.descriptors;
     this.threads = threads ?? stage.random.pick([1, 1, 2]);
     this.directives = directives;
+    const bufferBytes = (): number => this.node?.servers[0]?.registry.clientMemory.buffers() ?? 0;
+    this.container = stage.hasShortages ? new SimContainer(bufferBytes) : undefined;
     if (machine === undefined) this.start();
   }
 
@@ -184,6 +189,7 @@ export class SimServer {
       disk: this.disk.view((run) => this.afterDisk(run)),
       lockedDisk: this.disk.view((run) => run()),
       descriptors: network.descriptors!,
+      container: this.container,
       // A turn takes time, or a task that polls would stop the world.
       soon: (run) => time.after(0.02, run),
     };
@@ -263,6 +269,7 @@ export class SimServer {
   kill(isPowerCut = false): void {
     if (this.node !== null) this.onDown(isPowerCut);
     this.node?.life.close();
+    this.disk.scratchFiles.clear();
     this.node = null;
     this.console = null;
     this.phase = "down";

@@ -19,6 +19,8 @@ export class Stage {
   readonly elections: Election[] = [];
   /** The world draws `OF_CALLS` beside its own faults. */
   hasFaultyCalls = false;
+  /** Servers run in containers, and `OF_SHORTAGES` strike them beside the faults of the world. */
+  hasShortages = false;
   /** How often each thing has happened, so that a test can tell a run in which nothing did. */
   readonly counts: Map<string, number> = new Map();
   /** Drawn apart from `random`: a seed without slow reads runs the same whatever they draw. */

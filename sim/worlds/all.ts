@@ -17,6 +17,14 @@ import { clusterStopsWorld, quorumStopsWorld, scopesStopsWorld } from "./stops.t
 import { clusterStormWorld, quorumStormWorld } from "./storms.ts";
 import { syncReplicationWorld } from "./sync-replication.ts";
 
+/** A world whose servers also run short of memory and of disk space. */
+function withShortages(world: (stage: Stage) => void): (stage: Stage) => void {
+  return (stage) => {
+    stage.hasShortages = true;
+    world(stage);
+  };
+}
+
 export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<void>>> = {
   journal: journalWorld,
   replication: replicationWorld,
@@ -32,6 +40,9 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<vo
   "cluster-stops": clusterStopsWorld,
   "quorum-stops": quorumStopsWorld,
   "scopes-stops": scopesStopsWorld,
+  "replication-shortages": withShortages(replicationWorld),
+  "cluster-shortages": withShortages(clusterWorld),
+  "quorum-shortages": withShortages(quorumWorld),
   outages: outagesWorld,
   "outage-storm": outageStormWorld,
   "sync-replication": (stage) => syncReplicationWorld(stage, { isOn: true }),

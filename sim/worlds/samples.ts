@@ -41,6 +41,8 @@ const PODS = {
   "partial resyncs": 1,
 };
 
+const SHORTAGES = { writes: 10, "full buffers": 1, "disk nearly full": 1 };
+
 const STOPS = { "judged writes": 20, stops: 4, "stops of all": 1 };
 
 export const SAMPLES: Readonly<Record<string, Sample>> = {
@@ -122,6 +124,9 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "cluster-stops": { fixed: 4, fresh: 10, least: STOPS },
   "quorum-stops": { fixed: 6, fresh: 15, least: STOPS },
   "scopes-stops": { fixed: 3, fresh: 6, least: STOPS },
+  "replication-shortages": { fixed: 3, fresh: 6, least: SHORTAGES },
+  "cluster-shortages": { fixed: 3, fresh: 6, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },
+  "quorum-shortages": { fixed: 3, fresh: 10, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },
   outages: {
     fixed: 10,
     fresh: 8,
