@@ -1,6 +1,6 @@
 /** Bitmap methods. Bit 0 is the highest bit of the first byte. */
 import { asText, type Codecs } from "./codec.ts";
-import type { Text, Word } from "./words.ts";
+import { listOf, type Many, type Text, type Word } from "./words.ts";
 
 /** An inclusive range of bytes, or of bits with "BIT". Negative indexes count from the end. */
 export type BitRange = [] | [start: number, end: number, unit?: "BYTE" | "BIT"];
@@ -30,7 +30,7 @@ export interface BitmapMethods {
   bitop(
     operation: "AND" | "OR" | "XOR" | "NOT" | "DIFF" | "DIFF1" | "ANDOR" | "ONE",
     destination: Text,
-    ...keys: Text[]
+    ...keys: Many<Text>
   ): number;
 
   /** Returns a result for each step except OVERFLOW: null if the step overflowed under FAIL. */
@@ -42,6 +42,10 @@ export const BITMAP_CODECS: Codecs<BitmapMethods> = {
   getbit: asText("GETBIT", (key, offset) => [key, offset]),
   bitcount: asText("BITCOUNT", (key, ...range) => [key, ...(range as Word[])]),
   bitpos: asText("BITPOS", (key, bit, ...range) => [key, bit, ...(range as Word[])]),
-  bitop: asText("BITOP", (operation, destination, ...keys) => [operation, destination, ...keys]),
+  bitop: asText("BITOP", (operation, destination, ...keys) => [
+    operation,
+    destination,
+    ...listOf(keys),
+  ]),
   bitfield: asText("BITFIELD", (key, ...steps) => [key, ...steps.flat()]),
 };

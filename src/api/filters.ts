@@ -1,7 +1,7 @@
 /** Bloom and Cuckoo filters. */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
-import type { Text, Word } from "./words.ts";
+import { keyAndList, type Many, type Text, type Value, type Word } from "./words.ts";
 
 export type BloomOptions = {
   /** How many times larger each new sub-filter is than the last. */
@@ -30,19 +30,19 @@ export interface FilterMethods {
   bfReserve(key: Text, errorRate: number, capacity: number, options?: BloomOptions): "OK";
 
   /** Adds an item. Returns false if it was probably present already. */
-  bfAdd(key: Text, item: Text): boolean;
+  bfAdd(key: Text, item: Value): boolean;
 
   /** Like `bfAdd`, for several items. */
-  bfMadd(key: Text, ...items: Text[]): boolean[];
+  bfMadd(key: Text, ...items: Many<Value>): boolean[];
 
   /** Like `bfMadd`, with options for creating the filter. */
-  bfInsert(key: Text, items: readonly Text[], options?: BloomInsertOptions): boolean[];
+  bfInsert(key: Text, items: readonly Value[], options?: BloomInsertOptions): boolean[];
 
   /** Returns true if the item is probably present, and false if it is certainly absent. */
-  bfExists(key: Text, item: Text): boolean;
+  bfExists(key: Text, item: Value): boolean;
 
   /** Like `bfExists`, for several items. */
-  bfMexists(key: Text, ...items: Text[]): boolean[];
+  bfMexists(key: Text, ...items: Many<Value>): boolean[];
 
   /** Returns the number of items that were added as new. */
   bfCard(key: Text): number;
@@ -60,28 +60,28 @@ export interface FilterMethods {
   cfReserve(key: Text, capacity: number, options?: CuckooOptions): "OK";
 
   /** Adds an item, even if it is already present. */
-  cfAdd(key: Text, item: Text): boolean;
+  cfAdd(key: Text, item: Value): boolean;
 
   /** Adds an item unless it is probably present. Returns true if it was added. */
-  cfAddNx(key: Text, item: Text): boolean;
+  cfAddNx(key: Text, item: Value): boolean;
 
   /** Adds items. Returns false for each that did not fit. */
-  cfInsert(key: Text, items: readonly Text[], options?: CuckooInsertOptions): boolean[];
+  cfInsert(key: Text, items: readonly Value[], options?: CuckooInsertOptions): boolean[];
 
   /** Like `cfAddNx`. Returns for each item 1 (added), 0 (probably present) or -1 (filter full). */
-  cfInsertNx(key: Text, items: readonly Text[], options?: CuckooInsertOptions): number[];
+  cfInsertNx(key: Text, items: readonly Value[], options?: CuckooInsertOptions): number[];
 
   /** Returns true if the item is probably present, and false if it is certainly absent. */
-  cfExists(key: Text, item: Text): boolean;
+  cfExists(key: Text, item: Value): boolean;
 
   /** Like `cfExists`, for several items. */
-  cfMexists(key: Text, ...items: Text[]): boolean[];
+  cfMexists(key: Text, ...items: Many<Value>): boolean[];
 
   /** Returns how many times the item is in the filter. The estimate may be too high. */
-  cfCount(key: Text, item: Text): number;
+  cfCount(key: Text, item: Value): number;
 
   /** Removes one copy of an item. Deleting an item that was never added may remove another. */
-  cfDel(key: Text, item: Text): boolean;
+  cfDel(key: Text, item: Value): boolean;
 
   /** Returns the fields of CF.INFO. */
   cfInfo(key: Text): Record<string, number>;
@@ -134,7 +134,7 @@ const asChunk = ([iterator, chunk]: [number, Buffer | null]): FilterChunk => ({
 
 const cuckooItems = (
   key: Text,
-  items: readonly Text[],
+  items: readonly Value[],
   options: CuckooInsertOptions = {},
 ): Word[] => [
   key,
@@ -151,7 +151,7 @@ export const FILTER_CODECS: Codecs<FilterMethods> = {
     ...optionWords(options, BLOOM, "bfReserve(key, 0.01, 1000, { EXPANSION: 4 })"),
   ]),
   bfAdd: asText("BF.ADD", asGiven),
-  bfMadd: asText("BF.MADD", asGiven, allOrThrow<boolean>),
+  bfMadd: asText("BF.MADD", keyAndList, allOrThrow<boolean>),
   bfInsert: asText(
     "BF.INSERT",
     (key, items, options = {}) => [
@@ -167,7 +167,7 @@ export const FILTER_CODECS: Codecs<FilterMethods> = {
     allOrThrow<boolean>,
   ),
   bfExists: asText("BF.EXISTS", asGiven),
-  bfMexists: asText("BF.MEXISTS", asGiven),
+  bfMexists: asText("BF.MEXISTS", keyAndList),
   bfCard: asText("BF.CARD", asGiven),
   bfInfo: asText("BF.INFO", asGiven, asRecord<number | null>),
   bfScanDump: asBytes("BF.SCANDUMP", asGiven, asChunk),
@@ -182,7 +182,7 @@ export const FILTER_CODECS: Codecs<FilterMethods> = {
   cfInsert: asText("CF.INSERT", cuckooItems, allOrThrow<boolean>),
   cfInsertNx: asText("CF.INSERTNX", cuckooItems, allOrThrow<number>),
   cfExists: asText("CF.EXISTS", asGiven),
-  cfMexists: asText("CF.MEXISTS", asGiven),
+  cfMexists: asText("CF.MEXISTS", keyAndList),
   cfCount: asText("CF.COUNT", asGiven),
   cfDel: asText("CF.DEL", asGiven),
   cfInfo: asText("CF.INFO", asGiven, asRecord<number>),

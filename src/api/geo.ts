@@ -1,7 +1,7 @@
 /** Geospatial methods. A geospatial index is a sorted set. */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
-import type { Text, Word } from "./words.ts";
+import { keyAndList, type Many, type Text, type Value, type Word } from "./words.ts";
 
 const ADD_OPTIONS = optionKinds([], ["NX", "XX", "CH"]);
 const AREA = ["FROMMEMBER", "FROMLONLAT", "BYRADIUS", "BYBOX", "COUNT"] as const;
@@ -53,13 +53,13 @@ export interface GeoMethods {
   geoadd(key: Text, places: Places, options?: GeoaddOptions): number;
 
   /** Returns each member's position to within a metre, or null for a missing member. */
-  geopos(key: Text, ...members: Text[]): ([longitude: number, latitude: number] | null)[];
+  geopos(key: Text, ...members: Many<Value>): ([longitude: number, latitude: number] | null)[];
 
   /** Returns the distance in `unit` (default "M"), or null if either member is missing. */
-  geodist(key: Text, member: Text, other: Text, unit?: LengthUnit): number | null;
+  geodist(key: Text, member: Value, other: Value, unit?: LengthUnit): number | null;
 
   /** Returns each member's 11-character geohash, or null for a missing member. */
-  geohash(key: Text, ...members: Text[]): (string | null)[];
+  geohash(key: Text, ...members: Many<Value>): (string | null)[];
 
   /** Returns the members within a circle, box or polygon. */
   geosearch(key: Text, options: GeosearchOptions): string[];
@@ -93,13 +93,13 @@ export const GEO_CODECS: Codecs<GeoMethods> = {
     }
     return words;
   }),
-  geopos: asText("GEOPOS", (key, ...members) => [key, ...members]),
+  geopos: asText("GEOPOS", keyAndList),
   geodist: asText(
     "GEODIST",
     (key, member, other, unit = "M") => [key, member, other, unit],
     (text: string | null) => (text === null ? null : Number(text)),
   ),
-  geohash: asText("GEOHASH", (key, ...members) => [key, ...members]),
+  geohash: asText("GEOHASH", keyAndList),
   geosearch: asText("GEOSEARCH", (key, options) => {
     const words = searchWords("geosearch(key", options);
     return [key, ...words];

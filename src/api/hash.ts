@@ -17,10 +17,19 @@ import {
   EXPIRY,
   type ExpiryOptions,
   type GetexOptions,
-  type Pairs,
   pairWords,
+  type ValuePairs,
 } from "./string.ts";
-import { countedWords, type Text, type Word } from "./words.ts";
+import {
+  countedList,
+  countedWords,
+  keyAndList,
+  listOf,
+  type Many,
+  type Text,
+  type Value,
+  type Word,
+} from "./words.ts";
 
 const GETEX_OPTIONS = optionKinds(EXPIRY, ["PERSIST"]);
 const GETEX_EXAMPLE = "hgetex(key, fields, { EX: 60 })";
@@ -45,22 +54,22 @@ export type Field<T> = [field: T, value: T];
 
 export interface HashMethods {
   /** Returns the value of a field, or null if it is missing. */
-  hget(key: Text, field: Text): string | null;
+  hget(key: Text, field: Value): string | null;
 
-  hgetBuffer(key: Text, field: Text): Buffer | null;
+  hgetBuffer(key: Text, field: Value): Buffer | null;
 
   /** Sets one field, or several from an object, Map or pairs. Returns the number of new fields. */
-  hset(key: Text, field: Text, value: Text): number;
+  hset(key: Text, field: Value, value: Value): number;
 
-  hset(key: Text, fields: Pairs): number;
+  hset(key: Text, fields: ValuePairs): number;
 
   /** Sets a field unless it exists. Returns true if it was set. */
-  hsetnx(key: Text, field: Text, value: Text): boolean;
+  hsetnx(key: Text, field: Value, value: Value): boolean;
 
   /** Returns the value of each field, or null for a missing field. */
-  hmget(key: Text, ...fields: Text[]): (string | null)[];
+  hmget(key: Text, ...fields: Many<Value>): (string | null)[];
 
-  hmgetBuffer(key: Text, ...fields: Text[]): (Buffer | null)[];
+  hmgetBuffer(key: Text, ...fields: Many<Value>): (Buffer | null)[];
 
   /** Returns all fields and values, or an empty object if the key is missing. */
   hgetall(key: Text): Record<string, string>;
@@ -78,22 +87,22 @@ export interface HashMethods {
   hvalsBuffer(key: Text): Buffer[];
 
   /** Removes fields, and returns how many existed. An emptied hash is deleted. */
-  hdel(key: Text, ...fields: Text[]): number;
+  hdel(key: Text, ...fields: Many<Value>): number;
 
   /** Returns true if the field exists. */
-  hexists(key: Text, field: Text): boolean;
+  hexists(key: Text, field: Value): boolean;
 
   /** Returns the number of fields, or 0 if the key is missing. */
   hlen(key: Text): number;
 
   /** Returns the length of a field's value in bytes, or 0 if it is missing. */
-  hstrlen(key: Text, field: Text): number;
+  hstrlen(key: Text, field: Value): number;
 
   /** Like `incrby`, for a field. */
-  hincrby(key: Text, field: Text, increment: number | bigint): number | bigint;
+  hincrby(key: Text, field: Value, increment: number | bigint): number | bigint;
 
   /** Like `incrbyfloat`, for a field. */
-  hincrbyfloat(key: Text, field: Text, increment: number | string): string;
+  hincrbyfloat(key: Text, field: Value, increment: number | string): string;
 
   /** Returns a random field, or null if the key is missing. */
   hrandfield(key: Text): string | null;
@@ -135,49 +144,64 @@ export interface HashMethods {
    * Sets a time to live on fields. Returns for each field 1 (set), 0 (condition not met), -2 (no
    * such field) or 2 (deleted, because the time has already passed).
    */
-  hexpire(key: Text, seconds: number, fields: Text[], condition?: ExpireCondition): number[];
+  hexpire(
+    key: Text,
+    seconds: number,
+    fields: readonly Value[],
+    condition?: ExpireCondition,
+  ): number[];
 
   /** Like `hexpire`, in milliseconds. */
-  hpexpire(key: Text, milliseconds: number, fields: Text[], condition?: ExpireCondition): number[];
+  hpexpire(
+    key: Text,
+    milliseconds: number,
+    fields: readonly Value[],
+    condition?: ExpireCondition,
+  ): number[];
 
   /** Like `hexpire`, with a Unix time in seconds. */
-  hexpireat(key: Text, unixSeconds: number, fields: Text[], condition?: ExpireCondition): number[];
+  hexpireat(
+    key: Text,
+    unixSeconds: number,
+    fields: readonly Value[],
+    condition?: ExpireCondition,
+  ): number[];
 
   /** Like `hexpire`, with a Unix time in milliseconds. */
   hpexpireat(
     key: Text,
     unixMilliseconds: number,
-    fields: Text[],
+    fields: readonly Value[],
     condition?: ExpireCondition,
   ): number[];
 
   /** Removes each field's expiry. Returns 1 (removed), -1 (had none) or -2 (no such field). */
-  hpersist(key: Text, ...fields: Text[]): number[];
+  hpersist(key: Text, ...fields: Many<Value>): number[];
 
   /** Returns each field's time to live in seconds, -1 if it has none, or -2 if it is missing. */
-  httl(key: Text, ...fields: Text[]): number[];
+  httl(key: Text, ...fields: Many<Value>): number[];
 
   /** Like `httl`, in milliseconds. */
-  hpttl(key: Text, ...fields: Text[]): number[];
+  hpttl(key: Text, ...fields: Many<Value>): number[];
 
   /** Like `httl`, but returns the Unix time in seconds at which each field expires. */
-  hexpiretime(key: Text, ...fields: Text[]): number[];
+  hexpiretime(key: Text, ...fields: Many<Value>): number[];
 
   /** Like `hexpiretime`, in milliseconds. */
-  hpexpiretime(key: Text, ...fields: Text[]): number[];
+  hpexpiretime(key: Text, ...fields: Many<Value>): number[];
 
   /** Like `hmget`, but also removes the fields. */
-  hgetdel(key: Text, ...fields: Text[]): (string | null)[];
+  hgetdel(key: Text, ...fields: Many<Value>): (string | null)[];
 
-  hgetdelBuffer(key: Text, ...fields: Text[]): (Buffer | null)[];
+  hgetdelBuffer(key: Text, ...fields: Many<Value>): (Buffer | null)[];
 
   /** Like `hmget`, but also sets or removes the fields' expiry. */
-  hgetex(key: Text, fields: readonly Text[], options?: GetexOptions): (string | null)[];
+  hgetex(key: Text, fields: readonly Value[], options?: GetexOptions): (string | null)[];
 
-  hgetexBuffer(key: Text, fields: readonly Text[], options?: GetexOptions): (Buffer | null)[];
+  hgetexBuffer(key: Text, fields: readonly Value[], options?: GetexOptions): (Buffer | null)[];
 
   /** Sets fields and their expiry. Returns false if a condition was not met. */
-  hsetex(key: Text, fields: Pairs, options?: HsetexOptions): boolean;
+  hsetex(key: Text, fields: ValuePairs, options?: HsetexOptions): boolean;
 }
 
 export const HASH_CODECS: Codecs<HashMethods> = {
@@ -185,15 +209,15 @@ export const HASH_CODECS: Codecs<HashMethods> = {
   hgetBuffer: asBytes("HGET", (key, field) => [key, field]),
   hset: asText("HSET", hsetWords),
   hsetnx: asText("HSETNX", (key, field, value) => [key, field, value], isOne),
-  hmget: asText("HMGET", (key, ...fields) => [key, ...fields]),
-  hmgetBuffer: asBytes("HMGET", (key, ...fields) => [key, ...fields]),
+  hmget: asText("HMGET", keyAndList),
+  hmgetBuffer: asBytes("HMGET", keyAndList),
   hgetall: asText("HGETALL", (key) => [key], objectOf),
   hgetallBuffer: asBytes("HGETALL", (key) => [key]),
   hkeys: asText("HKEYS", (key) => [key]),
   hkeysBuffer: asBytes("HKEYS", (key) => [key]),
   hvals: asText("HVALS", (key) => [key]),
   hvalsBuffer: asBytes("HVALS", (key) => [key]),
-  hdel: asText("HDEL", (key, ...fields) => [key, ...fields]),
+  hdel: asText("HDEL", keyAndList),
   hexists: asText("HEXISTS", (key, field) => [key, field], isOne),
   hlen: asText("HLEN", (key) => [key]),
   hstrlen: asText("HSTRLEN", (key, field) => [key, field]),
@@ -234,20 +258,18 @@ export const HASH_CODECS: Codecs<HashMethods> = {
       if (options.KEEPTTL === true) words.push("KEEPTTL");
       addExpiry(words, options);
       const pairs = pairWords(fields);
-      words.push("FIELDS", pairs.length / 2, ...pairs);
-      return words;
+      return [...words, "FIELDS", pairs.length / 2, ...pairs];
     },
     isOne,
   ),
 };
 
-function getexWords(key: Text, fields: readonly Text[], options: GetexOptions): Word[] {
+function getexWords(key: Text, fields: readonly Value[], options: GetexOptions): Word[] {
   checkOptions(options, GETEX_OPTIONS, GETEX_EXAMPLE);
   const words: Word[] = [key];
   if (options.PERSIST === true) words.push("PERSIST");
   addExpiry(words, options);
-  words.push("FIELDS", fields.length, ...fields);
-  return words;
+  return [...words, "FIELDS", ...countedList(fields)];
 }
 
 function pairsOf<T>(texts: readonly T[]): Field<T>[] {
@@ -256,20 +278,27 @@ function pairsOf<T>(texts: readonly T[]): Field<T>[] {
   return pairs;
 }
 
-function hsetWords(key: Text, field: Text | Pairs, value?: Text, surplus?: unknown): Word[] {
+function hsetWords(key: Text, field: Value | ValuePairs, value?: Value, surplus?: unknown): Word[] {
   if (surplus !== undefined) {
     throw new TypeError("write several fields as in hset(key, { a: 1, b: 2 })");
   }
-  return value === undefined ? [key, ...pairWords(field as Pairs)] : [key, field as Text, value];
+  return value === undefined
+    ? [key, ...pairWords(field as ValuePairs)]
+    : [key, field as Text, value];
 }
 
-function fieldWords(key: Text, ...fields: Text[]): Word[] {
-  return [key, "FIELDS", fields.length, ...fields];
+function fieldWords(key: Text, ...fields: Many<Value>): Word[] {
+  return [key, "FIELDS", ...countedList(listOf(fields))];
 }
 
-function expireWords(key: Text, time: number, fields: Text[], condition?: ExpireCondition): Word[] {
+function expireWords(
+  key: Text,
+  time: number,
+  fields: readonly Value[],
+  condition?: ExpireCondition,
+): Word[] {
   const words: Word[] = condition === undefined ? [key, time] : [key, time, condition];
-  return [...words, "FIELDS", fields.length, ...fields];
+  return [...words, "FIELDS", ...countedList(fields)];
 }
 
 /** Without a prototype, because a field may be called "__proto__". */

@@ -5,7 +5,7 @@
 import { asBytes, asText, type Codecs, isOne } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
 import type { RawPage } from "./scan.ts";
-import type { Text, Word } from "./words.ts";
+import { listOf, type Many, type Text, type Word } from "./words.ts";
 
 const SCAN_OPTIONS = optionKinds(["MATCH", "COUNT", "TYPE"], []);
 const COPY_OPTIONS = optionKinds(["DB"], ["REPLACE"]);
@@ -29,16 +29,16 @@ export type CopyOptions = { DB?: number | undefined; REPLACE?: boolean | undefin
 
 export interface KeyMethods {
   /** Deletes keys, and returns how many existed. */
-  del(...keys: Text[]): number;
+  del(...keys: Many<Text>): number;
 
   /** The same as `del`. */
-  unlink(...keys: Text[]): number;
+  unlink(...keys: Many<Text>): number;
 
   /** Returns how many of the keys exist. A key that is given twice counts twice. */
-  exists(...keys: Text[]): number;
+  exists(...keys: Many<Text>): number;
 
   /** Updates the access time of keys, and returns how many exist. */
-  touch(...keys: Text[]): number;
+  touch(...keys: Many<Text>): number;
 
   /** Returns the type of a key, such as "string" or "hash", or "none" if it is missing. */
   type(key: Text): string;
@@ -131,10 +131,10 @@ export interface KeyMethods {
 }
 
 export const KEY_CODECS: Codecs<KeyMethods> = {
-  del: asText("DEL", (...keys) => keys),
-  unlink: asText("UNLINK", (...keys) => keys),
-  exists: asText("EXISTS", (...keys) => keys),
-  touch: asText("TOUCH", (...keys) => keys),
+  del: asText("DEL", (...keys) => listOf(keys)),
+  unlink: asText("UNLINK", (...keys) => listOf(keys)),
+  exists: asText("EXISTS", (...keys) => listOf(keys)),
+  touch: asText("TOUCH", (...keys) => listOf(keys)),
   type: asText("TYPE", (key) => [key]),
   keys: asText("KEYS", (pattern) => [pattern]),
   keysBuffer: asBytes("KEYS", (pattern) => [pattern]),

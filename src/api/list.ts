@@ -1,7 +1,15 @@
 /** List methods. Indexes start at 0, and negative ones count from the end. */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
-import { countedWords, type Text, type Word } from "./words.ts";
+import {
+  countedList,
+  countedWords,
+  keyAndList,
+  type Many,
+  type Text,
+  type Value,
+  type Word,
+} from "./words.ts";
 
 const LPOS_OPTIONS = optionKinds(["RANK", "COUNT", "MAXLEN"], []);
 
@@ -22,16 +30,16 @@ export type PoppedElements<Element> = { key: Element; elements: Element[] };
 
 export interface ListMethods {
   /** Prepends elements, one after another. Returns the new length. */
-  lpush(key: Text, ...elements: Text[]): number;
+  lpush(key: Text, ...elements: Many<Value>): number;
 
   /** Appends elements. Returns the new length. */
-  rpush(key: Text, ...elements: Text[]): number;
+  rpush(key: Text, ...elements: Many<Value>): number;
 
   /** Like `lpush`, but does nothing and returns 0 if the key is missing. */
-  lpushx(key: Text, ...elements: Text[]): number;
+  lpushx(key: Text, ...elements: Many<Value>): number;
 
   /** Like `rpush`, but does nothing and returns 0 if the key is missing. */
-  rpushx(key: Text, ...elements: Text[]): number;
+  rpushx(key: Text, ...elements: Many<Value>): number;
 
   /** Removes and returns the first element, or null if the key is missing. */
   lpop(key: Text): string | null;
@@ -84,47 +92,47 @@ export interface ListMethods {
   lindexBuffer(key: Text, index: number): Buffer | null;
 
   /** With COUNT, returns the indexes of the matching elements. */
-  lpos(key: Text, element: Text, options: LposOptions & { COUNT: number }): number[];
+  lpos(key: Text, element: Value, options: LposOptions & { COUNT: number }): number[];
 
   /** Returns the index of the first matching element, or null if there is none. */
-  lpos(key: Text, element: Text, options?: LposOptions): number | null;
+  lpos(key: Text, element: Value, options?: LposOptions): number | null;
 
   /** Replaces the element at `index`. Throws if there is none. */
-  lset(key: Text, index: number, element: Text): "OK";
+  lset(key: Text, index: number, element: Value): "OK";
 
   /**
    * Inserts an element next to the first occurrence of `pivot`. Returns the new length, -1 if
    * `pivot` is not found, or 0 if the key is missing.
    */
-  linsert(key: Text, where: "BEFORE" | "AFTER", pivot: Text, element: Text): number;
+  linsert(key: Text, where: "BEFORE" | "AFTER", pivot: Value, element: Value): number;
 
   /**
    * Removes up to `count` occurrences of an element, and returns how many it removed. A negative
    * `count` starts from the tail, and 0 removes all.
    */
-  lrem(key: Text, count: number, element: Text): number;
+  lrem(key: Text, count: number, element: Value): number;
 
   /** Trims a list to the elements from `start` to `stop`, inclusive. */
   ltrim(key: Text, start: number, stop: number): "OK";
 }
 
 export const LIST_CODECS: Codecs<ListMethods> = {
-  lpush: asText("LPUSH", (key, ...elements) => [key, ...elements]),
-  rpush: asText("RPUSH", (key, ...elements) => [key, ...elements]),
-  lpushx: asText("LPUSHX", (key, ...elements) => [key, ...elements]),
-  rpushx: asText("RPUSHX", (key, ...elements) => [key, ...elements]),
+  lpush: asText("LPUSH", keyAndList),
+  rpush: asText("RPUSH", keyAndList),
+  lpushx: asText("LPUSHX", keyAndList),
+  rpushx: asText("RPUSHX", keyAndList),
   lpop: asText("LPOP", countedWords, poppedElements<string>),
   rpop: asText("RPOP", countedWords, poppedElements<string>),
   lpopBuffer: asBytes("LPOP", countedWords, poppedElements<Buffer>),
   rpopBuffer: asBytes("RPOP", countedWords, poppedElements<Buffer>),
   lmpop: asText(
     "LMPOP",
-    (keys, end, count = 1) => [keys.length, ...keys, end, "COUNT", count],
+    (keys, end, count = 1) => [...countedList(keys), end, "COUNT", count],
     popped<string>,
   ),
   lmpopBuffer: asBytes(
     "LMPOP",
-    (keys, end, count = 1) => [keys.length, ...keys, end, "COUNT", count],
+    (keys, end, count = 1) => [...countedList(keys), end, "COUNT", count],
     popped<Buffer>,
   ),
   lmove: asText("LMOVE", (source, destination, from, to) => [source, destination, from, to]),

@@ -7,23 +7,32 @@ import {
   elementScanWords,
   type RawPage,
 } from "./scan.ts";
-import { countedWords, type Text } from "./words.ts";
+import {
+  countedList,
+  countedWords,
+  keyAndList,
+  listOf,
+  type Many,
+  type Text,
+  type Value,
+  type Word,
+} from "./words.ts";
 
 export interface SetMethods {
   /** Adds members, and returns how many were new. */
-  sadd(key: Text, ...members: Text[]): number;
+  sadd(key: Text, ...members: Many<Value>): number;
 
   /** Removes members, and returns how many existed. */
-  srem(key: Text, ...members: Text[]): number;
+  srem(key: Text, ...members: Many<Value>): number;
 
   /** Returns the number of members, or 0 if the key is missing. */
   scard(key: Text): number;
 
   /** Returns true if the set contains `member`. */
-  sismember(key: Text, member: Text): boolean;
+  sismember(key: Text, member: Value): boolean;
 
   /** Like `sismember`, for several members. */
-  smismember(key: Text, ...members: Text[]): boolean[];
+  smismember(key: Text, ...members: Many<Value>): boolean[];
 
   /** Returns all members, or an empty array if the key is missing. */
   smembers(key: Text): string[];
@@ -31,7 +40,7 @@ export interface SetMethods {
   smembersBuffer(key: Text): Buffer[];
 
   /** Moves a member to another set. Returns false if it is not in `source`. */
-  smove(source: Text, destination: Text, member: Text): boolean;
+  smove(source: Text, destination: Text, member: Value): boolean;
 
   /** Returns a random member, or null if the key is missing. */
   srandmember(key: Text): string | null;
@@ -54,9 +63,9 @@ export interface SetMethods {
   spopBuffer(key: Text, count: number): Buffer[];
 
   /** Returns the intersection of the sets. */
-  sinter(...keys: Text[]): string[];
+  sinter(...keys: Many<Text>): string[];
 
-  sinterBuffer(...keys: Text[]): Buffer[];
+  sinterBuffer(...keys: Many<Text>): Buffer[];
 
   /** Returns the size of the intersection, counting up to `limit` (default 0: no limit). */
   sintercard(keys: readonly Text[], limit?: number): number;
@@ -68,23 +77,23 @@ export interface SetMethods {
   sdiffcard(keys: readonly Text[], limit?: number): number;
 
   /** Returns the union of the sets. */
-  sunion(...keys: Text[]): string[];
+  sunion(...keys: Many<Text>): string[];
 
-  sunionBuffer(...keys: Text[]): Buffer[];
+  sunionBuffer(...keys: Many<Text>): Buffer[];
 
   /** Returns the members of the first set that are in none of the others. */
-  sdiff(...keys: Text[]): string[];
+  sdiff(...keys: Many<Text>): string[];
 
-  sdiffBuffer(...keys: Text[]): Buffer[];
+  sdiffBuffer(...keys: Many<Text>): Buffer[];
 
   /** Stores the result of `sinter` in `destination`, and returns its size. */
-  sinterstore(destination: Text, ...keys: Text[]): number;
+  sinterstore(destination: Text, ...keys: Many<Text>): number;
 
   /** Stores the result of `sunion` in `destination`, and returns its size. */
-  sunionstore(destination: Text, ...keys: Text[]): number;
+  sunionstore(destination: Text, ...keys: Many<Text>): number;
 
   /** Stores the result of `sdiff` in `destination`, and returns its size. */
-  sdiffstore(destination: Text, ...keys: Text[]): number;
+  sdiffstore(destination: Text, ...keys: Many<Text>): number;
 
   /** Like `scan`, for the members of a set. */
   sscan(key: Text, cursor: string | number, options?: ElementScanOptions): ElementPage<string>;
@@ -101,20 +110,16 @@ export interface SetMethods {
   sscanBufferIterator(key: Text, options?: ElementScanOptions): Generator<Buffer, void, undefined>;
 }
 
-function cardinalityWords(keys: readonly Text[], limit = 0): (Text | number)[] {
-  return [keys.length, ...keys, "LIMIT", limit];
+function cardinalityWords(keys: readonly Text[], limit = 0): Word[] {
+  return [...countedList(keys), "LIMIT", limit];
 }
 
 export const SET_CODECS: Codecs<SetMethods> = {
-  sadd: asText("SADD", (key, ...members) => [key, ...members]),
-  srem: asText("SREM", (key, ...members) => [key, ...members]),
+  sadd: asText("SADD", keyAndList),
+  srem: asText("SREM", keyAndList),
   scard: asText("SCARD", (key) => [key]),
   sismember: asText("SISMEMBER", (key, member) => [key, member], isOne),
-  smismember: asText(
-    "SMISMEMBER",
-    (key, ...members) => [key, ...members],
-    (found: number[]) => found.map(isOne),
-  ),
+  smismember: asText("SMISMEMBER", keyAndList, (found: number[]) => found.map(isOne)),
   smembers: asText("SMEMBERS", (key) => [key]),
   smembersBuffer: asBytes("SMEMBERS", (key) => [key]),
   smove: asText("SMOVE", (source, destination, member) => [source, destination, member], isOne),
@@ -122,18 +127,18 @@ export const SET_CODECS: Codecs<SetMethods> = {
   srandmemberBuffer: asBytes("SRANDMEMBER", countedWords),
   spop: asText("SPOP", countedWords),
   spopBuffer: asBytes("SPOP", countedWords),
-  sinter: asText("SINTER", (...keys) => keys),
-  sinterBuffer: asBytes("SINTER", (...keys) => keys),
+  sinter: asText("SINTER", (...keys) => listOf(keys)),
+  sinterBuffer: asBytes("SINTER", (...keys) => listOf(keys)),
   sintercard: asText("SINTERCARD", cardinalityWords),
   sunioncard: asText("SUNIONCARD", cardinalityWords),
   sdiffcard: asText("SDIFFCARD", cardinalityWords),
-  sunion: asText("SUNION", (...keys) => keys),
-  sunionBuffer: asBytes("SUNION", (...keys) => keys),
-  sdiff: asText("SDIFF", (...keys) => keys),
-  sdiffBuffer: asBytes("SDIFF", (...keys) => keys),
-  sinterstore: asText("SINTERSTORE", (destination, ...keys) => [destination, ...keys]),
-  sunionstore: asText("SUNIONSTORE", (destination, ...keys) => [destination, ...keys]),
-  sdiffstore: asText("SDIFFSTORE", (destination, ...keys) => [destination, ...keys]),
+  sunion: asText("SUNION", (...keys) => listOf(keys)),
+  sunionBuffer: asBytes("SUNION", (...keys) => listOf(keys)),
+  sdiff: asText("SDIFF", (...keys) => listOf(keys)),
+  sdiffBuffer: asBytes("SDIFF", (...keys) => listOf(keys)),
+  sinterstore: asText("SINTERSTORE", (destination, ...keys) => [destination, ...listOf(keys)]),
+  sunionstore: asText("SUNIONSTORE", (destination, ...keys) => [destination, ...listOf(keys)]),
+  sdiffstore: asText("SDIFFSTORE", (destination, ...keys) => [destination, ...listOf(keys)]),
   sscan: asText("SSCAN", elementScanWords("sscan"), (page: RawPage<string>) =>
     elementPage(page, (members) => members),
   ),

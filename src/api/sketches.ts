@@ -1,7 +1,7 @@
 /** Count-Min Sketches, Top-Ks and t-digests. */
 import { asText, type Codecs } from "./codec.ts";
 import { allOrThrow, asGiven, asRecord, listed, optionWords } from "./filters.ts";
-import type { Text, Word } from "./words.ts";
+import { keyAndList, type Many, type Text, type Value, type Word } from "./words.ts";
 
 export type Increment = readonly [item: Text, increment: number];
 export type TDigestOptions = { COMPRESSION?: number };
@@ -21,7 +21,7 @@ export interface SketchMethods {
   cmsIncrBy(key: Text, ...increments: Increment[]): number[];
 
   /** Returns each item's estimated count, which may be too high. */
-  cmsQuery(key: Text, ...items: Text[]): number[];
+  cmsQuery(key: Text, ...items: Many<Value>): number[];
 
   /** Sets the destination, which must exist, to the weighted sum of the sources. */
   cmsMerge(destination: Text, sources: readonly Text[], weights?: readonly number[]): "OK";
@@ -37,16 +37,16 @@ export interface SketchMethods {
   ): "OK";
 
   /** Adds items. Returns for each the item that it pushed out of the top list, or null. */
-  topkAdd(key: Text, ...items: Text[]): (string | null)[];
+  topkAdd(key: Text, ...items: Many<Value>): (string | null)[];
 
   /** Like `topkAdd`, with increments. */
   topkIncrBy(key: Text, ...increments: Increment[]): (string | null)[];
 
   /** Returns whether each item is in the top list. */
-  topkQuery(key: Text, ...items: Text[]): boolean[];
+  topkQuery(key: Text, ...items: Many<Value>): boolean[];
 
   /** Returns each item's estimated count. */
-  topkCount(key: Text, ...items: Text[]): number[];
+  topkCount(key: Text, ...items: Many<Value>): number[];
 
   /** Returns the top items, most frequent first. */
   topkList(key: Text): string[];
@@ -64,7 +64,7 @@ export interface SketchMethods {
   tdigestReset(key: Text): "OK";
 
   /** Adds observations. */
-  tdigestAdd(key: Text, ...values: number[]): "OK";
+  tdigestAdd(key: Text, ...values: Many<number>): "OK";
 
   /** Adds the observations of the sources to the destination. */
   tdigestMerge(destination: Text, sources: readonly Text[], options?: TDigestMergeOptions): "OK";
@@ -76,22 +76,22 @@ export interface SketchMethods {
   tdigestMax(key: Text): number;
 
   /** Estimates the value at each quantile, from 0 to 1. */
-  tdigestQuantile(key: Text, ...quantiles: number[]): number[];
+  tdigestQuantile(key: Text, ...quantiles: Many<number>): number[];
 
   /** Estimates the fraction of observations below each value. */
-  tdigestCdf(key: Text, ...values: number[]): number[];
+  tdigestCdf(key: Text, ...values: Many<number>): number[];
 
   /** Estimates each value's rank: -1 if it is below the minimum, -2 if the t-digest is empty. */
-  tdigestRank(key: Text, ...values: number[]): number[];
+  tdigestRank(key: Text, ...values: Many<number>): number[];
 
   /** Like `tdigestRank`, counting from the largest observation. */
-  tdigestRevRank(key: Text, ...values: number[]): number[];
+  tdigestRevRank(key: Text, ...values: Many<number>): number[];
 
   /** Estimates the value at each rank. */
-  tdigestByRank(key: Text, ...ranks: number[]): number[];
+  tdigestByRank(key: Text, ...ranks: Many<number>): number[];
 
   /** Like `tdigestByRank`, counting from the largest observation. */
-  tdigestByRevRank(key: Text, ...ranks: number[]): number[];
+  tdigestByRevRank(key: Text, ...ranks: Many<number>): number[];
 
   /** Estimates the mean of the observations between two quantiles. */
   tdigestTrimmedMean(key: Text, low: number, high: number): number;
@@ -115,17 +115,17 @@ export const SKETCH_CODECS: Codecs<SketchMethods> = {
   cmsInitByDim: asText("CMS.INITBYDIM", asGiven),
   cmsInitByProb: asText("CMS.INITBYPROB", asGiven),
   cmsIncrBy: asText("CMS.INCRBY", withIncrements, allOrThrow<number>),
-  cmsQuery: asText("CMS.QUERY", asGiven),
+  cmsQuery: asText("CMS.QUERY", keyAndList),
   cmsMerge: asText("CMS.MERGE", (key, sources, weights) => [
     ...withSources(key, sources),
     ...(weights === undefined ? [] : ["WEIGHTS", ...weights]),
   ]),
   cmsInfo: asText("CMS.INFO", asGiven, asRecord<number>),
   topkReserve: asText("TOPK.RESERVE", asGiven),
-  topkAdd: asText("TOPK.ADD", asGiven),
+  topkAdd: asText("TOPK.ADD", keyAndList),
   topkIncrBy: asText("TOPK.INCRBY", withIncrements, allOrThrow<string | null>),
-  topkQuery: asText("TOPK.QUERY", asGiven),
-  topkCount: asText("TOPK.COUNT", asGiven),
+  topkQuery: asText("TOPK.QUERY", keyAndList),
+  topkCount: asText("TOPK.COUNT", keyAndList),
   topkList: asText("TOPK.LIST", asGiven),
   topkListWithCount: asText(
     "TOPK.LIST",
@@ -141,7 +141,7 @@ export const SKETCH_CODECS: Codecs<SketchMethods> = {
     ...optionWords(options, COMPRESSION, "tdigestCreate(key, { COMPRESSION: 200 })"),
   ]),
   tdigestReset: asText("TDIGEST.RESET", asGiven),
-  tdigestAdd: asText("TDIGEST.ADD", asGiven),
+  tdigestAdd: asText("TDIGEST.ADD", keyAndList),
   tdigestMerge: asText("TDIGEST.MERGE", (key, sources, options = {}) => [
     ...withSources(key, sources),
     ...optionWords(
@@ -152,12 +152,12 @@ export const SKETCH_CODECS: Codecs<SketchMethods> = {
   ]),
   tdigestMin: asText("TDIGEST.MIN", asGiven),
   tdigestMax: asText("TDIGEST.MAX", asGiven),
-  tdigestQuantile: asText("TDIGEST.QUANTILE", asGiven),
-  tdigestCdf: asText("TDIGEST.CDF", asGiven),
-  tdigestRank: asText("TDIGEST.RANK", asGiven),
-  tdigestRevRank: asText("TDIGEST.REVRANK", asGiven),
-  tdigestByRank: asText("TDIGEST.BYRANK", asGiven),
-  tdigestByRevRank: asText("TDIGEST.BYREVRANK", asGiven),
+  tdigestQuantile: asText("TDIGEST.QUANTILE", keyAndList),
+  tdigestCdf: asText("TDIGEST.CDF", keyAndList),
+  tdigestRank: asText("TDIGEST.RANK", keyAndList),
+  tdigestRevRank: asText("TDIGEST.REVRANK", keyAndList),
+  tdigestByRank: asText("TDIGEST.BYRANK", keyAndList),
+  tdigestByRevRank: asText("TDIGEST.BYREVRANK", keyAndList),
   tdigestTrimmedMean: asText("TDIGEST.TRIMMED_MEAN", asGiven),
   tdigestInfo: asText("TDIGEST.INFO", asGiven, asRecord<number>),
 };

@@ -3,7 +3,7 @@
  * Map` accepts. Use the options of `zrange` in place of ZRANGEBYSCORE and its relatives.
  */
 import { asBytes, asText, type Codecs } from "./codec.ts";
-import { checkOptions, optionKinds } from "./options.ts";
+import { checkOptions, kindOf, optionKinds } from "./options.ts";
 import {
   type ElementPage,
   type ElementScanOptions,
@@ -11,7 +11,15 @@ import {
   elementScanWords,
   type RawPage,
 } from "./scan.ts";
-import { countedWords, type Text, type Word } from "./words.ts";
+import {
+  countedList,
+  countedWords,
+  keyAndList,
+  type Many,
+  type Text,
+  type Value,
+  type Word,
+} from "./words.ts";
 
 const ADD_OPTIONS = optionKinds([], ["NX", "XX", "GT", "LT", "CH", "INCR"]);
 const RANGE_OPTIONS = optionKinds(["LIMIT"], ["BYSCORE", "BYLEX", "REV", "WITHSCORES"]);
@@ -61,31 +69,39 @@ export type WithScores = { WITHSCORES: true };
 
 export interface SortedSetMethods {
   /** Adds members or updates their scores. Returns the number of new members. */
-  zadd(key: Text, scores: Scores, options?: ZaddOptions): number;
+  zadd(
+    key: Text,
+    scores: Scores | Iterable<readonly [Value, number]>,
+    options?: ZaddOptions,
+  ): number;
 
   /** With INCR, increments one score. Returns it, or null if a condition was not met. */
-  zadd(key: Text, scores: Scores, options: ZaddOptions & { INCR: true }): number | null;
+  zadd(
+    key: Text,
+    scores: Scores | Iterable<readonly [Value, number]>,
+    options: ZaddOptions & { INCR: true },
+  ): number | null;
 
   /** Increments a member's score, and returns the new score. */
-  zincrby(key: Text, increment: number, member: Text): number;
+  zincrby(key: Text, increment: number, member: Value): number;
 
   /** Removes members, and returns how many existed. */
-  zrem(key: Text, ...members: Text[]): number;
+  zrem(key: Text, ...members: Many<Value>): number;
 
   /** Returns the number of members, or 0 if the key is missing. */
   zcard(key: Text): number;
 
   /** Returns a member's score, or null if it is missing. */
-  zscore(key: Text, member: Text): number | null;
+  zscore(key: Text, member: Value): number | null;
 
   /** Like `zscore`, for several members. */
-  zmscore(key: Text, ...members: Text[]): (number | null)[];
+  zmscore(key: Text, ...members: Many<Value>): (number | null)[];
 
   /** Returns a member's rank, where 0 has the lowest score, or null if it is missing. */
-  zrank(key: Text, member: Text): number | null;
+  zrank(key: Text, member: Value): number | null;
 
   /** Like `zrank`, but 0 has the highest score. */
-  zrevrank(key: Text, member: Text): number | null;
+  zrevrank(key: Text, member: Value): number | null;
 
   /** Returns the number of members with scores from `min` to `max`. */
   zcount(key: Text, min: RangeBound, max: RangeBound): number;
@@ -258,16 +274,18 @@ export const SORTED_SET_CODECS: Codecs<SortedSetMethods> = {
     checkOptions(options, ADD_OPTIONS, "zadd(key, { member: 1 }, { NX: true })");
     const words: Word[] = [key, ...flagsOf(options)];
     const pairs = Symbol.iterator in scores ? scores : Object.entries(scores);
-    for (const [member, score] of pairs as Iterable<readonly [Text, number]>) {
-      words.push(score, member);
+    for (const pair of pairs as Iterable<readonly [Value, number]>) {
+      if (!Array.isArray(pair))
+        throw new TypeError(`a pair is ${kindOf(pair)}: write zadd(key, [[member, score]])`);
+      words.push(pair[1], pair[0]);
     }
     return words;
   }),
   zincrby: asText("ZINCRBY", (key, increment, member) => [key, increment, member]),
-  zrem: asText("ZREM", (key, ...members) => [key, ...members]),
+  zrem: asText("ZREM", keyAndList),
   zcard: asText("ZCARD", (key) => [key]),
   zscore: asText("ZSCORE", (key, member) => [key, member]),
-  zmscore: asText("ZMSCORE", (key, ...members) => [key, ...members]),
+  zmscore: asText("ZMSCORE", keyAndList),
   zrank: asText("ZRANK", (key, member) => [key, member]),
   zrevrank: asText("ZREVRANK", (key, member) => [key, member]),
   zcount: asText("ZCOUNT", (key, min, max) => [key, min, max]),
@@ -291,10 +309,9 @@ export const SORTED_SET_CODECS: Codecs<SortedSetMethods> = {
   zpopminBuffer: asBytes("ZPOPMIN", countedWords, poppedMembers<Buffer>),
   zpopmax: asText("ZPOPMAX", countedWords, poppedMembers<string>),
   zpopmaxBuffer: asBytes("ZPOPMAX", countedWords, poppedMembers<Buffer>),
-  zmpop: asText("ZMPOP", (keys, end, count = 1) => [keys.length, ...keys, end, "COUNT", count]),
+  zmpop: asText("ZMPOP", (keys, end, count = 1) => [...countedList(keys), end, "COUNT", count]),
   zmpopBuffer: asBytes("ZMPOP", (keys, end, count = 1) => [
-    keys.length,
-    ...keys,
+    ...countedList(keys),
     end,
     "COUNT",
     count,
@@ -310,7 +327,7 @@ export const SORTED_SET_CODECS: Codecs<SortedSetMethods> = {
   zunion: asText("ZUNION", (keys, options) => combineWords("zunion", keys, options)),
   zinter: asText("ZINTER", (keys, options) => combineWords("zinter", keys, options)),
   zdiff: asText("ZDIFF", (keys, options) => combineWords("zdiff", keys, options)),
-  zintercard: asText("ZINTERCARD", (keys, limit = 0) => [keys.length, ...keys, "LIMIT", limit]),
+  zintercard: asText("ZINTERCARD", (keys, limit = 0) => [...countedList(keys), "LIMIT", limit]),
   zunionstore: asText("ZUNIONSTORE", (destination, keys, options) => {
     const words = combineWords("zunionstore", keys, options);
     return [destination, ...words];
@@ -319,7 +336,7 @@ export const SORTED_SET_CODECS: Codecs<SortedSetMethods> = {
     const words = combineWords("zinterstore", keys, options);
     return [destination, ...words];
   }),
-  zdiffstore: asText("ZDIFFSTORE", (destination, keys) => [destination, keys.length, ...keys]),
+  zdiffstore: asText("ZDIFFSTORE", (destination, keys) => [destination, ...countedList(keys)]),
   zscan: asText("ZSCAN", elementScanWords("zscan"), (page: RawPage<string>) =>
     elementPage(page, scored),
   ),
@@ -361,7 +378,7 @@ function combineWords(
 ): Word[] {
   checkOptions(options, COMBINE_OPTIONS, `${method}(keys, { AGGREGATE: "MAX" })`);
   const { WEIGHTS, AGGREGATE } = options;
-  const words: Word[] = [keys.length, ...keys, ...flagsOf(options)];
+  const words: Word[] = [...countedList(keys), ...flagsOf(options)];
   if (WEIGHTS !== undefined) words.push("WEIGHTS", ...WEIGHTS);
   if (AGGREGATE !== undefined) words.push("AGGREGATE", AGGREGATE);
   return words;

@@ -15,7 +15,7 @@ import {
   streamWords,
   type TextFields,
 } from "./stream.ts";
-import type { Text, Word } from "./words.ts";
+import { countedList, listOf, type Many, type Text, type Word } from "./words.ts";
 
 const CREATE_OPTIONS = optionKinds(["ENTRIESREAD"], ["MKSTREAM"]);
 const READ_OPTIONS = optionKinds(["COUNT", "CLAIM"], ["NOACK"]);
@@ -150,10 +150,10 @@ export interface StreamGroupMethods {
   ): Map<string, StreamEntry<BufferFields | null>[]>;
 
   /** Acknowledges entries, and returns how many were pending. */
-  xack(key: Text, group: Text, ...ids: string[]): number;
+  xack(key: Text, group: Text, ...ids: Many<string>): number;
 
   /** Acknowledges and deletes entries. Returns the codes of `xdelex`, with -1 for not pending. */
-  xackdel(key: Text, group: Text, policy: DeletePolicy, ...ids: string[]): number[];
+  xackdel(key: Text, group: Text, policy: DeletePolicy, ...ids: Many<string>): number[];
 
   /** Releases pending entries, so that any consumer can claim them at once. Returns how many. */
   xnack(
@@ -247,18 +247,17 @@ export const STREAM_GROUP_CODECS: Codecs<StreamGroupMethods> = {
   xreadgroupBuffer: asBytes("XREADGROUP", readGroupWords, (reply: RawStreams) =>
     streamsOf<BufferFields | null>(reply, true),
   ),
-  xack: asText("XACK", (key, group, ...ids) => [key, group, ...ids]),
+  xack: asText("XACK", (key, group, ...ids) => [key, group, ...listOf(ids)]),
   xackdel: asText("XACKDEL", (key, group, policy, ...ids) => [
     key,
     group,
     policy,
     "IDS",
-    ids.length,
-    ...ids,
+    ...countedList(listOf(ids)),
   ]),
   xnack: asText("XNACK", (key, group, mode, ids, options = {}) => {
     checkOptions(options, NACK_OPTIONS, 'xnack(key, group, "FAIL", ["5-1"], { FORCE: true })');
-    return [key, group, mode, "IDS", ids.length, ...ids, ...claimWords(options)];
+    return [key, group, mode, "IDS", ...countedList(ids), ...claimWords(options)];
   }),
   xpending: asText(
     "XPENDING",

@@ -4,8 +4,8 @@
  */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
-import { type Pairs, pairWords } from "./string.ts";
-import type { Text, Word } from "./words.ts";
+import { type Pairs, pairWords, type ValuePairs } from "./string.ts";
+import { countedList, keyAndList, listOf, type Many, type Text, type Word } from "./words.ts";
 
 const TRIM = ["MAXLEN", "MINID", "LIMIT", "POLICY"] as const;
 const TRIM_OPTIONS = optionKinds(TRIM, ["APPROXIMATE"]);
@@ -146,7 +146,7 @@ function trimWords({ APPROXIMATE, LIMIT, MAXLEN, MINID, POLICY }: TrimOptions): 
 
 export interface StreamMethods {
   /** Appends an entry and returns its ID, or null if NOMKSTREAM is set and the key is missing. */
-  xadd(key: Text, fields: Pairs, options?: XaddOptions): string | null;
+  xadd(key: Text, fields: ValuePairs, options?: XaddOptions): string | null;
 
   /** Returns the number of entries, or 0 if the key is missing. */
   xlen(key: Text): number;
@@ -188,10 +188,10 @@ export interface StreamMethods {
   xreadBuffer(ids: StreamIds, options?: CountOption): Map<string, StreamEntry<BufferFields>[]>;
 
   /** Deletes entries, and returns how many existed. */
-  xdel(key: Text, ...ids: string[]): number;
+  xdel(key: Text, ...ids: Many<string>): number;
 
   /** Deletes entries. Returns for each 1 (deleted), -1 (no such entry) or 2 (a group needs it). */
-  xdelex(key: Text, policy: DeletePolicy, ...ids: string[]): number[];
+  xdelex(key: Text, policy: DeletePolicy, ...ids: Many<string>): number[];
 
   /** Removes the oldest entries, and returns how many it removed. */
   xtrim(key: Text, options: TrimOptions): number;
@@ -210,7 +210,7 @@ export interface StreamMethods {
 export const STREAM_CODECS: Codecs<StreamMethods> = {
   xadd: asText("XADD", (key, fields, options = {}) => {
     checkOptions(options, ADD_OPTIONS, "xadd(key, { field: value }, { MAXLEN: 1000 })");
-    const words = [key, ...trimWords(options)];
+    const words: Word[] = [key, ...trimWords(options)];
     if (options.NOMKSTREAM === true) words.push("NOMKSTREAM");
     const { IDMP, IDMPAUTO } = options;
     if (IDMP !== undefined && (!Array.isArray(IDMP) || IDMP.length !== 2)) {
@@ -218,8 +218,7 @@ export const STREAM_CODECS: Codecs<StreamMethods> = {
     }
     if (IDMP !== undefined) words.push("IDMP", ...IDMP);
     if (IDMPAUTO !== undefined) words.push("IDMPAUTO", IDMPAUTO);
-    words.push(options.ID ?? "*", ...pairWords(fields));
-    return words;
+    return [...words, options.ID ?? "*", ...pairWords(fields)];
   }),
   xlen: asText("XLEN", (key) => [key]),
   xrange: asText("XRANGE", rangeWords("-", "+"), textEntries),
@@ -230,8 +229,13 @@ export const STREAM_CODECS: Codecs<StreamMethods> = {
   xreadBuffer: asBytes("XREAD", readWords, (reply: RawStreams) =>
     streamsOf<BufferFields>(reply, true),
   ),
-  xdel: asText("XDEL", (key, ...ids) => [key, ...ids]),
-  xdelex: asText("XDELEX", (key, policy, ...ids) => [key, policy, "IDS", ids.length, ...ids]),
+  xdel: asText("XDEL", keyAndList),
+  xdelex: asText("XDELEX", (key, policy, ...ids) => [
+    key,
+    policy,
+    "IDS",
+    ...countedList(listOf(ids)),
+  ]),
   xtrim: asText("XTRIM", (key, options) => {
     checkOptions(options, TRIM_OPTIONS, "xtrim(key, { MAXLEN: 1000 })");
     return [key, ...trimWords(options)];

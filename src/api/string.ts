@@ -4,7 +4,7 @@
  */
 import { asBytes, asText, type Codecs, isOne } from "./codec.ts";
 import { checkOptions, kindOf, optionKinds } from "./options.ts";
-import type { Text, Word } from "./words.ts";
+import { listOf, type Many, type Text, type Value, type Word } from "./words.ts";
 
 export const EXPIRY = ["EX", "PX", "EXAT", "PXAT"] as const;
 const COMPARISONS = ["IFEQ", "IFNE", "IFDEQ", "IFDNE"] as const;
@@ -86,6 +86,9 @@ export type Incremented<N> = { value: N; applied: N };
 /** Names with their values: an object, a Map, or any iterable of pairs. */
 export type Pairs = Readonly<Record<string, Text>> | Iterable<readonly [Text, Text]>;
 
+/** Like `Pairs`, with numbers too. A value of an interface is accepted as well. */
+export type ValuePairs = Readonly<Record<string, Value>> | Iterable<readonly [Value, Value]>;
+
 export interface StringMethods {
   /** Returns the value of a key, or null if it is missing. */
   get(key: Text): string | null;
@@ -94,30 +97,30 @@ export interface StringMethods {
   getBuffer(key: Text): Buffer | null;
 
   /** Sets a key. With GET, returns the old value, or null if there was none. */
-  set(key: Text, value: Text, options: SetOptions & { GET: true }): string | null;
+  set(key: Text, value: Value, options: SetOptions & { GET: true }): string | null;
 
   /** Sets a key. Returns "OK", or null if a condition was not met. */
-  set(key: Text, value: Text, options?: SetOptions & { GET?: false | undefined }): "OK" | null;
+  set(key: Text, value: Value, options?: SetOptions & { GET?: false | undefined }): "OK" | null;
 
   /** Sets a key. Returns "OK", or null if a condition was not met; with GET, the old value. */
-  set(key: Text, value: Text, options?: SetOptions): string | null;
+  set(key: Text, value: Value, options?: SetOptions): string | null;
 
   /** Like `set` with GET, but returns the old value as a Buffer. */
-  setGetBuffer(key: Text, value: Text, options?: SetOptions): Buffer | null;
+  setGetBuffer(key: Text, value: Value, options?: SetOptions): Buffer | null;
 
   /** Sets a key unless it exists. Returns true if it was set. */
-  setnx(key: Text, value: Text): boolean;
+  setnx(key: Text, value: Value): boolean;
 
   /** Sets a key with a time to live in seconds. */
-  setex(key: Text, seconds: number, value: Text): "OK";
+  setex(key: Text, seconds: number, value: Value): "OK";
 
   /** Sets a key with a time to live in milliseconds. */
-  psetex(key: Text, milliseconds: number, value: Text): "OK";
+  psetex(key: Text, milliseconds: number, value: Value): "OK";
 
   /** Sets a value and returns the old one. */
-  getset(key: Text, value: Text): string | null;
+  getset(key: Text, value: Value): string | null;
 
-  getsetBuffer(key: Text, value: Text): Buffer | null;
+  getsetBuffer(key: Text, value: Value): Buffer | null;
 
   /** Like `get`, but also deletes the key. */
   getdel(key: Text): string | null;
@@ -130,18 +133,18 @@ export interface StringMethods {
   getexBuffer(key: Text, options?: GetexOptions): Buffer | null;
 
   /** Returns the values of keys atomically, with null for a key that is missing or not a string. */
-  mget(...keys: Text[]): (string | null)[];
+  mget(...keys: Many<Text>): (string | null)[];
 
-  mgetBuffer(...keys: Text[]): (Buffer | null)[];
+  mgetBuffer(...keys: Many<Text>): (Buffer | null)[];
 
   /** Sets several keys atomically. */
-  mset(pairs: Pairs): "OK";
+  mset(pairs: ValuePairs): "OK";
 
   /** Like `mset`, but sets nothing and returns false if any of the keys exists. */
-  msetnx(pairs: Pairs): boolean;
+  msetnx(pairs: ValuePairs): boolean;
 
   /** Like `mset`, with an expiry or a condition. Returns false if the condition was not met. */
-  msetex(pairs: Pairs, options?: MsetexOptions): boolean;
+  msetex(pairs: ValuePairs, options?: MsetexOptions): boolean;
 
   /** Deletes a key if its value passes the comparison. Returns true if it was deleted. */
   delex(key: Text, options: CompareOptions): boolean;
@@ -171,7 +174,7 @@ export interface StringMethods {
   increxFloat(key: Text, options?: IncrexOptions<number | string>): Incremented<number>;
 
   /** Appends to a string, and returns its new length in bytes. */
-  append(key: Text, value: Text): number;
+  append(key: Text, value: Value): number;
 
   /** Returns the length of a string in bytes, or 0 if the key is missing. */
   strlen(key: Text): number;
@@ -182,7 +185,7 @@ export interface StringMethods {
   getrangeBuffer(key: Text, start: number, end: number): Buffer;
 
   /** Overwrites a string from byte `offset`, and returns its new length in bytes. */
-  setrange(key: Text, offset: number, value: Text): number;
+  setrange(key: Text, offset: number, value: Value): number;
 
   /** Returns the longest common subsequence of two strings. */
   lcs(key1: Text, key2: Text): string;
@@ -213,8 +216,8 @@ export const STRING_CODECS: Codecs<StringMethods> = {
   getdelBuffer: asBytes("GETDEL", (key) => [key]),
   getex: asText("GETEX", (key, options = {}) => getexWords(key, options)),
   getexBuffer: asBytes("GETEX", (key, options = {}) => getexWords(key, options)),
-  mget: asText("MGET", (...keys) => keys),
-  mgetBuffer: asBytes("MGET", (...keys) => keys),
+  mget: asText("MGET", (...keys) => listOf(keys)),
+  mgetBuffer: asBytes("MGET", (...keys) => listOf(keys)),
   mset: asText("MSET", (pairs) => pairWords(pairs)),
   msetnx: asText("MSETNX", (pairs) => pairWords(pairs), isOne),
   msetex: asText(
@@ -270,7 +273,7 @@ export const STRING_CODECS: Codecs<StringMethods> = {
 };
 
 /** Options are read before the call begins, because a getter may run the caller's code. */
-function setWords(key: Text, value: Text, options: SetOptions): Word[] {
+function setWords(key: Text, value: Value, options: SetOptions): Word[] {
   checkOptions(options, SET_OPTIONS, SET_EXAMPLE);
   const words: Word[] = [key, value];
   if (options.NX === true) words.push("NX");
@@ -321,13 +324,13 @@ function getexWords(key: Text, options: GetexOptions): Word[] {
 }
 
 /** Flattens pairs into alternating names and values. */
-export function pairWords(pairs: Pairs): Text[] {
+export function pairWords(pairs: ValuePairs): Value[] {
   if (typeof pairs !== "object" || pairs === null || ArrayBuffer.isView(pairs)) {
     throw new TypeError(`pairs are ${kindOf(pairs)}: an object, a Map or a list of [key, value]`);
   }
-  const words: Text[] = [];
+  const words: Value[] = [];
   const list = Symbol.iterator in pairs ? pairs : Object.entries(pairs);
-  for (const pair of list as Iterable<readonly [Text, Text]>) {
+  for (const pair of list as Iterable<readonly [Value, Value]>) {
     if (!Array.isArray(pair) || pair.length !== 2) {
       throw new TypeError(`pair ${words.length / 2 + 1} is ${kindOf(pair)}: write [key, value]`);
     }

@@ -1,8 +1,12 @@
 /** The arguments of a command. */
 import { kindOf } from "./options.ts";
 
-/** A key or a value. Strings are stored as UTF-8. */
+/** A key, or other bytes. Strings are stored as UTF-8. */
 export type Text = string | Uint8Array;
+/** A value, element, field or member. A number is stored as its decimal string. */
+export type Value = Text | number | bigint;
+/** The last arguments of a method: any number of items, or one array of them. */
+export type Many<Item> = Item[] | [items: readonly Item[]];
 /** An argument of `call`. Numbers are sent as decimal strings. */
 export type Word = Text | number | bigint;
 
@@ -38,6 +42,27 @@ export const trueLength: (of: object) => number | undefined = trueGetter<number>
  */
 export function isUint8Array(word: unknown): word is Uint8Array {
   return typeof word === "object" && word !== null && trueName(word) === "Uint8Array";
+}
+
+/** The items of a `Many`. An array beside other arguments is left for `checkWord` to refuse. */
+export function listOf<Item extends Word>(
+  items: readonly (Item | readonly Item[])[],
+): readonly Item[] {
+  return items.length === 1 && Array.isArray(items[0]) ? items[0] : (items as Item[]);
+}
+
+/** For an argument that should be an array: a lone string must not be read as its characters. */
+function arrayOf<Item>(items: readonly Item[]): readonly Item[] {
+  return typeof items === "string" || isUint8Array(items) ? [items as Item] : items;
+}
+
+/** A count, then the items. */
+export function countedList(items: readonly Word[]): Word[] {
+  return [arrayOf(items).length, ...arrayOf(items)];
+}
+
+export function keyAndList(key: Text, ...items: Many<Word>): Word[] {
+  return [key, ...listOf(items)];
 }
 
 /** A key, and a count if there is one. */

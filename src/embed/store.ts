@@ -6,8 +6,9 @@ import { type BlockingMethods, blockingMethods } from "../api/blocking.ts";
 import { CLOSED, StoreError } from "../api/errors.ts";
 import { defineMethods, type Methods } from "../api/methods.ts";
 import { checkOptions, kindOf, optionKinds } from "../api/options.ts";
+import type { RecordMethods } from "../api/record-methods.ts";
 import { withText } from "../api/text.ts";
-import { scriptWords, type Text, type Word } from "../api/words.ts";
+import { listOf, type Many, scriptWords, type Text, type Value, type Word } from "../api/words.ts";
 import { unixUrl } from "../env/sockets/listeners/unix-path.ts";
 import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
@@ -29,7 +30,9 @@ const PUBLISH = commandName("PUBLISH");
 const SPUBLISH = commandName("SPUBLISH");
 const LISTEN_OPTIONS = optionKinds(["port", "host", "path"], []);
 
-export interface Database extends Methods, BlockingMethods {}
+type DataMethods = RecordMethods<number, "OK", boolean, string | null> & Methods;
+
+export interface Database extends DataMethods, BlockingMethods {}
 
 /** One database of a store. */
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the static block adds these methods.
@@ -89,8 +92,8 @@ export class Database {
   }
 
   /** Watches keys for one transaction, which runs only if none of them changes. */
-  watch(...keys: Text[]): Watch {
-    return beginWatch(this.caller, keys);
+  watch(...keys: Many<Text>): Watch {
+    return beginWatch(this.caller, listOf(keys));
   }
 }
 
@@ -131,12 +134,12 @@ export class Store extends Database {
   }
 
   /** Sends a message and returns how many connections and handles receive it. */
-  publish(channel: Text, message: Text): number {
+  publish(channel: Text, message: Value): number {
     return this.caller.integer(PUBLISH, channel, message) as number;
   }
 
   /** Like `publish`, on a shard channel. */
-  spublish(channel: Text, message: Text): number {
+  spublish(channel: Text, message: Value): number {
     return this.caller.integer(SPUBLISH, channel, message) as number;
   }
 

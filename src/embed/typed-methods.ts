@@ -9,18 +9,23 @@ import {
   SCAN_NAMES,
   withCursor,
 } from "../api/methods.ts";
-import type { Text } from "../api/words.ts";
+import { arityOf, checkSurplus } from "../api/surplus.ts";
+import { listOf, type Text } from "../api/words.ts";
+import { warnOnce } from "../env/warn-once.ts";
 import type { Caller } from "./caller.ts";
 import type { ReplyReader } from "./reader.ts";
 import { type CommandName, commandName } from "./request.ts";
 
 type View = { readonly caller: Caller };
+type Elements = (Text | readonly Text[])[];
 type Method = (this: View, ...args: unknown[]) => unknown;
 
 function methodOf(name: MethodName): Method {
   const { asBuffers, command, decode, encode } = CODECS[name];
   const id = commandName(command);
+  const arity = arityOf(name);
   return function (...args) {
+    if (args.length > arity) checkSurplus(name, args, warnOnce);
     return decode(this.caller.reply(id, asBuffers, encode(...args)) as never, args);
   };
 }
@@ -71,33 +76,43 @@ function runWithTwo(caller: Caller, command: CommandName, key: Text, word: Text)
   return caller.reader;
 }
 
-function push(caller: Caller, command: CommandName, key: Text, elements: Text[]): number {
+function push(caller: Caller, command: CommandName, key: Text, elements: Elements): number {
   caller.begin(command);
   caller.add(key);
-  for (const element of elements) caller.add(element);
+  for (const element of listOf(elements)) caller.add(element);
   caller.runTimeless();
   return caller.reader.integer() as number;
 }
 
+/** A fast path takes two more arguments than its method, to tell a mistake from a callback. */
+function checkMore(name: MethodName, ...args: unknown[]): void {
+  checkSurplus(name, args, warnOnce);
+}
+
 /** The most frequent calls skip their codecs, so that they allocate nothing but their results. */
 const FAST_PATHS: { [Name in keyof Methods]?: (this: View, ...args: never[]) => unknown } = {
-  get(key: Text) {
+  get(key: Text, more: unknown = undefined, last: unknown = undefined) {
+    if (more !== undefined) checkMore("get", key, more, last);
     return runWithKey(this.caller, GET, key).text();
   },
-  getBuffer(key: Text) {
+  getBuffer(key: Text, more: unknown = undefined, last: unknown = undefined) {
+    if (more !== undefined) checkMore("getBuffer", key, more, last);
     return runWithKey(this.caller, GET, key).buffer();
   },
-  set(key: Text, value: Text, options?: object) {
-    if (options !== undefined) return set.call(this, key, value, options);
+  set(key: Text, value: Text, options?: object, more: unknown = undefined) {
+    if (options !== undefined) return set.call(this, key, value, options, more);
     return runWithTwo(this.caller, SET, key, value).isOk() ? "OK" : null;
   },
-  incr(key: Text) {
+  incr(key: Text, more: unknown = undefined, last: unknown = undefined) {
+    if (more !== undefined) checkMore("incr", key, more, last);
     return this.caller.integer(INCR, key);
   },
-  hget(key: Text, field: Text) {
+  hget(key: Text, field: Text, more: unknown = undefined, last: unknown = undefined) {
+    if (more !== undefined) checkMore("hget", key, field, more, last);
     return runWithTwo(this.caller, HGET, key, field).text();
   },
-  hgetBuffer(key: Text, field: Text) {
+  hgetBuffer(key: Text, field: Text, more: unknown = undefined, last: unknown = undefined) {
+    if (more !== undefined) checkMore("hgetBuffer", key, field, more, last);
     return runWithTwo(this.caller, HGET, key, field).buffer();
   },
   hset(key: Text, field: Text, value?: Text, surplus?: unknown) {
@@ -111,30 +126,32 @@ const FAST_PATHS: { [Name in keyof Methods]?: (this: View, ...args: never[]) => 
     caller.runTimeless();
     return caller.reader.integer();
   },
-  lpush(key: Text, ...elements: Text[]) {
+  lpush(key: Text, ...elements: Elements) {
     return push(this.caller, LPUSH, key, elements);
   },
-  rpush(key: Text, ...elements: Text[]) {
+  rpush(key: Text, ...elements: Elements) {
     return push(this.caller, RPUSH, key, elements);
   },
-  lpushx(key: Text, ...elements: Text[]) {
+  lpushx(key: Text, ...elements: Elements) {
     return push(this.caller, LPUSHX, key, elements);
   },
-  rpushx(key: Text, ...elements: Text[]) {
+  rpushx(key: Text, ...elements: Elements) {
     return push(this.caller, RPUSHX, key, elements);
   },
-  lpop(key: Text, count?: number) {
-    if (count !== undefined) return lpop.call(this, key, count);
+  lpop(key: Text, count?: number, more: unknown = undefined) {
+    if (count !== undefined) return lpop.call(this, key, count, more);
     return runWithKey(this.caller, LPOP, key).text();
   },
-  rpop(key: Text, count?: number) {
-    if (count !== undefined) return rpop.call(this, key, count);
+  rpop(key: Text, count?: number, more: unknown = undefined) {
+    if (count !== undefined) return rpop.call(this, key, count, more);
     return runWithKey(this.caller, RPOP, key).text();
   },
-  sismember(key: Text, member: Text) {
+  sismember(key: Text, member: Text, more: unknown = undefined, last: unknown = undefined) {
+    if (more !== undefined) checkMore("sismember", key, member, more, last);
     return runWithTwo(this.caller, SISMEMBER, key, member).integer() === 1;
   },
-  zscore(key: Text, member: Text) {
+  zscore(key: Text, member: Text, more: unknown = undefined, last: unknown = undefined) {
+    if (more !== undefined) checkMore("zscore", key, member, more, last);
     return runWithTwo(this.caller, ZSCORE, key, member).value(false);
   },
 };

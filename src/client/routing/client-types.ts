@@ -1,7 +1,9 @@
 /** The published types of `zerohop/client`. */
+import type { Chain } from "../../api/chain.ts";
 import type { Overloads } from "../../api/codec.ts";
 import type { MethodName, Methods } from "../../api/methods.ts";
-import type { Text, Word } from "../../api/words.ts";
+import type { RecordMethods } from "../../api/record-methods.ts";
+import type { Text, Value, Word } from "../../api/words.ts";
 import type { Access } from "../peers.ts";
 
 /** A server, as `ensureServer` and the test kit describe it. */
@@ -31,7 +33,12 @@ type Later<Result> = [Result] extends [Generator<infer Item, void, undefined>]
   : Promise<Result>;
 
 /** The methods of the embedded store, with promises for results. */
-export type RemoteMethods = {
+export type RemoteMethods = RecordMethods<
+  Promise<number>,
+  Promise<"OK">,
+  Promise<boolean>,
+  Promise<string | null>
+> & {
   [Name in keyof Methods]: Methods[Name] extends Overloads<
     infer A,
     infer R,
@@ -45,39 +52,48 @@ export type RemoteMethods = {
 };
 
 /** A transaction. All of its keys must be in one slot. */
-export type ClientTransaction<Results extends unknown[] = [], Failure = never> = {
-  [Name in MethodName]: Methods[Name] extends Overloads<
-    infer A,
-    infer R,
-    infer B,
-    infer S,
-    infer C,
-    infer T
-  >
-    ? Overloads<
-        A,
-        ClientTransaction<[...Results, R], Failure>,
-        B,
-        ClientTransaction<[...Results, S], Failure>,
-        C,
-        ClientTransaction<[...Results, T], Failure>
-      >
-    : never;
-} & {
-  call(...words: Word[]): ClientTransaction<[...Results, unknown], Failure>;
-  publish(channel: Text, message: Text): ClientTransaction<[...Results, number], Failure>;
-  spublish(channel: Text, message: Text): ClientTransaction<[...Results, number], Failure>;
-  runScript(
-    source: string,
-    keys?: readonly Text[],
-    args?: readonly Word[],
-  ): ClientTransaction<[...Results, unknown], Failure>;
-  /**
-   * Resolves with the results. If a command fails, the rest still run, and this rejects with the
-   * first error.
-   */
-  exec(): Promise<Results | Failure>;
-};
+export type ClientTransaction<Results extends unknown[] = [], Failure = never> = Chain<
+  Results,
+  Failure
+> &
+  RecordMethods<
+    ClientTransaction<[...Results, number], Failure>,
+    ClientTransaction<[...Results, "OK"], Failure>,
+    ClientTransaction<[...Results, boolean], Failure>,
+    ClientTransaction<[...Results, string | null], Failure>
+  > & {
+    [Name in MethodName]: Methods[Name] extends Overloads<
+      infer A,
+      infer R,
+      infer B,
+      infer S,
+      infer C,
+      infer T
+    >
+      ? Overloads<
+          A,
+          ClientTransaction<[...Results, R], Failure>,
+          B,
+          ClientTransaction<[...Results, S], Failure>,
+          C,
+          ClientTransaction<[...Results, T], Failure>
+        >
+      : never;
+  } & {
+    call(...words: Word[]): ClientTransaction<[...Results, unknown], Failure>;
+    publish(channel: Text, message: Value): ClientTransaction<[...Results, number], Failure>;
+    spublish(channel: Text, message: Value): ClientTransaction<[...Results, number], Failure>;
+    runScript(
+      source: string,
+      keys?: readonly Text[],
+      args?: readonly Word[],
+    ): ClientTransaction<[...Results, unknown], Failure>;
+    /**
+     * Resolves with the results. If a command fails, the rest still run, and this rejects with the
+     * first error.
+     */
+    exec(): Promise<(Results extends [] ? unknown[] : Results) | Failure>;
+  };
 
 /** Keys that are watched for one transaction. It holds a connection until `exec` or `unwatch`. */
 export type ClientWatch = {

@@ -11,9 +11,11 @@ import {
   SCAN_NAMES,
   withCursor,
 } from "../../api/methods.ts";
+import { checkSurplus } from "../../api/surplus.ts";
 import { withText } from "../../api/text.ts";
-import type { Text, Word } from "../../api/words.ts";
-import { checkWord, scriptWords } from "../../api/words.ts";
+import type { Many, Text, Value, Word } from "../../api/words.ts";
+import { checkWord, listOf, scriptWords } from "../../api/words.ts";
+import { warnOnce } from "../../env/warn-once.ts";
 import { ReplyError } from "../client-errors.ts";
 import { settingsOf } from "./client-settings.ts";
 import type {
@@ -45,6 +47,7 @@ class Queue {
   static {
     const queueing = (name: MethodName) =>
       function (this: Queue, ...args: unknown[]): Queue {
+        checkSurplus(name, args, warnOnce);
         this.#calls.push(prepare(name, args));
         return this;
       };
@@ -64,11 +67,11 @@ class Queue {
     return this;
   }
 
-  publish(channel: Text, message: Text): this {
+  publish(channel: Text, message: Value): this {
     return this.call("PUBLISH", channel, message);
   }
 
-  spublish(channel: Text, message: Text): this {
+  spublish(channel: Text, message: Value): this {
     return this.call("SPUBLISH", channel, message);
   }
 
@@ -100,6 +103,7 @@ export class ClientSession {
   static {
     const sending = (name: MethodName) =>
       async function (this: ClientSession, ...args: unknown[]) {
+        checkSurplus(name, args, warnOnce);
         const { words, decode } = prepare(name, args);
         return decode(await this.#sender.spread(words));
       };
@@ -166,7 +170,8 @@ export class ClientSession {
   }
 
   /** Watches keys of one slot for one transaction, which runs only if none of them changes. */
-  async watch(...keys: Text[]): Promise<ClientWatch> {
+  async watch(...given: Many<Text>): Promise<ClientWatch> {
+    const keys = [...listOf(given)];
     if (keys.length === 0) throw new TypeError("watch needs at least one key");
     valid(["WATCH", ...keys]);
     const sender = this.#sender;
@@ -177,11 +182,11 @@ export class ClientSession {
     };
   }
 
-  publish(channel: Text, message: Text): Promise<number> {
+  publish(channel: Text, message: Value): Promise<number> {
     return this.callAny("PUBLISH", channel, message) as Promise<number>;
   }
 
-  spublish(channel: Text, message: Text): Promise<number> {
+  spublish(channel: Text, message: Value): Promise<number> {
     return this.call(channel, "SPUBLISH", channel, message) as Promise<number>;
   }
 }

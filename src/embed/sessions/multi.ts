@@ -3,6 +3,7 @@
  * `exec`, so the handle stays usable meanwhile and a transaction that is dropped leaves nothing.
  */
 
+import type { Chain } from "../../api/chain.ts";
 import { StoreError } from "../../api/errors.ts";
 import {
   defineMethods,
@@ -12,10 +13,13 @@ import {
   type PreparedCall,
   prepare,
 } from "../../api/methods.ts";
+import type { RecordMethods } from "../../api/record-methods.ts";
+import { checkSurplus } from "../../api/surplus.ts";
 import { withText } from "../../api/text.ts";
-import { scriptWords, type Text, type Word } from "../../api/words.ts";
+import { scriptWords, type Text, type Value, type Word } from "../../api/words.ts";
 import type { Watch as WatchedKey } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
+import { warnOnce } from "../../env/warn-once.ts";
 import type { Caller } from "../caller.ts";
 import { commandName } from "../request.ts";
 
@@ -36,13 +40,23 @@ type Step<Method, Results extends unknown[], Failure> = Method extends {
     }
   : never;
 
+type Steps<Results extends unknown[], Failure> = RecordMethods<
+  Multi<[...Results, number | StoreError], Failure>,
+  Multi<[...Results, "OK" | StoreError], Failure>,
+  Multi<[...Results, boolean | StoreError], Failure>,
+  Multi<[...Results, string | null | StoreError], Failure>
+> & { [Name in MethodName]: Step<Methods[Name], Results, Failure> };
+
 /** A transaction. It has each of the store's single-command methods, which queue their command. */
-export type Multi<Results extends unknown[] = [], Failure = never> = {
-  [Name in MethodName]: Step<Methods[Name], Results, Failure>;
-} & {
+export type Multi<Results extends unknown[] = [], Failure = never> = Chain<Results, Failure> &
+  Steps<Results, Failure> &
+  MultiMethods<Results, Failure>;
+
+/** What a transaction has besides those. */
+export type MultiMethods<Results extends unknown[], Failure> = {
   call(command: string, ...words: Word[]): Multi<[...Results, unknown], Failure>;
-  publish(channel: Text, message: Text): Multi<[...Results, number | StoreError], Failure>;
-  spublish(channel: Text, message: Text): Multi<[...Results, number | StoreError], Failure>;
+  publish(channel: Text, message: Value): Multi<[...Results, number | StoreError], Failure>;
+  spublish(channel: Text, message: Value): Multi<[...Results, number | StoreError], Failure>;
   runScript(
     source: string,
     keys?: readonly Text[],
@@ -74,6 +88,7 @@ class Queue {
   static {
     const queueing = (name: MethodName) =>
       function (this: Queue, ...args: unknown[]): Queue {
+        checkSurplus(name, args, warnOnce);
         this.#steps.push(prepare(name, args));
         return this;
       };
@@ -93,11 +108,11 @@ class Queue {
     return this;
   }
 
-  publish(channel: Text, message: Text): this {
+  publish(channel: Text, message: Value): this {
     return this.call("PUBLISH", channel, message);
   }
 
-  spublish(channel: Text, message: Text): this {
+  spublish(channel: Text, message: Value): this {
     return this.call("SPUBLISH", channel, message);
   }
 

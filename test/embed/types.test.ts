@@ -1,0 +1,121 @@
+/** The types of the store and the client accept what runs. The compiler checks this file too. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { allMethods } from "../../scripts/generate-embed-docs.ts";
+import { METHOD_NAMES, prepare } from "../../src/api/methods.ts";
+import { ClusterClient } from "../../src/entries/client.ts";
+import { type Multi, open, type StoreError } from "../../src/entries/index.ts";
+
+interface User {
+  name: string;
+  visits: number;
+  nick?: string;
+}
+
+interface Nested {
+  user: User;
+}
+
+const user: User = { name: "ada", visits: 1 };
+const nested: Nested = { user };
+const keys: readonly string[] = ["a", "b"];
+
+test("numbers, interfaces and chains in a loop, in the store", async () => {
+  const store = open();
+  store.set("n", 1);
+  store.mset({ a: 1n, b: 2.5 });
+  store.zadd("z", [[7, 1]]);
+  const counts: number[] = [store.hset("h", user), store.hset("h", { 5: 6 }), store.sadd("s", 1)];
+  assert.deepEqual([counts, store.hget("h", 5), store.zscore("z", 7)], [[2, 1, 1], "6", 1]);
+  // @ts-expect-error: a field is no object.
+  assert.throws(() => store.hset("h", nested), TypeError);
+  // @ts-expect-error: nor in a transaction.
+  assert.throws(() => store.multi().hset("h", nested), TypeError);
+  // @ts-expect-error: a list is no hash.
+  assert.throws(() => store.hset("h", ["a", "b"]), TypeError);
+
+  let empty = store.multi();
+  for (const key of keys) empty = empty.get(key).publish(key, 1);
+  assert.deepEqual(empty.exec(), ["1", 0, "2.5", 0]);
+  let begun = store.multi().hset("h", user);
+  for (const key of keys) begun = begun.runScript("return KEYS[1]", [key]);
+  const results: [number | StoreError] = begun.exec();
+  assert.deepEqual(results, [0, "a", "b"]);
+  // @ts-expect-error: the first result differs.
+  begun = store.multi().get("a");
+  // @ts-expect-error: a watched transaction may give null.
+  const unwatched: Multi = store.watch(keys).multi();
+  assert.deepEqual(unwatched.exec(), []);
+  await store.close();
+});
+
+test("the same in the client", async () => {
+  const store = open();
+  const client = await ClusterClient.connect(await store.listen());
+  const count: number = await client.hset("h", user);
+  await client.mset({ a: 1, b: 2 });
+  // @ts-expect-error: a field is no object.
+  await assert.rejects(client.hset("h", nested), TypeError);
+  let chain = (await client.watch(keys)).multi();
+  for (const key of keys) chain = chain.incr(key);
+  assert.deepEqual([count, (await chain.exec())?.[1]], [2, 3]);
+  const [, text]: [string | null, string | null] = await client
+    .multi()
+    .xadd("x", user)
+    .get("a")
+    .exec();
+  assert.deepEqual([text, await client.mget(keys)], ["2", ["2", "3"]]);
+  client.close();
+  await store.close();
+});
+
+test("every method with many arguments takes one array, of any length", async () => {
+  const many = allMethods().filter(({ signature }) => signature.includes(": Many<"));
+  const names = METHOD_NAMES.filter((name) => many.some((method) => method.name === name));
+  assert.ok(names.length > 60, `${names.length}`);
+  for (const name of names) {
+    const { signature } = many.find((method) => method.name === name)!;
+    const before = signature
+      .split("...")[0]!
+      .split(",")
+      .slice(1)
+      .map((_, i) => `w${i}`);
+    const wordsOf = (...list: unknown[]): unknown => prepare(name, [...before, ...list]).words;
+    assert.deepEqual(wordsOf(["a", "b", "c"]), wordsOf("a", "b", "c"), name);
+    // As `forEach` would call it: the index must not become a key.
+    assert.throws(() => wordsOf("a", 0, ["a"]), TypeError, name);
+  }
+  assert.deepEqual(prepare("lmpop", ["key", "LEFT"]).words.slice(1, 3), [1, "key"]);
+  const store = open();
+  const members = Array.from({ length: 200_000 }, (_, i) => i);
+  assert.deepEqual([store.sadd("s", members), store.rpush("l", members)], [200_000, 200_000]);
+  await store.close();
+});
+
+test("an ignored argument gets one warning, and a callback none", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const store = open();
+  const loose = store as unknown as Record<string, (...args: unknown[]) => unknown>;
+  keys.map(store.get, store);
+  keys.forEach(store.incr, store);
+  keys.map(store.ttl.bind(store));
+  keys.map(store.hget.bind(store, "h"));
+  new Set(keys).forEach(store.type, store);
+  Array.from(keys, store.strlen, store);
+  loose["get"]!("a", undefined);
+  assert.equal(mock.callCount(), 0);
+  for (let i = 0; i < 2; i++) {
+    loose["incr"]!("a", 5);
+    loose["mset"]!({ a: 1 }, { EX: 1 });
+    Reflect.apply(store.multi().flushdb, store.multi(), [3]);
+  }
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[0]),
+    [
+      "incr() takes 1 argument, and ignores any more; did you mean incrby()?",
+      "mset() takes 1 argument, and ignores any more; did you mean msetex()?",
+      "flushdb() takes 0 arguments, and ignores any more",
+    ],
+  );
+  await store.close();
+});
