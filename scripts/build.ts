@@ -171,13 +171,19 @@ function loading(names: readonly string[]): Plugin {
   };
 }
 
-/** Keeps the engine out of other bundles, and unloaded until they ask for it. */
+/** Keeps the engine and the folder's code out of other bundles, and unloaded until they ask. */
 const lazyEngine: Plugin = {
   name: "lazy-engine",
   setup(builder) {
-    builder.onResolve({ filter: /^\.\/engine\.cjs$/ }, ({ path }) => ({ path, external: true }));
+    builder.onResolve({ filter: /^\.\/(?:engine|folder)\.cjs$/ }, ({ path }) => ({
+      path,
+      external: true,
+    }));
     builder.onLoad({ filter: /entries.own-engine\.ts$/ }, () => ({
       contents: 'export const ownEngine = () => require("./engine.cjs");',
+    }));
+    builder.onLoad({ filter: /entries.own-folder\.ts$/ }, () => ({
+      contents: 'export const ownFolderTools = () => require("./folder.cjs");',
     }));
   },
 };

@@ -14,18 +14,20 @@ const CLOSE = 125; // }
 
 const TABLE: Uint16Array = makeTable();
 
+/** The CRC is linear, so only single bits are computed. That keeps a start short. */
 function makeTable(): Uint16Array {
   const table = new Uint16Array(1024);
-  for (let byte = 0; byte < 256; byte++) {
-    let crc = byte << 8;
-    for (let bit = 0; bit < 8; bit++) crc = (crc & 0x8000) !== 0 ? (crc << 1) ^ 0x1021 : crc << 1;
-    table[byte] = crc;
-  }
-  for (let i = 256; i < 1024; i++) {
-    const shorter = table[i - 256]!;
-    table[i] = (shorter << 8) ^ table[shorter >>> 8]!;
+  let crc = 0x8000;
+  for (let bit = 0; bit < 32; bit++) {
+    crc = ((crc << 1) & 0xffff) ^ ((crc & 0x8000) !== 0 ? 0x1021 : 0);
+    addBit(table, (bit >>> 3) << 8, 1 << (bit & 7), crc);
   }
   return table;
+}
+
+/** Fills in the bytes whose highest bit is `mask`, in the table that begins at `first`. */
+function addBit(table: Uint16Array, first: number, mask: number, crc: number): void {
+  for (let at = first; at < first + mask; at++) table[at + mask] = table[at]! ^ crc;
 }
 
 /** CRC16 of `buf[start, end)`. */

@@ -11,7 +11,7 @@ import { type Directive, refusal } from "../config/directive.ts";
 import { ENCODING, LATENCY, MEMORY } from "../config/directives/memory.ts";
 import { DIRECTIVES, findDirective } from "../config/table.ts";
 import { tlsProblem } from "../config/tls.ts";
-import { fromPath, systemConfigHost } from "../env/config-host.ts";
+import { fromPath, systemConfigHost, toPath } from "../env/config-host.ts";
 import { PORT_MAX } from "../limits.ts";
 import type { OptionValue } from "./types.ts";
 
@@ -216,7 +216,10 @@ export function optionText(config: Config, option: string, row: Directive, value
   if (text === null) throw refused(option, "must be text, a number or a boolean");
   const words = row.type.several ? text.split(" ").filter((word) => word !== "") : [text];
   const parsed = row.type.parse(words, config.parseContext(config.text(row.name), false));
-  if (!parsed.ok) throw refused(option, parsed.error);
+  if (!parsed.ok) {
+    const path = row.name === "dir" ? `: ${toPath(text)}` : "";
+    throw refused(option, parsed.error + path);
+  }
   const reason = refusal(row, parsed.text);
   if (reason !== null) throw refused(option, reason);
   return parsed.text;

@@ -25,8 +25,9 @@ function methodOf(name: MethodName): Method {
   const id = commandName(command);
   const arity = arityOf(name);
   return function (...args) {
+    const words = encode(...args);
     if (args.length > arity) checkSurplus(name, args, warnOnce);
-    return decode(this.caller.reply(id, asBuffers, encode(...args)) as never, args);
+    return decode(this.caller.reply(id, asBuffers, words) as never, args);
   };
 }
 

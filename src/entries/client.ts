@@ -6,6 +6,7 @@ export type {
   ClientOptions,
   ClientTransaction,
   ClientWatch,
+  ConnectOptions,
   Gap,
   Listener,
   ServerAddress,

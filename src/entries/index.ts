@@ -70,6 +70,7 @@ import type {
   MsetexOptions,
   Pairs,
   SetOptions,
+  ValuePairs,
 } from "../api/string.ts";
 import type {
   DuplicatePolicy,
@@ -79,7 +80,7 @@ import type {
   SeriesRangeOptions,
   SeriesSample,
 } from "../api/time-series.ts";
-import type { Text, Word } from "../api/words.ts";
+import type { Many, Text, Value, Word } from "../api/words.ts";
 import type { CommandTable } from "../commands/core/table.ts";
 import type { Multi, Watch } from "../embed/sessions/multi.ts";
 import type { Database, Store } from "../embed/store.ts";
@@ -94,18 +95,26 @@ import type {
   StoreHandle,
   StoreOptions,
 } from "../embed/types.ts";
+import { preloadStore } from "../env/engine-loader.ts";
 import { withRealTimers } from "../env/sandbox.ts";
 import type { FolderCloseOptions, FolderServer, FolderServerOptions } from "../folder/types.ts";
-import { ensureFolderServer } from "./folder.ts";
 import { ownEngine } from "./own-engine.ts";
+import { ownFolderTools } from "./own-folder.ts";
 
-let loaded: { engine: ReturnType<typeof ownEngine>; commands: CommandTable } | null = null;
+type Loaded = {
+  readonly engine: ReturnType<typeof ownEngine>;
+  readonly commands: CommandTable;
+  saveCache(hasFiles: boolean): void;
+};
+
+let loaded: Loaded | null = null;
 
 /** Loads the engine for the first store. A process that only calls `ensureServer` does without. */
-function load(): NonNullable<typeof loaded> {
+function load(): Loaded {
   loaded ??= withRealTimers(() => {
+    const saveCache = preloadStore();
     const engine = ownEngine();
-    return { engine, commands: engine.serverCommands() };
+    return { engine, commands: engine.serverCommands(), saveCache };
   });
   return loaded;
 }
@@ -115,8 +124,10 @@ function load(): NonNullable<typeof loaded> {
  * directives in camelCase. It is synchronous, and throws a StoreError if it fails.
  */
 export function open(options: OpenOptions = {}): Store {
-  const { commands, engine } = load();
-  return engine.openStore(options, commands);
+  const { commands, engine, saveCache } = load();
+  const store = engine.openStore(options, commands);
+  saveCache("dir" in options || "appendonly" in options);
+  return store;
 }
 
 /**
@@ -136,7 +147,8 @@ export function openReplica(url: string, options: ReplicaOptions = {}): Promise<
 export async function ensureServer(options: FolderServerOptions): Promise<FolderServer> {
   // `zerohop/register` puts a server in memory here, so that tests touch no folder.
   const replacement: unknown = Reflect.get(globalThis, Symbol.for("zerohop.ensureServer"));
-  return typeof replacement === "function" ? replacement(options) : ensureFolderServer(options);
+  if (typeof replacement === "function") return replacement(options);
+  return withRealTimers(ownFolderTools).ensureFolderServer(options);
 }
 
 export type {
@@ -181,6 +193,7 @@ export type {
   ListenAddress,
   ListenOptions,
   LposOptions,
+  Many,
   MsetexOptions,
   Multi,
   NackMode,
@@ -215,6 +228,8 @@ export type {
   Text,
   TextFields,
   TrimOptions,
+  Value,
+  ValuePairs,
   WaitOptions,
   Watch,
   Word,

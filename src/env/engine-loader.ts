@@ -7,7 +7,10 @@ import { createRequire, Module } from "node:module";
 import { join } from "node:path";
 import { runInThisContext } from "node:vm";
 import { loadCached } from "./code-cache.ts";
+import { realTime } from "./real-time.ts";
 import { isNode } from "./runtime.ts";
+
+const SAVE_AFTER_MS = 1000;
 
 /** Of the package's bundles. It is `__dirname` there, which a user's own bundle may lack. */
 export function ownFolder(): string {
@@ -27,9 +30,13 @@ function bundlePath(name: string): string | null {
   return isNode && ownFolder() !== "" && existsSync(path) ? path : null;
 }
 
+function outerGlobal(): typeof globalThis {
+  return isNode ? (runInThisContext("globalThis") as typeof globalThis) : globalThis;
+}
+
 /** A bundle as loaded outside the sandbox that this code runs in; null if there is no sandbox. */
 export function outsideSandbox<Exports>(name: string): Exports | null {
-  const outer = isNode ? (runInThisContext("globalThis") as typeof globalThis) : globalThis;
+  const outer = outerGlobal();
   const path = outer === globalThis ? null : bundlePath(name);
   if (path === null) return null;
   return outer.process.getBuiltinModule("node:module").createRequire(path)(path) as Exports;
@@ -39,13 +46,35 @@ export function outsideSandbox<Exports>(name: string): Exports | null {
  * Loads the engine with a code cache and puts it where `require` finds it. The caller still
  * requires it, so that bundlers can follow. Returns the `save` of the cache.
  */
-export function preloadEngine(): (stage: number) => void {
+export function preloadEngine(purpose: "kit" | "store"): (stage: number) => void {
   const path = bundlePath("engine.cjs");
   const cache = path === null ? {} : createRequire(path).cache;
   if (path === null || cache[path] !== undefined) return () => {};
-  const { exports, save } = loadCached(path, "kit");
+  const { exports, save } = loadCached(path, purpose);
   cache[path] = Object.assign(new Module(path), { exports, filename: path, loaded: true });
   return save;
+}
+
+/**
+ * Like `preloadEngine`, for `open`. The result saves the cache a moment after a store has opened, or
+ * at exit, so that it has the code of the first calls too.
+ */
+export function preloadStore(): (hasFiles: boolean) => void {
+  // In a test runner's sandbox the store must belong to that realm. An application's own bundle may
+  // lie beside an unrelated engine.cjs.
+  const isOwn = outerGlobal() === globalThis && bundlePath("redirect-bin") !== null;
+  const save = isOwn ? preloadEngine("store") : null;
+  let wanted = -1;
+  const saveNow = (): void => {
+    process.off("exit", saveNow);
+    save?.(wanted);
+  };
+  return (hasFiles) => {
+    if (save === null || wanted >= Number(hasFiles)) return;
+    wanted = Number(hasFiles);
+    process.on("exit", saveNow);
+    realTime.wake(SAVE_AFTER_MS, saveNow);
+  };
 }
 
 /** Where to look for the user's packages: beside this one, then from the working directory. */

@@ -66,9 +66,8 @@ for (const [i, [units, pages]] of LARGER.entries()) {
 for (let cls = 0; cls < CLASS_COUNT; cls++) {
   SLAB_UNITS[cls] = SLAB_PAGES[cls]! * PAGE_UNITS;
 }
-for (let units = 1, cls = 0; units <= SLAB_BLOCK_MAX; units++) {
-  while (CLASS_UNITS[cls]! < units) cls++;
-  CLASS_OF_UNITS[units] = cls;
+for (let cls = 1; cls < CLASS_COUNT; cls++) {
+  CLASS_OF_UNITS.fill(cls, CLASS_UNITS[cls - 1]! + 1, CLASS_UNITS[cls]! + 1);
 }
 
 /** The fewest whole spans that blocks of this size fill to at least 15/16, in pages. */

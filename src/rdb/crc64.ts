@@ -18,10 +18,12 @@ export interface Crc64 {
 const POLYNOMIAL_HI = 0x95ac9329; // reflected
 const POLYNOMIAL_LO = 0xac4bc9b5;
 
-const TABLE: Int32Array = makeTable();
+/** Filled on first use: its loops are hot enough for V8 to optimize them, which delays a start. */
+const TABLE: Int32Array = new Int32Array(4096);
+let isFilled = false;
 
-function makeTable(): Int32Array {
-  const table = new Int32Array(4096);
+function fillTable(): void {
+  const table = TABLE;
   for (let byte = 0; byte < 256; byte++) {
     let lo = byte;
     let hi = 0;
@@ -44,7 +46,7 @@ function makeTable(): Int32Array {
     table[i] = ((lo >>> 8) | (hi << 24)) ^ table[pair]!;
     table[i + 1] = (hi >>> 8) ^ table[pair + 1]!;
   }
-  return table;
+  isFilled = true;
 }
 
 /** Shorter ranges are not worth a view. */
@@ -57,6 +59,7 @@ const BLOCK_BYTES = 1024;
 
 /** Updates the checksum `state` with `buf[start, end)`. */
 export function crc64(buf: Uint8Array, start: number, end: number, state: Crc64): void {
+  if (!isFilled) fillTable();
   let at = start;
   if (end - start >= VIEWED_BYTES_MIN) {
     const bytes = (end - start) & ~7;
@@ -140,6 +143,7 @@ function multiply(product: Crc64, factor: Crc64): void {
  * Removes the last byte from the checksum. This works because table entries have unique top bytes.
  */
 export function undoCrc64(state: Crc64, byte: number): void {
+  if (!isFilled) fillTable();
   let index = 0;
   while (TABLE[2 * index + 1]! >>> 24 !== state.hi >>> 24) index++;
   const lo = state.lo ^ TABLE[2 * index]!;

@@ -32,7 +32,7 @@ export class LazyEngine {
 
   get(): KitEngine {
     this.loaded ??= withRealTimers(() => {
-      this.save = preloadEngine();
+      this.save = preloadEngine("kit");
       return this.require();
     });
     return this.loaded;

@@ -15,9 +15,12 @@ export type ServerAddress = {
   readonly path?: string | undefined;
 };
 
-export type ClientOptions = Omit<Access, "tls"> & {
-  /** With the options of Node's `tls.connect`, or with its defaults. */
+/** What `connect` takes. `tls: true` uses the defaults of Node's `tls.connect`. */
+export type ConnectOptions = Omit<ClientOptions, "tls"> & {
   readonly tls?: Access["tls"] | boolean;
+};
+
+export type ClientOptions = Access & {
   /** The most redirects that one call follows; 16 by default. */
   readonly retries?: number | undefined;
   /** How long a call keeps retrying, and how long it waits for a silent node; 20 s by default. */

@@ -19,9 +19,9 @@ import { warnOnce } from "../../env/warn-once.ts";
 import { ReplyError } from "../client-errors.ts";
 import { settingsOf } from "./client-settings.ts";
 import type {
-  ClientOptions,
   ClientTransaction,
   ClientWatch,
+  ConnectOptions,
   Listener,
   RemoteMethods,
   ServerAddress,
@@ -47,8 +47,8 @@ class Queue {
   static {
     const queueing = (name: MethodName) =>
       function (this: Queue, ...args: unknown[]): Queue {
-        checkSurplus(name, args, warnOnce);
         this.#calls.push(prepare(name, args));
+        checkSurplus(name, args, warnOnce);
         return this;
       };
     defineMethods(
@@ -103,8 +103,8 @@ export class ClientSession {
   static {
     const sending = (name: MethodName) =>
       async function (this: ClientSession, ...args: unknown[]) {
-        checkSurplus(name, args, warnOnce);
         const { words, decode } = prepare(name, args);
+        checkSurplus(name, args, warnOnce);
         return decode(await this.#sender.spread(words));
       };
     const iterating = (name: MethodName) =>
@@ -201,9 +201,9 @@ export class ClusterClient extends ClientSession {
   }
 
   /** Connects to any node, and finds the others. */
-  static connect(url: string, options?: ClientOptions): Promise<ClusterClient>;
-  static connect(options: ClientOptions & ServerAddress): Promise<ClusterClient>;
-  static connect(host: string, port: number, options?: ClientOptions): Promise<ClusterClient>;
+  static connect(url: string, options?: ConnectOptions): Promise<ClusterClient>;
+  static connect(options: ConnectOptions & ServerAddress): Promise<ClusterClient>;
+  static connect(host: string, port: number, options?: ConnectOptions): Promise<ClusterClient>;
   static async connect(
     first: unknown,
     second?: unknown,

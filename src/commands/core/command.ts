@@ -165,7 +165,7 @@ export class Command {
     this.each = spec.locks === "each" ? spec : null;
     this.slotOf = spec.locks === "cursor" ? spec.slotOf : notThisWay;
     this.#locksOf = typeof spec.locks === "function" ? spec.locks : null;
-    this.#keyFlagBits = Int32Array.from(keySpecs, ({ flags }) => keyFlagBitsOf(flags));
+    this.#keyFlagBits = new Int32Array(keySpecs.map(({ flags }) => keyFlagBitsOf(flags)));
     this.#findKeys = spec.findKeys ?? ("findLockKeys" in spec ? spec.findLockKeys : null);
     this.#hasOnlyFirstKey =
       this.oneKeyAtOne && this.hasKeys && keySpecs.length === 1 && this.#findKeys === null;

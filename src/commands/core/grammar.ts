@@ -207,10 +207,21 @@ export function extentOf(args: readonly Argument[]): Extent {
 }
 
 /**
+ * Like `extentOf`, but `most` is exact only if it equals `least`. It skips optional arguments,
+ * which are most of the grammar, since every start builds the table of commands.
+ */
+export function roughExtentOf(args: readonly Argument[]): Extent {
+  const required = args.filter((of) => !of.optional);
+  const extent = extentOf(required);
+  if (required.length < args.length) extent.most = Number.POSITIVE_INFINITY;
+  return extent;
+}
+
+/**
  * Redis's arity: the number of words, the name included, and negative where more are allowed.
  * `words` is 1 for a command and 2 for a subcommand.
  */
 export function arityOf(words: number, args: readonly Argument[]): number {
-  const { least, most } = extentOf(args);
+  const { least, most } = roughExtentOf(args);
   return least === most ? words + least : -(words + least);
 }

@@ -7,7 +7,7 @@
  */
 import type { Args } from "../../base/args.ts";
 import type { Argument, KeyFlag, KeySpec } from "./grammar.ts";
-import { extentOf } from "./grammar.ts";
+import { extentOf, roughExtentOf } from "./grammar.ts";
 
 /** Index in this table = bit number, in the order in which COMMAND INFO lists them. */
 export const KEY_FLAG_NAMES: readonly KeyFlag[] = [
@@ -104,12 +104,12 @@ function walkArguments(
   for (let i = 0; i <= last; i++) {
     const of = args[i]!;
     if (holdsKey(of)) {
-      const rest = extentOf(args.slice(i + 1));
+      const rest = roughExtentOf(args.slice(i + 1));
       if (of.token !== undefined) addKeywordSpec(walk, of, at);
       else if (isKeywordChoice(of)) for (const part of of.parts) addKeywordSpec(walk, part, at);
       else addIndexSpec(walk, of, args[i - 1], at, isFixed, rest.least + after, rest.most + after);
     }
-    const own = extentOf([of]);
+    const own = roughExtentOf([of]);
     at += own.least;
     if (own.least !== own.most) isFixed = false;
   }

@@ -214,8 +214,8 @@ function makeCommands(specs: readonly GroupedCommand[], byName: Map<string, Comm
   };
   for (const spec of specs) if (!spec.name.includes(" ")) add(spec, null);
   for (const spec of specs) {
-    const [first, second] = spec.name.split(" ");
-    if (first === undefined || second === undefined) continue;
+    if (!spec.name.includes(" ")) continue;
+    const [first, second] = spec.name.split(" ") as [string, string];
     const container = byName.get(first.toLowerCase());
     if (container === undefined) throw new Error(`${spec.name} has no container ${first}`);
     container.subcommands.set(second.toLowerCase(), add(spec, container));

@@ -85,11 +85,12 @@ class Queue {
   readonly #watching: Watching | null;
   readonly #steps: PreparedCall[] = [];
 
-  static {
+  /** Most programs have no transactions, so the first one adds the methods. */
+  static #addMethods(): void {
     const queueing = (name: MethodName) =>
       function (this: Queue, ...args: unknown[]): Queue {
-        checkSurplus(name, args, warnOnce);
         this.#steps.push(prepare(name, args));
+        checkSurplus(name, args, warnOnce);
         return this;
       };
     defineMethods(
@@ -99,6 +100,7 @@ class Queue {
   }
 
   constructor(caller: Caller, watching: Watching | null) {
+    if (!("get" in Queue.prototype)) Queue.#addMethods();
     this.#caller = caller;
     this.#watching = watching;
   }

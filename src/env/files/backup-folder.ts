@@ -1,5 +1,4 @@
 /** The folder of a backup. Only its owner may read the files. */
-import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
@@ -69,7 +68,7 @@ export class BackupFolder {
 
   async open(name: string): Promise<FileReader> {
     const file = await open(join(this.path, name), "r");
-    const hash = createHash("sha256");
+    const hash = process.getBuiltinModule("node:crypto").createHash("sha256");
     return {
       async read(into) {
         let at = 0;

@@ -1,7 +1,7 @@
 /** Files without a name, which any thread can use by their descriptors. Reads and writes block. */
-import { randomUUID } from "node:crypto";
 import { close, openSync, readSync, statfsSync, unlinkSync, writeSync } from "node:fs";
 import { toPath } from "../config-host.ts";
+import { randomHex } from "../entropy.ts";
 
 export type ScratchFiles = {
   /** Returns the descriptor, or 0 unless the folder is writable and on a disk. */
@@ -18,7 +18,7 @@ export type ScratchFiles = {
 const IN_MEMORY = [0x01021994, 0x858458f6];
 
 function openScratch(folder: string): number {
-  const path = toPath(`${folder}/temp-${randomUUID()}`);
+  const path = toPath(`${folder}/temp-${randomHex(16)}`);
   let file = 0;
   try {
     if (IN_MEMORY.includes(statfsSync(toPath(folder)).type)) return 0;

@@ -39,8 +39,8 @@ export type EarlierHost = {
 
 /** The part of the keys outside all scopes, whose generations go on across changes. */
 export const OUTSIDE = "outside";
-/** The key of the note of an undivided dataset. */
-export const WHOLE_KEY: string = keyOf("");
+/** The key of the note of an undivided dataset: `keyOf("")`, without loading `node:crypto`. */
+export const WHOLE_KEY: string = "e3b0c44298fc1c14";
 /** Prefixes a note's key, so that the note is not used for a group if its scope is added again. */
 const RETIRED = "old";
 /**
