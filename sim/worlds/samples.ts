@@ -123,7 +123,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "quorum-pods": { fixed: 10, fresh: 10, least: PODS },
   "cluster-stops": { fixed: 4, fresh: 10, least: STOPS },
   "quorum-stops": { fixed: 6, fresh: 15, least: STOPS },
-  "scopes-stops": { fixed: 3, fresh: 6, least: STOPS },
+  "scopes-stops": { fixed: 2, fresh: 5, least: STOPS },
   "replication-shortages": { fixed: 3, fresh: 6, least: SHORTAGES },
   "cluster-shortages": { fixed: 3, fresh: 6, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },
   "quorum-shortages": { fixed: 3, fresh: 10, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },

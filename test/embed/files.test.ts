@@ -1,6 +1,7 @@
 /** An embedded store with a folder has its data again when it is opened anew. */
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import fs, { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { open, StoreError } from "../../src/entries/index.ts";
@@ -20,6 +21,32 @@ describe("a store with a folder", () => {
       await store.close();
       const sizes = readdirSync(logs).map((name) => statSync(path.join(logs, name)).size);
       assert.ok(sizes.reduce((sum, size) => sum + size) < 90_000, `${sizes}`);
+    }
+  });
+
+  test("opens and closes although its due rewrite fails", async (t) => {
+    const dir = temporaryFolder();
+    t.after(() => removeFolder(dir));
+    const options = { dir, appendonly: true, save: "", autoAofRewriteMinSize: "10kb" };
+    const first = open({ ...options, autoAofRewritePercentage: 0 });
+    first.set("k", "v".repeat(20_000));
+    await first.close();
+    const { renameSync } = fs;
+    const rename = t.mock.method(fs, "renameSync", (from: string, to: string) => {
+      if (!String(to).endsWith(".base.rdb")) return renameSync(from, to);
+      throw Object.assign(new Error("no room"), { code: "ENOSPC", errno: -28 });
+    });
+    syncBuiltinESMExports();
+    t.after(() => {
+      rename.mock.restore();
+      syncBuiltinESMExports();
+    });
+    for (let run = 1; run <= 2; run++) {
+      const store = open(options);
+      assert.match(String(store.call("INFO", "persistence")), /aof_last_bgrewrite_status:err/);
+      assert.equal(store.strlen("k"), 20_000);
+      assert.equal(Number(store.incr("runs")), run);
+      await store.close();
     }
   });
 
