@@ -104,7 +104,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excuses: STORMY,
   },
   "cluster-restarts": {
-    fixed: 10,
+    fixed: 13,
     fresh: 10,
     regressions: [118000105],
     least: { writes: 20, sleep: 0.5 },
