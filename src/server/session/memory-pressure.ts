@@ -28,6 +28,8 @@ export const SMALL_BYTES: number = 16 << 10;
 export const SHORT_REQUEST_BYTES = 1024;
 /** One client counts at most this much toward `full`, so a few large ones stop nobody else. */
 const AWAITED_BYTES_MAX: number = 256 << 10;
+/** Until it has run, an HTTP request exists as a body, as a command, and in the session's input. */
+const BODY_COPIES = 3;
 /** Clients that hold less than this together are not the cause of a shortage. */
 const CAUSE_BYTES: number = 2 << 20;
 /** What a connection may bring before it can be told to wait: usually, and with limited reads. */
@@ -346,7 +348,8 @@ function isLagging({ isListening, outputBytes, transitBytes }: PressedClient): b
 function awaitedBytesOf(session: PressedClient): number {
   if (!session.isPausable || buffersOf(session) <= SMALL_BYTES) return 0;
   // The rest of a request cannot be held back, so it counts from the start.
-  if (session.unfinishedBytes > SMALL_BYTES) return AWAITED_BYTES_MAX;
+  if (session.unfinishedBytes > SMALL_BYTES)
+    return AWAITED_BYTES_MAX * (session.link.isHttp ? BODY_COPIES : 1);
   const output = session.isListening ? session.transitBytes : session.outputBytes;
   return output > SMALL_BYTES ? Math.min(output, AWAITED_BYTES_MAX) : 0;
 }
