@@ -2,9 +2,9 @@
  * Reads a dense stream of small writes by a timer. A primary sends a few commands at a time, and
  * waking up for them costs a replica more than running them.
  *
- * The bytes wait in this machine's kernel, and only while nobody waits for them: batching ends with
- * an acknowledgement that the primary needs, at the tick after a client's request, and while the
- * socket is being emptied.
+ * The bytes wait in this machine's kernel, and only while no client needs them. Batching stops when
+ * the primary needs an acknowledgement, at the tick after a client's request, and while the socket
+ * is being emptied.
  */
 
 const BATCH_MS = 4;
@@ -28,7 +28,7 @@ export class BatchedReads {
   private readonly after: After;
   /** Ticks that must pass before batching may begin. */
   private heldTicks = 0;
-  /** Bytes that must arrive after that. */
+  /** Bytes that must arrive after those ticks before batching begins. */
   private leadBytes: number = LEAD_BYTES;
   /** Set while this object keeps the link paused. */
   private nextRead: (() => void) | null = null;
@@ -61,7 +61,8 @@ export class BatchedReads {
 
   /**
    * Leaves the next read to the event loop. Call it before resuming the link for any other reason:
-   * a paused in-process node queues what the loop reads, and the timer would overtake that.
+   * a paused in-process node queues what the loop reads, and the timer's read would overtake the
+   * queued bytes.
    */
   resume(): void {
     if (this.nextRead !== null) this.link.pause(false);

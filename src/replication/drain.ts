@@ -13,7 +13,10 @@ export type DrainHost = {
   findOffset(found: (offset: number) => void): void;
 };
 
-/** Calls back once every connected follower has the log so far, or after `waitMs`. */
+/**
+ * Calls back once every connected follower has reached the current end of the log, or after
+ * `waitMs`.
+ */
 export function drain(parts: JournalDeps, host: DrainHost, waitMs: number, done: () => void): void {
   const { abortedShutdowns, primary } = host;
   const { progress } = primary;

@@ -1,7 +1,7 @@
 /**
- * Tells whether this server holds its data as safely as its settings ask: in its append-only file
- * and on its online replicas. A slot or scope may change owner only then. There is no timeout: a
- * wait ends with success, or with the error that rules success out.
+ * Checks that this server's data is as durable as its settings require: in the append-only file and
+ * on the online replicas. A slot or scope may change owner only after this check passes. There is
+ * no timeout: a wait ends with success, or with an error that makes success impossible.
  */
 
 import type { Done } from "../env/files/disk.ts";

@@ -44,14 +44,14 @@ const NEXT_STATES: Readonly<Record<UpstreamState, readonly UpstreamState[]>> = {
   connected: [],
 };
 
-/** What `min-sync-replicas` demands of a link. */
+/** The conditions that `min-sync-replicas` places on a link. */
 export type FollowerTerms = {
   /** The ID under which this replica sends unsolicited acknowledgements; null if it sends none. */
   readonly id: string | null;
   /** A link may acknowledge only if this key has not changed since the link opened. */
   readonly promiseKey: string;
   accepts(offer: SyncOffer | null): boolean;
-  /** The log continues that of the primary from here on. */
+  /** From now on, the local log continues the primary's log. */
   linked(offer: SyncOffer | null): void;
 };
 
@@ -74,7 +74,7 @@ export type FollowerHost = {
   emptied(): void;
   /** The data now matches this offset of the primary's history, and the log restarts there. */
   replaced(id: string, offset: number): void;
-  /** The new position is recorded too, so a new base file will include it. */
+  /** Called after `replaced`, once the new position is recorded, so a new base file includes it. */
   refilled(): void;
   /** More of the stream has run. */
   advanced(): void;
@@ -112,14 +112,17 @@ export class Follower implements UpstreamHost {
   private readonly backoff: Backoff;
   private saidMs = 0;
   private heardMs = 0;
-  /** Since when the primary has answered every attempt while the link was down; else null. */
+  /**
+   * Since when the primary has answered every connection attempt without the link coming up; null
+   * if it has not.
+   */
   private shutOutSinceMs: number | null = null;
   /**
    * Only a full sync helps: the last snapshot could not be kept, or a command of the stream has
    * failed. Resuming before that command would fail again, and repeat part of its transaction.
    */
   private hasDiverged = false;
-  /** Only a snapshot of the current history shows that the filters equal the primary's. */
+  /** Only a snapshot of the current history proves that the local filters match the primary's. */
   private guesses: FilterGuesses = new FilterGuesses("unknown");
   /** Null unless this link's primary accepts unsolicited acknowledgements. */
   private offer: SyncOffer | null = null;
@@ -177,12 +180,12 @@ export class Follower implements UpstreamHost {
     return this.endpoint !== null && (this.state === "sync" || this.state === "connected");
   }
 
-  /** A whole snapshot is about to replace the data, whatever becomes of the link. */
+  /** A complete snapshot has arrived, and will replace the data even if the link is lost. */
   get isReplacing(): boolean {
     return this.loader?.isReceived === true;
   }
 
-  /** Keeps the link under the current promise. False if it is not streaming. */
+  /** Keeps the link open under the current promise. Returns false if the link is not streaming. */
   keepLink(): boolean {
     if (this.endpoint === null || this.state !== "connected") return false;
     this.promiseKey = this.host.terms.promiseKey;
@@ -344,7 +347,10 @@ export class Follower implements UpstreamHost {
     });
   }
 
-  /** Calls back once the stream that has reached this machine has run. `stop` would drop it. */
+  /**
+   * Calls back once all stream data that has reached this machine is applied. `stop` would drop
+   * that data.
+   */
   whenApplied(done: () => void): void {
     this.whenRun(() => {
       this.readOn();
@@ -446,7 +452,7 @@ export class Follower implements UpstreamHost {
     };
   }
 
-  /** The data is a part of the primary's history. */
+  /** Records that the local data now belongs to the primary's history. */
   private join(): void {
     this.host.terms.linked(this.offer);
     this.setSource({ id: this.parts.context.replication.id, endpoint: this.endpointKey });
@@ -467,7 +473,7 @@ export class Follower implements UpstreamHost {
       this.reconnect();
       return;
     }
-    // Nothing counts the calls of an embedded store's own program as requests.
+    // Direct calls to an embedded store do not count as requests, so they could not stop batching.
     if (upstream.link.readNow !== undefined && !this.parts.hosting.hasDirectCalls)
       this.batches = new BatchedReads(upstream, this.parts.after);
     this.applier!.begin(database, this.guesses);

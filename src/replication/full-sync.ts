@@ -112,7 +112,10 @@ export class FullSync {
     else this.saveFirst(request);
   }
 
-  /** All shards are locked. Tells the replicas their offset once it is known, and calls back. */
+  /**
+   * Runs with all shards locked. Sends the replicas their offset once it is known, then calls
+   * `told`.
+   */
   private split(to: RdbWriter, told: () => void): void {
     const { context, soon } = this.parts;
     const { saving } = this;
@@ -134,7 +137,7 @@ export class FullSync {
     });
   }
 
-  /** The snapshot is over. Returns the replicas that can go on. */
+  /** Ends the snapshot. Returns the replicas that can continue their sync. */
   private end(problem: string | null): readonly Replica[] {
     const replicas = this.saving.filter(({ isGone }) => !isGone);
     this.saving = [];
@@ -159,7 +162,8 @@ export class FullSync {
       transfer.sendTo(replicas);
     };
     const done = (problem: string | null): void => {
-      // The stream waits for an acknowledgement: right after the mark it would hide the mark.
+      // The stream starts only after an acknowledgement: bytes sent right after the end mark would
+      // hide the mark from the replica.
       for (const replica of this.end(problem)) {
         replica.say(mark);
         this.host.synced(replica);
@@ -198,7 +202,10 @@ export class FullSync {
     });
   }
 
-  /** Redis keeps the file that it sends. Ours lacks the position that a restart needs. */
+  /**
+   * Takes a separate snapshot for this server. Redis keeps the file that it sends, but our sync
+   * file lacks the position that a restart needs.
+   */
   private saveOwn(): void {
     const { config, files, isFrozen, groups, services } = this.parts.context;
     if (config.flag("repl-diskless-sync") || config.appendOnly || groups !== null) return;

@@ -33,8 +33,8 @@ export type ShardStatus = {
 
 /**
  * How a node continues after recovery. A primary is "alone" if its shard has no other node.
- * Otherwise its generation is "new" if its data may differ from its peers', and the "same" if it
- * cannot.
+ * Otherwise it begins a "new" generation if its data may differ from its peers', or else keeps the
+ * "same" generation.
  */
 export type Recovered = "replica" | "alone" | "new" | "same";
 
@@ -63,7 +63,7 @@ function parse(id: string): { epoch: number; ms: number; start: number } | null 
 export type GenerationHost = {
   notes(): PositionNotes | null;
   logEnd(): number;
-  /** A primary gives its history a new name, if it has a log. */
+  /** Gives a primary's history a new ID, if the primary has a log. */
   rename(): void;
 };
 
@@ -132,14 +132,14 @@ export class Generations {
     return id;
   }
 
-  /** Later than the present generation, whatever the clock says. */
+  /** Returns a generation that outranks the current one, even if the clock has gone back. */
   private following({ epoch, shard }: ShardStatus): { epoch: number; ms: number } {
     const last = this.current?.shard === shard ? this.current : { epoch: 0, ms: 0 };
     const nowMs = Math.floor(this.parts.context.store.clock.unixMs);
     return { epoch: Math.max(epoch, last.epoch), ms: Math.max(nowMs, last.ms + 1) };
   }
 
-  /** The data is a part of this history. */
+  /** Records that the local data belongs to the history `id`. */
   reach(id: string): void {
     this.rankWatch.allowFall("history changed");
     const { status } = this;

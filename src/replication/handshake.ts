@@ -16,7 +16,7 @@ export type Introduction = {
   /** This server's shard owners, and a callback for the primary's; null if it has none. */
   readonly owners: { readonly announced: string; heard(theirs: string): void } | null;
   readonly name: string;
-  /** In a cluster: its ID, and that of the primary that it expects at this address. */
+  /** In a cluster: this server's node ID, and the ID of the primary expected at this address. */
   readonly nodeId?: string | undefined;
   readonly primaryId?: string | undefined;
   /** For `min-sync-replicas`: this server's ID, and a check of the offer (null if refused). */
@@ -25,7 +25,7 @@ export type Introduction = {
   readonly has: WantedPart;
 };
 
-/** The primary's term (0: none), the offset at which that began, and the end of its log. */
+/** The primary's term (0 for none), the offset at which the term began, and the end of its log. */
 export type SyncOffer = { readonly term: number; readonly start: number; readonly end: number };
 
 export type Agreement =
@@ -74,7 +74,7 @@ function stepsOf(about: Introduction): Step[] {
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   if (name !== "") steps.push({ words: ["REPLCONF", "zerohop-name", name], check: anything });
-  // An older primary takes the first option before it rejects the second.
+  // An older primary accepts the first option before it rejects the second.
   const ids = [
     ...(nodeId ? ["zerohop-node", nodeId] : []),
     ...(primaryId ? ["zerohop-primary", primaryId] : []),

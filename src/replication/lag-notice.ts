@@ -1,13 +1,16 @@
 /**
  * In a cluster, a replica stands for election right after a crash unless it knows that it lags. So
  * before the primary acknowledges a write that it could not send to a replica, because the socket
- * was full or the link had ended, it announces on the bus an offset which that replica lacks.
+ * was full or the link had ended, it announces on the bus an offset that the replica lacks.
  */
 import type { ReplicationStatus } from "../observe/replication-status.ts";
 import type { Topic } from "../server/threads/control/rpc.ts";
 import type { Replica } from "./replica.ts";
 
-/** Answered when writes wait for `announced_offset` to advance. Asking again says that it has. */
+/**
+ * Answered when writes are waiting for `announced_offset` to advance. The next request signals that
+ * the offset has been announced.
+ */
 export const LAG_NOTICE: Topic<null, null> = { name: "lag-notice" };
 
 export class LagNotice {
@@ -27,7 +30,7 @@ export class LagNotice {
     this.lost = [...new Set([...this.lost, replica.sentOffset])];
   }
 
-  /** A replica that gets no stream has not been told yet that it lags. */
+  /** True if a replica that receives no stream has yet to be told that it lags. */
   get isOwed(): boolean {
     const announced = this.status.get("announced_offset");
     for (const { isStreaming, offset } of this.replicas.values())
@@ -35,7 +38,9 @@ export class LagNotice {
     return this.lost.some((offset) => offset >= announced);
   }
 
-  /** Writes before the returned offset may be acknowledged. Requests a notice for the others. */
+  /**
+   * Returns the offset up to which writes may be acknowledged. Requests a notice for later writes.
+   */
   noticedOffset(logEnd: number): number {
     const announced = this.status.get("announced_offset");
     let safe = logEnd;

@@ -1,6 +1,6 @@
 /**
  * Whether a replica has long been behind a live primary, for `/readyz/copy`. Only the primary's own
- * reports advance the time, so an outage neither raises the verdict nor lifts it.
+ * reports advance the time, so an outage neither sets nor clears the verdict.
  */
 
 /** A replica lags once it has been behind for this many timeouts. */
@@ -9,7 +9,10 @@ export const LAGGING = "lagging: this replica has long been behind its primary";
 
 export class LagWatch<Rank> {
   isLagging = false;
-  /** What the primary had when the replica last reached a goal; null while it has everything. */
+  /**
+   * The rank to reach next: the primary's rank when the replica reached its previous goal. Null
+   * while the replica is caught up.
+   */
   private goal: Rank | null = null;
   private behindMs = 0;
   private heardMs = 0;

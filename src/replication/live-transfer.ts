@@ -1,6 +1,6 @@
 /**
  * Sends a snapshot to replicas while it is taken, with no file in between. The slowest replica sets
- * the pace; the primary closes one that takes nothing for `repl-timeout`.
+ * the pace; the primary disconnects a replica that reads nothing for `repl-timeout`.
  */
 import type { Done } from "../env/files/disk.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";

@@ -1,13 +1,14 @@
 /**
- * The terms on which the log may keep a lagging replica's writes in a temporary file. The disk is
- * first of all for the append-only file and the next snapshot: a replica can take a full sync.
+ * Decides when the log may keep a lagging replica's writes in a temporary file. The append-only
+ * file and the next snapshot have priority for disk space, since a replica can fall back on a full
+ * sync.
  */
 import type { Disk } from "../env/files/disk.ts";
 import type { SpillHost } from "../journal/log/spilled-log.ts";
 import { usedBytes } from "../keyspace/tables/roots.ts";
 import type { ThreadContext } from "../server/context.ts";
 
-/** What the append-only file may grow by until a dropped file's space is free. */
+/** Room for the append-only file to grow until the space of a dropped temporary file is free. */
 const APPEND_RESERVE_BYTES: number = 16 << 20;
 
 function mebibytes(bytes: number): string {

@@ -3,7 +3,10 @@
  */
 import type { Done, InputFile, OutputFile } from "../env/files/disk.ts";
 
-/** Bytes of one read. The loader holds all locks for them, while clients may be reading. */
+/**
+ * The size of one read. The loader holds all locks while it loads a piece, which delays any clients
+ * that are reading.
+ */
 const PIECE_BYTES = 1 << 14;
 
 type Read = { readonly into: Uint8Array; done(bytes: number, error: null): void };

@@ -18,7 +18,7 @@ export const NO_LIMIT: number = Number.POSITIVE_INFINITY;
 export type Downstream = { readonly kind: "replica" | "scope" | "slots" };
 
 type Row = {
-  /** The offset that it has acknowledged; -1 while it has no whole copy. */
+  /** The offset that the follower has acknowledged; -1 while it has no complete copy. */
   offset: number;
   /** When the follower last advanced, or was fully caught up. */
   keptUpMs: number;
@@ -56,12 +56,15 @@ export class Progress {
     if (this.rows.delete(follower)) this.pollSoon();
   }
 
-  /** An offset that a peer has sent, or -1 if this log has never reached it. */
+  /** Validates an offset from a peer: returns it, or -1 if this log has never reached it. */
   plausible(offset: number): number {
     return offset >= 0 && offset <= this.logEnd() ? offset : -1;
   }
 
-  /** Only the offset of a feed can fall: it may get a new copy over the same connection. */
+  /**
+   * Records a follower's offset. Only a feed's offset can fall, since a feed may send a new copy
+   * over the same connection.
+   */
   acknowledge(follower: Downstream, claimed: number): void {
     const row = this.rows.get(follower);
     if (row === undefined) return;
@@ -103,8 +106,8 @@ export class Progress {
   }
 
   /**
-   * Calls `done` once the condition holds or `limitMs` have passed, but not before this returns.
-   * It may run within a follower's command. The returned function cancels the wait.
+   * Calls `done` once the condition holds or `limitMs` have passed, but never before this method
+   * returns. `done` may run within a follower's command. The returned function cancels the wait.
    */
   when(isMet: () => boolean, limitMs: number, done: () => void): () => void {
     const wait = { isMet, endMs: limitMs === NO_LIMIT ? NO_LIMIT : this.nowMs + limitMs, done };

@@ -3,7 +3,8 @@ import { assert } from "../base/assert.ts";
 
 /**
  * The kinds of copy that have no offset, and their numbers on the wire. Earlier releases compare
- * those as offsets, so they also fix the order: any logged command outranks them all.
+ * these numbers as offsets, so the numbers also fix the order: any logged command outranks all
+ * these kinds.
  */
 const UNMEASURED = {
   /** A follower's or the owner's files from an earlier release, which record no offset. */
@@ -42,7 +43,7 @@ export function compareRanks(a: Rank, b: Rank): number {
   );
 }
 
-/** Every rank that a peer dictates has a reason here, so no message can fail the assertion. */
+/** Any fall that a peer can cause has a reason here, so no message can fail the assertion. */
 type FallReason = "files loaded" | "data dropped" | "history changed" | "position received";
 
 /** Asserts that the rank of this node's copy falls only for a named reason. */

@@ -18,7 +18,7 @@ export function keepsSyncFiles({ context, disk, hosting, pathOf }: JournalDeps):
   if (name === "") return false;
   if (config.text("save") !== "") return true;
   if (config.flag("rdb-del-sync-files")) return false;
-  // The embedded store creates no file unless asked. Members of a cluster or quorum that restart
+  // An embedded store creates no file unless asked. Members of a cluster or quorum that restart
   // without data wait for the others, whereas with an old snapshot they would elect each other.
   return (hosting.mayLeaveFiles && (cluster ?? groups) === null) || disk.sizeOf(pathOf(name)) !== 0;
 }

@@ -1,6 +1,6 @@
 /**
  * One replica that follows this server: a reader of the log with a connection. While it waits for
- * its snapshot, and while that is on its way, the log keeps the later changes for it.
+ * its snapshot, and while the snapshot is being sent, the log keeps the later changes for it.
  */
 
 import { latin1Bytes } from "../base/bytes.ts";
@@ -31,7 +31,7 @@ export class Replica implements LogReader, Downstream {
   offset = -1;
   readonly mustHaveAll = true;
   readonly maySpill = true;
-  /** The log cannot read back what this replica lacks. */
+  /** The log cannot read back the writes that this replica lacks. */
   isLost = false;
   hasCopied = true;
   state: ReplicaState = "wait_bgsave";
@@ -47,7 +47,7 @@ export class Replica implements LogReader, Downstream {
   readonly watch: OutputWatch = new OutputWatch();
   isGone = false;
   transfer: Transfer | null = null;
-  /** When it last had room for more of its snapshot. */
+  /** When the replica last had room for more of its snapshot. */
   tookMs = 0;
 
   constructor(

@@ -53,15 +53,17 @@ export const FOLLOW: Topic<PrimaryEndpoint | null, null> = { name: "follow" };
 /** Stops following at once and drops the rest of the stream: all keys are about to be deleted. */
 export const DETACH: Topic<null, null> = { name: "detach" };
 
-/** Like `FOLLOW`, but answers false and keeps the link if it follows that server already. */
+/**
+ * Like `FOLLOW`, but answers false and keeps the link if this server already follows that primary.
+ */
 export const REPLICA_OF: Topic<Endpoint, boolean> = { name: "replica-of" };
 
-/** Answered once the stream that has reached this machine has run. */
+/** Answered once all stream data that has reached this machine is applied. */
 export const APPLIED: Topic<null, null> = { name: "applied" };
 /** Like `APPLIED`, but also waits for the streams of scopes. */
 export const ALL_APPLIED: Topic<null, null> = { name: "all applied" };
 
-/** A cluster node may serve syncs. */
+/** Reports that a cluster node has recovered, and may now serve syncs. */
 export const RECOVERED: Topic<Recovered, null> = { name: "recovered" };
 
 export type Restored = {
@@ -84,7 +86,7 @@ export const START_SAVE: Topic<null, null> = { name: "start-save" };
 export const RESTORED: Topic<null, Restored> = {
   name: "restored",
 };
-/** See `ReplicationHost.settle`; null undoes it. */
+/** See `ReplicationHost.settle`. Null undoes the settling after an aborted shutdown. */
 export const SETTLE: Topic<number | null, Position | null> = { name: "settle" };
 
 export class ReplicationManager {
@@ -106,7 +108,7 @@ export class ReplicationManager {
   private readonly generations: Generations;
   /** Changes of role that wait until the dataset is loaded. */
   private readonly orders: (() => void)[] = [];
-  /** The number of orders that are waiting for the stream received before them to be applied. */
+  /** The number of orders that wait for earlier stream data to be applied. */
   private earlyOrders = 0;
   private groupStreams: readonly GroupStream[] = [];
   private wholeStream: WholeStream | null = null;
@@ -299,7 +301,8 @@ export class ReplicationManager {
     if (this.generations.isLeading) {
       if (as === "new" && this.journal !== null) this.renameHistory(this.generations.newId());
     } else if (as !== "replica" && replication.primary === null) {
-      // Without a log, writes would not count against the data of a replica that is away.
+      // Without a log, the offset would not advance, so new writes would not outrank the data of a
+      // disconnected replica.
       if (as === "new") this.primary.keepBacklog();
       this.generations.isLeading = true;
       // No replica knows the current ID, so the previous one stays valid for a partial resync.
@@ -322,7 +325,10 @@ export class ReplicationManager {
     });
   }
 
-  /** The operator may promote a replica next, so the last local write must have been sent to it. */
+  /**
+   * Calls back once the last local write is in the log. The operator may promote a replica next,
+   * and that replica must have been sent the write.
+   */
   private whenDemoted(done: () => void): void {
     if (this.follower.isStopped) this.files.afterInFlightWrites(() => this.findOffset(done));
     else done();
@@ -356,7 +362,7 @@ export class ReplicationManager {
     for (const order of this.orders.splice(0)) order();
   }
 
-  /** The end of the log, as a file that ends there must record it. */
+  /** Returns the position at the end of the log, in the form that a file records. */
   private filePosition(): FiledPosition {
     const { follower, journal } = this;
     const { random, replication, replicationStatus } = this.parts.context;
@@ -405,7 +411,7 @@ export class ReplicationManager {
 
   /** Makes a client a replica. Returns the error, or null. */
   attach(client: StreamClient, wanted: WantedPart | null, options: ReplicaOptions): string | null {
-    // A connection that another thread has passed here is a new session.
+    // A connection passed from another thread starts as a new session, so log it in again.
     const user = this.parts.context.services.users.find(options.user);
     if (!user) return "NOAUTH Authentication required.";
     client.login(user);
@@ -488,7 +494,10 @@ export class ReplicationManager {
     return this.parts.context.replicationStatus.rankedOffset(this.logEnd());
   }
 
-  /** Ranks by the log's end again: the log is now this primary's history, or its source's. */
+  /**
+   * Unfreezes the rank, which follows the end of the log again: the log now holds this server's
+   * history as a primary, or the history of its source.
+   */
   private thawRank(): void {
     this.parts.context.replicationStatus.set("frozen_offset", -1);
     this.persistence.journals.current?.notes?.noteSource(this.follower.source);
@@ -503,7 +512,8 @@ export class ReplicationManager {
       return;
     }
     const id = newHistoryId(context.random);
-    // No member knows the ID that this one has had since its start, but they may know its files'.
+    // No member knows the ID that this server created at startup, but members may know the ID in
+    // its files, so that one stays the previous ID.
     const isFirstRole = context.replicationStatus.get("frozen_offset") >= 0;
     if (isFirstRole) this.changeHistory({ id });
     else this.renameHistory(id);
@@ -534,7 +544,7 @@ export class ReplicationManager {
       verify(() => id !== this.parts.context.replication.id, "a new history keeps the old ID");
       const previousEnd = this.journal!.log.end + 1;
       this.changeHistory({ id, previousId: this.parts.context.replication.id, previousEnd });
-      // The replicas must learn the new name.
+      // Disconnect the replicas, so that they learn the new ID.
       this.primary.closeAll();
     });
   }

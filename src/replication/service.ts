@@ -135,7 +135,7 @@ class ThreadReplication implements Replication {
   levelNow(ofFiles: boolean): { files: number; replicas: number } {
     const { context } = this.parts;
     const { commitPoint } = context;
-    // A write that is not committed may not be in the log yet, and nobody has confirmed it.
+    // An uncommitted write may not be in the log yet, and no replica has confirmed it.
     if (commitPoint !== null && !commitPoint.isCommitted(commitPoint.tail))
       return { files: 0, replicas: 0 };
     const end = context.replicationStatus.get("log_changed");

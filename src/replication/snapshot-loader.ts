@@ -57,8 +57,8 @@ export class SnapshotLoader {
     const isDiskless = isBeside || way === "flushdb" || (way === "on-empty-db" && this.isEmpty);
     this.file = isDiskless ? null : new ReceivedFile(parts);
     this.staged = isBeside ? store.databases.map((db) => db.staged()) : [];
-    // Redis serves only data of the same history meanwhile. A member of a quorum must stay able to
-    // change its role, however slowly the snapshot comes.
+    // Redis serves reads during the load only if the old data has the same history. A member of a
+    // quorum must stay able to change its role, however slowly the snapshot comes.
     this.reason = isBeside && (id === replication.id || groups !== null) ? ASYNC_LOADING : LOADING;
     this.loader = new RdbLoader(store, {
       auxField: (name, value) => {
@@ -196,7 +196,7 @@ export class SnapshotLoader {
     return null;
   }
 
-  /** Clients may watch or wait for keys that have arrived. */
+  /** Notifies the clients that watch, or are blocked on, keys that have just been loaded. */
   private tellClients(): void {
     const { context, dispatcher } = this.parts;
     const { store } = context;

@@ -1,8 +1,8 @@
 /**
- * Tells when a replica has read what its socket holds. After a stall, mail and timers get their
- * turn before the socket does, and the primary may have died meanwhile. Its last writes are then
- * lost if the replica drops the link, and also if it sends anything: the primary's kernel answers
- * with a reset, and discards what it has yet to send.
+ * Detects when a replica has emptied its socket. After a stall, mail and timers get their turn
+ * before the socket does, and the primary may have died meanwhile. The primary's last writes are
+ * then lost if the replica drops the link, and also if it sends anything: the primary's kernel
+ * answers with a reset, and discards its unsent data.
  */
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 
@@ -28,7 +28,7 @@ export class SocketDrain {
     this.lastBytes = bytes;
   }
 
-  /** The last read of a plain socket has emptied it. */
+  /** True if the last read emptied the socket. Valid only without TLS. */
   get wasLastShort(): boolean {
     return this.lastBytes < BACKLOG_BYTES;
   }

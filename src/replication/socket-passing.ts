@@ -30,7 +30,7 @@ const REPLICA: Topic<Numbered, null> = { name: "replica" };
 export class SocketSender {
   private readonly journal: RpcClient;
   private pipe: HandlePipe | null = null;
-  /** Sends that wait for the pipe, which is being opened while there are any. */
+  /** Sends that wait for the pipe. The list is not empty exactly while the pipe is being opened. */
   private readonly early: ((pipe: HandlePipe | null) => void)[] = [];
   private sent = 0;
 

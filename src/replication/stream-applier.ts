@@ -25,7 +25,7 @@ type Piece = { bytes: Uint8Array; view: DataView; end: number; run: number; logg
 export class StreamApplier {
   /** Received and not run yet. */
   waitingBytes = 0;
-  /** The last turn stopped at a lock. */
+  /** The last turn stopped because a lock was not available. */
   isStuck = false;
   /** Called when more commands have been applied and passed to the file. */
   advanced: () => void = () => {};
@@ -39,7 +39,10 @@ export class StreamApplier {
   /** Index of the first piece that is not fully applied. */
   private next = 0;
   private logged = 0;
-  /** The session's database, except while local writes are filed ahead of the last command. */
+  /**
+   * The stream's selected database. It equals the session's, except while the last command waits
+   * for local writes to be filed.
+   */
   private appliedDatabase: number;
   /** The last command has run, but stays out of the log until earlier local writes are filed. */
   private awaitsOwnWrites = false;
@@ -87,7 +90,10 @@ export class StreamApplier {
     });
   }
 
-  /** Only a new snapshot can tell whether the primary has an item that a guessed filter refuses. */
+  /**
+   * Objects if a filter with guessed parameters has refused an item. Only a new snapshot can tell
+   * whether the primary has that item.
+   */
   private objection(): string {
     const guesses = this.session.filterGuesses!;
     if (guesses.lostItems === 0) return "";
@@ -149,7 +155,7 @@ export class StreamApplier {
     return (this.state === "running" || this.state === "scheduled") && !this.isFileFailing;
   }
 
-  /** Calls back once everything received so far has run, or never will; at once if it has. */
+  /** Calls back once everything received so far has run or never will, which may be immediately. */
   whenApplied(done: () => void): void {
     if (this.isBusy) this.waits.push({ bytes: this.receivedBytes, done });
     else done();
@@ -212,7 +218,7 @@ export class StreamApplier {
       status.set("level_at", status.get("primary_heard_at"));
   }
 
-  /** Changes by this thread, and by others on its behalf. */
+  /** The number of changes made by this thread, and by helper threads on its behalf. */
   private get dirty(): number {
     return this.parts.context.stats.own(DIRTY) + this.parts.replay.helpersChanges;
   }
@@ -246,8 +252,9 @@ export class StreamApplier {
   }
 
   /**
-   * An open transaction is held twice, as received and as queued, and its data needs room too. The
-   * script that wrote it needed less. If it does not fit the container, a full sync replaces it.
+   * An open transaction is held twice, as received and as queued, and its data needs room too. A
+   * script that produced the transaction on the primary needed less memory. If the transaction does
+   * not fit in the container, the replica falls back on a full sync.
    */
   private hasRoomFor(bytes: number): boolean {
     const { queueSize } = this.session.transaction;
@@ -255,7 +262,10 @@ export class StreamApplier {
     return queueSize < LARGE_BYTES || budget.reserve(2 * bytes, queueSize);
   }
 
-  /** The log must have every command that has run, so that the note precedes only later ones. */
+  /**
+   * Adopts the configured defaults for new filters. Logs the applied commands first, so that the
+   * note of the defaults precedes only later commands.
+   */
   private takeDefaults(): void {
     const { config } = this.parts.context;
     if (this.defaults?.generation !== config.generation) {

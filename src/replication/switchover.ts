@@ -1,7 +1,7 @@
 /**
- * FAILOVER without a quorum, on the primary. Writes wait; once a replica has them all, this server
- * follows it and says `PSYNC … FAILOVER`, which promotes it. If that fails, this server leads
- * again.
+ * FAILOVER without a quorum, on the primary. The primary pauses writes. Once a replica has caught
+ * up, this server follows that replica and sends `PSYNC … FAILOVER`, which promotes the replica. If
+ * the promotion fails, this server becomes the primary again.
  */
 
 import { verify } from "../base/assert.ts";
@@ -58,7 +58,7 @@ export class Switchover {
     return null;
   }
 
-  /** A replica that may be the target, and has every write. */
+  /** Finds a replica that qualifies as the target and has every write. */
   private levelReplica({ offset, order: { to } }: Attempt): Replica | undefined {
     const { onlineReplicas, progress } = this.host.primary;
     return onlineReplicas.find(

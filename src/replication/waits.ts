@@ -30,7 +30,7 @@ type Waiter = {
   readonly reached: () => void;
 };
 
-/** Replicas that have the log up to an offset. */
+/** Counts the online replicas that have the log up to an offset. */
 export function countReplicas(context: ThreadContext, offset: number, ofFiles: boolean): number {
   const { replication, replicationStatus: status } = context;
   let count = 0;
@@ -90,7 +90,7 @@ export class Waits {
 
   private ask(waiter: Waiter): () => void {
     const { replicationStatus, thread } = this.context;
-    // In this order, since the request may be answered at once.
+    // Ask to be woken first, since the request may be answered immediately.
     replicationStatus.waitRequests.wantRing(thread);
     waiter.request = replicationStatus.waitRequests.ask();
     this.asking.add(waiter);
@@ -121,14 +121,17 @@ export class Waits {
 export type WaitersHost = {
   /** Calls back with the offset after all changes so far. */
   offset(found: (offset: number) => void): void;
-  /** Within that call, the same offset without the PINGs and GETACKs after the last change. */
+  /**
+   * Valid within the callback of `offset`: the same offset, less the PINGs and GETACKs that follow
+   * the last change.
+   */
   changedEnd(): number;
   askAll(): void;
   readonly progress: Progress;
   readonly wake: (thread: number) => void;
 };
 
-/** The part that runs on the journal's thread. */
+/** The part of WAIT and WAITAOF that runs on the journal's thread. */
 export class Waiters {
   private readonly context: ThreadContext;
   private readonly host: WaitersHost;

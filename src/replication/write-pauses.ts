@@ -1,6 +1,6 @@
 /**
- * The pauses in which a member's main thread makes clients' writes wait, such as for a failover or
- * for a first follower. They may overlap: the threads are told the latest deadline among them.
+ * Pauses of client writes that a member's main thread orders, such as during a failover or until
+ * the first follower connects. Pauses may overlap, so the threads are told the latest deadline.
  */
 import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 

@@ -28,7 +28,9 @@ import { Sieve } from "./sieve.ts";
 
 /** Bytes of the snapshot, or of the log, that make one frame: well under a millisecond of work. */
 const FRAME_BYTES = 1 << 15;
-/** Bytes of the log that one turn sifts, so that a replica far behind does not stall clients. */
+/**
+ * The limit on log bytes sifted in one turn, so that a replica far behind does not stall clients.
+ */
 const TURN_BYTES = 1 << 20;
 const HEARTBEAT_MS = 1000;
 
@@ -88,7 +90,7 @@ export class Feed implements LogReader, Downstream {
     return this.filter.kind === "prefixes" ? "scope" : "slots";
   }
 
-  /** A shutdown waits for the copy of a scope, and abandons the move of a slot. */
+  /** A shutdown waits for the copy of a scope, but abandons a slot migration immediately. */
   private get isCopyGivenUp(): boolean {
     return this.kind === "scope" ? this.source.hasGivenUpSyncs : this.parts.context.isFrozen;
   }
@@ -178,7 +180,7 @@ export class Feed implements LogReader, Downstream {
     else if (takenNames === null) return;
     for (const library of this.parts.context.services.functions.libraries()) {
       if (namesOf(library).some((name) => takenNames?.has(name))) continue;
-      // A later copy over this link must not bring it again.
+      // A later copy over this link must not send the library again.
       for (const name of namesOf(library)) takenNames?.add(name);
       // No REPLACE: a client of the replica may have taken the name since.
       commands.raw(requestBytes(["FUNCTION", "LOAD", library.text]));
@@ -310,7 +312,7 @@ export class Feed implements LogReader, Downstream {
     this.source.progress.remove(this);
     this.journal.log.remove(this);
     this.client.destroy();
-    // A snapshot that waits for the link must learn that it is over.
+    // Wake a snapshot job that waits for the link to drain, so that it sees the close.
     this.drained();
   }
 }

@@ -40,7 +40,7 @@ export type { Position };
 
 export type Subscription = {
   readonly filter: Filter;
-  /** What the source calls this replica. */
+  /** The name by which the source knows this replica. */
   readonly name: string;
   /** The position of the replica's keys; null if it needs a copy. */
   readonly from: Position | null;
@@ -49,13 +49,16 @@ export type Subscription = {
    * copy.
    */
   readonly runsFlushes?: boolean;
-  /** For slots: `namesOf` the replica's libraries. A copy skips libraries that clash with them. */
+  /**
+   * For slots: the names (see `namesOf`) that the replica's libraries use. A copy skips libraries
+   * that clash with these names.
+   */
   readonly takenNames?: readonly string[];
   /** The replica has search indexes, which a copy must replace even if the source never had any. */
   readonly hasIndexes?: boolean;
 };
 
-/** The names that no other library of a server may have. */
+/** Returns the names that a library reserves on a server: its own and those of its functions. */
 export function namesOf({ functions, name }: LibraryInfo): string[] {
   return [name, ...functions.map((one) => `${one.name.toLowerCase()}()`)];
 }

@@ -2,7 +2,7 @@
  * Follows some keys of another server. It runs the source's commands as a client would, so this
  * server's own file and replicas get them too. After a lost link it first applies the frames that
  * have arrived, then asks for the rest. A copy that replaces an older one is held in memory until
- * it is whole, so that the loss of the source cannot leave this server with neither.
+ * it is whole, so that the loss of the source cannot leave this server with neither copy.
  */
 
 import type { Done } from "../../env/files/disk.ts";
@@ -46,13 +46,19 @@ export type FollowPlan = Subscription & {
   keepCopy?(copy: WholeCopy, done: Done): void;
   /** Called before the old keys are deleted to make room for a copy. */
   beforeDrop?(goOn: () => void): void;
-  /** `position` has changed, and with `hasChanged` the keys too. It is not acknowledged yet. */
+  /**
+   * `position` has changed; if `hasChanged`, so have the keys. The position is not acknowledged
+   * yet.
+   */
   advanced?(hasChanged: boolean): void;
-  /** After `advanced`: a FLUSHALL has run, or a copy is whole. Acknowledged only after `saved`. */
+  /**
+   * Called after `advanced` if a FLUSHALL has run or a copy is complete. The replica acknowledges
+   * the change only after `saved` is called.
+   */
   replaced?(saved: () => void): void;
   /** The replica has everything the source had when the link opened. `min-sync-replicas` only. */
   caughtUp?(): void;
-  /** Calls back once the changes so far may be acknowledged, or with the reason why not. */
+  /** Calls back once the changes so far may be acknowledged, or with the error that prevents it. */
   whenKept?(done: Done): void;
 };
 
@@ -75,9 +81,9 @@ export class FilteredReplica {
   private readonly dialer: PeerDialer;
   private stopConnecting: (() => void) | null = null;
   private readonly frames: Frame[] = [];
-  /** The frames of a copy that is not whole yet; null unless one is being held back. */
+  /** The frames of an incomplete copy that is held in memory; null if there is no such copy. */
   private staged: Frame[] | null = null;
-  /** The copies that were held back, by their first frame. */
+  /** The complete copies that were held in memory, keyed by their first frame. */
   private readonly wholeCopies: WeakMap<Frame, WholeCopy> = new WeakMap();
   private waitingBytes = 0;
   /** Bytes of the first frame that have run. */
@@ -86,12 +92,12 @@ export class FilteredReplica {
   private flush: "none" | "in this frame" | "before position" = "none";
   /** The offset before each change that `replaced` has yet to save; -1 for a copy. */
   private readonly unsaved: number[] = [];
-  /** The last turn stopped at a lock or a rendezvous. */
+  /** The last turn had to stop for a lock or a rendezvous. */
   private isStuck = false;
   /** Retries the stuck turn. Only the first call has an effect. */
   private retry: (() => void) | null = null;
   private waiters: { readonly offset: number; readonly done: () => void }[] = [];
-  /** Frames that have ever been queued. */
+  /** The total number of frames queued so far. */
   private queued = 0;
   /** Pending `whenRun` callbacks, each with the value of `queued` at the time of the call. */
   private readonly runWaits: { readonly queued: number; readonly done: () => void }[] = [];
@@ -164,7 +170,7 @@ export class FilteredReplica {
 
   /** Calls back once all data that has reached this machine is applied. */
   whenApplied(done: () => void): void {
-    // Empty the queue first: a long one pauses the link.
+    // Empty the queue first, since a long queue pauses the link.
     this.whenRun(() => this.whenRead(() => this.whenRun(done)));
   }
 
@@ -274,7 +280,9 @@ export class FilteredReplica {
     else plan.whenKept(send);
   }
 
-  /** A copy that is still being applied counts too: it will be whole before the next one begins. */
+  /**
+   * A copy that is still being applied counts too, since it completes before the next copy begins.
+   */
   private get hasOldCopy(): boolean {
     const { frames, plan } = this;
     if (plan.hasOldCopy === undefined) return false;
@@ -283,7 +291,7 @@ export class FilteredReplica {
 
   private received(frame: Frame): void {
     if (frame.kind === "at") {
-      // A copy names its history last, but replaces no old keys before that.
+      // A copy names its history only in its last frame, but no old keys are replaced until then.
       if (isOtherHistory(this.plan.endpoint, frame.position.id)) {
         this.lost(NOT_ELECTED);
         return;
@@ -329,7 +337,7 @@ export class FilteredReplica {
     const isStuck = !this.runFrames();
     const { problem } = this.applier;
     if (problem !== "") {
-      // A frame has run in part, so only a new copy can help.
+      // A frame was only partly applied, so the replica needs a new copy.
       this.applier.release();
       this.applier = this.newApplier();
       [this.position, this.ranBytes, this.waitingBytes, frames.length] = [null, 0, 0, 0];

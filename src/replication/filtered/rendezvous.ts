@@ -57,7 +57,10 @@ export class Rendezvous {
     return false;
   }
 
-  /** The streams at this offset or likely to reach it soon: excludes any not yet past `aloneAt`. */
+  /**
+   * Returns the streams that are at this offset or likely to reach it soon. Excludes streams that
+   * have not yet passed `aloneAt`.
+   */
   private expectedAt(offset: number): Rendezvous[] {
     const id = this.stream.position()?.id;
     return this.stream.all().filter(({ aloneAt, stop, stream }) => {

@@ -17,7 +17,7 @@ const STAR = 42;
 const MULTI: Uint8Array = requestBytes(["MULTI"]);
 
 export class Sieve {
-  /** The log is sifted up to here, which is never within a transaction. */
+  /** The offset up to which the log is sifted. It never lies within a transaction. */
   offset: number;
   database: number;
   /** A command after `offset` that a filtered replica cannot run; "" while there is none. */
@@ -34,7 +34,7 @@ export class Sieve {
   /** Offset of the first byte of the input, and the index of the next one to read. */
   private inputOffset: number;
   private at = 0;
-  /** Output bytes that come from the log before `offset`. */
+  /** The number of output bytes that stem from log entries before `offset`. */
   private wholeBytes = 0;
   private inputDatabase: number;
   private outputDatabase = -1;
@@ -128,7 +128,8 @@ export class Sieve {
       if (this.transaction === "sent") this.pass(start);
       this.transaction = "none";
     } else if (command.spec.writes === "all keys") this.decideOnDatabases(name, start);
-    // Only a copy brings the indexes of slots. FT._RESTORE is about slots that arrive here.
+    // The indexes of slots travel only in a copy, so a search command forces a new one. FT._RESTORE
+    // is exempt: it concerns slots that this server imports.
     else if (this.isOfSlots && command.spec.group === "search" && name !== "ft._restore")
       this.obstacle = name;
     else if (this.takesKeyless && name !== "ping" && name !== "replconf") this.pass(start);

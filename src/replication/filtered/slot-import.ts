@@ -1,4 +1,7 @@
-/** The keys of a slot migration, on the thread that keeps the journal. The main thread leads it. */
+/**
+ * Imports the keys of a slot migration, on the thread that keeps the journal. The main thread
+ * directs the migration.
+ */
 
 import type { SlotRange } from "../../base/slot-ranges.ts";
 import type { Endpoint } from "../../env/network.ts";
@@ -18,7 +21,9 @@ export type ImportOrder =
       readonly ranges: readonly SlotRange[];
       readonly name: string;
     }
-  /** Answered when this server, its file and its replicas have the source's log up to here. */
+  /**
+   * Answered when this server, its file and its replicas have reached `offset` of the source's log.
+   */
   | {
       readonly kind: "reach";
       readonly id: string;
@@ -31,8 +36,8 @@ export type ImportOrder =
 export type ImportError = { readonly code: "OOM" | "ERR"; readonly text: string };
 
 /**
- * One order at a time, except "stop". It fails unless the nodes in `replicas` are online. The
- * answer is what went wrong, or null.
+ * Only one order may be pending, except for "stop". An order fails unless the nodes in `replicas`
+ * are online. The answer is the error, or null.
  */
 export const IMPORT: Topic<
   ImportOrder & { readonly replicas?: readonly string[] },
@@ -146,7 +151,7 @@ export class SlotImport {
   private problemOfCopy(replica: FilteredReplica, id: string): string | null {
     const { isFrozen, store } = this.parts.context;
     if (Atomics.load(store.control, H_FLUSHES) !== this.flushes) return "this node was flushed";
-    // The last snapshot has begun without the keys.
+    // The shutdown's final snapshot has begun without the imported keys.
     if (isFrozen) return "this node is shutting down";
     return replica.position?.id === id ? null : "the source's data was replaced";
   }

@@ -6,8 +6,9 @@
  *
  *   #ZH-COPY <generation> <offset> <bytes of the commands> [!]<prefixes>
  *
- * The prefixes, in hex and with commas, say which keys it replaces, since `scopes` may have changed
- * by then. With "!" those are the keys outside them.
+ * The prefixes, in hex and separated by commas, select the keys that the copy replaces, since
+ * `scopes` may have changed by the next startup. With "!", the copy replaces the keys outside the
+ * prefixes.
  */
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
@@ -121,8 +122,8 @@ export class CopyFile {
   }
 
   /**
-   * Call when the scope is complete and its note says so. Removes the file once that is durable: in
-   * the append-only file or, without one, when `isInSnapshot` returns true.
+   * Call when the scope is complete and its note says so. Removes the file once the scope is
+   * durable: in the append-only file or, without one, when `isInSnapshot` returns true.
    */
   release(isInSnapshot: () => boolean): void {
     const { after, context, disk } = this.files;
@@ -141,7 +142,10 @@ export class CopyFile {
     if (this.exists) after(REMOVE_RETRY_MS, poll);
   }
 
-  /** Runs the commands, once `drop` has made room. `done` gets null if the keys are not whole. */
+  /**
+   * Runs the file's commands after `drop` has deleted the old keys. `done` gets null if the copy
+   * could not be completed.
+   */
   apply(
     drop: (dropped: Done, filter: PrefixFilter | null) => void,
     done: (position: Position | null) => void,

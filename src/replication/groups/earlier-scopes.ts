@@ -1,7 +1,7 @@
 /**
- * What a member holds of the groups that it had before a prefix was added to `scopes` or removed.
- * The keys of a new group, and those outside all scopes, have no history yet, so elections rank
- * them by these parts until the group has a note of its own (see quorum/scope-change.ts).
+ * The parts of a member's data that belong to the groups from before a change of `scopes`. The keys
+ * of a new group, and the keys outside all scopes, have no history yet, so elections rank them by
+ * these parts until the group has a note of its own (see quorum/scope-change.ts).
  */
 import type { Done } from "../../env/files/disk.ts";
 import type { Endpoint } from "../../env/network.ts";
@@ -16,9 +16,14 @@ import { compareRanks, NOTHING, type Position } from "../rank.ts";
 import { CopyFile } from "./copy-file.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
 
-/** `isRetired`: a new group may have changed its keys, so it is neither served nor replaced. */
+/**
+ * `isRetired` means that a new group may have changed the part's keys, so the part is neither
+ * served nor replaced.
+ */
 export type Part = Position & { readonly isRetired: boolean };
-/** Keyed by `OUTSIDE` or by an earlier scope's key, even if this member has no copy of it. */
+/**
+ * Keyed by `OUTSIDE` or by an earlier scope's key, even if this member has no copy of that scope.
+ */
 export type Parts = Readonly<Record<string, Part>>;
 
 /** Replaces this member's copy of a removed scope by a better one. */
@@ -37,7 +42,10 @@ export type EarlierHost = {
   noteGroup(key: string, note: GroupNote | null): void;
 };
 
-/** The part of the keys outside all scopes, whose generations go on across changes. */
+/**
+ * The part that holds the keys outside all scopes. Its generations continue across changes of
+ * `scopes`.
+ */
 export const OUTSIDE = "outside";
 /** The key of the note of an undivided dataset: `keyOf("")`, without loading `node:crypto`. */
 export const WHOLE_KEY: string = "e3b0c44298fc1c14";
@@ -47,7 +55,7 @@ const RETIRED = "old";
  * Prefixes the key of a note that only marks a group as not new. It may be the group's only note.
  */
 const KNOWN = "has";
-/** Like `KNOWN`, but the group is still ranked by the earlier ones. */
+/** Like `KNOWN`, but the earlier groups still determine the group's rank. */
 const PENDING = "new";
 const MARKS = new RegExp(`^(${RETIRED}|${KNOWN}|${PENDING})+`);
 const EMPTY_NOTE: GroupNote = { generation: 0, extent: 0 };
@@ -79,7 +87,7 @@ function partOf(noteKey: string): string {
 export class EarlierScopes {
   private readonly files: JournalDeps;
   private readonly host: EarlierHost;
-  /** By the key of their notes. */
+  /** The positions of the earlier groups, by note key. */
   private readonly earlier: Map<string, Position> = new Map();
   /** The keys of the new groups that have no note yet. */
   private readonly unnoted: Set<string> = new Set();
@@ -126,7 +134,9 @@ export class EarlierScopes {
     }
   }
 
-  /** Finishing a copy that the previous process began. This counts as loading. */
+  /**
+   * True while a copy that the previous process began is being finished. This counts as loading.
+   */
   get isRecovering(): boolean {
     return this.recoveries > 0;
   }
@@ -157,7 +167,10 @@ export class EarlierScopes {
     this.copyFileOf(key).release(this.host.snapshots.outdated(saved));
   }
 
-  /** The parts that rank the group with this note key; undefined if they do not rank it. */
+  /**
+   * Returns the parts that determine the rank of the group with this note key; undefined if the
+   * group is not ranked by parts.
+   */
   partsFor(key: string): Parts | undefined {
     if (this.earlier.size === 0 || !this.unnoted.has(key) || this.isRecovering) return undefined;
     const parts: Record<string, Part> = {};
@@ -178,7 +191,9 @@ export class EarlierScopes {
     return [...this.earlier.keys()].some((key) => !isRetired(key));
   }
 
-  /** The order is repeated until the part has its position. */
+  /**
+   * Starts a fetch, unless it is running. The order is repeated until the part reaches `position`.
+   */
   fetch(order: Fetch): void {
     const { files, host, running } = this;
     if (running !== null && JSON.stringify(running.order) !== JSON.stringify(order))

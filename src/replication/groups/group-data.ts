@@ -1,6 +1,6 @@
 /**
- * The data behind the groups of a quorum, on the thread that keeps the journal: carries out what
- * the elections decide, one order after another, and says how far each group's data goes.
+ * The data behind the groups of a quorum, on the thread that keeps the journal: carries out the
+ * orders that result from elections, one at a time, and reports the position of each group's data.
  */
 
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
@@ -34,7 +34,7 @@ export type DataOrder =
   | { readonly kind: "close" }
   /** Stops following and deletes the group's keys. */
   | { readonly kind: "drop" }
-  /** Neither changes anything. "settle" answers once every write in flight is in the log. */
+  /** Neither order changes anything. "settle" answers once every write in flight is in the log. */
   | { readonly kind: "look" | "settle" }
   /** Like "look", but answers once the data is durable here, or with `isUnsafe`. */
   | { readonly kind: "secure" }
@@ -43,7 +43,7 @@ export type DataOrder =
   | Fetch;
 
 export type Holding = Position & {
-  /** Null unless the data leads. */
+  /** Null unless this member leads the group. */
   readonly origin: Origin | null;
   /** A copy has replaced some of the keys and is not finished. */
   readonly isTorn: boolean;
@@ -65,12 +65,12 @@ export type Holding = Position & {
   readonly isUnsafe?: boolean;
 };
 
-/** While a dataset is being loaded, or a stream is held up, the position does not rank the data. */
+/** The position is not a valid rank while a dataset is being loaded or a stream is held up. */
 export type Report = Holding & {
   readonly state: "loading" | "held up" | "ready";
   /** The member has keys, of any group. */
   readonly hasKeys: boolean;
-  /** After a change of the prefixes, these rank the data. */
+  /** After a change of the prefixes, these parts determine the rank of the data. */
   readonly earlier: Parts | undefined;
 };
 
@@ -82,7 +82,7 @@ export const GROUP_DATA: Topic<{ readonly group: number; readonly order: DataOrd
 export type GroupStream = {
   /** The key of the group's note in the files. */
   readonly key: string;
-  /** The files are loaded, and had these notes. */
+  /** Called once the files are loaded, with the notes that they held. */
   restore(notes: ReadonlyMap<string, GroupNote>): void;
   holding(): Holding;
   /** The stream has received more than `holding` reports, and cannot apply it yet. */

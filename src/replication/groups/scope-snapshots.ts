@@ -1,6 +1,6 @@
 /**
  * With save points, an ordinary replica updates its snapshot right after a FLUSHALL or a full sync.
- * This does the same for followed scopes, which receive neither in that form.
+ * This class does the same for followed scopes, which receive filtered flushes and copies instead.
  */
 import type { Journal } from "../../journal/log/journal.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
@@ -16,7 +16,9 @@ export class ScopeSnapshots {
   private isDue = false;
   /** A snapshot is about to be written or begun. */
   private isPreparing = false;
-  /** Counts calls of `outdated`. `waiting` holds the callbacks of those not yet in a snapshot. */
+  /**
+   * Counts calls of `outdated`. `waiting` holds the callbacks of changes that are not saved yet.
+   */
   private changes = 0;
   private readonly waiting: (() => void)[] = [];
   /** The number of changes known to be in the snapshot on disk. */
@@ -56,7 +58,7 @@ export class ScopeSnapshots {
     const { context, locked, soon } = this.files;
     const { config, replication } = context;
     if (config.text("save") === "" || config.text("dbfilename") === "") this.isDue = false;
-    // A copy stays partial while its scope has no owner, which must not hold up other scopes.
+    // A copy stays partial while its scope has no owner, and other scopes must not wait for it.
     if (!this.isDue || replication.tornGroups.length > 0) {
       this.release(changes);
       return;

@@ -1,7 +1,7 @@
 /**
  * The keys of one group on a member with scopes: written here, or followed by a filtered replica.
  * Offsets are those of the owner's log. An owner serves only followers that name its generation,
- * and closes their links before it follows anybody, so followed changes are never passed on.
+ * and closes their links before it follows another member, so followed changes are never passed on.
  */
 
 import { verify } from "../../base/assert.ts";
@@ -46,8 +46,8 @@ export type ScopeParts = {
 };
 
 /**
- * `at` is null while a copy has replaced only some of the keys. After a restart it has no id, and
- * the keys may be a little further.
+ * `at` is null while a copy has replaced only some of the keys. After a restart `at` has no ID, and
+ * the keys may be slightly ahead of its offset.
  */
 type Kept = { readonly generation: number; readonly at: LogPosition | null };
 
@@ -235,7 +235,8 @@ export class ScopeStream implements GroupStream {
 
   /**
    * Writes to other scopes advance this scope's offset, here and on its followers. If no successor
-   * appears, that must stop, or every voter would find the candidate's offset out of date.
+   * appears, the offset must stop advancing, or every voter would find the candidate's offset out
+   * of date.
    */
   private restLater(): void {
     const { changed, copies, files } = this.parts;
@@ -248,7 +249,10 @@ export class ScopeStream implements GroupStream {
     );
   }
 
-  /** Reads stop, then waiting clients are closed, and only then may the commit point move on. */
+  /**
+   * The order matters: stop reads, close the waiting clients, and only then release the commit
+   * point.
+   */
   private endTerm(): void {
     if (this.term === null) return;
     this.syncState = "idle";
@@ -364,13 +368,16 @@ export class ScopeStream implements GroupStream {
     this.parts.changed();
   }
 
-  /** What this member acknowledges must be in its file, with a position that elections can rank. */
+  /**
+   * Writes the changes to the file before this member acknowledges them, with a position that
+   * elections can rank.
+   */
   private whenKept(done: Done): void {
     if (this.position.generation !== this.notedGeneration) this.note();
     this.parts.journal().whenWritten(done);
   }
 
-  /** Keeps the old copy, unless the owner is known to have all of it. */
+  /** Sets the old copy aside, unless the owner is known to have all of its data. */
   private setAside({ base, start }: Origin, done: () => void): void {
     const { files, filter, prefix } = this.parts;
     const { generation, offset } = this.position;
@@ -383,12 +390,12 @@ export class ScopeStream implements GroupStream {
     else setKeysAside(files, prefix, choiceOf(filter), done);
   }
 
-  /** Where the data is in the new owner's log. */
+  /** Returns the position in the new owner's log that matches the local data. */
   private resumption({ base, id, isFinal, start }: Origin): LogPosition | null {
     const { at, generation } = this.before;
     if (at === null) return null;
     if (generation === 0 || generation !== base.generation || at.id === "") return NOWHERE;
-    // The same owner, elected again.
+    // The same owner was elected again.
     if (at.id === id) return at;
     const isLevel = isFinal ? at.offset >= base.offset : at.offset === base.offset;
     return isLevel ? { id, offset: start.offset, database: 0 } : NOWHERE;

@@ -78,8 +78,9 @@ export function openScopeStreams(
 }
 
 /**
- * For WAIT, a member has reached an offset when it has done so in every group owned here. Without a
- * lease nothing counts, since the follower may have voted for a member that lacks the write.
+ * For WAIT, a member has reached an offset once it has acknowledged that offset in every group that
+ * this server owns. Without a lease nothing counts, since the follower may have voted for a member
+ * that lacks the write.
  */
 function showAcknowledged(
   { context }: JournalDeps,

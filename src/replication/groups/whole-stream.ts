@@ -1,8 +1,9 @@
 /**
  * The one group of a quorum without scopes: the whole dataset, replicated by PSYNC. The data
- * belongs to a primary's generation once it is in that primary's history and has all that the
- * primary began with. The id alone is not enough: a partial resync renames the history before it
- * brings the missing bytes, and such a member must not outvote one that has them.
+ * belongs to a primary's generation once it is in that primary's history and includes everything
+ * that the primary had when elected. The ID alone is not enough: a partial resync renames the
+ * history before it brings the missing bytes, and a member in that state must not outrank a member
+ * that has the bytes.
  */
 
 import { assert, verify } from "../../base/assert.ts";
@@ -117,7 +118,7 @@ export class WholeStream implements GroupStream {
     done();
   }
 
-  /** The data may have joined the origin's history. */
+  /** Called when the data may have joined the origin's history. */
   linked(): void {
     this.rankWatch.allowFall("history changed");
     const { origin } = this;
@@ -142,7 +143,7 @@ export class WholeStream implements GroupStream {
     const { generation, next } = this.note;
     const offset = this.host.rankedOffset();
     const hasNext = next !== undefined && offset >= next.offset;
-    // The primary names the next generation.
+    // The next generation comes from the primary, so it may be lower than ours.
     if (hasNext && next.generation < generation) this.rankWatch.allowFall("position received");
     return { generation: hasNext ? next.generation : generation, offset };
   }

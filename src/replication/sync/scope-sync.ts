@@ -35,7 +35,8 @@ export class ScopeSync {
     let fewest = Number.POSITIVE_INFINITY;
     for (const [group, scope] of this.scopes.entries()) {
       scope.countFollowers();
-      // A scope that has just been given up takes no writes, and must not stop those of the others.
+      // A scope that this member has just given up takes no writes, and must not block writes to
+      // the other scopes.
       if (scope.syncState === "serving" && groups!.isOwn(group))
         fewest = Math.min(fewest, scope.term!.good);
     }

@@ -1,10 +1,10 @@
 /**
- * `min-sync-replicas` for one scope, from this member's election until it closes the scope: how far
- * the other members have confirmed the log.
+ * `min-sync-replicas` for one scope, from this member's election until it closes the scope. Tracks
+ * how far the other members have confirmed the log.
  *
- * The term serves once enough of them have all that it began with. From then on it holds the commit
- * point back. A member has one commit point, so each of its terms must confirm the writes of all;
- * for another scope's write, followers acknowledge an empty frame.
+ * The term starts serving once enough members have reached its start offset. From then on it limits
+ * the commit point. A member has a single commit point, so each of its terms must also confirm the
+ * writes to other scopes. For such a write, followers acknowledge an empty frame.
  */
 
 import type { Journal } from "../../journal/log/journal.ts";
@@ -25,7 +25,7 @@ export type ScopeTermParts = {
 export class ScopeTerm {
   /** Enough members have the scope up to this offset. */
   confirmed = -1;
-  /** Members that count, and answer in time. */
+  /** The number of members that count toward the term and keep up with it. */
   good = 0;
   private readonly parts: ScopeTermParts;
   private readonly start: number;

@@ -56,17 +56,17 @@ export class SyncReplicas {
     return this.good;
   }
 
-  /** Some replica that counts acknowledges only when it is asked to. */
+  /** True if a replica that counts acknowledges only on request. */
   get mustAsk(): boolean {
     if (!this.parts.context.syncGuard.isOn || this.isElected) return false;
     for (const { options } of this.replicas.values()) if (options.syncId === "") return true;
     return false;
   }
 
-  /** A term begins at an offset; 0 ends the last one. */
+  /** Begins a term at offset `start`. Term 0 ends the current term. */
   setTerm(term: number, start: number): void {
     const { replicationStatus: status } = this.parts.context;
-    // Other threads read the term first.
+    // Other threads read the term before its start, so clear the term while the start changes.
     status.set("sync_term", 0);
     status.set("sync_term_start", start);
     status.set("sync_term", term);
@@ -85,7 +85,7 @@ export class SyncReplicas {
     return syncId === "" || syncTerm === this.term;
   }
 
-  /** The offset up to which writes are replicated. Only while the directive is set. */
+  /** The offset up to which writes are replicated. Valid only while the directive is set. */
   confirmedOffset(): number {
     const { needed, isOn } = this.parts.context.syncGuard;
     if (!isOn || (this.isElected && this.sets.length === 0)) return -1;

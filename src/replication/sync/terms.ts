@@ -1,6 +1,6 @@
 /**
- * The terms of `min-sync-replicas` on the thread that keeps the journal: the one that this node has
- * promised, whether its data is intact, and the sets of replicas that it proposes as a primary.
+ * The terms of `min-sync-replicas` on the thread that keeps the journal: the term that this node
+ * has promised, whether its data is intact, and the sets of replicas that it proposes as a primary.
  */
 
 import { verify } from "../../base/assert.ts";
@@ -94,7 +94,7 @@ export class Terms implements FollowerTerms {
     };
   }
 
-  /** In a quorum, the lease of the election group bounds this one. */
+  /** In a quorum, the election group's lease also limits the sync lease. */
   private serveUntil(end: LeaseEnd): void {
     storeLease(nodeLeases(this.parts.context.store.control.buffer), SYNC_LEASE, end);
   }
@@ -137,7 +137,7 @@ export class Terms implements FollowerTerms {
     this.data.forget();
   }
 
-  /** This server is about to write its own log. */
+  /** Called before this server starts writing its own log. */
   leaves(): void {
     this.intactFrom = this.isIntact ? 0 : Number.POSITIVE_INFINITY;
     this.data.leave();
@@ -151,7 +151,10 @@ export class Terms implements FollowerTerms {
     if (isSelf) this.begin(term, start);
   }
 
-  /** This primary's term begins at an offset; 0 ends it. Its replicas must hear of a new one. */
+  /**
+   * Begins this primary's term at offset `start`; term 0 ends the current term. For a new term,
+   * disconnects the replicas so that they learn of it.
+   */
   begin(term: number, start: number): void {
     const { primary } = this.host;
     this.question?.answer(null);

@@ -28,22 +28,25 @@ export type TermPromise = {
 
 export type SetQuestion = {
   readonly term: number;
-  /** The set in force, and how many sets of this term there have been. */
+  /** The set in force, and the number of sets that this term has had. */
   readonly current: SyncSet | null;
   readonly changes: number;
   readonly eligible: readonly string[];
 };
 
 /**
- * The node neither leads nor acknowledges in an earlier term from now on. The answer is null while
- * it loads data.
+ * Promises that the node will neither lead nor acknowledge in an earlier term. The answer is null
+ * while the node loads data.
  */
 export const SYNC_PROMISE: Topic<TermPromise, DataReport | null> = { name: "sync-promise" };
-/** Begins the promised term as its primary, or with 0 ends the last one. False if it cannot. */
+/**
+ * Begins the promised term with this node as primary; 0 ends the current term. Answers false if the
+ * term cannot begin.
+ */
 export const SYNC_BEGIN: Topic<number, boolean> = { name: "sync-begin" };
 /**
- * Answered once another set is better and has every committed write. From then on writes must
- * satisfy both, until the next question. Null if the question is outdated.
+ * Answered with a better set, once its members have every committed write. From then on writes must
+ * satisfy both the old and the new set, until the next question. Null if the question is outdated.
  */
 export const SYNC_NEXT_SET: Topic<SetQuestion, SyncSet | null> = { name: "sync-next-set" };
 /** The node is about to delete its data. */
