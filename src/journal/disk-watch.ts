@@ -1,7 +1,7 @@
 /**
  * Tells the main thread whether this thread's disk calls hang. A blocking call publishes a number
- * in shared memory while it lasts. Background calls are judged on this thread instead, because
- * during a long command, a finished call would look hung from outside.
+ * in shared memory while it runs. This thread times its background calls itself, because during a
+ * long command a finished call would look hung to another thread.
  */
 import type { Descriptors } from "../env/files/descriptors.ts";
 import { type Disk, type DiskFile, type Done, mapOpened } from "../env/files/disk.ts";
@@ -22,10 +22,12 @@ export class DiskWatch {
     this.thread = thread;
   }
 
-  /** On the journal's thread. `isAwaited`: the log cannot go on without the disk. */
+  /**
+   * Runs on the journal's thread. `isAwaited` means that the log cannot advance without the disk.
+   */
   tick(isAwaited: boolean, nowMs: number): void {
     const isWaiting = isAwaited && this.pending > 0;
-    // Only up to the last tick: the event loop has polled since then.
+    // Count only up to the previous tick, since the event loop is known to have polled after it.
     const waitedMs =
       isWaiting && this.waitingSinceMs >= 0 ? this.tickedMs - this.waitingSinceMs : 0;
     this.files.set("log_wait_ms", waitedMs);
@@ -109,7 +111,10 @@ export class DiskWatch {
       return this.end(call(...args));
     };
 
-  /** Some disks call back before they return, and `done` may then run for long. */
+  /**
+   * Some disks call back before the call returns. The blocking call counts as ended before `done`
+   * runs, since `done` may take a long time.
+   */
   private awaiting(done: Done): Done {
     this.pending++;
     return (error) => {

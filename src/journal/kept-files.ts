@@ -1,6 +1,6 @@
 /**
- * The folder `discarded` keeps dropped data for an operator to recover. Here are the files that a
- * start does not load in full: the torn end of the log, and a snapshot.
+ * The folder `discarded` keeps dropped data for an operator to recover. This module saves the files
+ * that startup does not load in full: the torn end of the log, and a snapshot.
  */
 import { UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import type { Done, OutputFile } from "../env/files/disk.ts";
@@ -28,7 +28,9 @@ export function setEndAside(parts: JournalDeps, path: string, from: number, done
   });
 }
 
-/** Keeps the snapshot under a name with its time, by a hard link where that can be made. */
+/**
+ * Keeps the snapshot under a timestamped name, as a hard link if possible and otherwise as a copy.
+ */
 export function keepSnapshot(
   parts: JournalDeps,
   done: (path: string, error: string | null) => void,
@@ -45,7 +47,7 @@ export function keepSnapshot(
   else copyAside(parts, path, 0, aside, (error) => done(aside, error));
 }
 
-/** Copies a file from offset `from` onward, and syncs the copy before it gets its name. */
+/** Copies a file from offset `from` onward. Syncs the copy before renaming it into place. */
 function copyAside(
   parts: JournalDeps,
   path: string,

@@ -101,7 +101,7 @@ export class FilePersistence implements Persistence {
     return cluster !== null || groups !== null;
   }
 
-  /** Where the log of the loaded files ends. */
+  /** The log offset at which the loaded files end. */
   private get loadedOffset(): number {
     return this.position?.offset ?? this.restored.offset ?? 0;
   }
@@ -215,7 +215,7 @@ export class FilePersistence implements Persistence {
     this.journals.sync(done);
   }
 
-  /** A full sync removes all data. The files stay as they are until `refilled`. */
+  /** Called when a full sync removes all data. The files stay as they are until `refilled`. */
   emptied(): void {
     this.isOutdated = false;
     this.parts.context.files.set("emptied", 1);
@@ -225,7 +225,7 @@ export class FilePersistence implements Persistence {
     this.showFiled();
   }
 
-  /** Restarts a log that has missed writes, since later ones would replay on the wrong data. */
+  /** Restarts a log that has missed writes, since later writes would replay on the wrong data. */
   outdated(): void {
     this.emptied();
     this.isOutdated = true;
@@ -296,7 +296,7 @@ export class FilePersistence implements Persistence {
         return;
       }
       if (empties) emptyStore(context);
-      // The log and the replicas must be told when a key expires, so the load drops none.
+      // The log and the replicas must be told when a key expires, so the load keeps expired keys.
       context.store.setApplying(this.producer.ring !== null || context.keepsKeys);
       this.snapshot.load(opened.file, atOnce, failed);
       this.producer.skipChanges();
@@ -327,7 +327,10 @@ export class FilePersistence implements Persistence {
     return this.savesPosition ? this.locate : null;
   }
 
-  /** Only the journal's thread knows the position of a snapshot. If true, the caller must ask it. */
+  /**
+   * True if the caller must ask the journal's thread to save, since only that thread knows the
+   * position of a snapshot.
+   */
   private savesElsewhere(): boolean {
     if (!this.savesPosition || this.locate !== null) return false;
     this.parts.context.files.set("saving_since", this.parts.unixSeconds());
@@ -360,7 +363,7 @@ export class FilePersistence implements Persistence {
       journal.tick();
       this.appendOnly.tick(journal);
     } else if (files.get("rewriting_since") === 0) {
-      // The last log may still be on its way to the disk.
+      // The previous log may still be being flushed to disk.
       if (isWanted && !this.journals.current?.file) this.beginLog(() => {});
       else if (!isWanted && files.get("rewrite_asked") !== 0) this.appendOnly.rewriteAlone();
     }

@@ -1,6 +1,7 @@
 /**
- * How far the data in the files of a cluster or quorum member goes, so that elections can rank it
- * after any kind of restart. The append-only file has it in annotations, which Redis skips:
+ * Records the position of the data in the files of a cluster or quorum member, so that elections
+ * can rank the data after any kind of restart. The append-only file holds the position in
+ * annotations, which Redis skips:
  *
  *   #ZH-LOG <offset> [<id> <place>]       the next command is at this offset of the log
  *   #ZH-FROZEN <offset>                   before a #ZH-LOG: until the one after that, the data
@@ -25,7 +26,10 @@ import { sha256Hex } from "../env/sha256.ts";
 import type { ThreadContext } from "../server/context.ts";
 
 export const NOTES_AUX_FIELD = "zerohop-position";
-/** Notes for a node that has never had a log. Any replica has synced since, so has no less data. */
+/**
+ * Notes for a node that has never had a log. Any replica synced later, so it has at least this
+ * data.
+ */
 export const FIRST_NOTES = "#ZH-LOG 0\r\n";
 export const ALONE_LINE = "#ZH-ALONE\r\n";
 export const OWN_LINE = "#ZH-OWN\r\n";
@@ -92,7 +96,7 @@ export function flushedNote(context: ThreadContext): string {
   return isFlushedReplica(context) ? FLUSHED_LINE : "";
 }
 
-/** The data comes from an elected owner of some election group. */
+/** True if the data comes from the elected owner of some election group. */
 export function hasElectedData(notes: string): boolean {
   const reader = new NoteReader();
   reader.readAuxField(notes);
@@ -106,7 +110,7 @@ export function notesAt(notes: string, offset: number): string {
 
 /** Finds the position of the files that are being loaded. */
 export class NoteReader {
-  /** Null if the files do not say. */
+  /** Null if the files record no offset. */
   offset: number | null = null;
   /** Null unless the data ranks as of an earlier offset. */
   frozenOffset: number | null = null;
@@ -118,7 +122,7 @@ export class NoteReader {
   /** The files lack keys that their position implies. */
   isFlushed = false;
   private countedBytes = 0;
-  /** For the next #ZH-LOG. */
+  /** The frozen offset that applies to the next #ZH-LOG. */
   private nextFrozenOffset: number | null = null;
   private isInOwnWrites = false;
   /** The offset of the first `ALONE_LINE` that no member's note has followed. */
@@ -136,7 +140,7 @@ export class NoteReader {
     this.source = null;
   }
 
-  /** The files rank like those of a node that has never synced. */
+  /** Makes the files rank like those of a node that has never synced. */
   discountAll(): void {
     this.offset = this.hasForeignWrites ? 1 : 0;
     this.frozenOffset = null;
@@ -208,7 +212,7 @@ export class NoteReader {
   }
 }
 
-/** Writes the notes. Each takes effect after the changes that were made before it. */
+/** Writes the notes. Each note takes effect after the changes that preceded it. */
 export class PositionNotes {
   private readonly journal: Journal;
   private readonly groups: Map<string, GroupNote>;

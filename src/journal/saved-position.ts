@@ -1,17 +1,17 @@
 /**
- * The place in the replication stream that the files end at, so that a server needs no full sync
- * after a restart. Every snapshot has it in Redis's aux fields; the append-only file has it after a
- * shutdown, in a last line that redis-server skips.
+ * The replication position at which the files end, which spares a server a full sync after a
+ * restart. Every snapshot records the position in Redis's aux fields. The append-only file records
+ * it at shutdown, in a last line that redis-server skips.
  */
 import type { Position } from "../commands/core/hosts/replication.ts";
 import { writeAuxField } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { NOTES_AUX_FIELD } from "./position-notes.ts";
 
-/** With the position notes of a member of a cluster or quorum. */
+/** A position, plus the position notes if the server is a member of a cluster or quorum. */
 export type FiledPosition = Position & { readonly notes?: string | undefined };
 
-/** Call it with all shards locked. It calls back with the position of that moment. */
+/** Call with all shards locked. Calls back with the position at the time of the call. */
 export type Locate = (found: (position: FiledPosition) => void) => void;
 
 const AUX_FIELDS = ["repl-id", "repl-offset", "repl-stream-db"];

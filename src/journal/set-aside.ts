@@ -1,6 +1,6 @@
 /**
- * Keeps the last data of a member that its new primary may lack, in the folder `discarded`. If a
- * member cannot keep its data there, it logs that and goes on.
+ * Keeps a member's old data in the folder `discarded` when its new primary may lack some of that
+ * data. If this fails, the member logs a warning and continues.
  */
 import type { Done } from "../env/files/disk.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
@@ -59,7 +59,7 @@ export function setDatasetAside(parts: JournalDeps, file: SnapshotFile, done: ()
   locked(() => (problem === null ? file.write(lockedDisk, path, false, end) : end(problem)), done);
 }
 
-/** Saves the keys of one scope, which shares the files with the others. */
+/** Saves the keys of one scope to a file of their own, since all scopes share the data files. */
 export function setKeysAside(
   parts: JournalDeps,
   name: string,
@@ -78,7 +78,7 @@ export function setKeysAside(
     done();
   };
   const problem = disk.makeFolder(pathOf(FOLDER));
-  // A member that shuts down may still take a copy, which drops these keys.
+  // Never cancel: a member that is shutting down may still receive a copy, which drops these keys.
   const isWanted = (): boolean => true;
   if (problem !== null) end(problem);
   else saveSnapshot(parts, { path, choice, isWanted, isBase: false, begun: () => {}, done: end });

@@ -13,7 +13,9 @@ import type { JournalOwner } from "./log/journal-owner.ts";
 import type { Producer } from "./log/producer.ts";
 import type { SnapshotFile } from "./snapshot/snapshot-file.ts";
 
-/** How often a thread checks whether another one has written the log to its end. */
+/**
+ * How often a thread polls for a step of the shutdown, such as another thread's flush of the log.
+ */
 const POLL_MS = 2;
 const LOG_FAILED = "the append-only file cannot be written";
 /** Values of `flush_asked`. */
@@ -63,7 +65,8 @@ export class Shutdown {
       if (error === null) this.removeTemporaryFiles();
       done(error);
     };
-    // A runaway script never passes the barrier. With nothing left to save, it is not waited for.
+    // A runaway script never passes the barrier. If nothing is left to save, exit without waiting
+    // for it.
     const watchScript = (): void => {
       if (isOver || !context.isFrozen) return;
       const hasBase = this.appendOnly.isComplete || !config.appendOnly;
@@ -75,7 +78,7 @@ export class Shutdown {
     if (hosting.savesInBackground) watchScript();
   }
 
-  /** Half a dataset must not replace the files. */
+  /** False while the dataset is incomplete. A partial dataset must not replace the files. */
   private get hasData(): boolean {
     const { files, gate } = this.parts.context;
     return (gate.reasons & LOADING) === 0 && files.get("emptied") === 0;
@@ -89,7 +92,10 @@ export class Shutdown {
       if (isOwn.test(name)) lockedDisk.remove(pathOf(name));
   }
 
-  /** The stream of a primary may wait behind a runaway script. True if one is being ended. */
+  /**
+   * Kills a runaway read-only script, which may be blocking the primary's stream. Returns true if a
+   * script is being killed.
+   */
   private killLateRead(): boolean {
     const { replication, groups, store, threads } = this.parts.context;
     const follows = replication.primary !== null || groups !== null;
@@ -141,7 +147,7 @@ export class Shutdown {
       );
     };
     const begin = (): void => {
-      // A key that MIGRATE has delivered must not come back here.
+      // Wait for running MIGRATEs: a key that was delivered must not reappear here after a restart.
       const awaitsKeys = !isNow && context.isFrozen && isAnyMigrating(context.store);
       if (awaitsKeys && hosting.retryAfter(POLL_MS, begin)) return;
       if (hosting.savesInBackground) this.leave(options, isWanted || config.appendOnly, save);
@@ -167,7 +173,10 @@ export class Shutdown {
     else services.process.leave({ limitMs, keepsData }, settle);
   }
 
-  /** A snapshot that is being loaded may be the last copy of the data. */
+  /**
+   * With `keepsData`, first waits for a snapshot that is being loaded: it may be the last copy of
+   * the data.
+   */
   private settle(keepsData: boolean, waitMs: number, done: Settled): void {
     const { isFrozen, replicationStatus, services } = this.parts.context;
     if (!isFrozen) done(null);
@@ -176,7 +185,9 @@ export class Shutdown {
     else services.replication.settle(waitMs, done);
   }
 
-  /** Writes are frozen. Calls back once the journal's thread has synced the earlier ones. */
+  /**
+   * Call with writes frozen. Calls back once the journal's thread has synced all earlier writes.
+   */
   private finishLog(done: () => void): void {
     const { after, afterInFlightWrites, context, wake } = this.parts;
     const { files } = context;
@@ -202,7 +213,7 @@ export class Shutdown {
     if (this.journals.current === null || files.get("flush_asked") !== ASKED) return;
     files.set("flush_asked", FLUSHING);
     this.journals.sync(() => {
-      // A request that came meanwhile has woken this thread, and gets a flush of its own.
+      // A request that arrived meanwhile has woken this thread, and gets its own flush.
       if (files.get("flush_asked") === FLUSHING) files.set("flush_asked", FLUSHED);
     });
   }

@@ -58,7 +58,7 @@ export type Turnover = {
   readonly done: Done;
 };
 
-/** Waits until the log up to `offset`, and that number of `notes`, are on disk. */
+/** Waits until the log up to `offset` and the first `notes` notes are on disk. */
 type SyncWaiter = { readonly offset: number; readonly notes: number; readonly done: Done };
 
 /** `bytes` is null while the note is only reserved. */
@@ -77,13 +77,13 @@ export class AppendFile implements LogReader {
   private readonly log: StreamLog;
   private readonly host: AppendHost;
   private path: string;
-  /** Null while it cannot be written. */
+  /** Null while the file cannot be written. */
   private file: DiskFile | null = null;
   private state: "idle" | "syncing" | "turningOver" | "closed" = "idle";
   private error: string | null = null;
   /** The error of a sync of the current file, which may lack anything after `syncedOffset`. */
   private syncError: string | null = null;
-  /** The last error that the host was told of. */
+  /** The last error that was reported to the host. */
   private reported: string | null = null;
   private triedMs = 0;
   private syncedMs: number;
@@ -139,7 +139,9 @@ export class AppendFile implements LogReader {
     return this.syncError !== null;
   }
 
-  /** If a background call is running, it closes the file when it returns. */
+  /**
+   * Closes the file. If a background call is running, that call closes the file when it returns.
+   */
   private letGoOfFile(): void {
     if (this.state === "idle") this.file?.close();
     this.file = null;
@@ -193,7 +195,7 @@ export class AppendFile implements LogReader {
     return !this.wasSlow && !!this.file?.syncsFast();
   }
 
-  /** See `Lendable`. It is -1 unless the next bytes of the log can simply be appended. */
+  /** See `Lendable`. Returns -1 unless the next bytes of the log can simply be appended. */
   lend(recall: () => void): number {
     const isPlain = this.hasAll && this.error === null && this.turnover === null;
     return isPlain && this.file !== null ? this.file.lend(recall) : -1;
@@ -213,7 +215,10 @@ export class AppendFile implements LogReader {
     this.wasSlow = tookMs > FAST_SYNC_MS;
   }
 
-  /** Another thread's write has failed; without an error, the thread has ended within a call. */
+  /**
+   * Recovers from another thread's failed write. A null `error` means that the thread died during a
+   * call.
+   */
   repair(error: string | null): void {
     if (error !== null) this.fail(error);
     else if (this.file !== null) {
@@ -224,7 +229,7 @@ export class AppendFile implements LogReader {
 
   private isSyncDue(): boolean {
     if (!this.isDirty) return false;
-    // The next file is useless without the end of this one.
+    // Sync before a turnover, since the next file is useless without the end of this one.
     if (this.isAtTurnover || this.waiters.length > 0 || this.error !== null) return true;
     const { policy } = this.host;
     if (policy !== "everysec") return policy === "always";
@@ -396,7 +401,7 @@ export class AppendFile implements LogReader {
     this.advance();
   }
 
-  /** `leave` runs if `step` has made the next file the last one of the log. */
+  /** Runs `step`, then calls `leave` if the next file has become the last file of the log. */
   private turnOver(step: (done: Done) => void, leave: () => void): void {
     const { done, mayGiveUp, path } = this.turnover!;
     let problem: string | null = null;

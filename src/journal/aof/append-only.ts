@@ -46,7 +46,7 @@ export class AppendOnly {
   readonly files: LogFiles;
   private readonly parts: JournalDeps;
   private readonly snapshot: SnapshotFile;
-  /** Good bytes in the last part that was loaded, and bytes of the parts before it. */
+  /** The valid bytes in the last loaded part, and the bytes of the parts before it. */
   private lastBytes = 0;
   private earlierBytes = 0;
   /** The last part that was loaded records defaults of new filters. */
@@ -174,7 +174,7 @@ export class AppendOnly {
     });
   }
 
-  /** Fails unless the file may be cut at `good`, which `begin` does. */
+  /** Fails unless the file may be truncated at `good`. `begin` does the truncation. */
   private dropTornEnd(name: string, good: number, isLast: boolean, done: Done): void {
     const { config, log } = this.parts.context;
     const path = this.files.pathOf(name);
@@ -208,7 +208,7 @@ export class AppendOnly {
     this.parts.context.files.set("log_on", 1);
     const last = this.files.manifest.increments.at(-1);
     if (!this.isComplete) {
-      // The files of an earlier run stay whole until ours replace them.
+      // The files of an earlier run stay intact until the new files replace them.
       this.files.read();
       this.rewrite(journal, done);
       return;
@@ -233,7 +233,8 @@ export class AppendOnly {
       this.failed(EARLIER_SYNC);
       done(null);
     } else {
-      // A killed process may have left the end of the part unsynced, and clients will see it.
+      // A killed process may have left the end of the part unsynced. Sync it, since clients will
+      // see that data.
       this.files.secure(last, journal.file!.size, done);
     }
   }
@@ -284,13 +285,14 @@ export class AppendOnly {
     else saveSnapshot(this.parts, { path, isWanted, isBase: true, begun: () => {}, done });
   }
 
-  /** Many times a second: rewrites the log when it was asked for or is due. */
+  /** Rewrites the log if a rewrite was requested or is due. Runs many times a second. */
   tick(journal: Journal): void {
     const { context, unixSeconds } = this.parts;
     const { files } = context;
     this.countBytes(journal);
     if (files.get("rewriting_since") !== 0 || (context.isFrozen && !files.needsLogBase)) return;
-    // A shutdown waits for a base that is needed, and after a failed sync so do all writes.
+    // Retry sooner when something waits for the base: a shutdown, or all writes after a failed
+    // sync.
     const failures = context.isFrozen ? 0 : files.get("rewrite_failures");
     const pause = journal.file?.isDamaged ? Math.min(failures - 1, RETRY_SECONDS) : RETRY_SECONDS;
     if (failures > 0 && unixSeconds() - this.triedAt <= pause) return;
@@ -299,8 +301,8 @@ export class AppendOnly {
   }
 
   /**
-   * Finishes a due rewrite before clients are served, since this run may be too short for one in
-   * the background. If it fails, the loaded log goes on.
+   * Finishes a due rewrite before clients are served, since this run may be too short for a
+   * background rewrite. If the rewrite fails, the server continues the loaded log.
    */
   rewriteAtStart(journal: Journal, done: () => void): void {
     if (this.parts.context.files.get("log_failed") === 0 && this.noteIfDue())
@@ -354,7 +356,7 @@ export class AppendOnly {
       else end(`${part.name} could not be made`);
     };
     const fallback: Fallback = {
-      // Without a base the rewrite ends there, so that another one can begin.
+      // If the base has failed, `replace` ends the rewrite, so that another rewrite can begin.
       mayReplace: () =>
         isHalf && !stopped() && (problem === null || !this.files.mayName(part.name)),
       replace: (ready) =>
@@ -388,7 +390,7 @@ export class AppendOnly {
     });
   }
 
-  /** Everything after this place of the log goes to a new part. */
+  /** Sends everything after the current end of the log to a new part. */
   private turnOver(journal: Journal, part: LogPart, fallback: Fallback, done: Done): void {
     const path = this.files.pathOf(part.name);
     if (journal.file === null) {
@@ -442,7 +444,7 @@ export class AppendOnly {
   stop(event: "stop" | "disable"): void {
     this.advance(event);
     this.stops++;
-    // The file that failed is given up, so it will never report that it works again.
+    // The failed file is abandoned and will never report its recovery, so clear the error here.
     if (this.parts.context.files.get("log_failed") !== 0) this.failed(null);
     this.parts.context.files.set("log_damaged", 0);
     this.parts.context.files.set("log_whole", 0);

@@ -3,7 +3,8 @@
  *
  *   #ZH-FILTERS <one value for each of FILTER_DIRECTIVES> [<those of time series, unless standard>]
  *
- * It holds until the next one, or the end of that file. Redis and earlier versions skip it.
+ * The annotation applies until the next one, or until the end of the file. Redis and earlier
+ * versions skip it.
  */
 import {
   areSeriesDefaults,
@@ -36,7 +37,7 @@ export function defaultsOfNote(line: string): FilterDefaults | null {
   return isWhole ? filterDefaultsFrom((_name, index) => values[index]!, series) : null;
 }
 
-/** A start must not fail for these: a log of version 0.5.0 may well be whole. */
+/** These are only warnings, since a log written by version 0.5.0 may well be complete. */
 export function guessWarnings(guesses: FilterGuesses, config: Config): string[] {
   const configured = configuredFilterDefaults(config);
   const changed = FILTER_DIRECTIVES.filter(

@@ -31,7 +31,9 @@ export class LogConsumer implements FileConsumer {
     this.parts = parts;
   }
 
-  /** Nothing of a transaction without an end runs, so there is no need to read it. */
+  /**
+   * True at a transaction that has no end. None of its commands run, so the rest need not be read.
+   */
   get isDone(): boolean {
     return this.parts.applier.transactionEnd === "missing";
   }
@@ -87,7 +89,7 @@ export class LogConsumer implements FileConsumer {
     } else if (at === end && !applier.isStuck) next(end);
     else {
       const again = (): void => soon(() => this.apply(bytes, view, at, end, next));
-      // Otherwise a lock was unavailable.
+      // Unless the applier seeks the end of a transaction, it stopped for a lock.
       if (applier.transactionEnd === "sought") this.findEnd(again, () => next(end));
       else again();
     }

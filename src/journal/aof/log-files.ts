@@ -1,11 +1,13 @@
 /**
- * Which files the append-only log is made of: the manifest and the names in it, in `appenddirname`.
+ * Tracks the files that make up the append-only log: the manifest in `appenddirname`, and the parts
+ * that it lists.
  *
  * The manifest always lists a complete log: a file is listed after it is created and before it is
  * written to, and is removed only when no manifest lists it.
  *
- * After a failed sync, a restart reads from the kernel's cache what the disk may lack, and its own
- * sync succeeds. An empty file beside the part tells it so. That file need not outlive the cache.
+ * After a failed sync, a restarted server may read data from the kernel's cache that the disk
+ * lacks, and its own sync then succeeds. An empty marker file beside the part tells it about the
+ * failure. The marker need not outlive the cache.
  */
 import type { Config } from "../../config/config.ts";
 import type { Disk, Done } from "../../env/files/disk.ts";
@@ -34,8 +36,8 @@ export class LogFiles {
   /** Parts listed by manifests that were renamed into place but could not be synced. */
   private readonly perhapsNamed: Map<string, LogPart> = new Map();
   /**
-   * Files with data that a lost or damaged manifest may have named. They are left alone. Null if
-   * the folder cannot be listed: any file there may be one.
+   * Files with data that a lost or damaged manifest may have named. These files are left alone.
+   * Null if the folder cannot be listed, in which case any file there may be such a file.
    */
   private unknown: readonly string[] | null = [];
   /** The manifest on disk cannot be parsed. A hard link preserves it when it is replaced. */
@@ -86,7 +88,7 @@ export class LogFiles {
   }
 
   private findUnknown(): void {
-    // One flipped bit turns a needed part into history, so those files count as unknown too.
+    // One flipped bit can mark a needed part as history, so history files count as unknown too.
     const named = this.parts.map((part) => part.name);
     const known = this.unknown ?? [];
     const isUnknown = (name: string): boolean =>
@@ -163,7 +165,9 @@ export class LogFiles {
     return this.exists(name) === true;
   }
 
-  /** Why a new part cannot be made, or null. It leaves no file. */
+  /**
+   * Checks that a new part can be created, and leaves no file behind. Returns the error, or null.
+   */
   tryMaking({ name }: LogPart): string | null {
     const opened = this.disk.openOutput(this.pathOf(name), 0);
     if (!opened.ok) return opened.error;
@@ -182,7 +186,10 @@ export class LogFiles {
     });
   }
 
-  /** Adds a part after a base that was the last file, and so may be torn behind `baseBytes`. */
+  /**
+   * Adds the first part after a base. The base was the last file, so it may have a torn end after
+   * `baseBytes`.
+   */
   addFirstPart(baseBytes: number, done: Done): void {
     this.secure(this.manifest.base!, baseBytes, (error) => {
       if (error === null) this.addPart(this.nextPart(), done);
@@ -209,7 +216,7 @@ export class LogFiles {
     if (opened.ok) opened.file.close();
   }
 
-  /** A sync of one of the parts has failed, or its mark cannot be ruled out. */
+  /** True if a part has the marker of a failed sync, or if the system cannot tell. */
   get hasDamagedPart(): boolean {
     return this.parts.some(({ name }) => this.exists(name + DAMAGE_MARK) !== false);
   }

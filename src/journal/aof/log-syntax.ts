@@ -1,7 +1,6 @@
 /**
- * Checks that bytes are a prefix of a well-formed log, without keeping any. The request parser
- * cannot do that: it is as lenient as Redis's, and takes any line without a CR for an
- * unfinished one.
+ * Checks that bytes are a prefix of a well-formed log, without buffering them. The request parser
+ * cannot do that: it is as lenient as Redis's, and treats any line without a CR as unfinished.
  */
 import { MULTIBULK_MAX } from "../../limits.ts";
 
@@ -22,16 +21,18 @@ type Expected = "entry" | "annotation" | "count" | "dollar" | "length" | "argume
 export class LogSyntax {
   /** Why the last `scan` returned. */
   stop: "end of input" | "end of entry" | "bad byte" = "end of input";
-  /** The first bytes of the name of the last command without arguments; else empty. */
+  /** If the last command had no arguments, the first bytes of its name; otherwise empty. */
   bareName = "";
   private expected: Expected = "entry";
   private afterLf: Expected = "entry";
-  /** The number being read, -1 before its first digit; then the bytes left of the argument. */
+  /**
+   * The number being read, or -1 before its first digit. Within an argument, the bytes that remain.
+   */
   private number = -1;
   private argumentCount = 0;
   private argumentIndex = 0;
 
-  /** Returns the index after the next command or annotation, that of a bad byte, or `end`. */
+  /** Returns the index after the next command or annotation, the index of a bad byte, or `end`. */
   scan(bytes: Uint8Array, start: number, end: number): number {
     for (let at = start; at < end; ) {
       if (this.expected === "argument" && this.argumentIndex > 0 && this.number > 0) {

@@ -1,5 +1,5 @@
 /**
- * The manifest of an append-only file, as Redis has it: which files the log is made of.
+ * The manifest of an append-only file, in Redis's format. It lists the files that make up the log.
  *
  *   file appendonly.aof.2.base.rdb seq 2 type b      the dataset when the log was last rewritten
  *   file appendonly.aof.4.incr.aof seq 4 type i      all changes since, in one file or several

@@ -1,6 +1,6 @@
 /**
- * Keeps the heap ready for the next commands of a load, which lays keys out in another order than
- * the server that logged them.
+ * Keeps the heap ready for the next commands of a load, which lays out keys in a different order
+ * from the server that logged them.
  *
  * - A command that is never refused, such as EXPIRE, may still move a record, and nothing compacts
  *   for it. So the load compacts.
@@ -13,7 +13,7 @@ import type { JournalDeps } from "../log/journal-deps.ts";
 import type { ParallelReplay } from "../replay/parallel-replay.ts";
 import { REQUESTS_MAX } from "../replay/replay-batch.ts";
 
-/** More than the admission of a command asks for, unless it has a long argument. */
+/** More than admission control demands for a command, unless the command has a long argument. */
 const COMMAND_BYTES: number = 2 << 20;
 /** A batch cannot compact, and each of its commands may move a record of up to a span. */
 const BATCH_BYTES_MAX: number = REQUESTS_MAX * SPAN_BYTES;
@@ -25,7 +25,7 @@ export class ReplayRoom {
     this.parts = parts;
   }
 
-  /** Before each command. True while it must wait for compaction. */
+  /** Called before each command. Returns true while the command must wait for compaction. */
   mustWait(): boolean {
     const { context, dispatcher } = this.parts;
     const { pool } = context.store.heap;

@@ -2,7 +2,7 @@
  * Reads ahead of a load to find where a transaction ends. Once the end is known to be in the file,
  * its commands can run one by one, and need no more memory than when they were logged.
  *
- * It opens the file at the first question, and reads it at most once.
+ * Opens the file at the first call of `find`, and reads each byte at most once.
  */
 import type { Disk, InputFile } from "../../env/files/disk.ts";
 import type { TransactionEnd } from "../replay/apply.ts";
@@ -10,7 +10,7 @@ import { LogSyntax } from "./log-syntax.ts";
 
 const PIECE_BYTES = 1 << 18;
 
-/** With an error, the file could not be read. */
+/** An error means that the file could not be read. */
 type Found = (end: TransactionEnd, error: string | null) => void;
 
 export class TransactionEnds {
@@ -27,7 +27,7 @@ export class TransactionEnds {
     this.path = path;
   }
 
-  /** A command begins at `from`, which is past all earlier answers. */
+  /** `from` must be the start of a command, and lie past every end that was found earlier. */
   find(from: number, found: Found): void {
     if (this.file === null) {
       const opened = this.disk.openInput(this.path);

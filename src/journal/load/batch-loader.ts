@@ -50,7 +50,10 @@ export class BatchLoader {
     this.loader = new KeyLoader(store, databases, this.head);
   }
 
-  /** Loads batches for a short while. False if there was none whose shard could be locked. */
+  /**
+   * Loads batches for one turn. Returns false if no batch was ready in a shard that could be
+   * locked.
+   */
   turn(): boolean {
     const { clock } = this.store;
     clock.refresh();

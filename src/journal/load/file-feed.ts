@@ -29,7 +29,7 @@ export class FileFeed {
   private view: DataView;
   /** Bytes at the start of the buffer that were read and not taken yet. */
   private length = 0;
-  /** The size of a replaced buffer, which the consumer refers to until it gets the next piece. */
+  /** The size of the replaced buffer, which the consumer still references until its next piece. */
   private outgrownBytes = 0;
   private isReading = false;
   private hasNext = false;
@@ -59,7 +59,7 @@ export class FileFeed {
   }
 
   private read(): void {
-    // What is loaded next needs the room of the buffers that long items have left behind.
+    // Reclaim the buffers that long items left behind, since the next keys need that memory.
     this.budget.tend();
     const { buffer, length, pieceBytes } = this;
     if (length + pieceBytes > buffer.length) this.resize(2 * buffer.length);

@@ -7,13 +7,13 @@
  *
  *   i32 closed | for each batch: i32 state, length, keys, expired | the batches' bytes
  *
- * A batch has records; one that has FAILED has the reason instead:
+ * A batch holds records, or the error text if its state is FAILED:
  *
  *   u32 name length, value length, expected keys | u16 slot, database, RDB type | i16 frequency |
  *   f64 expiry, idle seconds | name | value, as in the file
  */
 
-/** States of a batch. READY has the shard added, so that one atomic read tells both. */
+/** States of a batch. A ready batch stores READY + shard, so that one atomic read yields both. */
 export const UNSENT = 0;
 export const DONE = 1;
 export const FAILED = 2;
@@ -42,7 +42,7 @@ const CLOSED = 0;
 /** In addition to one batch per shard, which the writer may be filling. */
 const SPARE_BATCHES = 128;
 
-/** Only large values touch more than an eighth of it. */
+/** Only large values touch more than an eighth of the queue's memory. */
 export const QUEUE_BYTES: number = 32 << 20;
 
 export function batchRow(batch: number): number {

@@ -1,5 +1,5 @@
 /**
- * Loads a value whose elements may be too long to exist twice.
+ * Loads a value whose elements may be too long to hold in memory twice.
  *
  * A type's `load` reads an element as a whole, and starts it over when the input ends. So the
  * reader stops at a long string, which is then decoded into the heap as its bytes arrive.
@@ -32,9 +32,9 @@ export class LongElements {
   private readonly heap: Heap;
   /** The start of the current element, up to and including its last long string. */
   private head: Uint8Array = NO_BYTES;
-  /** Its long strings, by their offsets in `head`. */
+  /** The element's long strings, by their offsets in `head`. */
   private readonly strings: Map<number, Staged> = new Map();
-  /** The last of them, until it is complete. */
+  /** The last long string, while it is incomplete. */
   private partial: PartialString | null = null;
 
   constructor(heap: Heap) {
@@ -49,7 +49,7 @@ export class LongElements {
       if (decoded !== LOADED) return decoded;
       const { head } = this;
       const reader = head.length === 0 ? from : this.joinedWith(from);
-      // Added to an offset of `reader`, it gives that of `from`.
+      // Adding `shift` converts an offset in `reader` to an offset in `from`.
       const shift = reader === from ? 0 : from.at - head.length;
       into.next = reader.at;
       reader.longStrings = this.strings;
@@ -94,7 +94,7 @@ export class LongElements {
     return true;
   }
 
-  /** LOADED once no string is incomplete. */
+  /** Continues the incomplete string. Returns LOADED once no string is incomplete. */
   private decode(from: RdbReader): number {
     if (this.partial === null) return LOADED;
     const { source, view, start } = this.strings.get(this.head.length - 1)!;

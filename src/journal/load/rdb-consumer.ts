@@ -96,8 +96,8 @@ export class RdbConsumer implements FileConsumer {
   }
 
   /**
-   * Where memory is limited, the new keys need the room of the flushed ones. Frees some of those,
-   * and returns true if `again` will be called for more.
+   * Frees some flushed keys if memory is limited, since the new keys need the room. Returns true if
+   * more remain, and then calls `again` later.
    */
   private awaitsGarbage(again: () => void): boolean {
     const { after, context, locks, soon } = this.parts;
@@ -134,7 +134,7 @@ export class RdbConsumer implements FileConsumer {
     context.log("verbose", `The load goes on in ${threads} threads`);
   }
 
-  /** Reading comes first, so that the other threads have work. */
+  /** Reads before it loads batches itself, so that the other threads have work. */
   private loadShared(batches: BatchLoader, load: () => void, loaded: () => void): void {
     const { after, context, wake, soon } = this.parts;
     const again = (): void => this.loadShared(batches, load, loaded);

@@ -22,7 +22,7 @@ export type LoadedFile = {
   auxField(name: string, value: string): void;
   /** Loads a function library. Returns an error or null. */
   library(code: Uint8Array): string | null;
-  /** Likewise, the definitions of search indexes. */
+  /** Loads the definitions of search indexes. Returns an error or null. */
   indexes(text: string): string | null;
   /** Names something in the file that is not loaded. */
   skipped?(what: string): void;
@@ -30,7 +30,10 @@ export type LoadedFile = {
   readonly databases: readonly Database[];
 };
 
-/** What comes next: any item; the value of a key; the rest of it; the queue's last keys. */
+/**
+ * What the loader handles next: any item, a key's value, the rest of a value, or the queue's last
+ * keys.
+ */
 type State = "item" | "value" | "rest" | "queue" | "done";
 
 export class RdbLoader {
@@ -45,7 +48,7 @@ export class RdbLoader {
   private readonly store: Store;
   private readonly file: RdbFileReader = new RdbFileReader();
   private readonly own: KeyLoader;
-  /** Our own field comes before Redis's record, and can hold more. */
+  /** Our own index field was read. It precedes Redis's record and can hold more, so it wins. */
   private hasOwnIndexes = false;
   private state: State = "item";
   private slot = 0;
@@ -58,7 +61,7 @@ export class RdbLoader {
     this.own = new KeyLoader(store, about.databases, this.file.head);
   }
 
-  /** Only a start has this choice. Any other load refuses a key of an unsupported type. */
+  /** Only the load at startup may skip keys of an unsupported type. Any other load refuses them. */
   skipUnsupported(isOn: boolean): void {
     this.file.skipsUnsupported = isOn;
   }
@@ -102,7 +105,7 @@ export class RdbLoader {
     if (this.state === "rest") this.own.release();
   }
 
-  /** False if it cannot go on now. */
+  /** Returns false if the loader cannot continue now. */
   private step(): boolean {
     switch (this.state) {
       case "item":

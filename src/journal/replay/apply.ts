@@ -41,11 +41,14 @@ export type ApplyParts = {
   readonly session: ApplySession;
   readonly dispatcher: Dispatcher;
   /**
-   * No client sees the data meanwhile, so a long transaction may run in pieces. The caller must
-   * then find each `transactionEnd` that is sought.
+   * Set if no client sees the data during the replay, so a long transaction may run in pieces. The
+   * caller must then supply `transactionEnd` whenever it is "sought".
    */
   readonly splitsTransactions?: boolean;
-  /** Unless null, it runs batches. For `mustWait` and `ran`, a batch is one request. */
+  /**
+   * Returns the runner of batches, or null for none. For `mustWait` and `ran`, a batch counts as
+   * one request.
+   */
   parallel?(): ParallelReplay | null;
   /** The replay has stopped within a batch or a transaction, so writes past `applied` have run. */
   overran?(): void;
@@ -88,7 +91,7 @@ export class LogApplier {
   private isInNote = false;
   /** The current request's errors. */
   private readonly errors: string[] = [];
-  /** The errors about single items that the server's log has named. */
+  /** The per-item errors that the server has already logged. */
   private readonly namedItemErrors: Set<string> = new Set();
 
   constructor(parts: ApplyParts) {
@@ -163,7 +166,7 @@ export class LogApplier {
     while (at < end) {
       if (parser.idle && (this.isInNote || chunk[at] === HASH)) {
         const after = this.skipNote(chunk, at, end);
-        // A hole may have taken the end of the line, and commands with it.
+        // A hole of zeros may have replaced the end of the line, and the commands after it.
         if (chunk.subarray(at, after).includes(0))
           return this.hole(at + chunk.subarray(at).indexOf(0));
         at = after;
@@ -223,7 +226,8 @@ export class LogApplier {
       this.fail(request, error);
       if (this.problem !== "") parts.overran?.();
     });
-    // The next request has ended the run. A log of short runs must not be scanned twice throughout.
+    // The next request ended the run, so it runs serially. After a run that was too short, skip
+    // further, or a log of short runs would be scanned twice throughout.
     this.serialEnd = offset + bytes + (hasRun ? 1 : RUN_BYTES_MIN);
     if (!hasRun) return at;
     parts.ran?.(hasFailed);
@@ -232,7 +236,10 @@ export class LogApplier {
     return at + bytes;
   }
 
-  /** A block that never reached the disk reads as zeros, which a client's parser lets pass. */
+  /**
+   * Reports a hole. A block that never reached the disk reads as zeros, which the parser for
+   * clients would accept.
+   */
   private hole(at: number): number {
     this.isGarbled = true;
     this.problem = "there are zeros in place of a command";
@@ -311,7 +318,7 @@ export class LogApplier {
     this.errors.length = 0;
   }
 
-  /** A full counter refuses each further increment, so every error is named only once. */
+  /** Logs each distinct error only once, since a full counter refuses every further increment. */
   private passItemError(request: Args, text: string): void {
     if (this.namedItemErrors.has(text)) return;
     this.namedItemErrors.add(text);

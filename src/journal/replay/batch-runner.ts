@@ -56,8 +56,9 @@ export class BatchRunner {
   }
 
   /**
-   * Runs a group and then all that it can claim. Returns their number. The batch counts as run when
-   * the leader found no journal and no listener, whatever this thread has learned since.
+   * Runs a group, then every further group that this thread can claim. Returns the number of
+   * groups. The leader found no journal and no listener, so the groups run without them, whatever
+   * this thread has learned since.
    */
   private runGroups(first: number): number {
     const { reply, store } = this.parts.context;

@@ -6,7 +6,7 @@
  *   So readers, snapshots, offsets and changes of role see a prefix of the log.
  * - One thread runs all writes to a shard, in the order of the log, up to the first that stops the
  *   replay. Other shards may be past that write, but each has a prefix of its own history.
- * - Nothing observes the order between shards: else the caller replays the run by itself.
+ * - If anything observes the order between shards, the caller replays the run serially instead.
  * - No write in a batch waits, and the leader waits only for groups that are running. So a thread
  *   that is busy with something else delays nothing.
  */
@@ -44,12 +44,18 @@ const PARALLEL_USEC = statIndex("replay_parallel_usec");
 
 /** A shorter run is not worth splitting into a batch. */
 export const RUN_BYTES_MIN = 4096;
-/** The number of short requests that justifies waking a thread, and the bytes that count as one. */
+/**
+ * The number of short requests that justifies waking a thread, and the number of bytes that count
+ * as one more request.
+ */
 const REQUESTS_PER_THREAD = 128;
 const BYTES_PER_REQUEST = 256;
-/** Several, so that the threads finish at about the same time. */
+/** Several groups per thread, so that the threads finish at about the same time. */
 const GROUPS_PER_THREAD = 8;
-/** Memory that must be free, since a write cannot wait for it: by request byte, and by shard. */
+/**
+ * Memory that must be free before a batch, per request byte and per shard: a write in a batch
+ * cannot wait for memory.
+ */
 const ROOM_PER_BYTE = 64;
 const ROOM_PER_SHARD: number = 2 * SPAN_BYTES;
 
@@ -59,7 +65,7 @@ export type ReplayParts = RunnerParts &
 /** Gets a failed request and its offset in the run, while the shards are still locked. */
 export type BatchFailed = (request: Args, error: string, offset: number) => void;
 
-/** The most words with which a call of this command may join a batch. */
+/** The maximum number of words that a call of this command may have to join a batch. */
 function batchedWordsMax(command: Command): number {
   if ((command.flagBits & FLAG_WRITE) === 0 || mayFailOnCopy(command)) return 0;
   if (command.isDirect) return SCANNED_ARGS_MAX;
@@ -68,13 +74,13 @@ function batchedWordsMax(command: Command): number {
 }
 
 export class ParallelReplay {
-  /** What other threads have added to `dirty` in this thread's batches. */
+  /** The changes that other threads have added to `dirty` in this thread's batches. */
   helpersChanges = 0;
   private readonly parts: ReplayParts;
   private readonly args: Args = new Args();
   /** Null until a log has needed it. */
   private runner: BatchRunner | null = null;
-  /** By command. */
+  /** `batchedWordsMax` for each command. */
   private wordsMax: Uint16Array = new Uint16Array(0);
   /** By shard: 1 if the framed run writes to it. */
   private readonly written: Uint8Array;
@@ -130,7 +136,7 @@ export class ParallelReplay {
     return at;
   }
 
-  /** Runs all of the run that was just framed at `start`, or none of it and returns false. */
+  /** Runs the whole run that was just framed at `start`. Returns false if it runs none of it. */
   run(chunk: Uint8Array, start: number, terms: BatchOptions, failed: BatchFailed): boolean {
     const { args, runner } = this;
     if (runner === null) return false;
@@ -189,7 +195,7 @@ export class ParallelReplay {
     return mayRun;
   }
 
-  /** The threads take turns, since some may be busy. */
+  /** Wakes the threads in rotation, since some may be busy. */
   private wake(helpers: number): void {
     const { context, wake } = this.parts;
     const { thread } = context;

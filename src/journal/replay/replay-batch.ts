@@ -4,9 +4,9 @@
  *
  *   header | first request of each group | next request of each | offset of each | failures | bytes
  *
- * Each group has a ticket. Tickets are numbered through all batches, so a thread that is late for
- * one batch cannot take a ticket twice. The leader fills the batch only while all issued tickets
- * are returned; another thread uses it only while it has one.
+ * Each group has a ticket. Ticket numbers continue across batches, so a thread that is late for one
+ * batch cannot take a ticket twice. The leader fills the batch only while all issued tickets are
+ * returned; another thread uses the batch only while it holds a ticket.
  */
 import { assert } from "../../base/assert.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
@@ -36,7 +36,7 @@ const WORDS = FAILURES_AT + REQUESTS_MAX * FAILURE_WORDS;
 
 export const BATCH_BYTES: number = WORDS * 4 + REQUEST_BYTES_MAX;
 
-/** The last groups usually end sooner than a sleeping thread would wake. */
+/** Spin first: the last groups usually finish sooner than a sleeping thread would wake up. */
 const SPINS = 2000;
 const WAIT_MS = 1000;
 
@@ -96,8 +96,9 @@ export class ReplayBatch {
   }
 
   /**
-   * Returns the first request of a group that is now the caller's, or NONE. With `settings`, a
-   * thread gets none unless it has all that were published before the batch was opened.
+   * Claims a group and returns its first request, or NONE. If `settings` is given, the thread
+   * claims nothing until it has applied all settings that were published before the batch was
+   * opened.
    */
   claim(settings: { isBehind(): boolean } | null): number {
     const { words } = this;
@@ -127,7 +128,7 @@ export class ReplayBatch {
     return this.words[OFFSETS_AT + request]!;
   }
 
-  /** At most once for each request. */
+  /** Records an error. Call at most once for each request. */
   fail(request: number, error: string): void {
     const { words } = this;
     const at = FAILURES_AT + Atomics.add(words, FAILURES, 1) * FAILURE_WORDS;
@@ -137,7 +138,7 @@ export class ReplayBatch {
     new Uint8Array(words.buffer).set(text, (at + 2) * 4);
   }
 
-  /** Returns the tickets of groups that have run, and have added `changes` to `dirty`. */
+  /** Returns the tickets of `groups` finished groups, which added `changes` to `dirty`. */
   finish(groups: number, changes: number): void {
     const { words } = this;
     const issued = words[ISSUED]!;

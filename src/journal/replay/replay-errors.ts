@@ -1,8 +1,9 @@
 /**
- * Which errors a replay may skip. A logged write has succeeded once, so an error means that it
- * is lost here, and the replay stops. The exceptions are errors that come from the data alone: the
- * clients of a writable replica can cause them, in its stream and so in its append-only file.
- * An error about a single item is no failure at all: see `protocol/item-errors.ts`.
+ * Which errors a replay may skip. A logged write has succeeded once, so an error means that the
+ * write is lost here, and the replay stops. The exceptions are errors that come from the data
+ * alone: the clients of a writable replica can cause such errors in the replica's stream, and
+ * therefore in its append-only file. An error about a single item is no failure at all: see
+ * `protocol/item-errors.ts`.
  */
 import type { Command } from "../../commands/core/command.ts";
 import { isDataError } from "../../protocol/data-errors.ts";
@@ -34,7 +35,9 @@ export function replayErrorOf(command: string, error: string): ReplayError {
   return isDataError(error) ? "data" : "fatal";
 }
 
-/** `mayDiffer`: the data need not be that of the log's writer. */
+/**
+ * `mayDiffer` means that the local data may differ from the data of the server that wrote the log.
+ */
 export function stopsReplay(command: string, error: string, mayDiffer: boolean): boolean {
   const kind = replayErrorOf(command, error);
   return kind === "fatal" || (kind === "data" && !mayDiffer);

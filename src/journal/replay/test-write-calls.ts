@@ -1,5 +1,5 @@
 /**
- * Random calls of every write command there is, most of them valid, about a few keys of each type.
+ * Generates random calls of every write command, on a few keys of each type. Most calls are valid.
  */
 import { CallMaker, type CommandSyntax, type Syntax } from "../../../test/differential/grammar.ts";
 import type { Random } from "../../../test/support/random.ts";
@@ -72,7 +72,7 @@ const RARE: readonly string[] = [
   "GEOSEARCHSTORE geo:b geo:a FROMLONLAT N N BYRADIUS 500 km ASC",
 ];
 
-/** More of them, which the simulator does not make. */
+/** More rare calls, which the simulator does not make. */
 const NEWER_RARE: readonly string[] = [
   'JSON.SET json:a $ {"n":N,"s":"","b":true,"l":[N,1.0],"o":{"F":N}} NX',
   'JSON.MSET json:a $.o.F [N] json:b $ {"l":[N]}',
@@ -195,7 +195,7 @@ export class WriteCalls {
   private readonly groups: Map<string, string> = new Map();
   private readonly syntax: CommandSyntax[] = [];
   private calls: CallMaker | null = null;
-  /** In their order, since some make others valid. */
+  /** The index of the next rare call. The calls run in order, since some make later ones valid. */
   private rare = 0;
   private readonly rareCalls: readonly string[];
 

@@ -1,6 +1,6 @@
 /**
- * Writes long strings from the heap in steps, for a snapshot that has no room to copy them. Their
- * blocks are held meanwhile, and the bytes that follow a string wait here too.
+ * Writes long strings from the heap in steps, for a snapshot that has no room to copy them. Holds
+ * the strings' blocks meanwhile, and buffers the bytes that follow each string.
  */
 import { assert } from "../../base/assert.ts";
 import { UNIT_BYTES } from "../../limits.ts";
@@ -22,7 +22,7 @@ export class BorrowedStrings {
     return this.pieces.length === 0;
   }
 
-  /** Runs `write`, and leaves its output from the first long string on to `step`. */
+  /** Runs `write`. Its output from the first long string onward is deferred until `step`. */
   collect<T>(to: RdbWriter, write: () => T): T {
     assert(this.isEmpty, "a snapshot writes in the middle of a string");
     const strings: { readonly at: number; readonly bytes: Uint8Array }[] = [];
@@ -41,7 +41,9 @@ export class BorrowedStrings {
     return result;
   }
 
-  /** False if the byte is not in a large block of the heap. */
+  /**
+   * Holds the block that contains the byte. Returns false if that is not a large block of the heap.
+   */
   private hold(source: Uint8Array, at: number): boolean {
     const { blocks, heap } = this;
     const last = blocks.at(-1);
@@ -64,7 +66,9 @@ export class BorrowedStrings {
     if (this.isEmpty && !this.release()) to.isFull = true;
   }
 
-  /** False if a writer, for lack of memory, has changed a string in place. */
+  /**
+   * Releases the blocks. Returns false if a writer ran out of memory and changed a string in place.
+   */
   release(): boolean {
     this.pieces.length = 0;
     let isIntact = true;

@@ -7,7 +7,7 @@ const PAUSE_MAX_MS = 10;
 export class KeyDelay {
   private readonly parts: JournalDeps;
   private readonly directive: "rdb-key-save-delay" | "key-load-delay";
-  /** Keys whose delay is over; may be a fraction. */
+  /** The number of keys whose delay has elapsed; may be fractional. */
   private paid = 0;
 
   constructor(parts: JournalDeps, directive: KeyDelay["directive"]) {
@@ -15,7 +15,7 @@ export class KeyDelay {
     this.directive = directive;
   }
 
-  /** True if `keys` were done too fast: `again` is then called after a pause. */
+  /** Returns true if `keys` keys were processed too fast, and then calls `again` after a pause. */
   pauses(keys: number, again: () => void): boolean {
     const { context, hosting } = this.parts;
     const msPerKey = context.config.number(this.directive) / 1000;

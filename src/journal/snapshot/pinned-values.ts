@@ -24,7 +24,7 @@ export class PinnedValues {
   private readonly heap: Heap;
   private readonly select: (database: number, to: RdbWriter) => void;
   private readonly queue: Pinned[] = [];
-  /** The unwritten bytes of the first value, once it is begun. */
+  /** The unwritten bytes of the first value, once writing it has begun. */
   private readonly rest: BorrowedStrings;
 
   constructor(heap: Heap, select: (database: number, to: RdbWriter) => void) {
@@ -37,7 +37,10 @@ export class PinnedValues {
     return this.queue.length === 0;
   }
 
-  /** The record's shard is locked. `database` is its number when the snapshot began. */
+  /**
+   * The record's shard must be locked. `database` is the number that `db` had when the snapshot
+   * began.
+   */
   add(db: Database, database: number, p: number, key: Uint8Array): void {
     const block = db.blockOf(p);
     pin(this.heap, block);
@@ -52,7 +55,10 @@ export class PinnedValues {
     while (!this.isEmpty) this.step(to, Number.POSITIVE_INFINITY);
   }
 
-  /** Writes one value, or the next bytes of a longer one, whose long strings stay uncompressed. */
+  /**
+   * Writes one value, or the next bytes of a value above `wholeBytesMax`. The long strings of such
+   * a value stay uncompressed.
+   */
   step(to: RdbWriter, wholeBytesMax: number = WHOLE_BYTES_MAX): void {
     const { block, bytes, database, expiryMs, key, rdbType, type } = this.queue[0]!;
     if (this.rest.isEmpty) {
@@ -74,7 +80,7 @@ export class PinnedValues {
 
   private releaseFirst(): void {
     const { block } = this.queue.shift()!;
-    // A writer waits for the hold, and would copy the block if it were still pinned then.
+    // Unpin first: a writer that waits for the hold would copy the block if it were still pinned.
     unpin(this.heap, block);
     this.heap.held.release(block);
   }

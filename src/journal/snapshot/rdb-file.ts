@@ -31,7 +31,10 @@ export function newRdbWriter(store: Store): RdbWriter {
   return writer;
 }
 
-/** Writes what precedes the keys; a base begins an append-only log. All shards are locked. */
+/**
+ * Writes the part that precedes the keys. `isBase` marks the base of an append-only log. All shards
+ * must be locked.
+ */
 export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean): void {
   const { status, services, store } = context;
   writeFileHead(to, store.rdbWriteVersion);
@@ -52,9 +55,7 @@ export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean)
   for (const { text } of services.functions.libraries()) writeLibrary(to, latin1Bytes(text));
 }
 
-/**
- * The file of a snapshot, or of the base of an append-only log, as the directives say to sync it.
- */
+/** Makes the file of a snapshot or log base sync incrementally, if the directives ask for that. */
 export function syncedAsConfigured(
   { config }: ThreadContext,
   file: OutputFile,

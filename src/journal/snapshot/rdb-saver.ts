@@ -9,8 +9,8 @@ import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 
 /**
- * Whether the container lacks room for `bytes`, and for two copies of the longest string that the
- * heap may have: the snapshot's, and the log's for a replica.
+ * True if the container lacks room for `bytes` plus two copies of the longest string that the heap
+ * may hold: one copy for the snapshot, and one in the log for a replica.
  */
 export function isShortOfMemory({ budget, clientBulkMax, control }: Store, bytes: number): boolean {
   const largeBytes = (control[H_LARGE_UNITS]! >>> 0) * UNIT_BYTES;

@@ -1,4 +1,4 @@
-/** Writes a snapshot to a file while others write to the store. */
+/** Writes a snapshot to a file while clients keep writing to the store. */
 import type { Done } from "../../env/files/disk.ts";
 import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
@@ -13,7 +13,7 @@ type AuxFieldWriter = (to: RdbWriter) => void;
 
 export type SavePlan = {
   readonly path: string;
-  /** It is the beginning of an append-only log. */
+  /** The snapshot is the base of an append-only log. */
   readonly isBase: boolean;
   /** Names the temporary file; random unless it is given. */
   readonly id?: number;
@@ -23,8 +23,9 @@ export type SavePlan = {
   /** See `SnapshotPlan`. */
   tried?(): void;
   /**
-   * Called at the same moment as `begun`. Once the journal reaches that moment, it passes `found` a
-   * writer for the trailing aux fields. A small snapshot finishes sooner and waits for it.
+   * Called at the same moment as `begun`. Once the journal reaches that moment, this function
+   * passes `found` a writer for the trailing aux fields. A small snapshot may finish first, and
+   * then waits for that writer.
    */
   findLastAuxFields?(found: (write: AuxFieldWriter) => void): void;
   isWanted(): boolean;

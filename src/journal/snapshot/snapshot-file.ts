@@ -70,7 +70,8 @@ export class SnapshotFile {
       auxField(name, value) {
         auxFields.set(name, value);
         if (name === NOTES_AUX_FIELD) notes.readAuxField(value);
-        // Replicas will go on from this file, so they must be told when a key expires.
+        // Replicas will resume from this file's position, so keep expired keys until their expiry
+        // is logged.
         if (name === "repl-id") store.setApplying(true);
         if (name === "redis-ver") log("notice", `Loading RDB produced by version ${value}`);
         if (name === "ctime") log("notice", `RDB age ${unixSeconds() - Number(value)} seconds`);
@@ -83,7 +84,7 @@ export class SnapshotFile {
     return new RdbConsumer(this.parts, loader, locked);
   }
 
-  /** `isStart` allows for `rdb-skip-unsupported`. */
+  /** `rdb-skip-unsupported` applies only if `isStart` is set. */
   load(file: InputFile, locked: Locked, done: Done, isStart = false): void {
     const { context, unixSeconds } = this.parts;
     const { files, log, store } = context;
@@ -98,7 +99,7 @@ export class SnapshotFile {
     new FileFeed(file, consumer, store.budget, (problem) => {
       store.setApplying(false);
       const { expired, keys, skippedKeys } = consumer.loader;
-      // Without some keys, the data is at no position of that history.
+      // If keys were skipped, the data matches no position in the snapshot's history.
       this.position = skippedKeys > 0 ? null : positionOfAuxFields(auxFields);
       files.set("loading_since", 0);
       files.set("loaded_keys", keys);
@@ -113,7 +114,9 @@ export class SnapshotFile {
     });
   }
 
-  /** The next snapshot would replace the only copy of the skipped keys. */
+  /**
+   * Keeps the loaded file, since the next snapshot would replace the only copy of the skipped keys.
+   */
   private keepOriginal(skippedKeys: number, done: Done): void {
     keepSnapshot(this.parts, (path, error) => {
       const { log } = this.parts.context;
@@ -196,7 +199,7 @@ export class SnapshotFile {
   flushed(): void {
     const { config, files } = this.parts.context;
     if (config.text("save") === "" || config.text("dbfilename") === "") return;
-    // The keys of a load are not the dataset yet.
+    // During a load, the keys in the store are not yet the dataset.
     if (files.get("loading_since") !== 0 || files.get("emptied") !== 0) return;
     this.saveLocked(() => {}, this.overtake());
   }
@@ -209,13 +212,16 @@ export class SnapshotFile {
     return problem;
   }
 
-  /** Keeps a running snapshot from replacing the newer one that follows. True if one is running. */
+  /**
+   * Prevents a running snapshot from overwriting the newer file that the caller is about to
+   * install. Returns true if a snapshot is running.
+   */
   private overtake(): boolean {
     const { context, lockedDisk } = this.parts;
     const { files } = context;
     const isSaving = files.get("saving_since") !== 0;
     files.set("flush_saves", files.get("flush_saves") + 1);
-    // Another thread may be about to rename its file, which then fails.
+    // Another thread may be about to rename its temporary file. Removing the file makes that fail.
     if (isSaving) lockedDisk.remove(temporaryOf(this.parts, files.get("saving_id")));
     return isSaving;
   }
@@ -280,10 +286,14 @@ export class SnapshotFile {
     done(problem);
   }
 
-  /** For a snapshot of a member that does not wait for the journal, or has none. */
+  /**
+   * Writes a member's position notes for a snapshot that does not wait for the journal, or when
+   * there is no journal.
+   */
   private writeNotes(to: RdbWriter): void {
     const { cluster, replication, replicationStatus } = this.parts.context;
-    // The last changes, such as a flush, may not be in the log yet. No command is one byte long.
+    // The last changes, such as a flush, may not be in the log yet. Adding 1 makes the offset match
+    // no replica's, since no command is one byte long.
     const offset = replicationStatus.get("log_end") + 1;
     if (replication.notes !== "")
       writeAuxField(
@@ -307,7 +317,7 @@ export class SnapshotFile {
     settings.setReason(SNAPSHOT_FAILS, isBad, MISCONF);
   }
 
-  /** Many times a second: saves when that is due. */
+  /** Calls `save` when a save point is due. Runs many times a second. */
   tick(save: () => void): void {
     const { context, unixSeconds } = this.parts;
     const { config, files, log, stats } = context;

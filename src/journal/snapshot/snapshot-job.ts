@@ -1,7 +1,7 @@
 /**
  * Takes a snapshot while the store is being written: in short turns, and only as fast as the
- * receiver accepts the bytes. A process runs one at a time; the next waits. Dedicated threads take
- * over the walk of a large snapshot.
+ * receiver accepts the bytes. A process runs one snapshot at a time, and later ones wait. Dedicated
+ * threads take over the walk of a large snapshot.
  */
 
 import type { Done } from "../../env/files/disk.ts";
@@ -30,17 +30,17 @@ const TURN_MAX_MS = 1;
 const BUSY_MS = 10;
 /** Pause when every shard that is left is locked. */
 const LOCKED_MS = 1;
-/** Writers wait about this long for a receiver that takes nothing. */
+/** Writers wait about this long for a receiver that has stalled. */
 const STALLED_MS = 500;
-/** They wait this long if the heap has no room for their copies. */
+/** Writers wait this long instead if the heap has no room for the old values. */
 const HUNG_MS = 10_000;
-/** Anything smaller is written faster than a thread can start. */
+/** A snapshot of less data than this is written in less time than a thread takes to start. */
 const DATA_BYTES_PER_THREAD: number = 16 << 20;
-/** The job begins by itself if its thread takes longer to start. */
+/** If the snapshot thread takes longer than this to start, the job begins the walk itself. */
 const START_MS = 500;
-/** Each piece wakes the job's thread twice. */
+/** Large, because each piece wakes the job's thread twice. */
 const THREAD_PIECE_BYTES: number = 1 << 20;
-/** A container's reserve has room for this much. */
+/** The writer may grow to this size without a check, since a container's reserve covers it. */
 const UNCHECKED_BYTES: number = 8 << 20;
 
 export const CANCELLED = "it is not needed any more";
@@ -51,8 +51,9 @@ export type SnapshotPlan = {
   /** `flush` is called when the writer holds this many bytes. */
   readonly pieceBytes: number;
   /**
-   * The caller can start over with a faster receiver. Then a receiver that stalls at the limit of
-   * kept bytes ends the snapshot with `KEEPS_TOO_MUCH`; otherwise the limit is lifted meanwhile.
+   * Set if the caller can start over with a faster receiver. In that case, a receiver that stalls
+   * at the limit of kept bytes ends the snapshot with `KEEPS_TOO_MUCH`; otherwise the limit is
+   * lifted meanwhile.
    */
   readonly hasFallback?: boolean;
   /**
@@ -60,13 +61,15 @@ export type SnapshotPlan = {
    * at the matching log offset.
    */
   begun(): void;
-  /** Called without locks after each attempt to begin. One fails if another snapshot is running. */
+  /**
+   * Called without locks after each attempt to begin. An attempt fails while another snapshot runs.
+   */
   tried?(): void;
   /** Once this is false the snapshot ends with `CANCELLED`, and makes way for the next. */
   isWanted(): boolean;
   /** Empties the writer. An error ends the snapshot. */
   flush(done: Done): void;
-  /** Without an error, the writer holds the last keys. */
+  /** On success, the writer still holds the last keys. */
   readonly done: Done;
 };
 
@@ -76,7 +79,7 @@ export class SnapshotJob {
   private readonly snapshot: Snapshot;
   private readonly delay: KeyDelay;
   private threads: SnapshotThreads | null = null;
-  /** Bytes that may be kept beside the data while clients go on writing. */
+  /** The limit on bytes of old values that are kept while clients keep writing. */
   private keptMax = 0;
   /** When the flush that is under way began, or null. */
   private flushingSinceMs: number | null = null;
@@ -137,7 +140,7 @@ export class SnapshotJob {
     this.awaitThread(START_MS);
   }
 
-  /** Starting the walk here would make V8 compile it on one more thread. */
+  /** Waits for the snapshot thread, since starting the walk here would make V8 compile it twice. */
   private awaitThread(leftMs: number): void {
     const { after, context } = this.parts;
     const isUrgent = context.store.control[H_KEPT_WAITING] !== 0 || !this.plan.isWanted();

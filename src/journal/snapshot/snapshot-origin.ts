@@ -1,15 +1,19 @@
 /**
- * A start loads the append-only file, and ignores the snapshot beside it. That is right only if the
- * snapshot's server also wrote that log, so each snapshot records whether its server had one.
+ * Startup loads the append-only file and ignores the snapshot beside it. That is correct only if
+ * the server that wrote the snapshot also wrote the log, so each snapshot records whether its
+ * server kept a log.
  */
 import { RdbFileReader } from "../../rdb/file.ts";
 import { keepSnapshot } from "../kept-files.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { LOGGED_AUX_FIELD } from "./rdb-file.ts";
 
-/** The aux fields that tell are among the first. */
+/** The aux fields that identify the snapshot's server lie within this many bytes. */
 const HEAD_BYTES = 512;
-/** Releases before 0.7.0 lack our field. They call themselves a Redis that writes other files. */
+/**
+ * Releases before 0.7.0 lack our field. They are recognized by a Redis version that does not match
+ * their RDB version.
+ */
 const EARLIER_RELEASE = /^REDIS00(?:09|10|11).{1,2}redis-ver.7\.4\.2/s;
 
 function isOfLoggingServer(head: Uint8Array): boolean {
@@ -19,7 +23,7 @@ function isOfLoggingServer(head: Uint8Array): boolean {
   return EARLIER_RELEASE.test(String.fromCharCode(...head));
 }
 
-/** Warns of a newer snapshot of another server, and keeps it from being overwritten. */
+/** Warns if another server has written a newer snapshot, and protects it from being overwritten. */
 export function checkSnapshotBeside(
   parts: JournalDeps,
   log: readonly string[],

@@ -1,7 +1,8 @@
 /**
  * Walks a large snapshot on dedicated threads, so that it takes no time from clients or the
- * journal, and orders their pieces. Each thread is at most one piece ahead of the file, and holds
- * no lock between pieces. Pieces may come in any order, unless one ends within a value.
+ * journal, and puts the threads' pieces in order. Each thread is at most one piece ahead of the
+ * file, and holds no lock between pieces. Pieces may come in any order, unless one ends within a
+ * value.
  */
 import type { SideThread } from "../../env/side-thread.ts";
 import type { Store } from "../../keyspace/store.ts";
@@ -15,7 +16,7 @@ const REUSED_BYTES_MAX: number = 8 << 20;
 export type ThreadsHost = {
   readonly store: Store;
   readonly pieceBytes: number;
-  /** How many should walk now; at least one. */
+  /** How many threads should walk now; at least one. */
   wanted(): number;
   start(): SideThread<PieceRequest, PieceReply> | null;
   /** A thread has joined the walk; `count` is the new total. */
@@ -27,7 +28,10 @@ export type ThreadsHost = {
 type Walker = {
   readonly thread: SideThread<PieceRequest, PieceReply> | null;
   readonly piece: Uint8Array;
-  /** "obliged": it has taken on a value that no other can write; "full": its piece waits. */
+  /**
+   * "obliged": the walker has taken on a value that no other walker can write. "full": its piece is
+   * waiting to be fetched.
+   */
   state: "new" | "idle" | "obliged" | "walking" | "full";
   bufferBytes: number;
 };

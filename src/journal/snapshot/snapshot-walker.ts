@@ -6,14 +6,17 @@ import { RdbWriter } from "../../rdb/writer.ts";
 import type { ReaderParts } from "../../server/persistence.ts";
 import { type Progress, Snapshot } from "./snapshot.ts";
 
-/** How often the job checks for cancellation; more often while writers wait for it. */
+/**
+ * How often the walker returns so that the job can check for cancellation. It returns more often
+ * while writers wait for the snapshot.
+ */
 const TURN_MS = 20;
 const AWAITED_TURN_MS = 1;
 /** Pause when every shard that is left is locked. */
 const LOCKED_MS = 1;
 /**
- * After this long the walk sleeps for the shortest time, between two locks. A thread that shares
- * its core then runs at once, rather than preempting the walk later while it holds a lock.
+ * At this interval the walk sleeps as briefly as possible, while it holds no lock. A thread that
+ * shares its core then runs at once, rather than preempting the walk later, inside a lock.
  */
 const YIELD_EVERY_MS = 0.3;
 const YIELD_MS = 0.001;
@@ -34,7 +37,7 @@ export type PieceReply = {
   readonly length: number;
   readonly sum: Crc64;
   readonly keys: number;
-  /** It may end within a value, so the next piece of this thread must follow it. */
+  /** The piece may end within a value, so this thread's next piece must directly follow it. */
   readonly isCut: boolean;
   readonly hasParts: boolean;
   readonly isDone: boolean;
@@ -48,7 +51,7 @@ class SnapshotWalker {
   private readonly parts: ReaderParts;
   private readonly snapshot: Snapshot;
   private readonly writer: RdbWriter = new RdbWriter();
-  /** Bytes of the writer that were in earlier pieces. */
+  /** The number of the writer's bytes that went into earlier pieces. */
   private taken = 0;
 
   constructor(parts: ReaderParts) {
@@ -96,7 +99,7 @@ class SnapshotWalker {
     writer.skip();
     this.taken = 0;
     snapshot.forgetDatabase();
-    // The pieces of other threads wait for the end of a value that was cut.
+    // Return as soon as a cut value ends, since the pieces of other threads are waiting for that.
     const enough = snapshot.isPartBegun ? 0 : request.piece.length / 2;
     // The last step usually fits in the remainder.
     const most = request.piece.length * 0.9;

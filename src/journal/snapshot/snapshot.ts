@@ -61,10 +61,13 @@ const SLOTS_PER_LOCK = 1024;
 /** A segment with more record bytes than this is written in several steps. */
 const BYTES_PER_SCAN = 32768;
 const ROWS_PER_LOCK = 512;
-/** With more units kept than this, or than half the limit, the walk pauses to write them. */
+/** The walk pauses to write the kept values once they exceed this many units, or half the limit. */
 const KEPT_UNITS_HIGH: number = 1 << 20;
 
-/** A large value that is written step by step. Databases are numbered as at the beginning. */
+/**
+ * A large value that is written step by step. `database` is the number at the start of the
+ * snapshot.
+ */
 type Part = { readonly database: number; readonly slot: number; readonly key: ViewedRange };
 
 /** A snapshot's state between two steps; enough for another thread to continue it. */
@@ -105,7 +108,10 @@ export class Snapshot {
     this.pinned = new PinnedValues(store.heap, (database, to) => this.select(database, to));
   }
 
-  /** All shards are locked, and no other snapshot is under way. `keptMax` bytes may be kept. */
+  /**
+   * Fixes the point in time. All shards must be locked, and no other snapshot may be running.
+   * Writers may keep up to `keptMax` bytes of old values.
+   */
   begin(keptMax: number): void {
     this.isBegun = true;
     const { control, shards } = this.store;
@@ -127,7 +133,7 @@ export class Snapshot {
     Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
   }
 
-  /** Sets the most bytes that may be kept. A heap with a limit may allow fewer. */
+  /** Sets the limit on kept bytes. A heap with its own limit may allow fewer. */
   setCeiling(bytes: number): void {
     const { store } = this;
     setKeptCeiling(store.control, bytes);
@@ -187,7 +193,10 @@ export class Snapshot {
     return state === SNAPSHOT_REPLACED ? REPLACED : KEEPS_TOO_MUCH;
   }
 
-  /** Writes some keys of one shard. Returns false if the shard is busy, and moves on if it can. */
+  /**
+   * Writes some keys of one shard. If the shard is busy, returns false and moves on to another
+   * shard if possible.
+   */
   step(to: RdbWriter): boolean {
     const unlocked = this.borrowed.isEmpty ? this.pinned : this.borrowed;
     if (!unlocked.isEmpty) {
@@ -207,7 +216,8 @@ export class Snapshot {
       const isFinished = this.problem === "" && this.stepLocked(shard, to);
       control[row + S_SAVED_CLAIM] = this.hasParts ? 1 : 0;
       if (isFinished) this.leaveShard();
-      // The next step would retake the lock before a waiting thread wakes up.
+      // Leave the shard if a thread waits for it: the next step would retake the lock before that
+      // thread wakes up.
       isContended = !isFinished && isAwaited(control, row);
     });
     if (!this.isShortOfMemory) this.pinned.writeAll(to);
@@ -215,7 +225,10 @@ export class Snapshot {
     return hasStepped;
   }
 
-  /** Prefers a shard whose value a writer waits for; then, if much is kept, one with kept keys. */
+  /**
+   * Moves the most urgent shard to the front: first a shard with a value that a writer waits for,
+   * then, if many bytes are kept, a shard with kept keys.
+   */
   private putUrgentFirst(): void {
     const { control } = this.store;
     const high = Math.min(KEPT_UNITS_HIGH, keptLimit(control) / 2);
@@ -228,7 +241,7 @@ export class Snapshot {
     return this.left.findIndex((shard) => this.store.control[shardRow(shard) + word] !== 0);
   }
 
-  /** The first shard is finished, and still locked. */
+  /** Call when the first shard is finished and still locked. */
   private leaveShard(): void {
     this.left.shift();
     if (!this.isDone || this.isHelping) return;
@@ -297,7 +310,7 @@ export class Snapshot {
     return slot === end && this.parts.length === 0;
   }
 
-  /** The next database that has keys at all, or 0 after the last one. */
+  /** The next database that has any keys, or 0 after the last one. */
   private nextDatabase(index: number): number {
     const { databases, kept } = this.store;
     let next = index + 1;
@@ -305,7 +318,9 @@ export class Snapshot {
     return next === databases.length ? 0 : next;
   }
 
-  /** Writes a key that the walk meets, unless it was changed since the beginning. */
+  /**
+   * Writes a key that the walk has reached, unless the key has changed since the snapshot began.
+   */
   private meet(shard: number, database: number, p: number, to: RdbWriter): void {
     const { control, kept } = this.store;
     const db = kept.tables.databaseOf(database);
@@ -363,7 +378,7 @@ export class Snapshot {
     if (isBig(db.kindOf(p))) {
       this.pinned.add(db, database, p, key.source);
     } else {
-      // Another thread, with another writer, may have begun it.
+      // Another thread, with its own writer, may have begun the value.
       if (this.isPartBegun) beginValue(db, p, to);
       else saveKeyHead(db, p, to);
       const save = (): number => db.typeOf(p).save!(db, p, to, this.isPartBegun ? cursor : 0);
