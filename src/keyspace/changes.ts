@@ -14,7 +14,10 @@ import { I_FIRST, INTEREST_KEYS } from "./watch/watched-keys.ts";
 
 export const DIRTY: number = statIndex("dirty");
 
-/** Events of a whole new value, by whether Redis sends "overwritten" before or after them. */
+/**
+ * Events that replace a whole value, split by whether Redis sends "overwritten" before or after
+ * them.
+ */
 const OVERWRITES_FIRST = /^set$|(?<!^re)store$/;
 const OVERWRITES_LAST: ReadonlySet<string> = new Set(["rename_to", "copy_to", "restore"]);
 
@@ -63,13 +66,13 @@ export class Changes {
   secondKey(event: string, args: Args, i: number, also = ""): void {
     const { store } = this;
     store.changes++;
-    // PFCOUNT has no event: it only renews a cache, and the key stays the primary's.
+    // PFCOUNT has no event: it only refreshes a cache, so the key still belongs to the primary.
     if (store.ownKeys !== null && !store.isApplying && event !== "")
       store.ownKeys.written(this.index, args, i);
     this.notify(event, args, i, also);
   }
 
-  /** Counts the change just passed to `key` as this many more, such as one per member. */
+  /** Adds `elements` to the count of the change just passed to `key`, such as one per member. */
   addCount(elements: number): void {
     this.store.stats.add(DIRTY, elements);
   }
@@ -132,7 +135,7 @@ export class Changes {
     const { writtenArgument, writtenType } = this.store;
     if (writtenArgument !== i || writtenType === "") return;
     this.notifyOf("overwritten", args, i);
-    // Not `find`: an expired value must not be removed before its change is reported.
+    // Bypass `find`, which could remove an expired value before its change is reported.
     const root = this.db.tables.cells[this.db.tables.base + args.slot[i]!]!;
     const p =
       root === 0
@@ -166,8 +169,8 @@ export class Changes {
       if (this.index === 0) outdateIndexes(store.control, shard);
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;
       store.interest.eachKey(shard, this.index, (row, key) => {
-        // A watched key that has since expired counts as changed. One that arrives expired does
-        // not.
+        // A watched key that has since expired counts as changed. A key that is swapped in already
+        // expired does not.
         if (!this.has(key, true) && other?.changes.has(key, false) !== true) return;
         if (store.interest.raise(row)) this.ready(key);
       });

@@ -1,8 +1,8 @@
 /**
  * One thread's state for a store, apart from its databases: heap, tables, time and settings.
  *
- * Each thread has its own, over the same shared memory. The dispatcher holds the shard's lock
- * during every access to a key; the store itself never locks a shard.
+ * Each thread has its own context, over the same shared memory. The dispatcher holds the shard's
+ * lock during every access to a key; the store itself never locks a shard.
  */
 
 import type { Args } from "../base/args.ts";
@@ -50,7 +50,7 @@ export const LAST_EXPIRY_SECOND = 0xfffffffe;
 /** No record has this access value. */
 const NEVER_TOUCHED = -1;
 
-/** Is told of every change; see `Changes.key`. */
+/** Receives every change; see `Changes.key`. */
 export type ChangeListener = {
   changed(
     database: number,
@@ -125,7 +125,7 @@ export class StoreContext {
   readonly blockCopy: BlockCopy;
   /** The table code for keys. */
   readonly table: Table;
-  /** For lists: their blocks, and the trees of those between the first and the last one. */
+  /** For lists: their end blocks, and the trees of the blocks in between. */
   readonly endBlocks: EndBlocks;
   readonly blockTree: OrderTree;
   /** The members and fields of large values. */
@@ -157,10 +157,10 @@ export class StoreContext {
   newAccess = 0;
   /** The access value of a record that needs no touch. With LFU, every record needs one. */
   touchedAccess = 0;
-  /** Records store a counter of uses instead of the time of the last one. */
+  /** Records store a usage counter instead of the time of their last use. */
   isLfu = false;
   readonly lfu: LfuSettings = { logFactor: 10, decayMinutes: 1 };
-  /** False where only writes count as a use: the LRM policies. */
+  /** False under the LRM policies, where only writes count as a use. */
   readsTouch = true;
   /** While there is a listener: the argument last looked up for a write, and the type it had. */
   writtenArgument = 0;
@@ -173,8 +173,8 @@ export class StoreContext {
   isForeign: ((slot: number, source: Uint8Array, start: number, end: number) => boolean) | null =
     null;
   /**
-   * Background work has locked a shard while this thread's settings were out of date. A command
-   * restarts instead, so this is never true for one.
+   * Background work has locked a shard while this thread's settings were out of date. This is never
+   * true during a command, which restarts instead.
    */
   hasStaleSettings = false;
   /** A log is being applied. It has its own entries for keys that expire. */
@@ -315,9 +315,10 @@ export class StoreContext {
   }
 
   /**
-   * Sets the time of a command under this shard's lock. It is no earlier than the shard's latest
-   * command, so a key that has expired on one thread has on all. The exception is a system clock
-   * that was set back: no new key would expire until it had caught up.
+   * Sets the time of a command under this shard's lock. The time is no earlier than that of the
+   * shard's latest command, so a key that has expired on one thread has expired on all. The
+   * exception is a system clock that was set back, since no new key would expire until the clock
+   * had caught up.
    */
   enterShard(shard: number): void {
     const at = (shardRow(shard) + S_TIME_LOW) >> 1;
@@ -342,7 +343,7 @@ export class StoreContext {
     if (this.now !== time) this.setTime(time);
   }
 
-  /** Like `enterShard`, for one more shard of a script, whose time stands still. */
+  /** Like `enterShard`, but adds a shard to a running script, whose time stays fixed. */
   joinShard(shard: number): void {
     const at = (shardRow(shard) + S_TIME_LOW) >> 1;
     if (this.times[at]! < this.now) this.times[at] = this.now;
@@ -380,14 +381,15 @@ export class StoreContext {
     if (due < this.times[at]!) this.times[at] = due;
   }
 
-  /** The Unix milliseconds at the end of a second, given as segments store it. */
+  /** The end of a second in Unix milliseconds. `seconds` has the form that segments store. */
   secondAfter(seconds: number): number {
     return ((seconds >>> 0) + 1) * 1000;
   }
 
   /**
-   * Unix seconds, rounded down, as segments keep their earliest expiry: the bits of a uint32. They
-   * count from 1970, since the clock may be set back to any time. Later ones than 2106 are equal.
+   * Converts a time to the form in which segments store their earliest expiry: Unix seconds,
+   * rounded down, as the bits of a uint32. The seconds count from 1970, since the clock may be set
+   * back to any time. Times after 2106 are clamped.
    */
   expirySeconds(unixMs: number): number {
     return Math.min(Math.max(Math.floor(unixMs / 1000), 0), LAST_EXPIRY_SECOND) | 0;

@@ -21,15 +21,16 @@ export type Effects = {
   /** Begins a command of `words` words, including its name. The writer takes the others. */
   command(name: string, words: number): CommandWriter;
   /**
-   * Like `command`, for removing expired elements. This makes a separate entry before that of the
-   * running command, whose propagation it does not affect.
+   * Like `command`, for removing expired elements. The removal becomes a separate entry before the
+   * running command's entry, and does not affect how that command is propagated.
    */
   expired(database: number, slot: number, name: string, words: number): CommandWriter;
   /** Propagates the removal of an expired or evicted key. */
   removed(database: number, slot: number, source: Uint8Array, start: number, end: number): void;
   /**
    * The command has run, and its shards are still locked. Its changes, if any, become a journal
-   * entry, or join the one that `open` began. `slot` is that of its keys, or -1 for several.
+   * entry, or join the entry that `open` began. `slot` is the slot of its keys, or -1 for several
+   * slots.
    */
   commit(command: number, database: number, slot: number, args: Args): void;
   /** Propagates a published message to replicas. Needs no lock. */

@@ -9,8 +9,8 @@
  *   H_GARBAGE -> block -> block -> 0     linked through C_NEXT_GARBAGE
  *
  * A flush pushes its block without a lock. Walking the list, marking a block and unlinking one need
- * the list's lock, which comes after the shards' and before the pool's. No thread waits for it: the
- * work is retried later.
+ * the list's lock, which is ordered after the shard locks and before the pool's lock. No thread
+ * waits for the list's lock: the work is retried later.
  */
 import { SLOTS } from "../limits.ts";
 import {
@@ -48,7 +48,7 @@ const SLOT_AT: number = ROOT_COUNTERS_AT + C_GARBAGE_SLOT;
 const BUSY: number = 1 << 30;
 const BUSY_SHIFT = 16;
 const SLOT_MASK = 0xffff;
-/** Most records freed under one lock. */
+/** The most records that are freed under one lock. */
 const RECORDS_PER_LOCK = 512;
 /** A flush frees up to this many keys itself. */
 export const FREED_AT_ONCE_MAX = 512;
@@ -61,8 +61,8 @@ type Roots = { pointer: number; cells: Int32Array; base: number };
 
 /**
  * Removes all keys in the database's scope, and returns how many. All shards are locked. Up to
- * `atOnceMax` keys are freed at once, which is cheaper than using the list. So are more, if the
- * scope is only some slots and memory has run out.
+ * `atOnceMax` keys are freed at once, which is cheaper than using the list. More keys are also
+ * freed at once if the scope covers only some slots and memory has run out.
  */
 export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MAX): number {
   const { store } = db;
@@ -95,7 +95,7 @@ export function keysInScope(db: Database): number {
   return keys;
 }
 
-/** Keeps new blocks out of the slabs that the garbage is in. */
+/** Keeps new blocks out of the slabs that hold the garbage. */
 function ageSlabs(db: Database): void {
   const { store } = db;
   const last = store.shardOf(db.lastVisibleSlot);
@@ -185,7 +185,7 @@ export const HELD_LOCKS: ShardLocks = {
 /**
  * Frees up to `limit` parts of removed large values, flushed databases and indexes, at most
  * RECORDS_PER_LOCK under one lock. The caller holds no shard. Returns how many, counting an emptied
- * block of roots as one. 0 means that nothing is left, or other threads have claimed it.
+ * block of roots as one. 0 means that nothing is left, or that other threads have claimed the rest.
  */
 export function freeGarbageSlice(store: Store, locks: ShardLocks, limit: number): number {
   let done = freeRemovedValues(store, locks, limit);
@@ -199,7 +199,7 @@ export function freeGarbageSlice(store: Store, locks: ShardLocks, limit: number)
   return done + freeIndexes(store, locks, limit - done);
 }
 
-/** Each visit to a shard counts in full, even if less was left there. */
+/** Each visit to a shard counts as its full budget, even if the shard had less to free. */
 function freeIndexes(store: Store, locks: ShardLocks, limit: number): number {
   const { control, indexes, shards } = store;
   if (indexes === null || control[H_INDEX_GARBAGE] === 0) return 0;
@@ -304,8 +304,8 @@ export function disownGarbage(store: StoreContext, thread: number): boolean {
 }
 
 /**
- * Releases the claim on a block whose slots below `slot` are empty. If all are, frees the block and
- * returns true.
+ * Releases the claim on a block whose slots below `slot` are empty. If all slots are empty, frees
+ * the block and returns true.
  */
 function giveBack(store: StoreContext, roots: Roots, slot: number): boolean {
   const { control, heap } = store;
@@ -344,7 +344,7 @@ function nextOf(store: StoreContext, pointer: number): number {
 export function eachGarbage(store: StoreContext, visit: (pointer: number) => void): void {
   const { control, heap, thread } = store;
   while (!tryAcquire(control, H_GARBAGE_LOCK, thread)) {
-    // Held for microseconds, and never while waiting for a shard.
+    // Spin: the lock is held for microseconds, and never while waiting for a shard.
   }
   heap.pool.sync();
   let pointer = Atomics.load(control, H_GARBAGE);

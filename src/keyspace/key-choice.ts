@@ -3,7 +3,7 @@ import { SLOTS } from "../limits.ts";
 
 /** A key is chosen if both its slot and its name are. */
 export type KeyChoice = {
-  /** No slot outside these is chosen; `end` is the first one after them. */
+  /** Every chosen slot lies in `first..end`; `end` is exclusive. */
   readonly bounds?: { readonly first: number; readonly end: number };
   hasSlot(slot: number): boolean;
   hasName(source: Uint8Array, start: number, end: number): boolean;

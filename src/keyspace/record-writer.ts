@@ -37,12 +37,12 @@ import { settleValue, unitsOfValue, V_KIND, valueWord } from "./values/large-val
 
 /** Longest value of a short record. */
 const SHORT_VALUE_MAX = 0xffff;
-/** A small value that shrinks keeps its block until an eighth of it is free. */
+/** A small value that shrinks keeps its block until an eighth of the block is free. */
 const ROOM_SHIFT = 3;
 
 /** Expiry argument of `write`: leave the record's expiry as it is. */
 export const KEEP_EXPIRY = -1;
-/** Expiry argument of `write`: the record has none afterwards. */
+/** Expiry argument of `write`: remove the record's expiry. */
 export const NO_EXPIRY_MS = 0;
 
 type Database = Records & {
@@ -80,8 +80,8 @@ export class RecordWriter {
   /**
    * Makes the record of key `i` hold `valueLength` bytes of `kind`, in place if they fit. Returns
    * the record, whose value the caller writes, or 0 when memory runs out. `old` is the record that
-   * `find` just returned. Its value may be overwritten and its big string is released, so copy any
-   * needed bytes first.
+   * `find` just returned. The old value may be overwritten and its big string is released, so copy
+   * any needed bytes first.
    */
   write(
     args: Args,
@@ -176,7 +176,10 @@ export class RecordWriter {
     assert(found === 0, "a key is inserted twice");
   }
 
-  /** Header, expiry and key of a record that replaces one of `oldKind`, and the expiry's counts. */
+  /**
+   * Writes the header, expiry and key of a record that replaces one of `oldKind`, and updates the
+   * expiry counts.
+   */
   private fill(
     p: number,
     args: Args,
@@ -269,7 +272,7 @@ export class RecordWriter {
   }
 
   /**
-   * Gives a record a header of another kind, and a value area of `area` bytes, which is no smaller.
+   * Changes a record's kind, and resizes its value area to `area` bytes. The area must not shrink.
    */
   private reshape(
     args: Args,
@@ -405,7 +408,7 @@ export class RecordWriter {
       : this.db.storeValue(args, i, old, head, expiryMs);
   }
 
-  /** Like `writeValue`, but does not tell the value's type. */
+  /** Like `writeValue`, but bypasses the `store` hook of the value's type. */
   linkValue(args: Args, i: number, old: number, head: number, expiryMs: number): number {
     const kind = valueWord(this.heap, head, V_KIND);
     let p = old;
@@ -423,7 +426,9 @@ export class RecordWriter {
     return p;
   }
 
-  /** Adds a large value's growth since `heap.balance` was `before` to its slot's count. */
+  /**
+   * Adds a large value's growth to its slot's count. `before` is `heap.balance` before the change.
+   */
   settle(slot: number, head: number, before: number): void {
     this.tables.addUnits(slot, settleValue(this.heap, head, before));
   }

@@ -6,10 +6,10 @@
  * segment stores its earliest expiry, so the walk reads its records only when one is due. The walk
  * also samples the average time to live for INFO.
  *
- * Segments count in seconds. With few expiring keys in a shard, the walk also visits those of the
- * current second, and so removes them promptly. With many, it waits for the end of the second, and
- * so visits each segment at most once a second. Eviction asks for an exact walk, and checks with
- * `isSwept` when it has finished a round.
+ * Segments count in seconds. With few expiring keys in a shard, the walk also visits the segments
+ * that are due in the current second, and so removes their keys promptly. With many, the walk waits
+ * for the end of the second, and so visits each segment at most once a second. Eviction asks for an
+ * exact walk, and checks with `isSwept` whether the walk has finished a round.
  *
  * The walk records when the first remaining key is due, and setting an expiry may bring that time
  * forward (`Store.expiresAt`). After a round, the shard is skipped until then (`isExpiryDue`), but
@@ -43,13 +43,18 @@ import {
 const ACTIVE_KEYS = statIndex("expired_keys_active");
 const ACTIVE_ELEMENTS = statIndex("expired_subkeys_active");
 
-/** Most records that one call removes. */
+/** The most records that one call removes. */
 const REMOVALS_MAX = 512;
-/** The most slots, segments and records that one call visits, except for the last segment. */
+/**
+ * The limit on slots, segments and records that one call visits. The last segment may exceed it.
+ */
 const VISITS_MAX = 4096;
 /** The longest time that a shard is skipped. */
 const PAUSE_MS = 1000;
-/** A key that is removed this late shows that the walk is behind. Elements count in seconds. */
+/**
+ * A key that is removed this late shows that the walk is behind. Elements get one more second,
+ * since their expiry is tracked in seconds.
+ */
 const LATE_KEY_MS = 250;
 const LATE_ELEMENT_MS: number = 1000 + LATE_KEY_MS;
 const CONTAINER_KINDS: number = -1 << (STRING_LAST + 1);
@@ -80,7 +85,7 @@ type Walk = {
   isExact: boolean;
   /** In the current database, the walk skips the current second. */
   waits: boolean;
-  /** When the first key that the walk has passed and kept is due, in Unix milliseconds. */
+  /** The earliest expiry among the keys that the walk has passed and kept, in Unix milliseconds. */
   dueMs: number;
   /** The slot drawn for the sample, weighted by its expiring keys; -1 for none. */
   sampleSlot: number;
@@ -89,7 +94,8 @@ type Walk = {
 
 /**
  * Removes up to `limit` expired records of a locked shard, and fewer if tables shrink a lot.
- * Returns how many. More may be due if that is `limit`, or if `work.mayRemove` is false.
+ * Returns the number removed. More may be due if that number is `limit`, or if `work.mayRemove` is
+ * false.
  */
 export function expireSlice(store: Store, shard: number, limit: number, isExact = false): number {
   const { control, databases } = store;
@@ -111,7 +117,8 @@ export function expireSlice(store: Store, shard: number, limit: number, isExact 
   };
   walk.slot = Math.max((place >>> SLOT_SHIFT) & SLOT_MASK, first);
   walk.hash = (place & HASH_MASK) * HASH_STEP;
-  // The walk visits its first database twice: from the cursor on, and up to it.
+  // The walk visits its first database twice: first from the cursor to the end, and at last from
+  // the start.
   let isRound = true;
   for (let n = 0; n <= databases.length && isRound; n++) {
     isRound = walkDatabase(databases[index]!, shard, walk);
@@ -154,7 +161,7 @@ export function isMissed(store: StoreContext, shard: number, unixMs: number): bo
   return isAtStart(store, shard) && store.expiryDue(shard) > unixMs + PAUSE_MS;
 }
 
-/** A round that began at S_ROUND_BEGAN is over, and the next begins. */
+/** Ends the round that began at S_ROUND_BEGAN, and begins the next. */
 function endRound(store: StoreContext, shard: number): void {
   const row = shardRow(shard);
   store.control[row + S_ROUND_ENDED] = store.control[row + S_ROUND_BEGAN]!;
@@ -263,7 +270,7 @@ function walkSlot(
         walk.removals--;
         continue;
       }
-      // If more of its elements are due, so is the record, and the next round starts at once.
+      // If more of its elements are due, the record stays due, and the next round starts at once.
       walk.dueMs = Math.min(walk.dueMs, dueMs);
       noteElements(db, walk.slot);
       const removed = db.expireElements(p, walk.slot, walk.removals);
@@ -292,12 +299,12 @@ export function dueTime(db: Database, p: number): number {
   return own === 0 || (elements !== 0 && elements < own) ? elements : own;
 }
 
-/** Records when the first record that the walk has passed is due. */
+/** Records `earliest`, the earliest expiry among the records that the walk has just passed. */
 function leave(db: Database, slot: number, earliest: number, walk: Walk): void {
   if (earliest === NO_EXPIRY) return;
   const { store } = db;
   noteElements(db, slot);
-  // A walk that waits comes at the end of that second, and others at its start.
+  // A walk that skips the current second is due at the end of that second; any other at its start.
   const end = store.secondAfter(earliest);
   walk.dueMs = Math.min(walk.dueMs, walk.waits ? end : end - 1000);
 }
@@ -357,7 +364,7 @@ export function averageTimeToLive(db: Database): number {
   return keys === 0 ? 0 : Math.round(sum / keys);
 }
 
-/** Counts the expiring keys of a random segment of a locked shard, and the expired ones. */
+/** Counts the expiring keys in a random segment of a locked shard, and how many have expired. */
 export function sampleStale(
   store: Store,
   shard: number,

@@ -18,7 +18,10 @@ export class OwnKeys implements OwnWrites {
   private readonly locks: ShardLocks;
   /** In the order in which they are checked. */
   private readonly keys: Map<string, OwnKey> = new Map();
-  /** Two checks per new key keep the list close to the keys that really expire. */
+  /**
+   * The number of checks that are due. Two checks per new key keep the list from filling with keys
+   * that will never expire.
+   */
   private owedLooks = 0;
 
   constructor(store: Store, locks: ShardLocks) {

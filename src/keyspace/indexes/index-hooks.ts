@@ -13,13 +13,14 @@ import {
 export const INDEXED: number = 1 << 4;
 
 /**
- * A removal is reported before it happens. "expiry" changes only times, of the key or of fields.
+ * A removal is reported before it happens. "expiry" changes only the expiry times of a key or its
+ * fields.
  */
 export type KeyChange = "write" | "expiry" | "removal";
 
 const EXPIRY_EVENTS: ReadonlySet<string> = new Set(["expire", "persist", "hexpire", "hpersist"]);
 
-/** By the key events of a change. */
+/** Classifies a change by its key events. */
 export function changeOf(event: string, also: string): KeyChange {
   return also === "" && EXPIRY_EVENTS.has(event) ? "expiry" : "write";
 }

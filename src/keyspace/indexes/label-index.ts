@@ -2,7 +2,7 @@
  * Finds values by their labels. Each shard has a table of *terms*, such as "room=hall". The value
  * of a term's row is the first node of a list, and the list's length.
  *
- * A value has one *listing*, from when it gets a key until it is freed. That is one block:
+ * A value has one *listing*, from when it gets a key until it is freed. A listing is one block:
  *
  *   head of the value, shard, number of terms, length of the key
  *   for each term a node: row, previous node, next node, listing
@@ -26,7 +26,7 @@ import { setValueWord, valueWord } from "../values/large-value.ts";
 
 const [HEAD, SHARD, TERMS, KEY_BYTES] = [0, 1, 2, 3];
 const [ROW, PREVIOUS, NEXT, LISTING] = [0, 1, 2, 3];
-/** Of a node, and of the start of a listing. */
+/** The size of a node, and also of a listing's header. */
 const PART_UNITS = 2;
 /** Bytes in the value of a row. */
 const [FIRST, LENGTH, ROW_BYTES] = [0, 4, 8];
@@ -37,7 +37,7 @@ export function termOf(name: string, value: string): Term {
   return rangeOf(latin1Bytes(`${name}=${value}`));
 }
 
-/** The value of a listing, if that is not 0, has moved. */
+/** Records that a listing's value has moved to `head`. Does nothing if `listing` is 0. */
 export function setListedHead(heap: Heap, listing: number, head: number): void {
   if (listing !== 0) setValueWord(heap, listing, HEAD, head);
 }
@@ -46,7 +46,10 @@ function nodeOf(listing: number, n: number): number {
   return (listing + PART_UNITS * (n + 1)) | 0;
 }
 
-/** One use of the index. It has its own `Elements`, since a value may be freed at any time. */
+/**
+ * A short-lived accessor of the index. It has its own `Elements`, since a value may be freed at any
+ * time.
+ */
 export class LabelIndex {
   readonly #store: StoreContext;
   readonly #rows: Elements;
@@ -81,7 +84,7 @@ export class LabelIndex {
     return row === 0 ? 0 : this.#get(row, LENGTH);
   }
 
-  /** Calls `visit` with each listing of a row. It must not change the index. */
+  /** Calls `visit` with each listing of a row. `visit` must not change the index. */
   eachListing(row: number, visit: (listing: number) => void): void {
     const { heap } = this.#store;
     for (let node = this.#get(row, FIRST); node !== 0; node = valueWord(heap, node, NEXT))

@@ -10,7 +10,7 @@ import type { StoreContext } from "../context.ts";
 /** A linked key is this argument of its own `Args`. */
 export const LINKED = 1;
 
-/** The most that `clear` keeps for reuse. */
+/** The most keys, and the largest buffer, that `clear` keeps for reuse. */
 const KEPT_KEYS = 64;
 const KEPT_BYTES = 256;
 
@@ -20,7 +20,7 @@ export class LinkedKeys {
   origin = 1;
   readonly #store: StoreContext;
   readonly #keys: Args[] = [];
-  /** By key: the command would create it. */
+  /** For each key, whether the command would create it. */
   readonly #areNew: boolean[] = [];
   readonly #origins: number[] = [];
 

@@ -1,6 +1,6 @@
 /**
- * Loads what the lookups of a few keys will read, all at once, so that their cache misses overlap:
- * one miss alone costs more than the rest of a GET.
+ * Prefetches the memory for the lookups of a few keys, all at once, so that their cache misses
+ * overlap: one miss alone costs more than the rest of a GET.
  *
  * It takes no lock, so a pointer that it follows may be stale. It therefore reads typed arrays
  * only, which never throw, and its results are hints.

@@ -35,7 +35,10 @@ export const C_TTL_LOW = 2;
 export const C_TTL_HIGH = 3;
 export const C_ELEMENTS = 4;
 export const C_UNITS = 5;
-/** No element expires; the walk has found none since it last started; some may. */
+/**
+ * States of C_ELEMENTS: no element expires; the walk has found no expiring element since it last
+ * started; some elements may expire.
+ */
 export const NONE_EXPIRE = 0;
 export const NONE_MET = 1;
 export const SOME_EXPIRE = 2;
@@ -56,7 +59,8 @@ export function nextMarked(cells: Int32Array, base: number, first: number, last:
 /** A block of empty roots, 0 when memory is out. */
 export function makeRoots(heap: Heap, shards: number): number {
   const words = ROOT_COUNTERS_AT + shards * COUNTER_WORDS;
-  // Whole spans: most servers have one database, whose group of blocks would stay half empty.
+  // Round up to whole spans: most servers have one database, so a shared group of blocks would stay
+  // half empty.
   const block = heap.allocLarge((Math.ceil((words * 4) / SPAN_BYTES) * SPAN_BYTES) / UNIT_BYTES);
   if (block === 0) return 0;
   Atomics.add(heap.control, H_ROOT_UNITS, heap.blockUnits(block));

@@ -55,12 +55,12 @@ export class SideTables {
     this.line = shardRow(this.shard);
   }
 
-  /** This thread may hold the lock already. */
+  /** Reentrant: this thread may already hold the lock. */
   lock(): void {
     if (this.depth++ > 0) return;
     const { control, heap, thread } = this.store;
     while (!acquire(control, this.line, thread, this.waiting, PATIENCE_MS, this.counters)) {
-      // Never held for long: the watchdog ends the process otherwise.
+      // Retry: the lock is never held for long, or the watchdog ends the process.
     }
     heap.pool.sync();
   }

@@ -90,7 +90,7 @@ export class SlotTables {
     return slot;
   }
 
-  /** Calls `visit` with every record of the slots from `first` to `last`. It must change nothing. */
+  /** Calls `visit` with every record in slots `first` to `last`. `visit` must change nothing. */
   eachRecord(first: number, last: number, visit: (p: number) => void): void {
     if (!this.attach()) return;
     const { base, cells } = this;
@@ -119,7 +119,7 @@ export class SlotTables {
     return slot === end ? last + 1 : store.shardOf(slot);
   }
 
-  /** Lets `nextShard` pass over a shard if it is empty. Not within a transaction or a script. */
+  /** Lets `nextShard` skip a shard if it is empty. Do not call within a transaction or a script. */
   unmarkIfEmpty(shard: number): void {
     if (!this.attach() || this.shardKeys(shard) > 0) return;
     const { base, cells, store } = this;
@@ -232,7 +232,9 @@ export class SlotTables {
     control[other.row] = roots;
   }
 
-  /** View and index of a slot's root, for walks that change tables. The database has roots. */
+  /**
+   * View and index of a slot's root, for walks that change tables. The database must have roots.
+   */
   cell(slot: number): { cells: Int32Array; cell: number } {
     this.attach();
     return { cells: this.cells, cell: this.base + slot };

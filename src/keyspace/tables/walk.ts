@@ -14,7 +14,7 @@ export function lastSlotOf(db: Database, shard: number): number {
   return Math.min(db.store.firstSlot(shard + 1) - 1, db.lastVisibleSlot);
 }
 
-/** No slot is hidden, so the counts of the shards are those of the session. */
+/** True if no slot is hidden from the session, so the shards' key counts apply to it unchanged. */
 export function seesAllKeys(db: Database): boolean {
   return (
     db.firstVisibleSlot === 0 && db.lastVisibleSlot === SLOTS - 1 && db.store.isArriving === null

@@ -1,9 +1,9 @@
 /**
- * Keys that MIGRATE is sending to another server. Until that answers, they are read-only, and word
- * I_HELD of their rows (watched-keys.ts) is 1.
+ * Keys that MIGRATE is sending to another server. Until that server answers, the keys are
+ * read-only, and word I_HELD of their rows (watched-keys.ts) is 1.
  *
- * H_HELD counts them, so a write looks up the row only while there are any. FLUSHALL and expiry do
- * not check, but they increment the row's version, which MIGRATE compares.
+ * H_HELD counts these keys, so a write looks up its row only while the count is above 0. FLUSHALL
+ * and expiry ignore the hold, but they increment the row's version, which MIGRATE compares.
  *
  * One bit of H_HELD says that a snapshot may make writes wait too: see kept-values.ts.
  */
@@ -48,7 +48,9 @@ export function isKeyMigrating(db: Database, args: Args, i: number): boolean {
   return row !== 0 && interest.word(row, I_HELD) !== 0;
 }
 
-/** Whether a write to the key in argument `i` must wait. It is resumed when it may try again. */
+/**
+ * Whether a write to the key in argument `i` must wait. Its session is resumed when it may retry.
+ */
 export function isKeyHeld(db: Database, args: Args, i: number): boolean {
   if (isKeyMigrating(db, args, i)) return true;
   return isHeldForSnapshot(db.store) && db.store.kept.mustWait(db.index, args, i);

@@ -1,12 +1,13 @@
 /**
  * Clients blocked on a key: a queue on the key's row (watched-keys.ts), first come first served
  * across threads. A waiter is a block of the heap. It points to its request, so that the thread
- * that changes the key can run it:
+ * that changes the key can run the request:
  *
  *   i32 next | i32 row of the client | i32 thread | i32 protocol | f64 id of the client
  *   i32 command | i32 which argument is the key | i32 request | i32 ticket of the wait
  *
- * A client's waiters share one request. They are in different shards, so its count is atomic:
+ * A client's waiters share one request. The waiters may be in different shards, so the reference
+ * count is atomic:
  *
  *   i32 references | i32 arguments | i32 end of each argument | the arguments
  *
@@ -83,7 +84,10 @@ export class Waiters {
     return request;
   }
 
-  /** Drops a reference, holding the lock of any shard. The last one frees the request. */
+  /**
+   * Drops a reference to a request, and frees the request with the last one. The caller may hold
+   * the lock of any shard.
+   */
   releaseRequest(shard: number, request: number): void {
     if (this.addReferences(request, -1) === 0) this.heap.free(shard, request);
   }
@@ -186,7 +190,7 @@ export class Waiters {
     }
   }
 
-  /** Takes a waiter out of a row's queue; `before` is the one in front of it, 0 for none. */
+  /** Removes a waiter from a row's queue. `before` is the waiter in front of it, or 0. */
   remove(shard: number, row: number, before: number, p: number): void {
     const { heap, interest } = this;
     const next = this.next(p);

@@ -1,7 +1,7 @@
 /**
  * Keys that clients watch or wait for: a hidden table in each shard, with a row per key. Bit
- * INTEREST_KEYS of the shard's S_INTEREST says whether it has any, so a write to other shards costs
- * one load.
+ * INTEREST_KEYS of the shard's S_INTEREST says whether the shard has any rows, so a write to other
+ * shards costs one load.
  *
  * A row is an element named by its database (u16) and key. Its words:
  *
