@@ -1,7 +1,7 @@
 /**
- * HTTP for the admin port and the console: what Node's parser, timeouts and limits are set to, and
- * how an answer is written. Only the console's requests have bodies, and answers are whole texts.
- * The caller routes.
+ * The HTTP server for the admin port and the console. Configures Node's parser, timeouts and
+ * limits, and writes the answers. Only the console's requests have bodies, and answers are complete
+ * texts. The caller does the routing.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -21,11 +21,11 @@ export type HttpRequest = {
   readonly method: string;
   /** Without the query. */
   readonly path: string;
-  /** The header Host, or empty: HTTP/1.0 needs none. */
+  /** The Host header, or "" if it is missing, as HTTP/1.0 allows. */
   readonly host: string;
-  /** The header Accept, or empty. */
+  /** The Accept header, or "". */
   readonly accept: string;
-  /** The header X-ZeroHop-Login, which pages of other sites cannot send. */
+  /** The X-ZeroHop-Login header, which pages of other sites cannot send. */
   readonly login?: string | undefined;
   readonly body?: string;
 };
@@ -34,7 +34,7 @@ export type HttpAnswer = {
   readonly status: number;
   readonly contentType: string;
   readonly text: string;
-  /** Methods for the header Allow of a 405. */
+  /** The methods for the Allow header of a 405. */
   readonly allow?: string;
 };
 
@@ -56,7 +56,10 @@ export function refuseForeignHost(host: string): HttpAnswer | null {
   return isLocalHost(host) ? null : { ...BODY_REFUSED, status: 421, text: FOREIGN_HOST };
 }
 
-/** A server that does not listen yet. `failed` hears of what goes wrong while it does. */
+/**
+ * Creates a server that is not listening yet. `failed` receives the errors that occur while it
+ * listens.
+ */
 export function makeHttpServer(handler: HttpHandler, failed: (error: unknown) => void): Server {
   const server = createServer({
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
@@ -67,14 +70,16 @@ export function makeHttpServer(handler: HttpHandler, failed: (error: unknown) =>
   });
   server.maxConnections = HTTP_CONNECTIONS_MAX;
   server.setTimeout(HTTP_SEND_MS);
-  // No descriptor left for a connection, for instance. What goes wrong before is the binder's.
+  // For example, no descriptor is left for a connection. The caller that binds the port handles
+  // errors before that.
   server.on("error", (error) => {
     if (server.listening) failed(error);
   });
   const counts = new WeakMap<Socket, number>();
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
-    // Node hands over all that was sent in one go, which could be thousands of answers for the
-    // thread that supervises the others. The connection ends after the last that is given.
+    // Node emits all pipelined requests at once, which could mean thousands of answers on the
+    // thread that supervises the others. So the connection closes after a limited number of
+    // answers.
     const count = (counts.get(request.socket) ?? 0) + 1;
     counts.set(request.socket, count);
     if (count > HTTP_CONNECTION_REQUESTS_MAX) return;
@@ -109,7 +114,7 @@ async function respond(
     const more = login === undefined ? {} : { login, body: await bodyOf(request) };
     send(response, await handler({ method, path, host, accept, ...more }));
   } catch (error) {
-    // A fault of ours in what is only looked at: the server goes on, the log has it.
+    // A bug in a handler must not stop the server: log it and continue.
     failed(error);
     if (response.headersSent) {
       response.destroy();
@@ -133,7 +138,7 @@ function hasBody({ headers }: IncomingMessage): boolean {
   return headers["transfer-encoding"] !== undefined || (length !== undefined && length !== "0");
 }
 
-/** Node leaves the text out of the answer to a HEAD by itself. */
+/** Node itself omits the body from the answer to a HEAD request. */
 function send(response: ServerResponse, answer: HttpAnswer): void {
   const bytes = Buffer.from(answer.text, "utf8");
   response.statusCode = answer.status;

@@ -5,11 +5,11 @@ import type { Link, LinkHandler } from "../../env.ts";
 import { soon, systemTimers } from "../../system.ts";
 import { streamOf } from "../link-stream.ts";
 
-/** How often a connection whose input has ended looks for the end of its responses. */
+/** How often a connection whose input has ended checks whether its responses are finished. */
 const ANSWERED_MS = 10;
 
 export type HttpHeaders = IncomingHttpHeaders;
-/** Its `req` is the request. */
+/** Its `req` property is the request. */
 export type HttpResponse = ServerResponse;
 export type HttpStream = Duplex;
 
@@ -32,7 +32,7 @@ export function httpOnLinks(options: ServerOptions): ServeHttp {
   return (link, open) => {
     const { handler, stream } = streamOf(link);
     const connection = open(stream);
-    // Node looks for slow requests between "listening" and `close`, with a timer.
+    // Node runs its timer for slow requests only between "listening" and `close`.
     if (connections.size === 0) server.emit("listening");
     connections.set(stream, connection);
     stream.on("finish", () => link.end());
@@ -41,7 +41,7 @@ export function httpOnLinks(options: ServerOptions): ServeHttp {
       if (connections.size === 0) server.close();
     });
     server.emit("connection", stream);
-    // Node drops the responses that are under way when it sees the end of the input.
+    // Delay the end of the input: when Node sees it, it drops the responses that are under way.
     const endInput = (): void => {
       if (connection.isAnswering) systemTimers.after(ANSWERED_MS, endInput);
       else handler.onEnd();

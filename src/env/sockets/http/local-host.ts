@@ -3,7 +3,8 @@ const LOCAL_HOST =
 
 /**
  * A foreign site can resolve its own name to 127.0.0.1, and a browser would then let it read a
- * loopback port. That name shows in the header Host. Nobody can own localhost or an address.
+ * loopback port. That name appears in the Host header. No foreign site can own the name localhost
+ * or an IP address.
  */
 export function isLocalHost(host: string): boolean {
   return LOCAL_HOST.test(host);

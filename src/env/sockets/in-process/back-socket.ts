@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 
-/** Makes `stream`, which has yet to emit "connect", the connection of an unconnected socket. */
+/** Connects an unconnected `socket` to `stream`, which must not have emitted "connect" yet. */
 export function backSocket(socket: Socket, stream: Duplex): Socket {
   // A closed socket may connect again.
   if (socket.destroyed) (socket as Socket & { _undestroy(): void })._undestroy();

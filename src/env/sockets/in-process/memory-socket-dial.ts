@@ -20,7 +20,7 @@ export type DialOptions = {
 
 let dials = 0;
 
-/** It keeps no process alive. Its owner calls `connected` or `refuse`. */
+/** The socket keeps no process alive. Its owner must call `connected` or `refuse`. */
 export class DialedSocket extends MemorySocket {
   connecting = true;
   readonly localAddress: string = LOOPBACK;
@@ -130,7 +130,9 @@ export class DialedSocket extends MemorySocket {
     super._destroy(error, done);
   }
 
-  /** Makes this the connection of a `net.Socket` that the caller has constructed itself. */
+  /**
+   * Makes this socket the connection behind a `net.Socket` that the caller has constructed itself.
+   */
   backs(socket: Socket): Socket {
     if ("encrypted" in socket) {
       const error = new Error("zerohop/register serves TLS only through tls.connect()");

@@ -1,7 +1,7 @@
 /**
- * A connection within one thread: a stream for the client, and a link for the server. What the
- * client writes reaches the server at once. What the server writes reaches the client later, by
- * default in the next turn of the event loop, so that a client never runs inside the server.
+ * A connection within one thread: a stream for the client, and a link for the server. The client's
+ * writes reach the server at once. The server's writes reach the client later, by default in the
+ * next turn of the event loop, so that a client never runs inside the server.
  */
 import { Duplex } from "node:stream";
 import type { LinkHandler } from "../../env.ts";
@@ -22,7 +22,10 @@ export type MemorySocketOptions = {
   readonly ends?: { readonly remote: string; readonly local: string };
 };
 
-/** What Redis clients use of a `net.Socket`. Like one, it keeps the process alive while open. */
+/**
+ * The subset of `net.Socket` that Redis clients use. Like a real socket, it keeps the process alive
+ * while it is open.
+ */
 export class MemorySocket extends Duplex {
   readonly link: MemoryLink;
   private release: (() => void) | null = null;
@@ -134,7 +137,8 @@ class MemoryLink implements StartableLink {
     if (this.phase === "closed") return;
     const isClosing = this.phase === "closing";
     const hasOutput = output.length > 0;
-    // A client that has its last reply, as to QUIT, must find that the server has dropped it.
+    // Close the session first: once the client has its last reply, such as that to QUIT, the server
+    // must have dropped it.
     if (isClosing) this.tellClosed();
     if (hasOutput && (isClosing || !this.isClientFull)) {
       this.output = [];
@@ -168,7 +172,10 @@ class MemoryLink implements StartableLink {
 
   readToEnd(): void {}
 
-  /** Tells only whether the client has left: its bytes never wait for the event loop. */
+  /**
+   * Reports only whether the client has disconnected, since its input never waits for the event
+   * loop.
+   */
   readNow(): number {
     return this.socket.writableEnded || !this.isOpen ? -1 : 0;
   }
@@ -208,7 +215,7 @@ class MemoryLink implements StartableLink {
     this.destroy();
   }
 
-  /** The client still gets what was written. */
+  /** The client still receives the output that was already written. */
   destroy(): void {
     if (!this.isOpen) return;
     this.phase = "closing";

@@ -59,7 +59,7 @@ class PairedHandle implements StreamHandle {
     setImmediate(closed);
   }
 
-  /** It fails, so the link closes instead. No output is ever pending. */
+  /** Always fails, so the link closes instead. That is safe, since no output is ever pending. */
   shutdown(): number {
     return END_OF_STREAM;
   }

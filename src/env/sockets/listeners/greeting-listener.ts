@@ -1,19 +1,25 @@
-/** A listener that reads the first bytes of each connection before it hands it on as a link. */
+/** A listener that reads the first bytes of each connection before passing it on as a link. */
 import type { AddressInfo, ListenOptions } from "node:net";
 import { linkOf, listenNet, type StartableLink } from "../portable/net-link.ts";
 
 const GREETING_BYTES_MAX = 65_536;
-/** A unix socket refuses at once when its queue is full. The system may grant less. */
+/**
+ * Large, since a Unix socket refuses connections at once when its queue is full. The system may
+ * grant less.
+ */
 const BACKLOG = 65_535;
 
 export type Greeting = {
-  /** Called with all unused input. Returns how many bytes it has used; null drops the connection. */
+  /**
+   * Called with all unconsumed input. Returns the number of bytes consumed, or null to drop the
+   * connection.
+   */
   read(input: Buffer, reply: (text: string) => void): number | null;
-  /** Set by `read` once the connection is admitted. It must start the link. */
+  /** Set by `read` once the connection is admitted. The function must start the link. */
   accept: ((link: StartableLink) => void) | null;
 };
 
-/** `port` is 0 for a path. Connections last until the process ends. */
+/** The returned `port` is 0 for a Unix socket. Connections last until the process ends. */
 export async function listenForGreetings(
   options: ListenOptions,
   newGreeting: () => Greeting,

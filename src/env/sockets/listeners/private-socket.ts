@@ -3,12 +3,15 @@ import { lstatSync, mkdtempSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isWindows } from "../../runtime.ts";
 
-/** Of a socket's path on macOS, which allows the least, less what we append. */
+/** The limit on a socket's path on macOS, which is the strictest, minus the part that we append. */
 const FOLDER_BYTES_MAX = 80;
 
 export type PrivatePath = { readonly path: string; remove(): void };
 
-/** On Windows other users cannot write to a pipe. Elsewhere only the owner can enter its folder. */
+/**
+ * On Windows, other users cannot write to the pipe. Elsewhere, only the owner can enter the
+ * socket's folder.
+ */
 export function makePrivatePath(): PrivatePath {
   if (isWindows) return { path: `\\\\.\\pipe\\zerohop-${crypto.randomUUID()}`, remove: () => {} };
   const usual = resolve(process.getBuiltinModule("node:os").tmpdir());
@@ -18,7 +21,9 @@ export function makePrivatePath(): PrivatePath {
   return { path: join(folder, "socket"), remove };
 }
 
-/** False once its folder is gone, even if another user has made one of the same name. */
+/**
+ * False once the socket's folder is gone, even if another user has created one with the same name.
+ */
 export function isOwnPath(path: string): boolean {
   if (isWindows) return true;
   try {

@@ -8,7 +8,7 @@ export type ReservedPort = {
   close(): void;
 };
 
-/** `wanted` is called for a connection until `accepted` is replaced, and must replace it. */
+/** A connection calls `wanted` as long as `accepted` is not replaced. `wanted` must replace it. */
 export function reservePort(host: string, wanted: () => void): Promise<ReservedPort> {
   const { createServer } = process.getBuiltinModule("node:net");
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }).unref();

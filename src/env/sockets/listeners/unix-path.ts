@@ -1,23 +1,25 @@
 /**
- * The place of a unix socket in the file system.
+ * Prepares the path of a Unix socket in the file system.
  *
- * Only a socket is ever removed: a path that was mistyped may be that of somebody's file. And only
- * one that nobody listens on: without its path a server that runs can be reached no more.
+ * Only a socket is ever removed, since a mistyped path may name a user's file. A socket that a
+ * server listens on is never removed, since that server would become unreachable.
  */
 import { lstatSync, statSync, unlinkSync } from "node:fs";
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isWindows } from "../../runtime.ts";
 
-/** The address of a socket as clients take it: absolute, and with nothing before the path. */
+/** The socket's URL in the form that clients accept: an absolute path, with no host before it. */
 export function unixUrl(path: string): string {
   return `unix://${pathToFileURL(path).pathname}`;
 }
 
-/** Removes a socket that an earlier server has left. Rejects when none can be made there. */
+/**
+ * Removes a socket that an earlier server left behind. Rejects if no socket can be created there.
+ */
 export async function makeWayForSocket(path: string): Promise<void> {
   if (isWindows) throw new Error("Node has no Unix sockets on Windows; use a port");
-  // Node would call a missing folder "permission denied".
+  // Check the folder first: Node would report a missing folder as "permission denied".
   statSync(dirname(path));
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return;
@@ -27,8 +29,8 @@ export async function makeWayForSocket(path: string): Promise<void> {
 }
 
 /**
- * Whether somebody listens there, or may: only a refusal says that nobody does. The module that it
- * takes is loaded here, since most servers have no unix socket.
+ * Whether a server may be listening at the path: only a refused connection proves otherwise. Loads
+ * `node:net` on demand, since most servers have no Unix socket.
  */
 function isServed(path: string): Promise<boolean> {
   const { connect } = process.getBuiltinModule("node:net");

@@ -9,8 +9,8 @@ import { keepAlive } from "../keep-alive.ts";
 import { type AcceptedHandle, addressText, isReset, SocketLink } from "../libuv/socket-link.ts";
 
 /**
- * Node finishes a write at once if the socket has room. Other runtimes report it later, so there a
- * socket counts as full only when a write has been pending for this long.
+ * Node finishes a write at once if the socket has room. Other runtimes report the write later, so
+ * on those a socket counts as full only when a write has been pending for this long.
  */
 const FULL_AFTER_MS = 20;
 
@@ -20,7 +20,9 @@ type Written = (error?: NodeJS.ErrnoException | null) => void;
 export type StartableLink = Link & {
   handler: LinkHandler | null;
   start(): void;
-  /** From now on, all that the peer has sent is delivered even if the connection is reset. */
+  /**
+   * From now on, everything that the peer has sent is delivered, even if the connection is reset.
+   */
   readToEnd(): void;
 };
 
@@ -43,7 +45,10 @@ export class NetHandle implements AcceptedHandle {
   }
 }
 
-/** The link for a connection of either I/O path. `path` is the unix socket's own, null for TCP. */
+/**
+ * Creates the link for a connection of either I/O path. `path` is the path of the Unix socket, or
+ * null for TCP.
+ */
 export function linkOf(
   handle: AcceptedHandle,
   path: string | null,
@@ -60,7 +65,7 @@ export function listenNet(
   accepted: (handle: NetHandle) => void,
 ): Promise<Server> {
   return new Promise((resolve, reject) => {
-    // Node would throw its refusal where nobody can catch it.
+    // Check first: Node would throw its own error where no caller can catch it.
     if (isDenied("net")) throw new Error("Node's --permission denies the network: add --allow-net");
     const { createServer } = process.getBuiltinModule("node:net");
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
@@ -72,7 +77,10 @@ export function listenNet(
   });
 }
 
-/** Tries every address of a name. It is a refusal only if all refuse. Returns what gives up. */
+/**
+ * Tries every address of a host name, and reports a refusal only if all of them refuse. The
+ * returned function cancels the attempt.
+ */
 export function connectNet(
   place: { host: string; port: number; lookup?: LookupFunction },
   done: (handle: NetHandle | null, isRefused: boolean) => void,
@@ -142,7 +150,10 @@ class NetLink implements Link {
     if (this.handler !== null) feedInput(this.handler, chunk);
   }
 
-  /** Node destroys a socket at its first error, with what the kernel and the stream still hold. */
+  /**
+   * Node destroys a socket at its first error, and drops the input that the kernel and the stream
+   * still hold.
+   */
   readToEnd(): void {
     const { socket } = this;
     const { _write: write, _writev: writev } = socket;

@@ -2,15 +2,15 @@
  * Carries the relays of all clients between two threads, on the portable I/O path. Messages go
  * through a ring buffer in each direction, and a port wakes the reader once for a whole turn.
  *
- * A message that does not fit overflows to the port. Later ones follow it there until the reader
- * has caught up, and the reader empties the ring first, so the order is kept.
+ * A message that does not fit overflows to the port. Later messages also use the port until the
+ * reader has caught up, and the reader empties the ring first, so the order is kept.
  */
 import { openChannel, openPorts, type ThreadChannel, type ThreadPort } from "../../channel.ts";
 import type { RelayChannel, RelayReceiver } from "./relay.ts";
 import { type RelayMessage, RelayRing, ringMemory } from "./relay-ring.ts";
 
 const RING_BYTES = 1 << 20;
-/** How long a message that is not urgent waits for another to wake the reader. */
+/** How long a non-urgent message waits for another message to wake the reader. */
 const LAZY_MS = 10;
 
 /** 1 from a wake-up until the reader starts to read. */
@@ -21,7 +21,7 @@ const OVERFLOWED = 1;
 type Direction = { readonly ring: SharedArrayBuffer; readonly state: Int32Array };
 type Overflow = { readonly id: number; readonly message: RelayMessage };
 
-/** What a thread needs for its `Multiplexer`. The port must be transferred. */
+/** The parts that a thread needs for its `Multiplexer`. The port must be transferred. */
 export type MultiplexerEnd = {
   readonly port: ThreadPort;
   readonly incoming: Direction;
@@ -57,9 +57,9 @@ export class Multiplexer {
   private readonly mailboxes: Map<number, Mailbox> = new Map();
   /** Mailboxes with messages for the next turn. */
   private readonly due: Set<Mailbox> = new Set();
-  /** Taken off the port, and not handled yet. */
+  /** Messages that were taken off the port and are not handled yet. */
   private readonly overflow: Overflow[] = [];
-  /** The most pressing of the messages that the reader has not been woken for. */
+  /** The highest urgency among the messages that the reader has not been woken for. */
   private unannounced: "none" | "lazy" | "urgent" = "none";
   private isTurnDue = false;
   private isTimerSet = false;
@@ -70,7 +70,8 @@ export class Multiplexer {
     this.outgoing = new RelayRing(end.outgoing.ring);
     this.port = openChannel(end.port, (message) => {
       if (message !== "wake") this.overflow.push(message);
-      // Not at once: a port that keeps getting messages would starve the rest of the event loop.
+      // Deferred, since a port that keeps receiving messages would starve the rest of the event
+      // loop.
       this.scheduleTurn();
     });
   }
@@ -102,7 +103,7 @@ export class Multiplexer {
     };
   }
 
-  /** Wakes the other thread now. For a thread that will not end its turn for a while. */
+  /** Wakes the other thread now. Call it if this thread's turn will not end for a while. */
   flush(): void {
     if (this.unannounced === "none") return;
     this.unannounced = "none";
@@ -132,7 +133,7 @@ export class Multiplexer {
     setImmediate(this.turn);
   }
 
-  /** Delivers what has arrived, and then announces what has been posted. */
+  /** Delivers the incoming messages, then wakes the other thread for any urgent outgoing ones. */
   private readonly turn = (): void => {
     for (const mailbox of this.due) {
       this.due.delete(mailbox);
@@ -144,7 +145,7 @@ export class Multiplexer {
     if (this.due.size > 0) this.scheduleTurn();
   };
 
-  /** Moves all that has arrived into the mailboxes, without calling a receiver. */
+  /** Moves all incoming messages into the mailboxes, without calling a receiver. */
   private collect(): void {
     for (let next = this.port.take(); next !== null; next = this.port.take())
       if (next !== "wake") this.overflow.push(next);

@@ -18,7 +18,10 @@ const SIGNALS = [
 /** Bytes, a count of bytes, or a signal. */
 export type RelayMessage = Uint8Array | number | (typeof SIGNALS)[number];
 
-/** The id as a float64, then the kind and the value as int32s. Also the records' alignment. */
+/**
+ * A header holds the ID as a float64, then the kind and the value as int32s. Records are aligned to
+ * this size.
+ */
 const HEADER_BYTES = 16;
 const KIND_BYTES = 0;
 const KIND_COUNT = 1;

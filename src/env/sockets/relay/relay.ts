@@ -1,6 +1,6 @@
 /**
- * Lets another thread use a link that cannot move: one with TLS, or any on the portable I/O path.
- * Bytes and events go both ways over a channel: a named one, or one of a `Multiplexer`.
+ * Lets another thread use a link that cannot move: a TLS link, or any link on the portable I/O
+ * path. Bytes and events go both ways over a named channel, or over a channel of a `Multiplexer`.
  */
 import { openChannel, type ThreadChannel } from "../../channel.ts";
 import type { Link, LinkHandler } from "../../env.ts";
@@ -8,26 +8,29 @@ import { feedInput } from "../buffers/feed-input.ts";
 import { PacedOutput, WINDOW_BYTES } from "../buffers/paced-output.ts";
 import type { RelayMessage } from "./relay-ring.ts";
 
-/** A number: so many more bytes have been read. "lazy", "eager": how to report sent bytes. */
+/**
+ * A number reports that many more bytes as read. "lazy" and "eager" select how soon sent bytes are
+ * reported.
+ */
 type ToLink = Uint8Array | number | "pause" | "resume" | "end" | "destroy" | "lazy" | "eager";
 /**
- * A number: so many more bytes have been sent. "full": the rest waits for the peer. "peer": the
- * next bytes are the name in the peer's certificate, and not input.
+ * A number reports that many more bytes as sent. "full": the remaining output waits for the peer.
+ * "peer": the next bytes are the name in the peer's certificate, not input.
  */
 type FromLink = Uint8Array | number | "full" | "end" | "close" | "peer";
 
-/** The link stops reading while the other thread has this much to catch up on. */
+/** The link stops reading while the other thread has more than this many unread bytes. */
 const UNREAD_MAX = 1 << 20;
 /** With more pending output than this, the writer may be waiting for it to drain. */
 const LAZY_BYTES_MAX = WINDOW_BYTES / 8;
 
 /** Posting copies the bytes. */
 export type RelayChannel = ThreadChannel<RelayMessage> & {
-  /** Like `post`, but the message may wait a moment for another to wake the receiver. */
+  /** Like `post`, but the message may wait a moment for another message to wake the receiver. */
   postLazily(message: RelayMessage): void;
 };
 
-/** Borrowed bytes are valid only until the receiver returns, or takes from any channel. */
+/** Borrowed bytes are valid only until the receiver returns or takes a message from any channel. */
 export type RelayReceiver = (message: RelayMessage, isBorrowed: boolean) => void;
 
 /** The name of a channel, or a function that opens one. */
@@ -43,11 +46,16 @@ function openRoute(route: RelayRoute, receive: RelayReceiver): RelayChannel {
 }
 
 export type Relay = LinkHandler & {
-  /** Sends what the other thread has written so far, and closes the link without asking it. */
+  /**
+   * Sends the other thread's output so far, and closes the link without waiting for that thread.
+   */
   hangUp(): void;
 };
 
-/** The link's own end. It reads again once the `RelayedLink` at the other end is started. */
+/**
+ * The relay's end on the thread that owns the link. The link resumes reading once the `RelayedLink`
+ * at the other end is started.
+ */
 export function relayFrom(link: Link, to: RelayRoute, destroy: () => void): Relay {
   let unread = 0;
   let isPaused = true;
@@ -126,12 +134,12 @@ export class RelayedLink implements Link {
   declare readonly isSecure?: true;
   handler: LinkHandler | null = null;
   private channel: RelayChannel | null;
-  /** Received, and not delivered because the link is paused. */
+  /** Input that was received and not delivered, because the link is paused. */
   private readonly input: (Uint8Array | "end")[] = [];
   /** Events that `readNow` took off the channel. */
   private readonly events: FromLink[] = [];
   private readBytes = 0;
-  /** Posted, and not reported as sent. */
+  /** Bytes that were posted and are not yet reported as sent. */
   private postedBytes = 0;
   private readonly output: PacedOutput = new PacedOutput({
     buffered: () => this.postedBytes,
@@ -142,11 +150,14 @@ export class RelayedLink implements Link {
       this.post(bytes);
     },
   });
-  /** `due`: the end waits for output that is not posted yet. */
+  /** `due`: "end" will be posted after the remaining output. */
   private ending: "no" | "due" | "posted" = "no";
   /** How soon the other thread reports sent bytes. "until drained": at once, then lazily again. */
   private reports: "eager" | "lazy" | "until drained" = "eager";
-  /** Null while the name is the next message. */
+  /**
+   * The name in the peer's certificate. Null between the "peer" signal and the message with the
+   * name.
+   */
   private peer: string | undefined | null = undefined;
   private isFull = false;
   private isPaused = true;
@@ -199,7 +210,7 @@ export class RelayedLink implements Link {
   }
 
   private queue(message: FromLink): void {
-    // At once, so that `pending` is right while a script keeps the events from being handled.
+    // Count sent bytes at once, so that `pending` stays correct while a script delays the events.
     if (typeof message === "number") this.postedBytes -= message;
     if (message === "peer") this.peer = null;
     else if (this.peer === null) this.peer = Buffer.from(message as Uint8Array).toString("latin1");

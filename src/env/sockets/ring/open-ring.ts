@@ -1,4 +1,4 @@
-/** Opens a ring that has passed its self-test, or says why this thread cannot have one. */
+/** Opens a ring and runs its self-test, or reports why this thread cannot use a ring. */
 import { AioRing } from "../../linux/aio-ring.ts";
 import { KERNEL } from "../../linux/layouts.ts";
 import { Native, SystemCallError } from "../../linux/native.ts";

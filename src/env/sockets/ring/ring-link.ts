@@ -25,14 +25,16 @@ export class RingLink implements StartableLink {
   readonly descriptor: number;
   private readonly below: SocketLink;
   private readonly sockets: RingSockets;
-  /** Null once it has left the ring. */
+  /** Null once the link has left the ring. */
   private socket: RingSocket | null;
   /** Input that was received and could not be delivered, copied out of the ring's pool. */
   private kept: Uint8Array[] = [];
   private keptBytes = 0;
   private turnBytes: number = TURN_BYTES_USUAL;
   private input: "paused" | "reading" | "ended" = "paused";
-  /** `onData` is under way: what `readNow` would read must not overtake its chunk. */
+  /**
+   * True during `onData`. `readNow` must not return input that would overtake the current chunk.
+   */
   private isDelivering = false;
 
   constructor(below: SocketLink, ring: RingLoop) {
@@ -66,7 +68,7 @@ export class RingLink implements StartableLink {
     this.below.readToEnd();
   }
 
-  /** Gives the handler what has arrived, and the end of the input if that follows. */
+  /** Delivers the received input to the handler, and then the end of the input if it has ended. */
   private deliver(): void {
     const { socket, sockets } = this;
     if (this.input !== "reading") return;
@@ -83,7 +85,10 @@ export class RingLink implements StartableLink {
     if (socket.input === "ended" || socket.input === "failed") this.deliverEnd(socket);
   }
 
-  /** Delivers the chunk that was taken, and more while the turn has room and time. */
+  /**
+   * Delivers the chunk that was just taken, and further chunks until the turn runs out of bytes or
+   * time.
+   */
   private deliverLong(socket: RingSocket, firstLength: number): void {
     const { sockets, turnBytes } = this;
     const isAlone = sockets.count === 1;
@@ -122,7 +127,7 @@ export class RingLink implements StartableLink {
     else this.below.handler?.onEnd();
   }
 
-  /** Takes more from the socket only once all kept input is delivered. That bounds it. */
+  /** Resumes receiving only after all kept input is delivered, which bounds the kept input. */
   private readOn(): void {
     const { socket } = this;
     if (this.input !== "reading") return;
@@ -132,7 +137,7 @@ export class RingLink implements StartableLink {
     else this.sockets.receive(socket);
   }
 
-  /** Stops receiving, and frees the buffers of the pool for the other sockets. */
+  /** Stops receiving, and returns this socket's buffers to the pool for the other sockets. */
   private settle(): void {
     const { socket, sockets } = this;
     if (socket === null) return;

@@ -1,7 +1,7 @@
 /**
  * Runs a thread's ring beside Node's event loop. While the ring has sockets, the thread waits in
- * the ring, inside of an immediate callback. The loop's descriptor and its next timer are two more
- * operations there, and the callback returns as soon as the loop has anything to do.
+ * the ring, inside an immediate callback. The ring also polls the loop's descriptor and waits for
+ * the loop's next timer, and the callback returns as soon as the loop has anything to do.
  *
  * The ring receives, and sends a turn's short writes together. Long writes, full sockets and
  * replicas stay with libuv, so the kernel never keeps a caller's buffer. Only `env/linux/` handles
@@ -18,16 +18,19 @@ import { type RingSocket, RingSockets, type SocketOwner } from "./ring-sockets.t
 
 export class RingLoop {
   readonly sockets: RingSockets;
-  /** Node counts neither the ring's turns nor its waits. */
+  /** Counted here, since Node's metrics include neither the ring's turns nor its waits. */
   turns = 0;
   private readonly ring: Ring;
   private readonly loop: EventLoop;
   /** When the ring's timeout ends, by the loop's clock. */
   private deadlineMs = 0;
-  /** Null while it is not running. Without a handle that keeps it alive, libuv never waits. */
+  /**
+   * Releases the handle that keeps the event loop alive; without such a handle, libuv never waits.
+   * Null while the ring is not running.
+   */
   private releaseLoop: (() => void) | null = null;
 
-  /** Throws if the ring fails its self-test, and discards it then. */
+  /** If the ring fails its self-test, discards the ring and throws. */
   constructor(native: Native, ring: Ring) {
     this.ring = ring;
     try {
@@ -53,14 +56,15 @@ export class RingLoop {
     return this.sockets.add(descriptor, owner);
   }
 
-  /** Gives the queued sends to the kernel now, and not at the end of the turn. */
+  /** Submits the queued sends now, instead of at the end of the turn. */
   flush(): void {
     if (this.sockets.queuedSends > 0) this.sockets.flush();
   }
 
   private readonly run = (): void => {
     const { loop, sockets } = this;
-    // Node keeps libuv from waiting until all immediates have run. End that, unless more are due.
+    // Node keeps libuv from waiting until all immediates have run. Scheduling and clearing an
+    // immediate lifts that, unless more immediates are due.
     clearImmediate(setImmediate(this.run));
     let timeoutMs = loop.timeoutMs();
     while (sockets.count > 0) {
@@ -81,7 +85,7 @@ export class RingLoop {
     }
   };
 
-  /** Gives every socket that is ready its turn, so that one commit of the journal covers them all. */
+  /** Gives every ready socket its turn, so that one journal commit covers them all. */
   private serveReady(timeoutMs: number): void {
     const { sockets } = this;
     this.submit(timeoutMs);
@@ -115,12 +119,12 @@ export class RingLoop {
     this.deadlineMs = deadlineMs;
   }
 
-  /** For a ring that has had no socket. */
+  /** Frees a ring that has never had a socket. */
   discard(): void {
     this.ring.discard();
   }
 
-  /** For the end of the thread. */
+  /** Call when the thread ends. */
   close(): void {
     this.flush();
     this.ring.close();

@@ -1,5 +1,5 @@
 /**
- * The sockets on one thread's ring: their queued sends, and what they have received.
+ * Tracks the sockets on one thread's ring, with their queued sends and received input.
  *
  * `submit` only sorts the completions by socket, and `deliver` calls the handlers. So a handler may
  * submit too, and the kernel never holds input that a direct read could overtake.
@@ -27,21 +27,21 @@ export const SEND_BYTES_MAX = 32768;
 const LOOPED_RECEIVE_BYTES = 256;
 /** A socket that holds this many buffers stops receiving, to leave the pool to the others. */
 const HELD_MAX = 16;
-/** A cancel normally works at once. It is repeated this often, a millisecond apart. */
+/** A cancel normally works at once. Otherwise it is retried up to this many times, 1 ms apart. */
 const CANCELS_MAX = 100;
 const NONE = -1;
 
 export type SocketOwner = {
   /** The socket has input, or its input has ended. */
   readable(): void;
-  /** The kernel has not taken these bytes of a send. It must call no handler. */
+  /** Returns the bytes of a send that the kernel did not take. Must not call any handler. */
   unsent(bytes: Uint8Array): void;
 };
 
 /**
- * `due`: it is in line for a receive. `full`: its receive has ended while it held buffers, so it
- * gets in line after its turn, behind the sockets that found none. `ended` and `failed` come after
- * the buffers that it holds.
+ * `due`: the socket is queued for a receive. `full`: its receive ended while it held buffers, so it
+ * is queued again after its turn, behind the sockets that got no buffer. `ended` and `failed` are
+ * reported only after the held buffers are delivered.
  */
 type Input = "stopped" | "due" | "receiving" | "full" | "stopping" | "ended" | "failed";
 
@@ -50,16 +50,16 @@ export class RingSocket {
   readonly owner: SocketOwner;
   readonly tag: number;
   input: Input = "stopped";
-  /** A list of the buffers that it holds. */
+  /** A linked list of the buffers that the socket holds. */
   firstBuffer: number = NONE;
   lastBuffer: number = NONE;
   heldBuffers = 0;
   heldMax: number = HELD_MAX;
   /** Bytes of the first buffer that were delivered. */
   takenBytes = 0;
-  /** It is among the readable sockets. */
+  /** The socket is in the `readable` queue. */
   isListed = false;
-  /** The kernel may still report a receive, so its tag is never used again. */
+  /** The kernel may still report a receive, so the socket's tag is never reused. */
   isAbandoned = false;
   sendAt = 0;
   sendLength = 0;
@@ -98,10 +98,13 @@ class SocketQueue {
 }
 
 export class RingSockets {
-  /** What `take` fills. */
+  /** The buffer that `take` fills. */
   readonly chunk: Uint8Array;
   count = 0;
-  /** The ring's two other operations. `RingLoop` sets these, and their completions clear them. */
+  /**
+   * Whether the ring's poll and timeout are pending. `RingLoop` sets these flags, and the
+   * completions clear them.
+   */
   isPolling = false;
   hasTimeout = false;
   private readonly ring: Ring;
@@ -140,7 +143,7 @@ export class RingSockets {
     this.freeTags.push(socket.tag);
   }
 
-  /** The thread must not sleep. */
+  /** True if the thread must not sleep. */
   get hasWork(): boolean {
     return this.readable.length > 0 || this.due.length > 0;
   }
@@ -180,7 +183,10 @@ export class RingSockets {
     this.flush();
   }
 
-  /** Submits the socket's send and ends its receive. Afterwards the kernel does not refer to it. */
+  /**
+   * Submits the socket's send and ends its receive. Afterwards the kernel has no operation on the
+   * socket.
+   */
   settle(socket: RingSocket): void {
     if (socket.input === "due" || socket.input === "full") socket.input = "stopped";
     if (socket.input === "receiving") socket.input = "stopping";
@@ -192,7 +198,7 @@ export class RingSockets {
       if (cancels > 1) block(1);
       this.ring.cancelReceive(socket.tag);
       this.flush();
-      // The end of the receive is reported after the sockets that were ready before it.
+      // The kernel reports the end of the receive only after the sockets that were ready earlier.
       while (socket.input === "stopping" && this.ring.mayHaveMore) this.submit(false);
     }
     if (socket.sendLength > 0) this.flush();
@@ -206,15 +212,18 @@ export class RingSockets {
     this.list(socket);
   }
 
-  /** Takes in the sockets that `submit` has left. False if the pool has run out. */
+  /**
+   * Receives from the ready sockets that `submit` left out. Returns false if the buffer pool ran
+   * out.
+   */
   receiveReady(): boolean {
     while (this.freeBuffers > 0 && this.ring.mayHaveMore) this.submit(false);
     return this.freeBuffers > 0;
   }
 
   /**
-   * Whether `send` may be called. A socket has one send at a time, since a second could overtake
-   * the rest of a short one.
+   * Whether `send` may be called. A socket has one send at a time, since a second send could
+   * overtake the remainder of a partial one.
    */
   canSend(socket: RingSocket, length: number): boolean {
     if (this.sendsEnd + length > SENDS_AT + SENDS_BYTES) return false;
@@ -326,7 +335,7 @@ export class RingSockets {
     this.readable.push(socket);
   }
 
-  /** Gives each readable socket one turn. One that has more input gets in line again. */
+  /** Gives each readable socket one turn. A socket with more input is queued again. */
   deliver(): void {
     const { readable } = this;
     for (let left = readable.length; left > 0; left--) {
@@ -358,7 +367,9 @@ export class RingSockets {
     return filled;
   }
 
-  /** A copy of a socket's first buffer, which is freed. Null if it holds none. */
+  /**
+   * Frees a socket's first buffer and returns a copy of its unread bytes, or null if it holds none.
+   */
   takeCopy(socket: RingSocket): Uint8Array | null {
     if (socket.firstBuffer === NONE) return null;
     const from = bufferAt(socket.firstBuffer);
