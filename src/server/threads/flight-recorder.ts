@@ -1,5 +1,5 @@
 /**
- * The last commands of every shard that a thread has locked, for the report of its death.
+ * Lists the last commands of every shard that a thread has locked, for the thread's crash report.
  */
 import type { CommandTable } from "../../commands/core/table.ts";
 import {

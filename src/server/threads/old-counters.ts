@@ -1,7 +1,7 @@
 /**
  * Makes a new server look old, in checked mode and in the simulator: its counters start shortly
- * before 2^31 or 2^32, so that ordinary tests cross the wrap. List here each counter that traffic
- * can drive that far.
+ * before 2^31 or 2^32, so that ordinary tests cross the wrap. Every counter that traffic can drive
+ * that far must be listed here.
  */
 import {
   H_ATTENTION,

@@ -1,11 +1,11 @@
-/** The wait of CLUSTER SETSLOT with TIMEOUT. */
+/** Waits for the replicas, for CLUSTER SETSLOT with TIMEOUT. */
 import type { ThreadContext } from "../context.ts";
 
 const POLL_MS = 100;
 
 /**
- * Calls `done` once: with true when the replicas that are online have all writes so far, with false
- * when one of them has gone or the time is over. A `timeoutMs` of 0 is no limit.
+ * Calls `done` once: with true when all online replicas have caught up, or with false when one of
+ * them disconnects or the timeout expires. A `timeoutMs` of 0 means no limit.
  */
 export function awaitReplicas(
   context: ThreadContext,

@@ -1,7 +1,7 @@
 /**
- * One thread of the server: makes its parts, answers the doorbell, and does its share of the
- * housekeeping. Real threads, the embedded store and the inline host make the same objects; only
- * what is behind `ThreadHost` differs.
+ * One thread of the server: creates its parts, answers the doorbell, and does its share of the
+ * housekeeping. Real threads, the embedded store and the inline host create the same objects, and
+ * differ only in their `ThreadHost`.
  */
 
 import { Users, type UsersLog } from "../../acl/users.ts";
@@ -75,7 +75,7 @@ export class ServerThread {
   readonly settings: ThreadSettings;
   readonly persistence: Persistence;
   readonly replication: Replication;
-  /** Questions to main, and to the journal thread. */
+  /** Calls to the main thread, and to the journal's thread. */
   readonly main: RpcClient;
   readonly journal: RpcClient;
   /** Answers calls from other threads. */
@@ -322,7 +322,10 @@ export class ServerThread {
     });
   }
 
-  /** The services for commands. `parts` are those that the thread itself does not need. */
+  /**
+   * Assembles the services for commands. `parts` holds the services that the thread itself does not
+   * need.
+   */
   private services(
     parts: Pick<
       Services,
@@ -423,8 +426,9 @@ export class ServerThread {
   }
 
   /**
-   * Starts to serve. With a dataset to load, every thread refuses commands until the first one has
-   * loaded it; that one calls `loaded` with null, or with the reason why the server must not start.
+   * Starts serving. If there is a dataset to load, every thread refuses commands until the first
+   * thread has loaded it. The first thread then calls `loaded` with null, or with the reason why
+   * the server must not start.
    */
   begin(isLoading: boolean, loaded: (problem: string | null) => void): void {
     if (!isLoading) {
@@ -437,18 +441,23 @@ export class ServerThread {
     this.host.soon(() => this.persistence.load(loaded, () => this.replication.begin()));
   }
 
-  /** Starts to serve beside threads that have applied `serial` entries, which led to `state`. */
+  /**
+   * Joins a running server. `state` is the result of the first `serial` entries of the control log.
+   */
   join(state: readonly ControlEntry[], serial: number): void {
     for (const entry of state) this.settings.apply(entry);
     this.context.controlLog.skipTo(serial);
   }
 
-  /** The users, for threads that join later: a file of users may have changed by then. */
+  /** The users, for threads that join later: the ACL file may have changed by then. */
   get users(): ControlEntry[] {
     return this.settings.state().filter(({ kind }) => kind === "user");
   }
 
-  /** Prepares this thread's end. False if it has a client, or work that nobody would finish. */
+  /**
+   * Prepares this thread to end. Returns false if it has a client, or work that no other thread
+   * would finish.
+   */
   retire(hostIsBusy: () => boolean): boolean {
     const { context, registry } = this;
     this.woken();
@@ -481,7 +490,7 @@ export class ServerThread {
     );
   }
 
-  /** Takes a new connection; its handler, or null when it was refused. */
+  /** Accepts a new connection. Returns its session, or null if it was refused. */
   connect(link: Link, ownerPort: number, isUnix: boolean): ClientSession | null {
     return this.registry.connect(link, ownerPort, isUnix);
   }
@@ -501,14 +510,18 @@ export class ServerThread {
     else this.host.wake(thread);
   }
 
-  /** This thread was woken: control log, parked sessions, mail. Costs nothing for idle clients. */
+  /**
+   * Handles a wake-up: takes the control log, resumes parked sessions and reads the mail. Idle
+   * clients cost nothing here.
+   */
   woken(): void {
     const { controlLog } = this.context;
     if (controlLog.isBehind()) controlLog.take();
     this.registry.moves.settle();
     this.settings.lookAtScript();
     this.replication.woken();
-    // Runs before the parked sessions, so they wait for a batch's locks only once it needs no help.
+    // Help with a replay batch first, so that parked sessions wait for its locks only when it needs
+    // no more help.
     this.persistence.woken();
     this.registry.held.woken();
     this.registry.resumeParked();
@@ -537,7 +550,7 @@ export class ServerThread {
     const began = clock.monotonicMs();
     this.enterTick();
     if (controlLog.isBehind()) controlLog.take();
-    // A release may have missed a mark that was set in the same moment.
+    // Releasing a lock can miss the mark of a session that parked at the same moment.
     registry.resumeParked();
     registry.pause.endIfOver();
     // A command that waits for a held slot may have to be refused or redirected by now.
@@ -580,7 +593,8 @@ export class ServerThread {
   }
 
   /**
-   * In an embedded store any handle may keep house and save, but the journal stays in one place.
+   * Whether this thread looks after the files. In an embedded store, any handle may run
+   * housekeeping and save, but the journal stays on one thread.
    */
   private get keepsFiles(): boolean {
     const { config, thread } = this.context;
@@ -628,7 +642,7 @@ export class ServerThread {
     this.rates.sample(context.store.clock.monotonicMs());
   }
 
-  /** Answers what was received, closes all sessions and takes no more. */
+  /** Answers the requests received so far, closes all sessions and accepts no more. */
   end(): void {
     this.registry.end();
   }

@@ -1,7 +1,7 @@
 /**
  * Runs slot jobs for the main thread, which never waits for a shard's lock. Jobs run in order,
- * shard by shard, on one thread; a locked shard is retried shortly. Deleting keys can be slow, so
- * it delays only later jobs for the same slots.
+ * shard by shard, on one thread; a locked shard is retried shortly. Deleting keys can be slow, so a
+ * deletion delays only later jobs for the same slots.
  */
 
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";

@@ -1,6 +1,6 @@
 /**
- * The shared memory of a server and what each thread builds on it. Real threads get `SharedState`
- * as it is, by structured clone; a node in one thread uses the same object.
+ * The shared memory of a server, and the views that each thread builds on it. Real threads receive
+ * `SharedState` by structured clone; a single-threaded node passes the object itself.
  */
 
 import { type Container, MemoryBudget, UNLIMITED_MEMORY } from "../../base/memory-budget.ts";
@@ -42,7 +42,8 @@ import { clientMemoryBytes } from "../session/client-memory.ts";
 import { ageCounters, oldCount } from "./old-counters.ts";
 
 /**
- * From this size up, malloc maps pages lazily and returns them. It zeroes and keeps smaller blocks.
+ * From this size up, malloc maps pages lazily and returns them to the system. It zeroes smaller
+ * blocks eagerly, and keeps them after they are freed.
  */
 const MAPPED_BYTES = 32 << 20;
 
@@ -73,7 +74,7 @@ export type SharedState = {
   owners: number;
   commands: number;
   checked: boolean;
-  /** Where the counters that wrap have started: 0, except with `isOld`. */
+  /** The initial value of the counters that wrap: 0, except with `isOld`. */
   firstCount: number;
 };
 
@@ -94,7 +95,7 @@ export type SharedOptions = {
   /** Overrides for the default sizes of the slow log and of each mailbox's ring. */
   slowLogBytes?: number;
   ringBytes?: number;
-  /** The process may make thousands of these, one after another. */
+  /** The process may create thousands of shared states, one after another. */
   isShortLived?: true;
 };
 
@@ -197,7 +198,7 @@ export type ThreadView = {
   loads: ThreadLoads;
 };
 
-/** What a thread needs for its view of the node's memory budget. */
+/** The dependencies of a thread's view of the node's memory budget. */
 type BudgetWorld = {
   readonly devices: { readonly container?: Container | undefined };
   soon(run: () => void): void;
@@ -212,7 +213,7 @@ function budgetOf({ control, pool }: Heap, world: BudgetWorld | undefined): Memo
   });
 }
 
-/** What a thread sees of the shared state. */
+/** Builds a thread's view of the shared state. */
 export function viewShared(
   shared: SharedState,
   thread: number,

@@ -17,17 +17,20 @@ export type ThreadHost = ControlChannel<ControlEntry> &
   Omit<ProcessHost, "listenOn" | "handOver" | "leave" | "stay" | "ioPath"> & {
     /** Passes a question to main, whose answer goes to `ServerThread.main`. */
     askMain(question: Question): void;
-    /** Makes another thread look at its parked sessions, its clients and its mail. */
+    /** Makes another thread check its parked sessions, its clients and its mail. */
     wake(thread: number): void;
     /** Runs something on this thread once the current turn is over. */
     soon(run: () => void): void;
     /** Like `soon`, but after a delay. Returns a function that cancels it. */
     after(ms: number, run: () => void): () => void;
-    /** By default, that of a server. */
+    /** Defaults to the hosting of a server. */
     readonly hosting?: Hosting;
     /** See `SettingsHost`. */
     canLog?(): boolean;
-    /** Nothing holds the heap's first chunk for good, so replacing it returns its memory. */
+    /**
+     * No permanent reference to the heap's first chunk exists, so replacing the chunk frees its
+     * memory.
+     */
     readonly mayRenewHeap?: true;
     /** See `MemoryHost`. */
     readonly reservation?: Int32Array;
@@ -38,7 +41,7 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     acceptNow?(): void;
     /** Sends the output that the clients' links have gathered for the end of the turn. */
     flushClients?(): void;
-    /** By default, the event loop belongs to an application. */
+    /** If this is missing, the event loop belongs to an application. */
     readonly ioPath?: IoPath;
     readonly sessionPipe?: SessionPipe;
     log(level: string, text: string): void;
@@ -62,7 +65,7 @@ export type HttpAcceptor = (link: Link) => LinkHandler;
 export type ThreadParts = Subsystems &
   Omit<ContextParts, "controlLog" | "log"> & {
     readonly host: ThreadHost;
-    /** It joins a running server, and takes the users from the control log. */
+    /** The thread joins a running server, and takes the users from the control log. */
     readonly isLate?: boolean;
     readonly firstCount: number;
     readonly clientMemory: SharedArrayBuffer;

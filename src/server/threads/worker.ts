@@ -101,7 +101,10 @@ import type { HttpAcceptor, Subsystems, ThreadHost } from "./thread-parts.ts";
 const STAYING = statIndex("connections_staying");
 const LOST_PIPE = "a thread has lost its connection to the main thread";
 const LEAVE_MS = 5;
-/** More descriptors than this might not fit the pipe, and their handles could close meanwhile. */
+/**
+ * The most descriptors in transit at once. More might not fit in the pipe, and their handles could
+ * close while they wait.
+ */
 const MOVING_MAX = 64;
 
 type OwnListener = { listener: ListeningHandle; isPlain: boolean };
@@ -120,7 +123,7 @@ export function runThread(
   const start = workerData as ThreadStart | ReaderStart;
   if ("isReader" in start) {
     runStoreReader(start, subsystems.makeStoreReader);
-    // V8's flags have changed since the start, so the first thread's cache is of no use here.
+    // V8's flags have changed since startup, so the first thread's code cache does not apply here.
     saveCache();
     return;
   }
@@ -140,7 +143,7 @@ export function runThread(
       kind: "serving",
       users: isFirst ? server.users : [],
     } satisfies ToSupervisor);
-    // V8's flags have changed since the start, and with them the name of the cache.
+    // V8's flags have changed since startup, and so has the name of the code cache.
     if (message.late !== null) saveCache();
   });
 }
@@ -173,7 +176,7 @@ class WorkerThread implements ThreadHost {
   private thread = -1;
   private pacer: Pacer | null = null;
   private pipe: HandlePipe | null = null;
-  /** The thread cannot retire while one is pending. */
+  /** The number of pending timers. The thread cannot retire while there are any. */
   private timers = 0;
   private readonly spareReader: SpareReader = new SpareReader({
     start: () => this.newReader(),
@@ -325,7 +328,7 @@ class WorkerThread implements ThreadHost {
       return;
     }
     if (kind === PASS_ECHO) {
-      // A thread that has lost its listener must not relieve the main thread.
+      // A thread that has lost its listener must not take over accepting from the main thread.
       const isListening = this.listeners.length > 0 && !this.hasLostListener;
       if (handle !== null && isListening)
         this.pipe!.send(kind, owner, handle, () => handle.close());
@@ -375,7 +378,8 @@ class WorkerThread implements ThreadHost {
     handle: AcceptedHandle,
     owner: number,
   ): void {
-    // In this order, a connection that leaves the acceptor meanwhile is not counted twice.
+    // Reading in this order keeps a connection that leaves the acceptor meanwhile from counting
+    // twice.
     const current = context.stats.sum("connections_current");
     const reserved = context.stats.sum("connections_reserved");
     if (reserved === 0 || current + reserved < this.config.maxclients) {
@@ -472,7 +476,7 @@ class WorkerThread implements ThreadHost {
       if (next === undefined) return;
       const order = next.message as ThreadOrder;
       if (order.kind === "adopt") this.handleOrder(order);
-      // Right after the script, and so before later orders.
+      // Handle the order right after the script, and therefore before any later orders.
       else process.nextTick(() => this.handleOrder(order));
     }
   }
@@ -542,14 +546,14 @@ class WorkerThread implements ThreadHost {
   }
 
   handleOrder(order: ThreadOrder): void {
-    // An order to shed is repeated for as long as a client stays, and brings no work by itself.
+    // An order to shed repeats for as long as a client stays, and by itself creates no work.
     if (order.kind !== "shed") this.pacer?.rouse();
     switch (order.kind) {
       case "end":
         this.end();
         return;
       case "retire":
-        // By then the links of the last sessions have closed.
+        // The delay lets the links of the last sessions close.
         systemTimers.after(LEAVE_MS, () => this.retire());
         return;
       case "shed":
@@ -656,14 +660,15 @@ class WorkerThread implements ThreadHost {
     process.exit(0);
   }
 
-  /** Closes everything; the worker ends by itself when the last reply is out. */
+  /** Closes everything. The worker exits once the last reply is sent. */
   private end(): void {
     for (const { listener } of this.listeners) listener.close();
     const { server } = this;
     if (server === null) this.exit();
     server.end();
     const leave = (): void => {
-      // The first thread may have left without taking a replica that was passed to it.
+      // Ignore sessions that were given away: the first thread may have exited without taking a
+      // replica that was passed to it.
       for (const session of server.registry.sessions.values()) if (!session.isGivenAway) return;
       this.channel.close();
       this.exit();
@@ -678,7 +683,8 @@ class WorkerThread implements ThreadHost {
       return;
     }
     const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    // It has taken no lock and no client, and the main thread decides whether that is fatal.
+    // The thread holds no lock and has no client yet, so the main thread decides whether the error
+    // is fatal.
     if (this.server === null) {
       this.post({ kind: "failed", reason: stack });
       return;

@@ -1,13 +1,14 @@
 /**
- * The main thread's part in taking connections: owns the listeners for clients, and passes what
- * they accept to the thread of the owner, or to the one with the fewest connections.
+ * The main thread's part in accepting connections. It owns the client listeners, and passes each
+ * connection to its shard owner's thread, or else to the thread with the fewest connections.
  *
- * A listener that belongs to one thread (an owner's port, or the only thread's) is given to that
- * thread as well, as a descriptor of its own. Main goes on accepting there, so that a client can
- * still connect while the thread is stuck in a script; with `threads auto` only then (`standby.ts`).
+ * A listener that belongs to one thread (an owner's port, or the only thread's) is also given to
+ * that thread, as a separate descriptor. The main thread keeps accepting on the listener, so that a
+ * client can still connect while the thread is stuck in a script. With `threads auto`, the main
+ * thread accepts there only while the thread is stuck (`standby.ts`).
  *
- * It also forwards the descriptors of sessions that move, since threads have no pipes to each
- * other.
+ * The acceptor also forwards the descriptors of sessions that move, since threads have no pipes to
+ * each other.
  */
 
 import { latin1Bytes } from "../../../base/bytes.ts";
@@ -49,9 +50,12 @@ import {
 } from "./listeners.ts";
 import { StandbyListener } from "./standby.ts";
 
-/** How many 1 ms waits for a script a connection makes before the thread counts as stuck. */
+/**
+ * A connection waits this many times, 1 ms each, for a script to end. Then the thread counts as
+ * stuck.
+ */
 const SCRIPT_WAITS_MAX = 50;
-/** A connection that waits for a new thread looks for it this often. */
+/** How often a connection that waits for a new thread checks for it. */
 const THREAD_WAIT_MS = 20;
 /**
  * One thread is started per this many immovable connections, since their load may come at any time.
@@ -96,7 +100,7 @@ export type AcceptorParts = {
   readonly placement: Placement | null;
   /** The thread would not answer a new connection, which should go to another. */
   isStuck(thread: number): boolean;
-  /** Has the first thread close its listeners of the plain port. No other has any. */
+  /** Tells the first thread to close its listeners on the plain port. No other thread has any. */
   closePlainOfThread(): Promise<void>;
 };
 
@@ -128,7 +132,7 @@ export class Acceptor {
   /** The most connections that the descriptors allow, excluding those in the pipes. */
   private connectionsMax: number;
   private lastChange: Promise<void> = Promise.resolve();
-  /** Changes of the listeners that have not ended. */
+  /** The number of listener changes that are queued or running. */
   private changes = 0;
   private standbys = 0;
 
@@ -215,7 +219,7 @@ export class Acceptor {
     }
     this.senders = senders;
     if (!this.isOpen || wasSingle === (senders.length === 1)) return;
-    // A thread that accepts by itself would take more than its share.
+    // Take the listener back: a thread that accepts by itself would take more than its share.
     this.change(async () => {
       await this.parts.closePlainOfThread();
       this.share(this.bound);
@@ -229,7 +233,9 @@ export class Acceptor {
     this.lastChange = this.lastChange.then(run).then(() => void this.changes--);
   }
 
-  /** If the descriptor is dropped here, the session goes on where it was. */
+  /**
+   * Forwards a moving session's descriptor. If it is dropped here, the session stays on its thread.
+   */
   private forward(ticket: number, handle: AcceptedHandle | null): void {
     const sender = this.senders[destinationOf(ticket)];
     if (handle !== null && sender?.hasRoom)
@@ -241,7 +247,7 @@ export class Acceptor {
     closeAll(this.bound);
   }
 
-  /** A unix socket is not shared: the system removes its path with the first handle that closes. */
+  /** A Unix socket is not shared, because its path is removed when the first handle closes. */
   private share(listeners: readonly Bound[]): void {
     const { senders } = this;
     if (this.parts.relay !== null) return;
@@ -254,8 +260,9 @@ export class Acceptor {
   }
 
   /**
-   * The threads enforce `maxclients`. While they are busy, a burst would take all descriptors here,
-   * and leave none for its own hand-over or for the server's files.
+   * Rejects a connection if too many are waiting. The threads enforce `maxclients`, but while they
+   * are busy, a burst could take all descriptors here, and leave none for passing connections or
+   * for the server's files.
    */
   private admit(purpose: Purpose, handle: AcceptedHandle): void {
     const { parts, stats, waiting } = this;
@@ -278,7 +285,10 @@ export class Acceptor {
     return this.senders.reduce((sum, { queued }) => sum + queued, this.early.length + this.delayed);
   }
 
-  /** Threads that accept by themselves must not count on the descriptors that are in use here. */
+  /**
+   * Reserves places for the waiting connections, so that threads that accept by themselves do not
+   * count on the descriptors in use here.
+   */
   private reservePlaces(): void {
     const spare = Math.max(0, this.connectionsMax - this.parts.config.maxclients);
     this.stats.set(RESERVED, Math.max(0, this.waiting - spare));
@@ -358,8 +368,8 @@ export class Acceptor {
   }
 
   /**
-   * A hung disk has blocked every thread of this member of a cluster or quorum. It must close new
-   * connections, or their clients would never ask another member.
+   * True if a hung disk has blocked every thread of this cluster or quorum member. The member must
+   * then close new connections, or their clients would never ask another member.
    */
   private isHungMember(): boolean {
     if (this.status.stall !== "disk") return false;
@@ -369,7 +379,7 @@ export class Acceptor {
     return areAllStuck && placement?.growTo(this.senders.length + 1) !== true;
   }
 
-  /** The thread is stuck, and another is free or on its way. */
+  /** True if the thread is stuck, and another thread is free or starting. */
   private hasBetterThan(thread: number): boolean {
     const { isStuck, placement } = this.parts;
     if (!isStuck(thread)) return false;
@@ -380,8 +390,9 @@ export class Acceptor {
   }
 
   /**
-   * The threads that connections which cannot move may use before there is load; 0 for others. TLS
-   * leaves one processor to the kernel, V8 and snapshots: a thread there costs more than it adds.
+   * The number of threads over which immovable connections are spread before there is load; 0 for
+   * movable ones. TLS leaves one processor to the kernel, V8 and snapshots, since a thread on that
+   * processor costs more than it adds.
    */
   private spreadOf({ isHttp, isTls }: Purpose): number {
     const { config, placement } = this.parts;
@@ -390,7 +401,8 @@ export class Acceptor {
   }
 
   /**
-   * Picks the thread with the fewest connections. It prefers free and open threads, then free ones.
+   * Picks the thread with the fewest connections. Prefers threads that are both free and open, then
+   * threads that are only free.
    */
   private choose(avoidsScript: boolean, spread: number): number {
     const { isStuck, placement } = this.parts;
@@ -407,7 +419,7 @@ export class Acceptor {
     return choices[loads.indexOf(Math.min(...loads))]!;
   }
 
-  /** True if a connection that cannot move should wait for a new thread, as this one has enough. */
+  /** True if an immovable connection should wait for a new thread, because `thread` has enough. */
   private makeRoom(thread: number, spread: number): boolean {
     if (this.stayingOn(thread) < STAYING_PER_THREAD) return false;
     const all = this.senders.reduce((sum, _, each) => sum + this.stayingOn(each), this.delayed + 1);
@@ -419,7 +431,7 @@ export class Acceptor {
     return this.stats.of(thread, "connections_staying") + this.stayingInPipe[thread]!;
   }
 
-  /** Connections of a thread, those on their way to it included. */
+  /** The number of a thread's connections, including those still on their way to it. */
   private loadOf(thread: number): number {
     for (;;) {
       const arrived = this.stats.of(thread, "connections_arrived");
@@ -456,7 +468,8 @@ export class Acceptor {
 
   /**
    * A new port is bound before the old one is closed, so that a failure changes nothing. New
-   * addresses may overlap the old, so these are closed first, and bound again after a failure.
+   * addresses may overlap the old ones, so the old listeners are closed first, and bound again
+   * after a failure.
    */
   private async movePlain({ port, bind }: ListenEndpoint): Promise<ListenError | null> {
     const { plain } = this;
@@ -489,7 +502,7 @@ export class Acceptor {
     return this.rebind(isTlsPort, (plan) => bindTls(plan, port));
   }
 
-  /** The ports whose numbers cannot change. */
+  /** Rebinds the ports whose numbers cannot change. */
   private async listenFixed(): Promise<string | null> {
     const error = await this.rebind(
       ({ isHttp }) => isHttp,

@@ -25,7 +25,7 @@ export type Bound = Purpose & { readonly listener: Listener };
 /** Receives connections, which may arrive as soon as the port is bound. */
 export type Connected = (purpose: Purpose, handle: AcceptedHandle) => void;
 
-/** A start error: one line for the user. */
+/** An error at startup, whose message is one line for the user. */
 export class BindError extends Error {}
 
 export type Opened = { readonly port: number; close(): void };
@@ -67,7 +67,9 @@ function isMissing(error: unknown): boolean {
 
 type Open<T> = (host: string, port: number) => Promise<T>;
 
-/** Binds one port on every address of `bind`. Port 0 is chosen by the first address. */
+/**
+ * Binds one port on every address of `bind`. With port 0, the first address determines the port.
+ */
 async function bindPort<T extends Opened>(
   directive: string,
   port: number,
@@ -263,7 +265,7 @@ export type BoundAll = {
   readonly busPort: number;
 };
 
-/** The bus listens where clients are served. */
+/** By default, the bus listens on the same addresses as the client ports. */
 async function bindBus({ config, bus }: BindAll): Promise<number> {
   if (bus === null) return 0;
   const [first] = await bindPort(

@@ -28,7 +28,7 @@ export class RelayedClients {
   private readonly clients: ThreadPort;
   private readonly multiplexer: Multiplexer;
   private readonly nowMs: () => number;
-  /** The connections that have not been ended, each with the time at which it was announced. */
+  /** The open connections, each with the time at which it was announced. */
   private readonly open: Map<Link, { readonly relay: Relay; readonly sinceMs: number }> = new Map();
 
   constructor(config: Config, clients: ThreadPort, multiplexer: Multiplexer, nowMs: () => number) {
@@ -68,8 +68,9 @@ export class RelayedClients {
   }
 
   /**
-   * Ends the connections of this age or more, including those that the thread has not taken yet.
-   * All clients of a unix socket have one address, so they stay if one of them must.
+   * Ends the connections that are at least `ageMs` old, including those that the thread has not
+   * taken yet. All clients of a Unix socket share one address, so they all stay if one of them
+   * must.
    */
   hangUpExcept(staying: readonly Addresses[], ageMs: number): void {
     const keyOf = ({ local, remote }: Addresses): string => `${remote} ${local}`;

@@ -1,6 +1,6 @@
 /**
- * Lets the main thread stop accepting while the only thread does that well. Otherwise each
- * connection wakes both, and those that the main thread wins take a detour.
+ * Lets the main thread stop accepting while the only server thread keeps up with it. Otherwise each
+ * connection wakes both threads, and a connection that the main thread wins takes a detour.
  *
  * Node cannot pause a listener. So the main thread exchanges its handle for a copy that the thread
  * sends back, and listens on that copy only when it is needed again.
@@ -21,7 +21,7 @@ export class StandbyListener implements Listener {
   private state: "listening" | "copying" | "resting" | "closed" = "listening";
   private readonly accepted: Accepted;
   private readonly backlog: number;
-  /** Tells this listener's copy from those of others. */
+  /** Distinguishes this listener's copy from the copies of other listeners. */
   private readonly tag: number;
 
   constructor(listener: Listener, accepted: Accepted, backlog: number, tag: number) {
@@ -33,14 +33,16 @@ export class StandbyListener implements Listener {
     this.tag = tag;
   }
 
-  /** The thread at the other end must listen too. */
+  /** Stops accepting here. The thread at the other end of the pipe must be listening. */
   rest(pipe: HandlePipe): void {
     if (this.state !== "listening") return;
     this.state = "copying";
     pipe.send(PASS_ECHO, this.tag, this.handle, () => {});
   }
 
-  /** False if the copy is not wanted here. */
+  /**
+   * Takes the copy that the thread has sent back. Returns false if this listener does not want it.
+   */
   takeCopy(tag: number, copy: AcceptedHandle): boolean {
     if (tag !== this.tag || this.state !== "copying") return false;
     this.handle.close();

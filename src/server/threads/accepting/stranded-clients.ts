@@ -1,10 +1,11 @@
 /**
  * Disconnects the clients of stuck threads once this node has lost its lease or its role
  * (`node/role-loss.ts`). Clients look for the new primary only when their connection closes, and a
- * thread that waits for the disk or runs a script does not close it. So the main thread does.
+ * thread that waits for the disk or runs a script cannot close connections. So the main thread
+ * closes them.
  *
- * Subscribers, replicas and the clients of the Sentinel port stay. So does the caller of a script
- * until it has its error, or it would send the script to each successor.
+ * Subscribers, replicas and the clients of the Sentinel port stay connected. The caller of a script
+ * also stays until it has received its error, or it would send the script to each successor.
  */
 import type { Config } from "../../../config/config.ts";
 import { hangUp } from "../../../env/sockets/libuv/hang-up.ts";
@@ -34,7 +35,10 @@ export class StrandedClients {
   private readonly control: Int32Array;
   private readonly loads: ThreadLoads;
   private readonly status: ReplicationStatus;
-  /** The clients of stuck threads, each with the time from which it may be closed. Null: no loss. */
+  /**
+   * The time from which each client may be closed if its thread is stuck. Null unless the role or
+   * lease is lost.
+   */
   private dueMs: Map<number, number> | null = null;
 
   constructor(parts: StrandedParts) {
@@ -65,7 +69,8 @@ export class StrandedClients {
     }
     for (const client of stranded) {
       dueMs.set(client.id, Number.POSITIVE_INFINITY);
-      // The thread must not run what the client has sent, since it will send that elsewhere.
+      // The thread must not run the client's pending requests, since the client will resend them
+      // elsewhere.
       clients.kill(client);
       const isUnix = (client.flags & FLAG_UNIX) !== 0;
       if (client.descriptor >= 0) hangUp(client.descriptor, isUnix ? null : client.remote);

@@ -9,7 +9,7 @@ import type { ControlEntry } from "./control-entry.ts";
 export type BusMessage =
   | { to: "chunks"; message: ChunkMessage }
   | { to: "control"; entry: ControlEntry }
-  /** The main thread sends this worker the state that all earlier entries have led to. */
+  /** The main thread sends this worker the state that results from all earlier entries. */
   | { to: "joiner"; worker: number };
 
 /** A broadcast channel that can be read without waiting. */
@@ -39,14 +39,14 @@ export class Bus {
     this.channel.post({ to: "control", entry });
   }
 
-  /** A message that arrived by an event. */
+  /** Takes a message that arrived as an event. */
   accept(message: BusMessage): void {
     if (message.to === "chunks") this.chunks.push(message.message);
     else if (message.to === "control") this.control.push(message.entry);
     else if (message.worker === this.worker) this.control.length = 0;
   }
 
-  /** Takes what has arrived. */
+  /** Takes all messages that have arrived. */
   drain(): void {
     for (;;) {
       const message = this.channel.take();

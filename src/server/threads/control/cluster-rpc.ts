@@ -18,9 +18,11 @@ export type Spread = {
 
 /** To main: requests from the CLUSTER command. */
 export const CLUSTER: Topic<ClusterOrder, ClusterAnswer> = { name: "cluster" };
-/** To main, when it runs a quorum member instead. */
+/**
+ * To main: requests to the quorum member, if the main thread runs one instead of a cluster node.
+ */
 export const QUORUM: Topic<QuorumOrder, QuorumAnswer> = { name: "quorum" };
-/** Both ways, in the order in which they were published. */
+/** Published messages, in both directions and in the order of publication. */
 export const SPREAD: Topic<readonly Spread[], null> = { name: "spread" };
 /** To the first thread: runs a job and returns its key count. */
 export const JOB: Topic<ShardJob, number> = { name: "job" };
@@ -44,7 +46,7 @@ export type ClusterPort = {
 export type ClusterThreads = {
   /** Tells every thread before its next command. */
   publish(entry: ControlEntry): void;
-  /** Runs a job after those before it. */
+  /** Runs a job after all earlier jobs. */
   run(job: ShardJob, done: (keys: number) => void): void;
   deliver(message: Spread): void;
   /** Asks the thread that keeps the journal. */

@@ -46,7 +46,9 @@ export type ControlEntry =
   /** Times use the monotonic clock, which all threads share. */
   | { kind: "pause"; nowMs: number; endMs: number; isAll: boolean }
   | { kind: "unpause" }
-  /** A node that is losing slots, or was just elected, holds writes until then; 0 ends that. */
+  /**
+   * A node that is losing slots, or was just elected, holds writes until `endMs`; 0 ends the pause.
+   */
   | { kind: "failover-pause"; endMs: number }
   /** All nodes of the Redis Cluster, this one first. */
   | { kind: "cluster"; nodes: readonly ClusterRow[] }

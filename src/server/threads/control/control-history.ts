@@ -6,7 +6,10 @@ import type { Change } from "../../../config/config.ts";
 import { Pause } from "../../session/pause.ts";
 import type { ControlEntry } from "./control-entry.ts";
 
-/** These are replayed as changes, because a thread derives state only when they change. */
+/**
+ * These directives are replayed as changes, because a thread derives its state from them only when
+ * they change.
+ */
 const REPLAYED: readonly string[] = ["port", "requirepass"];
 
 export class ControlHistory {

@@ -9,9 +9,9 @@
 import { H_CONTROL_SERIAL } from "../../../memory/layout.ts";
 
 export type ControlChannel<Entry> = {
-  /** Runs something while no other thread can append to the control log. */
+  /** Calls `run` while no other thread can append to the control log. */
   ordered(run: () => void): void;
-  /** Appends to the control log, for all threads but this one; within `ordered`. */
+  /** Appends to the control log for all other threads. Call it within `ordered`. */
   postControl(entry: Entry): void;
   /** Entries of the control log that this thread has not taken yet, in order. */
   takeControl(): Entry[];
@@ -43,7 +43,7 @@ export class ControlLog<Entry> {
     };
   }
 
-  /** For a thread that has got the state after `serial` entries in another way. */
+  /** For a thread that has received the state after `serial` entries in another way. */
   skipTo(serial: number): void {
     this.serial = serial;
     this.applied = serial;

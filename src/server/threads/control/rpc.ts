@@ -1,12 +1,13 @@
 /**
- * Calls between threads: a worker asks main or the journal thread for what it cannot decide or do
- * itself. Each question is answered once, in any order. A command holds its session while it waits:
+ * Calls between threads: a worker asks the main thread or the journal's thread for anything that it
+ * cannot decide or do itself. Each question is answered once, in any order. A command holds its
+ * session while it waits:
  *
  *   const answer = session.hold();
  *   thread.main.ask(LISTEN, place, (error) => answer((reply) => ...));
  *
- * Questions and answers are plain data. Those to the journal thread go by mail, as JSON in which a
- * character is a byte, like all text here.
+ * Questions and answers are plain data. Questions to the journal's thread go by mail, as JSON with
+ * one byte per character, like all text in the server.
  */
 import { assert } from "../../../base/assert.ts";
 import { latin1, latin1Bytes } from "../../../base/bytes.ts";
@@ -31,7 +32,7 @@ export type Question = {
 };
 export type Answer = { readonly number: number; readonly answer: unknown };
 
-/** The end that asks. */
+/** The calling end. */
 export class RpcClient {
   private readonly send: (question: Question) => void;
   private readonly waiting: Map<number, (answer: unknown) => void> = new Map();

@@ -67,7 +67,7 @@ export class ThreadSettings implements SettingsHost {
   /** Set once the parts of the thread are made. */
   persistence!: JournalEnd;
   private readonly parts: SettingsParts;
-  /** The kernel's score before any directive changed it; null if none has. */
+  /** The kernel's OOM score before any directive changed it; null if none has. */
   private oomScoreBefore: number | null;
 
   constructor(parts: SettingsParts) {

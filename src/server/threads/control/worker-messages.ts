@@ -1,4 +1,4 @@
-/** What the main thread and a worker tell each other over the worker's port. */
+/** The messages that the main thread and a worker exchange over the worker's port. */
 
 import type { EndOptions } from "../../../commands/core/hosts/server.ts";
 import type { Renames } from "../../../commands/core/renames.ts";
@@ -24,7 +24,7 @@ export type ThreadStart = {
   url: string;
   shared: SharedState;
   channel: string | ThreadPort;
-  /** Tells workers apart, since a thread's number may be used again. */
+  /** Identifies the worker, since a thread's number may be reused. */
   worker: number;
   /** The configuration at the server's start. */
   config: Change[];
@@ -43,7 +43,7 @@ export type ThreadServe = {
   kind: "serve";
   thread: number;
   chunks: Chunks;
-  /** Most descriptors of moving sessions on their way at once. */
+  /** The most descriptors of moving sessions that may be in transit at once. */
   window: number;
   /**
    * For a thread that joins a running server: the state after `serial` entries of the control log.
@@ -60,7 +60,7 @@ export type ThreadServe = {
   unixPath: string;
 };
 
-/** The main thread passes it from the source of a move to the destination. */
+/** The main thread forwards this from the source thread of a move to the destination. */
 type MovingSession = { kind: "session"; snapshot: SessionSnapshot };
 
 /** Messages to a thread once it serves. */
@@ -74,7 +74,7 @@ export type ThreadOrder =
   /** To the first thread: saves if needed, and answers "shutdown". */
   | { kind: "prepare-end"; options: EndOptions; reason: string }
   | { kind: "question"; question: Question }
-  /** Closes its listeners of the plain port and answers "closed". */
+  /** The thread closes its listeners on the plain port, and answers "closed". */
   | { kind: "close-plain" }
   | { kind: "answer"; answer: Answer };
 
@@ -83,18 +83,18 @@ export type ToSupervisor =
   | { kind: "failed"; reason: string }
   /** The configuration is wrong in a way that only a thread can see. */
   | { kind: "refused"; reason: string }
-  /** The first thread adds the users. */
+  /** The thread has started serving. Only the first thread includes the users. */
   | { kind: "serving"; users: ControlEntry[] }
   | { kind: "staying" }
   | MovingSession
-  /** It has stopped dozing. */
+  /** The thread has stopped dozing. */
   | { kind: "roused" }
   /** Loading has finished; `problem` says why if it failed. */
   | { kind: "loaded"; problem: string | null }
   | { kind: "shutdown" }
   /** The answer to "prepare-end" if the server must go on. */
   | { kind: "shutdown-refused" }
-  /** Its last reply is out. The thread itself may linger, while a name lookup is in flight. */
+  /** The thread has sent its last reply. It may linger while a name lookup is in flight. */
   | { kind: "ended" }
   | { kind: "question"; question: Question }
   | { kind: "answer"; answer: Answer }

@@ -4,7 +4,10 @@
  * its own clock.
  */
 const SECOND_MS = 1000;
-/** The pause when a thread is behind on expiry or freeing, which then get a quarter of its time. */
+/**
+ * The pause while a thread is behind on expiry or freeing. That work then gets a quarter of the
+ * thread's time.
+ */
 const CATCH_UP_MS = 3;
 
 export type Household = {
@@ -21,7 +24,7 @@ export class Housekeeper {
   private readonly house: Household;
   private tickAt: number;
   private slowAt: number;
-  /** Infinite if nothing is behind. */
+  /** Infinite if no work is behind. */
   private catchUpAt = Number.POSITIVE_INFINITY;
 
   constructor(house: Household) {

@@ -55,7 +55,7 @@ export class Housekeeping {
   private indexTurn = 0;
   private followsThreads = true;
   private readonly sampled = { expiring: 0, stale: 0 };
-  /** The number of commands when expiry last left a backlog, or -1 without one. */
+  /** The command count when expiry last left a backlog, or -1 if there is no backlog. */
   private commandsAtBacklog = -1;
   private peakSpans = 0;
 
@@ -69,7 +69,10 @@ export class Housekeeping {
     this.shareStep = context.threads;
   }
 
-  /** Divides the shards among the threads that run. One that joins, or is above a gap, has none. */
+  /**
+   * Divides the shards among the running threads. A thread that is still joining, or whose number
+   * is above a gap, gets none.
+   */
   updateShare(): void {
     const { loads, shards, thread } = this.context;
     const running = loads.contiguous;
@@ -133,7 +136,7 @@ export class Housekeeping {
     return Math.max(BUDGET_MS * config.activeExpireEffort, isQuiet ? LONG_BUDGET_MS : 0);
   }
 
-  /** `shard` is one whose expiry is behind, or -1. */
+  /** `shard` is a shard whose expiry is behind, or -1. */
   private noteBacklog(shard: number): void {
     const { sampled } = this;
     const { stats, store } = this.context;
@@ -164,8 +167,9 @@ export class Housekeeping {
   }
 
   /**
-   * Removes a slice of a shard's expired keys, relocking as needed. True if the slice was full, or
-   * overdue: among many keys without an expiry, a walk runs out of visits after a few removals.
+   * Removes a slice of a shard's expired keys, relocking as needed. Returns true if the slice was
+   * full, or if keys were overdue. The second test is needed because, among many keys without an
+   * expiry, a walk runs out of visits after a few removals.
    */
   private expireOf(shard: number): boolean {
     const { dispatcher } = this;
@@ -245,7 +249,7 @@ export class Housekeeping {
     this.peakSpans = spans;
   }
 
-  /** The sizes of the tracking tables are the server's, so one thread's gauges show them. */
+  /** The tracking tables are server-wide, so only one thread's gauges report their sizes. */
   noteGauges(): void {
     const { stats, store } = this.context;
     stats.set(MIGRATE_SOCKETS, this.context.services.peers.idleCount ?? 0);
@@ -261,7 +265,8 @@ export class Housekeeping {
     const { clock, heap } = store;
     const began = clock.monotonicMs();
     for (let shard = this.shareFirst; shard < shards; shard += this.shareStep) {
-      // A shard without pages has nothing to give back, and its lock would only hold commands up.
+      // Skip a shard without pages: it has nothing to release, and locking it would only delay
+      // commands.
       let isLeft = store.control[shardRow(shard) + S_SPANS] !== 0;
       while (isLeft) {
         isLeft = false;

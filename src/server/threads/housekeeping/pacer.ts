@@ -9,7 +9,7 @@ import { SAMPLE_MS } from "../scaling/scaler.ts";
 const DOZE_MS = 1000;
 /** The idle time before dozing. By then the last write is on disk, and INFO's rates are 0. */
 const DOZE_AFTER_MS = 2500;
-/** A report of the load may wait this long for a tick, which saves a wake-up. */
+/** A load report may wait this long for the next tick, which saves a wake-up. */
 const SLACK_MS = 20;
 
 export type PacerHost = {
@@ -19,9 +19,9 @@ export type PacerHost = {
   readonly timers: Pick<Timers, "after">;
   /** See `Housekeeper.turn`. */
   turn(): number;
-  /** The time for which the event loop has not waited. */
+  /** The total time for which the event loop was busy. */
   activeMs(): number;
-  /** Since the last call. */
+  /** The serial share of the load since the last call. */
   serialShare(): SerialShare;
   /** Commands that all threads have run. */
   commands(): number;
@@ -53,7 +53,7 @@ export class Pacer {
     host.timers.after(SAMPLE_MS, this.turn);
   }
 
-  /** There is work again. */
+  /** Ends dozing, because there is work again. */
   rouse(): void {
     if (this.cancelDoze === null) return;
     this.cancelDoze();

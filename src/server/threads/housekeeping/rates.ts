@@ -28,7 +28,7 @@ export class Rates {
     this.#lastMs = nowMs;
   }
 
-  /** The thread ends. */
+  /** Call when the thread ends. */
   clear(): void {
     for (const row of this.#rows) for (const [, rate] of RATES) row.set(statIndex(rate), 0);
   }

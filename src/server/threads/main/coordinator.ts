@@ -28,7 +28,7 @@ import type { SharedState } from "../shared-state.ts";
 export type Member = {
   /** Another member has connected to the bus port. */
   accept(link: Link): LinkHandler | null;
-  /** Why it does not count as a copy of its data yet, or null. */
+  /** Why this member does not yet count as a copy of its data, or null. */
   lacksCopy(): string | null;
   /** See `ProcessHost`. */
   leave(how: Leave, done: () => void): void;
@@ -58,7 +58,10 @@ export type CoordinatorHost = {
   publish(entry: ControlEntry): void;
   /** Passes a question to the first thread, whose answer goes to `Coordinator.first`. */
   askFirst(question: Question): void;
-  /** Runs a job without the first thread, if that has seen all questions. `done` is called later. */
+  /**
+   * Runs a job without the first thread, provided that this thread has seen all earlier questions.
+   * `done` is called later.
+   */
   runDirectly?(job: ShardJob, done: () => void): boolean;
 };
 
@@ -71,7 +74,7 @@ export class Coordinator {
   /** Jobs whose callbacks are still to come. */
   private jobs = 0;
   private member: Member | null = null;
-  /** Questions of threads that serve before the member exists; null once it does. */
+  /** Questions from threads that start serving before the member exists; null once it exists. */
   private early: (() => void)[] | null = [];
 
   constructor(shared: SharedState, host: CoordinatorHost) {
@@ -96,7 +99,7 @@ export class Coordinator {
     else this.rpcServer.asked(-1, { number: 0, topic: HAND_OVER.name, question: null }, done);
   }
 
-  /** A shutdown is called off. */
+  /** Called when a shutdown is aborted. */
   stay(): void {
     this.member?.stay();
   }
@@ -110,7 +113,7 @@ export class Coordinator {
     return this.member?.lacksCopy() ?? null;
   }
 
-  /** Calls back once the process may end without the member forgetting anything. */
+  /** Calls back once the member has saved its state, so that the process may exit. */
   whenSaved(then: () => void): void {
     if (this.member === null) then();
     else this.member.whenSaved(then);
@@ -125,7 +128,7 @@ export class Coordinator {
       this.first.ask(JOB, job, ended);
   }
 
-  /** All ports are bound and all threads serve. */
+  /** Call once all ports are bound and all threads are serving. */
   open(plan: MemberPlan | null, endpoint: ClusterEndpoint): void {
     const { rpcServer, early, first, host, shared } = this;
     const control = new Int32Array(shared.control);

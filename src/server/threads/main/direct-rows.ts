@@ -3,7 +3,7 @@
  * reshard does that on every node for each slot, and a round trip to the first thread costs more
  * than all the rest of a CLUSTER SETSLOT.
  *
- * The change must not overtake what the first thread was asked before: see `ShardJobs`.
+ * The change must not overtake earlier questions to the first thread: see `ShardJobs`.
  */
 import { SLOTS } from "../../../limits.ts";
 import { wakeEach } from "../../../memory/doorbell.ts";
@@ -19,7 +19,8 @@ export function setRowsDirectly(
   job: ShardJob,
   wake: (thread: number) => void,
 ): boolean {
-  // A thread that is alone for good takes its locks with plain writes.
+  // A thread that is permanently alone takes its locks with plain writes, so main must not take
+  // them.
   if (job.kind !== "rows" || job.rows.length !== 1 || shared.threads === 1) return false;
   const control = new Int32Array(shared.control);
   const { end, first, row } = job.rows[0]!;

@@ -1,4 +1,4 @@
-/** What SIGTERM and SIGINT ask for: `shutdown-on-sigterm` and `shutdown-on-sigint`. */
+/** Handles SIGTERM and SIGINT according to `shutdown-on-sigterm` and `shutdown-on-sigint`. */
 import type { EndOptions } from "../../../commands/core/hosts/server.ts";
 import type { Config } from "../../../config/config.ts";
 
@@ -13,7 +13,7 @@ export class EndSignals {
     this.handOver = handOver;
   }
 
-  /** Calls `end` after the hand-over, if there is one. A second signal does not wait for that. */
+  /** Calls `end` after the hand-over, if there is one. A second signal skips the wait. */
   received(signal: string, end: (options: EndOptions) => void): void {
     const isTerm = signal !== "SIGINT";
     const words = this.config

@@ -1,4 +1,7 @@
-/** Gives the shard owners of a process the role that replication and elections give the process. */
+/**
+ * Gives the shard owners of a process the same role that the process has from replication and
+ * elections.
+ */
 
 import { PRIMARY_GROUP } from "../../../topology/group-map.ts";
 import { siteOf } from "../../../topology/owner-sites.ts";

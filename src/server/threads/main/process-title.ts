@@ -3,7 +3,7 @@ import type { Config } from "../../../config/config.ts";
 
 const PROGRAM = "zerohop";
 
-/** `port` is the plain port that is listened on, 0 if there is none. */
+/** `port` is the plain port in use, or 0 if there is none. */
 export function processTitle(config: Config, port: number): string {
   const [first = "*"] = config.bind;
   const variables: Readonly<Record<string, string>> = {

@@ -15,7 +15,7 @@ export class Standing {
   groups: GroupsView | null = null;
   /** The link to a primary has been up at least once since startup. */
   hasLinked = false;
-  /** Its files say that it belonged to a cluster or quorum before this start. */
+  /** The server's files show that it belonged to a cluster or quorum before this start. */
   wasMember = false;
 
   note(entry: ControlEntry): void {

@@ -70,9 +70,9 @@ const DRAIN_MS = 5000;
 
 /** The service behind the admin port. */
 export type AdminPort = {
-  /** A server that does not listen yet; one for each address. */
+  /** Creates a server that is not listening yet. Called once for each address. */
   makeServer(): Server;
-  /** Chunks were made or dropped; those that were made wait in `nextChunk`. */
+  /** Chunks were created or dropped. `nextChunk` returns the new ones. */
   chunksChanged(): void;
 };
 
@@ -91,7 +91,8 @@ export type Plan = {
   chunks: Chunks;
   threadUrl: URL;
   /**
-   * With `threads auto`, the policy that sets the number of threads every `ms`. Otherwise all run.
+   * With `threads auto`, the policy that sets the number of threads every `ms`. If null, all
+   * threads run.
    */
   scaling: { readonly policy: ScalingPolicy; readonly ms: number } | null;
   renames: Renames;
@@ -144,7 +145,7 @@ export class Supervisor {
   private isWatching = false;
   private isEnding = false;
   private isCollecting = false;
-  /** Null, or why the dataset cannot be loaded. */
+  /** Called with null once the dataset is loaded, or with the reason why it cannot be. */
   private loaded: (problem: string | null) => void = () => {};
   private shutdownRefused: () => void = () => {};
   private plainClosed: () => void = () => {};
@@ -252,7 +253,7 @@ export class Supervisor {
   /** Why no thread may start now, or null. */
   private obstacle(): string | null {
     if (isPackageReplaced()) return PACKAGE_REPLACED;
-    // The limit was set after the start. V8 ends the process if it finds no room for a thread.
+    // The limit was set after startup. V8 ends the process if it finds no room for a thread.
     return Number.isFinite(addressSpaceLeft()) ? "the address space is limited" : null;
   }
 
@@ -288,7 +289,7 @@ export class Supervisor {
       port: this.acceptor.plain.port,
       busPort: this.busPort,
     });
-    // Not sooner: only the member tells the threads which node this is.
+    // Open only now, since the threads learn from the member which node this is.
     if (!this.plan.holdsClients) this.acceptor.open(this.workers.pipes);
     this.watchThreads();
     const addresses = this.addresses(this.acceptor.ownerPorts());
@@ -337,7 +338,7 @@ export class Supervisor {
     this.busPort = bound.busPort;
   }
 
-  /** Runs something after all entries of the control log so far, and before any other. */
+  /** Calls `run` after all control log entries so far, and before any later entry. */
   private ordered<Result>(run: (control: Int32Array) => Result): Result {
     const { control: buffer, threads } = this.plan.shared;
     const control = new Int32Array(buffer);
@@ -402,7 +403,7 @@ export class Supervisor {
   }
 
   private serving(thread: number): ThreadServe {
-    // With version 0, the thread also takes the messages that it has got by itself.
+    // With version 0, the thread also processes the chunk messages that it has received directly.
     return {
       ...this.serveMessage,
       thread,

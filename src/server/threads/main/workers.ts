@@ -1,7 +1,8 @@
 /**
- * The main thread's record of the worker threads. Some start with the server, and with `threads
- * auto` others join and leave later, one at a time. A new one gets the lowest free number. A worker
- * that fails before it serves has touched nothing, so only a failure of one that serves is fatal.
+ * The main thread's record of the worker threads. Some start with the server, and with
+ * `threads auto` others join and leave later, one at a time. A new thread gets the lowest free
+ * number. A worker that fails before it serves has touched nothing, so only the failure of a
+ * serving worker is fatal.
  */
 import { Worker } from "node:worker_threads";
 import { assert } from "../../../base/assert.ts";
@@ -49,9 +50,9 @@ type Member = {
   readonly worker: Worker;
   readonly hub: HandleHub | null;
   pipe: HandlePipe | null;
-  /** -1 until it is told to serve. */
+  /** -1 until the worker is told to serve. */
   thread: number;
-  /** `connected`: it has joined the bus, and misses nothing that others publish from then on. */
+  /** `connected`: the worker has joined the bus, and receives everything published from then on. */
   state: "starting" | "connected" | "joining" | "serving" | "leaving" | "gone";
 };
 
@@ -73,7 +74,7 @@ export class Workers {
     return this.members.filter(({ state }) => states.includes(state));
   }
 
-  /** By thread, up to the first that does not serve. */
+  /** The pipes by thread number, up to the first thread that is not serving. */
   get pipes(): HandlePipe[] {
     return this.inState("serving")
       .sort((a, b) => a.thread - b.thread)
@@ -82,7 +83,8 @@ export class Workers {
   }
 
   /**
-   * True if a thread is starting, or `growTo` would start one, possibly to replace one that leaves.
+   * True if a thread is starting, or if `growTo` would start one, possibly to replace a leaving
+   * thread.
    */
   get mayGrow(): boolean {
     if (this.inState("starting", "connected", "joining", "leaving").length > 0) return true;
@@ -110,7 +112,7 @@ export class Workers {
     });
   }
 
-  /** Replaces an earlier wait. */
+  /** Calls `next` once no worker is in any of `states`. Replaces any earlier wait. */
   private whenNone(states: Member["state"][], next: () => void): void {
     this.wait = { states, next };
     this.checkWait();
@@ -127,7 +129,7 @@ export class Workers {
     this.members.find((member) => member.thread === thread)?.worker.postMessage(order);
   }
 
-  /** Starts threads until all below `wanted` run or are on their way. */
+  /** Starts threads until every thread number below `wanted` is running or starting. */
   growTo(wanted: number): void {
     const { host } = this;
     for (const member of this.inState("starting")) {
@@ -288,7 +290,7 @@ export class Workers {
     this.advance(member, "gone");
   }
 
-  /** The start has failed. */
+  /** Call when startup has failed. */
   abandon(): void {
     this.phase = "ending";
     this.wait = null;

@@ -7,7 +7,10 @@ import type { SideThread } from "../../../env/side-thread.ts";
 /** A little longer than the 5 minutes between the default save points of a server in use. */
 export const KEPT_MS = 360_000;
 export const CHECK_EVERY_MS = 1000;
-/** In a container, it is kept only while the data could grow by this much until the next check. */
+/**
+ * In a container, the thread is kept only while this much memory is free for the data to grow into
+ * before the next check.
+ */
 const ROOM_BYTES: number = 512 << 20;
 
 type Thread = SideThread<unknown, unknown>;
@@ -16,7 +19,7 @@ export type SpareReaderHost = {
   start(): Thread | null;
   /** Changes with the heap's chunks. An idle thread would keep a dropped chunk in memory. */
   chunkVersion(): number;
-  /** What the container has left. */
+  /** The container's free memory. */
   freeBytes(): number;
   after(ms: number, run: () => void): () => void;
 };

@@ -36,7 +36,10 @@ export type ReaderStart = {
   readonly databases: number;
 };
 
-/** The chunks are sent with the first request. By then the thread cannot miss any later ones. */
+/**
+ * The chunks are sent with the first request. By then the thread is on the bus, so it cannot miss
+ * any later chunks.
+ */
 type Request = { readonly chunks: Chunks | null; readonly work: unknown };
 
 export function startStoreReader<Work, Reply>(

@@ -12,7 +12,7 @@ import type { Workers } from "../main/workers.ts";
 import type { SharedState } from "../shared-state.ts";
 import type { Sample, ScalingPolicy } from "./scaler.ts";
 
-/** Cores of CPU use from which the machine's idle time is worth reading. */
+/** The machine's idle time is read only while the process uses at least this many cores. */
 const WORKING_CPU = 0.4;
 
 export type BalancerParts = {
@@ -22,7 +22,7 @@ export type BalancerParts = {
   readonly clock: Pick<Clock, "monotonicMs">;
   /** Milliseconds of CPU time that the process has used. */
   cpuMs(): number;
-  /** NaN where the system does not tell. */
+  /** NaN if the system does not report it. */
   machineIdleMs(): number;
   isReplica(): boolean;
 };

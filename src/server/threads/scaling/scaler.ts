@@ -8,61 +8,66 @@
  *   2. It falls when the load has long been light.
  *   3. When the threads wait for cores, it falls for a trial, and stays down if throughput rises.
  *
- * Serial load runs under one lock, so threads would only wait for each other. It is kept on one
- * thread, and counts for those rules only while there is other load beside it.
+ * Serial load runs under one lock, so several threads would only wait for each other. The scaler
+ * keeps serial load on one thread, and counts it for the rules above only while there is other load
+ * too.
  *
  * A spare thread costs some memory, but a missing one caps the throughput. So a tie goes to more
  * threads, and a trial delays growth by only `HOLD` samples. On a machine without an idle core,
  * another thread mostly adds CPU time, so there a tie goes to fewer threads, and for longer.
  *
- * Shared state is sized for the most threads. Any idle thread can end; those above the gap only
- * serve their remaining clients until a new thread fills it.
+ * Shared state is sized for the maximum number of threads. Any idle thread can end, which may leave
+ * a gap in the numbers. Threads above the gap only serve their remaining clients until a new thread
+ * fills it.
  */
 import type { SerialShare } from "../../../observe/thread-loads.ts";
 import type { ShedOrder } from "../../session/shedding.ts";
 
 export const SAMPLE_MS = 100;
 
-/** Mean load from which threads are saturated. */
+/** The mean load at which threads count as saturated. */
 const SATURATED = 0.85;
 /**
- * Threads shed load above this, to one that has at least `GAP` less. So either a full thread sheds,
- * or all are saturated.
+ * A thread above this load sheds some to a thread that has at least `GAP` less. So either a full
+ * thread sheds, or all threads are saturated.
  */
 const BUSY = 0.6;
 const GAP = 0.15;
-/** The load of a thread that is of use in replaying a log. */
+/** The load at which a thread counts as helping to replay a log. */
 const HELPING = 0.25;
 const IDLE = 0.05;
-/** Load beside the serial one that is worth a thread. */
+/** The amount of non-serial load that justifies a thread. */
 const OTHER = 0.1;
-/** The load that each thread may have after the number has fallen. */
+/** The target load per thread when the number of threads is reduced. */
 const PLANNED = 0.7;
 /** Threads that run for less than this share of their busy time wait for cores, locks or a disk. */
 const RUNNING = 0.8;
-/** CPU beyond the threads' own that shows the compiler at work. */
+/** If the process uses this much more CPU than its threads, V8's compiler is at work. */
 const COMPILER_CPU = 0.25;
 /** Fewer threads must raise the throughput by this factor. */
 const BETTER = 1.05;
-/** The same on a machine with less than `IDLE_CORE` to spare. */
+/** Replaces `BETTER` on a machine with less than `IDLE_CORE` to spare. */
 const BETTER_CROWDED = 0.95;
 const IDLE_CORE = 0.75;
 /** A thread is worth starting for this much data to load. */
 const LOAD_BYTES_PER_THREAD: number = 16 << 20;
 
-// In samples.
+// The durations below are counted in samples.
 const GROW_AFTER = 3;
 const GROW_COLD_AFTER = 20;
 /** A move shows in the loads only after this long. */
 const SETTLE = 2;
 const WINDOW = 4;
-/** From the start of a successful trial until the threads may double again. */
+/** The time from the start of a successful trial until the threads may double again. */
 const HOLD = 16;
 const HOLD_CROWDED = 300;
-/** Also the pause after a failed trial. */
+/**
+ * How long the load must be light before the number of threads falls. Also the pause after a failed
+ * trial.
+ */
 const SHRINK_AFTER = 50;
 const GATHER_EVERY = 10;
-/** No multiple of the rhythm of balancing, since a thread follows one order at a time. */
+/** Not a multiple of the balancing period, since a thread follows only one order at a time. */
 const JOIN_EVERY = 4;
 /** Saturation for this long keeps the spare threads. */
 const FULL_AFTER = 10;
@@ -125,7 +130,7 @@ function rivalsOf(one: ThreadSample, threads: readonly ThreadSample[]): ThreadSa
     .sort((a, b) => serialLoad(b) - serialLoad(a));
 }
 
-/** The load for which threads are provided: none, if one thread would do all of it as fast. */
+/** The load that the number of threads must cover: 0 if one thread would handle it all as fast. */
 function demandOf(threads: readonly ThreadSample[]): number {
   const total = totalLoad(threads);
   const serial = threads.map((one) =>
@@ -139,10 +144,10 @@ function hasSideWork({ cpu, isSaving = false, threads }: Sample): boolean {
   return isSaving || cpu - totalLoad(threads) > COMPILER_CPU;
 }
 
-/** Whether the threads' load shows what their clients need. */
+/** Whether the threads' load reflects the demand of their clients. */
 function showsDemand(sample: Sample): boolean {
   const { idleCores = Number.NaN, loadingBytes } = sample;
-  // A thread that waits for a core counts as busy, and a further one would only wait with it.
+  // A thread that waits for a core counts as busy, and another thread would only wait as well.
   return loadingBytes === 0 && !(hasSideWork(sample) && idleCores < IDLE_CORE);
 }
 
@@ -150,9 +155,9 @@ export class Scaler implements ScalingPolicy {
   private readonly limit: number;
   private active = 1;
   private now = 0;
-  /** The last samples since `active` has changed and its threads run. */
+  /** The latest samples since `active` changed and all its threads were running. */
   private recent: Sample[] = [];
-  /** What held before the trial that is under way. */
+  /** The number of threads and the throughput before the running trial. */
   private trial: { readonly active: number; readonly rate: number } | null = null;
   /** When the last successful trial began. */
   private shrunkAt: number = Number.NEGATIVE_INFINITY;
@@ -161,7 +166,7 @@ export class Scaler implements ScalingPolicy {
   private balancedAt = 0;
   private balancings = 0;
   private stuckFor = 0;
-  /** By thread: when it was last of use. */
+  /** When each thread was last in use. */
   private usedAt: Map<number, number> = new Map();
 
   constructor(limit: number) {
@@ -227,7 +232,8 @@ export class Scaler implements ScalingPolicy {
     }
     const cpu = this.average((sample) => sample.cpu);
     const load = this.average((sample) => totalLoad(sample.threads));
-    // Threads that take their clients' cores are idle at times, so their load hides the shortage.
+    // Threads that compete with their clients for cores are idle at times, so their load hides the
+    // shortage.
     if (active > 1 && cpu < RUNNING * (this.isCrowded ? Math.max(active, load) : load)) {
       const fewer = Math.max(1, Math.min(Math.round(cpu), active - 1));
       if (hasSettled && now >= this.tryFrom && load >= SATURATED * fewer) {
@@ -275,10 +281,11 @@ export class Scaler implements ScalingPolicy {
     this.resizedAt = this.now;
   }
 
-  /** Threads for other work than the clients' load. */
+  /** The number of threads needed for work other than the clients' load. */
   private helpers({ loadingBytes, readsLog }: Sample, usable: readonly ThreadSample[]): number {
     const count = usable.length;
-    // A new connection must find a thread that answers. One that comes sooner asks for it.
+    // A new connection must find a thread that answers. A connection that arrives before this
+    // triggers asks for a thread itself.
     this.stuckFor = usable.every(({ isStuck }) => isStuck) ? this.stuckFor + 1 : 0;
     if (this.stuckFor >= GROW_AFTER) return count + 1;
     const isReplaying = (sample: Sample): boolean => {
@@ -292,7 +299,9 @@ export class Scaler implements ScalingPolicy {
     return Math.max(forLog, Math.ceil(loadingBytes / LOAD_BYTES_PER_THREAD));
   }
 
-  /** The last thread from `wanted` on that has long been of no use, or null. */
+  /**
+   * Returns the highest thread, numbered `wanted` or above, that has long been unused; else null.
+   */
   private longIdle({ readsLog, threads }: Sample, wanted: number): number | null {
     const { now } = this;
     const isFull = this.isSaturated(FULL_AFTER);
@@ -319,7 +328,7 @@ export class Scaler implements ScalingPolicy {
     );
     if (sources.length === 0) return [];
     this.balancedAt = this.now;
-    // The sources take turns at the best target, since some may have no load that can move.
+    // The sources take turns at the best target, since some sources may have no movable load.
     const first = this.balancings++;
     return sources.flatMap(({ load, thread }, i) => {
       const target = targets[(first + i) % sources.length]!;
@@ -338,7 +347,10 @@ export class Scaler implements ScalingPolicy {
     });
   }
 
-  /** Empties the spare threads: the busy ones at once, the others once a second. */
+  /**
+   * Moves clients off the spare threads: at once from busy threads, and once a second from the
+   * others.
+   */
   private gather(
     threads: readonly ThreadSample[],
     active: readonly ThreadSample[],

@@ -5,11 +5,13 @@ import { type Decision, type Sample, Scaler, type ThreadSample } from "./scaler.
 export type World = {
   /** The cores that the clients could keep busy together. */
   readonly demand: number;
-  /** The same for further clients, which all need one lock. */
+  /** Like `demand`, for additional clients that all need the same lock. */
   readonly serial?: number;
   /** The cores that the machine has left for the server. */
   readonly cores: number;
-  /** The share of one thread's work that several do with the same CPU time. */
+  /**
+   * The work that several threads do, as a fraction of what one thread does in the same CPU time.
+   */
   readonly efficiency?: number;
   /** Commands for each second of CPU time. */
   readonly speed?: number;
@@ -18,10 +20,12 @@ export type World = {
   readonly isOneClient?: boolean;
 };
 
-/** The share of one thread's serial work that several do, since they wait for each other. */
+/**
+ * The serial work that several threads do, as a fraction of one thread's: they wait for each other.
+ */
 const CONTENDED = 0.7;
 
-/** The cores' worth of work that is done with the demand spread like this. */
+/** The work done, in cores, when the demand is spread according to `shares`. */
 function workOf({ cores, demand, efficiency = 1 }: World, shares: readonly number[]): number {
   const used = shares.filter((share) => share > 0).length;
   const cost = used > 1 ? 1 / efficiency : 1;
@@ -53,7 +57,7 @@ export class LoadModel {
   readonly scaler: Scaler;
   /** Each thread's share of the clients. */
   shares: number[] = [1];
-  /** The same for the serial clients. */
+  /** Each thread's share of the serial clients. */
   serialShares: number[] = [1];
   decision!: Decision;
   /** How often clients have moved. */
