@@ -1,6 +1,6 @@
 /**
  * Each scope has its own replication stream, so followers cannot replay a command that carries data
- * from one scope to another. The journal logs the values that it wrote instead.
+ * from one scope to another. The journal logs the resulting values instead of such a command.
  */
 import type { Args } from "../../base/args.ts";
 import { KEY_RO, KeyList } from "../../commands/core/key-specs.ts";
@@ -8,7 +8,9 @@ import { propagateDeletion } from "../../commands/core/propagate.ts";
 import { payloadOf } from "../../commands/generic/dump.ts";
 import type { ThreadContext } from "../../server/context.ts";
 
-/** These name several keys, but what they do to one does not depend on another's value. */
+/**
+ * These commands name several keys, but their effect on one key does not depend on another's value.
+ */
 const KEY_BY_KEY =
   /^(mset|msetnx|del|unlink|b[lr]pop|b?[lz]mpop|bzpopm..|xreadgroup|migrate|ts\.madd)$/;
 
@@ -41,7 +43,8 @@ export class AcrossScopes {
   }
 
   /**
-   * Calls `begin`, then logs the keys found by `concerns`. Out of memory, it only returns false.
+   * Calls `begin`, then logs the values of the keys that `concerns` found. If memory runs out, does
+   * neither and returns false.
    */
   tell(database: number, args: Args, begin: () => void): boolean {
     const { databases, effects } = this.context.store;
@@ -72,7 +75,9 @@ export class AcrossScopes {
     return true;
   }
 
-  /** The database that a request has written to: COPY may name another than its own. */
+  /**
+   * The database that a request has written to. COPY can name one other than the selected database.
+   */
   databaseOf(id: number, database: number, args: Args): number {
     if (this.context.commands.list[id]?.name !== "copy") return database;
     for (let i = args.count - 2; i >= 3; i--) if (args.is(i, "DB")) return args.integer(i + 1)!;

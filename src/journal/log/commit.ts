@@ -1,6 +1,6 @@
 /**
- * When a reply may leave. Each limit gives an offset of the log, and the commit point is the least
- * of them. INFO names the limit that holds it back.
+ * Decides when a reply may be sent. Each limit yields a log offset, and the commit point is the
+ * lowest of these offsets. INFO names the limit that holds the commit point back.
  *
  *   limit          a write waits until                      its client, if that stalls
  *   aof-base       the append-only file has a base          closed if the file fails
@@ -37,7 +37,7 @@ export type CommitParts = {
   readonly log: StreamLog;
   readonly leaseCheck: LeaseCheck;
   readonly reader: { readonly owesCommit: boolean };
-  /** `hasLogged` is false if only a replica's own writes wait, which go to no other node. */
+  /** `hasLogged` is false if only a replica's own writes are waiting. Those go to no other node. */
   readonly merge: { readonly hasLogged: boolean };
   awaitsBase(needsSync: boolean): boolean;
 };
@@ -79,7 +79,7 @@ export class CommitLimits {
     this.heldBy = "lease";
   }
 
-  /** Only the sinks and the lease can hold up the next writes, unless the settings change. */
+  /** True if only the sinks and the lease can delay the next writes, unless the settings change. */
   get areDelegable(): boolean {
     const { awaitsBase, context, leaseCheck } = this.parts;
     if (context.syncGuard.needed > 0 || context.replication.primary !== null) return false;

@@ -1,7 +1,7 @@
 /**
- * Commits on a thread other than the journal's owner. Under the lock it merges the entries
- * of all threads into the shared log, writes that to the file and the sockets, and moves the commit
- * point. It leaves everything unusual to the owner: see `delegation.ts`.
+ * Commits on a thread other than the journal's owner. Under the journal's lock, it merges the
+ * entries of all threads into the shared log, writes the log to the file and the sockets, and moves
+ * the commit point. It leaves everything unusual to the owner: see `delegation.ts`.
  */
 
 import type { Descriptors } from "../../env/files/descriptors.ts";
@@ -43,15 +43,20 @@ import {
 } from "./shared-log.ts";
 import { readAcks } from "./socket-input.ts";
 
-/** With more bytes than this in the shared log, the owner is asked to take them. */
+/** If the shared log exceeds this size, the owner is asked to adopt its bytes. */
 const ADOPTED_FROM: number = 1 << 20;
 /** How long `min-replicas-to-write` may rely on the owner's last count of replicas. */
 const COUNT_VALID_MS = 1000;
-/** A thread that runs out of heap first stalls for longer than this, to collect all its garbage. */
+/**
+ * An owner that ran within this time is alive: a thread that runs out of heap first stalls for
+ * longer, to collect all its garbage.
+ */
 const OWNER_ALIVE_MS = 20;
 /** If the owner has not run for OWNER_ALIVE_MS, commits read its sockets, at most this often. */
 const READ_EVERY_MS = 5;
-/** Without commits, ticks read them after this long. An idle owner runs more often than this. */
+/**
+ * Without commits, ticks read the owner's sockets after this long. An idle owner runs more often.
+ */
 const OWNER_BUSY_MS = 250;
 
 export type CommitterHost = {
@@ -98,7 +103,8 @@ export class Committer {
   commit(mayTakeSettings: boolean): boolean {
     const { host, log } = this;
     const { config, controlLog, syncGuard } = host.context;
-    // Read first: no entry before this place was made under later settings than those below.
+    // Read the tail first, so that no entry before it was made under newer settings than those
+    // checked below.
     const until = this.reader.tail;
     if (controlLog.isBehind()) {
       if (!mayTakeSettings) return false;
@@ -127,7 +133,7 @@ export class Committer {
     return countsReplicas && this.lockedAtMs - fields[OPENED_AT_MS]! > COUNT_VALID_MS;
   }
 
-  /** Does the timed work of an owner that is busy, or hangs. */
+  /** Does the periodic work of an owner that is busy or hung. */
   tick(): void {
     const { forfeits } = this.commitLease;
     if (forfeits !== this.seenForfeits) this.reader.abandon();
@@ -178,7 +184,7 @@ export class Committer {
     const { fields } = this.log;
     if (fields[IN_DOUBT]! >= 0) return false;
     reader.rejoin();
-    // The last holder may have ended before it could write.
+    // The previous lock holder may have died before it could write.
     if (!this.writeFile()) return false;
     while (reader.isBefore(until) && this.take(until)) if (!this.writeFile()) return false;
     const isSent = this.writeSockets();
@@ -232,7 +238,7 @@ export class Committer {
     fields[IN_DOUBT] = file;
     const error = this.host.descriptors.append(file, kept ?? this.log.bytes, start, end);
     if (error === null) {
-      // No call or loop comes between these, so the thread cannot be terminated there.
+      // No call or loop lies between these assignments, so the thread cannot be terminated halfway.
       fields[FILED] = fields[END]!;
       fields[FILED_BYTES]! += end - start;
       fields[ASIDES] = 0;
@@ -240,7 +246,7 @@ export class Committer {
     return this.settle(error);
   }
 
-  /** The bytes that the file lacks. */
+  /** The bytes that the file lacks, without the parts that are only for replicas. */
   private withoutAsides(): Uint8Array {
     const { bytes, fields, length } = this.log;
     const base = fields[BASE]!;
@@ -320,7 +326,10 @@ export class Committer {
     }
   }
 
-  /** The process outlives a dead owner for a moment, in which a new client may get its descriptor. */
+  /**
+   * Checks that a descriptor still names the lent socket. The process briefly outlives a dead
+   * owner, and meanwhile a new client may get the same descriptor.
+   */
   private isStillLent(row: number): boolean {
     const { fields } = this.log;
     if (this.nowMs - fields[OPENED_AT_MS]! < OWNER_ALIVE_MS) return true;

@@ -69,9 +69,9 @@ export type DelegationHost = CommitOptions & {
   readonly context: ThreadContext;
   readonly waiting: Waiting;
   readonly descriptors: Descriptors | undefined;
-  /** Replication needs the log. */
+  /** True if replication needs the log. */
   hasBacklog(): boolean;
-  /** Threads of this mask (modulo 32) must look at the ring again. */
+  /** Wakes the threads in this mask (modulo 32), so that they check the ring again. */
   wakeAll(mask: number): void;
   /** Runs a callback on this thread after the current turn. */
   soon(run: () => void): void;
@@ -86,13 +86,13 @@ type Parts = {
 };
 
 export class Delegation {
-  /** `recalled`: no other thread can commit, but their bytes are not adopted yet. */
+  /** `recalled`: the other threads cannot commit any more, but their bytes are not adopted yet. */
   private state: "owned" | "open" | "recalled" = "owned";
   private readonly host: DelegationHost;
   private readonly parts: Parts;
   private readonly shared: SharedLog;
   private readonly lock: JournalLock;
-  /** The readers of the rows of sockets. */
+  /** The log reader for each socket row. */
   private readonly followers: LogReader[] = [];
   private openedAt = 0;
 
@@ -172,7 +172,10 @@ export class Delegation {
     this.host.wakeAll(this.shared.takeWanting());
   }
 
-  /** Stops the other threads. False if one still commits after `waitMs`: it wakes us afterwards. */
+  /**
+   * Stops the other threads from committing. Returns false if a thread is still committing after
+   * `waitMs`; that thread wakes the owner when it is done.
+   */
   close(waitMs: number): boolean {
     const { host, lock, shared } = this;
     if (this.state !== "open") return true;
@@ -203,7 +206,7 @@ export class Delegation {
       this.close(FOREVER);
       this.parts.wake();
     } catch {
-      // Only the waits of a broken store throw, and its descriptors must be closed all the same.
+      // A wait throws only if the store is broken, and then the descriptors must still be closed.
       const { waiting } = this.host;
       const endMs = waiting.now() + BROKEN_MS;
       while (!this.lock.isFree && waiting.now() < endMs);
@@ -279,7 +282,7 @@ export class Delegation {
       follower.socket!.countStreamed(follower.offset - this.openedAt);
       if (fields[row + DESCRIPTOR] === fields[IN_DOUBT]) inDoubt = follower;
     }
-    // Only the replica knows how much it has got, and it says so when it reconnects.
+    // Only the replica knows how much it has received, and it reports that when it reconnects.
     inDoubt?.socket?.destroy();
   }
 }

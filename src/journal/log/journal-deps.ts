@@ -12,7 +12,7 @@ export type JournalDeps = PersistenceParts &
     unixSeconds(): number;
   };
 
-/** Once for each thread. */
+/** Call once for each thread. */
 export function journalDeps(parts: PersistenceParts): JournalDeps {
   const { config, files, store, thread } = parts.context;
   const diskWatch = new DiskWatch(files, thread);

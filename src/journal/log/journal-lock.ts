@@ -1,12 +1,12 @@
 /**
- * The journal's lock: one word with the number of the committing thread plus 1, or 0. A thread that
- * finds it taken goes on with other work. Only the journal's owner sleeps on it, and the holder
- * takes no other lock.
+ * The journal's lock: one word that holds the number of the committing thread plus 1, or 0. A
+ * thread that finds the lock taken continues with other work. Only the journal's owner sleeps on
+ * the lock, and the holder takes no other lock.
  */
 import { H_JOURNAL_LOCK } from "../../memory/layout.ts";
 import type { Waiting } from "../../memory/lock.ts";
 
-/** Set while entries are on their way from the ring to the shared log, and are whole in neither. */
+/** Set while entries are moving from the ring to the shared log, and are complete in neither. */
 const MERGING = 1 << 30;
 
 export class JournalLock {

@@ -14,7 +14,10 @@ export class JournalOwner {
   private readonly parts: JournalDeps;
   private readonly make: (offset: number | null) => Journal;
   private readonly subscribers: Set<Subscriber> = new Set();
-  /** Where the last journal ended. The next starts there: clients may be waiting on its offsets. */
+  /**
+   * Where the last journal ended. The next journal starts there, since clients may be waiting for
+   * offsets of the last one.
+   */
   private lastEnd: number | null = null;
 
   constructor(parts: JournalDeps, make: (offset: number | null) => Journal) {

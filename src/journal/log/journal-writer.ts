@@ -79,9 +79,9 @@ export class JournalWriter implements Effects {
   /** The database and slot of `aside`. */
   private asideDatabase = 0;
   private asideSlot = 0;
-  /** `store.changes` after the last command that was looked at. */
+  /** `store.changes` after the last command that `commit` has seen. */
   private seen: number;
-  /** Commands in `entry`, and where those of the running command begin. */
+  /** The number of commands in `entry`, and how many of them precede the running command. */
   private commands = 0;
   private before = 0;
   /** How many of the commands publish a message. */
@@ -150,7 +150,9 @@ export class JournalWriter implements Effects {
     aside.clear();
   }
 
-  /** Puts `aside` after the transaction's earlier commands, and before the running one's words. */
+  /**
+   * Puts `aside` after the transaction's earlier commands, and before the running command's words.
+   */
   private insertAside(): void {
     const { aside, entry, mark } = this;
     const paste = entry.cut(mark);
@@ -172,7 +174,10 @@ export class JournalWriter implements Effects {
     this.sent(slot, flags);
   }
 
-  /** Saves a copy if the request, as it lies in its buffer, is the whole entry. False if not. */
+  /**
+   * Sends the request straight from its buffer, which saves a copy. Returns false unless the
+   * request alone is the whole entry.
+   */
   private sendVerbatim(command: number, db: number, slot: number, args: Args): boolean {
     if (this.isOpen || this.commands !== 0 || this.isOwnOnly || this.across !== null) return false;
     const { buffer, count, view } = args;
@@ -249,8 +254,8 @@ export class JournalWriter implements Effects {
   }
 
   /**
-   * Replaces the running command's words, and returns the database of the new ones. Without memory
-   * for that the words stay, and the followers of both scopes copy them anew.
+   * Replaces the running command's words by the values that it wrote, and returns their database.
+   * If memory runs out, the words stay, and the followers of both scopes need a new copy.
    */
   private propagateValues(
     across: AcrossScopes,
@@ -278,7 +283,7 @@ export class JournalWriter implements Effects {
       entry.rest(args.buffer, args.view, args.end[0]! + 2, args.end[args.count - 1]! + 2);
       return;
     }
-    // Growing step by step would leave as much garbage again.
+    // Reserve the space at once: growing step by step would leave an equal amount of garbage.
     let bytes = args.count * WORD_BYTES;
     for (let i = 1; i < args.count; i++)
       if (args.length(i) <= BIG_ARGUMENT_BYTES) bytes += args.length(i);

@@ -2,10 +2,11 @@
  * The journal, on its owning thread: merges all threads' changes into one log, and writes the log
  * to the append-only file.
  *
- * It works in turns, and each ends with a commit: the place in the ring up to which writes may be
- * acknowledged (see `commit.ts`). Between turns, other threads commit by themselves if they can
- * (`delegation.ts`), and otherwise ask for a turn. For changes that no client waits for, the journal
- * polls while it has read something recently; after that it sleeps until a writer wakes it.
+ * The journal works in turns. Each turn ends with a commit, which publishes the place in the ring
+ * up to which writes may be acknowledged (see `commit.ts`). Between turns, other threads commit by
+ * themselves if they can (`delegation.ts`), and otherwise ask for a turn. For changes that no
+ * client waits for, the journal polls while it has read something recently; after that it sleeps
+ * until a writer wakes it.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -25,16 +26,16 @@ import { RingReader } from "./ring.ts";
 import { type Interleaving, StreamLog } from "./stream-log.ts";
 
 const ENTRIES_PER_TURN = 20_000;
-/** How long it keeps polling after the last entry. */
+/** How long the journal keeps polling after the last entry. */
 const AWAKE_MS = 100;
 /** Polls are 1 ms apart, backing off to this interval while other turns do the work. */
 const POLL_MS_MAX = 16;
 /** With this many bytes waiting for the disk, the ring is left to fill, and writers wait. */
 const FILE_LAG_MAX: number = 64 << 20;
-/** In a container, that limit is this share of the free memory, but at least FILE_LAG_MIN. */
+/** In a container, the limit is this share of the free memory, but at least FILE_LAG_MIN. */
 const FILE_LAG_SHARE: number = 1 / 8;
 const FILE_LAG_MIN: number = 2 << 20;
-/** How long work that can be done later waits for a commit on another thread. */
+/** How long deferrable work waits for a commit on another thread. */
 const LOCK_WAIT_MS = 20;
 
 export const NO_BASE = "the append-only file has no base";
@@ -48,9 +49,9 @@ export type JournalHost = DelegationHost & {
   damaged(path: string): void;
   /** More of the log may be in the append-only file, or on the disk. */
   filed(): void;
-  /** The log may have grown. Called before any of that is committed. */
+  /** The log may have grown. Called before any of the new bytes are committed. */
   logged(): void;
-  /** Replies wait for the base of the file, without which the file cannot be loaded. */
+  /** True if replies must wait for the file's base, without which the file cannot be loaded. */
   awaitsBase(needsSync: boolean): boolean;
 };
 
@@ -92,9 +93,15 @@ export class Journal implements Interleaving {
   private lastMs = 0;
   private readonly pending = new PendingTurns();
   private ownNotes = 0;
-  /** The ring's tail when a command of the stream last had its locks; null if that was read. */
+  /**
+   * The ring's tail when a command of the stream last held its locks; null if the ring was read up
+   * to there.
+   */
   private appliedAt: number | null = null;
-  /** Until that command is in the log, the ring is read no further than this, and marks wait. */
+  /**
+   * Until the stream's last command is in the log, the ring is read only up to this place, and
+   * marks wait.
+   */
   private fence: number | null = null;
   private gap: Gap | null = null;
   /** Sent to replicas after the next turn's entries. */
@@ -127,7 +134,7 @@ export class Journal implements Interleaving {
     return this.delegation?.end ?? this.log.end;
   }
 
-  /** Runs something while `log` is the whole log, and no other thread commits. */
+  /** Calls `run` while `log` is the whole log, and no other thread commits. */
   exclusively<T>(run: () => T): T {
     this.enter(FOREVER);
     const result = run();
@@ -234,7 +241,7 @@ export class Journal implements Interleaving {
     // The entries may have been made under a stricter `appendfsync` than this thread knows of.
     if (controlLog.isBehind()) controlLog.take();
     this.file?.advance();
-    // A file commits when it advances.
+    // With a file, `advance` has already committed.
     if (this.file === null || this.pending.length > 0) this.commit();
     this.leave();
     return taken;
@@ -245,8 +252,8 @@ export class Journal implements Interleaving {
   }
 
   /**
-   * Like `turn`, from within a script of this thread that keeps the event loop from running. It does
-   * I/O only, and stops at a mark.
+   * Like `turn`, but called from a script that keeps this thread's event loop from running. Does
+   * only I/O, and stops at a mark.
    */
   turnWithinScript(): void {
     if (this.state === "stopped" || this.state === "running" || !this.enterTurn()) return;
@@ -305,7 +312,7 @@ export class Journal implements Interleaving {
   private frameOwn(insert: (file: AppendFile) => void): void {
     const { file, notes } = this;
     if (file === null) return;
-    // Wherever a member's file is cut off, these commands must not raise its rank.
+    // Wherever a member's file may be cut off, these commands must not raise the member's rank.
     if (notes !== null) file.insert(latin1Bytes(OWN_LINE + this.flushedNote));
     insert(file);
     this.selectStream();
@@ -361,8 +368,8 @@ export class Journal implements Interleaving {
   }
 
   /**
-   * With `appendonly`, the offset up to which a restart of the process would find the log in the
-   * files: -1 while they have no base. No copy counts for `min-sync-replicas` beyond it.
+   * With `appendonly`, the offset up to which a restarted process would find the log in the files;
+   * -1 while the files have no base. For `min-sync-replicas`, no copy counts beyond this offset.
    */
   get filedOffset(): number {
     const { config, files } = this.host.context;
@@ -370,7 +377,7 @@ export class Journal implements Interleaving {
     return files.isLogWhole ? (this.file?.offset ?? -1) : -1;
   }
 
-  /** Replies wait for the file or its base, or on a replica acknowledgements do. */
+  /** True if replies, or a replica's acknowledgements, are waiting for the file or its base. */
   get awaitsDisk(): boolean {
     const limit = this.host.context.replicationStatus.commitHeldBy;
     return limit === "aof" || limit === "aof-base" || (this.needsSync && !!this.file?.isDirty);
@@ -411,8 +418,8 @@ export class Journal implements Interleaving {
   }
 
   /**
-   * This server has stopped being the primary, so what is not committed may be lost: the clients
-   * that wait for it are closed. Own writes alone are no reason for that.
+   * Called when this server stops being the primary. Uncommitted writes may be lost, so the clients
+   * that wait for them are closed. Nothing happens if only a replica's own writes are waiting.
    */
   abandon(): void {
     this.claim();
@@ -424,7 +431,10 @@ export class Journal implements Interleaving {
     this.commitTo(reader.next);
   }
 
-  /** Like `abandon`, but the commit point stays: other writes before it may yet be confirmed. */
+  /**
+   * Like `abandon`, but leaves the commit point alone, since other pending writes may still be
+   * confirmed.
+   */
   closeWaiting(): void {
     this.reader.abandon();
   }
@@ -474,7 +484,10 @@ export class Journal implements Interleaving {
     this.leave();
   }
 
-  /** True if the file gets a SELECT now, as on a replica; else the log gets one when it needs it. */
+  /**
+   * On a replica, writes a SELECT to the file now and returns true. Otherwise the log gets a SELECT
+   * when it next needs one.
+   */
   private selectStream(): boolean {
     const database = this.streamDatabase();
     this.merge.forgetDatabase();
@@ -482,7 +495,7 @@ export class Journal implements Interleaving {
     return database >= 0;
   }
 
-  /** `aof-timestamp-enabled`: commands are about to be logged. */
+  /** Writes a timestamp for `aof-timestamp-enabled`. Call before commands are logged. */
   stamp(): void {
     const { config, store } = this.host.context;
     if (this.file === null || this.merge.pieces.isWithin || !config.aofTimestamps) return;
@@ -510,7 +523,7 @@ export class Journal implements Interleaving {
   mark(run: () => void): void {
     this.enter(FOREVER);
     this.merge.whenAt(this.reader.tail, run);
-    // The log of a replica has changes that never were in the ring.
+    // Run the marks at once, since a replica's log also gets changes that bypass the ring.
     if (this.reader.isEmpty && this.fence === null) this.merge.runMarks();
     else this.wake();
     this.leave();

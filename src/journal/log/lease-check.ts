@@ -15,14 +15,17 @@ export type LeaseCheckHost = {
 };
 
 export class LeaseCheck {
-  /** The sockets had the log up to here when the lease was last seen to hold. */
+  /** The log offset that the sockets had reached when the lease was last seen to hold. */
   leasedOffset = -1;
   private readonly context: ThreadContext;
   private readonly host: LeaseCheckHost;
   private readonly commitLease: SharedCommitLease;
   private seenLosses: number;
   private seenForfeits: number;
-  /** Losses after which a script that began under the lease may still be running. */
+  /**
+   * The number of lease losses after which a script that began under the lease may still be
+   * running.
+   */
   private openLosses = 0;
 
   constructor(context: ThreadContext, host: LeaseCheckHost) {

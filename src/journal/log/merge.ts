@@ -13,7 +13,7 @@ export class Merge {
   private readonly log: StreamLog;
   private readonly own: OwnWrites;
   readonly pieces: PieceMerge;
-  /** Set by each entry that goes into the log, unlike own writes. The journal clears it. */
+  /** Set by each entry that goes into the log, which own writes do not. The journal clears it. */
   hasLogged = false;
   private readonly marks: Mark[] = [];
   /** Text for replicas, deferred until the current entry is complete. */
@@ -39,7 +39,7 @@ export class Merge {
     else this.log.appendAside(text);
   }
 
-  /** Places come in ascending order. */
+  /** Adds a mark. Places must come in ascending order. */
   whenAt(place: number, run: () => void): void {
     this.marks.push({ place, run });
   }

@@ -13,7 +13,7 @@ export class OwnWrites {
   /** Bytes of `text` up to the end of the last whole entry. */
   private wholeBytes = 0;
 
-  /** `file` gets commands that may leave any database selected. */
+  /** `file` receives the commands, which may leave any database selected. */
   constructor(file: (commands: Uint8Array) => void) {
     this.file = file;
   }

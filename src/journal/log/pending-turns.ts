@@ -1,6 +1,6 @@
 /** The journal's turns that are read and not yet committed, oldest first. */
 
-/** A power of two. Further turns join the last one. */
+/** A power of two. When the queue is full, further turns are merged into the last one. */
 const TURNS_MAX = 4096;
 
 class Turn {
@@ -28,7 +28,10 @@ export class PendingTurns {
     turn.notes = notes;
   }
 
-  /** Removes the turns within these limits, and returns the last. It is valid until `push`. */
+  /**
+   * Removes the turns within these limits, and returns the last of them, which is valid until
+   * `push`.
+   */
   takeUpTo(offset: number, notes: number): Readonly<Turn> | null {
     let last: Turn | null = null;
     for (; this.length > 0; this.length--) {

@@ -31,7 +31,7 @@ export class PieceMerge {
     if ((ring.flags & SELECTS) !== 0) this.database = UNKNOWN_DATABASE;
   }
 
-  /** Moves past that piece. */
+  /** Moves past the piece that was read last. */
   pass(): void {
     this.isWithin = (this.ring.flags & MORE) !== 0;
     this.ring.drop();

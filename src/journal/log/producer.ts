@@ -21,7 +21,7 @@ export class Producer {
   isFlushing = false;
   private readonly parts: JournalDeps;
   private readonly journals: JournalOwner;
-  /** It outlives `ring`, which may be attached again. */
+  /** Kept when `ring` is detached, since the same ring may be attached again. */
   private writer: JournalWriter | null = null;
   /** Null on the thread that owns the journal. */
   private committer: Committer | null = null;
@@ -62,7 +62,7 @@ export class Producer {
   private get logsOwnWrites(): boolean {
     const { config, replication, groups } = this.parts.context;
     if (this.ring !== null || replication.primary === null || groups !== null) return false;
-    // Whatever `appendonly` says: the file stays open for a moment after it is turned off.
+    // Regardless of `appendonly`, since the file stays open for a moment after it is turned off.
     return !config.flag("replica-read-only");
   }
 
@@ -135,7 +135,7 @@ export class Producer {
     this.flush();
   }
 
-  /** Puts waiting entries into the ring, and lets writes go on once all are there. */
+  /** Copies the waiting entries into the ring, and resumes writes once all of them are there. */
   flush(): void {
     const { unflushed } = this;
     for (const end of unflushed) {

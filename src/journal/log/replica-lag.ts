@@ -1,6 +1,7 @@
 /**
- * Lets replicas lag while a commit for them alone waits for the journal's owner. In an embedded
- * store the owner is a thread of the application, which may in turn be waiting for the writer.
+ * Lets replicas lag if a commit that only they need is waiting for the journal's owner. In an
+ * embedded store the owner is a thread of the application, which may itself be waiting for the
+ * writer.
  */
 import type { ThreadContext } from "../../server/context.ts";
 import type { RingWriter } from "./ring.ts";
@@ -29,7 +30,7 @@ export class ReplicaLag {
     return groups === null && syncGuard.needed === 0 && !config.appendOnly;
   }
 
-  /** A request has not led to a commit of this place. */
+  /** Records that a commit of `place` was requested and has not happened. */
   missed(place: number): void {
     const nowMs = this.context.store.clock.monotonicMs();
     if (this.isStalled()) this.waitedMs += Math.min(nowMs - this.lastMs, ROUND_MS_MAX);

@@ -22,7 +22,7 @@ export class RingCommitPoint implements CommitPoint {
   private readonly ring: RingWriter;
   private readonly waiting: Waiting;
   private readonly host: CommitHost;
-  /** The ring's count of abandons at the last tick, and at the one before. */
+  /** The ring's count of abandons at the last tick, and at the tick before. */
   private lastAbandons: number;
   private settledAbandons: number;
   /** The place for which the reader was last woken. */
@@ -61,7 +61,9 @@ export class RingCommitPoint implements CommitPoint {
     return this.ring.abandons !== this.settledAbandons;
   }
 
-  /** Within two ticks this thread has taken the mail and sent the output of the abandoned writes. */
+  /**
+   * After two ticks, this thread has taken the mail and sent the output of any abandoned writes.
+   */
   tick(): void {
     this.settledAbandons = this.lastAbandons;
     this.lastAbandons = this.ring.abandons;
@@ -80,7 +82,8 @@ export class RingCommitPoint implements CommitPoint {
     if (this.isCommitted(place)) return true;
     host.lag?.missed(place);
     ring.wantCommit();
-    // Group commit: writes that arrive during a commit are requested when it wakes this thread.
+    // Group commit: writes that arrive during a commit are requested when that commit wakes this
+    // thread.
     if (!isUnderWay && !ring.isRead(place) && ring.isCommitted(this.asked)) {
       this.asked = place;
       host.wakeReader();

@@ -1,6 +1,7 @@
 /**
- * Carries all changes to the journal: a ring in shared memory that every thread writes and one
- * at a time reads. A place is a position in an endless stream: a wrapping int32, in 8-byte units.
+ * Carries all changes to the journal: a ring in shared memory that every thread writes, and that
+ * one thread at a time reads. A place is a position in an endless stream: a wrapping int32, in
+ * 8-byte units.
  *
  *   word 0    TAIL: where the next entry begins
  *   word 32   HEAD: up to here everything was read, and is zero again
@@ -55,13 +56,13 @@ const FILLED_FROM = 64;
 const LENGTH_MASK = 0x1ffff;
 /** The entry goes on in the next piece. */
 export const MORE: number = 1 << 17;
-/** Commands in it may select another database. */
+/** Commands in the entry may select another database. */
 export const SELECTS: number = 1 << 18;
-/** It is for replicas alone. */
+/** The entry is for replicas only. */
 export const ASIDE: number = 1 << 31;
 /** Marks an entry for the file only. No other entry has both flags. See `own-writes.ts`. */
 export const OWN: number = ASIDE | SELECTS;
-/** It begins with MULTI. */
+/** The entry begins with MULTI. */
 export const GROUP: number = 1 << 30;
 const DATABASE_SHIFT = 19;
 const DATABASE_MASK = 0x7ff;
@@ -111,12 +112,15 @@ class RingEnd {
     return Atomics.load(this.words, TAIL);
   }
 
-  /** The place after the last change that `noteChange` was told of. */
+  /** The place after the last change that was passed to `noteChange`. */
   get lastChange(): number {
     return Atomics.load(this.words, CHANGED);
   }
 
-  /** Measured back from TAIL, so that a place stays reached however far the others move on. */
+  /**
+   * Whether the place in `word` has reached `place`. Distances are measured back from TAIL, so a
+   * place stays reached however far the ring advances.
+   */
   protected hasReached(word: number, place: number): boolean {
     const reached = Atomics.load(this.words, word);
     const tail = Atomics.load(this.words, TAIL);
@@ -158,8 +162,8 @@ export class RingWriter extends RingEnd {
   }
 
   /**
-   * Appends bytes `start..end` as one entry, with SELECTS if it has such commands. True if the
-   * reader sleeps and must be rung.
+   * Appends bytes `start..end` as one entry. `flags` must include SELECTS if the entry selects a
+   * database. Returns true if the reader is asleep and must be woken.
    */
   append(
     bytes: Uint8Array,
@@ -202,7 +206,10 @@ export class RingWriter extends RingEnd {
     return Atomics.load(this.words, ASLEEP) !== 0 && Atomics.exchange(this.words, ASLEEP, 0) !== 0;
   }
 
-  /** HEAD is read each time: a copy would be wrong once other threads have made the places wrap. */
+  /**
+   * Reads HEAD each time: a cached value would be wrong once other threads have made the places
+   * wrap.
+   */
   private hasRoom(place: number, units: number): boolean {
     return ((place + units - Atomics.load(this.words, HEAD)) | 0) <= this.units;
   }
@@ -234,7 +241,8 @@ export class RingWriter extends RingEnd {
       done++;
     }
     if (done > 0) waiting.splice(0, done);
-    // The log may keep what a replica lacks, and needs the room of these pieces for it.
+    // Reclaim the memory of the flushed pieces: the log may need it for the bytes that a replica
+    // lacks.
     if (done > 0 && waiting.length > 0) this.budget.tend();
     return waiting.length === 0;
   }
@@ -244,12 +252,12 @@ export class RingWriter extends RingEnd {
     Atomics.or(this.words, WANTED, 1 << (this.thread & 31));
   }
 
-  /** Whether the writes before a place that `tail` has given may be acknowledged. */
+  /** Whether the writes before `place` may be acknowledged. `place` must come from `tail`. */
   isCommitted(place: number): boolean {
     return this.hasReached(COMMITTED, place) || Atomics.load(this.words, ENDED) !== 0;
   }
 
-  /** Whether the reader has taken the entries before a place that `tail` has given. */
+  /** Whether the reader has taken the entries before `place`, which must come from `tail`. */
   isRead(place: number): boolean {
     return this.hasReached(HEAD, place);
   }
@@ -325,7 +333,7 @@ export class RingReader extends RingEnd {
     return this.place;
   }
 
-  /** Goes on where the last reader has stopped. */
+  /** Continues where the previous reader stopped. */
   rejoin(): void {
     assert(this.told === this.place, "a reader has left the ring without releasing it");
     this.place = Atomics.load(this.words, HEAD);
@@ -336,7 +344,7 @@ export class RingReader extends RingEnd {
     return precedes(this.place, place);
   }
 
-  /** Everything that was given a place has been read. */
+  /** True if every reserved place has been read. */
   get isEmpty(): boolean {
     return Atomics.load(this.words, TAIL) === this.place;
   }
@@ -388,12 +396,12 @@ export class RingReader extends RingEnd {
     return Atomics.load(this.words, COMMITTED) === this.place;
   }
 
-  /** Some change that was noted is not committed. */
+  /** True if a change passed to `noteChange` is not committed yet. */
   get owesCommit(): boolean {
     return !this.hasReached(COMMITTED, this.lastChange);
   }
 
-  /** The replies that wait now must never be sent. Call it before the commit point passes them. */
+  /** Marks the waiting replies as never to be sent. Call it before the commit point passes them. */
   abandon(): void {
     Atomics.add(this.words, ABANDONS, 1);
   }

@@ -1,9 +1,9 @@
 /**
- * The end of the log in shared memory, with the sinks that it must be written to: what a thread
- * needs to commit without the journal's owner. See `delegation.ts` for the rules.
+ * The end of the log in shared memory, plus the sinks to write it to. With these, a thread can
+ * commit without the journal's owner. See `delegation.ts` for the rules.
  *
- * It follows the ring in the same buffer: two atomic words, the fields as doubles, a row for each
- * socket, the asides, the text of an error, and the bytes of the log from BASE to END.
+ * The shared log follows the ring in the same buffer: two atomic words, the fields as doubles, a
+ * row for each socket, the asides, the text of an error, and the bytes of the log from BASE to END.
  */
 import { copyBytes } from "../../base/bytes.ts";
 import { REPLICAS_MAX } from "../../observe/replication-status.ts";
@@ -11,7 +11,7 @@ import { PIECE_BYTES } from "./ring.ts";
 
 /** 1 while threads may commit. */
 const OPEN = 0;
-/** Bit per thread (modulo 32) that has found it closed or locked. */
+/** One bit per thread (modulo 32) that has found the shared log closed or locked. */
 const WANTED = 1;
 
 // The owner sets these fields.
@@ -42,7 +42,10 @@ export const SYNCED = 14;
 /** When the owner last ran or the file was last synced, and how long that sync took. */
 export const SYNCED_AT_MS = 15;
 export const SYNC_TOOK_MS = 16;
-/** The descriptor of a call that is under way, has failed, or whose thread has ended; or -1. */
+/**
+ * The descriptor of a call that is running, has failed, or was cut off by its thread's death; else
+ * -1.
+ */
 export const IN_DOUBT = 17;
 export const COMMITS = 18;
 /** The number of asides, none of which ends before FILED. */
@@ -71,7 +74,7 @@ const ERROR_BYTES = 128;
 /** A piece, and a SELECT before it. */
 const ROOM_BYTES: number = PIECE_BYTES + 64;
 
-/** It uses only as much RAM as is filled between two turns of the owner. */
+/** The shared log uses only as much RAM as is filled between two turns of the owner. */
 export const SHARED_LOG_BYTES: number = 32 << 20;
 
 /** The index of a socket's row in `fields`. */
@@ -116,7 +119,7 @@ export class SharedLog {
     return Atomics.load(this.words, WANTED) === 0 ? 0 : Atomics.exchange(this.words, WANTED, 0);
   }
 
-  /** Empties the log, which goes on at this offset. */
+  /** Empties the log, which continues at `offset`. */
   restart(offset: number): void {
     const { fields } = this;
     fields[BASE] = offset;

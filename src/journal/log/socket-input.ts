@@ -1,12 +1,15 @@
 /**
- * Reads the acknowledgements of a replica in place of a busy owner. If the process dies with unread
+ * Reads a replica's acknowledgements on behalf of a busy owner. If the process dies with unread
  * input on a socket, the kernel resets the connection and drops the output that it has not sent
  * yet. That output holds writes that were acknowledged.
  */
 import type { Descriptors } from "../../env/files/descriptors.ts";
 import { ACK_APPLIED, ACK_SYNCED, DESCRIPTOR } from "./shared-log.ts";
 
-/** Values of ACK_APPLIED. After `UNREADABLE` the owner would parse the link from the middle. */
+/**
+ * Values of ACK_APPLIED. After `UNREADABLE` the link must be closed, since the owner would start
+ * parsing in the middle of a request.
+ */
 export const NO_ACK = -1;
 export const UNREADABLE = -2;
 

@@ -1,7 +1,7 @@
 /**
- * The oldest pieces of the log, in a temporary file. All pieces have one size, and a new one reuses
- * the place of a dropped one, so the file is only as large as the longest lag. It gives way
- * to the files that hold the data.
+ * The oldest pieces of the log, in a temporary file. All pieces have one size, and a new piece
+ * reuses the space of a dropped one, so the file is only as large as the longest lag. The data
+ * files have priority for disk space.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -12,7 +12,7 @@ export type SpilledPiece = { readonly offset: number; readonly bytes: Uint8Array
 export type SpillHost = {
   readonly files: ScratchFiles;
   folder(): string;
-  /** Whether the disk can spare a file that has `bytes` now, and will have `more` on top. */
+  /** Whether the disk has room for the file to grow from `bytes` by `more` bytes. */
   hasRoom(bytes: number, more: number): boolean;
   /** The file has grown, or was deleted. */
   resized(bytes: number): void;
@@ -44,7 +44,9 @@ export class SpilledLog {
     return (this.positions.length + this.unused.length) * this.pieceBytes;
   }
 
-  /** True if other files need the disk, so that the caller must drop the readers of this one. */
+  /**
+   * True if other files need the disk space. The caller must then drop the readers of this file.
+   */
   givesWay(): boolean {
     if (this.isEmpty || this.host.hasRoom(this.bytes, 0)) return false;
     this.host.givingWay(this.bytes);

@@ -21,14 +21,17 @@ const PIECE_BYTES = 1 << 20;
 /** Enough for all that one turn takes from the ring. */
 const SPARES_MAX = 5;
 /**
- * glibc may keep freed allocations of up to 32 MiB, and the heap cannot use those. So in a
+ * glibc may keep freed allocations of up to 32 MiB, and the heap cannot use that memory. So in a
  * container, a log that is longer than its backlog by LAG_BYTES cuts its pieces from larger slabs.
  */
 const SLAB_BYTES: number = 33 * PIECE_BYTES;
 const LAG_BYTES: number = 8 * PIECE_BYTES;
 /** Spilling begins when a lag exceeds this share of the container's free memory. */
 const LAG_SHARE: number = 1 / 8;
-/** Beyond the backlog, this much is never spilled: one turn may append it before any is read. */
+/**
+ * This much beyond the backlog is never spilled, since one turn may append it before any of it is
+ * read.
+ */
 const UNSPILLED_BYTES: number = 4 * PIECE_BYTES;
 
 export type LogReader = {
@@ -36,20 +39,24 @@ export type LogReader = {
   offset: number;
   /** If true, the log keeps all unread bytes. Otherwise it may drop them and call `lost`. */
   readonly mustHaveAll: boolean;
-  /** Its unread bytes may be kept in a file. It must read only through `take`. */
+  /**
+   * The reader's unread bytes may be kept in a file. Such a reader must read only through `take`.
+   */
   readonly maySpill?: boolean;
   /** Consumes `start..end`, or a prefix of it. Returns the byte count: 0 while busy. */
   take(source: Uint8Array, start: number, end: number): number;
-  /** It has kept no reference to the bytes of its last `take`. */
+  /** The reader has kept no reference to the bytes of its last `take`. */
   readonly hasCopied?: boolean;
   /**
    * The first offset that the reader could send without waiting for its peer, but has not yet
    * handed to the kernel. Replies to writes from there on are held.
    */
   unsentFrom?(): number;
-  /** False if writes are acknowledged without it. A change counts from the next commit. */
+  /**
+   * False if writes are acknowledged without this reader. A change takes effect at the next commit.
+   */
   readonly isAwaited?: boolean;
-  /** Its connection, if that gets the bytes of the log as they are. */
+  /** The reader's connection, if it receives the bytes of the log unchanged. */
   readonly socket?: StreamClient | undefined;
   /** The reader's next bytes were dropped, or are lost with their file. */
   lost(): void;
@@ -61,9 +68,14 @@ export type Interleaving = {
   catchUp(): boolean;
   /** Own writes came before the command that has just run, and are not taken yet. */
   readonly isOvertaken: boolean;
-  /** Takes those, once the log has all earlier commands. False if some are not in the ring yet. */
+  /**
+   * Takes those earlier own writes. The log must hold all earlier commands. Returns false if some
+   * of the writes are not in the ring yet.
+   */
   takeEarlier(): boolean;
-  /** The command cannot wait for the remaining writes, so the file reserves space before it. */
+  /**
+   * Reserves space in the file for the remaining own writes, when the command cannot wait for them.
+   */
   reserveEarlier(): void;
   /** The command goes into the log now, so later own writes may be taken again. */
   takeLater(): void;
@@ -110,7 +122,7 @@ export class StreamLog {
   private readonly asides: { readonly start: number; readonly end: number }[] = [];
   private last: Piece;
   private readonly spares: Uint8Array[] = [];
-  /** What readers lack from before `start`; null outside of a container. */
+  /** The bytes before `start` that readers still lack; null outside a container. */
   private spilled: SpilledLog | null = null;
   /** A piece was added since the last `freeDisk`. */
   private hasGrown = false;
@@ -130,7 +142,7 @@ export class StreamLog {
     return this.last.offset + this.last.length;
   }
 
-  /** Offset after the last change: `end`, less the PINGs and GETACKs that follow that. */
+  /** The offset after the last change: `end`, less any trailing PINGs and GETACKs. */
   get changedEnd(): number {
     return this.saidEnd === this.end ? this.saidStart : this.end;
   }
@@ -290,7 +302,8 @@ export class StreamLog {
         return;
       }
       const piece = this.pieceAt(reader.offset);
-      // Offsets outgrow V8's small integers, and their type would spread to the code of all links.
+      // Keep this a small integer: offsets outgrow V8's small integers, and their type would spread
+      // to the code of all links.
       const from = (reader.offset - piece.offset) | 0;
       if (from === piece.length) return;
       const taken = reader.take(piece.bytes, from, piece.length);
@@ -313,7 +326,8 @@ export class StreamLog {
     reader.offset += taken;
     if (from + taken === PIECE_BYTES) {
       this.trimSpilled();
-      // A replica can catch up on many pieces between two ticks, and each is garbage afterwards.
+      // Reclaim memory now: a replica can consume many pieces between two ticks, and each becomes
+      // garbage.
       this.budget.tend();
     }
     return taken > 0;
@@ -357,7 +371,7 @@ export class StreamLog {
     this.dropReaders();
   }
 
-  /** Drops those that lack bytes from before `start`. */
+  /** Drops the readers that lack bytes from before `start`. */
   private dropReaders(): void {
     for (const reader of this.readers) {
       if (reader.offset >= this.start) continue;
