@@ -26,7 +26,9 @@ import type { ScopeSync } from "./sync/scope-sync.ts";
 import { SyncReplicas } from "./sync/sync-replicas.ts";
 import type { SyncSet } from "./sync/topics.ts";
 
-/** In a container, the room that a replica's lag needs until it is checked again. */
+/**
+ * In a container, the free memory that a replica's lag needs in order to grow until the next check.
+ */
 const LAG_BYTES_PER_TURN: number = 24 << 20;
 const SYNC_FULL = statIndex("sync_full");
 const SYNC_PARTIAL = statIndex("sync_partial_ok");
@@ -160,7 +162,7 @@ export class Primary implements ReplicationLimits {
     return this.isUnelected ? NO_LINK : null;
   }
 
-  /** A member of a quorum that follows nobody and has no lease. */
+  /** True for a quorum member that has neither a primary nor a lease. */
   private get isUnelected(): boolean {
     const { replication, groups } = this.parts.context;
     if (groups === null || groups.isDivided || replication.primary !== null) return false;
@@ -285,7 +287,10 @@ export class Primary implements ReplicationLimits {
     return count >= this.parts.context.syncGuard.needed;
   }
 
-  /** Writes must satisfy these sets from now on. Commands may have waited for that. */
+  /**
+   * Writes must satisfy these sets from now on. Wakes all threads, since commands may be waiting
+   * for the sets.
+   */
   useSets(sets: readonly SyncSet[]): void {
     const { context, wake } = this.parts;
     this.syncReplicas.sets = sets;
@@ -351,7 +356,8 @@ export class Primary implements ReplicationLimits {
     const { progress } = this;
     const replica = this.replicas.get(client);
     if (replica === undefined) return;
-    // Once the lease is over the replica may have voted, so what it gets now must not satisfy WAIT.
+    // After the lease has ended the replica may have voted, so its new offsets must not satisfy
+    // WAIT.
     if (this.isUnelected) this.hear(replica, -1, -1);
     else this.hear(replica, progress.plausible(offset), progress.plausible(synced));
     if (replica.state === "online" && !replica.isStreaming) {
@@ -382,7 +388,7 @@ export class Primary implements ReplicationLimits {
     this.show();
   }
 
-  /** The replicas reconnect, and learn the new history or term. */
+  /** Disconnects all replicas, so that they reconnect and learn the new history or term. */
   closeAll(): void {
     for (const { client } of [...this.replicas.values()]) client.destroy();
   }
@@ -424,7 +430,10 @@ export class Primary implements ReplicationLimits {
     if (this.replicas.size > 0 && this.ownsStream) this.journal?.sayNext(GETACK);
   }
 
-  /** The stream must not grow: a replica that got ahead of the successor would need a full sync. */
+  /**
+   * True while the stream must not grow, since a replica that got ahead of the successor would need
+   * a full sync.
+   */
   get isLeaving(): boolean {
     const { failover } = this.parts.context.replication;
     return failover !== "no-failover" || this.host.isHandingOver() || this.isUnelected;
