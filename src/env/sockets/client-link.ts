@@ -1,6 +1,6 @@
 /**
- * Chooses the I/O path of a server thread's clients, and makes their links. The store and the test
- * kit never come here, since a ring takes over the waiting of its thread.
+ * Chooses the I/O path of a server thread's clients, and creates their links. The embedded store
+ * and the test kit never use this module, since a ring takes over how its thread waits.
  */
 import type { IoPath, Link, LinkHandler, LoopUse } from "../env.ts";
 import { MEMORY_BYTES } from "../linux/ring.ts";
@@ -40,7 +40,8 @@ function chooseRing(setting: string): Choice {
 
 function choose(): Choice {
   const setting = ioSetting();
-  // The self-test needs a quiet loop, and `hasFastPath` leaves a handle to be closed.
+  // Choose the ring first: its self-test needs a quiet loop, and `hasFastPath` leaves a handle that
+  // is still closing.
   const choice = chooseRing(setting);
   if (hasFastPath()) return choice;
   choice.loop?.discard();
@@ -59,7 +60,7 @@ export function clientPath(): IoPath {
   return path;
 }
 
-/** Why the path that `ZEROHOP_IO` forces is not available, or null. It keeps no ring. */
+/** Why the path that `ZEROHOP_IO` forces is unavailable, or null. Leaves no ring open. */
 export function forcedPathError(): string | null {
   const setting = ioSetting();
   if (setting === "auto" || setting === "portable") return null;
@@ -69,7 +70,7 @@ export function forcedPathError(): string | null {
   return name === setting ? null : `environment ZEROHOP_IO: cannot use ${setting}: ${reason}`;
 }
 
-/** `path` is the unix socket's own, null for TCP. */
+/** `path` is the path of the Unix socket, or null for TCP. */
 export function clientLink(
   handle: AcceptedHandle,
   path: string | null,
@@ -93,7 +94,7 @@ export function offerBatched(
   return link.handler === null ? null : link;
 }
 
-/** Sends the clients' output now. For a thread that will not end its turn for a while. */
+/** Sends the clients' output now. Call it if this thread's turn will not end for a while. */
 export function flushClients(): void {
   batch.flush();
   ring?.flush();

@@ -7,7 +7,7 @@ export type TlsOptions = ConnectionOptions;
 export type Endpoint = { readonly host: string; readonly port: number };
 
 export type ClientSocket = {
-  /** Writes of one turn of the event loop leave together. */
+  /** Writes made in one turn of the event loop are sent together. */
   write(data: string | Uint8Array): void;
   /** Resolves when there is room for more writes, or the connection has ended. */
   drained(): Promise<void>;
@@ -52,7 +52,7 @@ function wrap(socket: Socket): ClientSocket {
   };
 }
 
-/** Rejects with the reason in a few words. */
+/** Rejects with a short reason. */
 export function openSocket(
   endpoint: Endpoint,
   tls: TlsOptions | undefined,
@@ -72,7 +72,7 @@ export function openSocket(
   });
 }
 
-/** A host's address in numbers, IPv4 if it has one. */
+/** Resolves a host to a numeric address, preferring IPv4. */
 export async function ipOf(host: string): Promise<string> {
   const found = await process.getBuiltinModule("node:dns").promises.lookup(host, { all: true });
   return (found.find(({ family }) => family === 4) ?? found[0]!).address;

@@ -1,6 +1,7 @@
 /**
- * Whether the process can use Node's internal handles and pass descriptors between threads: the
- * fast path. The portable one uses `node:net` alone. `client-link.ts` adds a ring to the first.
+ * Decides whether the process can use the fast path, which needs Node's internal handles and passes
+ * descriptors between threads. The portable path uses only `node:net`. `client-link.ts` adds a ring
+ * to the fast path.
  */
 import { binding, hasStreamBinding } from "./libuv/stream-binding.ts";
 
@@ -25,7 +26,7 @@ export function hasFastPath(): boolean {
   return isFast;
 }
 
-/** What is wrong with `ZEROHOP_IO`, or null. */
+/** The error in `ZEROHOP_IO`, or null. */
 export function ioSettingError(): string | null {
   return SETTINGS.includes(ioSetting())
     ? null

@@ -8,7 +8,7 @@ const PROBES = 3;
 
 /**
  * The socket counts time in `unitsPerSecond`. Older versions of Node ignore the interval and the
- * count, and probe ten times a second apart.
+ * count, and send ten probes, one second apart.
  */
 export function keepAlive(socket: Probed, seconds: number, unitsPerSecond: number): void {
   const interval = Math.max(1, Math.floor(seconds / PROBES));

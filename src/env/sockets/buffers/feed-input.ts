@@ -7,8 +7,9 @@ const SPARE_BYTES = 16384;
 let spare: Uint8Array | null = null;
 
 /**
- * Gives a handler a copy of some input: bytes, or text with one character for each.
- * Handlers expect a plain array at the start of its buffer, and keep their views of the last one.
+ * Passes a copy of the input to a handler. The input is bytes, or text with one character per byte.
+ * Handlers expect a plain array that starts at the beginning of its buffer, and they cache their
+ * views of the last array.
  */
 export function feedInput(handler: Pick<LinkHandler, "onData">, input: Uint8Array | string): void {
   const { length } = input;

@@ -1,6 +1,7 @@
 /**
- * The input of a link whose source cannot stop at once. What arrives during a pause is copied, and
- * the source resumes only after all copies are delivered. So the queue holds at most one read.
+ * The input of a link whose source cannot stop at once. Input that arrives during a pause is
+ * copied, and the source resumes only after all copies are delivered. So the queue holds at most
+ * one read.
  */
 import { setImmediate } from "node:timers";
 
@@ -12,7 +13,7 @@ export type InputHost = {
 
 export class InputQueue {
   bytes = 0;
-  /** `draining`: it is resumed, but the source waits for the queue to empty. */
+  /** `draining`: the link is resumed, but the source waits until the queue is empty. */
   private state: "reading" | "draining" | "paused" | "closed" = "reading";
   private readonly host: InputHost;
   private readonly chunks: Uint8Array[] = [];

@@ -1,7 +1,7 @@
 /**
- * The output of a link that its socket has no room for yet. Long writes and values of the heap stay
- * where they are. Short writes are copied together, since each would otherwise keep its caller's
- * whole buffer alive. So the memory behind the queue is close to `bytes`.
+ * Queues the output that a link's socket has no room for yet. Long writes and values in the heap
+ * are not copied. Short writes are copied into shared blocks, since each would otherwise keep its
+ * caller's whole buffer alive. So the queue's memory stays close to `bytes`.
  *
  * Links that must copy, such as TLS, take a window at a time.
  */
@@ -17,17 +17,17 @@ type Entry = {
   next: Entry | null;
 };
 
-/** Gets a piece, and must call `done`, if there is one, once the piece may change. */
+/** Receives a piece. Must call `done`, if given, once the piece's bytes may change. */
 export type PieceConsumer = (piece: Buffer, done: (() => void) | null) => void;
 
 export class OutputQueue {
   bytes = 0;
   private first: Entry | null = null;
   private last: Entry | null = null;
-  /** The last entry, while that is a block of copies. */
+  /** The last entry, if it is a block of copies. */
   private block: Entry | null = null;
 
-  /** As `Link.write`. */
+  /** See `Link.write`. */
   add(source: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     if (length > COPIED_BYTES) {
@@ -48,7 +48,7 @@ export class OutputQueue {
     return Math.max(length, Math.min(2 * (this.block?.source.length ?? 0), COPIED_BYTES));
   }
 
-  /** As `Link.writeShared`. */
+  /** See `Link.writeShared`. */
   addShared(chunk: Uint8Array, done: () => void): void {
     if (chunk.length === 0) done();
     else this.append(chunk, 0, chunk.length, done);

@@ -7,9 +7,9 @@ import { OutputQueue } from "./output-queue.ts";
 export const WINDOW_BYTES = 131072;
 
 export type CopyingSink = {
-  /** Bytes that it has been given and has not sent yet. */
+  /** Bytes that the sink has received and not sent yet. */
   buffered(): number;
-  /** Copies the bytes. Its owner calls `feed` when `buffered` has fallen. */
+  /** Copies the bytes. The sink's owner must call `feed` when `buffered` has fallen. */
   send(bytes: Uint8Array): void;
 };
 
@@ -32,7 +32,7 @@ export class PacedOutput {
     return this.queue.bytes === 0;
   }
 
-  /** As `Link.write`. */
+  /** See `Link.write`. */
   write(source: Uint8Array, start: number, end: number): boolean {
     if (this.isClosed || start === end) return true;
     if (this.isFed && this.sink.buffered() + end - start <= this.windowBytes) {

@@ -1,11 +1,12 @@
 /**
- * The output of a link on a thread that may stay away from its event loop for long. What Node has
- * queued moves only in that loop, so this keeps the queue itself, and anyone can `poll` it.
+ * The output of a link whose thread may stay away from its event loop for a long time. Node's own
+ * queue advances only in that loop, so this class keeps the queue itself, and any caller can `poll`
+ * it.
  */
 import { clearTimeout, setTimeout } from "node:timers";
 
 const POLL_MS = 1;
-/** While the peer takes nothing. */
+/** The poll interval while the peer reads nothing. */
 const STALLED_POLL_MS = 10;
 
 export type PolledHost = {
@@ -25,7 +26,7 @@ export class PolledOutput {
     this.host = host;
   }
 
-  /** As `Link.write`. */
+  /** See `Link.write`. */
   write(source: Uint8Array, start: number, end: number): boolean {
     const at = this.pending > 0 ? start : start + this.host.writeNow(source, start, end);
     if (at === end) return true;
@@ -52,7 +53,7 @@ export class PolledOutput {
     if (this.pending === 0) host.drained();
   }
 
-  /** Empties the queue into the hands of the caller. */
+  /** Empties the queue and returns its chunks. */
   takeAll(): Uint8Array[] {
     clearTimeout(this.timer);
     this.pending = 0;

@@ -1,6 +1,7 @@
 /**
- * The buffer that a thread's short writes go through. Node writes only whole views, and making one
- * costs as much as a short command. So the bytes are copied here, where the views are kept.
+ * The buffer that a thread's short writes go through. Node writes only whole views, and creating a
+ * view costs as much as a short command. So the bytes are copied into this buffer, whose views are
+ * cached.
  */
 import { copyLong } from "../../../base/bytes.ts";
 
@@ -12,7 +13,7 @@ const views = new Array<Uint8Array | null>(VIEWS).fill(null);
 let buffer = new Uint8Array(WRITE_BUFFER_BYTES);
 let missedLength = 0;
 
-/** Bytes `start..end` as one view. A short one is a copy, valid until the next call. */
+/** Returns bytes `start..end` as one view. A short view is a copy, valid until the next call. */
 export function viewToWrite(source: Uint8Array, start: number, end: number): Uint8Array {
   const length = end - start;
   if (length > WRITE_BUFFER_BYTES) return source.subarray(start, end);
@@ -20,13 +21,14 @@ export function viewToWrite(source: Uint8Array, start: number, end: number): Uin
   const kept = views[length & (VIEWS - 1)];
   if (kept?.length === length) return kept;
   const view = buffer.subarray(0, length);
-  // Replacing a view for each odd length would fill the old generation with garbage.
+  // Replace a cached view only when a length misses twice in a row, or the old generation would
+  // fill with garbage.
   if (kept === null || length === missedLength) views[length & (VIEWS - 1)] = view;
   missedLength = length;
   return view;
 }
 
-/** Leaves the last copy to a write that has not finished. */
+/** Switches to a new buffer, since an unfinished write still uses the old one. */
 export function renewWriteBuffer(): void {
   buffer = new Uint8Array(WRITE_BUFFER_BYTES);
   views.fill(null);

@@ -2,8 +2,8 @@
  * A busy turn on libuv, in three phases: read all ready sockets, run their requests, and write all
  * replies. Each phase then stays in the processor's caches, and clients are woken less often.
  *
- * A batch begins with a read that follows another socket's without a wait in between. So a lone
- * request is answered at once. A batch has fixed buffers, and a phase ends early if they are full.
+ * A batch begins when two sockets are read without a wait in between. So a lone request is answered
+ * at once. A batch has fixed buffers, and a phase ends early if they are full.
  */
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
@@ -40,7 +40,10 @@ export class Batch {
   private phase: "idle" | "reading" | "running" = "idle";
   private lastReader: BatchMember | null = null;
   private lastIdleMs = -1;
-  /** Read `i` lies in `readMemory` from offset `i` to offset `i + 1`. Likewise for the writes. */
+  /**
+   * Read `i` lies in `readMemory` between `readOffsets[i]` and `readOffsets[i + 1]`. The writes are
+   * laid out the same way.
+   */
   private readonly readers: (BatchMember | null)[] = new Array(READS_MAX).fill(null);
   private readonly readOffsets = new Int32Array(READS_MAX + 1).fill(READ_BYTES);
   private reads = 0;
@@ -108,7 +111,7 @@ export class Batch {
     if (this.lastReader === member) this.lastReader = null;
   }
 
-  /** Removes the first read of a member that has not run, and returns a copy. */
+  /** Removes a member's first pending read, and returns a copy of it. */
   withdraw(reader: BatchMember): Uint8Array | null {
     const i = this.reads === 0 ? -1 : this.readers.indexOf(reader);
     if (i < 0) return null;

@@ -9,7 +9,7 @@ import type { StartableLink } from "../portable/net-link.ts";
 import type { Batch, BatchMember } from "./batch.ts";
 import type { AcceptedHandle, SocketLink } from "./socket-link.ts";
 
-/** It must be made the handler of the link below. */
+/** The creator must make this link the handler of the link below. */
 export class BatchedLink<Below extends Link> implements Link, LinkHandler, BatchMember, InputHost {
   readonly remote: string;
   readonly local: string;
@@ -18,9 +18,9 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
   handler: LinkHandler | null = null;
   protected readonly below: Below;
   protected readonly input: InputQueue = new InputQueue(this);
-  /** `onData` is under way: later input must not overtake its chunk. */
+  /** True during `onData`. Later input must not overtake the current chunk. */
   protected isDelivering = false;
-  /** Null once it has left the batch. */
+  /** Null once the link has left the batch. */
   private batch: Batch | null;
 
   constructor(below: Below, batch: Batch) {
@@ -79,7 +79,7 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
     this.below.resume();
   }
 
-  /** Moves its reads from the batch to `input`. */
+  /** Moves this link's reads from the batch to `input`. */
   protected withdrawReads(): void {
     const { batch } = this;
     if (batch === null) return;

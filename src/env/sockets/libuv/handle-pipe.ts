@@ -1,13 +1,14 @@
 /**
- * Passes connections and listeners between threads of this process, over a pipe as between
- * processes: the receiver gets a descriptor of its own, so no two threads ever hold the same one.
- * Node offers this only between processes; its internal pipe handles do it within one as well.
+ * Passes connections and listeners between threads of this process, over the kind of pipe that
+ * connects processes. The receiver gets its own descriptor, so no two threads ever hold the same
+ * one. Node offers this only between processes, but its internal pipe handles also work within a
+ * process.
  *
  * Both ends send. A message is 7 bytes with one handle: its kind, and a tag (i48) such as the owner
- * of the port. Its receipt is a message of kind 0. Until then the sender keeps its handle: some
- * versions of macOS close the connection otherwise, and the hub's end can recall it from a thread
- * that has stopped reading. A shared count of the messages that either end has claimed decides who
- * has it.
+ * of the port. The receiver answers with a receipt, which is a message of kind 0. The sender keeps
+ * its handle until the receipt arrives, for two reasons: some versions of macOS would otherwise
+ * close the connection, and the hub's end can recall the handle from a thread that has stopped
+ * reading. A shared count of claimed messages decides which end owns the handle.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -57,17 +58,19 @@ type PipeBinding = {
   constants: { IPC: number };
 };
 
-/** What the receiving end needs. It can do without `claims` if nothing is ever recalled. */
+/**
+ * The details that the receiving end needs. `claims` may be omitted if nothing is ever recalled.
+ */
 export type Ticket = {
   readonly token: string;
   readonly path: string;
   readonly claims?: Int32Array;
 };
 
-/** Gets the sender's handle back: to be closed, unless it was recalled. */
+/** Returns the handle to the sender, which must close it unless it was recalled. */
 export type Returned = (wasRecalled: boolean) => void;
 
-/** Gets null for a handle that the system had no descriptor for. */
+/** `handle` is null if the system had no descriptor for it. */
 export type Received = (kind: number, tag: number, handle: AcceptedHandle | null) => void;
 
 type Send = {
@@ -87,16 +90,18 @@ const RECEIPT_TEXT: string = messageText(RECEIPT, 0);
 
 /** One end of a pipe between two threads. */
 export class HandlePipe {
-  /** Most handles in the pipe at once: each has a descriptor at both ends until its receipt. */
+  /**
+   * The most handles in the pipe at once. Each uses a descriptor at both ends until its receipt.
+   */
   window: number = Number.POSITIVE_INFINITY;
   /** Called when a handle leaves the queue, before the other end can have it. */
   onDequeue: () => void = () => {};
   onHandle: Received = (_kind, _tag, handle) => handle?.close();
-  /** The other end has closed, and this one with it. */
+  /** Called when the other end has closed, which also closes this end. */
   onEnd: () => void = () => {};
   private queue: Send[] = [];
   private pipe: PipeHandle | null;
-  /** Of the messages that this end sends, and of those that it receives. */
+  /** The claim counts for the messages that this end sends, and for those that it receives. */
   private readonly claims: Int32Array;
   private readonly peerClaims: Int32Array;
   /** Sends that wait for their receipts, oldest first; null for one that was recalled. */
@@ -111,8 +116,8 @@ export class HandlePipe {
     this.pipe = pipe;
     this.claims = claims;
     this.peerClaims = peerClaims;
-    // libuv goes on reading only while reads fill the buffer. With a larger one, a busy thread
-    // would take one connection in each turn of its event loop.
+    // libuv keeps reading only while each read fills the buffer. With a larger buffer, a busy
+    // thread would take only one connection per turn of its event loop.
     const bytes = Buffer.alloc(MESSAGE_BYTES);
     pipe.useUserBuffer(bytes);
     pipe.onread = () => {
@@ -143,7 +148,7 @@ export class HandlePipe {
     else handle?.close();
   }
 
-  /** No receipt will come any more. */
+  /** Closes the pipe, and returns all handles that still wait for a receipt. */
   close(): void {
     if (this.pipe === null) return;
     this.pipe.close();
@@ -198,7 +203,7 @@ export class HandlePipe {
     if (!lastWriteWasAsync()) this.written = (this.written + 1) | 0;
   }
 
-  /** Takes back the connections that are on their way. A listener arrives all the same. */
+  /** Takes back the connections that are in transit. Listeners are still delivered. */
   recall(): void {
     const queued = this.queue.filter(({ kind }) => kind !== PASS_LISTENER);
     this.queue = this.queue.filter(({ kind }) => kind === PASS_LISTENER);
@@ -222,11 +227,12 @@ export class HandlePipe {
 }
 
 /**
- * Where one thread connects its end. On Linux the name is in the abstract space, where
- * any local user can connect, so a peer must first send a token that never leaves the process.
+ * The socket to which a thread connects its end of a pipe. On Linux the name is in the abstract
+ * namespace, where any local user can connect, so a peer must first send a token that never leaves
+ * the process.
  *
  * The hub's thread must last as long as the process. Its end has two handles on one descriptor,
- * since an accepted handle cannot pass others, and a thread that ends would close both.
+ * because an accepted handle cannot pass other handles. A thread that ended would close both.
  */
 export class HandleHub {
   readonly path: string;
@@ -251,7 +257,8 @@ export class HandleHub {
   private authenticate(peer: PipeHandle, token: string, passed: () => void): void {
     let given = "";
     this.strangers.add(peer);
-    // A message may follow the token, and a read that ran into it would lose its handle.
+    // Read exactly the token: a message may follow it, and a read that included the message would
+    // lose its handle.
     const bytes = Buffer.alloc(TOKEN_CHARS);
     peer.useUserBuffer(bytes);
     peer.onread = () => {
@@ -296,7 +303,7 @@ function hubPath(name: string): string {
 }
 
 /**
- * Connects to a hub. Calls `failed` if it cannot: the hub is gone where the start has failed
+ * Connects to a hub, or calls `failed`. The hub is gone if the server's startup has failed
  * meanwhile.
  */
 export function connectToHub(
@@ -321,8 +328,9 @@ export function connectToHub(
 }
 
 /**
- * A handle for a connection that another thread has accepted, for a thread that cannot read its
- * pipe. The other thread must never use or close its own handle again: the descriptor is the same.
+ * Creates a handle for a connection that another thread has accepted. For use by a thread that
+ * cannot read its pipe. Both handles have the same descriptor, so the other thread must never use
+ * or close its own again.
  */
 export function adoptHandle(descriptor: number, isUnix: boolean): AcceptedHandle | null {
   type Opened = new (type: number) => PipeHandle;

@@ -1,8 +1,8 @@
 /**
- * Listeners as the system's bare handles, without the objects that Node puts around them: the first
- * server of Node's that listens in a process loads the modules for clusters of processes and for
- * names, which takes longer than everything that is bound at a start. They share nothing with other
- * processes of a cluster of Node's, and hold the process as any server does.
+ * Listeners as bare system handles, without Node's server objects. The first Node server that
+ * listens in a process loads the cluster and DNS modules, which takes longer than binding all our
+ * ports. These listeners share nothing with the other processes of a Node cluster, and keep the
+ * process alive like any server.
  *
  * On the portable I/O path they are servers of `node:net`.
  */
@@ -21,42 +21,42 @@ export type ListeningHandle = AcceptedHandle & {
   listen(backlog: number): number;
 };
 
-/** Gets connections as the system's handles. */
+/** Receives connections as bare system handles. */
 export type Accepted = (handle: AcceptedHandle) => void;
 
 export type Listener = {
   readonly handle: AcceptedHandle;
-  /** As bound: in numbers, or the path. */
+  /** The bound address: a numeric address, or a path. */
   readonly address: string;
-  /** As bound; 0 for a unix socket. */
+  /** The bound port; 0 for a Unix socket. */
   readonly port: number;
-  /** Takes no more connections; those there are go on. */
+  /** Stops accepting connections. Existing connections stay open. */
   close(): void;
 };
 
 export type TcpEndpoint = {
-  /** An address in numbers, or a name, which is looked up. */
+  /** A numeric address, or a name to look up. */
   readonly host: string;
-  /** 0 has the system choose. */
+  /** 0 lets the system choose. */
   readonly port: number;
   readonly backlog: number;
-  /** Of an address of IPv6: whether it is not one of IPv4 as well. */
+  /** For an IPv6 address: whether to accept only IPv6, and not IPv4 as well. */
   readonly ipv6Only: boolean;
 };
 
 export type UnixEndpoint = {
   readonly path: string;
   readonly backlog: number;
-  /** Of the socket; 0 leaves the system's. */
+  /** The socket's permissions; 0 keeps the system's default. */
   readonly permissions: number;
-  /** A name in /etc/group or a number; the process's own if empty. */
+  /** A name in /etc/group, or a number. If empty, the process's own group. */
   readonly group?: string;
 };
 
 type SocketName = { address?: string; port?: number };
 
 type TcpHandle = ListeningHandle & {
-  /** Node 20 knows no flags here. */
+  /** Node 20 ignores the flags. */
   bind(address: string, port: number, flags: number): number;
   bind6(address: string, port: number, flags: number): number;
   getsockname(name: SocketName): number;
@@ -98,7 +98,7 @@ function listenerOf(server: Server, name: string): Listener {
   return { handle: server, address, port, close: () => void server.close() };
 }
 
-/** At an address in numbers. Throws the system's error. */
+/** Listens at a numeric address. Throws the system's error. */
 export function listenAt(endpoint: TcpEndpoint, accepted: Accepted): Listener {
   if (!hasFastPath()) throw new Error("the portable I/O path cannot bind a port synchronously");
   const listener = listenOn(endpoint.host, endpoint, accepted);
@@ -106,7 +106,7 @@ export function listenAt(endpoint: TcpEndpoint, accepted: Accepted): Listener {
   return listener;
 }
 
-/** Null where `address` is not one in numbers, which the system finds out. */
+/** Returns null if the system rejects `address` as not numeric. */
 function listenOn(address: string, endpoint: TcpEndpoint, accepted: Accepted): Listener | null {
   const { TCP, constants } = binding("tcp_wrap") as TcpBinding;
   const handle = new TCP(constants.SERVER);
@@ -128,7 +128,10 @@ function listenOn(address: string, endpoint: TcpEndpoint, accepted: Accepted): L
   return { handle, address: name.address ?? "", port: name.port ?? 0, close };
 }
 
-/** Takes the place of a socket that an earlier server has left. Rejects with the error. */
+/**
+ * Listens at a Unix socket, replacing any that an earlier server left behind. Rejects with the
+ * error.
+ */
 export async function listenUnix(endpoint: UnixEndpoint, accepted: Accepted): Promise<Listener> {
   const { path, backlog, permissions, group = "" } = endpoint;
   const groupId = group === "" ? -1 : groupIdOf(group);
@@ -141,7 +144,9 @@ export async function listenUnix(endpoint: UnixEndpoint, accepted: Accepted): Pr
   return { handle, address: path, port: 0, close: () => void handle.close() };
 }
 
-/** Throws the system's error. A name that starts with a zero byte is none of a file. */
+/**
+ * Throws the system's error. A path that starts with a zero byte is an abstract name, not a file.
+ */
 export function listenPath(path: string, backlog: number, accepted: Accepted): ListeningHandle {
   const { Pipe, constants } = binding("pipe_wrap") as PipeBinding;
   const handle = new Pipe(constants.SERVER);

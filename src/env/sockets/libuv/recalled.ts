@@ -1,13 +1,9 @@
-/**
- * A connection that was recalled from a stuck thread leaves a descriptor in that thread's pipe.
- * Until the thread reads it, closing the other descriptors tells the peer nothing.
- */
 import { newShutdownRequest, type WriteRequest } from "./stream-binding.ts";
 
 type Handle = { close(closed?: () => void): void };
 type Stream = Handle & { readStop(): number; shutdown(request: WriteRequest): number };
 
-/** This thread's handles of such connections. */
+/** This thread's handles of recalled connections. */
 export const recalled: WeakSet<Handle> = new WeakSet();
 
 /** Closes a handle that has no write under way, so that the peer sees the connection end. */
@@ -15,7 +11,7 @@ export function closeConnection(handle: Handle, closed?: () => void): void {
   shutDownIfRecalled(handle, () => handle.close(closed));
 }
 
-/** Like `closeConnection`, for a handle that `close` closes. */
+/** Like `closeConnection`, but the caller's `close` closes the handle. */
 export function shutDownIfRecalled(handle: Handle, close: () => void): void {
   if (recalled.has(handle)) {
     const stream = handle as Stream;

@@ -1,8 +1,8 @@
 /**
  * A link over a handle that a listener accepted: a TCP connection or a unix socket.
  *
- * Writing goes to the handle itself. The system takes almost every write at once, and then the
- * caller's buffer is free again and nothing was allocated. The rest waits in a queue here.
+ * Writes go straight to the handle. The system takes almost every write at once, which frees the
+ * caller's buffer and allocates nothing. Other writes wait in a queue.
  *
  * There is no net.Socket around the handle: making one costs more than the rest of a connect.
  */
@@ -30,7 +30,7 @@ import {
 /** For `deliverNow`, which may be called while another link's chunk is in use. */
 let secondBuffer: Uint8Array | null = null;
 
-/** A request that completes at once is not kept by the handle and serves for the next one. */
+/** The handle does not keep a request that completes at once, so the request is reused. */
 let spare: WriteRequest = newWriteRequest();
 
 /** An accepted handle; its shape is Node's own. */
@@ -42,7 +42,7 @@ export type AcceptedHandle = {
 };
 type SocketName = { address?: string; port?: number };
 export type StreamHandle = AcceptedHandle & {
-  /** Must return nothing: Node would take the result for the next buffer. */
+  /** Must return nothing: Node would treat the result as the next buffer. */
   onread(): void;
   useUserBuffer(buffer: Uint8Array): void;
   readStart(): number;
@@ -58,7 +58,7 @@ export type StreamHandle = AcceptedHandle & {
   readonly writeQueueSize?: number;
 };
 
-/** The new owner of a released handle. These calls of the link go on to it. */
+/** The new owner of a released handle. The link forwards these calls to it. */
 type Successor = { deliverNow(): void; destroy(): void };
 
 export class SocketLink implements Link {
@@ -73,7 +73,7 @@ export class SocketLink implements Link {
   private hasShortReads = false;
   private readonly handle: StreamHandle;
   private readonly queue: OutputQueue = new OutputQueue();
-  /** Of the request that is on its way, for which the queue waits; 0 if there is none. */
+  /** The length of the running write, which the queue waits for; 0 if there is none. */
   private writingBytes = 0;
   private isEnding = false;
   private isShutDown = false;
@@ -81,12 +81,14 @@ export class SocketLink implements Link {
   private isGivenAway = false;
   private state: "open" | "closing" | "closed" = "open";
   private input: "paused" | "reading" | "ended" = "paused";
-  /** `onData` is under way: what `readNow` would read must not overtake its chunk. */
+  /**
+   * True during `onData`. `readNow` must not return input that would overtake the current chunk.
+   */
   private isDelivering = false;
   private successor: Successor | null = null;
   private recall: (() => void) | null = null;
 
-  /** `path` is the unix socket's own, null for TCP. */
+  /** `path` is the path of the Unix socket, or null for TCP. */
   constructor(handle: AcceptedHandle, path: string | null, keepAliveSeconds: number) {
     const stream = handle as StreamHandle;
     this.handle = stream;
@@ -196,7 +198,10 @@ export class SocketLink implements Link {
     return this.isWriting ? this.queue.bytes + (this.handle.writeQueueSize ?? 0) : 0;
   }
 
-  /** It stays on, since a handle keeps a little memory for each buffer that it was ever given. */
+  /**
+   * The limit cannot be turned off, since a handle keeps a little memory for every buffer that it
+   * was ever given.
+   */
   limitReads(isOn: boolean): void {
     if (!isOn || this.hasShortReads || this.state !== "open") return;
     this.hasShortReads = true;
@@ -259,7 +264,7 @@ export class SocketLink implements Link {
     return this.handle;
   }
 
-  /** Leaves the handle to TLS, which closes it and calls the handler from now on. */
+  /** Hands the handle over to TLS, which from now on calls the handler and closes the handle. */
   releaseHandle(successor: Successor): StreamHandle {
     assert(this.handler === null, "a handle is released after it has started");
     this.state = "closed";
@@ -274,8 +279,9 @@ export class SocketLink implements Link {
   }
 
   /**
-   * A shutdown waits for the event loop, and meanwhile a pool may take the connection for a live
-   * one. Closing is immediate, but would reset a connection with unread input.
+   * Closes at once if all input is read, and otherwise shuts down first, since closing would reset
+   * a connection with unread input. A shutdown is not used always, because it waits for the event
+   * loop, and meanwhile a client's pool may treat the connection as live.
    */
   private finish(): void {
     if (this.state !== "open" || this.isShutDown) return;
@@ -290,7 +296,7 @@ export class SocketLink implements Link {
     if (this.handle.shutdown(request) !== 0) this.destroy();
   }
 
-  /** Discards a byte of the input, if there is any. */
+  /** True if no input is left. Otherwise the check discards one byte. */
   private isInputRead(): boolean {
     try {
       return readSync(this.descriptor, new Uint8Array(1)) === 0;
@@ -319,17 +325,17 @@ export class SocketLink implements Link {
 
 /** See `Link.readNow`. */
 export function readDescriptor(descriptor: number, into: Uint8Array): number {
-  // A read without input throws, which takes as long as a round trip.
+  // Check first: a read without input throws, which takes as long as a round trip.
   if (systemCalls()?.isQuiet(descriptor)) return 0;
   try {
     return readSync(descriptor, into) || -1;
   } catch (error) {
-    // Nothing has come, or the connection has failed, which the event loop will find too.
+    // No input has arrived, or the connection has failed, which the event loop will detect too.
     return (error as { code?: string }).code === "ECONNRESET" ? -1 : 0;
   }
 }
 
-/** Whether a write that fails with this code has found the peer gone. */
+/** Whether a write that fails with this code means that the peer is gone. */
 export function isReset(code: string | undefined): boolean {
   return code === "EPIPE" || code === "ECONNRESET";
 }

@@ -1,13 +1,13 @@
 /**
- * Node's own requests on a stream, which it does not offer by another name. A write that the system
- * takes at once leaves the request untouched. A state array of the binding says whether it did, and
- * how the last read ended.
+ * Node's internal stream requests, which have no public API. A write that the system takes at once
+ * leaves its request untouched. The binding's state array tells whether that happened, and how the
+ * last read ended.
  */
 import { isNode, throwsAtPendingDeprecations } from "../../runtime.ts";
 
 export type WriteRequest = {
   oncomplete: ((status: number) => void) | null;
-  /** What is being written or sent, kept alive until it is. */
+  /** The data being written, kept alive until the write completes. */
   bytes?: unknown;
   handle?: unknown;
 };
@@ -35,9 +35,11 @@ export function binding(name: string): unknown {
   }
 }
 
-/** Null where the runtime has no such binding, or denies it as Node does under --permission. */
+/**
+ * Null if the runtime has no such binding, or denies access to it as Node does under --permission.
+ */
 function streamBinding(): StreamBinding | null {
-  // Node throws that error later, where nothing can catch it.
+  // Node would throw the deprecation error later, where nothing can catch it.
   if (throwsAtPendingDeprecations()) return null;
   try {
     const found = isNode ? (binding("stream_wrap") as Partial<StreamBinding>) : {};
@@ -57,7 +59,7 @@ class NoRequest {
   oncomplete: WriteRequest["oncomplete"] = null;
 }
 
-/** In its place, where nothing is ever written. */
+/** Stands in for a missing binding. Nothing is ever written through it. */
 const NOTHING: StreamBinding = {
   WriteWrap: NoRequest,
   ShutdownWrap: NoRequest,
@@ -88,7 +90,7 @@ export function lastRead(): number {
   return streamBaseState[kReadBytesOrError]!;
 }
 
-/** `status` is what the write returned. 0, or libuv's code of the error. */
+/** Returns libuv's error code for the last write, or 0. `status` is the write's return value. */
 export function lastWriteError(status: number): number {
   return status !== 0 || kLastWriteErr === undefined ? status : streamBaseState[kLastWriteErr]!;
 }
@@ -98,7 +100,7 @@ export function reportRead(result: number): void {
   streamBaseState[kReadBytesOrError] = result;
 }
 
-/** Likewise: the last write has finished at once. */
+/** For a handle that imitates libuv's: reports that the last write finished at once. */
 export function reportWritten(): void {
   streamBaseState[kLastWriteWasAsync] = 0;
   if (kLastWriteErr !== undefined) streamBaseState[kLastWriteErr] = 0;

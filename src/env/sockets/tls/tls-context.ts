@@ -18,12 +18,12 @@ export type TlsSettings = {
   readonly caFile: string;
   readonly caFolder: string;
   readonly dhFile: string;
-  /** Names with blanks between them; empty for TLS 1.2 and 1.3. */
+  /** Names separated by spaces; empty for TLS 1.2 and 1.3. */
   readonly protocols: string;
   readonly ciphers: string;
   readonly suites: string;
   readonly prefersOwnCiphers: boolean;
-  /** For how long a session can be resumed; 0: not at all. */
+  /** How long a session can be resumed; 0 disables resumption. */
   readonly sessionSeconds: number;
 };
 
@@ -42,7 +42,7 @@ export type TlsContexts = {
 const VERSIONS: readonly SecureVersion[] = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
 const SSL_OP_NO_TICKET = 0x4000;
 
-/** Reads the files. Returns what is wrong instead, if anything is. */
+/** Reads the files. Returns the contexts, or an error. */
 export function loadTls(settings: TlsSettings): TlsContexts | string {
   try {
     const common = commonOptions(settings);
@@ -62,7 +62,7 @@ export function loadTls(settings: TlsSettings): TlsContexts | string {
   }
 }
 
-/** Throws OpenSSL's error, unless the options are those of other contexts. */
+/** May throw OpenSSL's error, unless the options come from contexts that were already opened. */
 export function openTls(options: TlsOptions): TlsContexts {
   const { createSecureContext } = process.getBuiltinModule("node:tls");
   return {
@@ -73,8 +73,9 @@ export function openTls(options: TlsOptions): TlsContexts {
 }
 
 /**
- * The same on all threads, so that a session resumes on any of them. A resumed session skips the
- * check of its certificate, so other authorities or settings must give other keys.
+ * The ticket keys are the same on all threads, so that a session can resume on any of them. A
+ * resumed session skips the certificate check, so different authorities or settings must yield
+ * different keys.
  */
 function ticketKeysOf(options: SecureContextOptions): Buffer {
   const { createHmac } = process.getBuiltinModule("node:crypto");

@@ -1,11 +1,12 @@
 /**
- * TLS directly on a socket's handle. Node's `TLSSocket` only makes the handshake and closes; data
- * passes through its native handle, with no JavaScript stream above or below.
+ * TLS directly on a socket's handle. Node's `TLSSocket` only performs the handshake and the close;
+ * data passes through its native handle, with no JavaScript stream above or below.
  *
- * That handle copies a write at once, takes one at a time, and completes it in a later turn.
+ * The native handle takes one write at a time, copies it at once, and completes it in a later turn.
  *
- * Node keeps its buffers until the connection closes, and sizes them by their first use: 64 KiB if
- * it reads the socket itself. So a server reads a client's first bytes, and passes them on.
+ * Node keeps its buffers until the connection closes, and sizes them by their first use, which is
+ * 64 KiB if Node reads the socket itself. To keep them small, a server reads a client's first
+ * bytes, and passes them to Node.
  */
 import type { SocketConstructorOpts } from "node:net";
 import { setImmediate } from "node:timers";
@@ -60,21 +61,21 @@ export class TlsHandleLink implements Link, InputHost {
   handler: LinkHandler | null = null;
   private readonly below: SocketLink;
   private readonly role: TlsRole;
-  /** Like `handle`, it is missing in the state `accepted`. */
+  /** Like `handle`, this is unset in the state `accepted`. */
   private socket!: TLSSocket;
-  /** The handles for encrypted bytes, and for those of the application. */
+  /** The handle for encrypted bytes, and the handle for the application's bytes. */
   private readonly wire: StreamHandle;
   private handle!: StreamHandle & { receive(encrypted: Uint8Array): void };
   private readonly input: InputQueue = new InputQueue(this);
   private readonly output: OutputQueue = new OutputQueue();
-  /** `reset`: the peer is gone, and what it has sent is still being read. */
+  /** `reset`: the peer is gone, and its remaining input is still being read. */
   private state: "accepted" | "handshake" | "open" | "reset" | "closed" = "accepted";
   private stopTimer: (() => void) | null = null;
   private windowBytes: number;
   private reading: "on" | "paused" | "ended" = "on";
   /** The length of the write that is under way; 0 if there is none. */
   private writingBytes = 0;
-  /** Two requests take turns, since Node holds one until its callback has returned. */
+  /** Two requests alternate, since Node holds a request until its callback has returned. */
   private request: WriteRequest = newWriteRequest();
   private nextRequest: WriteRequest = newWriteRequest();
   private isDelivering = false;
@@ -178,7 +179,7 @@ export class TlsHandleLink implements Link, InputHost {
   }
 
   /**
-   * If a write of OpenSSL's own fails, such as a session ticket, Node reports nothing and never
+   * If one of OpenSSL's own writes fails, such as a session ticket, Node reports nothing and never
    * completes another write. The input then ends as if the peer could still read.
    */
   private watchForStall(): void {
@@ -269,7 +270,9 @@ export class TlsHandleLink implements Link, InputHost {
     else this.close();
   };
 
-  /** A replica must get all that its primary has sent, though it cannot acknowledge any more. */
+  /**
+   * A replica must receive everything that its primary has sent, even if it cannot acknowledge it.
+   */
   private readsOnAfter(error: number): boolean {
     const hasInput = this.reading !== "ended" || this.input.bytes > 0;
     return this.isClient && hasInput && !this.isEnding && isReset(getSystemErrorName(error));

@@ -1,6 +1,6 @@
 /**
  * Opens a TLS session and checks the peer. As in Redis, a certificate must come from a trusted
- * authority, and its names are not looked at.
+ * authority, and its names are not checked.
  */
 import type { Duplex } from "node:stream";
 import type { SecureContext, TLSSocket } from "node:tls";
@@ -36,7 +36,7 @@ export function startTls(wire: Duplex, role: TlsRole, owner: TlsOwner): TLSSocke
   };
   const stopTimer = systemTimers.after(HANDSHAKE_MS, () => fail(new Error("no handshake")));
   socket.on("error", fail);
-  // A socket that belongs to no server of Node's reports damaged records under this name only.
+  // A socket without a Node server reports damaged records only through this event.
   socket.on("_tlsError", () => owner.failed());
   socket.once(role.clientCertificate === null ? "secureConnect" : "secure", () => {
     stopTimer();
@@ -76,7 +76,7 @@ function openSocket(wire: Duplex, { clientCertificate, context }: TlsRole): TLSS
 /** Node checks a client's certificate only in its own servers. */
 function distrustOf(socket: TLSSocket, { clientCertificate }: TlsRole): Error | null {
   if (clientCertificate === "no") return null;
-  // A session that resumes without a certificate has no error of verification.
+  // A session that resumes without a certificate reports no verification error.
   if (clientCertificate !== null && socket.getPeerX509Certificate() === undefined)
     return clientCertificate === "optional" ? null : new Error("peer did not return a certificate");
   return (socket as unknown as { ssl: { verifyError(): Error | null } }).ssl.verifyError() ?? null;

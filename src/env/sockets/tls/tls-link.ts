@@ -1,6 +1,6 @@
 /**
- * TLS over another link. The result can be written to at once, but no byte of the application
- * passes in either direction before the peer's certificate has been checked.
+ * TLS over another link. The new link accepts writes at once, but no application data passes in
+ * either direction before the peer's certificate has been checked.
  */
 import type { Link, LinkHandler } from "../../env.ts";
 import { SocketLink } from "../libuv/socket-link.ts";

@@ -32,7 +32,7 @@ export class TlsStreamLink implements Link {
         wire.destroy();
         return;
       }
-      // A replica must get all that has come, also what is yet to be decrypted.
+      // A replica must receive all input that has arrived, including the part not yet decrypted.
       wire.push(null);
       this.closeAfterInput();
       handler.onDrain();
