@@ -59,7 +59,7 @@ export type CoordinatorHost = {
   /** Passes a question to the first thread, whose answer goes to `Coordinator.first`. */
   askFirst(question: Question): void;
   /**
-   * Runs a job without the first thread, provided that this thread has seen all earlier questions.
+   * Runs a job without the first thread, provided that it has already seen all earlier questions.
    * `done` is called later.
    */
   runDirectly?(job: ShardJob, done: () => void): boolean;
