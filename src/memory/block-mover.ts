@@ -1,10 +1,10 @@
 /**
- * Moves blocks out of sparse spans, so that those return to the pool. Blocks have no type, so their
- * owners offer them one by one, and update the pointers.
+ * Moves blocks out of sparse spans, so that the spans can return to the pool. Blocks have no type,
+ * so their owners offer them one by one, and update the pointers.
  *
  * A block goes to a gap in a dense span, or to a new span. A sparse span is free only after its
- * last block has left, so new spans are rationed. Without one, a sparse span is filled instead.
- * The first span of a wide slab stands for all of its spans.
+ * last block has left, so new spans are rationed. When no new span is allowed, a sparse span is
+ * filled instead. The first span of a wide slab stands for all of its spans.
  */
 import { SPAN_BYTES, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "./heap.ts";
@@ -50,7 +50,10 @@ function eachSlab(
   }
 }
 
-/** The shard that has slabs in a span, else -1. Only a hint without that shard's lock. */
+/**
+ * The shard that has slabs in a span, or -1. Unless that shard is locked, the result is only a
+ * hint.
+ */
 export function ownerOfSpan(heap: Heap, span: number): number {
   let owner = -1;
   eachSlab(heap, span, (kind) => (owner = kind >>> 16));
@@ -69,8 +72,8 @@ export function gapsOfSpan(heap: Heap, span: number): number {
 }
 
 /**
- * Counts the most that compaction could free. Each shard needs a slab for every size in use, so a
- * small heap with many sizes has gaps that no move can close.
+ * Counts the most bytes that compaction could free. Each shard needs a slab for every size in use,
+ * so a small heap with many sizes has gaps that no move can close.
  */
 export class ClosableGaps {
   /** Used blocks, by the P_KIND of their slabs, which names the shard and the size class. */
@@ -99,7 +102,7 @@ export class ClosableGaps {
   }
 }
 
-/** For one shard, whose lock is held during each step. */
+/** Moves the blocks of one shard, whose lock must be held during each step. */
 export class BlockMover {
   readonly heap: Heap;
   readonly shard: number;

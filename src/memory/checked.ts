@@ -3,7 +3,7 @@
  * poisoned, and the heap checks the poison before it reuses them. In JavaScript a stray pointer
  * silently reads zeros; in this mode it throws.
  *
- * The bits have one shared buffer per chunk, so all threads see the same ones. The mode costs an
+ * Each chunk has a shared buffer for its bits, so all threads see the same bits. The mode costs an
  * atomic operation per allocation, and is off in production.
  */
 import { assert } from "../base/assert.ts";

@@ -21,7 +21,7 @@ export function wakeEach(mask: number, threads: number, wake: (thread: number) =
     if ((mask & (1 << (thread & 31))) !== 0) wake(thread);
 }
 
-/** The thread is about to look for work: any later sender must wake it again. */
+/** Call before the thread looks for work, so that any later sender wakes it again. */
 export function takeBellBack(bells: Int32Array, thread: number): void {
   Atomics.store(bells, thread * BELL_WORDS, 0);
 }

@@ -102,7 +102,10 @@ export class Heap {
    * difference across a write is the growth of the value.
    */
   balance = 0;
-  /** The last large block that did not fit, or 0, and the spans in use then. The gate clears it. */
+  /**
+   * The size of the last large block that did not fit (or 0), and the spans in use at that time.
+   * The memory gate clears the size.
+   */
   missedBytes = 0;
   missedAtSpans = 0;
   /** Null unless checked mode is on. */
@@ -269,7 +272,7 @@ export class Heap {
     return this.openSlab(shard, cls, slab, pages);
   }
 
-  /** Creates a slab in the shard's span at page `first`. False if that has no room. */
+  /** Creates a slab in the shard's span at page `first`. Returns false if the span has no room. */
   addSlabIn(shard: number, cls: number, first: number): boolean {
     const pages = SLAB_PAGES[cls]!;
     if (!this.pages.hasRun(first, pages)) return false;
@@ -322,7 +325,10 @@ export class Heap {
     return renewed;
   }
 
-  /** Marks the first slabs of a class as old while they match. True if another slab has room. */
+  /**
+   * Marks the leading slabs of a class as old for as long as they match. Returns true if another
+   * slab has room.
+   */
   ageSlabs(shard: number, cls: number, matches: (slab: number) => boolean): boolean {
     const { control } = this;
     const row = shardRow(shard);
@@ -464,7 +470,7 @@ export class Heap {
       this.setLink(p, head);
       if (Atomics.compareExchange(this.control, stack, head, p) === head) break;
     }
-    // Subtracted here. The owner adds it back just before it frees the block.
+    // Subtract the units here. The owner adds them back just before it frees the block.
     this.count(shard, -units);
   }
 

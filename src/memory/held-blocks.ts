@@ -39,7 +39,7 @@ export class HeldBlocks {
     this.heap = heap;
   }
 
-  /** The large block that contains a byte in use, or 0. */
+  /** The large block that contains the byte at `at`, or 0. The byte must be in use. */
   blockAt(source: Uint8Array, at: number): number {
     const { i32, u8 } = this.heap.pool;
     const chunk = u8.indexOf(source);
@@ -57,14 +57,14 @@ export class HeldBlocks {
     return 0;
   }
 
-  /** Takes a block of any size. */
+  /** True if the block is held. Accepts a block of any size. */
   has(block: number): boolean {
     const words = this.heap.pool.i32[block >>> CHUNK_SHIFT]!;
     const row = pageRow(block >>> PAGE_UNIT_SHIFT);
     return words[row + P_KIND] === KIND_LARGE && Atomics.load(words, row + P_HOLDS) !== 0;
   }
 
-  /** The block is pinned, or its value's shard is locked. */
+  /** The block must be pinned, or its value's shard must be locked. */
   hold(block: number): void {
     Atomics.add(this.heap.control, H_HELD_BLOCKS, 1);
     this.update(block, (holds) => holds + 1);
@@ -83,7 +83,10 @@ export class HeldBlocks {
     return (before & CHANGED) === 0;
   }
 
-  /** True if the block is held. It then counts as one of the snapshot's old values. */
+  /**
+   * If the block is held, defers freeing it until its release, and returns true. The block then
+   * counts as one of the snapshot's old values.
+   */
   defersFree(block: number): boolean {
     if (!this.has(block)) return false;
     const { heap } = this;
@@ -94,7 +97,7 @@ export class HeldBlocks {
     return before !== 0;
   }
 
-  /** Must precede a change in place. If the block is held, its snapshot fails. */
+  /** Call before a block is changed in place. If the block is held, its snapshot fails. */
   willChange(block: number): void {
     if (this.has(block)) this.update(block, (holds) => holds && holds | CHANGED);
   }

@@ -1,9 +1,10 @@
 /**
- * Blocks over a span. They belong to no shard, and the pool's lock guards them.
+ * Blocks larger than a span. They belong to no shard, and the pool's lock guards them.
  *
- * Whole spans would waste up to half of a block just over one, so the sizes of `GROUPED_PAGES` come
- * in groups: two or four blocks that fill a few spans together. Groups with a free block are in a
- * list for each size. If the pool has no run for a new group, the block gets spans of its own.
+ * A block just larger than a span would waste up to half of its spans, so the sizes in
+ * `GROUPED_PAGES` are allocated in groups: two or four blocks that fill a few spans together.
+ * Groups with a free block are in a list for each size. If the pool has no run for a new group, the
+ * block gets spans of its own.
  */
 import { assert } from "../base/assert.ts";
 import { CHUNKS_MAX } from "../limits.ts";
@@ -78,7 +79,7 @@ export class LargeBlocks {
       m[row + P_GROUP] = group;
       m[row + P_USED] = pages;
       m[row + P_HOLDS] = 0;
-      // Written even without a mark, since an earlier block may have left one.
+      // Write the words even without a mark, since an earlier block may have left its mark there.
       const at = (p & UNIT_MASK) << 1;
       m[at] = 0;
       m[at + 1] = mark;
@@ -134,7 +135,7 @@ export class LargeBlocks {
     this.pool.give((group - 1) << PAGE_UNIT_SHIFT, spansOf(groupBlocks(pages) * pages));
   }
 
-  /** Frees the spans that a block does not need for `units`. One in a group stays as it is. */
+  /** Frees the spans that a block does not need for `units`. A block in a group stays unchanged. */
   shrink(p: number, units: number): void {
     this.pool.frozen(() => {
       const m = this.pool.i32[p >>> CHUNK_SHIFT]!;
@@ -150,7 +151,7 @@ export class LargeBlocks {
     });
   }
 
-  /** Units of large blocks; an int32 that wraps. */
+  /** Adds to the count of units in large blocks, which is an int32 that wraps. */
   private count(pages: number): void {
     this.control[H_LARGE_UNITS] = (this.control[H_LARGE_UNITS]! + (pages << PAGE_UNIT_SHIFT)) | 0;
   }

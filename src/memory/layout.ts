@@ -36,13 +36,16 @@ export const CHUNK_SPANS = 1;
 export const CHUNK_FREE = 2;
 /** First span after the page table. */
 export const CHUNK_FIRST_SPAN = 3;
-/** H_CHUNK_VERSION at its creation. It tells the chunk from a later one with the same number. */
+/**
+ * H_CHUNK_VERSION when the chunk was created. Distinguishes it from a later chunk with the same
+ * number.
+ */
 export const CHUNK_SERIAL = 4;
 /** The peak of spans in use, which approximates the chunk's resident size. */
 export const CHUNK_PEAK = 5;
 /** Spans from this one on were never allocated, so they take no RAM. */
 export const CHUNK_TOP = 6;
-/** Spans below that which take no RAM either: see `discarded-spans.ts`. */
+/** The number of spans below CHUNK_TOP that take no RAM either: see `discarded-spans.ts`. */
 export const CHUNK_DISCARDED = 7;
 
 const HEADER_WORDS = 256;
@@ -86,11 +89,14 @@ export const H_CONTROL_LOCK = 64;
 export const H_GARBAGE_LOCK = 96;
 
 // Only for the embedded store, whose threads come and go.
-/** Incremented whenever one of the next three words changes. */
+/** Incremented whenever H_BROKEN, H_WANTED or H_CLOSED changes. */
 export const H_ATTENTION = 128;
 /** 0, or why the store cannot be used any more. */
 export const H_BROKEN = 129;
-/** Incremented by a handle that opens the store and lacks chunks. The others resend theirs. */
+/**
+ * Incremented by a handle that opens the store and lacks chunks. The other handles then resend
+ * theirs.
+ */
 export const H_WANTED = 130;
 /** Whether the last handle was closed. */
 export const H_CLOSED = 131;
@@ -103,7 +109,7 @@ export const H_CLOSING = 139;
 /** Six doubles: see `topology/lease.ts`. */
 export const H_LEASES = 192;
 /**
- * See `topology/commit-lease.ts`. Every commit writes them, so their cache line is nearly empty.
+ * See `topology/commit-lease.ts`. Every commit writes to this cache line, so little else is in it.
  */
 export const H_LOST_LEASES = 224;
 export const H_LEASE_SUSPENSION = 226;
@@ -162,7 +168,7 @@ export const H_TRACKED_ITEMS = 209;
 export const DATABASE_ROW_WORDS = 5;
 /** Pointer to the block of slot roots; 0 until the database has a key. */
 export const DB_ROOTS = 0;
-/** The same for the keys that a replica loads while it serves the old ones. */
+/** Like DB_ROOTS, for the keys that a replica loads while it serves the old ones. */
 export const DB_STAGED = 1;
 /** For the snapshot under way: its flushed tables, and the mapping that SWAPDB changes. */
 export const DB_RETAINED = 2;
@@ -173,14 +179,17 @@ export const CHUNK_ROWS_AT: number = HEADER_WORDS;
 export const BITMAPS_AT: number = CHUNK_ROWS_AT + CHUNKS_MAX * CHUNK_ROW_WORDS;
 export const DISCARDED_BITMAPS_AT: number = BITMAPS_AT + CHUNKS_MAX * BITMAP_WORDS;
 export const DATABASES_AT: number = DISCARDED_BITMAPS_AT + CHUNKS_MAX * BITMAP_WORDS;
-/** A lock's own 128 bytes. */
+/** Each lock has 128 bytes to itself. */
 export const LOCK_LINE_WORDS = 32;
 const SCRIPT_ROWS_AT: number = DATABASES_AT + DATABASES_MAX * DATABASE_ROW_WORDS;
 export const SHARDS_AT: number = SCRIPT_ROWS_AT + (THREADS_MAX + 1) * LOCK_LINE_WORDS;
 
 /** In a script row: the state of the script that its thread runs, 0 if there is none. */
 export const SCRIPT_STATE = 8;
-/** The id of the client that waits for the reply of an overdue script; 0 once it has one. */
+/**
+ * The ID of the client that waits for the reply of an overdue script; 0 once the client has a
+ * reply.
+ */
 export const SCRIPT_CALLER = 9;
 
 export const LOCK_WORD = 0;
@@ -232,7 +241,7 @@ export const S_SAVED_CLAIM = 21;
 export const S_READERS = 31;
 /** The first of the shard's search indexes; see search/index/index-memory.ts. */
 export const S_INDEXES = 32;
-/** Incremented to turn all of them into garbage. */
+/** Incremented to turn all of the shard's search indexes into garbage. */
 export const S_INDEX_EPOCH = 33;
 /** 1 if an index may have to be built or freed. */
 export const S_INDEXES_DUE = 34;
@@ -247,7 +256,7 @@ export const S_LABELS = 38;
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;
 export const S_SAVED_HASH = 42;
-/** Rows of S_KEPT: the one that a writer waits for, and the first with unwritten bytes. */
+/** Two rows of S_KEPT: the row that a writer waits for, and the first row with unwritten bytes. */
 export const S_KEPT_WANTED = 43;
 export const S_KEPT_UNWRITTEN = 44;
 /** The numbers of watched keys, and of keys that blocked clients wait for. */
@@ -264,8 +273,8 @@ export const S_QUARANTINE_FIRST = 57;
 export const S_QUARANTINE_LAST = 58;
 export const S_QUARANTINE_COUNT = 59;
 /**
- * The Unix milliseconds at which the expiry walk began its last finished round, and its current
- * one, provided that it has seen every due key.
+ * When the expiry walk began its last finished round, and when it began its current round, in Unix
+ * milliseconds. Only rounds that see every due key count.
  */
 export const S_ROUND_ENDED = 60;
 export const S_ROUND_BEGAN = 61;
@@ -278,7 +287,7 @@ export const S_EXPIRY_DUE = 62;
 export const S_FLUSHES = 47;
 /** Lists of slabs with free blocks, by their first page, one per class. */
 export const S_CLASS_LISTS = 64;
-/** The same for slabs from before the last flush, which are used last. */
+/** Like S_CLASS_LISTS, for the slabs from before the last flush. These are used last. */
 export const S_OLD_LISTS = 224;
 
 /** Words of one page's row in the page table at the start of its chunk. */
@@ -295,7 +304,7 @@ export const USED_SHIFT = 16;
 export const FLUSH_MASK = 0x7fff;
 /** Unit offset of the first block that was never allocated. */
 export const P_BUMP = 3;
-/** Of a large block instead: see `held-blocks.ts`. */
+/** For a large block, this word counts its holds instead: see `held-blocks.ts`. */
 export const P_HOLDS = 3;
 export const P_NEXT = 4;
 export const P_PREVIOUS = 5;

@@ -5,11 +5,12 @@
  *   0 free    1 held    2 held, with sleepers    3 granted to a starving thread
  *
  * A release does not hand the lock over, since that would cost a wake-up; any running thread may
- * take it. A sleeper could then wait forever. So after STARVING_MS it increments the starving
- * count, and the next release grants the lock: only starving threads may take it.
+ * take it. A sleeper could then wait forever. So after STARVING_MS the sleeper increments the
+ * starving count, and the next release grants the lock, which means that only starving threads may
+ * take it.
  *
- * A thread that gives up decrements the count. It and the releasing thread each read the other's
- * write, so one of them always revokes an unwanted grant.
+ * A thread that gives up decrements the count. That thread and the releasing thread each read the
+ * other's write, so one of them always revokes an unwanted grant.
  */
 import { KEEPS_ORDER } from "../env/processor.ts";
 import { LOCK_OWNER, LOCK_PARKED, LOCK_STARVING, LOCK_WORD } from "./layout.ts";
@@ -31,8 +32,8 @@ export type Waiting = {
   /** How often to poll a lock before sleeping on it. The default is SPIN_LOADS. */
   readonly spins?: number;
   /**
-   * Called around each change of a starving count. Where threads can be terminated, it records the
-   * state, so that another thread can remove a dead one from the count.
+   * Called around each change of a starving count. Where threads can be terminated, this hook
+   * records the state, so that another thread can remove a dead thread from the count.
    */
   countStarving?(words: Int32Array, line: number, state: number): void;
 };
@@ -42,7 +43,7 @@ export const NOT_STARVING = 0;
 export const STARVING_CHANGES = 1;
 export const STARVING = 2;
 
-/** Counters of one thread; only it writes them. */
+/** The counters of one thread. Only that thread writes them. */
 export type LockCounters = { acquisitions: number; contended: number; waitMs: number };
 
 /**
@@ -149,8 +150,9 @@ function takeBackGrant(words: Int32Array, line: number): void {
 /**
  * Releases the lock. Returns the threads with parked sessions, which the caller must wake.
  *
- * The reads are plain, since an atomic one is a call of 8 ns. The next release sees a starving
- * count that this one missed, and on x64 the exchange orders the read of the parked mask.
+ * The reads are plain, since an atomic read is a call that costs 8 ns. The next release sees a
+ * starving count that this release missed, and on x64 the exchange orders the read of the parked
+ * mask.
  */
 export function release(words: Int32Array, line: number): number {
   words[line + LOCK_OWNER] = 0;
@@ -173,7 +175,10 @@ export function isAwaited(words: Int32Array, line: number): boolean {
   return words[line + LOCK_WORD] === HELD_SLEEPERS || words[line + LOCK_PARKED] !== 0;
 }
 
-/** Marks `thread` as having a session parked here; it must try the lock once more afterwards. */
+/**
+ * Marks `thread` as having a session parked here. The thread must try the lock once more
+ * afterwards.
+ */
 export function park(words: Int32Array, line: number, thread: number): void {
   Atomics.or(words, line + LOCK_PARKED, 1 << (thread & 31));
 }

@@ -7,9 +7,9 @@
  *   0   lock line    32  written: bytes ever written    64  read: bytes ever read
  *   96  bit per thread (modulo 32) that waits for room  128 the ring, a power of two of bytes
  *
- * A message is one or more pieces, and those of different senders may alternate. A piece is an i32
- * length; an i32 with the sender, the kind from bit 8, and bit 16 on the last piece; then the
- * bytes, padded to 8.
+ * A message is one or more pieces, and the pieces of different senders may be interleaved. A piece
+ * is an i32 length; an i32 with the sender, the kind from bit 8, and bit 16 on the last piece; then
+ * the bytes, padded to 8.
  *
  * The writer advances `written`, then loads `read`; the reader does the opposite. So either the
  * writer sees that its piece is the first unread one and wakes the reader, or the reader sees the
@@ -144,7 +144,7 @@ export class Mailboxes {
     const box = to * this.boxWords;
     const pieceMax = this.ringBytes >> 2;
     while (!acquire(this.i32, box, thread, waiting, 1000, counters)) {
-      // Held for microseconds only; its owner waits for a core.
+      // The lock is held for microseconds only, so its holder must be waiting for a core.
     }
     const first = this.i32[box + WRITTEN]!;
     let written = first;

@@ -35,7 +35,10 @@ for (let mask = 0; mask < 256; mask++) {
   }
 }
 
-/** The pages of a slab. A wide one starts a span, and continues where a usual one would end. */
+/**
+ * The number of pages in a slab. A wide slab starts at a span boundary, and continues where a
+ * normal slab would end.
+ */
 export function pagesOfSlab(m: Int32Array, slab: number, cls: number): number {
   const pages = SLAB_PAGES[cls]!;
   if (WIDE_SLAB_PAGES[cls] === 0 || slab % PAGES_PER_SPAN !== 0) return pages;
@@ -83,7 +86,7 @@ export class Pages {
   }
 
   /**
-   * Whether the shard has more unused remainders of this class's spans than a half-filled wide slab
+   * True if the pages left over in this class's spans add up to more than a half-filled wide slab
    * would waste.
    */
   needsWideSlab(shard: number, cls: number): boolean {

@@ -2,10 +2,10 @@
  * The pool of spans, shared by all shards: a bitmap of free spans per chunk.
  *
  * A touched span stays in RAM until it is discarded, which not every platform can do. So single
- * spans come from the lowest free place, and runs from the highest place that was used before.
- * The last chunks therefore empty first. An empty
- * chunk is dropped if the others have enough room: all threads release its buffer, which returns
- * the memory to the system. `renew` replaces the last chunk with an untouched one.
+ * spans come from the lowest free position, and runs from the highest position that was used
+ * before. The last chunks therefore empty first. An empty chunk is dropped if the others have
+ * enough room: all threads release its buffer, which returns the memory to the system. `renew`
+ * replaces the last chunk with an untouched one.
  *
  * The pool's lock is the last in the lock order, and covers creating and dropping chunks.
  * `host.publish` tells the other threads before the version is incremented, and they call `sync`
@@ -47,12 +47,15 @@ import { acquire, type LockCounters, release, type Waiting } from "./lock.ts";
 
 /** Free spans that must remain elsewhere before an empty chunk is dropped. */
 const KEEP_FREE_SPANS = 1024;
-/** Spans that must have been in use for `renew` to be worth a garbage collection. */
+/** `renew` costs a garbage collection, so at least this many spans must have been in use. */
 const RENEWED_FROM_SPANS = 256;
 const DISCARDED_PER_LOCK = 64;
 /** See `mayOverdraw`. */
 const OVERDRAFT_SPANS = 128;
-/** If the system refuses a chunk, its size is halved, down to the usual size divided by this. */
+/**
+ * If the system refuses a chunk, the size is halved repeatedly, down to the usual size divided by
+ * this.
+ */
 const SMALLER_BY = 8;
 
 /** Kernels run in place only on a WebAssembly memory. */
@@ -60,7 +63,7 @@ type ChunkBuffer = SharedArrayBuffer | WasmMemory;
 
 export type ChunkMessage = {
   chunk: number;
-  /** H_CHUNK_VERSION once this was announced. */
+  /** The value of H_CHUNK_VERSION after this message was announced. */
   serial: number;
   buffer: ChunkBuffer | null;
   /** Checked mode: one bit per unit. */
@@ -92,7 +95,10 @@ export class ChunkPool {
   readonly u8: Uint8Array[] = [];
   readonly view: DataView[] = [];
   readonly bits: Int32Array[] = [];
-  /** This thread may take no spans. The rest is for other threads, or commands that free memory. */
+  /**
+   * This thread may take no spans: the remaining ones are for other threads, or for commands that
+   * free memory.
+   */
   isSealed = false;
   /** This thread may exceed the limit a little, for work that must go on in a full heap. */
   mayOverdraw = false;
@@ -167,7 +173,10 @@ export class ChunkPool {
     return p;
   }
 
-  /** A command's working memory may have taken the RAM that new spans would need. */
+  /**
+   * Claims the RAM for `spans` new spans, which a command's working memory may have taken. Returns
+   * false if it is not available.
+   */
   claims(spans: number): boolean {
     if (this.control[H_SPANS_LIMIT] === 0 || this.mayOverdraw || !this.isAllowed(spans))
       return true;
@@ -217,8 +226,8 @@ export class ChunkPool {
   }
 
   /**
-   * True if any shards can now allocate `bytes`, in blocks of any size. Creates chunks if needed,
-   * so that an allocation under a shard's lock rarely has to.
+   * True if the shards can now allocate a total of `bytes`, in blocks of any size. Creates chunks
+   * if needed, so that an allocation under a shard's lock rarely has to.
    */
   reserve(bytes: number): boolean {
     const spans = Math.ceil(bytes / SPAN_BYTES);
@@ -367,7 +376,8 @@ export class ChunkPool {
   renew(spans: number, vacate: () => void, restore: () => void): void {
     this.lock();
     this.sync();
-    // In another order the same blocks may take more spans.
+    // Allow for more spans, since the same blocks may take more room when allocated in another
+    // order.
     const buffer =
       this.isRenewable(spans) && this.isAllowed(spans + 1) ? this.makeChunk(2 * spans + 1) : null;
     if (buffer !== null) {
@@ -402,7 +412,8 @@ export class ChunkPool {
 
   /**
    * Allocates a chunk's buffer: larger than usual if the spans need it, and smaller if the system
-   * refuses. It shrinks by at most SMALLER_BY, which leaves the last addresses to V8's heaps.
+   * refuses. The size shrinks by at most a factor of SMALLER_BY, which leaves the remaining address
+   * space to V8's heaps.
    */
   private makeChunk(spans: number): ChunkBuffer | null {
     const control = this.control;

@@ -6,7 +6,7 @@
  * filled one per class. The largest classes have one block per slab.
  *
  * A slab of 3, 5, 6 or 7 pages leaves a part of its span to shorter slabs. If the data has too few
- * of those, the class switches to wide slabs, which consist of whole spans.
+ * shorter slabs, the class switches to wide slabs, which consist of whole spans.
  */
 import { PAGE_UNITS, PAGES_PER_SPAN } from "./layout.ts";
 
@@ -77,7 +77,7 @@ function widePages(units: number): number {
   return slab / PAGE_UNITS;
 }
 
-/** Pages of the blocks just over a span that share spans in groups: 80 KiB to 224 KiB. */
+/** The sizes, in pages, of the large blocks that share spans in groups: 80 KiB to 224 KiB. */
 export const GROUPED_PAGES: readonly number[] = [10, 12, 14, 20, 28];
 
 /** The fewest blocks of this many pages that fill whole spans. */

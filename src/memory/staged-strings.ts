@@ -39,7 +39,7 @@ export class StagedStrings {
     return undefined;
   }
 
-  /** Gives up the bytes of a string outside of `start..end`. */
+  /** Releases the bytes of a string that lie outside `start..end`. */
   narrow(string: StagedString, start: number, end: number): void {
     Object.assign(string, { start, end });
     this.shrink(string.block, end - (string.block & UNIT_MASK) * UNIT_BYTES);
@@ -61,7 +61,9 @@ export class StagedStrings {
     return block;
   }
 
-  /** Like `take`, but the block counts toward the heap's balance, like one of `Heap.alloc`. */
+  /**
+   * Like `take`, but the block counts toward the heap's balance, like a block from `Heap.alloc`.
+   */
   takeCounted(text: ByteRange, at: number, bytes: number): number {
     const { heap } = this;
     const block = this.take(text, at, bytes);

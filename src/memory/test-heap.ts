@@ -1,6 +1,6 @@
 /**
- * What the tests of the heap run on: a control buffer without a server, and hosts of threads that
- * share it within one thread of Node.
+ * Fixtures for the heap's tests: a control buffer without a server, and hosts for simulated threads
+ * that share the buffer within one real thread.
  */
 import { assert } from "../base/assert.ts";
 import { CHUNKS_MAX } from "../limits.ts";
@@ -22,7 +22,7 @@ import type { ChunkMessage, PoolHost } from "./pool.ts";
 
 export const MIB: number = 1024 * 1024;
 
-/** A heap that refuses an allocation where it is told to. */
+/** A heap that can be told to refuse allocations. */
 export class RefusingHeap extends Heap {
   /** Every allocation whose number is a multiple of this is refused; 0: none. */
   refuseEvery = 0;
@@ -54,7 +54,7 @@ export function newControl(shards: number, chunkBytes: number): Int32Array {
   return words;
 }
 
-/** Hosts of threads that share a heap; what one publishes the others receive. */
+/** Hosts for threads that share a heap. Each host receives the messages that the others publish. */
 export function poolHosts(count: number, makeBuffer?: PoolHost["makeBuffer"]): PoolHost[] {
   const queues: ChunkMessage[][] = Array.from({ length: count }, () => []);
   return queues.map((queue, thread) => ({

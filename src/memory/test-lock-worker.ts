@@ -1,9 +1,10 @@
 /**
  * One thread of lock.test.ts: adds to plain counters inside critical sections, on two locks in
- * random order, and counts how often it parked and whom its releases told it to wake.
+ * random order, and counts how often it parked and which threads its releases told it to wake.
  *
- * The control words are: the lock lines, then from `COUNTERS_AT` per lock the counter, and from
- * `WOKEN_AT` per lock and thread how often a release returned the thread's parked bit.
+ * The control words hold the lock lines, then a counter for each lock at `COUNTERS_AT`. At
+ * `WOKEN_AT`, a word for each lock and thread counts how often a release returned the thread's
+ * parked bit.
  */
 
 // biome-ignore lint/plugin: only a test starts this thread, and the data comes from it.
@@ -20,7 +21,7 @@ export const COUNTERS_AT: number = LOCKS * LOCK_LINE_WORDS;
 /** Times a thread parked, per lock and thread; only the thread itself writes its word. */
 export const PARKS_AT: number = COUNTERS_AT + LOCKS * LOCK_LINE_WORDS;
 export const WOKEN_AT: number = PARKS_AT + LOCKS * THREADS;
-/** Sections in which the owner's word named another thread. */
+/** The number of critical sections in which the owner word named another thread. */
 export const INTRUSIONS_AT: number = WOKEN_AT + LOCKS * THREADS;
 /** Threads that are ready to begin; all begin together. */
 const READY_AT: number = INTRUSIONS_AT + 1;
@@ -34,7 +35,7 @@ export type WorkerTask = {
   increments: number;
   /** Longest spin inside a section, in turns of a loop. */
   spinMax: number;
-  /** Marks the lock as held without a look at whether it is. */
+  /** Marks the lock as held without checking whether it is free. */
   broken: boolean;
 };
 
@@ -65,7 +66,9 @@ function wake(words: Int32Array, lock: number, mask: number): void {
   }
 }
 
-/** Parks behind a lock if the last time has been answered. Only this thread sets its bit. */
+/**
+ * Parks behind a lock, unless the previous park is still unanswered. Only this thread sets its bit.
+ */
 function parkOnce(words: Int32Array, lock: number, thread: number): void {
   const at = lock * THREADS + thread;
   const parks = Atomics.load(words, PARKS_AT + at);
@@ -95,5 +98,5 @@ function run(task: WorkerTask): void {
   }
 }
 
-// The test reads the layout above from this module on its own thread, which has no task.
+// The test imports the layout above on its own thread, which has no task.
 if (workerData !== null) run(workerData as WorkerTask);

@@ -1,13 +1,15 @@
 /**
  * Counts a thread's work under locks: bytes copied, table entries moved, elements visited. The
- * maxima under one lock prove the bounds of 64 KiB, 512 and 4,096. Commands whose documented cost
- * grows with their input are exempt.
+ * maxima under one lock show that the work stays within 64 KiB, 512 entries and 4,096 elements.
+ * Commands whose documented cost grows with their input are exempt.
  *
  * The code that does the work counts it, except for a few short copies. The code that releases the
  * locks calls `settle`.
  */
 
-/** The most entries moved under one lock, and by the removal of one key. */
+/**
+ * The most table entries that may move under one lock, and the most that removing one key can move.
+ */
 const MOVED_MAX = 512;
 const REMOVAL_MOVED_MAX = 409;
 
