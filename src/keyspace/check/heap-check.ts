@@ -16,7 +16,7 @@ import { checkDatabase, checkGarbage, checkHidden, checkRemoved } from "./tables
 export function checkHeap(databases: readonly Database[]): string[] {
   const { store } = databases[0]!;
   const check = newHeapCheck(store.heap);
-  // The list has a lock that comes before the pool's.
+  // Read the garbage list first, since its lock is ordered before the pool's.
   const garbage: number[] = store.kept.tables.retainedBlocks();
   eachGarbage(store, (pointer) => garbage.push(pointer));
   store.heap.pool.frozen(() => {

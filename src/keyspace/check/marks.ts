@@ -18,7 +18,7 @@ import {
 } from "../../memory/layout.ts";
 import { CLASS_COUNT, CLASS_UNITS } from "../../memory/size-classes.ts";
 
-/** More lines than this help nobody. */
+/** The most problems that are listed. Further ones are only counted. */
 const LINES_MAX = 100;
 
 export class Findings {
@@ -40,7 +40,7 @@ export class Marks {
     this.#chunks = heap.u8.map(() => null);
   }
 
-  /** False if it was marked before. */
+  /** Returns false if the block was already marked. */
   mark(p: number): boolean {
     const chunk = p >>> CHUNK_SHIFT;
     const unit = p & UNIT_MASK;
@@ -112,8 +112,9 @@ export function unitsAt(heap: Heap, p: number): number {
 }
 
 /**
- * Says that `what` points to the block at `p`. Returns the block's units; 0 if it is none or was
- * reached before, so that the caller does not follow it.
+ * Records that `what` points to the block at `p`. Returns the block's units, or 0 if no block
+ * starts there or the block was reached before. The caller must not follow the pointer in that
+ * case.
  */
 export function reach(check: HeapCheck, p: number, what: string): number {
   const units = p === 0 ? 0 : unitsAt(check.heap, p);

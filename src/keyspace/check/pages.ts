@@ -79,7 +79,7 @@ type Totals = {
   slabsWithRoom: Set<number>;
 };
 
-/** Views of the page that a pointer to a page names. */
+/** The view of the chunk that contains a page. */
 function viewOf(check: HeapCheck, page: number): Int32Array {
   return check.heap.i32[page >>> PAGE_CHUNK_SHIFT]!;
 }
@@ -93,7 +93,7 @@ function longestRun(mask: number): number {
   return longest;
 }
 
-/** All shards are locked and no spans change hands. */
+/** All shards must be locked, and the pool must be frozen. */
 export function checkPages(check: HeapCheck): void {
   const { control } = check.heap;
   // The side shard is the last one.
@@ -229,7 +229,7 @@ function checkLarge(check: HeapCheck, page: number, group: number, totals: Total
   return m[pageRow(page) + P_USED]!;
 }
 
-/** Returns the spans of the group that has this second page. */
+/** Returns the number of spans in the group whose second page is `group`. */
 function checkGroup(check: HeapCheck, group: number, cls: number, totals: Totals): number {
   const m = viewOf(check, group);
   const pages = GROUPED_PAGES[cls] ?? PAGES_PER_SPAN;
@@ -255,8 +255,8 @@ function checkGroupLists(check: HeapCheck, totals: Totals): void {
 }
 
 /**
- * A large block without a pointer to it is sound if an incoming request owns it, or an outgoing
- * reply has pinned it, or a snapshot holds it.
+ * A large block that nothing points to is valid if an incoming request owns it, an outgoing reply
+ * has pinned it, or a snapshot holds it.
  */
 function checkLoose(check: HeapCheck, p: number): void {
   const m = check.heap.i32[p >>> CHUNK_SHIFT]!;

@@ -19,14 +19,17 @@ import type { ShardLocks } from "../flush.ts";
 import type { Store } from "../store.ts";
 import { ShardCompaction } from "./compaction.ts";
 
-/** Why to compact, in rising order of effort. Only the background is limited to some shards. */
+/**
+ * The reasons to compact, in rising order of effort. Only BACKGROUND is limited to this thread's
+ * shards.
+ */
 export const BACKGROUND = 0;
 export const BEFORE_EVICTION = 1;
 export const BEFORE_REFUSAL = 2;
 
 /**
  * By reason: a pass starts once the gaps have grown by both `bytes` and this share of the data. A
- * span is sparse from `spanGaps` on.
+ * span counts as sparse if its gaps reach `spanGaps` bytes.
  */
 const THRESHOLDS = [
   { bytes: 8 << 20, share: 1 / 16, spanGaps: SPAN_BYTES / 5 },
@@ -47,7 +50,7 @@ type Pass = {
   /** The gaps in those spans. */
   sparseBytes: number;
   readonly closable: ClosableGaps;
-  /** The search for them goes on here. */
+  /** Where the search for sparse spans continues. */
   chunk: number;
   span: number;
   /** The shards that are left, and the walk of the last one. */

@@ -1,4 +1,4 @@
-/** The walks over a large value with which its type takes part in compaction. */
+/** The walks with which value types move the blocks of a large value during compaction. */
 
 import { assert } from "../../base/assert.ts";
 import { ALL_MOVED, type BlockMover } from "../../memory/block-mover.ts";

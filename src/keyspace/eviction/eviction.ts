@@ -2,13 +2,13 @@
  * Eviction: removes the keys that `maxmemory-policy` chooses.
  *
  * As in Redis, a few keys are drawn at random and merged into a pool of the sixteen best
- * candidates, whose best is evicted. Every key of every database has the same chance. Each thread
- * has its own pool.
+ * candidates. The best candidate is evicted. Every key of every database has the same chance. Each
+ * thread has its own pool.
  *
- * A step locks one shard, and never waits for the lock. It draws keys of that shard for a few
- * evictions, and evicts the best candidates while they are in that shard. Each is looked up again
- * first, and dropped if it is gone or has been used since. Nothing is allocated. An expired key
- * that is drawn counts as expired, not as evicted.
+ * A step locks one shard, and never waits for the lock. The step draws enough keys from that shard
+ * for a few evictions, and evicts the best candidates for as long as they are in that shard. Each
+ * candidate is looked up again first, and dropped if it is gone or has been used since. Nothing is
+ * allocated. An expired key that is drawn counts as expired, not as evicted.
  */
 
 import { FLAG_EXPIRY } from "../../structures/record.ts";
@@ -22,21 +22,24 @@ import { KeyWeights } from "./weights.ts";
 
 /** Outcomes of `removeSome`. */
 export const REMOVED = 1;
-/** There is no key that the policy allows to evict. */
+/** The policy allows none of the remaining keys to be evicted. */
 export const NOTHING_LEFT = 2;
 /** The locks were busy, or the drawn keys were gone: try again later. */
 export const NOT_NOW = 3;
 
 /** The most rounds of draws in one call of `removeSome`. */
 const TRIES = 16;
-/** After this many keys of other writers in a row, nothing counts as evictable. */
+/**
+ * After drawing this many keys in a row that other servers write, eviction reports that nothing is
+ * left.
+ */
 const FOREIGN_KEYS_MAX = 4096;
 /**
- * One draw serves this many evictions, since nearby keys cost little more. The best of them all are
- * evicted, so the choice is no worse.
+ * One draw serves this many evictions, since nearby keys cost little more. The best keys of the
+ * whole draw are evicted, so the choice is no worse.
  */
 const EVICTIONS_PER_DRAW = 4;
-/** Most keys that one call of `removeSome` removes, those that expire included. */
+/** The most keys that one call of `removeSome` removes, including expired keys. */
 export const REMOVALS_MAX = 16;
 /** The stride through the drawn keys, so that neighbors are seldom evicted together. */
 const STEP = 7;
@@ -72,10 +75,10 @@ export class Eviction {
   private readonly drawn: EvictionSamples;
   private readonly pool: EvictionPool = new EvictionPool();
   private wantedBytes = 0;
-  /** Keys of other writers that were drawn for this removal. */
+  /** The number of keys drawn for this removal that other servers write. */
   private foreignKeys = 0;
   private samplesLeft = 0;
-  /** Evictions for which keys were drawn already. */
+  /** The number of evictions that the keys already drawn can serve. */
   private evictionsDrawn = 0;
   private readonly drawAndEvict: () => void;
   private readonly evictCandidates: () => void;
@@ -130,7 +133,10 @@ export class Eviction {
     return this.removed > 0 ? REMOVED : NOT_NOW;
   }
 
-  /** Only a key's writer evicts it. A thread with stale settings may not know who that is. */
+  /**
+   * Only the server that writes a key may evict it. A thread with stale settings may not know which
+   * server that is.
+   */
   private passesOver(db: Database, p: number, slot: number): boolean {
     if (!db.isForeign(p, slot)) return this.store.hasStaleSettings;
     this.foreignKeys++;
@@ -140,7 +146,7 @@ export class Eviction {
   /** Draws enough keys for one more eviction. False if there are none. */
   private drawCandidates(): boolean {
     if (this.evictionsDrawn > 0 && this.pool.length > 0) return true;
-    // Even without a lock, the pool may have a candidate.
+    // Even if no lock is available, the pool may hold a candidate.
     this.evictionsDrawn = 1;
     return this.drawSamples(this.samples * EVICTIONS_PER_DRAW);
   }
@@ -258,7 +264,7 @@ export class Eviction {
     return this.freedBytes < this.wantedBytes && this.store.heap.work.mayRemove;
   }
 
-  /** Evicts the best candidates as long as they are of the shard that is locked. */
+  /** Evicts the best candidates for as long as they belong to the locked shard. */
   private evictLocked(): void {
     const { pool, store } = this;
     while (this.evictionsDrawn > 0 && this.candidate >= 0 && this.goesOn()) {
@@ -279,7 +285,7 @@ export class Eviction {
     const root = db.tables.rootOf(slot);
     const place = pool.places[entry]!;
     if (!this.store.table.findPlaced(root, hash, segment, place, p)) return;
-    // Its block may have gone to another key since.
+    // The record may have been used, or its block reused for another key, since it was drawn.
     if (this.stateOf(db, p) !== pool.states[entry]!) return;
     if (this.policy.isVolatile && db.expiryOf(p) === 0) return;
     if (this.passesOver(db, p, slot) || this.store.kept.postpones(db.index, slot, p)) return;
@@ -298,7 +304,7 @@ export class Eviction {
       const root = db.tables.rootOf(slot);
       const hash = this.hashOf(db, slot, p);
       const segment = found.segments[n]!;
-      // It may have been drawn twice.
+      // The key may have been drawn twice.
       if (!store.table.findPlaced(root, hash, segment, found.places[n]!, p)) continue;
       if (this.passesOver(db, p, slot) || store.kept.postpones(db.index, slot, p)) continue;
       const expiry = db.expiryOf(p);

@@ -1,9 +1,9 @@
 /**
  * A thread's best candidates for eviction: up to POOL_SIZE, with the best last.
  *
- * Commands run while a candidate is here, so it is only a hint: a record's place and access value.
- * The record must be found again before it is read. Of equal scores the later one wins, since it is
- * still in the cache.
+ * Commands run while a candidate is in the pool, so a candidate is only a hint: a record's place
+ * and access value. The record must be found again before it is read. Among equal scores the later
+ * candidate wins, since it is still in the cache.
  */
 
 export const POOL_SIZE = 16;
@@ -18,7 +18,10 @@ export class EvictionPool {
   // By entry.
   /** A higher score is evicted sooner. */
   readonly scores: Float64Array = new Float64Array(POOL_SIZE);
-  /** The basis of the score. If the record's differs now, it has been used since. */
+  /**
+   * The value that the score is based on. If the record's value differs now, the record has been
+   * used since.
+   */
   readonly states: Float64Array = new Float64Array(POOL_SIZE);
   readonly records: Int32Array = new Int32Array(POOL_SIZE);
   /** Where the record was: database, slot, segment and place. */

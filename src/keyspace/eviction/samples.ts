@@ -2,8 +2,8 @@
  * Keys of one shard that are drawn for eviction: their places, and the first words of their
  * records.
  *
- * Reading them is bound by cache misses. So each field is read for all keys in a short loop of its
- * own, where the misses overlap.
+ * Cache misses dominate the cost of reading the keys. So each field is read for all keys in a short
+ * loop of its own, where the misses overlap.
  */
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import {
@@ -40,7 +40,7 @@ export class EvictionSamples {
   private readonly weights: KeyWeights;
   private readonly below: (n: number) => number;
   private isExpiring = false;
-  /** Keys of the slots that are looked at. */
+  /** The key counts of the slots that are being examined. */
   private readonly counts: Int32Array = new Int32Array(SLOTS_AT_ONCE);
 
   constructor(store: Store, weights: KeyWeights, below: (n: number) => number) {
@@ -63,9 +63,10 @@ export class EvictionSamples {
   }
 
   /**
-   * Draws up to `limit` neighboring keys, starting at a slot. Keys of one segment are cheaper to
-   * read and as good a sample, unless they share a tag and are used together. So only some keys of
-   * a slot are taken. Returns how many were due here.
+   * Draws up to `limit` neighboring keys, starting at a slot. Keys from one segment are cheaper to
+   * read, and make an equally good sample unless they share a hash tag and are used together. So
+   * only some keys of each slot are taken. Returns the number of keys that it aimed to draw from
+   * this shard.
    */
   drawRun(db: Database, limit: number): number {
     const { store, weights, found, slots, counts } = this;

@@ -41,7 +41,7 @@ export class ExpirySweep {
   get isDone(): boolean {
     if (this.shardsLeft !== 0) return false;
     const left = this.nextRoundMs - this.store.clock.unixMs;
-    // A clock that was set back makes no pause longer.
+    // A clock that was set back must not lengthen the pause.
     return left > 0 && left <= this.pauseMs;
   }
 
@@ -64,8 +64,8 @@ export class ExpirySweep {
   }
 
   /**
-   * A whole round at once, however recent the last one is. True if it has removed anything. Rounds
-   * that find nothing take at most a fifth of the time.
+   * Runs a whole round at once, however recent the last round is. Returns true if it removed
+   * anything. Rounds that find nothing take at most a fifth of the time.
    */
   force(): boolean {
     const { store } = this;

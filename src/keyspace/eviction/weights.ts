@@ -20,7 +20,7 @@ export class KeyWeights {
   /** The choice of `draw`. */
   database = 0;
   shard = 0;
-  /** Keys of that shard, about, once `drawSlot` was called. */
+  /** The approximate number of keys in that shard. Valid after `drawSlot`. */
   keysOfShard = 0;
   private readonly store: Store;
   private readonly below: (n: number) => number;
@@ -89,8 +89,8 @@ export class KeyWeights {
   }
 
   /**
-   * A slot of the chosen shard, which is locked; -1 if that has no keys any more. If the slot turns
-   * out to be empty, call `forgetSlots`.
+   * Draws a slot of the chosen shard, which must be locked. Returns -1 if the shard has become
+   * empty. If the slot turns out to be empty, call `forgetSlots`.
    */
   drawSlot(): number {
     const { store } = this;
@@ -125,7 +125,7 @@ export class KeyWeights {
     this.slotDraws[at] = Math.max(SLOT_DRAWS_MIN, Math.min(4 * slots, total >>> 2));
   }
 
-  /** Keys of a slot that count. Its shard is locked. */
+  /** The number of keys in a slot that are eligible. The slot's shard must be locked. */
   countOf(db: Database, slot: number): number {
     const { table } = this.store;
     const root = db.tables.rootOf(slot);

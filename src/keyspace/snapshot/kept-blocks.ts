@@ -1,6 +1,6 @@
 /**
- * The RDB bytes of an old value, as a list of blocks of at most a span. So they fit into a
- * fragmented heap, and are copied and freed in steps. A block is one of:
+ * The RDB bytes of an old value, as a list of blocks of at most a span. Such blocks fit into a
+ * fragmented heap, and can be copied and freed in steps. A block is one of:
  *
  *   i32 next block | i32 length | bytes
  *   i32 next block | i32 negated length | i32 position of the bytes in the spill file

@@ -1,13 +1,13 @@
 /**
- * A Bloom filter for each shard, of the keys that are kept for the snapshot. The walk asks about
- * every key, and a lookup in their table costs far more.
+ * A Bloom filter for each shard, of the keys that are kept for the snapshot. The walk checks every
+ * key, and a lookup in the table of kept keys costs far more than the filter.
  */
 import { KEPT_FILTER_WORDS, keptFilterAt } from "../../memory/layout.ts";
 
 const MULTIPLIER: number = 0x9e3779b1 | 0;
 const SHIFT: number = Math.clz32(32 * KEPT_FILTER_WORDS - 1);
 
-/** Keys that collide only cost that lookup, so the hash needs no secret. */
+/** A collision costs only a table lookup, so the hash needs no secret. */
 function bitOf(view: DataView, start: number, end: number): number {
   let hash = 0;
   let at = start;

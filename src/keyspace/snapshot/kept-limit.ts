@@ -33,7 +33,7 @@ export function keptHeapLimit(control: Int32Array): number {
   return free < FREE_UNITS_MIN ? -1 : (free + keptUnits(control)) / FREE_SHARE;
 }
 
-/** Whether copies that could not wait have taken half of the free memory. */
+/** Whether the copies made by writes that could not wait have taken half of the free memory. */
 export function shouldSpill(control: Int32Array): boolean {
   return keptUnits(control) > 2 * keptHeapLimit(control);
 }

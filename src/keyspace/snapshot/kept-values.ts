@@ -16,8 +16,8 @@
  *
  * A write that would take the blocks beyond their limit (kept-limit.ts) waits instead, and the
  * snapshot writes its large value next. Eviction and the expiry of large values are postponed in
- * the same way. A write that cannot wait, such as a script's to an undeclared key, exceeds the
- * limit. In a container, its copy goes to a file before it can fill the heap (spill-file.ts).
+ * the same way. A write that cannot wait, such as a script's write to an undeclared key, exceeds
+ * the limit. In a container, its copy goes to a file before it can fill the heap (spill-file.ts).
  *
  * Everything runs under the lock of the key's shard.
  */
@@ -76,7 +76,7 @@ const ROW_BYTES = 16;
 const CURSOR_AT = 4;
 const NEXT_AT = 12;
 const DATABASE_BYTES = 2;
-/** A writer waits for the snapshot to write a larger block, rather than copy it. */
+/** A writer does not copy a block larger than this, but waits for the snapshot to write it. */
 const COPIED_UNITS_MAX: number = 1 << 17;
 
 export class KeptValues implements Keeping {
@@ -90,7 +90,9 @@ export class KeptValues implements Keeping {
   spillFile: SpillFile | null = null;
   private readonly store: StoreContext;
   private readonly control: Int32Array;
-  /** Units that the keys which have passed `mustWait` will take, once their request runs. */
+  /**
+   * The units that will be kept for the keys that have passed `mustWait`, once their request runs.
+   */
   private expectedUnits = 0;
   private writer: RdbWriter | null = null;
   private name: Uint8Array = new Uint8Array(256);
@@ -251,7 +253,10 @@ export class KeptValues implements Keeping {
     key.end = args.end[i]!;
   }
 
-  /** NOT_NEEDED unless the snapshot needs the live value of `key`; else its row, or 0. */
+  /**
+   * Returns NOT_NEEDED unless the snapshot needs the live value of `key`. Otherwise returns the
+   * key's row, or 0 if it has none.
+   */
   private unsavedRow(database: number, slot: number, hash: number): number {
     if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return NOT_NEEDED;
     const origin = this.tables.originOf(database);
@@ -288,7 +293,8 @@ export class KeptValues implements Keeping {
     const { budget, heap } = this.store;
     this.writer ??= Object.assign(new RdbWriter(), { isCompressing: false, budget });
     const { writer } = this;
-    // A snapshot stops holding writes when its disk hangs, and they must not block there either.
+    // When its disk hangs, a snapshot stops holding writes. Those writes must not block on the
+    // spill file either.
     const spillFile = isHeldForSnapshot(this.store) ? this.spillFile : null;
     const blocks = new KeptBlocks(heap, budget, shard, spillFile);
     const flush = (): void => {
@@ -325,7 +331,7 @@ export class KeptValues implements Keeping {
     return row;
   }
 
-  /** Marks the running snapshot as failed. Its thread sees that at its next step. */
+  /** Marks the running snapshot as failed. The snapshot's thread notices at its next step. */
   abandon(why: number): void {
     Atomics.compareExchange(this.control, H_SNAPSHOT, SNAPSHOT_RUNS, why);
   }

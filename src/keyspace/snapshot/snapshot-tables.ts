@@ -3,7 +3,8 @@
  *
  * The snapshot numbers databases as they were when it began; SWAPDB only changes the mapping to the
  * current numbers. A flush moves the tables into a block of roots that the snapshot owns, one block
- * per database, and these become garbage when it ends. `maxmemory` does not count them meanwhile.
+ * per database, and the tables become garbage when the snapshot ends. `maxmemory` does not count
+ * them meanwhile.
  */
 import {
   CHUNK_SHIFT,
@@ -105,7 +106,10 @@ export class SnapshotTables {
       .filter((block) => block !== 0);
   }
 
-  /** The snapshot needs no shard any more. One shard is locked, so no flush is running. */
+  /**
+   * Call when the snapshot needs no more shards. One shard must be locked, so that no flush is
+   * running.
+   */
   end(discard: (block: number, keys: number) => void): void {
     const { control, heap } = this.store;
     for (const block of this.retainedBlocks()) {

@@ -1,6 +1,7 @@
 /**
  * A temporary file for the old values that a snapshot needs and the heap has no room for. The first
- * writer that needs it creates it, all threads append to it, and the snapshot's end closes it.
+ * writer that needs the file creates it, all threads append to it, and it is closed when the
+ * snapshot ends.
  */
 import type { ScratchFiles } from "../../env/files/scratch-file.ts";
 import { UNIT_BYTES } from "../../limits.ts";
@@ -41,7 +42,7 @@ export class SpillFile {
     return this.files.read(Atomics.load(this.control, H_SPILL_FILE), into, position * UNIT_BYTES);
   }
 
-  /** No shard keeps old values any more. */
+  /** Call once no shard keeps old values. */
   close(): void {
     const file = Atomics.exchange(this.control, H_SPILL_FILE, 0);
     Atomics.store(this.control, H_SPILL_UNITS, 0);

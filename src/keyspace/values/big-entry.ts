@@ -1,7 +1,8 @@
 /**
  * An entry longer than 64 KiB points to a block of its own (see structures/entry.ts). The request
- * owns the block until `takeArgument`, then the entry does, and a value from `linkEntry` until
- * `unlinkBlock`. Those two update `heap.balance`, which does not count such blocks by itself.
+ * owns the block until `takeArgument`, and the entry owns it afterwards. From `linkEntry` until
+ * `unlinkBlock`, a value owns it. These last two functions update `heap.balance`, which does not
+ * count such blocks by itself.
  */
 import type { Args } from "../../base/args.ts";
 import { assert } from "../../base/assert.ts";
@@ -125,8 +126,8 @@ export function unlinkBlock(heap: Heap, block: number): void {
 }
 
 /**
- * Gives up the entry at `at`, whose block another value has taken over. An integer of the same
- * length fills its place until it is removed.
+ * Releases the entry at `at`, whose block another value has taken over. An integer entry of the
+ * same length fills its place until the entry is removed.
  */
 export function passEntry(heap: Heap, u8: Uint8Array, at: number): void {
   const block = referencePointer(u8, at);
@@ -136,8 +137,8 @@ export function passEntry(heap: Heap, u8: Uint8Array, at: number): void {
 }
 
 /**
- * The entry at `at` was copied from another value: copies its block too, and links it. False when
- * memory runs out.
+ * Copies and links the block of the entry at `at`, which was itself copied from another value.
+ * Returns false when memory runs out.
  */
 export function copyReference(heap: Heap, u8: Uint8Array, at: number): boolean {
   if (!isReference(u8, at)) return true;

@@ -67,7 +67,7 @@ export class BlockCopy {
     return this.total >= filledTo && bigCapacity(this.heap, this.to) >= total;
   }
 
-  /** The copy that `fits`. This object owns it until `take`. */
+  /** The copy that `fits` has confirmed. This object owns it until `take`. */
   get block(): number {
     return this.to;
   }
@@ -105,7 +105,7 @@ export class BlockCopy {
     return true;
   }
 
-  /** The least size of the copy that was wanted. */
+  /** The minimum size of the requested copy. */
   get wantedBytes(): number {
     return this.total;
   }
@@ -141,7 +141,7 @@ export class BlockCopy {
     if (total > length) target.fill(0, start + length, start + total);
   }
 
-  /** The command that wanted a copy has been run. */
+  /** Call after the command that requested a copy has run. */
   finish(): void {
     this.drop();
     this.vain = 0;

@@ -1,7 +1,7 @@
 /**
  * The blocks of big strings. The first word counts pins: replies and journal entries that are still
- * being written after the lock was released. Removing the block from its record marks it as an
- * orphan, and the thread that then finds no pins frees it.
+ * being written after the lock was released. Removing the block from its record marks the block as
+ * an orphan, and the thread that then finds no pins frees the block.
  */
 import { SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
@@ -9,11 +9,13 @@ import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { BIG_HEADER_BYTES } from "../../structures/record.ts";
 
 /**
- * The word after the pins: the thread that owns the block while no record does, else 0. Checks use
- * it, and so does the cleanup after that thread ends.
+ * The word after the pins: the thread that owns the block while no record does, else 0. The heap
+ * check uses this word, and so does the cleanup after that thread ends.
  */
 export const BIG_BLOCK_LOOSE = 1;
-/** The upper half of that word, above the thread. No pointer or count has this value. */
+/**
+ * The upper half of the BIG_BLOCK_LOOSE word, above the thread. No pointer or count has this value.
+ */
 const LOOSE = 0x4c5b0000;
 
 /** One unit more than a span: smaller blocks come from a shard's own pages. */
@@ -81,7 +83,7 @@ export function isPinned(heap: Heap, block: number): boolean {
   return (Atomics.load(m, (block & UNIT_MASK) << 1) & BIG_BLOCK_PINS) !== 0;
 }
 
-/** True if no record has the block any more; it is alive as long as it is pinned. */
+/** True if no record owns the block any more. The block stays alive for as long as it is pinned. */
 export function isOrphan(heap: Heap, block: number): boolean {
   const m = heap.i32[block >>> CHUNK_SHIFT]!;
   return (Atomics.load(m, (block & UNIT_MASK) << 1) & BIG_BLOCK_ORPHAN) !== 0;
@@ -110,8 +112,9 @@ export function unpinAllOf(heap: Heap, pinned: Int32Array): void {
 }
 
 /**
- * V8 terminates a thread where it loops or enters a function, and those of Atomics count. So only
- * plain stores follow the subtraction, until the note is gone and an orphan is marked as loose.
+ * V8 can terminate a thread at any loop or function entry, including the functions of Atomics. So
+ * only plain stores follow the subtraction, until the pin's note is cleared and an orphan is marked
+ * as loose.
  */
 function unpinNoted(heap: Heap, block: number, pinned: Int32Array | null, note: number): void {
   const m = heap.i32[block >>> CHUNK_SHIFT]!;

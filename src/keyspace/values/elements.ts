@@ -61,8 +61,9 @@ export function removeElement(store: StoreContext, shard: number, head: number, 
 }
 
 /**
- * Frees up to `limit` elements of a removed value, calling `release` before each, and the table
- * after the last. Returns how many, which is fewer than `limit` once it is done.
+ * Frees up to `limit` elements of a removed value, and calls `release` before each. Frees the table
+ * after the last element. Returns the number of elements freed, which is below `limit` once the
+ * value is done.
  */
 export function freeElements(
   store: StoreContext,
@@ -81,7 +82,10 @@ export function freeElements(
   return done;
 }
 
-/** For checks: `visit` gets the blocks of the table and its elements, and `within` the latter. */
+/**
+ * For checks: calls `visit` with the blocks of the table and its elements, and `within` with the
+ * elements alone.
+ */
 export function eachElementBlock(
   store: StoreContext,
   head: number,

@@ -7,7 +7,7 @@ import type { RdbReader } from "../../rdb/reader.ts";
 
 /** The value is whole. */
 export const LOADED = 0;
-/** The reader has no more bytes: call again with those from `next` on. */
+/** The reader has run out of bytes: call again with the bytes from `next` onward. */
 export const LOAD_MORE = 1;
 /** The bytes are not a valid value. */
 export const LOAD_BAD = 2;
@@ -22,7 +22,7 @@ export function loadFailure(from: RdbReader): number {
 }
 
 export class LoadedValue {
-  /** After `LOAD_ABOVE_LIMIT`: "64 MiB for a JSON document". */
+  /** After `LOAD_ABOVE_LIMIT`, names the limit, such as "64 MiB for a JSON document". */
   limit = "";
   /** Kind of the record; 0 before the first step. */
   kind = 0;
@@ -36,7 +36,7 @@ export class LoadedValue {
   left = -1;
   /** The type's own state between steps; null at first. */
   own: unknown = null;
-  /** A number in front of the elements, which the type needs for each. */
+  /** A number that precedes the elements, and that the type needs for each of them. */
   base = 0;
   /** The reader's position up to which the input has been consumed. */
   next = 0;

@@ -1,7 +1,7 @@
 /**
  * Module types share two kinds of records: MODULE_SMALL has the bytes of a value, and MODULE_BIG a
- * block with them (see big-string.ts). The last byte is the tag. It names the type, and its lowest
- * bit is the type's own. Tags exist only in memory.
+ * block with them (see big-string.ts). The last byte is the tag. The tag names the type, and its
+ * lowest bit is free for the type to use. Tags exist only in memory.
  *
  * Files name a type by its id. A new type is a folder of `commands/`, and a line each in
  * `commands/all.ts`, `value-types.ts` and `modules.ts`.
@@ -56,7 +56,10 @@ export function blockBytes(heap: Heap, block: number, length: number): ViewedRan
   return { source: heap.u8[chunk]!, view: heap.view[chunk]!, start, end };
 }
 
-/** The type that reads the module value at the reader's place, or null. The reader stays there. */
+/**
+ * The type that can read the module value at the reader's position, or null. The reader does not
+ * advance.
+ */
 export function moduleTypeAt<Type extends KnownModule>(
   db: Records<Type>,
   from: RdbReader,

@@ -18,7 +18,10 @@ export type Thresholds = {
   setValue: number;
   zsetEntries: number;
   zsetValue: number;
-  /** As the directive: positive a number of elements, -1 to -5 a size of 4 to 64 KiB. */
+  /**
+   * As in the directive: a positive value is a number of elements, and -1 to -5 are sizes of 4 to
+   * 64 KiB.
+   */
   listSize: number;
   streamBytes: number;
   streamEntries: number;
