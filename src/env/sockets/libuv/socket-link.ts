@@ -279,9 +279,9 @@ export class SocketLink implements Link {
   }
 
   /**
-   * Closes at once if all input is read, and otherwise shuts down first, since closing would reset
-   * a connection with unread input. A shutdown is not used always, because it waits for the event
-   * loop, and meanwhile a client's pool may treat the connection as live.
+   * Closes at once if all input is read: a shutdown waits for the event loop, and meanwhile a pool
+   * may treat the connection as live. With unread input, shuts down first, since closing would
+   * reset the connection.
    */
   private finish(): void {
     if (this.state !== "open" || this.isShutDown) return;
