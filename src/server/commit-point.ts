@@ -8,7 +8,7 @@ export type CommitPoint = {
   isRead(place: number): boolean;
   /** With `min-sync-replicas`: the place after the last change of data. */
   readonly lastChange: number;
-  /** With `min-sync-replicas`: whether all changes of a slot are committed; with -1, of any. */
+  /** With `min-sync-replicas`: whether all changes of a slot are committed. -1 means all slots. */
   isSlotCommitted(slot: number): boolean;
   /**
    * The journal recently abandoned uncommitted writes, so `isCommitted` proves nothing. Check this

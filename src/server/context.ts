@@ -103,7 +103,9 @@ export class ThreadContext implements Server {
   stats: Stats;
   commandStats: CommandStats;
   replication: ReplicationView;
-  /** Belongs to the journal that this thread last wrote to; null if there has been none. */
+  /**
+   * The commit point of the journal that this thread last wrote to; null if there has been none.
+   */
   commitPoint: CommitPoint | null = null;
   /** The process is about to end, and its data must stay as it is. */
   isFrozen = false;
@@ -182,7 +184,8 @@ export class ThreadContext implements Server {
   }
 
   /**
-   * Selects the statistics rows of an owner's port, or with -1 this thread's rows for other ports.
+   * Selects the statistics rows of an owner's port. -1 selects this thread's rows for all other
+   * ports.
    */
   countFor(ownerPort: number): void {
     this.ownerPort = ownerPort;

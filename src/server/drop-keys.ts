@@ -18,7 +18,7 @@ export type DropHost = {
 };
 
 /**
- * Deletes the chosen keys, a few per lock, and logs the deletions. No such keys may be added
+ * Deletes the chosen keys, a few per lock, and logs the deletions. No matching keys may be added
  * meanwhile.
  */
 export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: () => void): void {

@@ -1,6 +1,7 @@
 /**
- * What a thread does differently in a server and in an embedded store. A server owns its threads,
- * and waits by returning to the event loop. For the store, see `embed/guest-hosting.ts`.
+ * The ways in which a thread's behavior differs between a server and an embedded store. A server
+ * owns its threads, and waits by returning to the event loop. For the store, see
+ * `embed/guest-hosting.ts`.
  */
 import type { PeersHost } from "../commands/core/hosts/generic.ts";
 import { secured } from "../config/tls.ts";
@@ -16,7 +17,7 @@ import { MigrateConnections } from "./migrate-connections.ts";
 export type CommitOptions = {
   /** False if this thread can be terminated, which closes its descriptors without a recall. */
   readonly mayLend: boolean;
-  /** Without a file or a quorum, replicas lag while they hold up commits: see `ReplicaLag`. */
+  /** Without a file or a quorum, replicas may lag rather than hold up commits: see `ReplicaLag`. */
   readonly mayPassReplicas: boolean;
   /** Other threads sync the file themselves, even on a slow disk. */
   readonly maySyncSlowly: boolean;
@@ -37,7 +38,7 @@ export type Hosting = {
   /** Logs a warning that must reach the user, who may have no log to read. */
   alert(context: ThreadContext, text: string): void;
   readonly commitOptions: CommitOptions;
-  /** Otherwise a save finishes under the locks, within its call, and waits for no replica. */
+  /** If false, a save finishes within its call, under the locks, and waits for no replica. */
   readonly savesInBackground: boolean;
   /** The program calls the store itself. Such calls are never parked, paused or killed. */
   readonly hasDirectCalls: boolean;

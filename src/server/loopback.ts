@@ -1,6 +1,7 @@
 /**
- * The link of a session whose client is its own thread. A node asks itself through one, so that its
- * own part of a query follows the same rules as the others' and needs no socket.
+ * The link of a session whose client is its own thread. A node sends requests to itself through
+ * such a link, so that its own part of a query follows the same rules as the other nodes' parts,
+ * and needs no socket.
  */
 import type { Link, LinkHandler } from "../env/env.ts";
 

@@ -40,7 +40,7 @@ export class MigrateConnections implements PeersHost {
       return;
     }
     known.ask(request, (answer, hasEnded) => {
-      // The other side may have closed it long ago.
+      // The other side may have closed the idle connection long ago.
       if (hasEnded && answer.lines.length === 0) this.#connect(request, place, done);
       else done(answer);
     });
@@ -118,7 +118,7 @@ class Connection implements LinkHandler {
     this.#timeoutMs = timeoutMs;
     this.#wait();
     const parts = [...first, ...commands];
-    // One write for many small keys, which the other side then reads and answers at once.
+    // Send many small keys in one write, so that the other side reads and answers them at once.
     const isShort = parts.reduce((sum, { length }) => sum + length, 0) <= JOINED_BYTES_MAX;
     for (const bytes of isShort ? [Buffer.concat(parts)] : parts)
       this.#link.write(bytes, 0, bytes.length);

@@ -1,10 +1,10 @@
 /**
  * A thread's connections to the nodes of its cluster, for `commands/core/all-primaries.ts`. They
- * open on first use and close when idle. A request gets a connection of its own while there are
- * few, so that a slow query delays no other; after that, requests are pipelined.
+ * open on first use and close when idle. While few connections are open, each request gets its own,
+ * so that a slow query delays no other; after that, requests are pipelined.
  *
- * A request fails when its connection closes, when the cluster gives up on the node, or after
- * `cluster-node-timeout` without a byte, but at least SILENCE_MS_MIN.
+ * A request fails when its connection closes, when the cluster gives up on the node, or when no
+ * byte arrives for `cluster-node-timeout` or SILENCE_MS_MIN, whichever is longer.
  */
 
 import { latin1 } from "../base/bytes.ts";
@@ -72,7 +72,7 @@ class NodeLink implements LinkHandler {
   private readonly closed: () => void;
   private phase: "opening" | "ready" | "closed" = "opening";
   private link: Pick<Link, "write" | "destroy"> | null = null;
-  /** The requests without an answer, oldest first, and those of them that are not sent yet. */
+  /** The callbacks of unanswered requests, oldest first, and the requests that are not sent yet. */
   private readonly waiting: Done[] = [];
   private readonly unsent: Uint8Array[] = [];
   /** Takes the next reply while the link logs in. */
@@ -138,7 +138,7 @@ class NodeLink implements LinkHandler {
       if (link === null) this.close("silent", isRefused ? "connection refused" : "no connection");
       if (link === null || this.phase === "closed") return null;
       this.link = link;
-      // An older release would ignore the question for its secret, so this comes first.
+      // Try to log in first, since an older release would ignore the request for its secret.
       this.logIn([], () => this.askSecret());
       return this;
     });
@@ -160,7 +160,7 @@ class NodeLink implements LinkHandler {
     });
   }
 
-  /** Only ZeroHop knows this command. With the extra argument it fails, and needs no login. */
+  /** Only ZeroHop knows this command. The extra argument makes it fail, so it needs no login. */
   private identify(): void {
     this.sendStep(["FT._DUMP", ""], ({ kind, text }) =>
       this.close(kind === "unsupported" ? kind : "old", text),

@@ -47,7 +47,7 @@ export type SharedReasons = {
   setJournal(ring: SharedArrayBuffer | null, thread: number): void;
   shareLoad(load: SharedLoad, thread: number): void;
   shareReplay(batch: SharedArrayBuffer): void;
-  /** This thread has changed a reason of its own gate. */
+  /** Call after this thread has changed a reason in its own gate. */
   updateSlowPath(): void;
   freeze(on: boolean): void;
   /** Broadcasts changes in replication state. */
@@ -70,7 +70,7 @@ export type PersistenceParts = Devices & {
   wake(thread: number): void;
   /** Lets sessions that wait for room in the journal try again. */
   resume(): void;
-  /** Says whether changes of this thread wait for room in the journal. */
+  /** Reports whether this thread has changes that wait for room in the journal. */
   setUnflushed?(isOn: boolean): void;
   /** Starts a side thread that runs a `MakeStoreReader` handler; null if that is not possible. */
   startReader<Work, Reply>(): SideThread<Work, Reply> | null;

@@ -11,22 +11,22 @@ export type Script = {
   /** The name used in messages: its SHA-1, or the function's name. */
   readonly name: string;
   readonly isFunction: boolean;
-  /** It is known to touch only its declared keys. */
+  /** The script is known to touch only its declared keys. */
   readonly isConfined?: boolean;
-  /** It also touches the keys that those have links to, if there are any. */
+  /** The script also touches any keys that its declared keys have links to. */
   readonly followsLinks?: boolean;
   /** Null for a script that declares no flags, and so runs under the legacy rules. */
   readonly flags: ReadonlySet<string> | null;
 };
 
-/** What a running script asks of the dispatcher. */
+/** The services that a running script needs from the dispatcher. */
 export type ScriptCaller = {
   /**
-   * Runs one command, leaving only its reply in `reply`. False if the script must end. It trusts
-   * `args.named` and `args.isPlaced`, and sets them for later calls with the same words.
+   * Runs one command, leaving only its reply in `reply`. False if the script must end. The call
+   * trusts `args.named` and `args.isPlaced`, and sets them for later calls with the same words.
    */
   call(args: Args, reply: Reply): boolean;
-  /** Whether the user may run a command; null if there is none of this name. */
+  /** Whether the user may run a command; null if no command has this name. */
   mayCall(args: Args): boolean | null;
   /** Called now and then. True if the script must end. */
   mustEnd(): boolean;
@@ -38,9 +38,9 @@ export type ScriptEngine = ScriptsHost & {
   readonly functions: FunctionsHost;
   /** The script for a call to EVAL, FCALL or a variant, or an error. */
   find(command: Command, args: Args, isHttp: boolean): Script | string;
-  /** The flags of what `find` would find; undefined if it would find nothing. */
+  /** The flags of the script that `find` would return; undefined if there is no such script. */
   flagsOf(command: Command, args: Args): Script["flags"] | undefined;
-  /** Runs what `find` has found, and writes its answer. */
+  /** Runs the script that `find` returned, and writes its reply. */
   run(script: Script, args: Args, caller: ScriptCaller, reply: Reply): void;
 };
 

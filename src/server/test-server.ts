@@ -37,7 +37,7 @@ export class TestLink extends TakingLink {
   /** The peer reads nothing, so all output stays pending. */
   isStuck = false;
   isPaused = false;
-  /** What `readNow` finds: bytes, then the end if the peer has closed. */
+  /** The input that `readNow` returns: these bytes, then the end if the peer has closed. */
   unread = "";
   hasPeerClosed = false;
   session: ClientSession | null = null;
@@ -115,7 +115,7 @@ export class TestClient {
     return this.link.sent;
   }
 
-  /** A request of words without blanks in them. */
+  /** Sends a request whose words are separated by spaces. */
   say(line: string): string {
     return this.call(...line.split(" "));
   }
@@ -218,7 +218,7 @@ export class TestServer {
     }
   }
 
-  /** A client of a thread; one of an owner's port goes to the owner's thread. */
+  /** Connects a client to a thread. A client of an owner's port goes to the owner's thread. */
   connect(where: { thread?: number; owner?: number } = {}): TestClient {
     const { owner = -1 } = where;
     const thread = owner < 0 ? (where.thread ?? 0) : owner % this.host.servers.length;

@@ -185,11 +185,15 @@ export class Admission {
     if (!session.isPausable || session.node < 0 || !command.hasKeys) return false;
     nested.findKeys(command, args);
     if (nested.keys.count === 0) return false;
-    // For a write only the redirect decides: the slot may change between two checks.
+    // For a write, always park and let the redirect check decide, since the slot may change between
+    // two checks.
     return (flagBits & FLAG_WRITE) !== 0 || cluster.isOwn(args.slot[nested.keys.at[0]!]!);
   }
 
-  /** With `min-sync-replicas`. A script without flags would be refused only as it writes. */
+  /**
+   * With `min-sync-replicas`, whether a command must wait for replicas. A script without flags
+   * waits too, since it would otherwise be refused only at its first write.
+   */
   private awaitsReplicas(
     session: Session,
     command: Command,
@@ -240,7 +244,8 @@ export class Admission {
     // In a cluster, EXEC does its own redirect to the new primary.
     const isRedirected = session.node >= 0 && context.topology?.isUp !== true;
     const bits = isRedirected ? flagBits : exec.flagBitsOf(session, command, flagBits);
-    // A call of the embedded store cannot wait for the end of a FAILOVER, and would be lost in it.
+    // A direct call to an embedded store cannot wait for a FAILOVER to end, and the failover would
+    // lose its write.
     const isUnheld = !session.isPausable && context.replication.failover !== "no-failover";
     if (isUnheld && (bits & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0) return FAILING_OVER;
     return (
@@ -252,7 +257,7 @@ export class Admission {
     );
   }
 
-  /** A member that is not the primary says so, rather than that it lacks replicas. */
+  /** A member that is not the primary reports that, rather than a lack of replicas. */
   private unelectedRefusal(session: Session, command: Command, args: Args): string | null {
     const { context } = this.parts;
     const isAsked = context.syncGuard.isOn && !context.gate.isLoading;
@@ -265,7 +270,7 @@ export class Admission {
     return syncGuard.readRefusal(command, this.slotRead(command, args));
   }
 
-  /** The one slot whose changes the reply may show; -1 if it may show others. */
+  /** The one slot whose changes the reply may show; -1 if the reply may show other slots too. */
   slotRead(command: Command, args: Args): number {
     const { context, nested } = this.parts;
     if (command.locks !== LOCKS_KEYS) return -1;

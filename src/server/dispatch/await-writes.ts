@@ -84,7 +84,10 @@ function isQuiet(
   return !session.mayBlock || (place !== null && isInOffset(context, place, hasAsked));
 }
 
-/** A commit is the best proof, but a pause must also work while the disk or the replicas stall. */
+/**
+ * A commit is the best proof that the writes count in the offset. Being read also suffices, since a
+ * pause must work while the disk or the replicas stall.
+ */
 function isInOffset(context: ThreadContext, place: number, hasAsked: boolean): boolean {
   const { commitPoint, gate } = context;
   if (commitPoint === null || (gate.reasons & LOG_FAILS) !== 0) return true;

@@ -17,7 +17,10 @@ const ELEMENTS_VISITED_MAX = statIndex("work_elements_visited_max");
 export class CallCounts {
   commandsRun = 0;
   keyedRun = 0;
-  /** The last EXEC has run its commands, so the errors in its reply are theirs, and counted. */
+  /**
+   * The last EXEC has run its commands, so the errors in its reply belong to them and are already
+   * counted.
+   */
   hasRunQueue = false;
   /** The current request was refused before it ran. */
   private wasRefused = false;

@@ -35,7 +35,10 @@ export class CallTimes {
   /** Sizes above which COMMANDLOG takes a call. */
   largeRequestBytes: number = Number.POSITIVE_INFINITY;
   largeReplyBytes: number = Number.POSITIVE_INFINITY;
-  /** By command: the microseconds that a call is charged before, or without, being timed. */
+  /**
+   * For each command, the microseconds that a call is charged in advance, or in total if it is not
+   * timed.
+   */
   readonly estimates: Float64Array;
   /** The lower of the slow log and LATENCY thresholds. */
   private noticedUsec = Number.POSITIVE_INFINITY;
@@ -68,9 +71,9 @@ export class CallTimes {
   }
 
   /**
-   * Drops entries beyond `slowlog-max-len`. Only the thread that set it does this: others may see
-   * the change late, after more was logged under a newer setting. A disabled log keeps its entries,
-   * as in Redis, which trims when it logs the CONFIG SET.
+   * Drops entries beyond `slowlog-max-len`. Only the thread that set the directive does this: other
+   * threads may see the change late, after more was logged under a newer setting. A disabled log
+   * keeps its entries, as in Redis, which trims when it logs the CONFIG SET.
    */
   trimSlowLog(): void {
     if (this.slowUsec === Number.POSITIVE_INFINITY) return;

@@ -414,7 +414,7 @@ export class Dispatcher implements ShardsHost {
     this.runInside(session, command, args, reply, SCRIPT);
   }
 
-  /** Runs a command of a transaction, or of a script, which is then shown as its caller. */
+  /** Runs a command of a transaction or a script. A script is shown as the command's caller. */
   private runInside(
     session: Session,
     command: Command,

@@ -33,7 +33,7 @@ export class Backlog {
     this.end += end - start;
   }
 
-  /** Hands over the buffer and resets `start` and `end`, so read those first. */
+  /** Hands over the buffer and resets `start` and `end`, so read those two first. */
   take(): Uint8Array {
     const { bytes } = this;
     this.bytes = NO_BYTES;
@@ -41,7 +41,10 @@ export class Backlog {
     return bytes;
   }
 
-  /** Takes back the rest of a buffer from `take`. It is copied only once that frees most of it. */
+  /**
+   * Takes back the unconsumed rest of a buffer from `take`. Copies the rest only if that frees most
+   * of the buffer.
+   */
   putBack(bytes: Uint8Array, start: number, end: number): void {
     if (this.length > 0 || end - start < bytes.length / 4) {
       this.keep(bytes, start, end);

@@ -20,7 +20,7 @@ import type { ThreadContext } from "../context.ts";
 const TIMER_MS_MAX = 0x7fffffff;
 /** The least time between two polls of a block. */
 const POLL_MS = 100;
-/** Every block is polled once in each such period, in case its key was replaced by another. */
+/** Every block is polled at least once per period, in case its key was replaced. */
 const POLL_PERIOD_MS = 5000;
 const UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
@@ -77,7 +77,7 @@ export class BlockedSessions {
   private readonly entries: Map<BlockedClient, Entry> = new Map();
   /** The blocks that have a `poll`, and when each is due, in Unix milliseconds. */
   private readonly polled: Map<Entry, number> = new Map();
-  /** One timer serves them all. */
+  /** One timer serves all polled blocks. */
   private nextPoll: { readonly atMs: number; cancel(): void } | null = null;
   /** `H_BACKDATED` at the last poll. */
   private backdated = 0;
@@ -146,7 +146,7 @@ export class BlockedSessions {
     context.clients.takeUnblock(session.row);
     if (entry.block.forMs > 0) context.stats.add(TIMED, -1);
     context.stats.add(BLOCKED, -1);
-    // Another thread may have made the change that its answer reports.
+    // Another thread may have made the change that the reply reports, so the reply needs a commit.
     if (entry.isServed && entry.block.words !== undefined) context.store.needsCommit = true;
     entry.block.ended?.();
   }
@@ -175,7 +175,10 @@ export class BlockedSessions {
       this.pollDue();
   }
 
-  /** The server has become a replica. As in Redis, every wait fails and its connection closes. */
+  /**
+   * Called when the server becomes a replica. As in Redis, every wait fails and its connection
+   * closes.
+   */
   dismissAll(): void {
     for (const [session, entry] of [...this.entries]) {
       entry.isDismissed = true;
@@ -221,8 +224,8 @@ export class BlockedSessions {
     const { block } = entry;
     const asked = this.context.clients.cancelBlocked(session.row);
     if (asked < 0) {
-      // The client is claimed: either its reply is on the way, or it will turn out to be still
-      // blocked.
+      // Another thread has claimed the client: either its reply is on the way, or the client will
+      // turn out to be still blocked.
       entry.cancelTimer();
       entry.cancelTimer = this.host.after(1, () => this.answer(session, entry));
       return;

@@ -4,7 +4,8 @@
  * buffers, since the thread's buffers hold the script's request and reply.
  *
  * It runs only commands that are allowed while busy and need no lock, SCRIPT KILL above all, and
- * answers -BUSY to others. What it cannot handle stays in the session's backlog for later.
+ * answers -BUSY to the others. Requests that it cannot handle stay in the session's backlog for
+ * later.
  */
 import { Args } from "../../base/args.ts";
 import { LOCKS_NONE, LOCKS_QUEUED } from "../../commands/core/command.ts";
@@ -101,7 +102,10 @@ export class BusyResponder {
   }
 }
 
-/** A cluster client that can finish its handshake returns to a replaced primary again and again. */
+/**
+ * Refuses HELLO on a replaced primary, since a cluster client that can finish its handshake keeps
+ * returning there.
+ */
 function turnsAway({ server }: ClientSession, command: string): boolean {
   return command === "hello" && server.cluster !== null && server.replicationStatus.loss === "role";
 }

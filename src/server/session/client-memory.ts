@@ -3,8 +3,9 @@
  * by size class, largest first, as in Redis 7.
  *
  * Each thread writes its own sum to shared memory, so any thread can check the total at once. A
- * thread that finds it too high scans the client rows of all threads and condemns as many clients
- * as needed. All threads treat them as gone at once; their own threads are woken to close them.
+ * thread that finds the total too high scans the client rows of all threads and condemns as many
+ * clients as needed. All threads treat those clients as gone at once, and the clients' own threads
+ * are woken to close them.
  */
 import { CLIENT_MEMORY_MIN } from "../../limits.ts";
 import {
@@ -39,7 +40,7 @@ export type MemoryHost = {
   readonly clients: ClientTable;
   /** Asks a condemned client's thread to close it. */
   closeKilled(client: ClientSize): void;
-  /** A session's buffers may have changed, by this much in total. */
+  /** A session's buffers may have changed. `bytes` is the change in their total size. */
   changed(session: MemoryClient, bytes: number): void;
   log(level: "warning", text: string): void;
 };
@@ -82,7 +83,7 @@ export class ClientMemory {
     return this.sum(FIXED);
   }
 
-  /** The rest of the total. */
+  /** The part of the total that is not fixed. */
   buffers(): number {
     return this.total() - this.fixed();
   }
@@ -108,7 +109,8 @@ export class ClientMemory {
   }
 
   /**
-   * Records a session's `bytes` above the fixed overhead, including `requests` bytes of requests.
+   * Records that a session uses `bytes` above the fixed overhead, of which `requests` bytes are
+   * requests.
    */
   update(session: MemoryClient, bytes: number, requests: number): void {
     const fixed = fixedBytes(session);
@@ -147,7 +149,7 @@ export class ClientMemory {
     for (const client of condemned) this.host.closeKilled(client);
   }
 
-  /** Returns the clients that have to go. */
+  /** Returns the clients that must be closed. */
   private condemn(): ClientSize[] {
     const condemned: ClientSize[] = [];
     const sizes = this.host.clients.sizes();
@@ -167,7 +169,7 @@ export class ClientMemory {
   }
 }
 
-/** What a connection takes while it is idle. */
+/** The bytes that a connection takes while it is idle. */
 export function fixedBytes({ isSecure }: MemoryClient): number {
   return isSecure ? CLIENT_BYTES + TLS_BYTES : CLIENT_BYTES;
 }

@@ -92,7 +92,7 @@ export class SessionRow {
     if (session.phase !== "closed") session.server.clients.setFlags(session.row, this.flags);
   }
 
-  /** Subscriptions, transaction and tracking. */
+  /** Publishes the counts of the subscriptions, the transaction and tracking. */
   publishCounts(): void {
     const { counts, session } = this;
     if (session.phase === "closed") return;
@@ -119,7 +119,7 @@ export class SessionRow {
     if (counts[6] !== 0) stats.add(TRACKING, sign);
   }
 
-  /** Everything about a new session. */
+  /** Publishes all fields of a new session. */
   publishAll(): void {
     const { flags, session } = this;
     const { server, row, id, createdMs, db, kind, proto, name, libName, libVersion } = session;

@@ -2,8 +2,8 @@
  * One connection: takes bytes from its link, runs the requests in them in order, and writes all
  * replies of a turn at once.
  *
- * `phase` holds its lifecycle state, and `waits` the reason it is not running requests. It also
- * stops while it has too much pending output. It keeps reading meanwhile, up to
+ * `phase` holds its lifecycle state, and `waits` the reason it is not running requests. The session
+ * also stops while it has too much pending output. It keeps reading meanwhile, up to
  * client-query-buffer-limit, both to notice a disconnect and because a client may send a whole
  * pipeline before reading. It stops reading early only while it waits for the server, or memory is
  * short: see `memory-pressure.ts`.
@@ -104,14 +104,14 @@ export class ClientSession
   readonly waits: SessionWaits = new SessionWaits(this);
   /** Reading has stopped because too much input is waiting to run. */
   isReadingPaused = false;
-  /** It waits, is muted, listens, or should move. */
+  /** The session is waiting, muted or listening, or should move. */
   hasAfterRequestWork = false;
-  /** It subscribes, tracks or monitors: pushes take their place among its replies. */
+  /** The session subscribes, tracks or monitors, so pushes are interleaved with its replies. */
   isListening = false;
   readonly input: SessionInput;
   /** The session's commands need the slow path. */
   private isSpecial = false;
-  /** Its turn is under way. */
+  /** The session's turn is under way. */
   isRunning = false;
   /** The listener for a replication stream's events. */
   private streamEvents: StreamEvents | null = null;
@@ -246,7 +246,10 @@ export class ClientSession
     );
   }
 
-  /** It is between two requests, and its client is reading. Replies may wait for the journal. */
+  /**
+   * True if the session is between two requests and its client is reading. Replies may still wait
+   * for the journal.
+   */
   get mayStopToMove(): boolean {
     const { input, transaction, waitsFor } = this;
     return (
@@ -275,14 +278,16 @@ export class ClientSession
     this.input.backlog.keep(bytes, 0, length);
   }
 
-  /** Ends the wait for a move that has failed. The caller must `resume` it between turns. */
+  /**
+   * Ends the wait for a move that has failed. The caller must `resume` the session between turns.
+   */
   stay(): void {
     if (this.waitsFor !== "move") return;
     this.waits.set("nothing");
     if (!this.isReadingPaused) this.link.resume();
   }
 
-  /** Another thread has the client and its row. */
+  /** Called once another thread has taken the client and its row. */
   movedAway(): void {
     this.advance("closed");
     this.input.release();
@@ -316,7 +321,7 @@ export class ClientSession
     if (this.phase !== "open") return;
     assert(server.clients.isOn(server.thread, this), "a thread reads for a client of another");
     if (server.clients.isKilled(this.row, this.id)) {
-      // Killed by another thread, whose bell may ring after this.
+      // Another thread has killed the session, and its wake-up may arrive only later.
       this.closeKilled();
     } else if (this.isStopped || this.isRunning || this.input.backlog.length > 0) {
       this.keep(chunk, 0, length);
@@ -381,7 +386,7 @@ export class ClientSession
 
   requestDone(reply: Reply, mark: number): boolean {
     if (this.isStream && reply.length > mark) {
-      // The replica would take the reply for a part of the stream.
+      // The replica would mistake the reply for part of the stream.
       this.server.log("warning", `Closing a replica that asked for a reply: ${this.describe()}`);
       this.destroy();
       return false;
@@ -509,7 +514,7 @@ export class ClientSession
     this.shown.publishUse();
   }
 
-  /** It waits for an event or for its own client, and not for the server. */
+  /** The session waits for an event or for its own client, rather than for the server. */
   private get waitsForOthers(): boolean {
     return this.isHeldUp || this.output.isPaused;
   }
@@ -695,7 +700,10 @@ export class ClientSession
     this.link.destroy();
   }
 
-  /** Runs what was received unless it waits for an event, sends its replies, and closes. */
+  /**
+   * Runs the received requests unless the session waits for an event, sends the replies, and
+   * closes.
+   */
   end(): void {
     if (this.phase === "open" || this.phase === "peerEnded") {
       this.advance(this.isHeldUp ? "closing" : "leaving");
@@ -758,7 +766,7 @@ export class ClientSession
     this.phase = to;
   }
 
-  /** Nothing more is run. */
+  /** The session runs no more requests. */
   get isClosing(): boolean {
     return this.phase === "closing" || this.phase === "closed";
   }
@@ -803,7 +811,7 @@ export class ClientSession
     return this.isRunning && command?.changesSubscriptions === true;
   }
 
-  /** Its next request can be read and answered outside of a turn: see busy-responder.ts. */
+  /** The session's next request can be read and answered outside a turn: see busy-responder.ts. */
   get isBetweenRequests(): boolean {
     const { input, waitsFor } = this;
     const mayRun = waitsFor === "nothing" || waitsFor === "lock" || waitsFor === "move";

@@ -1,5 +1,6 @@
 /**
- * Everything that a client has set on its connection, or that the server remembers about it.
+ * Everything that a client has set on its connection, or that the server remembers about the
+ * client.
  *
  * The object moves to another thread whole, and RESET replaces it whole, so a new field needs no
  * code for either. Except for `user`, it must hold only data that can be cloned. State that ties a
@@ -40,7 +41,7 @@ export type ConnectionState = {
 /** The state on its way to another thread, which has its own objects for users. */
 export type MovingState = Omit<ConnectionState, "user"> & { readonly user: string };
 
-/** The user of a new connection. `isOpen` means that it needs no login. */
+/** The user of a new connection. `isOpen` means that the user needs no login. */
 type InitialUser = SessionUser & { readonly isOpen?: boolean };
 
 export function newState(origin: ConnectionOrigin, user: InitialUser): ConnectionState {

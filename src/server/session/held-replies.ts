@@ -3,11 +3,12 @@
  * append-only file and the replicas' sockets have it (see `journal/log/commit.ts`).
  *
  * A thread collects such replies during a turn of its event loop, asks for one commit at the end of
- * the turn, and sends them in the order in which they came. Their bytes share one buffer and their
- * entries are used again, so holding a short reply allocates nothing.
+ * the turn, and sends them in the order in which they came. The replies share one buffer and their
+ * entries are reused, so holding a short reply allocates nothing.
  *
- * With `min-sync-replicas`, messages wait here too. One may arrive while the command that caused it
- * still runs on another thread, so it gets its place once the commands in flight have ended.
+ * With `min-sync-replicas`, messages wait here too. A message may arrive while the command that
+ * caused it still runs on another thread, so the message gets its place only once the commands in
+ * flight have ended.
  */
 
 import { copyLong } from "../../base/bytes.ts";
@@ -30,7 +31,7 @@ const SYNC_WAITS = statIndex("sync_waits");
 const SYNC_WAIT_USEC = statIndex("sync_wait_usec");
 const SYNC_CLOSED = statIndex("sync_disconnections");
 
-/** What output waits for, besides the output before it. */
+/** The event that output waits for, besides the output before it. */
 export type Awaited = "nothing" | "changes" | "commands in flight";
 
 export type HeldHost = {
@@ -43,24 +44,27 @@ export type HeldHost = {
 export type HeldTarget = {
   /** True if the buffer may be used again at once. */
   sendHeld(bytes: Uint8Array, length: number): boolean;
-  /** An entry of length `bytes` was sent. True if the session needs `goOn`. */
+  /** An entry of length `bytes` was sent. Returns true if `goOn` must be called. */
   released(bytes: number): boolean;
   goOn(): void;
-  /** Closes the connection, as the client cannot be told whether a write will last. False if gone. */
+  /**
+   * Closes the connection, since the client cannot be told whether its write will last. Returns
+   * false if the connection was already closed.
+   */
   abandon(): boolean;
 };
 
 class Entry {
   target: HeldTarget | null = null;
-  /** Null if it only waits for the entries before it. */
+  /** Null if the entry waits only for the entries before it. */
   point: CommitPoint | null = null;
   place = 0;
-  /** The barrier that must be passed before it has a place; 0 if it has one. */
+  /** The barrier that must be passed before the entry gets a place; 0 if it has a place. */
   barrier = 0;
-  /** When it began to wait for replicas; -1 if it does not. */
+  /** When the entry began to wait for replicas; -1 if it does not wait for them. */
   sinceMs = -1;
   length = 0;
-  /** Null if its bytes are the next in the shared buffer. */
+  /** Null if the entry's bytes are the next ones in the shared buffer. */
   send: (() => void) | null = null;
 }
 
@@ -78,7 +82,10 @@ export class HeldReplies {
   private nextCommit: "none" | "due" | "deferred" = "none";
   /** When replies began waiting for a failing file or missing replicas; -1 if none are. */
   private failingSinceMs = -1;
-  /** The numbers of the last barrier that an entry needs, the last begun and the last passed. */
+  /**
+   * Barrier numbers: the last that an entry needs, the last that has begun, and the last that was
+   * passed.
+   */
   private wantedBarrier = 0;
   private begunBarrier = 0;
   private passedBarrier = 0;
@@ -98,7 +105,7 @@ export class HeldReplies {
     return this.isCommitDue || !point.isCommitted(point.tail) || point.hasAbandoned;
   }
 
-  /** The place of the oldest reply, if that waits for a commit. */
+  /** The place of the oldest reply, if that reply waits for a commit. */
   get awaitedPlace(): number | null {
     if (this.count === 0) return null;
     const { place, point } = this.entries[0]!;
@@ -113,7 +120,7 @@ export class HeldReplies {
     return point.isSlotCommitted(-1) && !point.hasAbandoned ? "nothing" : "changes";
   }
 
-  /** Copies bytes `start..end`, to be sent once what they wait for is committed. */
+  /** Copies bytes `start..end`, and sends them once the `awaited` changes are committed. */
   hold(target: HeldTarget, awaited: Awaited, source: Uint8Array, start: number, end: number): void {
     const length = end - start;
     if (length > SHORT_BYTES) {
@@ -180,7 +187,7 @@ export class HeldReplies {
   private commitSoon(): void {
     if (this.isCommitDue) return;
     this.nextCommit = "due";
-    // An fsync is worth waiting for the other sockets that are ready.
+    // With an fsync, it pays to wait for the other sockets that are ready.
     if (this.needsSync) this.host.soon(this.endOfTurn);
     else this.host.atEndOfTurn(this.endOfTurn);
   }
@@ -209,12 +216,12 @@ export class HeldReplies {
     this.commit();
   };
 
-  /** Asks the journal to commit what the replies wait for, and sends those that may go. */
+  /** Asks the journal to commit the awaited changes, and sends the replies that are ready. */
   commit(): void {
     let last = this.count - 1;
     while (last >= 0 && this.entries[last]!.point === null) last--;
     const entry = last < 0 ? null : this.entries[last]!;
-    // The places of messages are not in order.
+    // The places of messages are not in order, so request the journal's tail.
     const isSync = this.context.syncGuard.isOn;
     entry?.point?.request(isSync ? entry.point.tail : entry.place, false);
     this.release();

@@ -1,4 +1,4 @@
-/** What a session has received and not run yet. */
+/** The input that a session has received and not run yet. */
 import { Args } from "../../base/args.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { Parser } from "../../protocol/parser.ts";
@@ -10,7 +10,10 @@ export class SessionInput {
   readonly backlog: Backlog = new Backlog();
   /** The parser holds a whole request, which could not be run. */
   hasRequest = false;
-  /** What HTTP holds for the current request: its body, and the replies that wait for the rest. */
+  /**
+   * The bytes that HTTP holds for the current request: its body, and the replies that wait for the
+   * rest.
+   */
   httpBytes = 0;
 
   constructor(heap: Heap) {

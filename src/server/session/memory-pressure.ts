@@ -1,5 +1,5 @@
 /**
- * What a thread does when its clients' buffers outgrow the container. The remedies, in their order:
+ * Protects a thread whose clients' buffers outgrow the container. The remedies, in order:
  *
  *   1  Reclaim. The budget collects garbage as buffers grow, and shrinks a process that is full.
  *   2  Slow down. `tight`: a client whose replies have not drained runs nothing, and is not read
@@ -22,32 +22,41 @@ import type { ThreadContext } from "../context.ts";
 import { type ClientMemory, fixedBytes, type MemoryClient } from "./client-memory.ts";
 import { type StallingClient, Stalls } from "./stalls.ts";
 
-/** Less output, or less of an unfinished request, is not worth waiting for. */
+/** Output or an unfinished request below this size is not worth waiting for. */
 export const SMALL_BYTES: number = 16 << 10;
 /** A request up to this size may be an operator's, so it is read even at `full`. */
 export const SHORT_REQUEST_BYTES = 1024;
-/** One client counts at most this much toward `full`, so a few large ones stop nobody else. */
+/**
+ * One client counts at most this much toward `full`, so that a few large clients cannot stop the
+ * others.
+ */
 const AWAITED_BYTES_MAX: number = 256 << 10;
 /** Until it has run, an HTTP request exists as a body, as a command, and in the session's input. */
 const BODY_COPIES = 3;
 /** Clients that hold less than this together are not the cause of a shortage. */
 const CAUSE_BYTES: number = 2 << 20;
-/** What a connection may bring before it can be told to wait: usually, and with limited reads. */
+/**
+ * The input that a connection may deliver before it can be paused: normally, and with limited
+ * reads.
+ */
 const USUAL_READ_BYTES: number = 256 << 10;
 const READ_BYTES: number = 32 << 10;
-/** Connections that are taken without room, for replicas and operators. */
+/** The number of connections that are accepted even without room, for replicas and operators. */
 const RESERVED_CONNECTIONS = 16;
-/** A client that takes no output for this long may be waiting to send, or has stopped. */
+/**
+ * A client that reads no output for SENDING_MS may be waiting to send. After STOPPED_MS it counts
+ * as stopped.
+ */
 const SENDING_MS = 1000;
 const STOPPED_MS = 10_000;
 /** No thread stays `full` for longer, however its clients trickle. */
 const FULL_MS_MAX = 30_000;
-/** Few pipelines are read at a time, so that some of them end before the room does. */
+/** Only a few pipelines are read at a time, so that some of them end before memory runs out. */
 const RESUMED_PER_TICK = 8;
 /** With this little left, the budget's margin is nearly gone, and any client may be closed. */
 const LAST_RESORT_AT: number = -14 << 20;
 const SHRINK_EVERY_MS = 1000;
-/** Looking for clients to close visits all of them. */
+/** Rate-limited, since looking for clients to close visits all of them. */
 const RELIEVE_EVERY_MS = 5;
 
 export const NO_ROOM_FOR_CLIENT: string = `${MAX_CLIENTS}: no memory for more connections`;
@@ -75,16 +84,16 @@ export type PressedClient = MemoryClient &
     /** False for replication streams and the embedding program. */
     readonly isPausable: boolean;
     readonly noEvict: boolean;
-    /** It gets output without asking: it subscribes, tracks or monitors. */
+    /** The client gets output without asking: it subscribes, tracks or monitors. */
     readonly isListening: boolean;
     readonly isReadingPaused: boolean;
     readonly transitBytes: number;
-    /** Its part of the bytes that `full` waits for. Maintained by this file. */
+    /** The client's share of the bytes that `full` waits for. Maintained by this file. */
     awaitedBytes: number;
-    /** It is one of the reserved connections. Maintained by this file. */
+    /** The client has one of the reserved connections. Maintained by this file. */
     isReserved: boolean;
     readonly state: { readonly lastUseMs: number };
-    /** Resumes reading if `keepsReading` allows it. True if it has. */
+    /** Resumes reading if `keepsReading` allows it. Returns true if reading has resumed. */
     readOn(): boolean;
     updateSlowPath(): void;
     describe(): string;
@@ -94,7 +103,7 @@ export type PressedClient = MemoryClient &
 
 export type PressureHost = {
   readonly sessions: ReadonlyMap<number, PressedClient>;
-  /** `level` has changed. It may be called within a command. */
+  /** `level` has changed. May be called within a command. */
   levelChanged(): void;
 };
 
@@ -106,9 +115,12 @@ export class MemoryPressure {
   private readonly host: PressureHost;
   private readonly stalls: Stalls;
   private readonly reserved: Set<PressedClient> = new Set();
-  /** Output and unfinished requests of this thread that go away while the other clients wait. */
+  /**
+   * The bytes of this thread's output and unfinished requests that will drain while the other
+   * clients wait.
+   */
   private awaitedBytes = 0;
-  /** What the heap may still take below `maxmemory`, as of the last tick. */
+  /** How much the heap may still grow within `maxmemory`, as of the last tick. */
   private heapGrowth = 0;
   private limitsReads = false;
   private fullSinceMs = 0;
@@ -139,7 +151,7 @@ export class MemoryPressure {
     return Math.min(config.maxmemory, store.control[H_SPANS_LIMIT]! * SPAN_BYTES);
   }
 
-  /** Counts a session whose memory has changed by `growth`. It closes nobody. */
+  /** Accounts for a session whose memory has changed by `growth`. Closes no client. */
   count(session: PressedClient, growth: number): void {
     if (!this.budget.isLimited) return;
     const awaited = awaitedBytesOf(session);
@@ -158,13 +170,16 @@ export class MemoryPressure {
     if (this.level !== "none") this.findLevel();
   }
 
-  /** `full` begins below this room: for one more read of each client, and for what has begun. */
+  /**
+   * `full` begins below this much room: enough for one more read from each client, plus the work
+   * that has begun.
+   */
   private fullRoom(buffers: number): number {
     const reads = READ_BYTES * this.host.sessions.size * this.context.loads.running;
     return Math.min(reads, 3 * buffers) + this.awaitedBytes;
   }
 
-  /** A level ends later than it begins, so that it does not change with every reply. */
+  /** Uses hysteresis, so that the level does not change with every reply. */
   private findLevel(): void {
     const { level, room } = this;
     const buffers = this.memory.buffers();
@@ -192,7 +207,8 @@ export class MemoryPressure {
 
   /** Whether a session must wait before it begins a command on data, or a long request. */
   holdsBack(session: PressedClient): boolean {
-    // Only its end frees what a session has begun.
+    // A session with a large unfinished request must continue, since only finishing it frees the
+    // memory.
     const isHeld =
       this.level === "full" && session.isPausable && session.unfinishedBytes <= SMALL_BYTES;
     if (isHeld) this.context.stats.add(WAITS, 1);
@@ -218,7 +234,10 @@ export class MemoryPressure {
     return this.stalls.msOf(session) >= (hasRoom ? SENDING_MS : STOPPED_MS);
   }
 
-  /** Without room, a new connection is a reserved one. It replaces the one that is idle longest. */
+  /**
+   * Without room, a new connection becomes a reserved one. If all of those are taken, it replaces
+   * the one that has been idle longest.
+   */
   connected(session: PressedClient): void {
     if (this.limitsReads) session.link.limitReads?.(true);
     if (this.hasRoomForConnection() || session.link.isHttp) return;
@@ -240,7 +259,10 @@ export class MemoryPressure {
     session.updateSlowPath();
   }
 
-  /** The sum counts too, since a new connection has not allocated all its buffers yet. */
+  /**
+   * Also checks the total fixed cost of connections, since a new connection has not allocated all
+   * its buffers yet.
+   */
   hasRoomForConnection(): boolean {
     if (!this.budget.isLimited) return true;
     const fixed = this.memory.fixed();
@@ -304,7 +326,7 @@ export class MemoryPressure {
     this.close(stopped, () => this.fullRoom(this.memory.buffers()) - this.room);
   }
 
-  /** Closes the first of these sessions, until they have given up the bytes that are `missing`. */
+  /** Closes sessions from the start of the list until they have freed the `missing` bytes. */
   private close(sessions: readonly PressedClient[], missing: () => number): void {
     const { budget, context } = this;
     const closable = sessions.filter(
@@ -344,10 +366,10 @@ function isLagging({ isListening, outputBytes, transitBytes }: PressedClient): b
   return isListening && outputBytes > SMALL_BYTES && transitBytes === 0;
 }
 
-/** Nobody waits for a listener, except while the server itself is behind with its output. */
+/** A listener's output counts only while the server itself is behind with sending it. */
 function awaitedBytesOf(session: PressedClient): number {
   if (!session.isPausable || buffersOf(session) <= SMALL_BYTES) return 0;
-  // The rest of a request cannot be held back, so it counts from the start.
+  // The rest of a request cannot be held back, so the request counts in full from the start.
   if (session.unfinishedBytes > SMALL_BYTES)
     return AWAITED_BYTES_MAX * (session.link.isHttp ? BODY_COPIES : 1);
   const output = session.isListening ? session.transitBytes : session.outputBytes;

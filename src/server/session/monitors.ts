@@ -19,7 +19,7 @@ export type MonitorClient = {
   readonly ownerPort: number;
   readonly isMuted: boolean;
   queuePush(bytes: Uint8Array): void;
-  /** Closes it, because it has missed lines. */
+  /** Closes a monitor that has missed lines. */
   closeForLoss(): void;
 };
 

@@ -37,7 +37,7 @@ export type MovesHost = {
   wake(thread: number): void;
 };
 
-/** What the destination needs besides the descriptor. It travels as a message. */
+/** The data that the destination needs besides the descriptor. It travels as a message. */
 export type SessionSnapshot = {
   readonly ticket: number;
   readonly id: number;
@@ -58,7 +58,7 @@ export type MovedDescriptor = {
 };
 
 export type SessionPipe = {
-  /** Each descriptor on its way takes two more, so only some may be. */
+  /** Each descriptor in transit uses two more, so only a limited number may be in transit. */
   readonly hasRoom: boolean;
   /** Sends the snapshot and a copy of the descriptor to the ticket's destination. */
   send(snapshot: SessionSnapshot, handle: AcceptedHandle): void;
@@ -89,7 +89,7 @@ export class SessionMoves {
     return this.offers.size > 0;
   }
 
-  /** False if the session cannot move now. Not within a turn. */
+  /** Returns false if the session cannot move now. Do not call within a turn. */
   offer(session: ClientSession, destination: number, pipe: SessionPipe): boolean {
     const { clients, controlLog } = this.context;
     const { id, link, output } = session;
@@ -124,7 +124,10 @@ export class SessionMoves {
     for (const ticket of this.offers.keys()) if (moves.sourceOf(ticket) < 0) this.ended(ticket);
   }
 
-  /** Afterwards every session is on this thread or another, and none is in between. */
+  /**
+   * Ends all offers. Afterwards every session is on this thread or on another, and none is in
+   * transit.
+   */
   callOffAll(): void {
     for (const ticket of this.offers.keys()) this.callOff(ticket);
   }

@@ -31,7 +31,7 @@ export type OutputOwner = {
   readonly server: ThreadContext;
   readonly kind: number;
   readonly totals: ClientTotals;
-  /** Its replies are thrown away. */
+  /** The session's replies are discarded. */
   readonly isMuted: boolean;
   readonly phase: Phase;
   readonly bufferLimits: BufferLimits;
@@ -51,12 +51,15 @@ export class SessionOutput implements HeldTarget {
   /** The link was ended within a turn, whose remaining replies are dropped. */
   private hasEndedEarly = false;
   private readonly held: HeldReplies;
-  /** Its entries in `held`, and their bytes. */
+  /** The number of this session's entries in `held`, and their bytes. */
   private heldCount = 0;
   private heldBytes = 0;
-  /** Those bytes have exceeded SMALL_BYTES since there were none. */
+  /** `heldBytes` has exceeded SMALL_BYTES since the session last held nothing. */
   private holdsMuch = false;
-  /** What the next reply waits for: the journal, if the session has written since its last one. */
+  /**
+   * The event that the next reply waits for: the journal's commit, if the session has written since
+   * its last reply.
+   */
   awaited: Awaited = "nothing";
 
   constructor(owner: OutputOwner, link: Link, held: HeldReplies) {
@@ -70,7 +73,10 @@ export class SessionOutput implements HeldTarget {
     return this.link.pending() + this.heldBytes;
   }
 
-  /** Like `pending`, but without short replies that wait for the journal, as most writes do. */
+  /**
+   * Like `pending`, but excludes short replies that wait for the journal, as the replies to most
+   * writes do.
+   */
   get countedBytes(): number {
     return this.holdsMuch ? this.pending : this.link.pending();
   }
@@ -96,7 +102,7 @@ export class SessionOutput implements HeldTarget {
     return kind === CLASS_REPLICA ? config.replicaLimit : config.normalLimit;
   }
 
-  /** Bounds the replies of the turn: what is not sent yet counts too. */
+  /** Bounds the replies of the turn. Output that is not sent yet counts toward the limit. */
   limitReply(): void {
     const { hardBytes } = this.limit;
     const isFree = hardBytes === 0 || this.owner.isMuted;
@@ -146,7 +152,7 @@ export class SessionOutput implements HeldTarget {
     return this.isPaused || this.isClosed;
   }
 
-  /** Empties the reply; the returned function sends what it held. */
+  /** Empties the reply, and returns a function that sends its contents. */
   private takePieces(reply: Reply): () => void {
     const { link } = this;
     const isLong = reply.length > 2 * LARGE_BYTES;

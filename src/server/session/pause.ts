@@ -36,7 +36,10 @@ export class Pause {
   private endMs = 0;
   private readonly waiting: Set<Postponed> = new Set();
   private readonly host: PauseHost;
-  /** Set while sessions wait for a deadline. Each thread's tick would notice it at another time. */
+  /**
+   * Set while sessions wait for a deadline. Without a timer, each thread's tick would notice the
+   * deadline at a different time.
+   */
   private cancelTimer: (() => void) | null = null;
 
   constructor(host: PauseHost) {
@@ -101,7 +104,8 @@ export class Pause {
   }
 
   /**
-   * The arguments for `begin` that recreate this pause on another thread. A past end means none.
+   * The arguments for `begin` that recreate this pause on another thread. An end in the past means
+   * no pause.
    */
   get state(): { endMs: number; isAll: boolean } {
     return { endMs: this.endMs, isAll: this.isAll };

@@ -3,11 +3,13 @@
 /** A connection's lifecycle. It only moves forward, and may skip phases. */
 export type Phase =
   | "open"
-  /** The client sends nothing more. What it sent is run, then the session ends. */
+  /** The client sends nothing more. Its requests so far are run, and then the session ends. */
   | "peerEnded"
-  /** The server ends it. What was received is run and answered. */
+  /** The server is ending the session. The requests received so far are run and answered. */
   | "leaving"
-  /** The link is gone. What was received is still run, and its replies are thrown away. */
+  /**
+   * The link is gone. The requests received so far are still run, and their replies are discarded.
+   */
   | "linkGone"
   /** Nothing more is run. The link closes when the last replies are sent. */
   | "closing"
@@ -30,5 +32,5 @@ export type WaitsFor =
   | "reply"
   /** The current command is blocked on an event, and may time out. */
   | "event"
-  /** It has stopped between two requests to move to another thread. */
+  /** The session has stopped between two requests to move to another thread. */
   | "move";

@@ -7,7 +7,7 @@ const JOINED_BYTES = 1 << 16;
 
 /** A buffer, shared by all sessions, for joining messages into one write. */
 let joined: Uint8Array | null = null;
-/** The last messages that did not go through that buffer, and their copy. */
+/** The last messages that did not go through `joined`, and their copy. */
 let last: { readonly messages: readonly Uint8Array[]; readonly pieces: Uint8Array[] } | null = null;
 
 export type PushTarget = {
@@ -26,7 +26,7 @@ export type PushTarget = {
 export class Pushes {
   /** Push messages. All recipients share a message's bytes, which never change. */
   readonly messages: Uint8Array[] = [];
-  /** The finished reply to the command that waited, and the messages that came before it. */
+  /** The finished reply to the blocked command, and the messages that came before it. */
   served: { readonly reply: Uint8Array; readonly earlier: readonly Uint8Array[] } | null = null;
   /** Messages are missing, so the client gets no later ones and is closed. */
   isLost = false;
@@ -39,7 +39,7 @@ export class Pushes {
     this.served = { reply, earlier: this.messages.splice(0) };
   }
 
-  /** Within the session's turn. */
+  /** Writes the queued messages into the reply. Call within the session's turn. */
   writeTo(reply: Reply, target: PushTarget): void {
     if (this.messages.length === 0 || this.isLost) return;
     target.carriesMessages();
@@ -73,7 +73,8 @@ function sendAll(messages: readonly Uint8Array[], target: PushTarget): void {
     if (!target.send(join(messages, joined), 0, length)) joined = null;
     return;
   }
-  // A backed-up link keeps its input, so the recipients of the same messages share one copy.
+  // A backed-up link keeps the buffers that it is given, so the recipients of the same messages
+  // share one copy.
   const isSame =
     last?.messages.length === messages.length &&
     last.messages.every((one, i) => one === messages[i]);
@@ -81,12 +82,12 @@ function sendAll(messages: readonly Uint8Array[], target: PushTarget): void {
   for (const piece of last!.pieces) target.send(piece, 0, piece.length);
 }
 
-/** All sessions have sent their messages. */
+/** Call once all sessions have sent their messages. */
 export function forgetJoined(): void {
   last = null;
 }
 
-/** Long messages as they are, and the others joined. */
+/** Leaves long messages as they are, and joins the others. */
 function piecesOf(messages: readonly Uint8Array[]): Uint8Array[] {
   const pieces: Uint8Array[] = [];
   for (let from = 0, to = 0; from < messages.length; from = to) {

@@ -68,9 +68,9 @@ export type RegistryHost = {
   soon(run: () => void): void;
   /** Like `soon`, but right after the requests of this turn where the I/O path allows that. */
   readonly atEndOfTurn?: (run: () => void) => void;
-  /** Makes another thread look at the control log. */
+  /** Makes another thread check the control log. */
   wake(thread: number): void;
-  /** Without it, sessions stay on their threads. */
+  /** If this is missing, sessions stay on their threads. */
   readonly sessionPipe?: SessionPipe;
 };
 
@@ -108,7 +108,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   readonly shedding: Shedding;
   readonly serialLoad: SerialLoad;
   private readonly host: RegistryHost;
-  /** By id, without those that are offered to another thread. */
+  /** The sessions by ID, except those that are offered to another thread. */
   readonly sessions: Map<number, ClientSession> = new Map();
   isInTurn = false;
   hasTurnHooks = false;
@@ -238,7 +238,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.updateTurnHooks();
   }
 
-  /** Some session waits for something that a tick may have to notice. */
+  /** True if a session waits for an event that a tick may have to notice. */
   get hasWaiting(): boolean {
     if (this.pressure.level !== "none") return true;
     return this.parkedSessions.length > 0 || this.pause.isOn || this.pause.hasWaiting;
@@ -268,7 +268,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     });
   }
 
-  /** Takes a new connection; its handler, or null when it was refused. */
+  /** Accepts a new connection. Returns its session, or null if it was refused. */
   connect(
     link: Link,
     ownerPort: number,
@@ -289,7 +289,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       this.refuse(link, PROTECTED_MODE_ERROR);
       return null;
     }
-    // Replicas and operators do not come by HTTP, so it gets none of the reserved connections.
+    // Replicas and operators do not use HTTP, so HTTP gets none of the reserved connections.
     if (link.isHttp && !this.pressure.hasRoomForConnection()) {
       this.refuse(link, latin1Bytes(`-${NO_ROOM_FOR_CLIENT}\r\n`));
       return null;
@@ -367,7 +367,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   closeKilled({ id, row }: { readonly id: number; readonly row: number }): void {
-    // Read after the kill: a thread that takes the client later sees the kill by itself.
+    // Read the thread after the kill: a thread that takes the client later sees the kill by itself.
     const thread = this.context.clients.threadOf(row);
     if (thread >= 0) this.mailboxes.post(thread, MAIL_KILL, bytesOf(id), ID_BYTES);
   }
@@ -517,7 +517,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /**
-   * A safety net for the tick: checks every client for kills and unblocks, which mail also reports.
+   * Checks every client for kills and unblocks. Mail reports those too, so this is only the tick's
+   * safety net.
    */
   pollAll(): void {
     const { clients } = this.context;
@@ -528,8 +529,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /**
-   * A user was added, removed or changed. Closes its sessions if it was removed, or if they
-   * subscribe to channels that it may not use.
+   * A user was added, removed or changed. Closes the user's sessions if the user was removed, or if
+   * they subscribe to channels that the user may not use.
    */
   userChanged(name: string): void {
     const users = this.context.services.users as Users;
@@ -577,7 +578,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   end(): void {
     this.isEnding = true;
     this.moves.callOffAll();
-    // The mail may hold the only copy of what was popped for a client.
+    // The mail may hold the only copy of an element that was popped for a client.
     this.deliverMail();
     for (const session of this.sessions.values()) session.end();
     if (!this.isInTurn) this.held.commit();
@@ -599,7 +600,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
 const idBytes = new Float64Array(1);
 
-/** Mail about a client begins with its id. The bytes are good until the next call. */
+/** Mail about a client begins with its ID. The bytes are valid until the next call. */
 function bytesOf(id: number): Uint8Array {
   idBytes[0] = id;
   return new Uint8Array(idBytes.buffer);

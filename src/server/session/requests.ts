@@ -32,9 +32,9 @@ export type RequestSession = Session & {
   readonly server: ThreadContext;
   readonly input: SessionInput;
   readonly bufferLimits: BufferLimits;
-  /** It must not begin a long request now. */
+  /** The session must not begin a long request now. */
   mustWaitForMemory(): boolean;
-  /** Nothing more is run. */
+  /** The session runs no more requests. */
   readonly isClosing: boolean;
   /** `requestDone` must be called after each request. */
   readonly hasAfterRequestWork: boolean;
@@ -49,7 +49,7 @@ export type RequestSession = Session & {
   protocolError(reply: Reply): void;
   /** A request has exceeded client-query-buffer-limit. `start..end` is a sample for the log. */
   overQueryLimit(source: Uint8Array, start: number, end: number): void;
-  /** The container has no room for more of its input. */
+  /** The container has no room for more of the session's input. */
   overBudget(): void;
 };
 

@@ -1,6 +1,7 @@
 /**
  * Finds the load that more threads would not speed up: sessions that spend most of their time in
- * scripts under the same lock. That is the script lock, or the shard of a slot such as one queue's.
+ * scripts under the same lock. That lock is the script lock, or the shard lock of one slot, such as
+ * a queue's slot.
  *
  * Turns are timed only while scripts run. Waits for locks do not count, so that a session is judged
  * alike on one thread and on several.
@@ -9,10 +10,13 @@ import type { Clock } from "../../env/env.ts";
 import type { LockCounters } from "../../memory/lock.ts";
 import { NO_SERIAL_LOAD, type SerialShare } from "../../observe/thread-loads.ts";
 
-/** A session is serial from the first share of its time under one lock, down to the second. */
+/**
+ * A session becomes serial once it spends SERIAL_FROM of its time under one lock, and stays serial
+ * down to SERIAL_UNTIL.
+ */
 const SERIAL_FROM = 0.4;
 const SERIAL_UNTIL = 0.25;
-/** The weight that a session's earlier turns keep at each new one. */
+/** The weight that a session's earlier turns keep at each new turn. */
 const DECAY = 0.9;
 
 type SessionUse = { lock: number; lockedMs: number; busyMs: number; isSerial: boolean };

@@ -1,4 +1,4 @@
-/** What a session is created with: its thread's services and its connection's details. */
+/** The parts that a session is created with: its thread's services and its connection's details. */
 
 import type { ParserLimits } from "../../protocol/parser.ts";
 import type { ClientEvents } from "../../pubsub/client-events.ts";
@@ -12,7 +12,7 @@ import type { MemoryPressure } from "./memory-pressure.ts";
 import type { Monitors } from "./monitors.ts";
 import type { RequestRunner } from "./requests.ts";
 
-/** What a session of type `S` needs of its thread. */
+/** The services that a session of type `S` needs from its thread. */
 export type SessionHost<S> = {
   readonly context: ThreadContext;
   readonly dispatcher: Dispatcher;
@@ -28,14 +28,14 @@ export type SessionHost<S> = {
   isInTurn: boolean;
   /** `beforeTurn` and `afterTurn` must be called, to bound client memory or shed load. */
   readonly hasTurnHooks: boolean;
-  /** A session is about to run what it has received; it may be closed instead. */
+  /** Called before a session runs its received requests. May close the session instead. */
   beforeTurn(session: S): void;
   afterTurn(session: S): void;
   /** A session with a `moveOrder` has finished a request. True if it has stopped to move. */
   stopToMove(session: S): boolean;
   /** The session is waiting for a lock or memory. `resume` is called when a retry may succeed. */
   parked(session: S): void;
-  /** The session is waiting for a pause to end, when `endPostponed` is called. */
+  /** The session is waiting for a pause to end. `endPostponed` is called then. */
   postponed(session: S): void;
   /** The session has output for `sendDue` to send between turns. */
   due(session: S): void;
@@ -45,7 +45,7 @@ export type SessionHost<S> = {
    * Like `due`, for messages, which accumulate until the event loop has served all ready clients.
    */
   pushed(session: S): void;
-  /** Sends clients what other threads have mailed for them. */
+  /** Delivers the messages that other threads have mailed for this thread's clients. */
   deliverMail(): void;
   closed(session: S): void;
   /** Warns that a browser was pointed at this port. */

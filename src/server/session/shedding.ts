@@ -2,8 +2,8 @@
  * Chooses the sessions that leave a thread, when the main thread asks it to shed load. For a moment
  * it times their turns, since a count of commands says little about their cost.
  *
- * A chosen session that is idle leaves at once. Any other stops at the end of the first request
- * after which it can move, and costs nothing until then.
+ * A chosen session that is idle leaves at once. Any other chosen session stops at the end of the
+ * first request after which it can move, and costs nothing until then.
  */
 import type { Clock } from "../../env/env.ts";
 import type { ClientSession } from "./client-session.ts";
@@ -16,7 +16,8 @@ const ORDER_MS = 2000;
 const STOP_MS = 50;
 const RETRY_MS = 1;
 /**
- * A session may exceed what is left to shed by this factor. At 2 the two threads would only swap.
+ * A session's load may exceed the load left to shed by this factor. With a factor of 2, the two
+ * threads would only swap their loads.
  */
 const OVERSHOOT = 1.5;
 
@@ -24,7 +25,7 @@ export type ShedOrder = {
   readonly to: number;
   /**
    * The fraction of the thread's load to shed. 1 means all sessions, including idle ones. Serial
-   * sessions leave only then, or all together.
+   * sessions leave only with a share of 1, or all together with "serial".
    */
   readonly share: number | "serial";
 };
@@ -79,7 +80,10 @@ export class Shedding {
     this.host = host;
   }
 
-  /** Ignores an order while it is timing: the main thread repeats what is still due. */
+  /**
+   * Ignores an order while turns are being timed. The main thread repeats an order that is still
+   * due.
+   */
   shed({ share, to }: ShedOrder): void {
     const { host, times } = this;
     if (this.isTiming) return;

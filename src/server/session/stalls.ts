@@ -1,4 +1,4 @@
-/** For how long clients that hold memory have made no progress that was up to them. */
+/** Tracks how long clients that hold memory have been stalled through their own inaction. */
 import type { Clock, Link } from "../../env/env.ts";
 import type { ClientTotals } from "../../observe/client-table.ts";
 import type { WaitsFor } from "./phase.ts";
@@ -9,11 +9,11 @@ export type StallingClient = {
   readonly waitsFor: WaitsFor;
   readonly outputBytes: number;
   readonly awaitedBytes: number;
-  /** Of a request or transaction that it has begun. */
+  /** The bytes of a request or transaction that the client has begun. */
   readonly unfinishedBytes: number;
 };
 
-/** `progress` is a count of bytes that changes whenever the client moves on. */
+/** `progress` is a byte count that changes whenever the client makes progress. */
 type Stall = { readonly progress: number; readonly sinceMs: number };
 
 /** A longer gap between two updates means that this thread was stalled itself. */
@@ -48,12 +48,15 @@ export class Stalls {
   }
 }
 
-/** The output that it has taken, or else the input that it has sent; -1 if it owes neither. */
+/**
+ * The output bytes that the client has read, or else the input bytes that it has sent. -1 if the
+ * server waits for neither.
+ */
 function progressOf(session: StallingClient): number {
   const { awaitedBytes, link, outputBytes, totals, waitsFor } = session;
   const pending = link.pending();
   if (pending > 0) return totals[1] - (outputBytes - pending) - link.unsent();
   const isSending = awaitedBytes > 0 && outputBytes === 0 && waitsFor === "nothing";
-  // The body of an HTTP request is not among the input until it is whole.
+  // The body of an HTTP request does not count as input until it is complete.
   return isSending ? totals[0] + session.unfinishedBytes : -1;
 }

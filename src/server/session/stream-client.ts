@@ -5,7 +5,9 @@ import type { Lendable } from "../../env/files/descriptors.ts";
 import type { AcceptedHandle } from "../../env/sockets/libuv/socket-link.ts";
 import type { Phase } from "./phase.ts";
 
-/** A connection that has become a stream to a replica. It still takes requests without a reply. */
+/**
+ * A connection that has become a stream to a replica. It still accepts requests that have no reply.
+ */
 export type StreamClient = Lendable & {
   readonly id: number;
   /** Its row in the table of clients. */
@@ -39,7 +41,7 @@ export type StreamClient = Lendable & {
 export type StreamEvents = {
   /** The output buffer has drained. */
   drained(): void;
-  /** A request has come, if only the empty line of a replica that is loading. */
+  /** A request has arrived, even if only the empty line of a replica that is loading. */
   heard?(): void;
   closed(): void;
 };

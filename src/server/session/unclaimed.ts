@@ -1,7 +1,7 @@
 /**
- * Puts back elements that another thread popped for a blocked client that had already left. It acts
- * as a client itself, so the write is checked, logged and offered to the next waiter like any
- * other.
+ * Puts back elements that another thread popped for a blocked client that had already left. This
+ * class acts as a client itself, so the write is checked, logged and offered to the next waiter
+ * like any other.
  */
 import { APPLICATION } from "../../acl/users.ts";
 import { latin1 } from "../../base/bytes.ts";
@@ -38,7 +38,8 @@ export class Unclaimed {
     const [key, ...popped] = stringsOf(latin1(reply, 0, reply.length));
     // The reply is an error.
     if (key === undefined) return;
-    // Reversed, elements regain their order and scores precede members. A newer score stays.
+    // Reversing restores the order of elements, and puts scores before members. NX keeps a newer
+    // score.
     const words = [putBack, key, ...(putBack === "ZADD" ? ["NX"] : []), ...popped.reverse()];
     if (this.waiting.push({ database, words }) === 1) this.host.soon(() => this.writeAll());
   }

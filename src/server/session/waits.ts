@@ -17,7 +17,7 @@ import type { Pushes } from "./pushes.ts";
 import type { SessionHost } from "./session-host.ts";
 
 const BLOCKED = statIndex("blocked_clients");
-/** `hasLeft` looks for the end of the input after at most this many bytes. */
+/** `hasLeft` reads at most this many bytes while it looks for the end of the input. */
 const lookAhead = new Uint8Array(16 << 10);
 
 type WaitingSession = Session &
@@ -71,7 +71,7 @@ export class SessionWaits {
         write(session.server.reply);
         return;
       }
-      // Changes that the thread has made since are not this client's.
+      // The changes that the thread has made meanwhile belong to other clients.
       session.server.store.needsCommit = false;
       this.answer(write);
     };
@@ -137,8 +137,8 @@ export class SessionWaits {
   }
 
   /**
-   * Ends a block with a finished reply, which is sent when no turn is under way. False if the block
-   * has ended otherwise.
+   * Ends a block with a finished reply, which is sent when no turn is under way. Returns false if
+   * the block has already ended in another way.
    */
   serve(reply: Uint8Array): boolean {
     const { session } = this;
@@ -151,7 +151,7 @@ export class SessionWaits {
 
   /**
    * True if a blocked client has closed its connection. The event loop reports connections in no
-   * particular order, so it may not have said so yet.
+   * particular order, so it may not have reported the close yet.
    */
   hasLeft(): boolean {
     const { session } = this;
