@@ -83,7 +83,7 @@ export class EachShard {
       if (each.skipsEmpty) progress.shard = db.tables.nextShard(progress.shard, last);
       if (progress.shard > last) break;
       const { shard } = progress;
-      // Timing such a part would cost more than running it.
+      // A brief part skips the timed lock, since timing it would cost more than running it.
       const isBrief =
         !session.isNested && (isFast || (isRead && db.tables.shardKeys(shard) <= FEW_KEYS));
       each.prepare?.(state);
@@ -101,7 +101,7 @@ export class EachShard {
     return -1;
   }
 
-  /** Runs the parts of a command that chooses its shards. Returns as `run` does. */
+  /** Runs the parts of a command that chooses its own shards. Returns the same values as `run`. */
   private follow(session: Session, { each, id }: Command, db: Database, state: unknown): number {
     const { locks } = this;
     let shard = each!.wantedShard!(state);
@@ -134,7 +134,10 @@ export class EachShard {
   }
 }
 
-/** A `Refusal` must not be thrown past the lock of the part. */
+/**
+ * Returns a `Refusal` instead of throwing it, since a throw would skip the release of the part's
+ * lock.
+ */
 function runPart(
   each: EachCommand,
   db: Database,

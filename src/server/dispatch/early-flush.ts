@@ -1,10 +1,11 @@
 /**
- * The I/O paths write a turn's replies together. This sends those that are finished before a
+ * The I/O paths write a turn's replies together. This class sends the finished replies before a
  * command that may take long.
  *
- * Nothing tells a command's duration in advance. But one that last began a moment ago was quick,
- * and flushing before all others costs little, since they are rare. A long call among quick ones
- * flushes once its reply is known to be long, or from a script's budget check.
+ * A command's duration is not known in advance. But a command whose last call began a moment ago
+ * was quick then, and the other commands are rare, so flushing before them costs little. A long
+ * call among quick ones flushes once its reply is known to be long, or from a script's budget
+ * check.
  */
 import type { Command } from "../../commands/core/command.ts";
 import { FLAG_FAST, FLAG_SLOW_CLOCK } from "../../commands/core/flags.ts";
@@ -16,7 +17,7 @@ const RECENT_MS = 5;
 export class EarlyFlush {
   private readonly clock: Clock;
   private readonly flush: () => void;
-  /** By command. */
+  /** When each command last began. */
   private readonly beganMs: Float64Array;
 
   constructor({ commands, reply, store }: ThreadContext, flush: () => void) {

@@ -3,7 +3,10 @@ import type { Store } from "../../keyspace/store.ts";
 import { H_EXCEEDED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 
-/** Unix milliseconds, or 0 within the limit: when it was exceeded, and how far that is counted. */
+/**
+ * Two times in Unix milliseconds, both 0 within the limit: when the limit was exceeded, and up to
+ * when the excess has been counted.
+ */
 const SINCE = 0;
 const COUNTED = 1;
 

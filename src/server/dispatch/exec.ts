@@ -53,7 +53,7 @@ import { admitsTransaction } from "./write-size.ts";
 /** A transaction has these flags only if all its commands do. */
 const FLAGS_OF_ALL: number = FLAG_STALE | FLAG_LOADING;
 
-/** What the dispatcher does around each command of a transaction. */
+/** The dispatcher's hooks around each command of a transaction. */
 export type ExecHost = {
   afterLockedRun(session: Session): void;
   /** Runs one of the queued commands, with statistics, slow log and MONITOR. */

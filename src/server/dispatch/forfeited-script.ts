@@ -1,8 +1,8 @@
 /**
  * Answers a script during which this node has given up its role. The script's reply may never be
- * acknowledged, and closing its client would make that send the script to the next primary, which
- * it would stall in turn. Clients do not repeat a request that was answered, and an error from a
- * script never promises that it has written nothing.
+ * acknowledged. If the connection were closed, the client would resend the script to the next
+ * primary, and stall that one too. Clients do not repeat a request that was answered, and a
+ * script's error never promises that nothing was written.
  *
  * The script may never end, so the error is sent at once if the connection allows it.
  */
@@ -19,7 +19,7 @@ export class ForfeitedScript {
   private readonly context: ThreadContext;
   private readonly lease: SharedCommitLease;
   private readonly running: RunningScript;
-  /** Null outside of a script, and once it has been answered. */
+  /** Null outside a script, and once the script has been answered. */
   private caller: Session | null = null;
   private forfeits = 0;
   private mark = 0;

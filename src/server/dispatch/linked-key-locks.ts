@@ -22,7 +22,7 @@ import { ownersOf } from "../../topology/slot-owners.ts";
 import type { ThreadContext } from "../context.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
-/** Only if the same transaction or script has restored the store's first link. */
+/** Occurs only if the same transaction or script has restored the store's first link. */
 const NOT_LOCKED = "TRYAGAIN The key has just been linked to another one";
 const OTHER_SLOT =
   "CROSSSLOT The key has a compaction rule with a key of another slot. Remove it with TS.DELETERULE";
@@ -48,7 +48,10 @@ export class LinkedKeyLocks {
     this.keys = new LinkedKeys(context.store);
   }
 
-  /** Ask again under the locks: another thread may have made the first link. */
+  /**
+   * Whether any links may exist. Ask again under the locks, since another thread may have created
+   * the first link.
+   */
   mayExist(session: Session): boolean {
     const { config, store } = this.context;
     if (this.policyGeneration !== config.generation) {
@@ -64,7 +67,10 @@ export class LinkedKeyLocks {
     return this.context.store.shardOf(this.keys.at(n).slot[LINKED]!);
   }
 
-  /** Finds the links of a call whose keys are locked. True if theirs are locked too. */
+  /**
+   * Finds the links of a call whose keys are locked. Returns true if the linked keys are locked
+   * too.
+   */
   find(session: Session, command: Command, db: Database, args: Args): boolean {
     const { keys, locks } = this;
     keys.clear();
@@ -98,8 +104,9 @@ export class LinkedKeyLocks {
 
   /**
    * Why a write cannot follow the found links, or null. Slots and scopes are replicated and moved
-   * one by one, so a link must not leave them; data from before they were set up may have one that
-   * does. While a slot moves key by key, a write would take a key on the other node for deleted.
+   * one by one, so a link must not leave its slot or scope. Data from before they were set up may
+   * have such a link. While a slot migrates key by key, a write would mistake a key on the other
+   * node for a deleted one.
    */
   refusal(session: Session, command: Command, db: Database, args: Args): string | null {
     if (!writesLinks(command) || session.isApplying) return null;
@@ -117,7 +124,7 @@ export class LinkedKeyLocks {
     return null;
   }
 
-  /** Only the owner of a key's slot can tell. */
+  /** Whether a key is known not to exist. Only the owner of its slot can tell. */
   private isGone(db: Database, key: Args): boolean {
     const isOwn = ownersOf(this.context.cluster!).own[key.slot[LINKED]!] === 1;
     return isOwn && db.findStored(key, LINKED) === 0;
@@ -130,7 +137,7 @@ export class LinkedKeyLocks {
       : NOT_LOCKED;
   }
 
-  /** Whether a found key is in another slot than this one. */
+  /** Whether any found key is in a slot other than `slot`. */
   leaveSlot(slot: number): boolean {
     for (let n = 0; n < this.keys.count; n++)
       if (this.keys.at(n).slot[LINKED] !== slot) return true;

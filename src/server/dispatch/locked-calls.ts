@@ -3,7 +3,7 @@
  * again and calls the handler. No lock outlives one command.
  *
  * Waiting for a lock can fail. Then all locks are released and the caller parks the session behind
- * that shard, so a slow command stops its own shards and nobody else.
+ * that shard, so a slow command blocks only its own shards.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -177,7 +177,7 @@ export class LockedCalls {
     return verdict === ADMITTED ? AGAIN : verdict === LATER ? PARKED : DONE;
   }
 
-  /** The batch's leader has the lock, and has made the checks of `runOneKey`. */
+  /** The batch's leader holds the lock, and has already made the checks of `runOneKey`. */
   runInBatch(session: Session, command: Command, args: Args, reply: Reply): void {
     const { store } = this.context;
     if (!args.isPlaced) this.nested.findKeys(command, args);

@@ -55,8 +55,9 @@ const BAND = 200;
 const UNSEEN = 1024;
 /** Holes are worth trying once 1/16 of the space in used spans is free. */
 const HOLES_MIN = 16;
-/** The pause between sweeps for empty spans, unless much was freed; and remote frees per trim. */
+/** The pause between sweeps for empty spans, unless much was freed. */
 const TRIM_PAUSE_MS = 100;
+/** The number of remote frees that one trim drains. */
 const TRIMMED_FREES = 512;
 /** Limit on the extra bytes evicted to make room for the next requests. */
 const SLACK_BYTES_MAX = 4096;
@@ -71,9 +72,12 @@ const GARBAGE_SLICE = 64;
 /** Failed attempts to get a lock or a key before the round gives up. */
 const FAILURES_MAX = 4;
 
-/** What a step of compaction counts toward the work of a round. */
+/** The number of visits that a step of compaction counts as, toward the work limit of a round. */
 const COMPACTION_VISITS = 1024;
-/** A command stops compacting after this many waits for a shard, whose holder may wait for ours. */
+/**
+ * A command stops compacting after this many waits for a shard, since that shard's holder may be
+ * waiting for our locks.
+ */
 const LOCK_WAITS_MAX = 100;
 
 /** Connections that take less than this are not the reason why a container is full. */
@@ -140,7 +144,8 @@ export class MemoryGate {
   private heapBytes = Number.POSITIVE_INFINITY;
   private band = 0;
   /**
-   * Bytes above a lowered limit that are yet to be evicted. Until the next change, it only falls.
+   * Bytes above a lowered limit that are yet to be evicted. The value only falls until the limit
+   * changes again.
    */
   private excess = 0;
   /** The largest request that is admitted without a check or a reservation. */
@@ -152,7 +157,7 @@ export class MemoryGate {
    */
   private allowance = Number.POSITIVE_INFINITY;
   private allocatedBefore = 0;
-  /** That count when the host was last told of growth. */
+  /** This thread's allocation count when the host was last told of growth. */
   private grownAt = 0;
   /** Units reserved for the current request, and for the largest waiting one. */
   private reserved = 0;
@@ -253,7 +258,10 @@ export class MemoryGate {
     return this.used() + this.host.receivedBytes();
   }
 
-  /** Whether writes may allocate this much without admission: nothing need be freed or evicted. */
+  /**
+   * Whether writes may allocate this much without admission, because nothing needs to be freed or
+   * evicted.
+   */
   hasRoom(bytes: number): boolean {
     return (this.isPaused || this.room() >= bytes) && this.store.heap.pool.reserve(bytes);
   }
@@ -263,8 +271,8 @@ export class MemoryGate {
   }
 
   /**
-   * Admits memory for a read that is under way, which cannot evict. Under a policy that evicts,
-   * the room is made right afterwards, for up to half of `maxmemory`.
+   * Admits memory for a running read, which cannot evict. Under an evicting policy, up to half of
+   * `maxmemory` may be admitted over the limit, and is evicted right afterwards.
    */
   admitsNow(bytes: number): boolean {
     const beyond = this.used() + bytes - this.maxmemory;
@@ -303,14 +311,14 @@ export class MemoryGate {
       this.host.grown?.();
     }
     if (!budget.isExhausted || isApplying || this.isPaused) return true;
-    // A cache at its limit takes the room of the keys that it evicts.
+    // A cache at its limit reuses the memory of the keys that it evicts.
     const hasRoom = heap.pool.idleSpans() * SPAN_BYTES > 2 * bytes || this.room() < RESERVE_BYTES;
     return hasRoom || this.host.connectionBytes() < CROWD_BYTES;
   }
 
   /**
-   * Admits a block for a long argument before its command is known. Even with nothing to evict it
-   * is admitted, since the command may need no memory.
+   * Admits a block for a long argument before its command is known. The block is admitted even if
+   * there is nothing to evict, since the command may need no memory.
    */
   admitArgument(bytes: number): number {
     return this.isImporting ? this.admitImport(bytes, true) : this.admitBlock(bytes);
@@ -326,9 +334,9 @@ export class MemoryGate {
   }
 
   /**
-   * Makes adjacent spans free for one block, whoever wants it: frees garbage, compacts, and in a
-   * cache evicts. A script or transaction passes its locks. It cannot wait, and no key may vanish
-   * within it, so it only compacts; the next one begins by making the room.
+   * Frees adjacent spans for one block: frees garbage, compacts and, in a cache, evicts. A script
+   * or transaction passes its locks as `withinCommand`. It cannot wait, and no key may vanish while
+   * it runs, so this method only compacts. The next script makes the room before it runs.
    */
   makeRoomForBlock(bytes: number, withinCommand: ShardLocks | null = null): number {
     const { pool } = this.store.heap;
@@ -361,7 +369,10 @@ export class MemoryGate {
     return LATER;
   }
 
-  /** Like `admit`, for a script. It may store a copy of a long argument, and cannot evict then. */
+  /**
+   * Like `admit`, for a script. A script may store a copy of a long argument, and cannot evict once
+   * it runs.
+   */
   admitScript(args: Args): number {
     let bytes = this.nestedBlockBytes;
     for (let i = 0; args.bigs !== null && i < args.count; i++)
@@ -372,9 +383,9 @@ export class MemoryGate {
   }
 
   /**
-   * Call it after a handler if the heap has `missedBytes`. If the handler has only replied with an
-   * error, this makes room for the block. Unless it returns REFUSED, the error is taken back, and
-   * the command must run again. `mark` and `changes` are from before the handler.
+   * Call after a handler if the heap has `missedBytes`. If the handler has only replied with an
+   * error, this makes room for the block. Unless the result is REFUSED, the error is retracted and
+   * the command must run again. `mark` and `changes` are the values from before the handler.
    */
   afterMiss(
     reply: Reply,
@@ -383,7 +394,7 @@ export class MemoryGate {
     withinCommand: ShardLocks | null = null,
   ): number {
     const { control, heap } = this.store;
-    // The handler has freed its earlier blocks again, and will want them too.
+    // The handler has freed the blocks that it allocated before the miss, and will need them again.
     const freed = Math.max(0, heap.missedAtSpans - control[H_SPANS_USED]!);
     const bytes = heap.missedBytes + freed * SPAN_BYTES;
     heap.missedBytes = 0;
@@ -418,7 +429,7 @@ export class MemoryGate {
     this.reserve(-units);
   }
 
-  /** No call comes between the two steps, so no thread is terminated there. */
+  /** No call lies between the two steps, so the thread cannot be terminated between them. */
   private reserve(units: number): void {
     Atomics.add(this.control, H_RESERVED_UNITS, units);
     this.host.reservation[0] = this.reserved + this.held;
@@ -532,7 +543,7 @@ export class MemoryGate {
     return LATER;
   }
 
-  /** Reservations count as taken, so the room that is made for a waiting request stays its own. */
+  /** Reservations count as taken, so the room made for a waiting request stays reserved for it. */
   private lowerExcess(): void {
     if (this.excess > 0) this.excess = Math.max(0, Math.min(this.excess, -this.room()));
   }
@@ -619,7 +630,10 @@ export class MemoryGate {
     }
   }
 
-  /** Work bounds a round too: elapsed time says nothing about a thread that was not running. */
+  /**
+   * The amount of work bounds a round too, since elapsed time says nothing about a thread that was
+   * not running.
+   */
   private isRoundOver(began: number): boolean {
     return (
       this.removed >= SLICE_KEYS_MAX ||
@@ -638,7 +652,10 @@ export class MemoryGate {
     return freeGarbageSlice(this.store, this.locks, GARBAGE_SLICE) > 0;
   }
 
-  /** True if only fragmentation lowers the limit so far, and compaction has work to do. */
+  /**
+   * Takes a compaction step if only fragmentation keeps the request from fitting. Returns true if
+   * there was work to do.
+   */
   private compacts(wanted: number): boolean {
     if (!this.evicts) return false;
     const lost = evictionLimit(this.maxmemory, this.heapBytes) - this.limit;

@@ -29,12 +29,17 @@ import type { LinkedKeyLocks } from "./linked-key-locks.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { Route, redirectOfKeys, routingOf } from "./routing.ts";
 
-/** True if a call is about keys that its arguments name, though it may lock more than those. */
+/**
+ * True if a call concerns keys that its arguments name, though it may lock more than those keys.
+ */
 export function isForKeys(command: Command, lockSet: number): boolean {
   return lockSet === LOCKS_KEYS || (lockSet === LOCKS_ALL && command.hasKeys);
 }
 
-/** Such a call waits for the script that runs, which may hold no shard yet. */
+/**
+ * Whether a call must wait for running scripts, which may hold no shard yet, because it uses the
+ * libraries.
+ */
 export function locksLibraries(command: Command, lockSet: number): boolean {
   return lockSet === LOCKS_ALL && command.traits.libraries !== null;
 }
@@ -158,7 +163,7 @@ export class NestedCalls {
     return isOne ? args.slot[keys.at[0]!]! : -1;
   }
 
-  /** Like `slotOf`, but with the links of a call that has run. */
+  /** Like `slotOf`, but also considers the links of a call that has run. */
   slotUsed(command: Command, lockSet: number, args: Args): number {
     const isSpread = command.followsLinks && this.links.leaveSlot(args.slot[1]!);
     return isSpread ? -1 : this.slotOf(lockSet, args);

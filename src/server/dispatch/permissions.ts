@@ -1,4 +1,4 @@
-/** Whether the user of a session may send a request; refusals go into the log of ACL LOG. */
+/** Decides whether a session's user may send a request, and records refusals for ACL LOG. */
 import type { User } from "../../acl/user.ts";
 import type { Users } from "../../acl/users.ts";
 import { commandRefused } from "../../acl/users.ts";

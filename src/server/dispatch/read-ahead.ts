@@ -29,8 +29,8 @@ function likelyKeyOf({ isDirect, keyFirst, locks }: Command): number {
 }
 
 /**
- * The argument that names an element of a large collection of this kind, or 0. It follows the key,
- * or is the last if a score may come first.
+ * The index of the argument that names an element of a large collection of this kind, or 0. The
+ * element follows the key, or is the last argument if a score may come first.
  */
 export function elementOf({ flagBits }: Command, kind: number, words: number): number {
   if (words <= 2 || (flagBits & FLAG_FAST) === 0) return 0;

@@ -1,6 +1,6 @@
 /**
- * Whether this node serves a request's keys. Checked before locking, when migrating slots pass, and
- * again under the locks, when a migrating slot is decided by which keys are present.
+ * Decides whether this node serves a request's keys. The check before locking lets migrating slots
+ * pass. The check under the locks decides a migrating slot by which keys are present.
  */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/core/command.ts";
@@ -52,7 +52,10 @@ export function beginsWrites({ cluster }: ThreadContext, { flagBits, hasKeys }: 
   return (flagBits & FLAG_WRITE) !== 0 && (hasKeys || cluster === null);
 }
 
-/** Clients compare the reply with Redis's, so only the log can say which keys it is about. */
+/**
+ * Logs the keys of a CROSSSLOT error. The reply cannot name them, since clients compare it with
+ * Redis's.
+ */
 function logCrossSlot({ config, log }: ThreadContext, args: Args, keys: KeyList): void {
   const first = keys.at[0]!;
   const other = keys.at.find((i) => args.slot[i] !== args.slot[first])!;
@@ -81,7 +84,7 @@ export class Route {
     this.session = session;
   }
 
-  /** Adds a request's keys. Returns an error if it is final, whatever requests follow. */
+  /** Adds a request's keys. Returns an error if no later request can change it. */
   add(args: Args, keys: KeyList, routing: number): string | null {
     const { context, session } = this;
     const { cluster, config } = context;

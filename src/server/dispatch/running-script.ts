@@ -14,7 +14,7 @@ const IS_FUNCTION = 2;
 const IS_LATE = 4;
 const HAS_WRITTEN = 8;
 const MUST_END = 16;
-/** Above these bits is a count that tells one run from the next. */
+/** The bits from here up hold a count that distinguishes one run from the next. */
 const RUN_SHIFT = 8;
 const RESPOND_EVERY_MS = 20;
 const COMMIT_EVERY_MS = 1;
@@ -79,7 +79,10 @@ const SHOWN_BYTES = 128;
 export type RunningParts = {
   readonly context: ThreadContext;
   readonly tables: SideTables;
-  /** No client could kill a late script, so it ends by itself unless it has written. */
+  /**
+   * Set if no client could kill a late script. Such a script then ends by itself, unless it has
+   * written.
+   */
   readonly endsLateReads: boolean;
   /** Wakes the other threads to answer their waiting clients. */
   wakeAll(): void;
@@ -147,7 +150,7 @@ export class RunningScript implements RunningHost {
     this.parts.wakeAll();
   }
 
-  /** With 0, the script's caller counts as any other client. */
+  /** Publishes the script's caller. With 0, the caller counts as any other client. */
   showCaller(id: number): void {
     Atomics.store(this.control, scriptRow(this.parts.context.thread) + SCRIPT_CALLER, id);
   }

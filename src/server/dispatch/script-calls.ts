@@ -55,7 +55,7 @@ const UNDECLARED = "ERR Script attempted to access an undeclared key";
 const NO_CLUSTER = "ERR Can not run script on cluster, 'no-cluster' flag is set.";
 const FLAGS_CHANGING: number = FLAG_WRITE | FLAG_MAY_REPLICATE;
 
-/** What the dispatcher does around scripts and what they call. */
+/** The dispatcher's hooks around scripts and the commands that they call. */
 export type ScriptCallsHost = {
   readonly targetCheck: TargetCheck | null;
   /** Runs a command of a script, whose keys were found and whose shards are locked. */
@@ -78,7 +78,7 @@ export type ScriptCallsParts = {
 };
 
 export class ScriptCalls implements ScriptCaller {
-  /** Hears for how long each script has held which `DispatchLocks.scriptLock`. */
+  /** Receives the duration of each script, with its `DispatchLocks.scriptLock`. */
   meter: { scriptRan(lock: number, ms: number): void } | null = null;
   private readonly forfeited: ForfeitedScript;
   private readonly parts: ScriptCallsParts;
@@ -119,7 +119,7 @@ export class ScriptCalls implements ScriptCaller {
     }
     if (typeof script === "string")
       return this.failLookup(session, command, args, reply, script, libraries);
-    // No script starts during a runaway one, or they could occupy every thread.
+    // No script starts during a runaway script, or runaway scripts could occupy every thread.
     if (!session.isApplying && running.refusal() !== null)
       return locked.wait(session, command, reply, 0);
     const verdict = memory.admitScript(args);
@@ -192,7 +192,10 @@ export class ScriptCalls implements ScriptCaller {
     return isConfined === true && !(followsLinks && this.parts.nested.links.mayExist(session));
   }
 
-  /** The declared keys must have been found. A logged script has run under its own rules. */
+  /**
+   * The declared keys must have been found. A logged script is exempt, since it has already run
+   * under its primary's rules.
+   */
   private mustStayInSlot(session: Session, script: Script, args: Args): boolean {
     const { context, nested } = this.parts;
     if (!context.config.scriptsStayInSlot || session.isApplying) return false;
@@ -200,7 +203,8 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   /**
-   * A library change holds every shard, so locking any one waits it out. Returns like `acquire`.
+   * A library change holds every shard, so locking any one shard waits for it. Returns the same
+   * values as `acquire`.
    */
   private passLibraryChanges(): number {
     const { locks } = this.parts;
@@ -373,7 +377,7 @@ export class ScriptCalls implements ScriptCaller {
       this.written.add(command, args);
       if (!this.written.admits()) return OOM;
     }
-    // A script or transaction that has begun to write goes on, and so does one from a log.
+    // A script or transaction that has begun to write continues, and so does a script from a log.
     if (this.hasWritten || this.parts.context.mustFinish || this.session!.isApplying) return null;
     if (this.isOutOfMemory && (flagBits & FLAG_DENYOOM) !== 0) return OOM;
     return (flagBits & FLAG_WRITE) === 0 ? null : this.parts.context.gate.refusal(command);

@@ -22,7 +22,7 @@ import type { PauseGate } from "./slow-path.ts";
 /** The outcomes of serving one waiter. */
 const SERVED = 0;
 const PASSED_OVER = 1;
-/** Another shard is needed, and is locked, or another thread has claimed the client. */
+/** A needed shard is locked, or another thread has claimed the client. */
 const LATER = 2;
 
 /** Several slots may be changed. */
@@ -96,7 +96,8 @@ export class Serving {
   }
 
   /**
-   * Serving may write, and outside a command there is no admission check to stop it in a hand-over.
+   * Whether serving must wait. Serving may write, and outside a command no admission check would
+   * stop it during a hand-over.
    */
   isPaused(slot: number): boolean {
     return this.pause.holds(FLAG_WRITE) || this.context.cluster?.isHeld?.(slot) === true;
@@ -152,8 +153,8 @@ export class Serving {
     if (!isReady(db, db.find(key.args, 1))) return PASSED_OVER;
     const id = waiters.idOf(p);
     const thread = waiters.threadOf(p);
-    // Only a client's own thread knows if it has left. Elsewhere, the popped data is put back
-    // later.
+    // Only a client's own thread knows whether the client has left. For clients of other threads,
+    // the popped data is put back later.
     if (isWrite && thread === context.thread && services.clients.hasLeft(id)) return PASSED_OVER;
     waiters.load(p, args);
     const at = waiters.keyOf(p);

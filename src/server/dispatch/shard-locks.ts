@@ -6,8 +6,8 @@
  * caller may then mark the shard, so that its release wakes this thread.
  *
  * A script that may touch undeclared keys first takes the script lock. Its holder may lock more
- * shards in any order and never backs off; this is safe because all other threads do. A confined
- * script takes its thread's lock instead, for which only a barrier competes.
+ * shards in any order and never backs off; this is safe because all other threads back off. A
+ * confined script takes its thread's lock instead, for which only a barrier competes.
  */
 import type { Args } from "../../base/args.ts";
 import { assert } from "../../base/assert.ts";
@@ -216,7 +216,10 @@ export class DispatchLocks implements ShardLocks {
     return this.scriptLines === SCRIPT_LOCK;
   }
 
-  /** The lock that makes others wait for this script: its first shard, or `shards` for all. */
+  /**
+   * The lock that makes others wait for this script: its first shard, or `shards` for the script
+   * lock.
+   */
   get scriptLock(): number {
     return this.mayTakeMore || this.count === 0 ? this.context.shards : this.list[0]!;
   }
@@ -287,7 +290,7 @@ export class DispatchLocks implements ShardLocks {
     this.host.wakeParked(-1);
   }
 
-  /** Likewise for this thread, in the next turn of its event loop. */
+  /** Makes this thread's parked sessions retry, in the next turn of its event loop. */
   resumeOwn(): void {
     this.host.wakeParked(1 << (this.context.thread & 31));
   }
@@ -296,7 +299,7 @@ export class DispatchLocks implements ShardLocks {
   park(shard: number): void {
     const line = shard >= SCRIPTS ? shard - SCRIPTS : shardRow(shard);
     park(this.control, line, this.context.thread);
-    // It may have been released between the last try and the mark.
+    // The lock may have been released between the last attempt and the mark.
     if (tryAcquire(this.control, line, this.context.thread)) this.releaseLine(line);
   }
 

@@ -1,8 +1,8 @@
 /**
  * `min-sync-replicas` on one thread of a primary: which commands may run, and which replies must
- * wait so that no client sees a write that can still be lost. The journal decides when they leave
- * (`replication/sync/sync-replicas.ts`). A member with scopes is a primary for those that it owns,
- * and a replica for the others.
+ * wait so that no client sees a write that can still be lost. The journal decides when the replies
+ * are sent (`replication/sync/sync-replicas.ts`). A member with scopes is a primary for the scopes
+ * that it owns, and a replica for the others.
  */
 import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/core/command.ts";
 import { FLAG_READONLY, FLAG_WRITE } from "../../commands/core/flags.ts";
@@ -80,15 +80,18 @@ export class SyncGuard {
   }
 
   /**
-   * A member that is not the primary logs no messages: nobody would confirm them, and in a
-   * hand-over they would count as unconfirmed writes.
+   * A member that is not the primary logs no published messages: no replica would confirm them, and
+   * in a hand-over they would count as unconfirmed writes.
    */
   get dropsMessages(): boolean {
     if (this.hasScopes && this.scopeStates[PRIMARY_GROUP] !== "serving") return false;
     return this.isOn && this.context.groups?.view.rows[PRIMARY_GROUP]?.isOpen === false;
   }
 
-  /** No other node can have acknowledged a write that this one lacks. See also `scopeRefusal`. */
+  /**
+   * True if no other node can have acknowledged a write that this node lacks. See also
+   * `scopeRefusal`.
+   */
   get holdsLease(): boolean {
     const { cluster, groups, store } = this.context;
     if ((cluster === null && groups === null) || this.hasScopes) return true;
@@ -155,7 +158,7 @@ export class SyncGuard {
     const state = this.scopeStates[group];
     if (state === "serving" && groups.isOwn(group))
       return this.context.mustFinish || groups.leaseLeftMs(group) > 0 ? null : UNCONFIRMED;
-    // The election has decided, and the journal's thread is about to hear of it.
+    // The election has ended, and the journal's thread is about to learn the result.
     const isOutdated = state === "serving" || state === "following";
     return isOutdated || this.isNew ? CHANGING_OWNER : UNCONFIRMED;
   }

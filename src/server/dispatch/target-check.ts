@@ -88,7 +88,10 @@ export class TargetCheck {
     return isBarred ? this.named("ERR This Redis command is not allowed from script") : null;
   }
 
-  /** Names the target in a cluster's error, if this session must behave as in one. Otherwise null. */
+  /**
+   * Returns a cluster's error with the target's name added, if this session must behave as in a
+   * cluster. Otherwise returns null.
+   */
   asCluster(session: Session, text: string): string | null {
     return this.target.isCluster && this.applies(session) ? this.named(text) : null;
   }
@@ -140,7 +143,9 @@ export class TargetCheck {
     return ofArguments ?? (text === null ? null : { kind: "call", text });
   }
 
-  /** The slot that the request's keys share with earlier ones in `earlier`. */
+  /**
+   * The slot that the request's keys share with each other and with `earlier`, or SEVERAL_SLOTS.
+   */
   private slotOf(command: Command, args: Args, earlier: number): number {
     const { keys } = this;
     let shared = earlier;

@@ -1,7 +1,7 @@
 /**
  * In a container, admits a large write only if its copies fit too: see `base/memory-budget.ts`. The
- * journal's entry is one copy. It moves into the log part by part, but a command's short words are
- * one part, and exist twice if the log keeps them for a replica.
+ * journal's entry is one copy. The entry moves into the log part by part. A command's short words
+ * form one part, which exists twice if the log keeps it for a replica.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -12,14 +12,15 @@ import type { Transaction } from "../../commands/core/transaction.ts";
 import { BIG_ARGUMENT_BYTES, SPAN_BYTES } from "../../limits.ts";
 import type { ThreadContext } from "../context.ts";
 
-/** These store a long argument in the block that it has arrived in. */
+/** These commands store a long argument in the block in which it arrived. */
 const ADOPTING = /^(p?setex|m?set(nx)?|getset|[lr]pushx?|hm?set|hsetnx)$/;
 
-/** Sums up what one request, transaction or script is about to write. */
+/** Sums the bytes that one request, transaction or script is about to write. */
 export class WriteSize {
   private readonly context: ThreadContext;
-  /** Bytes since `begin`, and those of them that `admits` has not seen. */
+  /** The bytes since `begin`. */
   private total = 0;
+  /** The bytes to log, to store and to pass to scripts that `admits` has not seen yet. */
   private logged = 0;
   private stored = 0;
   private scripted = 0;
