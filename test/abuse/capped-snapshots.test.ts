@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import { after, type TestContext, test } from "node:test";
-import { figure, follow, linked } from "../replication/support.ts";
+import { figure, follow, linked, say } from "../replication/support.ts";
 import { isLong } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -204,8 +204,10 @@ test("a slow full sync succeeds while more is written than the container has roo
     "the replica has all",
     async () => (await outcomeOf(client.call("WAIT", 1, 1000))) === ":1",
   );
-  for (const words of [["DBSIZE"], ["MGET", "hot", "rounds"]])
-    assert.ok((await succeed(client, ...words)).equals(await succeed(replica, ...words)), words[0]);
+  // A digest of this heap takes seconds, so each side makes one, after the replica has caught up.
+  const [ours, theirs] = await Promise.all([client, replica].map((one) => say(one, "DEBUG", "DIGEST")));
+  assert.match(ours!, /[0-9a-f]{40}/);
+  assert.equal(theirs, ours);
   assert.equal(await figure(client, "sync_full"), "1");
 });
 
