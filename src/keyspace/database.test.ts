@@ -56,10 +56,10 @@ test("roots that come again at the same place of a new chunk are taken for what 
   const chunkBytes = 128 * MIB;
   const a = new TestStore({ commands: STRING_COMMANDS, chunkBytes, checked: false });
   const b = new TestStore({ commands: STRING_COMMANDS, beside: a, checked: false });
-  // The first chunk is full of large blocks, so that the roots are in the second.
+  // The first chunk is full of blocks of two spans, so that the roots are in the second.
   const fill = (): number[] => {
     const blocks: number[] = [];
-    while (a.heap.u8[1]?.length === 0) blocks.push(a.heap.allocLarge(8193));
+    while (a.heap.u8[1]?.length === 0) blocks.push(a.heap.allocLarge(16_384));
     return blocks;
   };
   const blocks = fill();
