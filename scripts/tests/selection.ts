@@ -17,9 +17,12 @@ export type Selection = {
 const CORES = 2;
 /** What is left of 15 minutes beside the parts that always run. */
 const CHANGED_SECONDS = 120;
+const UNIT_SECONDS = 60;
 const ROTATION_SECONDS = 45;
 /** The rotation gives up this much for the nearest tests, if the main ones take all the time. */
 const NEAREST_SECONDS = 15;
+
+const RUNS_FOR_ALL_WORLDS = 3;
 
 const ALWAYS: readonly string[] = ["test/differential/commands", "test/conformance", "test/compat"];
 const FRESH_SEEDS = "sim/worlds/fresh-seeds.test.ts";
@@ -144,14 +147,22 @@ export function costOf(durations: Durations, job: Job): number {
   return Math.max(cpuSeconds / CORES, seconds / (CORES * JOBS_PER_CORE));
 }
 
-/** The fixed tests, the unit tests beside a changed file, and fresh seeds of every other world. */
-function unbudgeted(jobs: readonly Job[], paths: readonly string[], hash: number): Job[] {
-  const folders = new Set(paths.filter((path) => path.startsWith("src/")).map(dirname));
+/** The fixed tests, and fresh seeds of some worlds. */
+function unbudgeted(jobs: readonly Job[], hash: number): Job[] {
   const plain = jobs.filter(({ setting }) => setting === "default");
+  const worlds = plain.filter(({ file }) => file === FRESH_SEEDS);
   return [
-    ...plain.filter(({ file }) => startsWithAny(file, ALWAYS) || folders.has(dirname(file))),
-    ...plain.filter(({ file }) => file === FRESH_SEEDS).filter((_, n) => (n + hash) % 2 === 0),
+    ...plain.filter(({ file }) => startsWithAny(file, ALWAYS)),
+    ...worlds.filter((_, n) => (n + hash) % RUNS_FOR_ALL_WORLDS === 0),
   ];
+}
+
+/** The unit tests beside the changed files, those of the newest commit first. */
+function unitTests(jobs: readonly Job[], paths: readonly string[]): Job[] {
+  const folders = new Set(paths.filter((path) => path.startsWith("src/")).map(dirname));
+  return [...folders].flatMap((folder) =>
+    jobs.filter(({ file, setting }) => setting === "default" && dirname(file) === folder),
+  );
 }
 
 /** `commits` has the changed paths of each, newest first. */
@@ -172,7 +183,8 @@ export function select(
   };
   const short = jobs.filter(({ setting }) => setting !== "long");
   const allPaths = [...new Set(commits.flat())];
-  const always = unbudgeted(short, allPaths, hash);
+  const units = unitTests(short, allPaths);
+  const always = [...unbudgeted(short, hash), ...fill(units, UNIT_SECONDS)];
   // CRC-32 is linear, so the hash must go in twice to give another order.
   const drawOf = ({ name }: Job): number => crc32(`${crc32(name, hash)} ${name}`, hash);
   const others = short
@@ -201,6 +213,8 @@ export function select(
   const drawn = fill(rest, ROTATION_SECONDS + CHANGED_SECONDS - spent);
   const rotation = drawn.filter((job) => !wanted.includes(job));
   changed.push(...drawn.filter((job) => wanted.includes(job)));
-  const overBudget = wanted.filter((job) => !changed.includes(job));
+  const overBudget = [...new Set([...units, ...wanted])].filter(
+    (job) => ![always, changed, rotation].some((chosen) => chosen.includes(job)),
+  );
   return { always, changed, rotation, overBudget };
 }
