@@ -74,11 +74,14 @@ export class SessionOutput implements HeldTarget {
   }
 
   /**
-   * Like `pending`, but excludes short replies that wait for the journal, as the replies to most
-   * writes do.
+   * Like `pending`, but excludes short replies that are about to leave: those that wait for the
+   * journal, as the replies to most writes do, and those in transit, as all are over TLS.
    */
   get countedBytes(): number {
-    return this.holdsMuch ? this.pending : this.link.pending();
+    if (this.holdsMuch) return this.pending;
+    const { link } = this;
+    const bytes = link.pending();
+    return bytes > 0 && bytes <= SMALL_BYTES && link.inTransit?.() === bytes ? 0 : bytes;
   }
 
   /** Some output waits for the journal. */
