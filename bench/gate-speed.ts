@@ -12,7 +12,7 @@ export type GateSetup = "plain" | "all";
 
 export const GATE_SETUPS: Readonly<Record<GateSetup, Plan>> = {
   plain: { shapes: SHAPES, warmUpTurns: 40, rounds: 8, turnsPerRound: 2 },
-  all: { shapes: ["mix"], warmUpTurns: 80, rounds: 12, turnsPerRound: 2 },
+  all: { shapes: ["mix"], warmUpTurns: 80, rounds: 12, turnsPerRound: 8 },
 };
 
 /** Starts a server for each plan, and returns their figures by the name of the metric. */
