@@ -45,7 +45,13 @@ const ENTRIES: readonly Entry[] = [
   { name: "main", source: "src/entries/main.ts", bin: "zerohop" },
   { name: "server", bundles: true, source: "src/entries/server.ts", commonJs: true },
   { name: "folder-server", source: "src/entries/folder-server.ts" },
-  { name: "tools", source: "src/entries/tools.ts", bundles: true, loads: ["folder"], hasShortNames: true },
+  {
+    name: "tools",
+    source: "src/entries/tools.ts",
+    bundles: true,
+    loads: ["folder"],
+    hasShortNames: true,
+  },
   {
     name: "local-cluster",
     source: "src/entries/local-cluster.ts",
@@ -62,7 +68,13 @@ const ENTRIES: readonly Entry[] = [
   },
   { name: "errors", source: "src/api/errors.ts", commonJs: true },
   { name: "folder", source: "src/entries/folder.ts", commonJs: true, loads: ["errors"] },
-  { name: "stemmers", bundles: true, source: "src/entries/stemmers.ts", commonJs: true, hasShortNames: true },
+  {
+    name: "stemmers",
+    bundles: true,
+    source: "src/entries/stemmers.ts",
+    commonJs: true,
+    hasShortNames: true,
+  },
   { name: "thread", source: "src/entries/thread.ts", commonJs: true },
   { name: "admin", source: "src/entries/admin.ts", bundles: true, hasShortNames: true },
   {

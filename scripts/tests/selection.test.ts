@@ -36,7 +36,10 @@ test("a changed folder gets its unit tests, and each world gets fresh seeds in e
   assert.ok(always(["src/structures/entry.ts"]).includes("src/structures/table.test.ts"));
   assert.ok(!always(["src/lua/table.ts"]).includes("src/structures/table.test.ts"));
   const fresh = (list: string[]) => list.filter((name) => name.includes("fresh-seeds")).sort();
-  assert.deepEqual(fresh([...always([], 0), ...always([], 1), ...always([], 2)]), fresh(names(jobs)));
+  assert.deepEqual(
+    fresh([...always([], 0), ...always([], 1), ...always([], 2)]),
+    fresh(names(jobs)),
+  );
 });
 
 test("when everything has changed the run takes no longer, and the newest change goes first", () => {

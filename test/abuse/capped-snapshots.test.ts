@@ -205,7 +205,9 @@ test("a slow full sync succeeds while more is written than the container has roo
     async () => (await outcomeOf(client.call("WAIT", 1, 1000))) === ":1",
   );
   // A digest of this heap takes seconds, so each side makes one, after the replica has caught up.
-  const [ours, theirs] = await Promise.all([client, replica].map((one) => say(one, "DEBUG", "DIGEST")));
+  const [ours, theirs] = await Promise.all(
+    [client, replica].map((one) => say(one, "DEBUG", "DIGEST")),
+  );
   assert.match(ours!, /[0-9a-f]{40}/);
   assert.equal(theirs, ours);
   assert.equal(await figure(client, "sync_full"), "1");
