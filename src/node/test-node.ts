@@ -6,6 +6,7 @@
  * the order that `pick` chooses, so that a seed decides how threads interleave.
  */
 import { assert, enableVerifying } from "../base/assert.ts";
+import type { Container } from "../base/memory-budget.ts";
 import type { CommandTable } from "../commands/core/table.ts";
 import { Config } from "../config/config.ts";
 import type { Clock, Link, RandomSource } from "../env/env.ts";
@@ -27,6 +28,7 @@ export type SteppedOptions = {
   readonly random: RandomSource;
   readonly checked: boolean;
   readonly isOld?: boolean;
+  readonly container?: Container | undefined;
   readonly owners?: readonly TopologyNode[] | null;
   /** Which of `n` waiting tasks runs next. */
   pick(n: number): number;
@@ -86,11 +88,12 @@ export class SteppedNode {
   }
 
   private world(): World {
-    const { clock, random } = this.options;
+    const { clock, container, random } = this.options;
     const { disk } = this;
     const soon = (run: () => void): void => void this.tasks.push({ run });
     return {
       clock,
+      container,
       random,
       soon,
       disk: disk.view(soon),

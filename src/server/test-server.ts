@@ -6,6 +6,7 @@
 import { assert } from "../base/assert.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
+import type { Container } from "../base/memory-budget.ts";
 import { Random } from "../base/random.ts";
 import { serverCommands } from "../commands/all.ts";
 import type { Renames } from "../commands/core/renames.ts";
@@ -28,12 +29,14 @@ const COMMANDS = serverCommands();
 /** Keeps what the server sends. */
 export class TestLink extends TakingLink {
   override readonly descriptor = 7;
+  declare isSecure?: true;
   sent = "";
   isClosed = false;
   /** The value that `pending` returns. */
   unfinished = 0;
   /** The part of `unfinished` that `unsent` returns. */
   untaken = 0;
+  declare inTransit?: () => number;
   /** The peer reads nothing, so all output stays pending. */
   isStuck = false;
   isPaused = false;
@@ -158,6 +161,7 @@ export type TestServerOptions = {
   /** Starts the counters, and so the ids of clients, shortly before a wrap. */
   oldBySeed?: number;
   renames?: Renames;
+  container?: Container;
   settings?: Readonly<Record<string, string>>;
 };
 
@@ -200,6 +204,7 @@ export class TestServer {
       random: new Random(options.oldBySeed ?? 1),
       owners: nodes,
       checked: true,
+      container: options.container,
       isOld: options.oldBySeed !== undefined,
       pick: () => 0,
       waiting: {
@@ -219,11 +224,14 @@ export class TestServer {
   }
 
   /** Connects a client to a thread. A client of an owner's port goes to the owner's thread. */
-  connect(where: { thread?: number; owner?: number } = {}): TestClient {
-    const { owner = -1 } = where;
+  connect(
+    where: { thread?: number; owner?: number; host?: string; isSecure?: true } = {},
+  ): TestClient {
+    const { host = "127.0.0.1", owner = -1 } = where;
     const thread = owner < 0 ? (where.thread ?? 0) : owner % this.host.servers.length;
     const port = owner < 0 ? PORT : PORT + 1 + owner;
-    const link = new TestLink(`127.0.0.1:${50000 + this.#connections++}`, `127.0.0.1:${port}`);
+    const link = new TestLink(`${host}:${50000 + this.#connections++}`, `127.0.0.1:${port}`);
+    if (where.isSecure) link.isSecure = true;
     const session = this.host.connect(thread, link, owner);
     assert(session !== null, "the server refused the connection");
     return new TestClient(link, session as ClientSession);

@@ -18,6 +18,7 @@ import { ABORTED, breakTransaction } from "../dispatch/admission.ts";
 import { refusalFor } from "../dispatch/permissions.ts";
 import { isHttp } from "../dispatch/resolve-command.ts";
 import type { ClientSession } from "./client-session.ts";
+import { discardsReplies } from "./reply-mode.ts";
 
 /** The responder stops reading from a session whose backlog reaches this size. */
 const READ_BYTES = 16384;
@@ -36,7 +37,7 @@ export class BusyResponder {
     const { backlog } = input;
     // Earlier writes are committed once the replicas' sockets have them.
     if (session.isStream) link.takeReports?.();
-    if (!session.isBetweenRequests) return;
+    if (!isBetweenRequests(session)) return;
     if (session.server.clients.isKilled(session.row, session.id)) {
       free(session);
       return;
@@ -53,7 +54,7 @@ export class BusyResponder {
     const bytes = backlog.take();
     reply.proto = session.proto;
     let at = start;
-    while (at < end && session.isBetweenRequests) {
+    while (at < end && isBetweenRequests(session)) {
       const after = this.parse(bytes, at, end);
       if (after === ODD || (args.count > 0 && !this.answer(session, busy))) break;
       at = after;
@@ -100,6 +101,21 @@ export class BusyResponder {
     command!.runSession(session, args, reply);
     return true;
   }
+}
+
+/** The session's next request can be read and answered outside a turn. */
+function isBetweenRequests(session: ClientSession): boolean {
+  const { waitsFor } = session;
+  return (
+    (waitsFor === "nothing" || waitsFor === "lock" || waitsFor === "move") &&
+    !session.isRunning &&
+    session.progress === null &&
+    session.phase === "open" &&
+    !session.isMonitoring &&
+    !discardsReplies(session.state.replies) &&
+    !session.isStream &&
+    session.input.isBetweenRequests
+  );
 }
 
 /**

@@ -89,6 +89,26 @@ test("qbuf, qbuf-free and argv-mem of a request that has come in part", () => {
   assert.equal(memory(a, b), CLIENT_BYTES + 1024);
 });
 
+test("a short reply in transit is not counted, unlike a long one or one behind a full socket", () => {
+  const server = new TestServer();
+  const watcher = server.connect();
+  watcher.call("SET", "short", "v".repeat(1000));
+  watcher.call("SET", "long", "v".repeat(20_000));
+  const counted = (key: string, isInTransit: boolean): number => {
+    const client = server.connect();
+    client.link.isStuck = true;
+    client.link.inTransit = () => (isInTransit ? client.link.unfinished : 0);
+    client.call("GET", key);
+    const bytes = memory(watcher, client) - CLIENT_BYTES;
+    client.link.drain();
+    assert.equal(memory(watcher, client), CLIENT_BYTES);
+    return bytes;
+  };
+  assert.equal(counted("short", true), 0);
+  assert.equal(counted("short", false), 1009);
+  assert.equal(counted("long", true), 20_010);
+});
+
 test("a client that is silent for 2 seconds keeps no room for requests", () => {
   const server = new TestServer();
   const [a, b] = [server.connect(), server.connect({ thread: 1 })];

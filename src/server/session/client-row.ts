@@ -3,6 +3,7 @@
  * memory use. The session calls these methods after a change.
  */
 
+import { clientLine } from "../../commands/connection/client-line.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { Link } from "../../env/env.ts";
 import {
@@ -23,6 +24,7 @@ import {
 } from "../../observe/client-flags.ts";
 import type { ClientCounts } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
+import type { ThreadContext } from "../context.ts";
 import type { ClientMemory, MemoryClient } from "./client-memory.ts";
 import type { ConnectionState } from "./connection-state.ts";
 import type { SessionInput } from "./input.ts";
@@ -40,7 +42,9 @@ export type ShownSession = Session &
     readonly output: { readonly countedBytes: number };
     readonly phase: Phase;
     readonly waitsFor: WaitsFor;
-    readonly isReadingPaused: boolean;
+    readonly isRunning: boolean;
+    readonly server: ThreadContext;
+    readonly host: { readonly dispatcher: { readonly lastCommand: number } };
     readonly state: ConnectionState;
   };
 
@@ -75,7 +79,7 @@ export class SessionRow {
       (session.phase === "closing" ? FLAG_CLOSING : 0) |
       (session.isMonitoring ? FLAG_MONITOR : 0) |
       (session.waitsFor === "pause" || session.waitsFor === "event" ? FLAG_BLOCKED : 0) |
-      (session.isReadingPaused ? FLAG_READING_PAUSED : 0)
+      (session.input.isPaused ? FLAG_READING_PAUSED : 0)
     );
   }
 
@@ -182,5 +186,23 @@ export class SessionRow {
     // Watches do not count toward `maxmemory`, or they would evict the keys that they watch.
     const requests = parser.buffered + session.transaction.queueSize + session.subscriptions.bytes;
     this.memory.update(session, bytes, requests);
+  }
+
+  /** The CLIENT LIST line, for the log. `unwritten` adds reply bytes not yet given to the link. */
+  describe(unwritten = 0): string {
+    const { host, id, input, isRunning, row, server, state } = this.session;
+    const own = server.clients.read(row);
+    if (own === null) return `id=${id}`;
+    // The row does not reflect the current turn yet.
+    own.command = isRunning ? host.dispatcher.lastCommand : state.lastCommand;
+    own.outputBytes = this.link.pending() + unwritten;
+    own.queryBytes = input.unparsed;
+    return clientLine(server, own);
+  }
+
+  /** Logs an event about this client, if the log level is verbose enough. */
+  logVerbose(line: (client: string) => string): void {
+    const { server } = this.session;
+    if (server.isTalkative) server.log("verbose", line(this.describe()));
   }
 }

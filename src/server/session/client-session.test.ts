@@ -25,6 +25,14 @@ function connected(watcher: TestClient): string | undefined {
   return watcher.info("clients").get("connected_clients");
 }
 
+test("a client is local on every form of the loopback address", () => {
+  const settings = { "enable-debug-command": "local", "protected-mode": "no" };
+  const server = new TestServer({ settings });
+  const hosts = ["127.0.0.2", "[::1]", "[::ffff:127.0.0.1]", "[::ffff:10.0.0.1]", "10.127.0.1"];
+  const allowed = hosts.map((host) => server.connect({ host }).say("DEBUG SLEEP 0") === "+OK\r\n");
+  assert.deepEqual(allowed, [true, true, true, false, false]);
+});
+
 describe("a session behind a lock", () => {
   test("waits while others are served, and goes on", () => {
     const server = new TestServer();

@@ -2,16 +2,13 @@
  * One connection: takes bytes from its link, runs the requests in them in order, and writes all
  * replies of a turn at once.
  *
- * `phase` holds its lifecycle state, and `waits` the reason it is not running requests. The session
- * also stops while it has too much pending output. It keeps reading meanwhile, up to
- * client-query-buffer-limit, both to notice a disconnect and because a client may send a whole
- * pipeline before reading. It stops reading early only while it waits for the server, or memory is
- * short: see `memory-pressure.ts`.
+ * `phase` holds its lifecycle state (`lifecycle.ts`), and `waits` the reason it is not running
+ * requests. The session also stops while it has too much pending `output`. Meanwhile `input`
+ * buffers what arrives.
  */
 
 import { assert } from "../../base/assert.ts";
-import { latin1, latin1Bytes } from "../../base/bytes.ts";
-import { clientLine } from "../../commands/connection/client-line.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
 import type { TrackingOptions } from "../../commands/core/hosts/connection.ts";
 import { listeningBytes, Subscriptions } from "../../commands/core/hosts/pubsub.ts";
 import type { ReplicaOptions } from "../../commands/core/hosts/replication.ts";
@@ -19,7 +16,6 @@ import type { SessionUser } from "../../commands/core/hosts/server.ts";
 import type { Block, ReplySetting, Session } from "../../commands/core/session.ts";
 import { Transaction } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
-import { quote } from "../../config/quoting.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import type { AcceptedHandle } from "../../env/sockets/libuv/socket-link.ts";
 import {
@@ -32,13 +28,25 @@ import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import { mustLogIn } from "../dispatch/permissions.ts";
+import { loginByCertificate } from "./certificate-login.ts";
 import type { MemoryClient } from "./client-memory.ts";
 import { SessionRow, type ShownSession } from "./client-row.ts";
 import { type ConnectionState, newState, stateAfterReset } from "./connection-state.ts";
-import { SessionInput } from "./input.ts";
+import { type InputOwner, SessionInput } from "./input.ts";
+import {
+  closeAfterReplies,
+  closeAfterRequests,
+  closeKilled,
+  closeNow,
+  type EndingSession,
+  linkClosed,
+  peerEnded,
+  turnDone,
+} from "./lifecycle.ts";
 import type { BufferLimits, PressedClient } from "./memory-pressure.ts";
 import { type OutputOwner, SessionOutput } from "./output.ts";
-import { comesAfter, type Phase, type WaitsFor } from "./phase.ts";
+import type { Phase, WaitsFor } from "./phase.ts";
+import { isLoopbackAddress } from "./protected-mode.ts";
 import { Pushes } from "./pushes.ts";
 import { advanceReplyMode, discardsReplies, setReplyMode } from "./reply-mode.ts";
 import type { RequestSession } from "./requests.ts";
@@ -46,20 +54,17 @@ import type { MoveOrder, SessionHost, SessionStart } from "./session-host.ts";
 import type { StreamClient, StreamEvents } from "./stream-client.ts";
 import { SessionWaits } from "./waits.ts";
 
-const DENIED_CERTIFICATES = statIndex("acl_denied_certificate");
 const REPLICA_OUTPUT = statIndex("net_repl_output_bytes");
 const NET_INPUT = statIndex("net_input_bytes");
 const READS = statIndex("reads_processed");
-const QUERY_LIMIT = statIndex("query_limit_disconnections");
 const PROTOCOL_ERRORS = statIndex("protocol_errors");
-const EVICTED = statIndex("evicted_clients");
 /** How long an idle client keeps its request buffer, as in Redis. */
 const KEEP_BUFFER_MS = 2000;
-/** How many bytes of an oversized request are logged. */
-const SHOWN_BYTES = 64;
 
 export class ClientSession
   implements
+    EndingSession,
+    InputOwner,
     LinkHandler,
     MemoryClient,
     OutputOwner,
@@ -102,8 +107,6 @@ export class ClientSession
   progress: unknown = null;
   phase: Phase = "open";
   readonly waits: SessionWaits = new SessionWaits(this);
-  /** Reading has stopped because too much input is waiting to run. */
-  isReadingPaused = false;
   /** The session is waiting, muted or listening, or should move. */
   hasAfterRequestWork = false;
   /** The session subscribes, tracks or monitors, so pushes are interleaved with its replies. */
@@ -114,7 +117,7 @@ export class ClientSession
   /** The session's turn is under way. */
   isRunning = false;
   /** The listener for a replication stream's events. */
-  private streamEvents: StreamEvents | null = null;
+  streamEvents: StreamEvents | null = null;
   readonly link: Link;
   /** The session lasts only until the first thread has taken its connection. */
   isGivenAway = false;
@@ -153,9 +156,9 @@ export class ClientSession
     this.remote = origin.remote;
     this.local = origin.local;
     this.isUnix = isUnix;
-    this.isLocal = isUnix || isLoopback(this.remote);
+    this.isLocal = isUnix || isLoopbackAddress(this.remote);
     this.link = link;
-    this.input = new SessionInput(context.store.heap);
+    this.input = new SessionInput(this);
     this.host = host;
     this.output = new SessionOutput(this, link, host.held);
     this.shown = new SessionRow(this, clientMemory, link);
@@ -233,65 +236,9 @@ export class ClientSession
     return this.state.isAuthenticated;
   }
 
-  /** False if the client is tied to this thread, possibly for long. */
-  get mayMove(): boolean {
-    return (
-      this.phase === "open" &&
-      this.link.detach !== undefined &&
-      !this.isListening &&
-      !this.isStream &&
-      this.replica === null &&
-      !this.isReserved &&
-      !this.server.clients.moves.isPinned(this.row)
-    );
-  }
-
-  /**
-   * True if the session is between two requests and its client is reading. Replies may still wait
-   * for the journal.
-   */
-  get mayStopToMove(): boolean {
-    const { input, transaction, waitsFor } = this;
-    return (
-      this.mayMove &&
-      (waitsFor === "nothing" || waitsFor === "move") &&
-      this.progress === null &&
-      input.parser.idle &&
-      !input.hasRequest &&
-      !transaction.isOpen &&
-      transaction.watches.length === 0 &&
-      this.pushes.isEmpty &&
-      !this.output.isPaused &&
-      this.link.pending() === 0
-    );
-  }
-
   setMoveOrder(order: MoveOrder | null): void {
     this.moveOrder = order;
     this.findAfterRequestWork();
-  }
-
-  /** Queues input that did not come through `onData`. It runs at the next `resume`. */
-  addInput(bytes: Uint8Array, length: number): void {
-    this.server.stats.add(NET_INPUT, length);
-    this.totals[0] += length;
-    this.input.backlog.keep(bytes, 0, length);
-  }
-
-  /**
-   * Ends the wait for a move that has failed. The caller must `resume` the session between turns.
-   */
-  stay(): void {
-    if (this.waitsFor !== "move") return;
-    this.waits.set("nothing");
-    if (!this.isReadingPaused) this.link.resume();
-  }
-
-  /** Called once another thread has taken the client and its row. */
-  movedAway(): void {
-    this.advance("closed");
-    this.input.release();
-    this.link.destroy();
   }
 
   track(options: TrackingOptions | null): void {
@@ -315,16 +262,19 @@ export class ClientSession
     server.stats.add(NET_INPUT, length);
     server.stats.add(READS, 1);
     this.totals[0] += length;
-    if (this.mayHaveCertificate) this.loginByCertificate();
+    if (this.mayHaveCertificate) {
+      this.mayHaveCertificate = false;
+      loginByCertificate(server, this.link, this);
+    }
     host.dispatcher.readClock();
     this.state.lastUseMs = server.store.clock.unixMs;
     if (this.phase !== "open") return;
     assert(server.clients.isOn(server.thread, this), "a thread reads for a client of another");
     if (server.clients.isKilled(this.row, this.id)) {
       // Another thread has killed the session, and its wake-up may arrive only later.
-      this.closeKilled();
+      closeKilled(this);
     } else if (this.isStopped || this.isRunning || this.input.backlog.length > 0) {
-      this.keep(chunk, 0, length);
+      this.input.keep(chunk, 0, length);
     } else {
       this.turn(chunk, 0, length, false);
     }
@@ -357,37 +307,24 @@ export class ClientSession
     this.totals[2] += dispatcher.count();
     if (at < end && !this.isClosing) {
       if (isBacklog) this.input.backlog.putBack(chunk, at, end);
-      else this.keep(chunk, at, end);
+      else this.input.keep(chunk, at, end);
     }
     // Publish first: a client that has the reply may ask another thread about this session.
     this.shown.publishUse();
     this.output.flush();
     this.isRunning = false;
     host.isInTurn = false;
-    this.turnDone();
+    turnDone(this);
     if (host.hasTurnHooks) host.afterTurn(this);
     host.events.take();
     if (host.hasDue) host.sendDue();
   }
 
-  /** Ends the session if this was its last turn. */
-  turnDone(): void {
-    if (this.phase === "linkGone") {
-      if (this.isBlocked || !this.hasWork) this.finish();
-      return;
-    }
-    if (this.phase === "peerEnded" || this.phase === "leaving") {
-      if (this.isBlocked) this.giveUp();
-      else if (!this.hasWork) this.advance("closing");
-    }
-    if (this.phase === "closing") this.output.end();
-    else if (this.phase !== "closed" && this.output.countedBytes > 0) this.shown.publishUse();
-  }
-
   requestDone(reply: Reply, mark: number): boolean {
     if (this.isStream && reply.length > mark) {
       // The replica would mistake the reply for part of the stream.
-      this.server.log("warning", `Closing a replica that asked for a reply: ${this.describe()}`);
+      const replica = this.shown.describe();
+      this.server.log("warning", `Closing a replica that asked for a reply: ${replica}`);
       this.destroy();
       return false;
     }
@@ -461,113 +398,35 @@ export class ClientSession
     this.pushes.sendTo(this);
   }
 
-  /** Abandons the requests that have not run yet. */
-  giveUp(): void {
-    if (this.phase === "leaving") {
-      this.advance("closing");
-    } else if (this.phase === "peerEnded" && this.output.isHolding) {
-      // The client may still read, and the replies to its earlier writes wait for the journal.
-      this.server.countFor(this.ownerPort);
-      this.waits.leavePostponed();
-      this.waits.leaveBlock();
-      this.advance("closing");
-    } else {
-      this.destroy();
-    }
-  }
-
   protocolError(reply: Reply): void {
     const mark = reply.length;
     const { error } = this.input.parser;
     this.server.stats.add(PROTOCOL_ERRORS, 1);
     reply.error(`ERR Protocol error: ${error}`);
-    this.tell((client) => `Protocol error (${error}) from client: ${client}`);
+    this.shown.logVerbose((client) => `Protocol error (${error}) from client: ${client}`);
     if (this.isMuted) reply.truncate(mark);
-    this.close();
-  }
-
-  /**
-   * Buffers input for later. While the session waits for a lock or a reply, it stops reading once
-   * the buffer is large, which slows the client down.
-   */
-  private keep(chunk: Uint8Array, start: number, end: number): void {
-    const { backlog } = this.input;
-    if (!this.server.store.budget.mayFill(backlog.length, backlog.capacity, end - start)) {
-      this.overBudget();
-      return;
-    }
-    backlog.keep(chunk, start, end);
-    const { length } = backlog;
-    if (this.waitsForOthers && length > this.host.parserLimits.queryMax) {
-      this.overQueryLimit(backlog.bytes, backlog.start, backlog.end);
-      return;
-    }
-    if (length <= this.bufferLimits.inputBytes) {
-      if (this.server.store.budget.isLimited) this.shown.publishUse();
-      return;
-    }
-    if (!this.buffersInput && this.phase !== "linkGone") {
-      this.isReadingPaused = true;
-      this.link.pause();
-      this.shown.publishFlags();
-    }
-    this.shown.publishUse();
+    closeAfterReplies(this);
   }
 
   /** The session waits for an event or for its own client, rather than for the server. */
-  private get waitsForOthers(): boolean {
+  get waitsForOthers(): boolean {
     return this.isHeldUp || this.output.isPaused;
-  }
-
-  private get buffersInput(): boolean {
-    return this.waitsForOthers && this.host.pressure.keepsReading(this);
-  }
-
-  readOn(): boolean {
-    if (!this.buffersInput || this.isClosing || this.phase === "linkGone") return false;
-    this.resumeReading();
-    return true;
   }
 
   get bufferLimits(): BufferLimits {
     return this.host.pressure.limitsOf(this);
   }
 
-  get unfinishedBytes(): number {
-    const { input, transaction } = this;
-    return (
-      input.parser.heldBytes + input.httpBytes + (transaction.isOpen ? transaction.queuedBytes : 0)
-    );
-  }
-
   admitData(): number {
     return this.host.pressure.admit(this);
   }
 
+  mayBufferInput(): boolean {
+    return this.host.pressure.keepsReading(this);
+  }
+
   mustWaitForMemory(): boolean {
     return this.host.pressure.holdsBack(this);
-  }
-
-  overQueryLimit(source: Uint8Array, start: number, end: number): void {
-    const { server } = this;
-    server.stats.add(QUERY_LIMIT, 1);
-    const shown = quote(latin1(source, start, Math.min(end, start + SHOWN_BYTES)));
-    server.log(
-      "warning",
-      `Closing client that reached max query buffer length: ${this.describe()} ` +
-        `(qbuf initial bytes: ${shown})`,
-    );
-    this.destroy();
-  }
-
-  overBudget(): void {
-    const { server } = this;
-    server.stats.add(QUERY_LIMIT, 1);
-    server.log(
-      "warning",
-      `Closing a client whose input does not fit in memory: ${this.describe()}`,
-    );
-    this.destroy();
   }
 
   /** Runs the buffered requests, unless the session is still stopped. */
@@ -577,7 +436,7 @@ export class ClientSession
     if (this.isStopped || this.isRunning) return;
     this.sendDue();
     if (this.input.isEmpty) {
-      this.turnDone();
+      turnDone(this);
       return;
     }
     const { backlog } = this.input;
@@ -586,43 +445,20 @@ export class ClientSession
     this.host.dispatcher.readClock();
     this.state.lastUseMs = this.server.store.clock.unixMs;
     this.turn(backlog.take(), start, end, true);
-    const isWaiting = backlog.length > 0 && !this.buffersInput;
-    if (!isWaiting && !this.isClosing && this.phase !== "linkGone") this.resumeReading();
-  }
-
-  /** Closes a session that was killed, or evicted to free client memory. */
-  closeKilled(): void {
-    if (this.phase === "closed") return;
-    if (this.server.clients.isEvicted(this.row)) {
-      this.server.countFor(this.ownerPort);
-      this.server.stats.add(EVICTED, 1);
-      this.server.log("notice", `Evicting client: ${this.describe()}`);
-    }
-    this.destroy();
+    this.input.readOn();
   }
 
   /** Enforces the idle timeout and output limits, which also apply to inactive clients. */
   everySecond(unixMs: number, timeoutSeconds: number): void {
     if (this.output.everySecond()) this.state.lastUseMs = unixMs;
     if (this.hasWork) return;
-    const { parser } = this.input;
     const idleMs = unixMs - this.state.lastUseMs;
     if (timeoutSeconds > 0 && idleMs > timeoutSeconds * 1000 && this.mayBeIdle) {
-      this.tell((client) => `Closing idle client ${client}`);
+      this.shown.logVerbose((client) => `Closing idle client ${client}`);
       this.destroy();
-    } else if (idleMs > KEEP_BUFFER_MS && parser.capacity > 0) {
-      parser.trim();
-      this.shown.publishUse();
+    } else if (idleMs > KEEP_BUFFER_MS) {
+      this.input.trim(0);
     }
-  }
-
-  /** Frees the buffer of the last request at once, rather than after KEEP_BUFFER_MS. */
-  trimInput(): void {
-    const { hasRequest, parser } = this.input;
-    const { inputBytes } = this.bufferLimits;
-    if (hasRequest || parser.capacity <= inputBytes || parser.heldBytes > inputBytes) return;
-    parser.trim();
-    this.shown.publishUse();
   }
 
   onDrain(): void {
@@ -636,11 +472,7 @@ export class ClientSession
   }
 
   onEnd(): void {
-    if (this.phase !== "open") return;
-    this.tell((client) => `Client closed connection ${client}`);
-    this.advance("peerEnded");
-    if (this.isHeldUp) this.giveUp();
-    if (!this.isRunning) this.turnDone();
+    peerEnded(this);
   }
 
   onClosing(): void {
@@ -648,42 +480,11 @@ export class ClientSession
   }
 
   onClose(): void {
-    if (this.phase === "linkGone" || this.phase === "closed") return;
-    this.output.isPaused = false;
-    if (this.phase === "open") this.tell((client) => `Client lost its connection ${client}`);
-    if (this.phase === "closing" || this.isHeldUp || !this.hasWork) {
-      this.finish();
-      return;
-    }
-    this.advance("linkGone");
-    if (!this.isStopped) this.resume();
-  }
-
-  /** Runs nothing more, and closes the link once the replies so far are sent. */
-  private close(): void {
-    if (this.phase === "linkGone") this.destroy();
-    else if (!this.isClosing) this.advance("closing");
-  }
-
-  /** Ends the session and releases its resources. */
-  private finish(): void {
-    assert(this.server.clients.isOn(this.server.thread, this), "a moving session ends");
-    this.advance("closed");
-    this.input.release();
-    this.server.countFor(this.ownerPort);
-    this.waits.leavePostponed();
-    this.waits.leaveBlock();
-    if (this.isMonitoring) this.host.monitors.leave(this);
-    endTransaction(this);
-    this.server.services.channels.leave(this);
-    this.server.services.tracking.end(this);
-    this.shown.countAmongAll(-1);
-    this.host.closed(this);
-    this.streamEvents?.closed();
+    linkClosed(this);
   }
 
   closeAfterReply(): void {
-    this.close();
+    closeAfterReplies(this);
     this.publish();
   }
 
@@ -693,22 +494,12 @@ export class ClientSession
     this.destroy();
   }
 
-  /** Closes at once. */
   destroy(): void {
-    if (this.phase === "closed") return;
-    this.finish();
-    this.link.destroy();
+    closeNow(this);
   }
 
-  /**
-   * Runs the received requests unless the session waits for an event, sends the replies, and
-   * closes.
-   */
   end(): void {
-    if (this.phase === "open" || this.phase === "peerEnded") {
-      this.advance(this.isHeldUp ? "closing" : "leaving");
-    }
-    if (!this.isRunning) this.turnDone();
+    closeAfterRequests(this);
   }
 
   reset(): void {
@@ -742,7 +533,7 @@ export class ClientSession
     const line = latin1Bytes(`-${error}\r\n`);
     this.link.write(line, 0, line.length);
     this.closeAfterReply();
-    this.turnDone();
+    turnDone(this);
   }
 
   answerEarly(mark: number, error: string): boolean {
@@ -750,7 +541,7 @@ export class ClientSession
     if (this.link.readNow === undefined || this.isHttp) return false;
     if (this.isClosing || this.phase === "linkGone") return true;
     if (!this.output.endEarly(mark, latin1Bytes(this.isMuted ? "" : `-${error}\r\n`))) return false;
-    this.advance("closing");
+    closeAfterReplies(this);
     return true;
   }
 
@@ -759,11 +550,6 @@ export class ClientSession
     this.isGivenAway = handle !== null;
     if (this.isGivenAway) this.waits.hold();
     return handle;
-  }
-
-  private advance(to: Phase): void {
-    assert(comesAfter(to, this.phase), "a session went back in its life");
-    this.phase = to;
   }
 
   /** The session runs no more requests. */
@@ -781,7 +567,7 @@ export class ClientSession
   }
 
   /** The wait may be long, so it is abandoned if the client leaves. */
-  private get isHeldUp(): boolean {
+  get isHeldUp(): boolean {
     return this.waitsFor === "pause" || this.waitsFor === "event";
   }
 
@@ -789,15 +575,8 @@ export class ClientSession
     return this.waitsFor !== "nothing" || this.output.isPaused;
   }
 
-  private resumeReading(): void {
-    if (!this.isReadingPaused) return;
-    this.isReadingPaused = false;
-    this.link.resume();
-    this.shown.publishFlags();
-  }
-
   /** Some received request has not finished. */
-  private get hasWork(): boolean {
+  get hasWork(): boolean {
     return this.waitsFor !== "nothing" || !this.input.isEmpty;
   }
 
@@ -811,30 +590,9 @@ export class ClientSession
     return this.isRunning && command?.changesSubscriptions === true;
   }
 
-  /** The session's next request can be read and answered outside a turn: see busy-responder.ts. */
-  get isBetweenRequests(): boolean {
-    const { input, waitsFor } = this;
-    const mayRun = waitsFor === "nothing" || waitsFor === "lock" || waitsFor === "move";
-    const isFree = !this.isRunning && mayRun && this.progress === null;
-    return (
-      isFree &&
-      this.phase === "open" &&
-      !this.isMonitoring &&
-      !discardsReplies(this.state.replies) &&
-      this.streamEvents === null &&
-      input.parser.idle &&
-      !input.hasRequest
-    );
-  }
-
   /** As in Redis, the idle timeout does not apply to clients that only listen. */
   private get mayBeIdle(): boolean {
     return !this.isMonitoring && this.subscriptions.isEmpty && this.streamEvents === null;
-  }
-
-  /** Bytes allocated for input that has not run yet. */
-  get inputBytes(): number {
-    return this.input.capacity;
   }
 
   get outputBytes(): number {
@@ -871,16 +629,6 @@ export class ClientSession
     this.host.parserLimits.unauthenticated = mustLogIn(this);
   }
 
-  /** Called on the first bytes after the TLS handshake: see `tls-auth-clients-user`. */
-  private loginByCertificate(): void {
-    const { config, services } = this.server;
-    this.mayHaveCertificate = false;
-    const name = config.text("tls-auth-clients-user") === "CN" ? this.link.peerName?.() : undefined;
-    if (name === undefined) return;
-    if (services.users.info(name)?.flags.includes("on")) this.login(services.users.find(name)!);
-    else this.server.stats.add(DENIED_CERTIFICATES, 1);
-  }
-
   login(user: SessionUser): void {
     this.state.user = user;
     this.state.isAuthenticated = true;
@@ -906,22 +654,6 @@ export class ClientSession
 
   publish(): void {
     this.shown.publish();
-  }
-
-  /** The CLIENT LIST line, for the log. `unwritten` adds reply bytes not yet given to the link. */
-  describe(unwritten = 0): string {
-    const own = this.server.clients.read(this.row);
-    if (own === null) return `id=${this.id}`;
-    // The row does not reflect the current turn yet.
-    own.command = this.isRunning ? this.host.dispatcher.lastCommand : this.state.lastCommand;
-    own.outputBytes = this.link.pending() + unwritten;
-    own.queryBytes = this.input.unparsed;
-    return clientLine(this.server, own);
-  }
-
-  /** Logs an event about this client, if the log level is verbose enough. */
-  private tell(line: (client: string) => string): void {
-    if (this.server.isTalkative) this.server.log("verbose", line(this.describe()));
   }
 
   /** Sends push messages. True if the bytes may be reused at once. */
@@ -978,8 +710,4 @@ export class ClientSession
     const { firstSlot, lastSlot } = topology!.nodes[this.ownerPort]!;
     return slot >= firstSlot && slot <= lastSlot;
   }
-}
-
-function isLoopback(remote: string): boolean {
-  return remote.startsWith("127.") || remote.startsWith("[::1]");
 }

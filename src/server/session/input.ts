@@ -1,8 +1,46 @@
-/** The input that a session has received and not run yet. */
+/**
+ * The input that a session has received and not run yet, and the rules for reading more.
+ *
+ * A session that waits for its own client or for an event keeps reading, up to
+ * client-query-buffer-limit, both to notice a disconnect and because a client may send a whole
+ * pipeline before reading. It stops early only while it waits for the server, or memory is short:
+ * see `memory-pressure.ts`.
+ */
 import { Args } from "../../base/args.ts";
-import type { Heap } from "../../memory/heap.ts";
-import { Parser } from "../../protocol/parser.ts";
+import { latin1 } from "../../base/bytes.ts";
+import type { Transaction } from "../../commands/core/transaction.ts";
+import { quote } from "../../config/quoting.ts";
+import type { Link } from "../../env/env.ts";
+import type { ClientTotals } from "../../observe/client-table.ts";
+import { statIndex } from "../../observe/counters.ts";
+import { Parser, type ParserLimits } from "../../protocol/parser.ts";
+import type { ThreadContext } from "../context.ts";
 import { Backlog } from "./backlog.ts";
+import type { BufferLimits } from "./memory-pressure.ts";
+import type { Phase } from "./phase.ts";
+
+const NET_INPUT = statIndex("net_input_bytes");
+const QUERY_LIMIT = statIndex("query_limit_disconnections");
+/** How many bytes of an oversized request are logged. */
+const SHOWN_BYTES = 64;
+
+/** The part of a session that its input needs. */
+export type InputOwner = {
+  readonly server: ThreadContext;
+  readonly link: Link;
+  readonly totals: ClientTotals;
+  readonly transaction: Transaction;
+  readonly phase: Phase;
+  readonly isClosing: boolean;
+  /** The session waits for an event or for its own client, rather than for the server. */
+  readonly waitsForOthers: boolean;
+  readonly bufferLimits: BufferLimits;
+  readonly host: { readonly parserLimits: ParserLimits };
+  readonly shown: { publishUse(): void; publishFlags(): void; describe(): string };
+  /** Memory allows it to buffer more input while it waits for others. */
+  mayBufferInput(): boolean;
+  destroy(): void;
+};
 
 export class SessionInput {
   readonly parser: Parser;
@@ -10,18 +48,27 @@ export class SessionInput {
   readonly backlog: Backlog = new Backlog();
   /** The parser holds a whole request, which could not be run. */
   hasRequest = false;
+  /** Reading has stopped because too much input is waiting to run. */
+  isPaused = false;
   /**
    * The bytes that HTTP holds for the current request: its body, and the replies that wait for the
    * rest.
    */
   httpBytes = 0;
+  private readonly owner: InputOwner;
 
-  constructor(heap: Heap) {
-    this.parser = new Parser(heap, new Args());
+  constructor(owner: InputOwner) {
+    this.owner = owner;
+    this.parser = new Parser(owner.server.store.heap, new Args());
   }
 
   get isEmpty(): boolean {
     return !this.hasRequest && this.backlog.length === 0;
+  }
+
+  /** No request is partly parsed, or parsed and waiting. */
+  get isBetweenRequests(): boolean {
+    return this.parser.idle && !this.hasRequest;
   }
 
   /** Bytes allocated for input. */
@@ -32,6 +79,93 @@ export class SessionInput {
   /** Bytes not yet parsed into arguments. */
   get unparsed(): number {
     return this.backlog.length + this.parser.unparsed;
+  }
+
+  /** The bytes of a request or transaction that the client has begun. */
+  get unfinishedBytes(): number {
+    const { transaction } = this.owner;
+    const queued = transaction.isOpen ? transaction.queuedBytes : 0;
+    return this.parser.heldBytes + this.httpBytes + queued;
+  }
+
+  /** Queues input that did not come through `onData`. It runs when the session resumes. */
+  add(bytes: Uint8Array, length: number): void {
+    this.owner.server.stats.add(NET_INPUT, length);
+    this.owner.totals[0] += length;
+    this.backlog.keep(bytes, 0, length);
+  }
+
+  /** Buffers input for later. Stops reading once the buffer is large, to slow the client down. */
+  keep(chunk: Uint8Array, start: number, end: number): void {
+    const { backlog, owner } = this;
+    const { budget } = owner.server.store;
+    if (!budget.mayFill(backlog.length, backlog.capacity, end - start)) {
+      this.overBudget();
+      return;
+    }
+    backlog.keep(chunk, start, end);
+    if (owner.waitsForOthers && backlog.length > owner.host.parserLimits.queryMax) {
+      this.overQueryLimit(backlog.bytes, backlog.start, backlog.end);
+      return;
+    }
+    const isLarge = backlog.length > owner.bufferLimits.inputBytes;
+    if (isLarge && !this.keepsReading) this.pause();
+    if (isLarge || budget.isLimited) owner.shown.publishUse();
+  }
+
+  private get keepsReading(): boolean {
+    const { owner } = this;
+    return owner.waitsForOthers && owner.mayBufferInput();
+  }
+
+  private pause(): void {
+    const { owner } = this;
+    if (owner.phase === "linkGone") return;
+    this.isPaused = true;
+    owner.link.pause();
+    owner.shown.publishFlags();
+  }
+
+  /** Resumes reading, unless the backlog must run first. True if reading has resumed. */
+  readOn(): boolean {
+    const { owner } = this;
+    if (!this.isPaused || owner.isClosing || owner.phase === "linkGone") return false;
+    if (this.backlog.length > 0 && !this.keepsReading) return false;
+    this.isPaused = false;
+    owner.link.resume();
+    owner.shown.publishFlags();
+    return true;
+  }
+
+  /** Frees the buffer of the last request, if it has more than `keptBytes` and holds no more. */
+  trim(keptBytes: number): void {
+    const { parser } = this;
+    if (this.hasRequest || parser.capacity <= keptBytes) return;
+    if (keptBytes > 0 && parser.heldBytes > keptBytes) return;
+    parser.trim();
+    this.owner.shown.publishUse();
+  }
+
+  /** A request has exceeded client-query-buffer-limit. `start..end` is a sample for the log. */
+  overQueryLimit(source: Uint8Array, start: number, end: number): void {
+    const sample = quote(latin1(source, start, Math.min(end, start + SHOWN_BYTES)));
+    this.closeWith(
+      `Closing client that reached max query buffer length: ${this.owner.shown.describe()} ` +
+        `(qbuf initial bytes: ${sample})`,
+    );
+  }
+
+  /** The container has no room for more of the session's input. */
+  overBudget(): void {
+    const client = this.owner.shown.describe();
+    this.closeWith(`Closing a client whose input does not fit in memory: ${client}`);
+  }
+
+  private closeWith(warning: string): void {
+    const { owner } = this;
+    owner.server.stats.add(QUERY_LIMIT, 1);
+    owner.server.log("warning", warning);
+    owner.destroy();
   }
 
   release(): void {

@@ -86,17 +86,15 @@ export type PressedClient = MemoryClient &
     readonly noEvict: boolean;
     /** The client gets output without asking: it subscribes, tracks or monitors. */
     readonly isListening: boolean;
-    readonly isReadingPaused: boolean;
+    readonly input: { readonly isPaused: boolean; readOn(): boolean };
     readonly transitBytes: number;
     /** The client's share of the bytes that `full` waits for. Maintained by this file. */
     awaitedBytes: number;
     /** The client has one of the reserved connections. Maintained by this file. */
     isReserved: boolean;
     readonly state: { readonly lastUseMs: number };
-    /** Resumes reading if `keepsReading` allows it. Returns true if reading has resumed. */
-    readOn(): boolean;
+    readonly shown: { describe(): string };
     updateSlowPath(): void;
-    describe(): string;
     refuse(error: string): void;
     destroy(): void;
   };
@@ -210,7 +208,7 @@ export class MemoryPressure {
     // A session with a large unfinished request must continue, since only finishing it frees the
     // memory.
     const isHeld =
-      this.level === "full" && session.isPausable && session.unfinishedBytes <= SMALL_BYTES;
+      this.level === "full" && session.isPausable && session.input.unfinishedBytes <= SMALL_BYTES;
     if (isHeld) this.context.stats.add(WAITS, 1);
     return isHeld;
   }
@@ -292,9 +290,9 @@ export class MemoryPressure {
     stalls.update(host.sessions.values());
     this.relieve();
     if (this.level === "full") this.closeStopped();
-    const paused = this.largest(({ isReadingPaused }) => isReadingPaused);
+    const paused = this.largest(({ input }) => input.isPaused);
     let left = this.level === "none" ? paused.length : RESUMED_PER_TICK;
-    for (const session of paused) if (left > 0 && session.readOn()) left--;
+    for (const { input } of paused) if (left > 0 && input.readOn()) left--;
   }
 
   /** Closes clients if that cannot wait for the next tick. Call it between turns. */
@@ -342,7 +340,7 @@ export class MemoryPressure {
       budget.dropped(session.memoryBytes);
       // The buffers are freed only when the link has closed, after this turn.
       budget.estimatedLeft += session.memoryBytes;
-      context.log("warning", `Memory is running out: closing client ${session.describe()}`);
+      context.log("warning", `Memory is running out: closing client ${session.shown.describe()}`);
       context.countFor(session.ownerPort);
       context.stats.add(EVICTED, 1);
       session.destroy();
@@ -370,7 +368,7 @@ function isLagging({ isListening, outputBytes, transitBytes }: PressedClient): b
 function awaitedBytesOf(session: PressedClient): number {
   if (!session.isPausable || buffersOf(session) <= SMALL_BYTES) return 0;
   // The rest of a request cannot be held back, so the request counts in full from the start.
-  if (session.unfinishedBytes > SMALL_BYTES)
+  if (session.input.unfinishedBytes > SMALL_BYTES)
     return AWAITED_BYTES_MAX * (session.link.isHttp ? BODY_COPIES : 1);
   const output = session.isListening ? session.transitBytes : session.outputBytes;
   return output > SMALL_BYTES ? Math.min(output, AWAITED_BYTES_MAX) : 0;

@@ -19,6 +19,7 @@ import type { ThreadContext } from "../context.ts";
 import type { ClientSession } from "./client-session.ts";
 import { type MovingState, stateAfterMove, stateToMove } from "./connection-state.ts";
 import type { Awaited } from "./held-replies.ts";
+import { closeKilled, movedAway } from "./lifecycle.ts";
 import type { SessionStart } from "./session-host.ts";
 
 const MOVED = statIndex("moved_clients");
@@ -73,6 +74,45 @@ type Arrival = {
   readonly cancelTimer: () => void;
 };
 
+/** False if the client is tied to this thread, possibly for long. */
+export function mayMove(session: ClientSession): boolean {
+  return (
+    session.phase === "open" &&
+    session.link.detach !== undefined &&
+    !session.isListening &&
+    !session.isStream &&
+    session.replica === null &&
+    !session.isReserved &&
+    !session.server.clients.moves.isPinned(session.row)
+  );
+}
+
+/**
+ * True if the session is between two requests and its client is reading. Replies may still wait
+ * for the journal.
+ */
+export function mayStopToMove(session: ClientSession): boolean {
+  const { transaction, waitsFor } = session;
+  return (
+    mayMove(session) &&
+    (waitsFor === "nothing" || waitsFor === "move") &&
+    session.progress === null &&
+    session.input.isBetweenRequests &&
+    !transaction.isOpen &&
+    transaction.watches.length === 0 &&
+    session.pushes.isEmpty &&
+    !session.output.isPaused &&
+    session.link.pending() === 0
+  );
+}
+
+/** Ends the wait for a move that has failed. The caller must `resume` the session between turns. */
+export function stay(session: ClientSession): void {
+  if (session.waitsFor !== "move") return;
+  session.waits.set("nothing");
+  if (!session.input.isPaused) session.link.resume();
+}
+
 export class SessionMoves {
   private readonly context: ThreadContext;
   private readonly host: MovesHost;
@@ -93,11 +133,11 @@ export class SessionMoves {
   offer(session: ClientSession, destination: number, pipe: SessionPipe): boolean {
     const { clients, controlLog } = this.context;
     const { id, link, output } = session;
-    if (!pipe.hasRoom || !session.mayStopToMove || output.isHolding) return false;
+    if (!pipe.hasRoom || !mayStopToMove(session) || output.isHolding) return false;
     const unread = link.detach!();
     if (unread === null) return false;
     this.context.countFor(session.ownerPort);
-    for (const chunk of unread) session.addInput(chunk, chunk.length);
+    for (const chunk of unread) session.input.add(chunk, chunk.length);
     if (session.waitsFor !== "move") session.waits.set("move");
     session.setMoveOrder(null);
     session.shown.publish();
@@ -144,12 +184,12 @@ export class SessionMoves {
     cancelTimer();
     if (context.clients.isOn(context.thread, session)) {
       host.sessions.set(session.id, session);
-      session.stay();
+      stay(session);
       // A turn of another session may be under way.
       host.soon(() => session.resume());
       return;
     }
-    session.movedAway();
+    movedAway(session);
     host.forget(session);
   }
 
@@ -217,7 +257,7 @@ export class SessionMoves {
     session.output.awaited = awaited;
     link.handler = session;
     link.start();
-    if (context.clients.isKilled(row, id)) session.closeKilled();
+    if (context.clients.isKilled(row, id)) closeKilled(session);
     else session.resume();
   }
 }

@@ -35,8 +35,7 @@ export type OutputOwner = {
   readonly isMuted: boolean;
   readonly phase: Phase;
   readonly bufferLimits: BufferLimits;
-  /** The line of CLIENT LIST. */
-  describe(unwritten?: number): string;
+  readonly shown: { describe(unwritten: number): string };
   onDrain(): void;
   destroy(): void;
 };
@@ -289,7 +288,7 @@ export class SessionOutput implements HeldTarget {
     owner.server.stats.add(OUTPUT_LIMIT, 1);
     owner.server.log(
       "warning",
-      `Client ${owner.describe(unwritten)} scheduled to be closed ASAP ` +
+      `Client ${owner.shown.describe(unwritten)} scheduled to be closed ASAP ` +
         "for overcoming of output buffer limits.",
     );
     owner.destroy();

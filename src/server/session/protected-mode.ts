@@ -21,10 +21,15 @@ export const PROTECTED_MODE_ERROR: Uint8Array = latin1Bytes(
     "things in order for the server to start accepting connections from the outside.\r\n",
 );
 
-const LOCAL = /^(127\.|\[::1\]|\[::ffff:127\.|handle:)/;
+const LOOPBACK = /^(127\.|\[::1\]|\[::ffff:127\.)/;
 
+export function isLoopbackAddress(address: string): boolean {
+  return LOOPBACK.test(address);
+}
+
+/** A loopback address, or the program that embeds the store. */
 export function isLocalAddress(address: string): boolean {
-  return LOCAL.test(address);
+  return isLoopbackAddress(address) || address.startsWith("handle:");
 }
 
 export function acceptsPeer(
@@ -32,5 +37,7 @@ export function acceptsPeer(
   { remote }: Link,
   isUnix: boolean,
 ): boolean {
-  return !config.protectedMode || isUnix || LOCAL.test(remote) || !services.users.initial.isOpen;
+  return (
+    !config.protectedMode || isUnix || isLocalAddress(remote) || !services.users.initial.isOpen
+  );
 }

@@ -31,6 +31,7 @@ import { BusyResponder } from "./busy-responder.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
 import { HeldReplies } from "./held-replies.ts";
+import { closeKilled } from "./lifecycle.ts";
 import { MemoryPressure, NO_ROOM_FOR_CLIENT } from "./memory-pressure.ts";
 import type { Monitors } from "./monitors.ts";
 import { SessionMoves, type SessionPipe } from "./moves.ts";
@@ -145,7 +146,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       clients,
       log: context.log,
       closeKilled: (client) => {
-        if (client.thread === thread) this.find(client.id)?.closeKilled();
+        if (client.thread === thread) this.closeOwn(client.id);
         else this.closeKilled(client);
       },
       changed: (session, bytes) => this.pressure.count(session as ClientSession, bytes),
@@ -372,6 +373,11 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (thread >= 0) this.mailboxes.post(thread, MAIL_KILL, bytesOf(id), ID_BYTES);
   }
 
+  private closeOwn(id: number): void {
+    const session = this.find(id);
+    if (session !== undefined) closeKilled(session);
+  }
+
   endBlock({ thread, id }: ClientPlace): void {
     this.mailboxes.post(thread, MAIL_UNBLOCK, bytesOf(id), ID_BYTES);
   }
@@ -410,7 +416,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private receiveMail(): void {
     const { mailboxes, sessions } = this;
     mailboxes.register(MAIL_KILL, {
-      message: (_, bytes) => this.find(idIn(bytes))?.closeKilled(),
+      message: (_, bytes) => this.closeOwn(idIn(bytes)),
     });
     mailboxes.register(MAIL_UNBLOCK, {
       message: (_, bytes) => {
@@ -510,7 +516,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (this.shedding.isTiming) this.shedding.turnEnded();
     if (this.serialLoad.isTiming) this.serialLoad.turnEnded();
     if (this.pressure.level !== "none") {
-      session?.trimInput();
+      session?.input.trim(session.bufferLimits.inputBytes);
       this.pressure.relieve();
     }
     this.clientMemory.evict();
@@ -523,7 +529,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   pollAll(): void {
     const { clients } = this.context;
     for (const session of this.sessions.values()) {
-      if (clients.isKilled(session.row, session.id)) session.closeKilled();
+      if (clients.isKilled(session.row, session.id)) closeKilled(session);
     }
     this.blocked.pollAll();
   }

@@ -47,10 +47,6 @@ export type RequestSession = Session & {
   /** Writes the replies so far. True if the session must stop until they have drained. */
   flush(): boolean;
   protocolError(reply: Reply): void;
-  /** A request has exceeded client-query-buffer-limit. `start..end` is a sample for the log. */
-  overQueryLimit(source: Uint8Array, start: number, end: number): void;
-  /** The container has no room for more of the session's input. */
-  overBudget(): void;
 };
 
 export class RequestRunner {
@@ -130,11 +126,11 @@ export class RequestRunner {
       if (result === FAILED || result === NO_ROOM) return result === FAILED ? end : at;
       if (result === COMPLETE && !this.runParsed(session, reply)) return at;
       if (result === OVER_LIMIT || parser.buffered > QUERY_BYTES_MAX) {
-        session.overQueryLimit(chunk, start, end);
+        input.overQueryLimit(chunk, start, end);
         return end;
       }
     }
-    if (this.hasQueuedTooMuch(session)) session.overQueryLimit(chunk, start, end);
+    if (this.hasQueuedTooMuch(session)) input.overQueryLimit(chunk, start, end);
     return at;
   }
 
@@ -142,7 +138,7 @@ export class RequestRunner {
   private hasRoomFor(session: RequestSession, bytes: number): boolean {
     const { budget } = session.server.store;
     if (!budget.isLimited || session.input.parser.mayTake(bytes, budget)) return true;
-    session.overBudget();
+    session.input.overBudget();
     return false;
   }
 

@@ -7,6 +7,7 @@
  */
 import type { Clock } from "../../env/env.ts";
 import type { ClientSession } from "./client-session.ts";
+import { mayMove, mayStopToMove, stay } from "./moves.ts";
 import type { MoveOrder } from "./session-host.ts";
 
 const MEASURE_MS = 30;
@@ -94,7 +95,7 @@ export class Shedding {
     }
     this.setTiming(true);
     host.after(MEASURE_MS, () => {
-      const picked = pickShare(times, share, (one) => one.mayMove && !host.isSerial(one));
+      const picked = pickShare(times, share, (one) => mayMove(one) && !host.isSerial(one));
       times.clear();
       this.setTiming(false);
       this.choose(picked, to);
@@ -123,9 +124,9 @@ export class Shedding {
     const nowMs = this.host.clock.monotonicMs();
     this.order = { to, untilMs: nowMs + ORDER_MS };
     for (const session of sessions) {
-      if (!session.mayMove) continue;
+      if (!mayMove(session)) continue;
       session.setMoveOrder(this.order);
-      if (session.mayStopToMove && !ready.has(session)) ready.set(session, nowMs);
+      if (mayStopToMove(session) && !ready.has(session)) ready.set(session, nowMs);
     }
     this.offerReady();
   }
@@ -137,7 +138,7 @@ export class Shedding {
       session.setMoveOrder(null);
       return false;
     }
-    if (!session.mayStopToMove) return false;
+    if (!mayStopToMove(session)) return false;
     session.waits.set("move");
     this.ready.set(session, nowMs);
     if (this.isOfferDue) return true;
@@ -171,13 +172,13 @@ export class Shedding {
   private offer(session: ClientSession, isLate: boolean, nowMs: number): boolean {
     const { host } = this;
     const isStopped = session.waitsFor === "move";
-    if (this.isChosen(session, nowMs) && session.mayStopToMove) {
+    if (this.isChosen(session, nowMs) && mayStopToMove(session)) {
       if (host.offer(session, this.order.to)) return true;
       if (isStopped ? !isLate : !host.hasRoom()) return false;
     }
     if (isStopped) {
       session.setMoveOrder(null);
-      session.stay();
+      stay(session);
       session.resume();
     }
     return true;

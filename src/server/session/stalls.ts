@@ -9,8 +9,7 @@ export type StallingClient = {
   readonly waitsFor: WaitsFor;
   readonly outputBytes: number;
   readonly awaitedBytes: number;
-  /** The bytes of a request or transaction that the client has begun. */
-  readonly unfinishedBytes: number;
+  readonly input: { readonly unfinishedBytes: number };
 };
 
 /** `progress` is a byte count that changes whenever the client makes progress. */
@@ -58,5 +57,5 @@ function progressOf(session: StallingClient): number {
   if (pending > 0) return totals[1] - (outputBytes - pending) - link.unsent();
   const isSending = awaitedBytes > 0 && outputBytes === 0 && waitsFor === "nothing";
   // The body of an HTTP request does not count as input until it is complete.
-  return isSending ? totals[0] + session.unfinishedBytes : -1;
+  return isSending ? totals[0] + session.input.unfinishedBytes : -1;
 }

@@ -1,47 +1,28 @@
 /** Starts and ends a session's waits: for a lock, a pause, a deferred reply or an event. */
 import { assert } from "../../base/assert.ts";
-import type { Block, Session } from "../../commands/core/session.ts";
-import type { Link } from "../../env/env.ts";
+import type { Block } from "../../commands/core/session.ts";
 import type { ClientTotals } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import type { ThreadContext } from "../context.ts";
 import { PARKED } from "../dispatch/outcome.ts";
 import type { BlockedClient } from "./blocked.ts";
-import type { SessionRow } from "./client-row.ts";
 import type { ConnectionState } from "./connection-state.ts";
-import type { SessionInput } from "./input.ts";
-import type { SessionOutput } from "./output.ts";
-import type { Phase, WaitsFor } from "./phase.ts";
+import { type EndingSession, giveUp, turnDone } from "./lifecycle.ts";
+import type { WaitsFor } from "./phase.ts";
 import type { Pushes } from "./pushes.ts";
-import type { SessionHost } from "./session-host.ts";
 
 const BLOCKED = statIndex("blocked_clients");
 /** `hasLeft` reads at most this many bytes while it looks for the end of the input. */
 const lookAhead = new Uint8Array(16 << 10);
 
-type WaitingSession = Session &
+type WaitingSession = EndingSession &
   BlockedClient & {
-    readonly server: ThreadContext;
-    readonly host: SessionHost<WaitingSession>;
-    readonly link: Link;
-    readonly input: SessionInput;
-    readonly output: SessionOutput;
     readonly pushes: Pushes;
-    readonly shown: SessionRow;
     readonly totals: ClientTotals;
-    readonly phase: Phase;
-    readonly isClosing: boolean;
-    readonly isRunning: boolean;
-    readonly isReadingPaused: boolean;
     hasAfterRequestWork: boolean;
     readonly state: ConnectionState;
-    addInput(bytes: Uint8Array, length: number): void;
     requestDone(reply: Reply, mark: number): boolean;
-    turnDone(): void;
-    resume(): void;
     sendDue(): void;
-    giveUp(): void;
   };
 
 export class SessionWaits {
@@ -102,7 +83,7 @@ export class SessionWaits {
     write(reply);
     session.requestDone(reply, 0);
     session.output.flush();
-    session.turnDone();
+    turnDone(session);
     session.resume();
   }
 
@@ -157,11 +138,11 @@ export class SessionWaits {
     const { session } = this;
     if (session.phase !== "open") return true;
     // Input read here runs when the block ends. Without a block, nothing would run it.
-    if (!session.isBlocked || session.isRunning || session.isReadingPaused) return false;
+    if (!session.isBlocked || session.isRunning || session.input.isPaused) return false;
     for (let room = lookAhead.length; room > 0; ) {
       const length = session.link.readNow?.(lookAhead) ?? 0;
       if (length <= 0) return length < 0;
-      session.addInput(lookAhead, length);
+      session.input.add(lookAhead, length);
       room -= length;
     }
     return false;
@@ -183,7 +164,7 @@ export class SessionWaits {
       session.host.parked(session);
     } else if (session.phase !== "open") {
       // As in Redis, a client that leaves during a pause does not get its request run.
-      session.giveUp();
+      giveUp(session);
     } else {
       this.set("pause");
       this.showHeldUp();

@@ -4,7 +4,10 @@
  */
 const SECONDS = 8;
 
-export type Buffers = { readonly inputBytes: number; readonly outputBytes: number };
+export type Buffers = {
+  readonly input: { readonly capacity: number };
+  readonly outputBytes: number;
+};
 
 export class RecentMost {
   private readonly input: Float64Array = new Float64Array(SECONDS);
@@ -16,8 +19,8 @@ export class RecentMost {
     this.second = (this.second + 1) % SECONDS;
     let input = 0;
     let output = 0;
-    for (const { inputBytes, outputBytes } of clients) {
-      input = Math.max(input, inputBytes);
+    for (const { input: received, outputBytes } of clients) {
+      input = Math.max(input, received.capacity);
       output = Math.max(output, outputBytes);
     }
     this.input[this.second] = input;
