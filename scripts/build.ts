@@ -33,6 +33,7 @@ import {
   manifestProblems,
   presentEntries,
 } from "./entries.ts";
+import { hasMarks, withoutMarks } from "./marks.ts";
 
 const root = join(import.meta.dirname, "..");
 const dist = join(root, "dist");
@@ -210,6 +211,17 @@ const unusedModules: Plugin = {
   },
 };
 
+/** Removes the coverage marks. It comes last, so that other plugins can replace a module. */
+const noMarks: Plugin = {
+  name: "no-marks",
+  setup(builder) {
+    builder.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const source = readFileSync(path, "utf8");
+      return hasMarks(source) ? { contents: withoutMarks(source), loader: "ts" } : undefined;
+    });
+  },
+};
+
 const FOR_BROWSERS = {
   banner: {},
   minify: true,
@@ -262,6 +274,7 @@ async function bundle(entry: Entry): Promise<void> {
       loading(entry.loads ?? []),
       ...(isCommonJs ? [] : [nodeModules]),
       entry.doorTo === undefined ? lazyEngine : through(entry.doorTo),
+      noMarks,
     ],
     // A bundle that `loadCached` has compiled cannot use `import()`.
     supported: isCommonJs && entry.loads !== undefined ? { "dynamic-import": false } : {},

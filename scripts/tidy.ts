@@ -1,14 +1,15 @@
 /**
  * Checks what neither the compiler nor the linter does, over every file git knows or would add:
  * sizes, columns, words and paths in comments, imports between layers, machine paths, markdown,
- * tests without their source, and package.json against the entries. Prints `file:line: what is
- * wrong: what to do`.
+ * tests without their source, coverage marks, and package.json against the entries. Prints
+ * `file:line: what is wrong: what to do`.
  */
 
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
 import { type Manifest, manifestProblems, presentEntries } from "./entries.ts";
+import { checkMarks } from "./marks.ts";
 import { checkInheritance } from "./tidy-inheritance.ts";
 import { checkLayers } from "./tidy-layers.ts";
 import { checkPaths, pathNames } from "./tidy-paths.ts";
@@ -70,8 +71,9 @@ const known: ReadonlySet<string> = new Set(files);
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Manifest;
 const names = pathNames(files);
 const problems = files.flatMap((path) => check(path, known, names));
-const sources = files.filter((path) => /\.tsx?$/.test(path));
-problems.push(...checkInheritance(new Map(sources.map((path) => [path, read(path)]))));
+const typed = files.filter((path) => /\.tsx?$/.test(path));
+const sources = new Map(typed.map((path) => [path, read(path)]));
+problems.push(...checkInheritance(sources), ...checkMarks(sources));
 for (const problem of manifestProblems(manifest, presentEntries(root))) {
   problems.push(`package.json:1: ${problem}`);
 }

@@ -2,7 +2,9 @@
  * A client on a machine of its own. It appends ever new numbers to two lists in one transaction and
  * remembers what it was told of each; the same transaction changes keys of all types at random.
  */
+
 import assert from "node:assert/strict";
+import { mark } from "../../src/base/mark.ts";
 import { ReplyReader } from "../../src/client/reply-reader.ts";
 import type { Link } from "../../src/env/env.ts";
 import { encodeRequests, type Request, type Value } from "../../src/testing/exchange.ts";
@@ -10,6 +12,8 @@ import { PORT, readReplies, type SimServer, STALL } from "./server.ts";
 import type { Stage } from "./stage.ts";
 
 const TIMEOUT_MS = 700;
+/** A reply that has left its server arrives within this time. */
+export const REPLY_MS = 25;
 
 /** K is a key of the type, N a small number, T a short time. */
 const NOISE: readonly string[] = [
@@ -67,6 +71,7 @@ export class SimClient {
   /** Every write that EXEC has answered, whatever WAIT said. */
   readonly acknowledged: Map<number, Acknowledged> = new Map();
   private readonly refused: Set<number> = new Set();
+  private readonly crashes: { readonly sinceMs: number; readonly atMs: number }[] = [];
   private readonly stage: Stage;
   readonly plan: ClientPlan;
   private link: Link | null = null;
@@ -207,6 +212,19 @@ export class SimClient {
     for (const [number, atMs] of this.kept) if (atMs >= ms) this.kept.delete(number);
   }
 
+  /** A server has just lost the writes since this time, also those whose replies are in flight. */
+  forgiveCrash(sinceMs: number): void {
+    this.crashes.push({ sinceMs, atMs: this.stage.time.nowMs });
+  }
+
+  private isForgiven(acknowledgedMs: number): boolean {
+    const crash = this.crashes.find(
+      ({ atMs, sinceMs }) => acknowledgedMs >= sinceMs && acknowledgedMs <= atMs + REPLY_MS,
+    );
+    if (crash && acknowledgedMs > crash.atMs) mark("a reply arrives after the crash");
+    return crash !== undefined;
+  }
+
   /** The numbers of the writes that a server has. */
   writesOn(server: SimServer): Set<number> {
     server.ask("SELECT", this.plan.db);
@@ -233,7 +251,7 @@ export class SimClient {
     assert(numbers.size === list.length, `a write of ${prefix} is doubled`);
     for (const [number, atMs] of this.kept) {
       assert(
-        numbers.has(number),
+        numbers.has(number) || this.isForgiven(atMs),
         `write ${number} of ${prefix} is lost, acknowledged at ${(atMs % 1e6).toFixed(1)}`,
       );
     }

@@ -4,6 +4,7 @@
  * know none of the product's rules. In `excuses.test.ts`, each excuse has a nearby loss that must
  * fail.
  */
+import { mark } from "../../src/base/mark.ts";
 
 export const POLL_MS = 25;
 /** What a server has sent may still be under way for this long. */
@@ -101,10 +102,15 @@ export function pollsHeldUp(link: readonly LinkState[], transit: Transit): numbe
     const first = link.findLastIndex(({ isCut }, i) => i <= sent && !isCut) + 1;
     const end = link.findIndex(({ isCut }, i) => i > sent && !isCut);
     if (first > sent && !wasCutOff) return [];
+    if (first > sent) mark("a cut begins between a poll and a write");
     return link.slice(first, end < 0 ? undefined : end).map(({ atMs }) => atMs);
   };
+  const behind = cutAt(sentMs);
   // A cut also holds up a write that was in flight when it began.
-  return [...cutAt(sentMs), ...(cameLate ? cutAt(sentMs + IN_FLIGHT_MS) : [])];
+  const caught = cameLate ? cutAt(sentMs + IN_FLIGHT_MS) : [];
+  if (behind.length > 0) mark("a write waits behind a cut");
+  if (behind.length === 0 && caught.length > 0) mark("a cut catches a write in flight");
+  return [...behind, ...caught];
 }
 
 export function mostDoubtful(excuses: readonly Excuse[]): Excuse {

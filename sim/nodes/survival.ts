@@ -6,7 +6,9 @@
  * It records which servers hold which writes by reading them as a client would, which servers the
  * faults keep apart, and what each new writer began with.
  */
+
 import assert from "node:assert/strict";
+import { mark } from "../../src/base/mark.ts";
 import { writersOf } from "./checks.ts";
 import type { Acknowledged, SimClient } from "./client.ts";
 import {
@@ -19,6 +21,7 @@ import {
   mostDoubtful,
   POLL_MS,
   pollsHeldUp,
+  RETURN_MS,
 } from "./excuses.ts";
 import type { SimServer } from "./server.ts";
 import type { Election, Stage } from "./stage.ts";
@@ -220,6 +223,7 @@ export class Survival {
     const reply = server.askWithin(0, ["LRANGE", `${plan.prefix}a`, 0, -1]);
     server.askWithin(0, ["READWRITE"]);
     const isTorn = wasLogCut && String(reply).startsWith("-LOADING This member is copying");
+    if (isTorn) mark("a cut log has destroyed the copy of a scope");
     const list = isTorn || String(reply).startsWith("-MOVED") ? [] : reply;
     if (!Array.isArray(list)) return null;
     const { starts } = server;
@@ -261,6 +265,8 @@ export class Survival {
         const excuses = elections.flatMap(
           (one) => this.excuse(holder, takeover, one, write, lackedMs >= one.atMs) ?? [],
         );
+        if (excuses.length > 0 && excuses.length < elections.length)
+          mark("a loss is judged by each election");
         return (
           EXCUSES.find((one) => excuses.includes(one)) ??
           assert.fail(`${what}, ${holder.name} had it`)
@@ -302,6 +308,8 @@ export class Survival {
     const history = moments.map(({ atMs: polledMs, away, broken, cut, dead }, i): HolderState => {
       const others = cut.filter(([one]) => one === holder).map(([, other]) => other);
       const isApart = others.some((one) => one === winner) || underWay.includes(polledMs);
+      if (!away.includes(holder) && isBetweenDeaths(i))
+        mark("a life between two polls is no return");
       return {
         atMs: polledMs,
         isDead: dead.includes(holder),
@@ -318,6 +326,7 @@ export class Survival {
     const skipsDead = rules.skipsDead && (holder !== write.server || hasJustDied);
     // A write that came after the votes was lost when the winner began to write.
     const [askedMs, wonMs] = write.atMs < atMs ? [atMs - tookMs, atMs] : [own.atMs, own.atMs];
+    if (wonMs < own.atMs - RETURN_MS) mark("an election is dated by its votes");
     return excuseOf(history, { askedMs, wonMs, timeoutMs: rules.timeoutMs, skipsDead });
   }
 }

@@ -1,9 +1,11 @@
 /** Stories of cluster elections during which one replica is loading its files. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writersOf } from "../nodes/checks.ts";
 import type { SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
+import { expectMark } from "./expect-mark.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 /** The data of a replica would grow too old during the wait. */
@@ -18,7 +20,8 @@ function restartSlowly(server: SimServer, stage: Stage): void {
 }
 
 for (const end of ["kill", "cutPower"] as const) {
-  test(`${end}: a replica that may lack data waits for a sibling's long load`, () => {
+  test(`${end}: a replica that may lack data waits for a sibling's long load`, (t) => {
+    expectMark(t, "a loading sibling is awaited beyond two timeouts");
     const { primary, replica, sibling, stage, writeWithout, writer } = cluster(7, DIRECTIVES);
     writeWithout(replica);
     restartSlowly(sibling, stage);

@@ -1,9 +1,11 @@
 /** A primary gets a slot and dies for good before every node has saved its claim. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import { runVerb } from "../nodes/tool.ts";
+import { expectMark } from "./expect-mark.ts";
 import { cluster } from "./shard.ts";
 
 const SLOT = slotOf("{b}");
@@ -52,14 +54,16 @@ for (const [name, earlierSlots] of [
   ["its primary's only slot", []],
   ["its primary's latest slot", [0]],
 ] as const) {
-  test(`a replica that has missed ${name} learns of it, and takes it over`, async () => {
+  test(`a replica that has missed ${name} learns of it, and takes it over`, async (t) => {
+    expectMark(t, "a replica is told of its dead primary's slots");
     const { replica } = await scene("replica", [...earlierSlots]);
     assert.equal(replica.ask("GET", "{b}"), "old");
   });
 }
 
-test("fix replaces a dead primary although the node that it asks first has missed the claim", async () => {
+test("fix replaces a dead primary although the node that it asks first has missed the claim", async (t) => {
   const { replica, stage, verb } = await scene("bystander");
+  expectMark(t, "a silent primary owns what any node has heard it claim");
   assert.equal(await verb("fix"), "");
   stage.time.run(2000);
   assert.equal(replica.ask("GET", "{b}"), "old");

@@ -1,4 +1,5 @@
 /** Stories of a replica whose stream waits for the lock of a slow read on another thread. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
@@ -8,6 +9,7 @@ import { type Directives, PORT, SimServer, SLOW_READ } from "../nodes/server.ts"
 import { Stage } from "../nodes/stage.ts";
 import { discord, found } from "../worlds/cluster.ts";
 import { peersOf, DIRECTIVES as QUORUM } from "../worlds/quorum.ts";
+import { expectMark } from "./expect-mark.ts";
 
 const KEY = "{b}";
 const SLOT = slotOf(KEY);
@@ -179,7 +181,8 @@ for (const [name, scopes] of Object.entries({ quorum: {}, scope: { scopes: `${KE
       assert.equal(crash(() => {}).ask("GET", KEY), "2");
     });
 
-    test(`a ${name} of five gives up on ${cause} after repl-timeout`, () => {
+    test(`a ${name} of five gives up on ${cause} after repl-timeout`, (t) => {
+      expectMark(t, "a busy member stops holding up the election");
       crash(({ servers, stage }) => {
         stage.time.run(15_000);
         assert.equal(writersOf(servers, KEY).length, 1);

@@ -1,4 +1,5 @@
 /** Every wait of `min-sync-replicas` in a cluster has an end, and says what it waits for. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
@@ -7,6 +8,7 @@ import { writersOf } from "../nodes/checks.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import { findProblems } from "../nodes/tool.ts";
 import { discord } from "../worlds/cluster.ts";
+import { expectMark } from "./expect-mark.ts";
 import { figure } from "./pair.ts";
 import { cluster } from "./shard.ts";
 
@@ -104,7 +106,7 @@ test("the source of a hand-over takes its slots back once the other shard is for
   assert.equal(served(), "old");
 });
 
-test("check says that a hand-over waits for a destination without slots or replicas", async () => {
+test("check says that a hand-over waits for a destination without slots or replicas", async (t) => {
   const { add, added, all, head, primary, served, stage } = firstImport(5);
   const lostIds = added.slice(1).map(idOf);
   for (const server of added) server.kill();
@@ -113,6 +115,7 @@ test("check says that a hand-over waits for a destination without slots or repli
   for (const server of all) for (const id of lostIds) server.ask("CLUSTER", "FORGET", id);
   stage.time.run(3 * TIMEOUT_MS);
   assert.deepEqual(writersOf(all, "{b}"), []);
+  expectMark(t, "check examines the destination of a hand-over");
   const [problem] = await findProblems(stage, `${primary.host}:${PORT}`);
   assert.match(problem?.why ?? "", new RegExp(`Add a replica: .* --replica-of ${head.host}:`));
   add(head);

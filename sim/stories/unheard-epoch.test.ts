@@ -1,8 +1,10 @@
 /** A primary takes an epoch that nobody hears of, and returns after it has been replaced. */
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Role } from "../../src/cluster/state/role.ts";
 import type { SimServer } from "../nodes/server.ts";
+import { expectMark } from "./expect-mark.ts";
 import { cluster } from "./shard.ts";
 
 const STORIES = [
@@ -49,6 +51,8 @@ for (const { collides, crashes, epochs, name } of STORIES) {
     if (collides) rival.ask("CLUSTER", "BUMPEPOCH");
     stage.time.run(4000);
     assert.equal(writer().ask("SET", "{b}", "new"), "OK");
+    if (collides) expectMark(t, "a returning primary takes no new epoch");
+    else if (epochs === 1) expectMark(t, "data, not the ID, decides a collision");
     // The rival is the first that it hears.
     const healOthers = stage.cut((...ends) => ends.includes(old) && !ends.includes(rival));
     heal();
@@ -60,6 +64,28 @@ for (const { collides, crashes, epochs, name } of STORIES) {
     assert.equal(writer().ask("GET", "{b}"), "new");
   });
 }
+
+test("a restarted primary waits while its successor cannot save a new epoch", (t) => {
+  const { old, rest, stage, writer } = scene();
+  const heal = stage.cut((from, to) => (from === old) !== (to === old));
+  takeEpochs(t, old, 1);
+  stage.time.run(50);
+  old.kill();
+  stage.time.run(4000);
+  const successor = writer();
+  assert.equal(successor.ask("SET", "{b}", "new"), "OK");
+  successor.disk.refuses = (_call, path) => path.includes("nodes.conf");
+  expectMark(t, "a restarted primary waits for its successor");
+  heal();
+  old.start();
+  for (let ms = 0; ms < 5000; ms += 50) {
+    stage.time.run(50);
+    assert(!old.takesWrite("{b}probe"), `the old primary writes after ${ms} ms`);
+  }
+  successor.disk.refuses = () => false;
+  rest();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
 
 /** The old primary is cut off with a greater epoch, and its successor has taken a write. */
 function replaced(t: TestContext) {

@@ -1,4 +1,4 @@
-/** Seeds that no earlier code has met. One that fails joins the `regressions` of its world. */
+/** Seeds that no earlier code has met. The fault of one that fails becomes a story. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { codeHash } from "../../test/support/code-hash.ts";

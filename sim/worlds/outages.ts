@@ -4,7 +4,9 @@
  * fault lasts, a stalled server says so, and a fault that leaves the primary serving deposes
  * nobody.
  */
+
 import assert from "node:assert/strict";
+import { mark } from "../../src/base/mark.ts";
 import { checkHeaps, difference, unequalReplica, unlinked, writersOf } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
 import { breakStreams, OF_CALLS, OF_MACHINES } from "../nodes/faults.ts";
@@ -63,6 +65,13 @@ function stallOf({ node }: SimServer): string {
   return node?.servers[0]?.context.replicationStatus.stall ?? "none";
 }
 
+/** The world samples the stalls, and a hand-over can be complete before the next sample. */
+export function assertReported({ counts }: Stage, server: SimServer, stall: string): void {
+  if (counts.has(`${server.name} ${stall}`)) return;
+  mark("a stall is seen before the next sample");
+  assert(stallOf(server) === stall, `${server.name} never reported ${stall}`);
+}
+
 function ofPrimary(name: string, stall?: string): (scene: Scene) => void {
   return (scene) => {
     const { primary, servers, stage } = scene;
@@ -70,12 +79,7 @@ function ofPrimary(name: string, stall?: string): (scene: Scene) => void {
     // The clock of a stall starts with the first write that meets the fault.
     if (stall !== undefined) primary.open(0).send([["SET", `${PREFIX}first`, 1]]);
     assertServed(scene, primary);
-    // The hand-over can be complete before the next sample.
-    const hasSaid =
-      stall === undefined ||
-      stallOf(primary) === stall ||
-      stage.counts.has(`${primary.name} ${stall}`);
-    assert(hasSaid, `${primary.name} never reported ${stall}`);
+    if (stall !== undefined) assertReported(stage, primary, stall);
     stage.time.run(stage.random.pick([0, 2000, stage.random.chance(0.1) ? MINUTES_MS : 0]));
     end();
   };

@@ -9,7 +9,7 @@
  */
 import { fieldOf } from "../../src/testing/exchange.ts";
 import { checkHeaps, unequalReplica, unlinked } from "../nodes/checks.ts";
-import { SimClient } from "../nodes/client.ts";
+import { REPLY_MS, SimClient } from "../nodes/client.ts";
 import {
   type Fault,
   type Faults,
@@ -26,8 +26,6 @@ import { writeEverything } from "../nodes/table-writer.ts";
 
 /** A second, the tick that notices its end, and two syncs of a slow disk. */
 const EVERYSEC_LOSS_MS = 1700;
-/** The longest that the network takes for a reply. */
-const REPLY_MS = 25;
 
 /** Commands at a bad moment. None of them may cost an acknowledged write. */
 const OF_OPERATORS: Faults = {
@@ -106,8 +104,6 @@ export function replicationWorld(stage: Stage): void {
   if (stopPressing !== null) checkSnapshots(stage, primary);
   stopPressing?.();
   stopWriting();
-  // `forgiveDestroyed` may still be waiting for the replies of a primary that has just been killed.
-  stage.time.run(REPLY_MS);
   for (const client of clients) client.stop();
   stage.until(() => unequalReplica(servers));
   for (const client of clients) client.check(primary);
@@ -168,10 +164,7 @@ function forgiveDestroyed(
   if (isLogged && !(isPowerCut && directives["appendfsync"] === "everysec")) return;
   if (hasExited && directives["save"] !== "") return;
   const sinceMs = isLogged ? time.nowMs - EVERYSEC_LOSS_MS : 0;
-  // Replies that are on their way arrive first.
-  time.after(REPLY_MS, () => {
-    for (const client of clients) client.forgiveSince(sinceMs);
-  });
+  for (const client of clients) client.forgiveCrash(sinceMs);
 }
 
 function follow(stage: Stage, server: SimServer, primary: SimServer | null): void {

@@ -9,8 +9,6 @@ export type Sample = {
   readonly fixed: number;
   /** How many more begin at the hash of the code: about 20 seconds for each world. */
   readonly fresh: number;
-  /** Seeds that have failed once. */
-  readonly regressions?: readonly number[];
   /** How often things must happen in a seed, on average, or the runs show nothing. */
   readonly least: Readonly<Record<string, number>>;
   /** The share of acknowledged writes whose loss `Survival` may excuse; none by default. */
@@ -54,7 +52,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   replication: {
     fixed: 40,
     fresh: 10,
-    regressions: [8654017],
     least: {
       writes: 40,
       "partial resyncs": 0.5,
@@ -66,7 +63,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   cluster: {
     fixed: 25,
     fresh: 10,
-    regressions: [9443007, 108000025],
     least: { writes: 80, "new writers": 0.2, "slow reads": 1 },
     excusedMax: 0.02,
     excuses: CALM,
@@ -74,7 +70,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   quorum: {
     fixed: 10,
     fresh: 25,
-    regressions: [400038, 3919964641],
     least: { writes: 20, "new writers": 0.2, "slow reads": 0.5 },
     excusedMax: 0.02,
     excuses: CALM,
@@ -82,7 +77,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   scopes: {
     fixed: 5,
     fresh: 10,
-    regressions: [8622005, 18000002, 4263662888, 1189620762],
     least: { writes: 60, "new writers": 0.2, "slow reads": 0.5 },
     excusedMax: 0.03,
     excuses: CALM,
@@ -90,7 +84,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "cluster-storm": {
     fixed: 12,
     fresh: 22,
-    regressions: [5020, 38000210],
     least: { writes: 20, "new writers": 0.3 },
     excusedMax: 0.2,
     excuses: STORMY,
@@ -98,7 +91,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "quorum-storm": {
     fixed: 8,
     fresh: 28,
-    regressions: [168000159, 10394],
     least: { writes: 10, "new writers": 0.3 },
     excusedMax: 0.05,
     excuses: STORMY,
@@ -106,7 +98,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "cluster-restarts": {
     fixed: 13,
     fresh: 10,
-    regressions: [118000105],
     least: { writes: 20, sleep: 0.5 },
     excusedMax: 0.3,
     excuses: STORMY,
@@ -114,7 +105,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "quorum-restarts": {
     fixed: 6,
     fresh: 20,
-    regressions: [48000304],
     least: { writes: 10, "busy start": 0.5 },
     excusedMax: 0.3,
     excuses: STORMY,
@@ -130,7 +120,6 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   outages: {
     fixed: 10,
     fresh: 8,
-    regressions: [596333285, 596333378, 596333475],
     least: { writes: 30, recoveries: 1, "new writers": 0.5 },
     excusedMax: 0.03,
     excuses: { "holder away": 0.2, "holder crashed": 0.05 },
@@ -143,12 +132,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excuses: { ...STORMY, "holder's disk": 0.02 },
   },
   "sync-slow-bases": { fixed: 2, fresh: 10, least: { writes: 10, reads: 10 } },
-  "sync-operator": {
-    fixed: 2,
-    fresh: 2,
-    regressions: [178000180, 38000065, 68000029],
-    least: { writes: 10, verbs: 1, "never returns": 0.5 },
-  },
+  "sync-operator": { fixed: 2, fresh: 2, least: { writes: 10, verbs: 1, "never returns": 0.5 } },
   "sync-lost-member": { fixed: 2, fresh: 5, least: { writes: 10, advice: 0.5 } },
   "sync-replication": {
     fixed: 10,

@@ -10,7 +10,7 @@ import { assertFewExcuses, runSeeds, seedsFrom } from "./seeds.ts";
 const DOUBTFUL = EXCUSES.slice(EXCUSES.indexOf("holder cut from others"));
 
 for (const world of ownParts(Object.keys(SAMPLES))) {
-  const { excusedMax = 0, fixed, least, regressions } = SAMPLES[world]!;
+  const { excusedMax = 0, fixed, least } = SAMPLES[world]!;
   const seeds = isLong ? 25 * fixed : fixed;
 
   test(`${world}: ${seeds} seeds break no invariant`, async (t) => {
@@ -26,10 +26,5 @@ for (const world of ownParts(Object.keys(SAMPLES))) {
 
   test(`${world}: a seed runs the same way twice`, async () => {
     assert.deepEqual(await runWorld(world, 3), await runWorld(world, 3));
-  });
-
-  if (regressions === undefined) continue;
-  test(`${world}: seeds that have failed once`, async (t) => {
-    await runSeeds(t, world, regressions);
   });
 }

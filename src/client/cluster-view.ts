@@ -2,6 +2,7 @@
  * Every node's view of a cluster, merged into one, and where they disagree. A node that answers
  * speaks for itself; for one that does not, its peers speak. The higher epoch wins a slot.
  */
+import { mark } from "../base/mark.ts";
 import { SLOTS } from "../limits.ts";
 import { ReplyError } from "./client-errors.ts";
 import { type NodeLine, parseNodeLines } from "./node-lines.ts";
@@ -145,6 +146,7 @@ function addSilentOwners(owners: (Member | undefined)[], members: readonly Membe
   const silent = new Map(members.filter((one) => !isUp(one)).map((one) => [one.id, one]));
   const lines = members.flatMap(({ sees }) => sees.filter(({ id }) => silent.has(id)));
   ownersBy(lines).forEach((line, slot) => {
+    if (line && !owners[slot]) mark("a silent primary owns what any node has heard it claim");
     owners[slot] ??= line && silent.get(line.id);
   });
 }

@@ -6,7 +6,9 @@
  * A log record is a line `<length> <sum>`, then the full text of nodes.conf. The sum is the SHA-1
  * of the file's text followed by the record's, so a log is invalid with any other nodes.conf.
  */
+
 import { latin1Bytes } from "../base/bytes.ts";
+import { mark } from "../base/mark.ts";
 import { sha1Hex } from "../base/sha1.ts";
 import type { Disk, DiskFile, Done, Opened } from "../env/files/disk.ts";
 import { saveFile } from "../env/files/save-file.ts";
@@ -63,7 +65,10 @@ export class NodesFile {
     if (log?.path !== path || log.records >= RECORDS_MAX) replace();
     else if (how.isFrequent) this.append(log, text, how.mustSync, done);
     else if (how.mustSync) replace();
-    else this.append(log, text, false, replace);
+    else {
+      mark("a save that nobody awaits goes to the log first");
+      this.append(log, text, false, replace);
+    }
   }
 
   private append(log: Log, text: string, mustSync: boolean, done: Done): void {

@@ -5,6 +5,7 @@
  */
 
 import { assert, verify } from "../base/assert.ts";
+import { mark } from "../base/mark.ts";
 import type { ListedGroup, Roster } from "../config/roster.ts";
 import type { Clock, RandomSource, Timers } from "../env/env.ts";
 import type { Done } from "../env/files/disk.ts";
@@ -306,6 +307,7 @@ export class ElectionGroup implements ElectionHost {
   /** For a member whose data is not ranked: it can be expected to be soon. */
   private get isWorthAwaiting(): boolean {
     const { delayLimitMs, service } = this.parts;
+    if (this.delayMs >= delayLimitMs()) mark("a busy member stops holding up the election");
     return this.data === "loading" || (this.delayMs < delayLimitMs() && !service.isHung);
   }
 

@@ -3,6 +3,7 @@
  * That node is a primary that has restarted, or a replica whose primary has failed. The rules are
  * pure functions of plain values; all times are from the monotonic clock.
  */
+import { mark } from "../../base/mark.ts";
 import { CLUSTER_REJOIN_MS_MIN, CLUSTER_START_MS } from "../../limits.ts";
 import { MESSAGE_FINAL, MESSAGE_LOADING, MESSAGE_RECENT, NODE_FAIL } from "../bus/packet.ts";
 import { VOTE_TIMEOUTS } from "./ballot.ts";
@@ -81,11 +82,13 @@ export function judgeCopy(copy: Copy, self: RestartedPrimary | OrphanedReplica):
 function judgeSibling(copy: Copy, self: OrphanedReplica): Verdict {
   const isLate = self.waitedMs > self.nodeTimeoutMs * VOTE_TIMEOUTS;
   if (isLate && self.waitedMs > self.replicaTimeoutMs) return "ignored";
+  if (copy.hasCrashed && copy.isBetter) mark("a crashed sibling with more data is awaited");
   // It may restart with its files, and has a node timeout for that.
   if (copy.hasCrashed) return copy.isBetter ? "awaited" : "ignored";
   const isUnranked = isLate
     ? copy.isLoading && self.levelMs <= copy.loadingMs
     : copy.isLoading || copy.heardMs < self.failedMs;
+  if (isUnranked && isLate) mark("a loading sibling is awaited beyond two timeouts");
   if (isUnranked) return "awaited";
   return copy.willStand && copy.isBetter ? "better" : "ignored";
 }
@@ -102,7 +105,10 @@ function judgeAfterRestart(copy: Copy, self: RestartedPrimary): Verdict {
   }
   // A successor whose claim does not beat this node's epoch will take a new one, or step down.
   const isSuccessor = !copy.isReplica && copy.isBetter && copy.isZeroHop && copy.isWorking;
-  if (isSuccessor && waitedMs <= self.replicaTimeoutMs) return "awaited";
+  if (isSuccessor && waitedMs <= self.replicaTimeoutMs) {
+    mark("a restarted primary waits for its successor");
+    return "awaited";
+  }
   const isUnranked = copy.heardMs === 0 || copy.isLoading;
   const mayHaveMore = copy.isReplica && (isUnranked ? self.files !== "current" : copy.isBetter);
   const isReachedByOthers = !copy.hasFailed && waitedMs <= self.replicaTimeoutMs;

@@ -4,6 +4,7 @@
  * No node may hear a claim before it is saved, since this node would forget it in a crash. So
  * messages carry the claim as of the last `refresh`.
  */
+import { mark } from "../../base/mark.ts";
 import { encode } from "../bus/codec.ts";
 import {
   type Body,
@@ -100,7 +101,9 @@ export class BusSender {
     const { primary } = replica;
     if (primary === null || (primary.isWorking && primary.crashedMs === 0)) return;
     const missed = slotsBeyond(this.#view.slots.claimsOf(primary), slots);
-    if (missed.length > 0 && primary.configEpoch >= configEpoch) this.correct(replica, primary);
+    if (missed.length === 0 || primary.configEpoch < configEpoch) return;
+    mark("a replica is told of its dead primary's slots");
+    this.correct(replica, primary);
   }
 
   broadcast(

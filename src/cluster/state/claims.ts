@@ -2,7 +2,9 @@
  * Derives slot ownership from the claims of other nodes. Every primary claims its slots under its
  * config epoch, and the higher epoch wins. A replica repeats its primary's claim.
  */
+
 import { equalBytes } from "../../base/bytes.ts";
+import { mark } from "../../base/mark.ts";
 import { type Body, type Header, MESSAGE_LOADING } from "../bus/packet.ts";
 import { hasSlot } from "../sync/record.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
@@ -287,9 +289,11 @@ export class Claims {
     if (other.shardId === myself.shardId && other.isZeroHop) {
       if (host.dataState() === "loading" || other.says(MESSAGE_LOADING)) return false;
       const lead = this.#view.leadOf(other);
+      if (myself.id < other.id ? lead > 0 : lead < 0) mark("data, not the ID, decides a collision");
       if (lead !== 0) return lead < 0;
     } else if (myself.isVoter && shardPeers.length > 0) {
       const mayBeReplaced = recovery !== "done" || nowMs < rejoinEndMs;
+      if (mayBeReplaced && myself.id < other.id) mark("a returning primary takes no new epoch");
       if (mayBeReplaced) return false;
     }
     return myself.id < other.id;

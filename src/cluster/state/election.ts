@@ -9,6 +9,7 @@
  */
 
 import { assert } from "../../base/assert.ts";
+import { mark } from "../../base/mark.ts";
 import {
   type Header,
   MESSAGE_CRASH,
@@ -364,6 +365,8 @@ export class Election {
       one.says(MESSAGE_RECENT) &&
       this.#view.leadOf(one) === 0 &&
       one.id < myself.id;
+    if (this.#cause === "silence" && primary.replicas.some(winsTie))
+      mark("after a timeout, an equal replica lets the smaller ID stand first");
     return primary.replicas.filter(
       (replica) =>
         replica !== myself &&

@@ -1,5 +1,6 @@
 /** What is wrong with a cluster, why, and which command repairs it. Pure functions of a view. */
 
+import { mark } from "../../base/mark.ts";
 import { slotsText } from "../../base/slot-ranges.ts";
 import {
   type Dispute,
@@ -259,6 +260,7 @@ function* shardFindings(view: View, node: Member): Generator<Finding> {
 
 /** Problems first. `returned`: nodes that answer, although they are marked as failed. */
 export function findingsOf(view: View, returned: readonly Member[] = []): Finding[] {
+  if (returned.length > 0) mark("check finds that a node marked as failed answers");
   const all = view.members.flatMap((node) => [
     ...(returned.includes(node) ? [returnedFinding(node)] : shardFindings(view, node)),
     ...nodeFindings(view, node),

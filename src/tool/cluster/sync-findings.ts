@@ -1,4 +1,5 @@
 /** What voids the promise of `min-sync-replicas`, or stops a shard that keeps it. */
+import { mark } from "../../base/mark.ts";
 import {
   figure,
   isPrimary,
@@ -79,6 +80,7 @@ export function* syncFindings(view: View, node: Member): Generator<Finding> {
   const replicas = replicasOf(view, node).filter(isUp);
   // The source of a hand-over holds its slots until the destination serves.
   const hasSlots = node.slots.length > 0 || figure(node, "cluster_getting_slots") > 0;
+  if (hasSlots && node.slots.length === 0) mark("check examines the destination of a hand-over");
   const isUsed = node.epoch < 0 || hasSlots;
   if (neededBy(node) === 0) {
     const other = view.members.find((member) => neededBy(member) > 0);

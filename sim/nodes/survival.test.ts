@@ -1,0 +1,203 @@
+/**
+ * Losses that the rule of elections must excuse, each beside one that it must not. The stories
+ * elect by hand, so the servers do exactly what the rule is shown.
+ */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectMark } from "../stories/expect-mark.ts";
+import { DIRECTIVES } from "../worlds/quorum.ts";
+import { unlinked } from "./checks.ts";
+import { SimClient } from "./client.ts";
+import { excusedBy, POLL_MS, RETURN_MS } from "./excuses.ts";
+import { nothing } from "./faults.ts";
+import { PORT, SimServer } from "./server.ts";
+import { Stage } from "./stage.ts";
+import { quorumRules, Survival } from "./survival.ts";
+
+const TIMEOUT_MS = 1000;
+const DELAY_MS = 10;
+const FILES = { appendonly: "yes", appendfsync: "always", "repl-timeout": 60 };
+
+/** A client that writes only when the story says so. */
+function idleClient(stage: Stage, servers: readonly SimServer[]): SimClient {
+  const client = new SimClient(stage, { servers, prefix: "x:", db: 0, replicas: 0, pauseMs: 1 });
+  client.stop();
+  return client;
+}
+
+/** The holder follows the primary, and the winner gets nothing. A poll has just been made. */
+function scene() {
+  const stage = new Stage("survival");
+  stage.network.delayMs = () => DELAY_MS;
+  const primary = new SimServer(stage, 1, FILES, 2);
+  const holder = new SimServer(stage, 2, { ...FILES, replicaof: `${primary.host} ${PORT}` }, 1);
+  const winner = new SimServer(stage, 3, { ...FILES, replicaof: `10.0.0.9 ${PORT}` }, 1);
+  stage.until(() => unlinked([primary, holder]));
+  const client = idleClient(stage, [primary, holder, winner]);
+  const survival = new Survival(stage, [client], quorumRules(TIMEOUT_MS, 5));
+  const run = (ms: number): void => stage.time.run(ms);
+  run(8 * POLL_MS + 1);
+  return {
+    ...{ holder, run, winner },
+    write: () => client.writeSlowly(primary, nothing),
+    cutHolderOff: () => stage.cut((from, to) => from === primary && to === holder),
+    stopPrimary(): void {
+      run(4 * POLL_MS);
+      survival.readCopies();
+      primary.pause();
+    },
+    elect(): void {
+      const atMs = stage.time.nowMs;
+      stage.elections.push({ group: "", cause: "failure", tookMs: 1, server: winner, atMs });
+    },
+    /** The winner begins to write. Returns "excused", or the rule's complaint. */
+    verdict(): string {
+      run(4 * POLL_MS);
+      winner.ask("REPLICAOF", "NO", "ONE");
+      run(2 * POLL_MS);
+      try {
+        survival.check();
+      } catch (error) {
+        return (error as Error).message;
+      }
+      assert.equal(stage.counts.get(excusedBy("holder away")), 1);
+      return "excused";
+    },
+  };
+}
+
+type Scene = ReturnType<typeof scene>;
+
+const BLAMED = /n3 won at .*, n2 had it/;
+
+/** The holder has the write, and stops together with the primary. */
+function withHolderAway(story: (scene: Scene) => void): string {
+  const one = scene();
+  one.write();
+  one.stopPrimary();
+  one.holder.pause();
+  one.run(TIMEOUT_MS);
+  story(one);
+  return one.verdict();
+}
+
+test("a holder that returns after the votes is too late, however long the winner then takes", (t) => {
+  const returns = ({ holder, run }: Scene): void => {
+    holder.resume();
+    run(2 * RETURN_MS);
+  };
+  const late = withHolderAway((one) => {
+    returns(one);
+    one.elect();
+  });
+  assert.match(late, BLAMED);
+  expectMark(t, "an election is dated by its votes");
+  for (const crashes of [false, true]) {
+    const early = withHolderAway((one) => {
+      one.elect();
+      if (crashes) one.winner.kill();
+      returns(one);
+      if (crashes) one.winner.start();
+    });
+    assert.equal(early, "excused");
+  }
+});
+
+test("a winner that crashes and wins again has lost the write in its first election", (t) => {
+  expectMark(t, "a loss is judged by each election");
+  const verdict = withHolderAway(({ elect, holder, run, winner }) => {
+    elect();
+    winner.kill();
+    holder.resume();
+    winner.start();
+    run(2 * RETURN_MS);
+    elect();
+  });
+  assert.equal(verdict, "excused");
+});
+
+test("a process that lives through a single poll does not end an absence", (t) => {
+  const livesFor = (polls: number): string => {
+    const { elect, holder, run, stopPrimary, verdict, write } = scene();
+    write();
+    stopPrimary();
+    holder.kill();
+    run(TIMEOUT_MS / 2);
+    holder.start();
+    run(polls * POLL_MS);
+    holder.kill();
+    run(TIMEOUT_MS / 2);
+    elect();
+    return verdict();
+  };
+  assert.match(livesFor(3), BLAMED);
+  expectMark(t, "a life between two polls is no return");
+  assert.equal(livesFor(1), "excused");
+});
+
+/** The cut begins so long after the write, and ends after the votes. */
+function withCut(afterMs: number): string {
+  const { cutHolderOff, elect, run, stopPrimary, verdict, write } = scene();
+  if (afterMs > 0) write();
+  if (afterMs > 0) run(afterMs);
+  const heal = cutHolderOff();
+  if (afterMs < 0) run(-afterMs);
+  if (afterMs < 0) write();
+  stopPrimary();
+  run(TIMEOUT_MS);
+  elect();
+  run(2 * POLL_MS);
+  heal();
+  return verdict();
+}
+
+test("a cut excuses no write that had arrived before it", () => {
+  assert.match(withCut(2 * POLL_MS), BLAMED);
+});
+
+test("a write behind a cut is out of the election until the cut ends", (t) => {
+  expectMark(t, "a write waits behind a cut");
+  assert.equal(withCut(-2 * POLL_MS), "excused");
+});
+
+test("a write is behind a cut that no poll has seen yet", (t) => {
+  expectMark(t, "a cut begins between a poll and a write");
+  assert.equal(withCut(-1), "excused");
+});
+
+test("a write that is in flight when a cut begins is behind it", (t) => {
+  expectMark(t, "a cut catches a write in flight");
+  assert.equal(withCut(DELAY_MS / 2), "excused");
+});
+
+test("a member whose log is cut within its copy of a scope has no copy", (t) => {
+  const stage = new Stage("survival");
+  const all = { ...DIRECTIVES, scopes: "x:=n1|n2" };
+  const servers = [1, 2, 3].map(
+    (n) => new SimServer(stage, n, { ...all, "quorum-node-id": `n${n}` }, 2),
+  );
+  const [owner, holder, other] = servers as [SimServer, SimServer, SimServer];
+  const { time } = stage;
+  time.run(3000);
+  const client = idleClient(stage, servers);
+  const survival = new Survival(stage, [client], quorumRules(TIMEOUT_MS, 5));
+  time.run(100);
+  holder.kill();
+  other.kill();
+  client.writeSlowly(owner, nothing);
+  owner.ask("SET", "x:last", "the end of the copy");
+  holder.start();
+  time.run(3000);
+  survival.readCopies();
+  owner.kill();
+  holder.kill();
+  const [, log] = [...holder.disk.files].findLast(([path]) => path.endsWith(".incr.aof"))!;
+  log.truncate(Buffer.from(log.bytes).lastIndexOf("x:last"));
+  holder.logCutAfterStart = holder.starts;
+  expectMark(t, "a cut log has destroyed the copy of a scope");
+  holder.start();
+  other.start();
+  time.run(10_000);
+  survival.check();
+  assert.equal(stage.counts.get("excused losses"), 1);
+});

@@ -1,0 +1,24 @@
+/** A cluster's node loses its power within a save of nodes.conf that nobody waits for. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectMark } from "./expect-mark.ts";
+import { cluster } from "./shard.ts";
+
+test("a node starts as itself after a power cut at any step of a save", (t) => {
+  const { primary, replica, rest, stage } = cluster(6, { appendonly: "no", save: "" }, 1);
+  const id = replica.ask("CLUSTER", "MYID");
+  expectMark(t, "a save that nobody awaits goes to the log first");
+  for (let afterMs = 0; afterMs < 6; afterMs += 0.5) {
+    stage.time.run(500);
+    let isSaving = false;
+    replica.disk.duringWrite = () => (isSaving = true);
+    primary.ask("CONFIG", "SET", "cluster-announce-hostname", `name-${2 * afterMs}`);
+    for (let ms = 0; ms < 5000 && !isSaving; ms += 0.1) stage.time.run(0.1);
+    assert(isSaving, "the new name is not saved");
+    stage.time.run(afterMs);
+    replica.cutPower();
+    replica.start();
+    rest();
+    assert.equal(replica.ask("CLUSTER", "MYID"), id);
+  }
+});
