@@ -229,7 +229,7 @@ const FOR_BROWSERS = {
   target: "es2023",
 } as const;
 
-/** Large bundles go without layout and comments. Names stay, since bug reports show them. */
+/** Large bundles go without layout and comments. Top-level names stay, since stacks show them. */
 const COMPACT = { lineLimit: 200, minifySyntax: true, minifyWhitespace: true } as const;
 const READABLE_BYTES_MAX = 120_000;
 
@@ -240,7 +240,9 @@ function commonJsOf(bundled: string): Buffer {
   const source = withBuiltins(bundled);
   if (source.length <= READABLE_BYTES_MAX) return Buffer.from(source, "utf8");
   const names = EXPORTED_NAMES.exec(source)?.[0] ?? "";
-  const compact = transformSync(source.replace(EXPORTED_NAMES, ""), COMPACT).code;
+  // Without a format, esbuild shortens only the names within functions.
+  const options = { ...COMPACT, minifyIdentifiers: true };
+  const compact = transformSync(source.replace(EXPORTED_NAMES, ""), options).code;
   return Buffer.from(`${compact}${names}\n`, "utf8");
 }
 
