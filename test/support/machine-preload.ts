@@ -17,11 +17,18 @@ if (processors !== undefined) {
   os.cpus = () => new Array(processors).fill(first);
 }
 
+/** `/proc/stat` of a machine on which only this process runs. It counts in units of 10 ms. */
+function processorTimes(count: number): string {
+  const { system, user } = process.cpuUsage();
+  return `cpu 0 0 0 ${Math.round(100 * count * process.uptime() - (user + system) / 10_000)} 0 0`;
+}
+
 if (files !== undefined || processors !== undefined) {
   const { readFileSync } = fs;
   fs.readFileSync = ((file, options) => {
     const name = String(file).replaceAll(/\/+/g, "/");
     if (files?.[name] !== undefined) return files[name];
+    if (name === "/proc/stat" && processors !== undefined) return processorTimes(processors);
     if (!name.startsWith("/sys/fs/cgroup")) return readFileSync(file, options);
     throw Object.assign(new Error(`ENOENT: ${name}`), { code: "ENOENT" });
   }) as typeof readFileSync;

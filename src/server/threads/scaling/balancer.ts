@@ -34,7 +34,7 @@ export class Balancer implements Placement {
   private readonly stats: Stats;
   private readonly files: FileStatus;
   private readonly control: Int32Array;
-  private before: { readonly atMs: number; readonly cpuMs: number; readonly commands: number };
+  private before: { readonly atMs: number; readonly cpuMs: number };
   private idleMs: number = Number.NaN;
 
   constructor(parts: BalancerParts) {
@@ -64,8 +64,7 @@ export class Balancer implements Placement {
 
   private totals(): Balancer["before"] {
     const { clock, cpuMs } = this.parts;
-    const commands = this.stats.sum("commands_processed");
-    return { atMs: clock.monotonicMs(), cpuMs: cpuMs(), commands };
+    return { atMs: clock.monotonicMs(), cpuMs: cpuMs() };
   }
 
   private sample(): Sample {
@@ -87,8 +86,6 @@ export class Balancer implements Placement {
       })),
       cpu,
       idleCores: (this.idleMs - idleMs) / ms,
-      // The total goes back to 0 at CONFIG RESETSTAT.
-      rate: (Math.max(0, now.commands - before.commands) * 1000) / ms,
       loadingBytes: isLoading ? Math.max(files.get("loading_bytes"), files.get("loaded_bytes")) : 0,
       readsLog: isLoading || this.parts.isReplica(),
       isSaving: Atomics.load(this.control, H_SNAPSHOT) !== 0,

@@ -16,7 +16,6 @@ function randomWorld(random: Random, limit: number): World {
     demand: [between(0, 0.8), between(0.8, 1.3), between(1, limit), 100][random.below(4)]!,
     cores: isShared ? between(1, 2) : limit,
     efficiency: isShared ? between(0.6, 1) : between(0.9, 1),
-    speed: 10 ** between(3, 6),
     isOneClient: random.below(5) === 0,
   };
 }
@@ -34,7 +33,9 @@ for (const most of [2, 4, 8, 16]) {
       model.run(3, world);
       if (world.cores === most) assert.ok(model.run(0.1, world) >= 0.85 * best, `late; ${about}`);
       else model.run(3, world);
-      assert.ok(model.run(11, world) >= 0.85 * best, about);
+      // Less than half a core is left unused, and a thread may stay on less than half a core.
+      const isPartial = world.cores > 1 && world.cores < 1.5;
+      assert.ok(model.run(11, world) >= (isPartial ? 1 / 1.5 : 0.85) * best, about);
     }
   });
 }
@@ -93,15 +94,25 @@ test("threads that only share a core give way to one, until there are cores", ()
   assert.equal(model.run(10, { demand: 3, cores: 2 }), 2);
 });
 
-test("a second thread that adds a little is kept", () => {
+test("a second thread needs half a core to start, and a quarter to stay", () => {
   const model = new LoadModel(2);
-  assert.ok(model.run(120, { demand: 3, cores: 1.25 }) > 1.2);
+  const inUse = [1.45, 1.55, 1.3, 1.2].map((cores) => {
+    model.run(10, { demand: 3, cores });
+    return model.inUse;
+  });
+  assert.deepEqual(inUse, [1, 2, 2, 1]);
 });
 
-test("threads that get no cores are not doubled again", () => {
+test("threads grow only by the idle cores", () => {
   const model = new LoadModel(16);
-  model.run(60, { demand: 100, cores: 2 });
-  assert.ok(model.shares.length <= 4);
+  model.run(60, { demand: 100, cores: 10 });
+  assert.equal(model.shares.length, 10);
+});
+
+test("where idle cores are not known, threads that get no cores are not doubled again", () => {
+  const model = new LoadModel(16);
+  model.run(60, { demand: 100, cores: 2 }, { idleCores: Number.NaN });
+  assert.equal(model.shares.length, 4);
 });
 
 test("a thread that the compiler is still speeding up gets two seconds", () => {
@@ -117,9 +128,8 @@ test("a snapshot or the compiler that takes the last core starts no thread", () 
     const model = new LoadModel(2);
     const world = { demand: 3, cores: 2 };
     model.run(60, world, { ...sideWork, idleCores: 0.1 });
-    model.run(1.9, world, { idleCores: 0.1 });
     assert.equal(model.shares.length, 1);
-    model.run(0.1, world, { idleCores: 0.1 });
+    model.run(0.5, world);
     assert.equal(model.shares.length, 2);
   }
 });
@@ -139,7 +149,7 @@ test("the load of a restart does not spread the first clients over cold threads"
       { serial, thread: 0, load: 1, isStuck: false, clients },
       { serial, thread: 1, load: 0, isStuck: false, clients: 0 },
     ];
-    return scaler.step({ threads, cpu: 1, rate: 1, loadingBytes, readsLog: loadingBytes > 0 });
+    return scaler.step({ threads, cpu: 1, loadingBytes, readsLog: loadingBytes > 0 });
   };
   for (let n = 0; n < 30; n++) assert.equal(step(0, 1 << 30).open, 1);
   assert.deepEqual(step(32, 0).sheds, []);
@@ -163,7 +173,7 @@ test("one client needs one thread", () => {
 });
 
 test("stuck threads get a sibling, and a load gets threads by its size", () => {
-  const sample = { cpu: 0, rate: 0, loadingBytes: 0, readsLog: false };
+  const sample = { cpu: 0, loadingBytes: 0, readsLog: false };
   const wanted = (isStuck: boolean, loadingBytes: number): number => {
     const scaler = new Scaler(8);
     const threads = [{ serial, thread: 0, load: 0.5, isStuck, clients: 1 }];
@@ -185,7 +195,7 @@ test("a log gets more threads for as long as they all have work", () => {
       isStuck: false,
       clients: 0,
     }));
-    const sample = { threads, cpu: 1, rate: 1, loadingBytes: 0, readsLog: true };
+    const sample = { threads, cpu: 1, loadingBytes: 0, readsLog: true };
     return [1, 2, 3].map(() => scaler.step(sample).wanted).at(-1)!;
   };
   assert.deepEqual(
@@ -198,7 +208,7 @@ test("threads that could not start are not asked for once the load has gone", ()
   const scaler = new Scaler(4);
   const wanted = (load: number, samples: number): number => {
     const threads = [{ serial, thread: 0, load, isStuck: false, clients: 9 }];
-    const sample = { threads, cpu: load, rate: 1, loadingBytes: 0, readsLog: false };
+    const sample = { threads, cpu: load, loadingBytes: 0, readsLog: false };
     return Array.from({ length: samples }, () => scaler.step(sample).wanted).at(-1)!;
   };
   assert.deepEqual([wanted(1, 10), wanted(0, 60)], [2, 1]);
@@ -207,15 +217,14 @@ test("threads that could not start are not asked for once the load has gone", ()
 test("an idle thread ends below one with a client, although it is busy now and then", () => {
   const scaler = new Scaler(4);
   const retired = Array.from({ length: 310 }, (_, n) => {
-    const load = n % 100 < 8 ? 1 : 0;
     const threads = [1, 0, 1].map((clients, thread) => ({
       serial,
       thread,
-      load,
+      load: Number(clients === 0 && n % 100 < 8),
       isStuck: false,
       clients,
     }));
-    return scaler.step({ cpu: 0, rate: 0, loadingBytes: 0, readsLog: false, threads }).retired;
+    return scaler.step({ cpu: 0, loadingBytes: 0, readsLog: false, threads }).retired;
   });
   assert.deepEqual([retired[290], retired[309]], [null, 1]);
 });
@@ -231,7 +240,7 @@ test("a thread whose load cannot move does not keep another from shedding", () =
       clients: 9,
     }));
     const cpu = loads.reduce((a, b) => a + b);
-    return scaler.step({ threads, cpu, rate: 1, loadingBytes: 0, readsLog: false }).sheds;
+    return scaler.step({ threads, cpu, loadingBytes: 0, readsLog: false }).sheds;
   };
   for (let n = 0; n < 10; n++) step(1, 1, 1, 1);
   const sheds = Array.from({ length: 10 }, () => step(1, 1, 0.9, 0.3)).flat();
@@ -248,7 +257,7 @@ test("a thread without clients stays while it helps to replay a log", () => {
       isStuck: false,
       clients: 0,
     }));
-    const sample = { threads, cpu: 0.4, rate: 1, loadingBytes: 0, readsLog };
+    const sample = { threads, cpu: 0.4, loadingBytes: 0, readsLog };
     return Array.from({ length: 310 }, () => scaler.step(sample).retired).at(-1)!;
   };
   assert.deepEqual([retired(true), retired(false)], [null, 1]);
@@ -260,7 +269,7 @@ test("the clients of a spare thread do not move to a stuck one", () => {
       ...{ serial, thread, load: 0.2, clients: 3 },
       isStuck: isStuck && thread === 0,
     }));
-    return new Scaler(2).step({ threads, cpu: 0.4, rate: 1, loadingBytes: 0, readsLog: false })
+    return new Scaler(2).step({ threads, cpu: 0.4, loadingBytes: 0, readsLog: false })
       .sheds;
   };
   assert.deepEqual([sheds(false), sheds(true)], [[{ from: 1, to: 0, share: 1 }], []]);
@@ -298,7 +307,7 @@ test("serial loads under different locks stay apart", () => {
       ...{ thread, load: 1, isStuck: false, clients: 4 },
       serial: { lock, share: lock < 0 ? 0 : 1 },
     }));
-    return scaler.step({ threads, cpu: locks.length, rate: 1, loadingBytes: 0, readsLog: false });
+    return scaler.step({ threads, cpu: locks.length, loadingBytes: 0, readsLog: false });
   };
   for (let n = 0; n < 3; n++) step(-1);
   const sheds = (...locks: number[]) =>

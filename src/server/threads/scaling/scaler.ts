@@ -2,19 +2,12 @@
  * Decides, ten times a second, how many threads `threads auto` needs and which of them shed load.
  * A pure state machine.
  *
- * Clients are spread over the first `active` threads. Three rules change that number:
- *
- *   1. It doubles when their clients saturate those threads.
- *   2. It falls when the load has long been light.
- *   3. When the threads wait for cores, it falls for a trial, and stays down if throughput rises.
+ * Clients are spread over the first `active` threads. That number doubles when their clients
+ * saturate those threads, and falls when the load has long been light. It follows the cores that the
+ * machine has left, too: a thread without a core of its own only adds CPU time.
  *
  * Serial load runs under one lock, so several threads would only wait for each other. The scaler
- * keeps serial load on one thread, and counts it for the rules above only while there is other load
- * too.
- *
- * A spare thread costs some memory, but a missing one caps the throughput. So a tie goes to more
- * threads, and a trial delays growth by only `HOLD` samples. On a machine without an idle core,
- * another thread mostly adds CPU time, so there a tie goes to fewer threads, and for longer.
+ * keeps serial load on one thread, and counts it only while there is other load too.
  *
  * Shared state is sized for the maximum number of threads. Any idle thread can end, which may leave
  * a gap in the numbers. Threads above the gap only serve their remaining clients until a new thread
@@ -44,11 +37,9 @@ const PLANNED = 0.7;
 const RUNNING = 0.8;
 /** If the process uses this much more CPU than its threads, V8's compiler is at work. */
 const COMPILER_CPU = 0.25;
-/** Fewer threads must raise the throughput by this factor. */
-const BETTER = 1.05;
-/** Replaces `BETTER` on a machine with less than `IDLE_CORE` to spare. */
-const BETTER_CROWDED = 0.95;
-const IDLE_CORE = 0.75;
+/** The share of a core that a thread needs in order to get clients, and in order to keep them. */
+const CORE_TO_GROW = 0.5;
+const CORE_TO_STAY = 0.25;
 /** A thread is worth starting for this much data to load. */
 const LOAD_BYTES_PER_THREAD: number = 16 << 20;
 
@@ -58,13 +49,7 @@ const GROW_COLD_AFTER = 20;
 /** A move shows in the loads only after this long. */
 const SETTLE = 2;
 const WINDOW = 4;
-/** The time from the start of a successful trial until the threads may double again. */
-const HOLD = 16;
-const HOLD_CROWDED = 300;
-/**
- * How long the load must be light before the number of threads falls. Also the pause after a failed
- * trial.
- */
+/** How long the load must be light, or the cores scarce, before the number of threads falls. */
 const SHRINK_AFTER = 50;
 const GATHER_EVERY = 10;
 /** Not a multiple of the balancing period, since a thread follows only one order at a time. */
@@ -88,8 +73,6 @@ export type Sample = {
   readonly cpu: number;
   /** Cores that no process has used meanwhile. Missing or NaN if that is not known. */
   readonly idleCores?: number;
-  /** Commands a second. */
-  readonly rate: number;
   /** The size of the dataset that is being loaded, or 0. */
   readonly loadingBytes: number;
   /** The first thread reads a log, from a file or a primary, and all threads can help it. */
@@ -144,11 +127,9 @@ function hasSideWork({ cpu, isSaving = false, threads }: Sample): boolean {
   return isSaving || cpu - totalLoad(threads) > COMPILER_CPU;
 }
 
-/** Whether the threads' load reflects the demand of their clients. */
-function showsDemand(sample: Sample): boolean {
-  const { idleCores = Number.NaN, loadingBytes } = sample;
-  // A thread that waits for a core counts as busy, and another thread would only wait as well.
-  return loadingBytes === 0 && !(hasSideWork(sample) && idleCores < IDLE_CORE);
+/** The cores that the threads use, and the idle ones. Infinite if the latter are not known. */
+function coresOf({ cpu, idleCores = Number.NaN, threads }: Sample): number {
+  return idleCores >= 0 ? Math.min(cpu, totalLoad(threads)) + idleCores : Number.POSITIVE_INFINITY;
 }
 
 export class Scaler implements ScalingPolicy {
@@ -157,11 +138,6 @@ export class Scaler implements ScalingPolicy {
   private now = 0;
   /** The latest samples since `active` changed and all its threads were running. */
   private recent: Sample[] = [];
-  /** The number of threads and the throughput before the running trial. */
-  private trial: { readonly active: number; readonly rate: number } | null = null;
-  /** When the last successful trial began. */
-  private shrunkAt: number = Number.NEGATIVE_INFINITY;
-  private tryFrom = 0;
   private resizedAt = 0;
   private balancedAt = 0;
   private balancings = 0;
@@ -189,7 +165,7 @@ export class Scaler implements ScalingPolicy {
       wanted,
       retired: this.longIdle(sample, wanted),
       // A client that cannot move later must find the spare threads now.
-      open: this.isSaturated(1) && !this.isCrowded ? usable.length : active.length,
+      open: Math.max(active.length, this.isSaturated(1) ? Math.min(usable.length, this.affordable) : 0),
       sheds: [
         ...this.balance(active),
         ...this.joinSerial(active),
@@ -211,68 +187,43 @@ export class Scaler implements ScalingPolicy {
   private isSaturated(count: number): boolean {
     const { active } = this;
     const isFull = (sample: Sample): boolean =>
-      showsDemand(sample) && demandOf(sample.threads.slice(0, active)) >= SATURATED * active;
+      sample.loadingBytes === 0 && demandOf(sample.threads.slice(0, active)) >= SATURATED * active;
     return this.heldFor(count, isFull);
   }
 
-  /** No core is left for another thread. */
-  private get isCrowded(): boolean {
-    const known = this.recent.slice(-WINDOW).filter(({ idleCores = Number.NaN }) => idleCores >= 0);
-    return known.reduce((sum, { idleCores }) => sum + idleCores!, 0) < IDLE_CORE * known.length;
+  /** The number of threads for which the machine has cores now. */
+  private get affordable(): number {
+    const known = this.recent.slice(-WINDOW).map(coresOf).filter(Number.isFinite);
+    if (known.length === 0) return this.limit;
+    return Math.floor(known.reduce((a, b) => a + b) / known.length + 1 - CORE_TO_GROW);
   }
 
   private resize({ threads }: Sample): void {
-    const { active, now, recent, trial } = this;
-    const hasSettled = recent.length >= SETTLE + WINDOW;
-    const rate = this.average((sample) => sample.rate);
-    if (trial !== null) {
-      const better = this.isCrowded ? BETTER_CROWDED : BETTER;
-      if (hasSettled) this.endTrial(trial.active, rate > better * trial.rate);
-      return;
-    }
-    const cpu = this.average((sample) => sample.cpu);
+    const { active } = this;
+    const most = Math.min(2 * active, this.limit, this.affordable);
+    if (most > active && this.needsMore(threads)) this.setActive(most);
+    else this.shrink();
+  }
+
+  private needsMore(threads: readonly ThreadSample[]): boolean {
+    const { active } = this;
+    if (active >= threads.reduce((sum, thread) => sum + thread.clients, 0)) return false;
     const load = this.average((sample) => totalLoad(sample.threads));
-    // Threads that compete with their clients for cores are idle at times, so their load hides the
-    // shortage.
-    if (active > 1 && cpu < RUNNING * (this.isCrowded ? Math.max(active, load) : load)) {
-      const fewer = Math.max(1, Math.min(Math.round(cpu), active - 1));
-      if (hasSettled && now >= this.tryFrom && load >= SATURATED * fewer) {
-        this.trial = { active, rate };
-        this.setActive(fewer);
-        return;
-      }
-    } else if (this.mayGrow(threads)) {
-      this.setActive(Math.min(2 * active, this.limit));
-      return;
-    }
-    this.shrinkIfLight();
-  }
-
-  private mayGrow(threads: readonly ThreadSample[]): boolean {
-    const clients = threads.reduce((sum, thread) => sum + thread.clients, 0);
-    if (this.active >= Math.min(this.limit, clients)) return false;
-    const { isCrowded } = this;
-    if (this.now < this.shrunkAt + (isCrowded ? HOLD_CROWDED : HOLD)) return false;
+    if (active > 1 && this.average((sample) => sample.cpu) < RUNNING * load) return false;
     const mayPass = this.average((sample) => Number(hasSideWork(sample))) >= 0.5;
-    return this.isSaturated(mayPass || isCrowded ? GROW_COLD_AFTER : GROW_AFTER);
+    return this.isSaturated(mayPass ? GROW_COLD_AFTER : GROW_AFTER);
   }
 
-  private endTrial(activeBefore: number, isBetter: boolean): void {
-    this.trial = null;
-    if (isBetter) {
-      this.shrunkAt = this.resizedAt;
-      return;
-    }
-    this.tryFrom = this.now + SHRINK_AFTER;
-    this.setActive(activeBefore);
-  }
-
-  private shrinkIfLight(): void {
+  private shrink(): void {
     if (this.recent.length < SHRINK_AFTER) return;
-    const loads = this.recent.map(({ threads }) => demandOf(threads)).sort((a, b) => b - a);
-    // The busiest samples may only show a garbage collection or a late report.
-    const enough = Math.max(1, Math.ceil(loads[WINDOW]! / PLANNED));
-    if (enough < this.active && !this.isSaturated(1)) this.setActive(enough);
+    // The highest samples may only show a garbage collection or a late report.
+    const highest = (of: (sample: Sample) => number): number =>
+      this.recent.map(of).sort((a, b) => b - a)[WINDOW]!;
+    const needed = this.isSaturated(1)
+      ? this.active
+      : Math.ceil(highest(({ threads }) => demandOf(threads)) / PLANNED);
+    const enough = Math.max(1, Math.min(needed, Math.ceil(highest(coresOf) - CORE_TO_STAY)));
+    if (enough < this.active) this.setActive(enough);
   }
 
   private setActive(active: number): void {

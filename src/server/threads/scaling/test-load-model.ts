@@ -13,8 +13,6 @@ export type World = {
    * The work that several threads do, as a fraction of what one thread does in the same CPU time.
    */
   readonly efficiency?: number;
-  /** Commands for each second of CPU time. */
-  readonly speed?: number;
   readonly clients?: number;
   /** All demand comes from one of the clients. */
   readonly isOneClient?: boolean;
@@ -80,7 +78,7 @@ export class LoadModel {
   }
 
   private step(world: World, more: Partial<Sample>): number {
-    const { clients = 50, cores, demand, efficiency = 1, isOneClient, speed = 1 } = world;
+    const { clients = 50, cores, demand, efficiency = 1, isOneClient } = world;
     const { serial = 0 } = world;
     const { serialShares, shares } = this;
     const busy = isOneClient ? shares.map((_, thread) => Number(thread === 0)) : shares;
@@ -103,7 +101,7 @@ export class LoadModel {
     });
     const work = serial === 0 ? workOf(world, busy) : mixedWork(threads);
     const cpu = Math.min(cores, totalLoad);
-    const sample = { threads, cpu, rate: speed * work, loadingBytes: 0, readsLog: false, ...more };
+    const sample = { threads, cpu, idleCores: cores - cpu, loadingBytes: 0, readsLog: false, ...more };
     this.decision = this.scaler.step(sample);
     const { retired, sheds, wanted } = this.decision;
     for (const { from, share, to } of sheds) {
