@@ -12,8 +12,8 @@ import type { Workers } from "../main/workers.ts";
 import type { SharedState } from "../shared-state.ts";
 import type { Sample, ScalingPolicy } from "./scaler.ts";
 
-/** The machine's idle time is read only while the process uses at least this many cores. */
-const WORKING_CPU = 0.4;
+/** The machine's idle time is read only while a thread has at least this load. */
+const WORKING = 0.25;
 
 export type BalancerParts = {
   readonly shared: SharedState;
@@ -74,7 +74,8 @@ export class Balancer implements Placement {
     this.before = now;
     const cpu = (now.cpuMs - before.cpuMs) / ms;
     const { idleMs } = this;
-    this.idleMs = cpu < WORKING_CPU ? Number.NaN : this.parts.machineIdleMs();
+    const isWorking = loads.threads.some((thread) => loads.of(thread, now.atMs) >= WORKING);
+    this.idleMs = isWorking ? this.parts.machineIdleMs() : Number.NaN;
     const isLoading = files.get("loading_since") !== 0;
     return {
       threads: loads.threads.map((thread) => ({

@@ -269,8 +269,7 @@ test("the clients of a spare thread do not move to a stuck one", () => {
       ...{ serial, thread, load: 0.2, clients: 3 },
       isStuck: isStuck && thread === 0,
     }));
-    return new Scaler(2).step({ threads, cpu: 0.4, loadingBytes: 0, readsLog: false })
-      .sheds;
+    return new Scaler(2).step({ threads, cpu: 0.4, loadingBytes: 0, readsLog: false }).sheds;
   };
   assert.deepEqual([sheds(false), sheds(true)], [[{ from: 1, to: 0, share: 1 }], []]);
 });

@@ -3,8 +3,8 @@
  * A pure state machine.
  *
  * Clients are spread over the first `active` threads. That number doubles when their clients
- * saturate those threads, and falls when the load has long been light. It follows the cores that the
- * machine has left, too: a thread without a core of its own only adds CPU time.
+ * saturate those threads, and falls when the load has long been light. It also follows the cores
+ * that the machine has left: a thread without a core of its own only adds CPU time.
  *
  * Serial load runs under one lock, so several threads would only wait for each other. The scaler
  * keeps serial load on one thread, and counts it only while there is other load too.
@@ -165,7 +165,10 @@ export class Scaler implements ScalingPolicy {
       wanted,
       retired: this.longIdle(sample, wanted),
       // A client that cannot move later must find the spare threads now.
-      open: Math.max(active.length, this.isSaturated(1) ? Math.min(usable.length, this.affordable) : 0),
+      open: Math.max(
+        active.length,
+        this.isSaturated(1) ? Math.min(usable.length, this.affordable) : 0,
+      ),
       sheds: [
         ...this.balance(active),
         ...this.joinSerial(active),

@@ -101,7 +101,14 @@ export class LoadModel {
     });
     const work = serial === 0 ? workOf(world, busy) : mixedWork(threads);
     const cpu = Math.min(cores, totalLoad);
-    const sample = { threads, cpu, idleCores: cores - cpu, loadingBytes: 0, readsLog: false, ...more };
+    const sample = {
+      threads,
+      cpu,
+      idleCores: cores - cpu,
+      loadingBytes: 0,
+      readsLog: false,
+      ...more,
+    };
     this.decision = this.scaler.step(sample);
     const { retired, sheds, wanted } = this.decision;
     for (const { from, share, to } of sheds) {
