@@ -9,7 +9,7 @@ import { performance } from "node:perf_hooks";
 import { assert } from "../../base/assert.ts";
 import { AioTransfers, PIECES_MAX, TRANSFERS_END, TRANSFERS_MAX } from "./aio-transfers.ts";
 import { KERNEL, STRUCTS } from "./layouts.ts";
-import { INT, LONG, type Mapping, type Native, SystemCallError, signature } from "./native.ts";
+import { INT, type Mapping, type Native, POINTER, SystemCallError, signature } from "./native.ts";
 import {
   BUFFER_BYTES,
   BUFFERS,
@@ -81,8 +81,8 @@ export class AioRing implements Ring {
     this.native = native;
     this.c = native.open<Calls>({
       epoll_create1: signature(INT, INT),
-      epoll_ctl: signature(INT, INT, INT, INT, LONG),
-      epoll_wait: signature(INT, INT, LONG, INT, INT),
+      epoll_ctl: signature(INT, INT, INT, INT, POINTER),
+      epoll_wait: signature(INT, INT, POINTER, INT, INT),
     });
     this.mapping = native.map(MEMORY_BYTES);
     this.memory = new RingMemory(this.mapping);

@@ -8,7 +8,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import { KERNEL, STRUCTS } from "./layouts.ts";
-import { INT, LONG, type Native, signature } from "./native.ts";
+import { INT, type Native, POINTER, signature } from "./native.ts";
 import { BUFFERS, CONTROL_AT, type RingMemory } from "./ring.ts";
 
 /** The transfers of one call. A context takes this many of the host's `fs.aio-max-nr`. */
@@ -65,9 +65,9 @@ export class AioTransfers {
     this.native = native;
     this.memory = memory;
     this.c = native.open<Calls>({
-      syscall: signature(INT, INT, LONG, LONG, LONG),
-      sendmsg: signature(INT, INT, LONG, INT),
-      recvmsg: signature(INT, INT, LONG, INT),
+      syscall: signature(INT, INT, POINTER, POINTER, POINTER),
+      sendmsg: signature(INT, INT, POINTER, INT),
+      recvmsg: signature(INT, INT, POINTER, INT),
     });
     const { words } = memory;
     for (let n = 0; n < TRANSFERS_MAX; n++) {

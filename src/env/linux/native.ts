@@ -34,8 +34,9 @@ type Functions = {
 type Malloc = { malloc_trim(keptBytes: bigint): number };
 
 export const INT = "int32";
-export const LONG = "int64";
-const POINTER = "pointer";
+const LONG = "int64";
+/** Also for counts that are never negative, since Node checks a pointer faster than an int64. */
+export const POINTER = "pointer";
 
 export function signature(result: string, ...types: string[]): Signature {
   return { return: result, arguments: types };
@@ -43,20 +44,20 @@ export function signature(result: string, ...types: string[]): Signature {
 
 /** Node calls a function directly only if it has at most six arguments. */
 const SIGNATURES: Record<keyof Functions, Signature> = {
-  syscall: signature(INT, INT, INT, LONG, LONG, INT, LONG),
+  syscall: signature(INT, INT, INT, POINTER, POINTER, INT, POINTER),
   mmap: signature(LONG, LONG, LONG, INT, INT, INT, LONG),
   munmap: signature(INT, LONG, LONG),
   madvise: signature(INT, LONG, LONG, INT),
   close: signature(INT, INT),
-  poll: signature(INT, POINTER, LONG, INT),
+  poll: signature(INT, POINTER, POINTER, INT),
   shutdown: signature(INT, INT, INT),
   socketpair: signature(INT, INT, INT, INT, POINTER),
   setsockopt: signature(INT, INT, INT, INT, POINTER, INT),
   __errno_location: signature(POINTER),
-  uv_backend_fd: signature(INT, LONG),
-  uv_backend_timeout: signature(INT, LONG),
-  uv_update_time: signature("void", LONG),
-  uv_now: signature(INT, LONG),
+  uv_backend_fd: signature(INT, POINTER),
+  uv_backend_timeout: signature(INT, POINTER),
+  uv_update_time: signature("void", POINTER),
+  uv_now: signature(INT, POINTER),
 };
 
 export type Mapping = {
@@ -85,6 +86,7 @@ export class Native {
   private readonly errnoCell: Int32Array;
   /** A `struct pollfd`. */
   private readonly polled: Int32Array = new Int32Array(new ArrayBuffer(8));
+  private readonly polledAddress: bigint;
 
   /** Null if Node has no `node:ffi`. Throws if that is denied, or is not as we know it. */
   static load(): Native | null {
@@ -98,6 +100,7 @@ export class Native {
     this.ffi = ffi;
     this.c = ffi.dlopen(null, SIGNATURES).functions;
     this.loop = ffi.getCurrentEventLoop();
+    this.polledAddress = this.addressOf(this.polled);
     this.errnoCell = new Int32Array(ffi.toArrayBuffer(this.c.__errno_location(), 4, false));
   }
 
@@ -144,7 +147,7 @@ export class Native {
   isQuiet(descriptor: number): boolean {
     this.polled[0] = descriptor;
     this.polled[1] = KERNEL.POLLIN;
-    return this.c.poll(this.polled, 1n, 0) === 0;
+    return this.c.poll(this.polledAddress, 1n, 0) === 0;
   }
 
   /** Does nothing unless the C library is glibc. */

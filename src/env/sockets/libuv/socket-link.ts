@@ -30,6 +30,8 @@ import {
 /** For `deliverNow`, which may be called while another link's chunk is in use. */
 let secondBuffer: Uint8Array | null = null;
 
+const discarded = new Uint8Array(1);
+
 /** The handle does not keep a request that completes at once, so the request is reused. */
 let spare: WriteRequest = newWriteRequest();
 
@@ -298,8 +300,9 @@ export class SocketLink implements Link {
 
   /** True if no input is left. Otherwise the check discards one byte. */
   private isInputRead(): boolean {
+    if (systemCalls()?.isQuiet(this.descriptor)) return true;
     try {
-      return readSync(this.descriptor, new Uint8Array(1)) === 0;
+      return readSync(this.descriptor, discarded) === 0;
     } catch (error) {
       return (error as { code?: string }).code === "EAGAIN";
     }
