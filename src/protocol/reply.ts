@@ -13,6 +13,7 @@ import { copyLong, copyWords, latin1Bytes, writeLatin1 } from "../base/bytes.ts"
 import { DOUBLE_CHARS_MAX, writeDouble } from "../base/double.ts";
 import { formatInt64, INT64_CHARS_MAX } from "../base/int64.ts";
 import { LARGE_BYTES, type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
+import { Slab } from "../base/slab.ts";
 import { singleLine } from "../base/text.ts";
 import { ERROR_CODE_BYTES_MAX, REPLY_BYTES_MAX } from "../limits.ts";
 
@@ -74,6 +75,8 @@ export type SharedPiece = SharedBytes & {
   /** Bytes of the buffer that go before it. */
   before: number;
 };
+
+const copies = new Slab(16384);
 
 export class Reply {
   proto = 2;
@@ -156,7 +159,7 @@ export class Reply {
 
   /** A copy of what was written, with the pieces that are not in the buffer; lets go of these. */
   copy(): Uint8Array {
-    const bytes = new Uint8Array(this.length + this.sharedBytes);
+    const bytes = copies.take(this.length + this.sharedBytes);
     let at = 0;
     let from = 0;
     for (const { before, done, end, source, start } of this.shared.splice(0)) {
@@ -167,7 +170,7 @@ export class Reply {
       at += end - start;
       done();
     }
-    bytes.set(this.buffer.subarray(from, this.length), at);
+    copyLong(bytes, at, this.buffer, from, this.length - from);
     this.sharedBytes = 0;
     return bytes;
   }

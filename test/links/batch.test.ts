@@ -1,7 +1,7 @@
 /** The three phases of a busy turn on libuv. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { atEndOfTurn } from "../../src/env/sockets/end-of-turn.ts";
+import { atEndOfTurn, beginTurn, endTurn } from "../../src/env/sockets/end-of-turn.ts";
 import { Batch, type BatchMember } from "../../src/env/sockets/libuv/batch.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { KINDS, nameOf, needsOf, openPair, until } from "./pairs.ts";
@@ -32,6 +32,19 @@ test("a lone client's requests are run, answered and committed at once", () => {
   read("a");
   read("a");
   assert.deepEqual(events, ["run a", "write a", "commit", "run a", "write a", "commit"]);
+});
+
+test("work at the end of a turn runs in order, and cannot prolong the turn without end", async () => {
+  const events: number[] = [];
+  const again = (): void => {
+    if (events.push(events.length) < 20) atEndOfTurn(again);
+  };
+  beginTurn();
+  atEndOfTurn(again);
+  assert.deepEqual(events, []);
+  endTurn();
+  assert.deepEqual(events, [0, 1, 2, 3, 4, 5, 6, 7]);
+  await until(() => events.length === 20);
 });
 
 test("sockets that are ready together are all read, then run, then written", async (t) => {

@@ -1,14 +1,19 @@
 /**
- * Work that follows the requests of a turn, such as their commit. An I/O path that knows where its
- * turn ends runs that work itself, which saves an immediate and a pass of the event loop.
+ * Work that follows the requests of a turn, such as their commit and their messages. An I/O path
+ * that knows where its turn ends runs that work itself, which saves an immediate and a pass of the
+ * event loop.
  */
 import { setImmediate } from "node:timers";
 
+/** Further work waits for an immediate, so work that adds work cannot keep a turn from ending. */
+const DUE_MAX = 8;
+
+const due: ((() => void) | null)[] = new Array(DUE_MAX).fill(null);
+let count = 0;
 let isInTurn = false;
-let due: (() => void) | null = null;
 
 export function atEndOfTurn(run: () => void): void {
-  if (isInTurn && due === null) due = run;
+  if (isInTurn && count < DUE_MAX) due[count++] = run;
   else setImmediate(run);
 }
 
@@ -17,8 +22,12 @@ export function beginTurn(): void {
 }
 
 export function endTurn(): void {
-  const run = due;
+  // The work may read a socket, and so end a turn within this one.
+  for (let n = 0; n < count; n++) {
+    const run = due[n];
+    due[n] = null;
+    run?.();
+  }
+  count = 0;
   isInTurn = false;
-  due = null;
-  run?.();
 }

@@ -15,6 +15,7 @@
  * a waiter of a departed client drops it. Everything runs under the shard's lock.
  */
 import type { Args } from "../../base/args.ts";
+import { copyLong } from "../../base/bytes.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, S_AWAITED_KEYS, UNIT_MASK } from "../../memory/layout.ts";
 import { I_FIRST, I_LAST, type Interest } from "./watched-keys.ts";
@@ -77,7 +78,7 @@ export class Waiters {
     const to = heap.u8[request >>> CHUNK_SHIFT]!;
     let at = start + header;
     for (let i = 0; i < args.count; i++) {
-      to.set(args.source(i).subarray(args.start[i]!, args.end[i]!), at);
+      copyLong(to, at, args.source(i), args.start[i]!, args.length(i));
       at += args.length(i);
       this.setWord(request, ENDS + i, at - start);
     }

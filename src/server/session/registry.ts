@@ -5,6 +5,7 @@
 
 import { APPLICATION, type Users } from "../../acl/users.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
+import { Slab } from "../../base/slab.ts";
 import {
   type ClientPlace,
   type ClientsHost,
@@ -52,6 +53,7 @@ const PARKED = statIndex("parked_sessions");
 const ID_BYTES = 8;
 /** A served reply: the id, the database, the place in `PUT_BACK` or -1, and the reply. */
 const SERVED_AT = ID_BYTES + 8;
+const servedBytes = new Slab(16384);
 /** After this many failed logins, each further failure delays the connection's next command. */
 const FREE_LOGINS = 10;
 const LOGIN_DELAY_MS = 100;
@@ -109,6 +111,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   readonly shedding: Shedding;
   readonly serialLoad: SerialLoad;
   private readonly host: RegistryHost;
+  private readonly atEndOfTurn: (run: () => void) => void;
   /** The sessions by ID, except those that are offered to another thread. */
   readonly sessions: Map<number, ClientSession> = new Map();
   isInTurn = false;
@@ -154,9 +157,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.pressure = this.openPressure(parts);
     const soon = (run: () => void): void => host.soon(run);
     const { locks } = dispatcher;
+    this.atEndOfTurn = host.atEndOfTurn ?? soon;
     this.held = new HeldReplies(context, {
       soon,
-      atEndOfTurn: host.atEndOfTurn ?? soon,
+      atEndOfTurn: this.atEndOfTurn,
       ...yieldingBarrier(context.store, locks, soon),
     });
     this.monitors = parts.monitors;
@@ -385,9 +389,9 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   /** Sends a finished reply to a blocked client on any thread. */
   serve({ thread, id }: ClientPlace, reply: Uint8Array, popped?: Popped, position?: number): void {
     const isOwn = thread === this.context.thread;
-    const bytes = new Uint8Array(SERVED_AT + reply.length);
-    const view = new DataView(bytes.buffer);
-    bytes.set(bytesOf(id));
+    const bytes = servedBytes.take(SERVED_AT + reply.length);
+    const view = new DataView(bytes.buffer, bytes.byteOffset);
+    view.setFloat64(0, id, true);
     view.setInt32(ID_BYTES, popped?.database ?? 0, true);
     view.setInt32(ID_BYTES + 4, popped && !isOwn ? PUT_BACK.indexOf(popped.putBack) : -1, true);
     bytes.set(reply, SERVED_AT);
@@ -398,7 +402,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   private receiveServed(bytes: Uint8Array): void {
     const view = new DataView(bytes.buffer, bytes.byteOffset);
-    const session = this.sessions.get(idIn(bytes));
+    const session = this.sessions.get(view.getFloat64(0, true));
     const putBack = PUT_BACK[view.getInt32(ID_BYTES + 4, true)];
     const reply = bytes.subarray(SERVED_AT);
     if (putBack === undefined) {
@@ -456,7 +460,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   pushed(session: ClientSession): void {
-    if (this.pushedSessions.push(session) === 1) this.host.soon(() => this.sendPushed());
+    if (this.pushedSessions.push(session) === 1) this.atEndOfTurn(() => this.sendPushed());
   }
 
   private sendPushed(): void {

@@ -188,7 +188,7 @@ export class ServerThread {
       queues: new EventQueues(eventQueues, threads, store.heap),
       side,
       wake: (other) => this.wake(other),
-      soon: (run) => this.host.soon(run),
+      soon: this.host.atEndOfTurn ?? ((run) => this.host.soon(run)),
     });
   }
 

@@ -21,6 +21,8 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     wake(thread: number): void;
     /** Runs something on this thread once the current turn is over. */
     soon(run: () => void): void;
+    /** Like `soon`, but right after the requests of this turn where the I/O path allows that. */
+    readonly atEndOfTurn?: (run: () => void) => void;
     /** Like `soon`, but after a delay. Returns a function that cancels it. */
     after(ms: number, run: () => void): () => void;
     /** Defaults to the hosting of a server. */
