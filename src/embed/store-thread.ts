@@ -136,7 +136,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     store.heap.pinned = this.members.pinned(this.row);
     // A synchronous call would block the thread that writes the snapshot.
     store.kept.canWait = false;
-    this.server.dispatcher.memory.sweepsBeforeRefusal = true;
+    this.server.dispatcher.memory.reclaimer.sweepsBeforeRefusal = true;
     this.reply = reply;
     // There are rows for all handles beyond those of the most connections.
     this.clientRow = clients.claim(this.row);

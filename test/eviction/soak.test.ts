@@ -11,7 +11,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { ZipfPicker } from "../../bench/eviction-trace.ts";
-import { SLICE_KEYS_MAX, SLICE_VISITS_MAX } from "../../src/server/dispatch/memory-gate.ts";
+import { SLICE_KEYS_MAX, SLICE_VISITS_MAX } from "../../src/server/dispatch/reclaimer.ts";
 import { isLong, needsOurs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { Argument, RespClient } from "../support/resp.ts";

@@ -275,7 +275,7 @@ describe("memory", () => {
       const { context, registry } = w.server.host.servers[0]!;
       // As on Linux: the freed spans are scattered, and the limit counts only those in use.
       Object.defineProperty(context.store.heap.pool, "mayTouch", { value: () => true });
-      const { compactor } = registry.dispatcher.memory;
+      const { compactor } = registry.dispatcher.memory.reclaimer;
       const step = compactor.step.bind(compactor);
       compactor.step = (reason) => {
         w.server.advance(stepMs);

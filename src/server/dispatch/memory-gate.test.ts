@@ -9,7 +9,7 @@ import { Random, seedText, testSeed } from "../../../test/support/random.ts";
 import { H_RESERVED_UNITS } from "../../memory/layout.ts";
 import { requestText } from "../../protocol/test-request.ts";
 import type { TestClient, TestServer } from "../test-server.ts";
-import { evictionTimeMs, SLICE_KEYS_MAX, SLICE_VISITS_MAX } from "./memory-gate.ts";
+import { evictionTimeMs, SLICE_KEYS_MAX, SLICE_VISITS_MAX } from "./reclaimer.ts";
 import { newServer, REFUSAL, stat, tickingServer, used } from "./test-memory.ts";
 
 const KB = 1024;

@@ -63,7 +63,8 @@ export class Housekeeping {
     this.context = context;
     this.dispatcher = dispatcher;
     this.idleMemory = new IdleMemory(context.store.heap.pool);
-    dispatcher.memory.compactor.isOwn = (shard) => shard % this.shareStep === this.shareFirst;
+    dispatcher.memory.reclaimer.compactor.isOwn = (shard) =>
+      shard % this.shareStep === this.shareFirst;
     this.expiryShard = context.thread;
     this.shareFirst = context.thread;
     this.shareStep = context.threads;
@@ -216,7 +217,7 @@ export class Housekeeping {
     const isDiscarding = this.isFirst && this.idleMemory.step(began);
     if (hasGarbage(store)) return isDiscarding;
     for (;;) {
-      const outcome = this.dispatcher.memory.compactor.step(BACKGROUND);
+      const outcome = this.dispatcher.memory.reclaimer.compactor.step(BACKGROUND);
       if (outcome !== "stepped") return isDiscarding || outcome === "locked";
       if (store.clock.monotonicMs() - began > BUDGET_MS) return true;
     }
