@@ -9,7 +9,7 @@ export class SimContainer implements Container {
   readonly limitBytes: number = LIMIT_BYTES;
   /** What is left for the buffers of clients; below 0, the process is within its margin. */
   roomBytes: number = Number.POSITIVE_INFINITY;
-  private readonly bufferBytes: () => number;
+  readonly bufferBytes: () => number;
 
   constructor(bufferBytes: () => number) {
     this.bufferBytes = bufferBytes;
@@ -22,6 +22,8 @@ export class SimContainer implements Container {
   objectBytesLeft(): number {
     return LIMIT_BYTES;
   }
+
+  collectYoungGarbage(): void {}
 
   collectGarbage(): void {}
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryBudget } from "./memory-budget.ts";
+import { MemoryBudget, NO_CONTAINER } from "./memory-budget.ts";
+import { testBudget } from "./test-budget.ts";
 
 const MB = 1 << 20;
 
@@ -18,6 +19,7 @@ function processOf(liveMb: number, garbageMb = 0) {
   const thread = (): MemoryBudget =>
     new MemoryBudget(
       {
+        ...NO_CONTAINER,
         shrink: () => void state.shrinks++,
         limitBytes: 512 * MB,
         residentBytes() {
@@ -70,4 +72,32 @@ test("an exhausted process returns its free pages, and again only after it has g
     return state.shrinks;
   });
   assert.deepEqual(shrinks, [0, 1, 1, 1, 2]);
+});
+
+test("short-lived buffers are collected as they add up, without a full collection", () => {
+  const state = { buffers: 0, peak: 0, collections: 0 };
+  const budget = testBudget({
+    residentBytes: () => 485 * MB + state.peak,
+    bufferBytes: () => state.buffers,
+    collectYoungGarbage() {
+      state.buffers = 0;
+    },
+    collectGarbage: () => void state.collections++,
+  });
+  budget.tend();
+  state.collections = 0;
+  for (let n = 0; n < 100; n++) {
+    state.buffers += MB;
+    state.peak = Math.max(state.peak, state.buffers);
+    budget.dropped(MB);
+    budget.allocated(MB);
+  }
+  assert.deepEqual([state.peak, state.collections], [4 * MB, 0]);
+});
+
+test("socket buffers take room where the container is charged for them", () => {
+  const sockets = { bytes: () => 200 * MB, queues: () => () => 0, limitUnsent() {} };
+  const budget = testBudget({ residentBytes: () => 100 * MB, sockets });
+  assert.equal(budget.left(), 188 * MB);
+  assert.equal(budget.reserve(200 * MB), false);
 });

@@ -26,9 +26,24 @@ export type Container = {
   residentBytes(): number;
   /** What this thread's JavaScript heap may still take. */
   objectBytesLeft(): number;
+  /** This thread's buffers, including those that are garbage. */
+  bufferBytes(): number;
+  /** Set if the kernel's socket buffers count toward the limit. */
+  readonly sockets?: SocketMemory | undefined;
+  /** Fast, but frees only what was allocated recently. */
+  collectYoungGarbage(): void;
   collectGarbage(): void;
   /** Slow: makes V8 and malloc return the free pages that they keep for reuse. */
   shrink(): void;
+};
+
+export type SocketMemory = {
+  /** The buffers of all sockets. */
+  bytes(): number;
+  /** Slow: returns a function that gives the bytes that are now queued in a socket. */
+  queues(): (descriptor: number) => number;
+  /** Makes a socket take little more output than it can send at once. */
+  limitUnsent(descriptor: number, isOn: boolean): void;
 };
 
 export type BudgetHost = {
@@ -44,6 +59,9 @@ export class MemoryBudget {
   readonly isLimited: boolean;
   /** The free bytes at the last measurement, less what was allocated since. */
   estimatedLeft: number = Number.POSITIVE_INFINITY;
+  readonly sockets: SocketMemory | undefined;
+  /** The part of the last measurement that is in socket buffers. */
+  socketBytes = 0;
   private readonly container: Container;
   private readonly host: BudgetHost;
   /** Bytes that were granted since the last measurement. */
@@ -53,7 +71,9 @@ export class MemoryBudget {
    */
   private uncollected = 0;
   private collectedTo = 0;
-  /** The least resident bytes since `tend` has shrunk the process. */
+  /** The least bytes in buffers since the last collection of any kind. */
+  private buffersTo = 0;
+  /** The least resident bytes since the process was shrunk. */
   private shrunkTo = 0;
   /** A collection has not made enough room. None is tried for a grant before the next `tend`. */
   private isFutile = false;
@@ -62,6 +82,7 @@ export class MemoryBudget {
 
   constructor(container: Container, host: BudgetHost) {
     this.container = container;
+    this.sockets = container.sockets;
     this.host = host;
     this.isLimited = Number.isFinite(container.limitBytes);
   }
@@ -113,7 +134,7 @@ export class MemoryBudget {
     this.unmeasured += bytes;
     if (this.unmeasured < LARGE_BYTES) return;
     this.unmeasured = 0;
-    this.collectIfDue();
+    this.reclaimIfDue();
   }
 
   /** A refused command gives up much memory, so another collection is worth trying. */
@@ -130,22 +151,33 @@ export class MemoryBudget {
   tend(): void {
     if (!this.isLimited) return;
     this.isFutile = false;
-    const resident = this.collectIfDue();
+    this.reclaimIfDue();
+  }
+
+  /** Measures the process, and takes the steps that its growth calls for, the cheapest first. */
+  private reclaimIfDue(): void {
+    const { container } = this;
+    let resident = this.measure();
+    const dueBytes = Math.max(GARBAGE_BYTES, (container.limitBytes - resident) / 4);
+    // Malloc keeps the memory of freed buffers, so resident memory shows their garbage too late.
+    const buffers = container.bufferBytes();
+    this.buffersTo = Math.min(this.buffersTo, buffers);
+    if (buffers - this.buffersTo >= dueBytes / 2) this.collectYoung(buffers);
+    this.collectedTo = Math.min(this.collectedTo, resident);
+    if (Math.max(this.uncollected, resident - this.collectedTo) >= dueBytes) {
+      this.collect();
+      resident = this.collectedTo;
+    }
     this.shrunkTo = Math.min(this.shrunkTo, resident);
     // Free pages add up in V8 and malloc even if nobody asks for room.
     if (this.isExhausted && resident - this.shrunkTo >= REGROWN_BYTES) this.shrink();
   }
 
-  /** Measures the process, and returns its resident bytes. */
-  private collectIfDue(): number {
-    let resident = this.container.residentBytes();
-    this.collectedTo = Math.min(this.collectedTo, resident);
-    const garbage = Math.max(this.uncollected, resident - this.collectedTo);
-    if (garbage >= Math.max(GARBAGE_BYTES, (this.container.limitBytes - resident) / 4)) {
-      this.collect();
-      resident = this.collectedTo;
-    }
-    this.estimatedLeft = this.usableBytes - resident;
+  /** Updates the estimate. Returns the resident bytes. */
+  private measure(): number {
+    const resident = this.container.residentBytes();
+    this.socketBytes = this.sockets?.bytes() ?? 0;
+    this.estimatedLeft = this.usableBytes - resident - this.socketBytes;
     return resident;
   }
 
@@ -154,8 +186,7 @@ export class MemoryBudget {
     this.host.discardIdle();
     this.container.shrink();
     this.uncollected = 0;
-    this.shrunkTo = this.container.residentBytes();
-    this.estimatedLeft = this.usableBytes - this.shrunkTo;
+    this.shrunkTo = this.measure();
   }
 
   /** By the estimate, the process has used half of its margin, and must give memory up. */
@@ -190,13 +221,22 @@ export class MemoryBudget {
     container.collectGarbage();
     container.collectGarbage();
     this.uncollected = 0;
-    this.collectedTo = container.residentBytes();
+    this.collectedTo = this.measure();
+  }
+
+  /** Most buffers of requests and replies are garbage within a turn. */
+  private collectYoung(buffers: number): void {
+    const { container } = this;
+    container.collectYoungGarbage();
+    container.collectYoungGarbage();
+    this.buffersTo = container.bufferBytes();
+    this.uncollected = Math.max(0, this.uncollected - (buffers - this.buffersTo));
   }
 
   /** The bytes that are free now, without collecting garbage. */
   left(): number {
     const ofOthers = Atomics.load(this.host.promised, 0) - this.promised;
-    this.estimatedLeft = this.usableBytes - this.container.residentBytes();
+    this.measure();
     return this.estimatedLeft - ofOthers * LARGE_BYTES;
   }
 
@@ -210,14 +250,19 @@ export class MemoryBudget {
   }
 }
 
+export const NO_CONTAINER: Container = {
+  limitBytes: Number.POSITIVE_INFINITY,
+  residentBytes: () => 0,
+  objectBytesLeft: () => Number.POSITIVE_INFINITY,
+  bufferBytes: () => 0,
+  collectYoungGarbage() {},
+  collectGarbage() {},
+  shrink() {},
+};
+
 /** The budget of a server without a container, or within an application. It keeps no state. */
-export const UNLIMITED_MEMORY: MemoryBudget = new MemoryBudget(
-  {
-    limitBytes: Number.POSITIVE_INFINITY,
-    residentBytes: () => 0,
-    objectBytesLeft: () => Number.POSITIVE_INFINITY,
-    collectGarbage() {},
-    shrink() {},
-  },
-  { discardIdle() {}, promised: new Int32Array(1), soon() {} },
-);
+export const UNLIMITED_MEMORY: MemoryBudget = new MemoryBudget(NO_CONTAINER, {
+  discardIdle() {},
+  promised: new Int32Array(1),
+  soon() {},
+});

@@ -120,8 +120,15 @@ export function collectGarbage(): void {
   collector()();
 }
 
+/** Far faster, but frees only what was allocated recently. */
+export function collectYoungGarbage(): void {
+  collector()({ type: "minor" });
+}
+
 /** Slower, but V8 also gives up its pool of empty pages. */
 export function collectAllGarbage(): void {
+  // Node 20 collects only young garbage if it is given any options.
+  if (Number.parseInt(process.versions.node, 10) < 22) collectGarbage();
   collector()({ type: "major", execution: "sync", flavor: "last-resort" });
 }
 
@@ -162,6 +169,11 @@ export function heapLeft(): number {
   const oldSpace = (resourceLimits.maxOldGenerationSizeMb ?? Number.POSITIVE_INFINITY) * 2 ** 20;
   const { heap_size_limit: limit, used_heap_size: used } = getHeapStatistics();
   return Math.min(oldSpace, limit) * OLD_SPACE_SHARE - used;
+}
+
+/** The bytes of this thread's buffers, including those that are garbage. */
+export function bufferBytes(): number {
+  return getHeapStatistics().external_memory;
 }
 
 /** What a list of processes shows, as far as there is room. Of the main thread only. */

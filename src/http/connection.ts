@@ -98,9 +98,11 @@ export class RestConnection implements HttpConnection, SessionEvents {
     if (response.headersSent || this.responses[0] !== response) return;
     const declared = Number(headers["content-length"] ?? 0);
     const isLong = declared > SHORT_REQUEST_BYTES || headers["transfer-encoding"] !== undefined;
-    if (isLong && session.client!.mustWaitForMemory()) {
+    if (
+      isLong &&
+      session.client!.mustWaitForMemory({ resume: () => this.read(response, target) })
+    ) {
       session.holdInput(true);
-      session.whenResumed(() => this.read(response, target));
       return;
     }
     if (this.responses.length === 1) session.holdInput(false);

@@ -52,8 +52,6 @@ export class RestSession implements Link {
   ending: Refusal | null = null;
   /** Returns a function that cancels the call. */
   readonly after: (ms: number, run: () => void) => () => void;
-  /** Calls back in line with the sessions that are parked. */
-  readonly whenResumed: (resume: () => void) => void;
   private readonly events: SessionEvents;
   private readonly wire: Link;
   private readonly replies: ReplySplitter = new ReplySplitter();
@@ -72,7 +70,6 @@ export class RestSession implements Link {
     this.events = events;
     this.wire = link;
     this.after = (ms, run) => server.host.after(ms, run);
-    this.whenResumed = (resume) => server.registry.parked({ resume });
     this.client = server.connect(this, -1, false);
     this.isDeliveryDue = false;
     if (this.client === null) {

@@ -9,9 +9,14 @@ const onX64 = process.platform === "linux" && process.arch === "x64";
 
 function compile(facts: readonly [string, number][]): string {
   const lines = [
-    ...[...HEADERS, "linux/aio_abi", "linux/io_uring", "linux/time_types"].map(
-      (name) => `#include <${name}.h>`,
-    ),
+    ...[
+      ...HEADERS,
+      "netinet/in",
+      "netinet/tcp",
+      "linux/aio_abi",
+      "linux/io_uring",
+      "linux/time_types",
+    ].map((name) => `#include <${name}.h>`),
     ...facts.map(([what, value]) => {
       const check = `_Static_assert(${what} == ${value}, "${what}");`;
       return what in NEWER_KERNEL ? `#ifdef ${what}\n${check}\n#endif` : check;

@@ -19,6 +19,8 @@ const NO_WORDS = new Int32Array(0);
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 const INITIAL_BYTES = 1024;
 const KEPT_BYTES = 65536;
+/** A queue up to this size is a part of what every connection takes. */
+const UNCOUNTED_BYTES = 4096;
 const INITIAL_REQUESTS = 16;
 const KEPT_REQUESTS = 1024;
 const COUNT = 0;
@@ -80,6 +82,12 @@ export class Transaction {
   /** Bytes of the queued arguments, long ones included, and of their bookkeeping. */
   get queuedBytes(): number {
     return this.queueSize + this.bigBytes;
+  }
+
+  /** Bytes that the queue has allocated and does not use. */
+  get freeBytes(): number {
+    const { length } = this.bytes;
+    return length > UNCOUNTED_BYTES ? length - this.length : 0;
   }
 
   begin(): void {
@@ -215,11 +223,15 @@ export class Transaction {
     if (this.count > KEPT_REQUESTS) this.commands = this.firsts = NO_WORDS;
     this.count = 0;
     this.length = 0;
-    if (this.bytes.length > KEPT_BYTES) {
-      this.bytes = NO_BYTES;
-      this.words = NO_WORDS;
-      this.view = NO_VIEW;
-    }
+    if (this.bytes.length > KEPT_BYTES) this.freeBuffer();
+  }
+
+  /** Frees the buffer of an empty queue. */
+  freeBuffer(): void {
+    if (this.length > 0) return;
+    this.bytes = NO_BYTES;
+    this.words = NO_WORDS;
+    this.view = NO_VIEW;
   }
 
   /** `Session.hold` within EXEC. */

@@ -46,3 +46,8 @@ export function memoryLimit(): number {
   );
   return bytes < totalmem() ? bytes : 0;
 }
+
+/** The statistics of the own group, if memory is controlled by version 2. */
+export function memoryStatPath(): string {
+  return `/sys/fs/cgroup${ownGroup("")}/memory.stat`;
+}

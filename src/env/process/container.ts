@@ -1,7 +1,9 @@
 import type { Container } from "../../base/memory-budget.ts";
-import { collectGarbage, heapLeft } from "../system.ts";
+import { bufferBytes, collectGarbage, collectYoungGarbage, heapLeft } from "../system.ts";
+import { memoryStatPath } from "./cgroup.ts";
 import { shrinkProcess } from "./discard.ts";
 import { anonymousBytes } from "./resident.ts";
+import { socketMemory } from "./socket-memory.ts";
 
 /** This process, as one of its worker threads sees it. A limit of 0 is none. */
 export function systemContainer(limitBytes: number): Container | undefined {
@@ -10,6 +12,9 @@ export function systemContainer(limitBytes: number): Container | undefined {
     limitBytes,
     residentBytes: anonymousBytes,
     objectBytesLeft: heapLeft,
+    bufferBytes,
+    sockets: socketMemory(memoryStatPath()),
+    collectYoungGarbage,
     collectGarbage,
     shrink: shrinkProcess,
   };

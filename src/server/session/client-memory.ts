@@ -19,12 +19,14 @@ import {
 const CLASS_BITS_MIN = 15;
 const CLASS_BITS_MAX = 33;
 
-/** Doubles per thread's row: one cache line. Only three are used. */
+/** Doubles per thread's row: one cache line. Only four are used. */
 const ROW_DOUBLES = 16;
 /** Index of the client bytes that count toward `maxmemory`: requests and subscriptions. */
 const REQUESTS = 1;
 /** Index of the bytes that connections take even while they are idle. */
 const FIXED = 2;
+/** Index of the number of TLS connections. */
+const SECURE = 3;
 
 /** The part of a session that memory accounting needs. */
 export type MemoryClient = {
@@ -83,6 +85,10 @@ export class ClientMemory {
     return this.sum(FIXED);
   }
 
+  secureClients(): number {
+    return this.sum(SECURE);
+  }
+
   /** The part of the total that is not fixed. */
   buffers(): number {
     return this.total() - this.fixed();
@@ -116,10 +122,15 @@ export class ClientMemory {
     const fixed = fixedBytes(session);
     const growth = fixed + bytes - session.memoryBytes;
     if (requests !== session.requestBytes) this.updateRequests(session, requests);
-    if (session.memoryBytes === 0) this.f64[this.own + FIXED]! += fixed;
+    if (session.memoryBytes === 0) this.countFixed(session, 1);
     if (growth !== 0) this.f64[this.own]! += growth;
     session.memoryBytes += growth;
     this.host.changed(session, growth);
+  }
+
+  private countFixed(session: MemoryClient, sign: 1 | -1): void {
+    this.f64[this.own + FIXED]! += sign * fixedBytes(session);
+    if (session.isSecure) this.f64[this.own + SECURE]! += sign;
   }
 
   private updateRequests(session: MemoryClient, bytes: number): void {
@@ -131,7 +142,7 @@ export class ClientMemory {
   /** Stops counting a closed session. */
   forget(session: MemoryClient): void {
     this.updateRequests(session, 0);
-    if (session.memoryBytes > 0) this.f64[this.own + FIXED]! -= fixedBytes(session);
+    if (session.memoryBytes > 0) this.countFixed(session, -1);
     this.f64[this.own] = this.f64[this.own]! - session.memoryBytes;
     session.memoryBytes = 0;
   }

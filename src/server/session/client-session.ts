@@ -43,7 +43,7 @@ import {
   peerEnded,
   turnDone,
 } from "./lifecycle.ts";
-import type { BufferLimits, PressedClient } from "./memory-pressure.ts";
+import type { BufferLimits, PressedClient, Waiter } from "./memory-pressure.ts";
 import { type OutputOwner, SessionOutput } from "./output.ts";
 import type { Phase, WaitsFor } from "./phase.ts";
 import { isLoopbackAddress } from "./protected-mode.ts";
@@ -425,8 +425,8 @@ export class ClientSession
     return this.host.pressure.keepsReading(this);
   }
 
-  mustWaitForMemory(): boolean {
-    return this.host.pressure.holdsBack(this);
+  mustWaitForMemory(waiter?: Waiter): boolean {
+    return this.host.pressure.holdsBack(this, waiter);
   }
 
   /** Runs the buffered requests, unless the session is still stopped. */
@@ -678,6 +678,7 @@ export class ClientSession
     this.streamEvents = events;
     this.kind = kind;
     this.isPausable = false;
+    this.host.pressure.limitLink(this);
     this.updateSlowPath();
     this.findAfterRequestWork();
     this.publish();

@@ -73,7 +73,8 @@ export class SessionInput {
 
   /** Bytes allocated for input. */
   get capacity(): number {
-    return this.parser.capacity + this.backlog.capacity + this.httpBytes;
+    const { backlog, httpBytes, owner, parser } = this;
+    return parser.capacity + backlog.capacity + httpBytes + owner.transaction.freeBytes;
   }
 
   /** Bytes not yet parsed into arguments. */
@@ -137,13 +138,14 @@ export class SessionInput {
     return true;
   }
 
-  /** Frees the buffer of the last request, if it has more than `keptBytes` and holds no more. */
+  /** Frees the buffers that earlier requests have left, if they have more than `keptBytes`. */
   trim(keptBytes: number): void {
-    const { parser } = this;
-    if (this.hasRequest || parser.capacity <= keptBytes) return;
-    if (keptBytes > 0 && parser.heldBytes > keptBytes) return;
-    parser.trim();
-    this.owner.shown.publishUse();
+    const { capacity, owner, parser } = this;
+    // A long request under way would only grow its buffer again.
+    const isFilling = keptBytes > 0 && parser.heldBytes > keptBytes;
+    if (!this.hasRequest && !isFilling && parser.capacity > keptBytes) parser.trim();
+    if (owner.transaction.freeBytes > keptBytes) owner.transaction.freeBuffer();
+    if (this.capacity < capacity) owner.shown.publishUse();
   }
 
   /** A request has exceeded client-query-buffer-limit. `start..end` is a sample for the log. */

@@ -14,7 +14,7 @@
  */
 import { LARGE_BYTES, type MemoryBudget } from "../../base/memory-budget.ts";
 import { SERVER_BYTES, SPAN_BYTES } from "../../limits.ts";
-import { H_SPANS_LIMIT } from "../../memory/layout.ts";
+import { H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
@@ -41,6 +41,8 @@ const CAUSE_BYTES: number = 2 << 20;
  */
 const USUAL_READ_BYTES: number = 256 << 10;
 const READ_BYTES: number = 32 << 10;
+/** What a TLS client holds on average while it waits: one read, and a part of the next record. */
+const WAITING_TLS_BYTES: number = 24 << 10;
 /** The number of connections that are accepted even without room, for replicas and operators. */
 const RESERVED_CONNECTIONS = 16;
 /**
@@ -79,7 +81,8 @@ const USUAL: BufferLimits = { outputBytes: 4 << 20, pieceBytes: 1 << 20, inputBy
 const TIGHT: BufferLimits = { outputBytes: SMALL_BYTES, pieceBytes: 30_000, inputBytes: 4 << 10 };
 
 export type PressedClient = MemoryClient &
-  StallingClient & {
+  StallingClient &
+  Waiter & {
     readonly ownerPort: number;
     /** False for replication streams and the embedding program. */
     readonly isPausable: boolean;
@@ -99,6 +102,8 @@ export type PressedClient = MemoryClient &
     destroy(): void;
   };
 
+export type Waiter = { resume(): void };
+
 export type PressureHost = {
   readonly sessions: ReadonlyMap<number, PressedClient>;
   /** `level` has changed. May be called within a command. */
@@ -112,6 +117,8 @@ export class MemoryPressure {
   private readonly memory: ClientMemory;
   private readonly host: PressureHost;
   private readonly stalls: Stalls;
+  /** The sessions that `full` has held back, in the order of their arrival. */
+  private readonly waiting: Set<Waiter> = new Set();
   private readonly reserved: Set<PressedClient> = new Set();
   /**
    * The bytes of this thread's output and unfinished requests that will drain while the other
@@ -120,7 +127,7 @@ export class MemoryPressure {
   private awaitedBytes = 0;
   /** How much the heap may still grow within `maxmemory`, as of the last tick. */
   private heapGrowth = 0;
-  private limitsReads = false;
+  private limitsLinks = false;
   private fullSinceMs = 0;
   private relievedMs = Number.NEGATIVE_INFINITY;
   private lastResortAt: number = LAST_RESORT_AT;
@@ -143,10 +150,11 @@ export class MemoryPressure {
     return this.budget.estimatedLeft - this.heapGrowth;
   }
 
-  /** The part of the heap that is promised to keys. */
+  /** The part of the heap that is promised to keys or, without `maxmemory`, that they have. */
   private get keysBytes(): number {
     const { config, store } = this.context;
-    return Math.min(config.maxmemory, store.control[H_SPANS_LIMIT]! * SPAN_BYTES);
+    const promised = Math.min(config.maxmemory, store.control[H_SPANS_LIMIT]! * SPAN_BYTES);
+    return promised || store.control[H_SPANS_USED]! * SPAN_BYTES;
   }
 
   /** Accounts for a session whose memory has changed by `growth`. Closes no client. */
@@ -161,10 +169,18 @@ export class MemoryPressure {
     this.findLevel();
   }
 
+  /** A long write may stay in the kernel, where the container may be charged for it. */
+  sent(bytes: number): void {
+    if (this.budget.sockets === undefined) return;
+    this.budget.allocated(bytes);
+    this.findLevel();
+  }
+
   forget(session: PressedClient): void {
     this.awaitedBytes -= session.awaitedBytes;
     session.awaitedBytes = 0;
     this.reserved.delete(session);
+    this.waiting.delete(session);
     if (this.level !== "none") this.findLevel();
   }
 
@@ -180,37 +196,62 @@ export class MemoryPressure {
   /** Uses hysteresis, so that the level does not change with every reply. */
   private findLevel(): void {
     const { level, room } = this;
-    const buffers = this.memory.buffers();
+    const { socketBytes } = this.budget;
+    const buffers = this.memory.buffers() + socketBytes;
     const isTight = buffers * (level === "none" ? 1 : 2) > Math.max(room / 3, CAUSE_BYTES);
     const isAwaiting = this.awaitedBytes >= (level === "full" ? CAUSE_BYTES / 2 : CAUSE_BYTES);
     const isFull = isAwaiting && room < this.fullRoom(buffers);
     this.level = isFull ? "full" : isTight ? "tight" : "none";
+    const isCrowded = this.host.sessions.size * USUAL_READ_BYTES > Math.max(room, 4 * CAUSE_BYTES);
+    if (this.level !== "none" && (isCrowded || socketBytes > CAUSE_BYTES)) this.limitLinks(true);
     if (this.level === level) return;
     if (isFull) this.fullSinceMs = this.stalls.nowMs;
-    const isCrowded = this.host.sessions.size * USUAL_READ_BYTES > Math.max(room, 4 * CAUSE_BYTES);
-    if (this.level !== "none" && isCrowded) this.limitReads(true);
     this.host.levelChanged();
   }
 
-  private limitReads(isOn: boolean): void {
-    if (isOn === this.limitsReads) return;
-    this.limitsReads = isOn;
-    for (const { isPausable, link } of this.host.sessions.values())
-      if (isPausable || !isOn) link.limitReads?.(isOn);
+  private limitLinks(isOn: boolean): void {
+    if (isOn === this.limitsLinks) return;
+    this.limitsLinks = isOn;
+    for (const session of this.host.sessions.values()) this.limitLink(session);
+  }
+
+  /** Bounds what a connection holds before it can be stopped. Call it if `isPausable` changes. */
+  limitLink({ isPausable, link }: PressedClient): void {
+    const isOn = this.limitsLinks && isPausable;
+    link.limitReads?.(isOn);
+    this.budget.sockets?.limitUnsent(link.descriptor, isOn);
   }
 
   limitsOf(session: PressedClient): BufferLimits {
     return this.level === "none" || !session.isPausable ? USUAL : TIGHT;
   }
 
-  /** Whether a session must wait before it begins a command on data, or a long request. */
-  holdsBack(session: PressedClient): boolean {
+  /**
+   * Whether a session must wait before it begins a command on data, or a long request. If so,
+   * `waiter` is resumed in its turn.
+   */
+  holdsBack(session: PressedClient, waiter: Waiter = session): boolean {
     // A session with a large unfinished request must continue, since only finishing it frees the
     // memory.
     const isHeld =
       this.level === "full" && session.isPausable && session.input.unfinishedBytes <= SMALL_BYTES;
-    if (isHeld) this.context.stats.add(WAITS, 1);
-    return isHeld;
+    if (!isHeld) return false;
+    this.context.stats.add(WAITS, 1);
+    this.waiting.add(waiter);
+    return true;
+  }
+
+  isWaiting(waiter: Waiter): boolean {
+    return this.waiting.has(waiter);
+  }
+
+  /** Resumes only as many sessions as there is room for. Call it between turns. */
+  resumeWaiting(): void {
+    for (const waiter of this.waiting) {
+      if (this.level === "full") return;
+      this.waiting.delete(waiter);
+      waiter.resume();
+    }
   }
 
   /** Admits a command on data: ADMITTED, LATER, or REFUSED for a reserved connection. */
@@ -237,7 +278,7 @@ export class MemoryPressure {
    * the one that has been idle longest.
    */
   connected(session: PressedClient): void {
-    if (this.limitsReads) session.link.limitReads?.(true);
+    if (this.limitsLinks) this.limitLink(session);
     if (this.hasRoomForConnection() || session.link.isHttp) return;
     const others = [...this.reserved].filter(({ isPausable }) => isPausable);
     this.setReserved(session, true);
@@ -258,14 +299,15 @@ export class MemoryPressure {
   }
 
   /**
-   * Also checks the total fixed cost of connections, since a new connection has not allocated all
-   * its buffers yet.
+   * Also checks the sum of what connections can be made to hold, since a new connection has not
+   * allocated its buffers yet.
    */
   hasRoomForConnection(): boolean {
     if (!this.budget.isLimited) return true;
     const fixed = this.memory.fixed();
     if (fixed < CAUSE_BYTES) return true;
-    if (fixed > this.budget.usableBytes - SERVER_BYTES - this.keysBytes) return false;
+    const held = fixed + this.memory.secureClients() * WAITING_TLS_BYTES;
+    if (held > this.budget.usableBytes - SERVER_BYTES - this.keysBytes) return false;
     if (this.room < 0) this.shrink();
     return this.room >= 0;
   }
@@ -286,11 +328,12 @@ export class MemoryPressure {
     if (!budget.isExhausted) this.lastResortAt = LAST_RESORT_AT;
     if (this.level === "full" && budget.estimatedLeft < 0) this.shrink();
     this.findLevel();
-    if (this.level === "none") this.limitReads(false);
+    if (this.level === "none") this.limitLinks(false);
     stalls.update(host.sessions.values());
     this.relieve();
     if (this.level === "full") this.closeStopped();
-    const paused = this.largest(({ input }) => input.isPaused);
+    const paused = this.matching(({ input }) => input.isPaused);
+    paused.sort((a, b) => b.memoryBytes - a.memoryBytes);
     let left = this.level === "none" ? paused.length : RESUMED_PER_TICK;
     for (const { input } of paused) if (left > 0 && input.readOn()) left--;
   }
@@ -298,17 +341,23 @@ export class MemoryPressure {
   /** Closes clients if that cannot wait for the next tick. Call it between turns. */
   relieve(): void {
     const { budget, memory, stalls } = this;
-    if (budget.estimatedLeft >= 0 || memory.ownBuffers < LARGE_BYTES) return;
+    if (budget.estimatedLeft >= 0 || memory.ownBuffers + budget.socketBytes < LARGE_BYTES) return;
     // The thread that holds the most acts first.
-    if (memory.ownBuffers * this.context.loads.running < memory.buffers()) return;
+    const isFirst = memory.ownBuffers * this.context.loads.running >= memory.buffers();
+    if (!isFirst && budget.socketBytes < memory.buffers()) return;
     if (this.nowMs - this.relievedMs < RELIEVE_EVERY_MS) return;
     const isStuck = (session: PressedClient): boolean =>
       isLagging(session) || (budget.isExhausted && stalls.msOf(session) >= SENDING_MS);
-    const holders = this.largest((session) => buffersOf(session) > SMALL_BYTES);
-    this.close(holders.filter(isStuck), () => -budget.estimatedLeft);
+    this.close(
+      (session) => buffersOf(session) > SMALL_BYTES && isStuck(session),
+      () => -budget.estimatedLeft,
+    );
     if (budget.estimatedLeft < this.lastResortAt) {
       this.shrunkMs = Number.NEGATIVE_INFINITY;
-      this.close(holders, () => (budget.estimatedLeft < this.lastResortAt ? CAUSE_BYTES : 0));
+      this.close(
+        () => true,
+        () => (budget.estimatedLeft < this.lastResortAt ? CAUSE_BYTES : 0),
+      );
       // Closing more does not help a process that cannot shrink, but has stopped growing.
       this.lastResortAt = Math.min(LAST_RESORT_AT, budget.left() - LARGE_BYTES);
     }
@@ -317,29 +366,32 @@ export class MemoryPressure {
 
   private closeStopped(): void {
     const isOverdue = this.stalls.nowMs - this.fullSinceMs >= FULL_MS_MAX;
-    const stopped = this.largest(
+    this.close(
       (session) =>
         session.awaitedBytes > 0 && (isOverdue || this.stalls.msOf(session) >= STOPPED_MS),
+      () => this.fullRoom(this.memory.buffers()) - this.room,
     );
-    this.close(stopped, () => this.fullRoom(this.memory.buffers()) - this.room);
   }
 
-  /** Closes sessions from the start of the list until they have freed the `missing` bytes. */
-  private close(sessions: readonly PressedClient[], missing: () => number): void {
+  /** Closes the matching sessions that hold the most, until they have freed the `missing` bytes. */
+  private close(matches: (session: PressedClient) => boolean, missing: () => number): void {
     const { budget, context } = this;
-    const closable = sessions.filter(
-      (one) => one.isPausable && !one.noEvict && one.memoryBytes > 0,
-    );
+    const closable = this.matching((one) => one.isPausable && !one.noEvict && matches(one));
     if (closable.length === 0) return;
     this.shrink();
     let bytes = missing();
     if (bytes <= 0) return;
-    for (const session of closable) {
-      if (bytes <= 0) break;
-      bytes -= session.memoryBytes;
+    const queued = budget.sockets?.queues() ?? (() => 0);
+    const holders = closable
+      .map((session) => ({ session, held: buffersOf(session) + queued(session.link.descriptor) }))
+      .sort((a, b) => b.held - a.held);
+    for (const { held, session } of holders) {
+      if (bytes <= 0 || held <= 0) break;
+      const freed = held + fixedBytes(session);
+      bytes -= freed;
       budget.dropped(session.memoryBytes);
       // The buffers are freed only when the link has closed, after this turn.
-      budget.estimatedLeft += session.memoryBytes;
+      budget.estimatedLeft += freed;
       context.log("warning", `Memory is running out: closing client ${session.shown.describe()}`);
       context.countFor(session.ownerPort);
       context.stats.add(EVICTED, 1);
@@ -348,10 +400,10 @@ export class MemoryPressure {
     this.shrunkMs = Number.NEGATIVE_INFINITY;
   }
 
-  private largest(matches: (session: PressedClient) => boolean): PressedClient[] {
+  private matching(matches: (session: PressedClient) => boolean): PressedClient[] {
     const found: PressedClient[] = [];
     for (const session of this.host.sessions.values()) if (matches(session)) found.push(session);
-    return found.sort((a, b) => b.memoryBytes - a.memoryBytes);
+    return found;
   }
 }
 

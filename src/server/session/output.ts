@@ -35,6 +35,7 @@ export type OutputOwner = {
   readonly isMuted: boolean;
   readonly phase: Phase;
   readonly bufferLimits: BufferLimits;
+  readonly host: { readonly pressure: { sent(bytes: number): void } };
   readonly shown: { describe(unwritten: number): string };
   onDrain(): void;
   destroy(): void;
@@ -134,9 +135,7 @@ export class SessionOutput implements HeldTarget {
       return true;
     }
     if (reply.length === 0) return this.isPaused;
-    server.stats.add(NET_OUTPUT, reply.length + reply.sharedBytes);
-    server.stats.add(WRITES, 1);
-    owner.totals[1] += reply.length + reply.sharedBytes;
+    this.countWrite(reply.length + reply.sharedBytes);
     if (this.awaited !== "nothing" || this.heldCount > 0) {
       this.holdReply(reply);
     } else if (reply.shared.length > 0) {
@@ -152,6 +151,14 @@ export class SessionOutput implements HeldTarget {
     if (pending > 0) this.check(pending);
     if (!this.isClosed) this.limitReply();
     return this.isPaused || this.isClosed;
+  }
+
+  private countWrite(bytes: number): void {
+    const { owner } = this;
+    owner.server.stats.add(NET_OUTPUT, bytes);
+    owner.server.stats.add(WRITES, 1);
+    owner.totals[1] += bytes;
+    if (bytes > SMALL_BYTES) owner.host.pressure.sent(bytes);
   }
 
   /** Empties the reply, and returns a function that sends its contents. */
@@ -259,11 +266,8 @@ export class SessionOutput implements HeldTarget {
 
   /** Sends a push message. True if `bytes` may be reused at once; otherwise the link owns them. */
   push(bytes: Uint8Array, start: number, end: number): boolean {
-    const { link, owner } = this;
-    const { stats } = owner.server;
-    stats.add(NET_OUTPUT, end - start);
-    stats.add(WRITES, 1);
-    owner.totals[1] += end - start;
+    const { link } = this;
+    this.countWrite(end - start);
     const awaited = this.held.awaitedByMessages;
     const isHeld = this.heldCount > 0 || awaited !== "nothing";
     if (isHeld) {

@@ -193,7 +193,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       if (isFull === ((gate.reasons & BUFFERS_FULL) !== 0)) return;
       gate.hold(BUFFERS_FULL, isFull);
       updateSlowPath();
-      if (!isFull) this.host.soon(() => this.resumeParked());
+      if (!isFull) this.host.soon(() => this.pressure.resumeWaiting());
     };
     return new MemoryPressure(this.context, this.clientMemory, {
       sessions: this.sessions,
@@ -347,7 +347,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   parked(session: { resume(): void }): void {
     this.context.stats.add(PARKED, 1);
-    this.parkedSessions.push(session);
+    if (!this.pressure.isWaiting(session)) this.parkedSessions.push(session);
   }
 
   resumeParked(): void {

@@ -22,6 +22,7 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
   protected isDelivering = false;
   /** Null once the link has left the batch. */
   private batch: Batch | null;
+  private limitsReads = false;
 
   constructor(below: Below, batch: Batch) {
     this.below = below;
@@ -35,6 +36,8 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
   onData(chunk: Uint8Array, length: number): void {
     if (this.batch === null) this.receive(chunk, length);
     else this.batch.read(this, chunk, length);
+    // Only a handler that has seen this read can stop the next one.
+    if (this.limitsReads) this.batch?.run();
   }
 
   onDrain(): void {
@@ -130,6 +133,7 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
   }
 
   limitReads(isOn: boolean): void {
+    this.limitsReads = isOn;
     this.below.limitReads?.(isOn);
   }
 
