@@ -49,11 +49,16 @@ export function keysOf(info: Info, words: Request): Word[] {
 
 export function blocks({ name, marks }: Info, words: Request): boolean {
   if (!name.startsWith("xread")) return marks.has("@blocking") || BLOCKING.test(name);
-  // A group, a consumer or a key may be called "block" too.
+  let hasBlock = false;
+  // A group, a consumer or a key may be called "block" or "streams" too.
   for (let i = 1; i < words.length; i++) {
     const word = lowerWord(words[i]);
-    if (word === "block" || word === "streams") return word === "block";
+    if (word === "block") hasBlock = true;
     if (word === "group") i += 2;
+    if (word !== "streams") continue;
+    // XREADGROUP answers at once if it reads the history of any stream.
+    const ids = words.slice((words.length + i + 1) / 2);
+    return hasBlock && (name === "xread" || ids.every((id) => lowerWord(id) === ">"));
   }
   return false;
 }

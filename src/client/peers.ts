@@ -7,6 +7,7 @@ import { ConnectionError, ReplyError } from "./client-errors.ts";
 import { Connection, type Word } from "./connection.ts";
 import type { ServerReply } from "./reply-reader.ts";
 import { checked, mapOf, stringOf } from "./reply-values.ts";
+import { Witnesses } from "./witnesses.ts";
 
 export type Access = {
   readonly username?: string | undefined;
@@ -27,7 +28,7 @@ const announcedNames = new WeakMap<TlsOptions, Map<string, readonly string[]>>()
 export type Request = readonly Word[];
 
 const CONNECT_MS_MAX = 5000;
-/** Idle connections beyond this number are closed once they have been unused for `IDLE_MS`. */
+/** Of witnesses and of other idle connections, any beyond this number close after `IDLE_MS`. */
 const IDLE_KEPT = 8;
 const IDLE_MS = 10_000;
 
@@ -49,6 +50,8 @@ export class Peers {
   readonly #handovers = new Map<string, Promise<void>>();
   /** Connections that were given back, and when; the oldest first. */
   readonly #idle = new Map<Connection, number>();
+  /** Borrowed connections whose writes a WAIT must count. */
+  readonly witnesses: Witnesses = new Witnesses();
   isClosed = false;
 
   constructor(access: Access, patienceMs: number, greeting: readonly Request[] = []) {
@@ -94,6 +97,7 @@ export class Peers {
     void connection.ended.then(() => {
       this.#open.delete(connection);
       this.#idle.delete(connection);
+      this.witnesses.forget(connection);
     });
     const ask = (words: Request) => connection.request(words, limitMs).catch(unreachable);
     try {
@@ -110,16 +114,25 @@ export class Peers {
     }
   }
 
-  /** Like `open`, but reuses a connection that was given back. */
-  async borrow(address: string): Promise<Connection> {
-    const connection = this.idle(address).at(-1);
+  /**
+   * Like `open`, but reuses a connection that was given back. A witness must stay able to answer
+   * WAIT, so a call that blocks never gets one. Other calls prefer them, which bounds their number.
+   */
+  async borrow(address: string, willBlock = false): Promise<Connection> {
+    const { witnesses } = this;
+    const idle = [...this.#idle.keys()].filter(
+      (each) => each.isOpen && this.#open.get(each) === address,
+    );
+    const connection = willBlock
+      ? idle.findLast((each) => witnesses.mayBlock(each))
+      : (idle.findLast((each) => witnesses.has(each)) ?? idle.at(-1));
     return connection !== undefined && this.takeIdle(connection) ? connection : this.open(address);
   }
 
   /** Like `borrow`, but also waits for the calls that were made before. Later calls do not wait. */
-  async borrowInTurn(address: string): Promise<Connection> {
+  async borrowInTurn(address: string, willBlock = false): Promise<Connection> {
     await this.answered(address);
-    return this.borrow(address);
+    return this.borrow(address, willBlock);
   }
 
   /** Resolves when the requests that `send` has got so far have been answered, or have failed. */
@@ -132,8 +145,8 @@ export class Peers {
     );
   }
 
-  idle(address: string): Connection[] {
-    return [...this.#idle.keys()].filter((each) => each.isOpen && this.#open.get(each) === address);
+  isIdle(connection: Connection): boolean {
+    return this.#idle.has(connection);
   }
 
   /** Borrows this very connection. False if it is in use. */
@@ -148,8 +161,11 @@ export class Peers {
   }
 
   closeSurplus(): void {
-    for (const [connection, sinceMs] of [...this.#idle].slice(0, -IDLE_KEPT))
-      if (nowMs() - sinceMs > IDLE_MS) connection.close();
+    for (const isWitness of [true, false]) {
+      const idle = [...this.#idle].filter(([each]) => this.witnesses.has(each) === isWitness);
+      for (const [connection, sinceMs] of idle.slice(0, -IDLE_KEPT))
+        if (nowMs() - sinceMs > IDLE_MS) connection.close();
+    }
   }
 
   /**
@@ -161,9 +177,13 @@ export class Peers {
     const handover = this.answered(address);
     this.#shared.delete(address);
     this.#handovers.set(address, handover);
+    const retire = (each: Connection): void => {
+      this.witnesses.add(each, address);
+      this.giveBack(each);
+    };
     const release = (): void => {
       if (this.#handovers.get(address) === handover) void this.#share(address, connection);
-      else connection.then((each) => this.giveBack(each)).catch(() => {});
+      else connection.then(retire).catch(() => {});
     };
     return { connection, release };
   }
@@ -183,7 +203,10 @@ export class Peers {
     this.#handovers.delete(address);
     this.#shared.set(address, opening);
     opening.then(
-      (connection) => this.#opened.set(opening, connection),
+      (connection) => {
+        this.#opened.set(opening, connection);
+        this.witnesses.forget(connection);
+      },
       () => this.#unshare(address, opening),
     );
     return opening;

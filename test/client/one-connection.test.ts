@@ -82,7 +82,8 @@ test("workers, watches and subscriptions reuse their connections", async (t) => 
   for (const subscriber of all) subscriber.close();
   while ((await infoField(client, "pubsub_channels")) > 0);
   const opened = (await infoField(client, "total_connections_received")) - before;
-  assert.ok(opened <= workers + 1, `${opened} connections`);
+  // Any pop of a round may be the last write, so its connection stays free for WAIT in the next.
+  assert.ok(opened <= 2 * workers + 1, `${opened} connections`);
 });
 
 test("subscriptions that share a connection do not disturb each other", async (t) => {
@@ -151,4 +152,77 @@ test("WAIT counts all earlier writes, and delays no later call", needs("redis-8"
     await Promise.all(counts),
     counts.map((_, i) => (i % 2 === 0 ? i / 2 + 1 : 1)),
   );
+});
+
+test(
+  "WAIT counts a write whose connection other calls could reuse",
+  needs("redis-8"),
+  async (t) => {
+    const primary = await startReference({ "repl-diskless-sync-delay": 0 });
+    const replica = await startReference({ replicaof: ["127.0.0.1", primary.port] });
+    t.after(async () => {
+      replica.child.kill("SIGCONT");
+      await Promise.all([replica.stop(), primary.stop()]);
+    });
+    type Step = (client: ClusterClient) => Promise<unknown>;
+    const writes: Step[] = [
+      (client) => client.blpop("l"),
+      (client) => client.xreadgroupBlock("g", "c", { s: ">" }),
+      async (client) => (await client.watch("n")).multi().incr("n").exec(),
+      async (client) => void (await client.watch("n")).multi().incr("n").exec(),
+    ];
+    const reuses: Step[] = [
+      async () => {},
+      (client) => client.watch("n"),
+      async (client) => {
+        await client.blpop("none", { timeout: 0.001 });
+        client.blpop("none").catch(() => {});
+        await untilBlocked(client, 1);
+      },
+    ];
+    for (const write of writes)
+      for (const reuse of reuses) {
+        const client = await connect(t, primary.port);
+        await client.flushall();
+        await client.xgroupCreate("s", "g", "$", { MKSTREAM: true });
+        await Promise.all([client.rpush("l", "a"), client.xadd("s", { f: "v" })]);
+        assert.equal(await client.callAny("WAIT", 1, 0), 1);
+        await untilBlocked(client, 0);
+        await replica.freeze();
+        await write(client);
+        await reuse(client);
+        // Each read moves the client to a connection that has written nothing.
+        for (let i = 0; i < 8; i++) {
+          const [count] = await Promise.all([client.callAny("WAIT", 1, 1), client.get("n")]);
+          assert.equal(count, 0, `${write}, then ${reuse}`);
+        }
+        const waiting = client.callAny("WAIT", 1, 0);
+        replica.child.kill("SIGCONT");
+        assert.equal(await waiting, 1);
+        client.close();
+      }
+  },
+);
+
+test("a worker that writes, watches and waits keeps a few connections", async (t) => {
+  const client = await start(t);
+  const before = await infoField(client, "total_connections_received");
+  await client.xgroupCreate("s", "g", "$", { MKSTREAM: true });
+  for (let round = 0; round < 30; round++) {
+    await Promise.all([client.blpop("l"), client.callAny("WAIT", 0, 0), client.rpush("l", "a")]);
+    await (await client.watch("n")).multi().incr("n").exec();
+    await client.xreadgroupBlock("g", "c", { s: "0" });
+    await client.xreadBlock({ s: "$" }, { timeout: 0.001 });
+  }
+  const opened = (await infoField(client, "total_connections_received")) - before;
+  assert.ok(opened <= 5, `${opened} connections`);
+});
+
+test("calls that overtake a WAIT keep a few connections", async (t) => {
+  const client = await start(t);
+  const before = await infoField(client, "total_connections_received");
+  for (let round = 0; round < 40; round++)
+    await Promise.all([client.callAny("WAIT", 1, 1), client.incr("n")]);
+  const opened = (await infoField(client, "total_connections_received")) - before;
+  assert.ok(opened <= 8, `${opened} connections`);
 });

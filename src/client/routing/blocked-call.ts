@@ -11,9 +11,9 @@ export async function sendBlocking(
   peers: Peers,
   address: string,
   requests: readonly Request[],
-  signal: AbortSignal | undefined,
+  { isRead, signal }: { readonly isRead: boolean; readonly signal?: AbortSignal | undefined },
 ): Promise<ServerReply[]> {
-  const connection = await peers.borrowInTurn(address);
+  const connection = await peers.borrowInTurn(address, true);
   let isWaiting = true;
   let unblocking: Promise<void> | null = null;
   const abort = (): void => {
@@ -22,11 +22,15 @@ export async function sendBlocking(
   try {
     signal?.throwIfAborted();
     signal?.addEventListener("abort", abort);
+    const sentAt = peers.witnesses.clock;
     const replies = await exchange(connection, address, requests, Infinity).catch((error) => {
       signal?.throwIfAborted();
       throw error;
     });
-    if (replies.some(({ mark }) => mark === "nil")) signal?.throwIfAborted();
+    // ASKING may precede the command, and a request for a session's token may follow it.
+    const { mark } = replies[requests[0]![0] === "ASKING" ? 1 : 0]!;
+    if (mark === "nil") signal?.throwIfAborted();
+    else if (mark !== "-" && !isRead) peers.witnesses.replace(connection, address, sentAt);
     return replies;
   } finally {
     isWaiting = false;

@@ -127,7 +127,7 @@ export class Router {
     if (wantsToken) all.push(["REPL", "TOKEN"]);
     const peers = kind === "replica" ? this.#readers : this.peers;
     const replies = await (awaits === "data"
-      ? sendBlocking(peers, address, all, errand.signal)
+      ? sendBlocking(peers, address, all, errand)
       : pinned
         ? exchange(pinned, address, all, this.timeoutMs)
         : peers.send(address, all));

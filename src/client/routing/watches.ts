@@ -48,6 +48,7 @@ export class Watches {
       throw new ReplyError("ERR This watch has ended: call watch() again");
     const { peers } = this.#router;
     const { connection, target } = watch.pinned;
+    if (!errand.isRead) peers.witnesses.expect(connection, target.address);
     await peers.answered(target.address);
     if (peers.isClosed) throw new ConnectionError("CLOSED", "The client is closed");
     if (!connection.isOpen) return null;
@@ -62,6 +63,7 @@ export class Watches {
       return null;
     }
     this.#refusals.delete(slot);
+    if (!errand.isRead) peers.witnesses.add(connection, target.address);
     peers.giveBack(connection);
     return valueOf(reply);
   }
