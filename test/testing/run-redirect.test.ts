@@ -1,5 +1,6 @@
 /** `zerohop run --redirect`: a tree of processes that shares its servers, and dials nothing. */
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { before, test } from "node:test";
@@ -127,6 +128,19 @@ test("a Node that the project pins is redirected too", needsPosix("a shell"), as
     ["env", `PATH=${process.env["PATH"]}:.`, "node", ...run, "pnpm"],
   ])
     assert.equal(await project.run([...run, ...words, test], 0, "pinned"), "null\nb\n");
+  // This one has a shell of its own, which expands patterns as bash does.
+  const emulating = `#!/bin/sh
+    [ "$3" = shell-emulator ] && exec echo true
+    [ "$1" = config ] && exec echo undefined
+    export PATH=$PWD/node_modules/.bin:$PATH
+    [ "$pnpm_config_shell_emulator" = false ] && exec "$pnpm_config_script_shell" -c "$1"
+    exec /bin/bash -O globstar -c "$1"`;
+  writeFileSync(path.join(project.folder, "pinned/pnpm"), emulating, { mode: 0o755 });
+  project.write({ "pinned/src/deep/er/leaf": "" });
+  if (spawnSync("bash", ["-O", "globstar", "-c", ":"]).status === 0) {
+    const words = [...run, "./pnpm", `${test} src/**/{leaf,none}`];
+    assert.equal(await project.run(words, 0, "pinned"), "null\nsrc/deep/er/leaf\n");
+  }
   if (process.version.startsWith("v20.")) return;
   const script = `cd pinned/src; node --run test -- "a 'b"; ! node --run missing 2>/dev/null`;
   assert.equal(await underRun(["sh", "-c", script]), "null\na 'b\n");

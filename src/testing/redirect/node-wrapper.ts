@@ -124,14 +124,27 @@ find_project
 exec bun "$@"
 `;
 
+const NO_GLOBSTAR =
+  "zerohop: to redirect the pinned Node, sh replaces pnpm's shell emulator, and ** matches only one folder. Install bash 4 or later.";
+
+// Nothing can wrap pnpm's shell emulator. Bash replaces it, since it expands braces and ** alike.
 const PNPM = `${READ_PATH}PATH=$_others
 _program=pnpm
 [ "$1" = ${PROGRAM_FLAG} ] && _program=$2 && shift 2
 _shell=$("$_program" config get script-shell </dev/null 2>/dev/null) || _shell=
 case $_shell in
   */${WRAPPER_FOLDERS.pnpm}/shell) ;;
-  "" | undefined | null) export __ZEROHOP_SHELL=/bin/sh ;;
-  *) export __ZEROHOP_SHELL="$_shell" ;;
+  "" | undefined | null)
+    export __ZEROHOP_SHELL=/bin/sh __ZEROHOP_SHELL_FLAGS=
+    if [ "$("$_program" config get shell-emulator </dev/null 2>/dev/null)" = true ]; then
+      export pnpm_config_shell_emulator=false
+      if bash -O globstar -c : 2>/dev/null; then
+        __ZEROHOP_SHELL=bash __ZEROHOP_SHELL_FLAGS="-O globstar"
+      else
+        echo "${NO_GLOBSTAR}" >&2
+      fi
+    fi ;;
+  *) export __ZEROHOP_SHELL="$_shell" __ZEROHOP_SHELL_FLAGS= ;;
 esac
 export pnpm_config_script_shell="\${0%/*}/shell"
 exec "$_program" "$@"
@@ -139,7 +152,7 @@ exec "$_program" "$@"
 
 const PNPM_SHELL = `#!/bin/sh
 PATH=\${0%/*/*}/${WRAPPER_FOLDERS.node}:$PATH
-exec "\${__ZEROHOP_SHELL:-/bin/sh}" "$@"
+exec "\${__ZEROHOP_SHELL:-/bin/sh}" $__ZEROHOP_SHELL_FLAGS "$@"
 `;
 
 const SHELL = `#!/bin/sh
