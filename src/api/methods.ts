@@ -5,6 +5,7 @@
 
 import { ARRAY_CODECS, type ArrayMethods } from "./array.ts";
 import { BITMAP_CODECS, type BitmapMethods } from "./bitmap.ts";
+import { ownArguments } from "./callbacks.ts";
 import type { Codec, Codecs } from "./codec.ts";
 import { FILTER_CODECS, type FilterMethods } from "./filters.ts";
 import { GEO_CODECS, type GeoMethods } from "./geo.ts";
@@ -87,7 +88,8 @@ export type PreparedCall = {
 };
 
 /** Throws a TypeError for wrong arguments. */
-export function prepare(name: MethodName, args: readonly unknown[]): PreparedCall {
+export function prepare(name: MethodName, given: readonly unknown[]): PreparedCall {
+  const args = ownArguments(name, given);
   const { asBuffers, command, decode, encode } = CODECS[name];
   const words = [command, ...encode(...args)];
   words.forEach(checkWord);
@@ -104,7 +106,7 @@ export const SCAN_NAMES: readonly MethodName[] = METHOD_NAMES.filter((name) =>
 
 /** Adds a cursor to an iterator's arguments, for one call of its scan method. */
 export function withCursor(name: MethodName, args: unknown[], cursor: string): unknown[] {
-  return args.toSpliced(CODECS[name].command === "SCAN" ? 0 : 1, 0, cursor);
+  return ownArguments(name, args).toSpliced(CODECS[name].command === "SCAN" ? 0 : 1, 0, cursor);
 }
 
 /** Adds methods to a prototype the way a class declaration does: they are not enumerable. */

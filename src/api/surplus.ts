@@ -1,9 +1,30 @@
 /** Arguments that a method ignores, as in `incr(key, 5)`. Only TypeScript refuses them. */
 import { ARITIES } from "./arities.ts";
+import { endsInCollection, isNextIndex, ownArguments } from "./callbacks.ts";
 
-const ARITY_OF: ReadonlyMap<string, number> = new Map(
-  ARITIES.flatMap((names, arity) => names.split(/\s+/).map((name) => [name, arity] as const)),
-);
+/** The methods that run a command but have no codec, and the most arguments that each takes. */
+const OTHER_ARITIES: Readonly<Record<string, number>> = {
+  publish: 2,
+  spublish: 2,
+  runScript: 3,
+  blpop: 2,
+  blpopBuffer: 2,
+  brpop: 2,
+  brpopBuffer: 2,
+  blmove: 5,
+  blmoveBuffer: 5,
+  blmpop: 4,
+  bzpopmin: 2,
+  bzpopmax: 2,
+  bzmpop: 4,
+  xreadBlock: 2,
+  xreadgroupBlock: 4,
+};
+
+const ARITY_OF: ReadonlyMap<string, number> = new Map([
+  ...ARITIES.flatMap((names, arity) => names.split(/\s+/).map((name) => [name, arity] as const)),
+  ...Object.entries(OTHER_ARITIES),
+]);
 const REMEDIES: Readonly<Record<string, string>> = {
   incr: "incrby",
   decr: "decrby",
@@ -14,27 +35,16 @@ const REMEDIES: Readonly<Record<string, string>> = {
   zscore: "zmscore",
 };
 
-/** By method: the index that `Array.from` or an iterator's `map` would pass next. */
-const nextIndex = new Map<string, number>();
-
 export function arityOf(name: string): number {
   return ARITY_OF.get(name) ?? Number.POSITIVE_INFINITY;
 }
 
-/** Whether the method serves as a callback, as in `keys.map(store.get, store)`. */
+/** Whether the method serves as a callback, as in `keys.map(store.get)`. */
 function isCallback(name: string, args: readonly unknown[], arity: number): boolean {
   const last = args.at(-1);
   // A hook or a listener gets a context or an event.
   if (arity === 0 && typeof last === "object") return true;
-  if (args.length >= 3 && typeof last === "object" && last !== null) {
-    const [value, key] = args.slice(-3);
-    const { get, has } = last as Partial<Map<unknown, unknown>>;
-    if (typeof has === "function" && has.call(last, key)) return true;
-    if (get === undefined && Object.is(Reflect.get(last, String(key)), value)) return true;
-  }
-  const isIndex = args.length === arity + 1 && (last === 0 || last === nextIndex.get(name));
-  if (isIndex) nextIndex.set(name, (last as number) + 1);
-  return isIndex;
+  return endsInCollection(args) || (args.length === arity + 1 && isNextIndex(name, last));
 }
 
 /** Calls `warn` if an argument is ignored. The text is the same for all calls of one method. */
@@ -50,4 +60,19 @@ export function checkSurplus(
   const takes = arity === 1 ? "1 argument" : `${arity} arguments`;
   const remedy = Object.hasOwn(REMEDIES, name) ? `; did you mean ${REMEDIES[name]}()?` : "";
   warn(`${name}() takes ${takes}, and ignores any more${remedy}`);
+}
+
+/** Makes the methods of `object` that have no codec check their arguments as the others do. */
+export function checkOtherMethods(object: object, warn: (text: string) => void): void {
+  for (const name of Object.keys(OTHER_ARITIES)) {
+    if (!Object.hasOwn(object, name)) continue;
+    const method = Reflect.get(object, name) as (...args: unknown[]) => unknown;
+    const value = function (this: unknown, ...given: unknown[]): unknown {
+      const args = ownArguments(name, given);
+      checkSurplus(name, args, warn);
+      return method.apply(this, args);
+    };
+    Object.defineProperties(value, { name: { value: name }, length: { value: method.length } });
+    Object.defineProperty(object, name, { value });
+  }
 }

@@ -3,13 +3,16 @@
  */
 
 import { type BlockingMethods, blockingMethods } from "../api/blocking.ts";
+import { inheritBound } from "../api/bound-methods.ts";
 import { CLOSED, StoreError } from "../api/errors.ts";
-import { defineMethods, type Methods } from "../api/methods.ts";
+import type { Methods } from "../api/methods.ts";
 import { checkOptions, kindOf, optionKinds } from "../api/options.ts";
 import type { RecordMethods } from "../api/record-methods.ts";
+import { checkOtherMethods } from "../api/surplus.ts";
 import { withText } from "../api/text.ts";
 import { listOf, type Many, scriptWords, type Text, type Value, type Word } from "../api/words.ts";
 import { unixUrl } from "../env/sockets/listeners/unix-path.ts";
+import { warnOnce } from "../env/warn-once.ts";
 import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
 import { checkPlace, INSPECT } from "./checks.ts";
@@ -23,7 +26,7 @@ import { Subscriber } from "./sessions/subscriber.ts";
 import { waitFor } from "./sessions/wait.ts";
 import { takeSnapshot } from "./snapshot.ts";
 import type { StoreThread } from "./store-thread.ts";
-import { TYPED_METHODS } from "./typed-methods.ts";
+import { TYPED_METHODS, typedMethodOf } from "./typed-methods.ts";
 import type { IoredisOptions, ListenAddress, ListenOptions, StoreHandle } from "./types.ts";
 
 const PUBLISH = commandName("PUBLISH");
@@ -41,7 +44,20 @@ export class Database {
     const blocking = blockingMethods<Database>(({ caller }, words, signal) =>
       waitFor(caller, words, signal),
     );
-    defineMethods(Database.prototype, [...TYPED_METHODS, ...Object.entries(blocking)]);
+    checkOtherMethods(blocking, warnOnce);
+    checkOtherMethods(Database.prototype, warnOnce);
+    inheritBound(Database.prototype, {
+      methods: [...TYPED_METHODS, ...Object.entries(blocking)],
+      isInstance: (object) => Object.hasOwn(object, "caller"),
+      bind(owner, name) {
+        const waiting = Reflect.get(blocking, name) as (...args: unknown[]) => unknown;
+        if (waiting === undefined) return typedMethodOf(owner.caller, name);
+        const bound = function (this: unknown, ...args: unknown[]): unknown {
+          return waiting.apply(this instanceof Database ? this : owner, args);
+        };
+        return Object.defineProperty(bound, "length", { value: waiting.length });
+      },
+    });
   }
 
   /** @internal Symbols cannot be cloned, so posting a store fails with this text in the error. */
@@ -110,6 +126,10 @@ export function databaseOf(thread: CallHost, index: number): Database {
 
 /** An open handle of a store. Its data methods use database 0. */
 export class Store extends Database {
+  static {
+    checkOtherMethods(Store.prototype, warnOnce);
+  }
+
   /** @internal */
   private closing: Promise<void> | null = null;
 

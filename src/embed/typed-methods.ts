@@ -1,5 +1,9 @@
-/** The methods of `api/methods.ts` on a database: they run the command in place. */
+/**
+ * The methods of `api/methods.ts` on a database: they run the command in place. A method that is
+ * called without a database, as in `keys.map(store.get)`, uses the caller `own`.
+ */
 
+import { KEY_LISTS, ownArguments } from "../api/callbacks.ts";
 import {
   CODECS,
   METHOD_NAMES,
@@ -10,30 +14,50 @@ import {
   withCursor,
 } from "../api/methods.ts";
 import { arityOf, checkSurplus } from "../api/surplus.ts";
-import { listOf, type Text } from "../api/words.ts";
+import { isUint8Array, listOf, type Text } from "../api/words.ts";
 import { warnOnce } from "../env/warn-once.ts";
 import type { Caller } from "./caller.ts";
 import type { ReplyReader } from "./reader.ts";
 import { type CommandName, commandName } from "./request.ts";
 
-type View = { readonly caller: Caller };
+/** `this` of a method: a database, or anything at all in a callback. */
+type Self = { readonly caller?: Caller } | undefined;
 type Elements = (Text | readonly Text[])[];
-type Method = (this: View, ...args: unknown[]) => unknown;
+type Method = (this: Self, ...args: unknown[]) => unknown;
+type MethodTable = Record<MethodName, Method>;
+type FastPaths = { [Name in keyof Methods]?: (this: Self, ...args: never[]) => unknown };
 
-function methodOf(name: MethodName): Method {
-  const { asBuffers, command, decode, encode } = CODECS[name];
-  const id = commandName(command);
+/** The room for names is fixed, so each is stored once. */
+const IDS = new Map(METHOD_NAMES.map((name) => [name, commandName(CODECS[name].command)]));
+
+function methodOf(own: Caller, name: MethodName): Method {
+  const { asBuffers, decode, encode } = CODECS[name];
+  const id = IDS.get(name)!;
   const arity = arityOf(name);
-  return function (...args) {
+  const fewestInCallback = KEY_LISTS.has(name) ? 2 : 3;
+  return function (...given) {
+    const args = given.length < fewestInCallback ? given : ownArguments(name, given);
     const words = encode(...args);
     if (args.length > arity) checkSurplus(name, args, warnOnce);
-    return decode(this.caller.reply(id, asBuffers, words) as never, args);
+    return decode((this?.caller ?? own).reply(id, asBuffers, words) as never, args);
   };
 }
 
-function iteratorOf(name: MethodName): Method {
+/** For the methods of the class, which need `this`. */
+const NO_CALLER = undefined as never as Caller;
+const GENERAL = Object.fromEntries(
+  METHOD_NAMES.map((name) => [name, methodOf(NO_CALLER, name)]),
+) as MethodTable;
+
+/** Leaves a fast path. */
+function general(self: Self, own: Caller, name: MethodName, ...args: unknown[]): unknown {
+  while (args.length > 0 && args[args.length - 1] === undefined) args.pop();
+  return GENERAL[name].apply(self?.caller === undefined ? { caller: own } : self, args);
+}
+
+function iteratorOf(own: Caller, name: MethodName): Method {
   return function* (...args) {
-    const step = (this as View & Record<MethodName, Method>)[name];
+    const step = this?.caller === undefined ? methodOf(own, name) : (this as MethodTable)[name];
     let cursor = "0";
     do {
       const page = step.apply(this, withCursor(name, args, cursor)) as Page;
@@ -56,11 +80,6 @@ const RPUSHX = commandName("RPUSHX");
 const SET = commandName("SET");
 const SISMEMBER = commandName("SISMEMBER");
 const ZSCORE = commandName("ZSCORE");
-
-const set = methodOf("set");
-const hset = methodOf("hset");
-const lpop = methodOf("lpop");
-const rpop = methodOf("rpop");
 
 function runWithKey(caller: Caller, command: CommandName, key: Text): ReplyReader {
   caller.begin(command);
@@ -85,79 +104,110 @@ function push(caller: Caller, command: CommandName, key: Text, elements: Element
   return caller.reader.integer() as number;
 }
 
-/** A fast path takes two more arguments than its method, to tell a mistake from a callback. */
-function checkMore(name: MethodName, ...args: unknown[]): void {
-  checkSurplus(name, args, warnOnce);
+/** Whether the last of several elements may be the collection that `forEach` passes. */
+function endsInObject(elements: Elements): boolean {
+  if (elements.length < 2) return false;
+  const last = elements[elements.length - 1];
+  return typeof last === "object" && !isUint8Array(last);
 }
 
-/** The most frequent calls skip their codecs, so that they allocate nothing but their results. */
-const FAST_PATHS: { [Name in keyof Methods]?: (this: View, ...args: never[]) => unknown } = {
-  get(key: Text, more: unknown = undefined, last: unknown = undefined) {
-    if (more !== undefined) checkMore("get", key, more, last);
-    return runWithKey(this.caller, GET, key).text();
-  },
-  getBuffer(key: Text, more: unknown = undefined, last: unknown = undefined) {
-    if (more !== undefined) checkMore("getBuffer", key, more, last);
-    return runWithKey(this.caller, GET, key).buffer();
-  },
-  set(key: Text, value: Text, options?: object, more: unknown = undefined) {
-    if (options !== undefined) return set.call(this, key, value, options, more);
-    return runWithTwo(this.caller, SET, key, value).isOk() ? "OK" : null;
-  },
-  incr(key: Text, more: unknown = undefined, last: unknown = undefined) {
-    if (more !== undefined) checkMore("incr", key, more, last);
-    return this.caller.integer(INCR, key);
-  },
-  hget(key: Text, field: Text, more: unknown = undefined, last: unknown = undefined) {
-    if (more !== undefined) checkMore("hget", key, field, more, last);
-    return runWithTwo(this.caller, HGET, key, field).text();
-  },
-  hgetBuffer(key: Text, field: Text, more: unknown = undefined, last: unknown = undefined) {
-    if (more !== undefined) checkMore("hgetBuffer", key, field, more, last);
-    return runWithTwo(this.caller, HGET, key, field).buffer();
-  },
-  hset(key: Text, field: Text, value?: Text, surplus?: unknown) {
-    if (value === undefined || surplus !== undefined)
-      return hset.call(this, key, field, value, surplus);
-    const { caller } = this;
-    caller.begin(HSET);
-    caller.add(key);
-    caller.add(field);
-    caller.add(value);
-    caller.runTimeless();
-    return caller.reader.integer();
-  },
-  lpush(key: Text, ...elements: Elements) {
-    return push(this.caller, LPUSH, key, elements);
-  },
-  rpush(key: Text, ...elements: Elements) {
-    return push(this.caller, RPUSH, key, elements);
-  },
-  lpushx(key: Text, ...elements: Elements) {
-    return push(this.caller, LPUSHX, key, elements);
-  },
-  rpushx(key: Text, ...elements: Elements) {
-    return push(this.caller, RPUSHX, key, elements);
-  },
-  lpop(key: Text, count?: number, more: unknown = undefined) {
-    if (count !== undefined) return lpop.call(this, key, count, more);
-    return runWithKey(this.caller, LPOP, key).text();
-  },
-  rpop(key: Text, count?: number, more: unknown = undefined) {
-    if (count !== undefined) return rpop.call(this, key, count, more);
-    return runWithKey(this.caller, RPOP, key).text();
-  },
-  sismember(key: Text, member: Text, more: unknown = undefined, last: unknown = undefined) {
-    if (more !== undefined) checkMore("sismember", key, member, more, last);
-    return runWithTwo(this.caller, SISMEMBER, key, member).integer() === 1;
-  },
-  zscore(key: Text, member: Text, more: unknown = undefined, last: unknown = undefined) {
-    if (more !== undefined) checkMore("zscore", key, member, more, last);
-    return runWithTwo(this.caller, ZSCORE, key, member).value(false);
-  },
-};
+/**
+ * The most frequent calls skip their codecs, so that they allocate nothing but their results. They
+ * take two more arguments than their methods, to tell a mistake from a callback.
+ */
+function keyPaths(own: Caller): FastPaths {
+  return {
+    get(key: Text, more: unknown = undefined, last: unknown = undefined) {
+      if (more !== undefined) return general(this, own, "get", key, more, last);
+      return runWithKey(this?.caller ?? own, GET, key).text();
+    },
+    getBuffer(key: Text, more: unknown = undefined, last: unknown = undefined) {
+      if (more !== undefined) return general(this, own, "getBuffer", key, more, last);
+      return runWithKey(this?.caller ?? own, GET, key).buffer();
+    },
+    set(key: Text, value: Text, options?: object, more: unknown = undefined) {
+      if (options !== undefined) return general(this, own, "set", key, value, options, more);
+      return runWithTwo(this?.caller ?? own, SET, key, value).isOk() ? "OK" : null;
+    },
+    incr(key: Text, more: unknown = undefined, last: unknown = undefined) {
+      if (more !== undefined) return general(this, own, "incr", key, more, last);
+      return (this?.caller ?? own).integer(INCR, key);
+    },
+    hget(key: Text, field: Text, more: unknown = undefined, last: unknown = undefined) {
+      if (more !== undefined) return general(this, own, "hget", key, field, more, last);
+      return runWithTwo(this?.caller ?? own, HGET, key, field).text();
+    },
+    hgetBuffer(key: Text, field: Text, more: unknown = undefined, last: unknown = undefined) {
+      if (more !== undefined) return general(this, own, "hgetBuffer", key, field, more, last);
+      return runWithTwo(this?.caller ?? own, HGET, key, field).buffer();
+    },
+    hset(key: Text, field: Text, value?: Text, more?: unknown, last: unknown = undefined) {
+      if (value === undefined || more !== undefined)
+        return general(this, own, "hset", key, field, value, more, last);
+      const caller = this?.caller ?? own;
+      caller.begin(HSET);
+      caller.add(key);
+      caller.add(field);
+      caller.add(value);
+      caller.runTimeless();
+      return caller.reader.integer();
+    },
+  };
+}
+
+/** Like `keyPaths`, for lists, sets and sorted sets. */
+function elementPaths(own: Caller): FastPaths {
+  return {
+    lpush(key: Text, ...elements: Elements) {
+      if (endsInObject(elements)) return general(this, own, "lpush", key, ...elements);
+      return push(this?.caller ?? own, LPUSH, key, elements);
+    },
+    rpush(key: Text, ...elements: Elements) {
+      if (endsInObject(elements)) return general(this, own, "rpush", key, ...elements);
+      return push(this?.caller ?? own, RPUSH, key, elements);
+    },
+    lpushx(key: Text, ...elements: Elements) {
+      if (endsInObject(elements)) return general(this, own, "lpushx", key, ...elements);
+      return push(this?.caller ?? own, LPUSHX, key, elements);
+    },
+    rpushx(key: Text, ...elements: Elements) {
+      if (endsInObject(elements)) return general(this, own, "rpushx", key, ...elements);
+      return push(this?.caller ?? own, RPUSHX, key, elements);
+    },
+    lpop(key: Text, count?: number, more: unknown = undefined) {
+      if (count !== undefined) return general(this, own, "lpop", key, count, more);
+      return runWithKey(this?.caller ?? own, LPOP, key).text();
+    },
+    rpop(key: Text, count?: number, more: unknown = undefined) {
+      if (count !== undefined) return general(this, own, "rpop", key, count, more);
+      return runWithKey(this?.caller ?? own, RPOP, key).text();
+    },
+    sismember(key: Text, member: Text, more: unknown = undefined, last: unknown = undefined) {
+      if (more !== undefined) return general(this, own, "sismember", key, member, more, last);
+      return runWithTwo(this?.caller ?? own, SISMEMBER, key, member).integer() === 1;
+    },
+    zscore(key: Text, member: Text, more: unknown = undefined, last: unknown = undefined) {
+      if (more !== undefined) return general(this, own, "zscore", key, member, more, last);
+      return runWithTwo(this?.caller ?? own, ZSCORE, key, member).value(false);
+    },
+  };
+}
+
+const KEY_PATHS = keyPaths(NO_CALLER);
+const ELEMENT_PATHS = elementPaths(NO_CALLER);
 
 export const TYPED_METHODS: readonly (readonly [name: string, method: unknown])[] = [
-  ...METHOD_NAMES.map((name) => [name, FAST_PATHS[name] ?? methodOf(name)] as const),
-  ...SCAN_NAMES.map((name) => [`${name}Iterator`, iteratorOf(name)] as const),
+  ...METHOD_NAMES.map(
+    (name) => [name, KEY_PATHS[name] ?? ELEMENT_PATHS[name] ?? GENERAL[name]] as const,
+  ),
+  ...SCAN_NAMES.map((name) => [`${name}Iterator`, iteratorOf(NO_CALLER, name)] as const),
 ];
+
+/** One of `TYPED_METHODS`, for the database of `own`. */
+export function typedMethodOf(own: Caller, name: string): Method {
+  const method = name.replace(/Iterator$/, "") as MethodName;
+  if (method !== name) return iteratorOf(own, method);
+  if (method in KEY_PATHS) return keyPaths(own)[method] as Method;
+  if (method in ELEMENT_PATHS) return elementPaths(own)[method] as Method;
+  return methodOf(own, method);
+}

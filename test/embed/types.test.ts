@@ -83,7 +83,8 @@ test("every method with many arguments takes one array, of any length", async ()
     const wordsOf = (...list: unknown[]): unknown => prepare(name, [...before, ...list]).words;
     assert.deepEqual(wordsOf(["a", "b", "c"]), wordsOf("a", "b", "c"), name);
     // As `forEach` would call it: the index must not become a key.
-    assert.throws(() => wordsOf("a", 0, ["a"]), TypeError, name);
+    assert.deepEqual(wordsOf("a", 0, ["a"]), wordsOf("a"), name);
+    assert.throws(() => wordsOf("a", 0, ["b"]), TypeError, name);
   }
   assert.deepEqual(prepare("lmpop", ["key", "LEFT"]).words.slice(1, 3), [1, "key"]);
   const store = open();

@@ -1,6 +1,7 @@
 /** The client that `zerohop/client` exports. Its typed methods are the embedded store's own. */
 
 import { type BlockingMethods, blockingMethods } from "../../api/blocking.ts";
+import { inheritBound } from "../../api/bound-methods.ts";
 import {
   defineMethods,
   METHOD_NAMES,
@@ -11,7 +12,7 @@ import {
   SCAN_NAMES,
   withCursor,
 } from "../../api/methods.ts";
-import { checkSurplus } from "../../api/surplus.ts";
+import { checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
 import { withText } from "../../api/text.ts";
 import type { Many, Text, Value, Word } from "../../api/words.ts";
 import { checkWord, listOf, scriptWords } from "../../api/words.ts";
@@ -55,6 +56,7 @@ class Queue {
       Queue.prototype,
       METHOD_NAMES.map((name) => [name, queueing(name)]),
     );
+    checkOtherMethods(Queue.prototype, warnOnce);
   }
 
   constructor(sender: Sender, watch?: OpenWatch) {
@@ -123,11 +125,23 @@ export class ClientSession {
       async function (this: ClientSession, ...args: unknown[]) {
         return method.apply(this, args);
       };
-    defineMethods(ClientSession.prototype, [
+    checkOtherMethods(blocking, warnOnce);
+    checkOtherMethods(ClientSession.prototype, warnOnce);
+    const methods = [
       ...Object.entries(blocking).map(([name, method]) => [name, rejecting(method)] as const),
       ...METHOD_NAMES.map((name) => [name, sending(name)] as const),
       ...SCAN_NAMES.map((name) => [`${name}Iterator`, iterating(name)] as const),
-    ]);
+    ];
+    const isInstance = (self: unknown): boolean =>
+      typeof self === "object" && self !== null && #sender in self;
+    const bind = (owner: ClientSession, name: string) => {
+      const { prototype } = owner.constructor;
+      // The method is looked up at each call, since a test may replace it on the class.
+      return function (this: unknown, ...args: unknown[]): unknown {
+        return prototype[name].apply(isInstance(this) ? this : owner, args);
+      };
+    };
+    inheritBound(ClientSession.prototype, { methods, isInstance, bind });
   }
 
   /** @internal */

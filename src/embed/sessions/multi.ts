@@ -14,7 +14,7 @@ import {
   prepare,
 } from "../../api/methods.ts";
 import type { RecordMethods } from "../../api/record-methods.ts";
-import { checkSurplus } from "../../api/surplus.ts";
+import { checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
 import { withText } from "../../api/text.ts";
 import { scriptWords, type Text, type Value, type Word } from "../../api/words.ts";
 import type { Watch as WatchedKey } from "../../commands/core/transaction.ts";
@@ -97,6 +97,7 @@ class Queue {
       Queue.prototype,
       METHOD_NAMES.map((name) => [name, queueing(name)]),
     );
+    checkOtherMethods(Queue.prototype, warnOnce);
   }
 
   constructor(caller: Caller, watching: Watching | null) {
