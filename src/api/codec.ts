@@ -11,12 +11,15 @@ export type Codec<Args extends unknown[], Result> = {
   readonly decode: (reply: never, args: readonly unknown[]) => Result;
 };
 
-/** Lists a method's overloads, up to three, because TypeScript cannot map them otherwise. */
+/**
+ * Lists a method's overloads, up to three, because TypeScript cannot map them otherwise. As
+ * methods, they can be replaced by a mock that takes fewer kinds of arguments.
+ */
 export type Overloads<A extends unknown[], R, B extends unknown[], S, C extends unknown[], T> = {
-  (...args: A): R;
-  (...args: B): S;
-  (...args: C): T;
-};
+  method(...args: A): R;
+  method(...args: B): S;
+  method(...args: C): T;
+}["method"];
 
 type ResultOf<Method> =
   Method extends Overloads<never, infer R, never, infer S, never, infer T> ? R | S | T : never;

@@ -8,6 +8,7 @@ import { CLOSED, StoreError } from "../api/errors.ts";
 import type { Methods } from "../api/methods.ts";
 import { checkOptions, kindOf, optionKinds } from "../api/options.ts";
 import type { RecordMethods } from "../api/record-methods.ts";
+import type { SpreadMethods } from "../api/spread-methods.ts";
 import { checkOtherMethods } from "../api/surplus.ts";
 import { withText } from "../api/text.ts";
 import { listOf, type Many, scriptWords, type Text, type Value, type Word } from "../api/words.ts";
@@ -33,7 +34,7 @@ const PUBLISH = commandName("PUBLISH");
 const SPUBLISH = commandName("SPUBLISH");
 const LISTEN_OPTIONS = optionKinds(["port", "host", "path"], []);
 
-type DataMethods = RecordMethods<number, "OK", boolean, string | null> & Methods;
+type DataMethods = RecordMethods<number, "OK", boolean, string | null> & Methods & SpreadMethods;
 
 export interface Database extends DataMethods, BlockingMethods {}
 

@@ -4,7 +4,13 @@ import { test } from "node:test";
 import { allMethods } from "../../scripts/generate-embed-docs.ts";
 import { METHOD_NAMES, prepare } from "../../src/api/methods.ts";
 import { ClusterClient } from "../../src/entries/client.ts";
-import { type Multi, open, type StoreError } from "../../src/entries/index.ts";
+import {
+  type Multi,
+  open,
+  type Store,
+  type StoreError,
+  type Text,
+} from "../../src/entries/index.ts";
 
 interface User {
   name: string;
@@ -65,6 +71,19 @@ test("the same in the client", async () => {
     .get("a")
     .exec();
   assert.deepEqual([text, await client.mget(keys)], ["2", ["2", "3"]]);
+  client.close();
+  await store.close();
+});
+
+test("wrappers and mocks that know no array form compile", async () => {
+  const store = open();
+  const client = await ClusterClient.connect(await store.listen());
+  assert.equal(store.sadd.bind(store, "s")("a", "b"), 2);
+  assert.equal(await client.srem.bind(client, "s")("a", "b"), 2);
+  const first = (...args: Parameters<Store["mget"]>): Text | undefined => args[0];
+  const mock: Pick<ClusterClient, "del"> = { del: async (...all: Text[]) => all.length };
+  const own: Pick<Store, "del"> = { del: (...all) => all.length };
+  assert.deepEqual([first("a"), await mock.del("a", "b"), own.del("a")], ["a", 2, 1]);
   client.close();
   await store.close();
 });

@@ -3,6 +3,7 @@ import type { Chain } from "../../api/chain.ts";
 import type { Overloads } from "../../api/codec.ts";
 import type { MethodName, Methods } from "../../api/methods.ts";
 import type { RecordMethods } from "../../api/record-methods.ts";
+import type { RemoteSpreadMethods } from "../../api/spread-methods.ts";
 import type { Text, Value, Word } from "../../api/words.ts";
 import type { Access } from "../peers.ts";
 
@@ -52,7 +53,7 @@ export type RemoteMethods = RecordMethods<
   >
     ? Overloads<A, Later<R>, B, Later<S>, C, Later<T>>
     : never;
-};
+} & RemoteSpreadMethods;
 
 /** A transaction. All of its keys must be in one slot. */
 export type ClientTransaction<Results extends unknown[] = [], Failure = never> = Chain<
