@@ -146,7 +146,8 @@ function withCut(afterMs: number): string {
   stopPrimary();
   run(TIMEOUT_MS);
   elect();
-  run(2 * POLL_MS);
+  // A write in flight counts only if a poll finds it missing after the votes.
+  if (afterMs > 0) run(2 * POLL_MS);
   heal();
   return verdict();
 }
@@ -172,7 +173,7 @@ test("a write that is in flight when a cut begins is behind it", (t) => {
 
 test("a member whose log is cut within its copy of a scope has no copy", (t) => {
   const stage = new Stage("survival");
-  const all = { ...DIRECTIVES, scopes: "x:=n1|n2" };
+  const all = { ...DIRECTIVES, scopes: "x:=n1|n3" };
   const servers = [1, 2, 3].map(
     (n) => new SimServer(stage, n, { ...all, "quorum-node-id": `n${n}` }, 2),
   );
@@ -199,5 +200,5 @@ test("a member whose log is cut within its copy of a scope has no copy", (t) => 
   other.start();
   time.run(10_000);
   survival.check();
-  assert.equal(stage.counts.get("excused losses"), 1);
+  assert.equal(stage.counts.get(excusedBy("holder away")), 1);
 });

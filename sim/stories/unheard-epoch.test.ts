@@ -53,6 +53,8 @@ for (const { collides, crashes, epochs, name } of STORIES) {
     assert.equal(writer().ask("SET", "{b}", "new"), "OK");
     if (collides) expectMark(t, "a returning primary takes no new epoch");
     else if (epochs === 1) expectMark(t, "data, not the ID, decides a collision");
+    const failovers = (): number => stage.elections.filter((one) => one.cause === "failure").length;
+    const before = failovers();
     // The rival is the first that it hears.
     const healOthers = stage.cut((...ends) => ends.includes(old) && !ends.includes(rival));
     heal();
@@ -61,6 +63,7 @@ for (const { collides, crashes, epochs, name } of STORIES) {
     healOthers();
     stage.time.run(5000);
     rest();
+    if (epochs === 1) assert.equal(failovers(), before, "a collision has deposed the successor");
     assert.equal(writer().ask("GET", "{b}"), "new");
   });
 }
