@@ -3,9 +3,11 @@
  * key is looked for, counters agree with what is there, and the units in use are exactly those of
  * the records, segments, directories and roots that were found.
  */
+
 import { assert } from "../base/assert.ts";
 import { keySlot } from "../base/crc16.ts";
 import type { Database } from "../keyspace/database.ts";
+import { expirySeconds } from "../keyspace/expiry/schedule.ts";
 import { hasGarbage } from "../keyspace/flush.ts";
 import { eachLabelBlock } from "../keyspace/indexes/label-index.ts";
 import type { Store } from "../keyspace/store.ts";
@@ -96,7 +98,7 @@ function checkSlot(db: Database, slot: number, root: number, blocks: Set<number>
     eachOfSegment(table, segment, (p) => {
       const expiry = db.expiryOf(p);
       if (expiry === 0) return;
-      assert(earliest >>> 0 <= db.store.expirySeconds(expiry) >>> 0, "earliest expiry is too late");
+      assert(earliest >>> 0 <= expirySeconds(expiry) >>> 0, "earliest expiry is too late");
     });
   });
   let recordUnits = 0;

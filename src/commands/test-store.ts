@@ -203,10 +203,10 @@ export class TestStore {
       const end = args.end[i]!;
       args.slot[i] = keySlot(args.source(i), start, end);
       args.hash[i] = store.table.hash(args.viewOf(i), start, end);
-      store.enterShard(store.shardOf(args.slot[i]!));
+      store.shardTimes.enter(store.shardOf(args.slot[i]!));
       lockAll = false;
     }
-    if (lockAll) for (let shard = 0; shard < store.shards; shard++) store.enterShard(shard);
+    if (lockAll) for (let shard = 0; shard < store.shards; shard++) store.shardTimes.enter(shard);
     if (command.locks === LOCKS_EACH && command.each !== null) {
       const state = command.each.begin(db, args, NO_SESSION);
       const first = command.each.firstShard?.(db, state) ?? 0;

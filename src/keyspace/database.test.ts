@@ -7,8 +7,8 @@ import { CHUNK_SHIFT, H_SPANS_USED } from "../memory/layout.ts";
 import { WRONGTYPE } from "../protocol/errors.ts";
 import { TYPE_MASK } from "../structures/record.ts";
 import { dismantle, eachRecord } from "../structures/table-walks.ts";
-import { SET_BACK_MS } from "./context.ts";
 import type { Database } from "./database.ts";
+import { SET_BACK_MS } from "./shard-times.ts";
 import { freeRoots } from "./tables/roots.ts";
 
 const MIB = 1024 * 1024;
@@ -179,13 +179,13 @@ test("a command over several shards runs at the latest time any of them has seen
   const { store } = t;
   const start = store.now;
   t.advance(50);
-  store.enterShard(1);
+  store.shardTimes.enter(1);
   t.advance(-40);
-  store.enterShards(Int32Array.of(0, 1, 2), 3);
+  store.shardTimes.enterAll(Int32Array.of(0, 1, 2), 3);
   assert.equal(store.now, start + 50);
-  store.enterShard(2);
+  store.shardTimes.enter(2);
   assert.equal(store.now, start + 50, "a shard that took part does not go back");
-  store.enterShard(3);
+  store.shardTimes.enter(3);
   assert.equal(store.now, start + 10);
 });
 
@@ -196,14 +196,14 @@ test("a clock that was set back by more than a moment takes the shards with it",
   const HOUR_MS = 3_600_000;
   const all = Int32Array.of(0, 1, 2, 3);
   t.advance(HOUR_MS);
-  store.enterShards(all, 4);
+  store.shardTimes.enterAll(all, 4);
   t.advance(-SET_BACK_MS);
-  store.enterShard(1);
+  store.shardTimes.enter(1);
   assert.equal(store.now, start + HOUR_MS, "a moment is waited for");
   t.advance(SET_BACK_MS - HOUR_MS);
-  store.enterShard(1);
+  store.shardTimes.enter(1);
   assert.equal(store.now, start);
-  store.enterShards(all, 4);
+  store.shardTimes.enterAll(all, 4);
   assert.equal(store.now, start);
   t.call("SET", "k", "v", "PX", "500");
   t.advance(501);
@@ -215,12 +215,12 @@ test("a thread that has not looked at the clock for long takes no time back", ()
   const { store } = t;
   const start = store.now;
   t.advance(60_000);
-  store.enterShard(1);
+  store.shardTimes.enter(1);
   // What this thread read last; the clock goes on.
   t.advance(-60_000);
   store.clock.refresh = () => {
     store.clock.unixMs = start + 60_000;
   };
-  store.enterShard(1);
+  store.shardTimes.enter(1);
   assert.equal(store.now, start + 60_000);
 });

@@ -30,6 +30,7 @@ import {
 import { NO_EXPIRY } from "../structures/segment.ts";
 import type { Changes } from "./changes.ts";
 import type { StoreContext } from "./context.ts";
+import { expirySeconds } from "./expiry/schedule.ts";
 import type { Records } from "./records.ts";
 import type { SlotTables } from "./tables/slot-tables.ts";
 import { BIG_BLOCK_LOOSE } from "./values/big-string.ts";
@@ -151,9 +152,9 @@ export class RecordWriter {
       this.tables.addUnits(slot, blockSize(units) - blockSize(oldUnits));
       return p;
     }
-    this.db.setAccess(p, this.store.newAccess);
+    this.db.setAccess(p, this.store.access.newAccess);
     this.fillRecord(p, args.source(i), args.start[i]!, args.end[i]!, kind, valueLength, expiry);
-    const seconds = expiry > 0 ? this.store.expirySeconds(expiry) : NO_EXPIRY;
+    const seconds = expiry > 0 ? expirySeconds(expiry) : NO_EXPIRY;
     if (
       !table.insert(shard, this.tables.cells, this.tables.base + slot, args.hash[i]!, p, seconds)
     ) {
@@ -163,7 +164,7 @@ export class RecordWriter {
     this.db.changes.notifyOf("new", args, i);
     this.tables.mark(slot);
     this.tables.count(shard, 1, expiry > 0 ? 1 : 0);
-    if (expiry > 0) this.store.expiresAt(shard, expiry, this.tables.shardExpires(shard));
+    if (expiry > 0) this.store.expirySchedule.add(shard, expiry, this.tables.shardExpires(shard));
     this.tables.addUnits(slot, blockSize(units));
     return p;
   }
@@ -195,7 +196,7 @@ export class RecordWriter {
 
   private expiryChanged(slot: number, wasExpiring: boolean, expiry: number): void {
     if (!wasExpiring && expiry === 0) return;
-    const seconds = expiry > 0 ? this.store.expirySeconds(expiry) : NO_EXPIRY;
+    const seconds = expiry > 0 ? expirySeconds(expiry) : NO_EXPIRY;
     this.store.table.expiryChanged(
       this.tables.cells,
       this.tables.base + slot,
@@ -204,7 +205,7 @@ export class RecordWriter {
     );
     const shard = this.store.shardOf(slot);
     if (wasExpiring !== expiry > 0) this.tables.count(shard, 0, expiry > 0 ? 1 : -1);
-    if (expiry > 0) this.store.expiresAt(shard, expiry, this.tables.shardExpires(shard));
+    if (expiry > 0) this.store.expirySchedule.add(shard, expiry, this.tables.shardExpires(shard));
   }
 
   private fillRecord(

@@ -59,7 +59,7 @@ test("subkey events name the fields that expire, by a command and by the walk", 
   t.call("HGET", "h", "a");
   assert.deepEqual(taken(), ["__keyevent@0__:hexpired h", "__subkeyspace@0__:h hexpired|1:a"]);
   for (let shard = 0; shard < t.store.shards; shard++) {
-    t.store.enterShard(shard);
+    t.store.shardTimes.enter(shard);
     for (let n = 0; n < 100 && isExpiryDue(t.store, shard); n++) {
       expireSlice(t.store, shard, 100);
       t.heap.work.settle(true);

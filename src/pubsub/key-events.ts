@@ -7,7 +7,7 @@
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
 import { CHANNEL } from "../commands/core/hosts/pubsub.ts";
-import type { ChangeListener } from "../keyspace/context.ts";
+import type { ChangeListener } from "../keyspace/hooks.ts";
 import { TEXT_BYTES_MAX } from "../limits.ts";
 import type { Channels } from "./channels.ts";
 

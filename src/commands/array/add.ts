@@ -71,7 +71,8 @@ export class Writes {
    */
   put({ store }: Database, args: Args, j: number, index: Index, mayBeReplaced: boolean): void {
     if (!this.isWhole) return;
-    const { heap, indexTree } = store;
+    const { heap } = store;
+    const { indexTree } = store.ordered;
     const isTaken = mayBeReplaced
       ? takeText(heap, args.range(j), entry)
       : takeArgument(heap, args, j, entry);
@@ -113,7 +114,8 @@ export class Writes {
   }
 
   private undo(store: StoreContext): void {
-    const { heap, indexTree } = store;
+    const { heap } = store;
+    const { indexTree } = store.ordered;
     while (this.steps > 0) {
       const old = this.replaced[--this.steps]!;
       const element = find(store, this.head, this.indexes[this.steps]!);

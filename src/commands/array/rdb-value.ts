@@ -51,11 +51,11 @@ export function saveArray(db: Database, p: number, to: RdbWriter, from: number):
     if (position !== 0) writeIndex(to, plus(position, -1));
   }
   const end = Math.min(count, from + STEP_ELEMENTS);
-  store.indexTree.seek(rootOf(store, head), from);
+  store.ordered.indexTree.seek(rootOf(store, head), from);
   const stop = to.length + STEP_BYTES;
-  for (let n = from; n < end; n++, store.indexTree.next()) {
+  for (let n = from; n < end; n++, store.ordered.indexTree.next()) {
     if (to.length >= stop) return n;
-    const text = textOf(store.heap, store.indexTree.item());
+    const text = textOf(store.heap, store.ordered.indexTree.item());
     writeIndex(to, indexHere(store));
     to.count(STRING);
     to.string(text.source, text.start, text.end);

@@ -37,17 +37,18 @@ export const ARRAY_TYPE: ValueType = {
   digest,
   copy,
   free({ store }, shard, head, limit) {
-    const { heap, indexTree } = store;
+    const { heap } = store;
+    const { indexTree } = store.ordered;
     const count = Math.min(limit, countOf(store, head));
     const release = (element: number): void => freeElement(heap, shard, element);
     setValueWord(heap, head, V_TREE, indexTree.free(shard, rootOf(store, head), count, release));
     setValueWord(heap, head, V_COUNT, countOf(store, head) - count);
     return count;
   },
-  moveWalks: [(db, mover, head, from) => moveLeaf(db.store.indexTree, mover, head, from)],
+  moveWalks: [(db, mover, head, from) => moveLeaf(db.store.ordered.indexTree, mover, head, from)],
   eachBlock({ store }, head, visit) {
-    const { nodes } = store.indexTree;
-    store.indexTree.eachNode(rootOf(store, head), (node) => {
+    const { nodes } = store.ordered.indexTree;
+    store.ordered.indexTree.eachNode(rootOf(store, head), (node) => {
       visit(node);
       for (let i = 0; nodes.isLeaf(node) && i < nodes.count(node); i++) {
         const text = textBlockOf(store.heap, nodes.item(node, i));
@@ -74,7 +75,8 @@ function digest(db: Database, p: number, into: Digest): void {
 
 function copy(db: Database, from: number, shard: number): number {
   const { store } = db;
-  const { heap, indexTree } = store;
+  const { heap } = store;
+  const { indexTree } = store.ordered;
   const head = makeValue(heap, shard, ARRAY);
   if (head === 0) return 0;
   setPosition(store, head, positionOf(store, from));

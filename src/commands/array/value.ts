@@ -55,7 +55,7 @@ export function rootOf({ heap }: StoreContext, head: number): number {
 
 /** The highest index plus one. */
 export function lengthOf(store: StoreContext, head: number): Index {
-  return store.indexTree.last(rootOf(store, head)) === 0 ? 0 : plus(indexHere(store), 1);
+  return store.ordered.indexTree.last(rootOf(store, head)) === 0 ? 0 : plus(indexHere(store), 1);
 }
 
 /** The index that ARINSERT writes next. */
@@ -77,7 +77,8 @@ function restOf(index: Index): number {
 }
 
 /** The index of the element at the tree's place. */
-export function indexHere({ heap, indexTree }: StoreContext): Index {
+export function indexHere({ heap, ordered }: StoreContext): Index {
+  const { indexTree } = ordered;
   const key = indexTree.key();
   if (key <= Number.MAX_SAFE_INTEGER) return key;
   const element = indexTree.item();
@@ -87,14 +88,14 @@ export function indexHere({ heap, indexTree }: StoreContext): Index {
 
 /** Goes to the last element that is not behind `index`, and returns it, or 0. */
 export function seekBack(store: StoreContext, head: number, index: Index): number {
-  store.soughtRest = restOf(index);
+  store.ordered.soughtRest = restOf(index);
   const probe = typeof index === "number" ? AFTER : PROBE;
-  return store.indexTree.find(rootOf(store, head), keyOf(index), probe);
+  return store.ordered.indexTree.find(rootOf(store, head), keyOf(index), probe);
 }
 
 /** Goes to the first element that is not in front of `index`, and returns it, or 0. */
 export function seekForward(store: StoreContext, head: number, index: Index): number {
-  return find(store, head, index) || store.indexTree.next();
+  return find(store, head, index) || store.ordered.indexTree.next();
 }
 
 export function find(store: StoreContext, head: number, index: Index): number {
@@ -115,7 +116,7 @@ export function eachInRange(
   while (element !== 0) {
     const index = indexHere(store);
     if ((isDown ? index < to : index > to) || !visit(element, index)) return;
-    element = isDown ? store.indexTree.previous() : store.indexTree.next();
+    element = isDown ? store.ordered.indexTree.previous() : store.ordered.indexTree.next();
   }
 }
 
@@ -175,14 +176,14 @@ export function insert(
   index: Index,
   element: number,
 ): boolean {
-  const root = store.indexTree.insert(shard, rootOf(store, head), keyOf(index), element);
+  const root = store.ordered.indexTree.insert(shard, rootOf(store, head), keyOf(index), element);
   if (root !== 0) setTree(store, head, root, 1);
   return root !== 0;
 }
 
 /** Takes the element at the tree's place out, without freeing it. Never needs memory. */
 export function unlinkHere(store: StoreContext, shard: number, head: number): void {
-  setTree(store, head, store.indexTree.remove(shard, rootOf(store, head)), -1);
+  setTree(store, head, store.ordered.indexTree.remove(shard, rootOf(store, head)), -1);
 }
 
 function setTree(store: StoreContext, head: number, root: number, added: number): void {

@@ -33,7 +33,7 @@ for (const shards of SHARD_COUNTS) {
   describe(`DUMP and RESTORE with ${shards} shards`, () => {
     test("payloads are those of a real server", () => {
       const t = keyStore({ shards });
-      t.store.rdbWriteVersion = 11;
+      t.store.rdbFormat.version = 11;
       for (const [value, hex] of [
         ["hello", "000568656c6c6f0b000aad620598abc983"],
         ["10", "00c00a0b000740ea36f3318a32"],
@@ -44,7 +44,7 @@ for (const shards of SHARD_COUNTS) {
         t.call("SET", "s", value);
         assert.equal(toHex(dump(t, "s"), 0, hex.length / 2), hex);
       }
-      t.store.rdbWriteVersion = 10;
+      t.store.rdbFormat.version = 10;
       t.call("SET", "i", "10");
       assert.equal(toHex(dump(t, "i"), 0, 13), "00c00a0a006e9f57450eae63bb");
       assert.equal(t.call("DUMP", "none"), NIL);
@@ -61,7 +61,7 @@ for (const shards of SHARD_COUNTS) {
       }
       values.push(random.bytes(300_000), repeated("0123456789ab", 1 << 20));
       for (const isCompressing of [true, false]) {
-        t.store.rdbCompression = isCompressing;
+        t.store.rdbFormat.isCompressing = isCompressing;
         for (const value of values) {
           t.call("SET", "from", value);
           const bytes = dump(t, "from");
@@ -81,7 +81,7 @@ for (const shards of SHARD_COUNTS) {
         t.call("SET", "s", repeated("x", n));
         assert.ok(dump(t, "s").length < 24 + n / 80, `${n} bytes`);
       }
-      t.store.rdbCompression = false;
+      t.store.rdbFormat.isCompressing = false;
       t.call("SET", "s", repeated("x", 1000));
       assert.equal(dump(t, "s").length, 1 + 2 + 1000 + 10);
     });

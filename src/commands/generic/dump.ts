@@ -65,9 +65,9 @@ function replyPayload(reply: Reply): void {
 function writePayload(db: Database, p: number, hasAppendix: boolean): void {
   const type = db.typeOf(p);
   const rdbType = beginValue(db, p, writer);
-  const version = Math.max(db.store.rdbWriteVersion, versionOfType(rdbType));
+  const version = Math.max(db.store.rdbFormat.version, versionOfType(rdbType));
   writer.clear();
-  writer.isCompressing = db.store.rdbCompression;
+  writer.isCompressing = db.store.rdbFormat.isCompressing;
   writer.budget = db.store.budget;
   writer.keepsLinks = hasAppendix;
   writer.byte(rdbType);
@@ -80,7 +80,7 @@ function writePayload(db: Database, p: number, hasAppendix: boolean): void {
 export function savedLength(db: Database, p: number): number {
   beginValue(db, p, writer);
   writer.clear();
-  writer.isCompressing = db.store.rdbCompression;
+  writer.isCompressing = db.store.rdbFormat.isCompressing;
   writer.budget = db.store.budget;
   writer.keepsLinks = false;
   let length = 0;

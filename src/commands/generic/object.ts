@@ -68,7 +68,7 @@ export const OBJECT_IDLETIME: CommandSpec = {
   run(db, args, reply) {
     const p = db.peek(args, KEY);
     if (p === 0) reply.nil();
-    else if (db.store.isLfu) reply.error(NOT_LRU);
+    else if (db.store.access.isLfu) reply.error(NOT_LRU);
     else reply.integer(db.idleSeconds(p));
   },
 };
@@ -86,7 +86,7 @@ export const OBJECT_FREQ: CommandSpec = {
   run(db, args, reply) {
     const p = db.peek(args, KEY);
     if (p === 0) reply.nil();
-    else if (db.store.isLfu) reply.integer(db.frequency(p));
+    else if (db.store.access.isLfu) reply.integer(db.frequency(p));
     else reply.error(NOT_LFU);
   },
 };

@@ -71,7 +71,7 @@ export function moveRecord(
   else copyValue(from, p, to, q);
   to.noteElements(args, j, q);
   // As in Redis, the key's access history starts afresh.
-  to.setAccess(q, to.store.newAccess);
+  to.setAccess(q, to.store.access.newAccess);
   // The cursor is on the destination, so look the source up again.
   from.remove(args, i, from.find(args, i));
   return true;
@@ -105,7 +105,7 @@ function copyRecord(
   }
   if (q === 0) return NO_MEMORY;
   to.noteElements(args, j, q);
-  to.setAccess(q, to.store.newAccess);
+  to.setAccess(q, to.store.access.newAccess);
   return WRITTEN;
 }
 
@@ -131,7 +131,7 @@ function copyBig(
   }
   if (isMade) blockCopy.take();
   to.writer.adoptBig(args, j, q, block);
-  to.setAccess(q, to.store.newAccess);
+  to.setAccess(q, to.store.access.newAccess);
   return WRITTEN;
 }
 

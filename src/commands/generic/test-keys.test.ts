@@ -240,7 +240,7 @@ class Fuzz {
         break;
       case 3:
         for (let shard = 0; shard < t.store.shards; shard++) {
-          t.store.enterShard(shard);
+          t.store.shardTimes.enter(shard);
           expireSlice(t.store, shard, 1 + random.below(20));
         }
         break;

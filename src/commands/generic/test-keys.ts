@@ -17,7 +17,7 @@ export function keyStore(options: Partial<TestStoreOptions> = {}): TestStore {
 export function freeLocks(store: Store): ShardLocks {
   return {
     tryShard(shard, run) {
-      store.enterShard(shard);
+      store.shardTimes.enter(shard);
       run();
       store.heap.work.settle(true);
       return true;

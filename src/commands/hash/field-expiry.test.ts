@@ -48,7 +48,7 @@ function storeWith(entries: number): TestStore {
 function walk(t: TestStore): number {
   let most = 0;
   for (let shard = 0; shard < SHARDS; shard++) {
-    t.store.enterShard(shard);
+    t.store.shardTimes.enter(shard);
     for (let n = 0; n < 1000 && isExpiryDue(t.store, shard); n++) {
       most = Math.max(most, expireSlice(t.store, shard, 512));
       // The lock is given up.

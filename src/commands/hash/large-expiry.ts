@@ -8,7 +8,9 @@
  * A walk that finds expired fields may take several calls. `V_OWN` is refreshed only after a full
  * pass.
  */
+
 import type { StoreContext } from "../../keyspace/context.ts";
+import { expirySeconds, secondAfter } from "../../keyspace/expiry/schedule.ts";
 import {
   makeValue,
   setValueWord,
@@ -37,7 +39,7 @@ export function makeHead(store: StoreContext, shard: number): number {
 
 /** Records that a field expires at `ms`; 0 means no TTL. */
 export function noteTime(store: StoreContext, head: number, ms: number): void {
-  if (ms !== 0) noteSeconds(store, head, store.expirySeconds(ms));
+  if (ms !== 0) noteSeconds(store, head, expirySeconds(ms));
 }
 
 function noteSeconds(store: StoreContext, head: number, seconds: number): void {
@@ -51,7 +53,7 @@ function noteSeconds(store: StoreContext, head: number, seconds: number): void {
 export function earliestTime(store: StoreContext, head: number): number {
   const seconds = valueWord(store.heap, head, V_OWN);
   // Expiry times are tracked in whole seconds, so round down to get a lower bound.
-  return seconds === NO_EXPIRY ? 0 : Math.max(1, store.secondAfter(seconds) - 1000);
+  return seconds === NO_EXPIRY ? 0 : Math.max(1, secondAfter(seconds) - 1000);
 }
 
 /**
@@ -64,10 +66,10 @@ export function findDue(store: StoreContext, head: number, found: Int32Array): n
   due.hash = valueWord(heap, head, V_OWN_2) >>> 0;
   due.visits = VISITS_MAX;
   due.earliest = NO_EXPIRY;
-  const nowSeconds = store.expirySeconds(store.now) >>> 0;
+  const nowSeconds = expirySeconds(store.now) >>> 0;
   const secondsOf = (field: number): number => {
     const ms = elements.expiryOf(field);
-    return ms === 0 ? NO_EXPIRY : store.expirySeconds(ms);
+    return ms === 0 ? NO_EXPIRY : expirySeconds(ms);
   };
   const n = dueRecords(elements.table, root, due, nowSeconds, secondsOf, found);
   setValueWord(heap, head, V_TREE, earlier(valueWord(heap, head, V_TREE), due.earliest));

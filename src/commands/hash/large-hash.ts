@@ -4,11 +4,13 @@
  *
  * The key is argument KEY. An operation that runs out of memory changes nothing.
  */
+
 import type { Args } from "../../base/args.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { expirySeconds } from "../../keyspace/expiry/schedule.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import {
   copyReference,
@@ -124,7 +126,7 @@ function change(
   const other = elements.change(db.store.shardOf(args.slot[KEY]!), field, FIELD, valueLength, ms);
   if (other === 0 || ms === beforeMs) return other;
   const cells = heap.i32[head >>> CHUNK_SHIFT]!;
-  const seconds = ms === 0 ? NO_EXPIRY : db.store.expirySeconds(ms);
+  const seconds = ms === 0 ? NO_EXPIRY : expirySeconds(ms);
   elements.table.expiryChanged(cells, headAt(head) + V_TABLE, beforeMs !== 0, seconds);
   noteTime(db.store, head, ms);
   return other;

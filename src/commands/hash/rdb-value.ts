@@ -72,7 +72,7 @@ export function hashRdbType(db: Database, p: number): number {
   const kind = db.kindOf(p);
   if (kind === HASH_PACK) return TYPE_LISTPACK;
   if (kind === HASH && !hasTimes(db, p)) return TYPE_PAIRS;
-  if (db.store.rdbWriteVersion === VALKEY_VERSION) return TYPE_TIMED_VALKEY - VALKEY_TYPES;
+  if (db.store.rdbFormat.version === VALKEY_VERSION) return TYPE_TIMED_VALKEY - VALKEY_TYPES;
   return kind === HASH ? TYPE_TIMED : TYPE_TIMED_LISTPACK;
 }
 
@@ -86,7 +86,8 @@ export function saveHash(db: Database, p: number, to: RdbWriter, from: number): 
   const kind = db.kindOf(p);
   const earliest = earliestField(db, p);
   const isTimed = kind === HASH_PACK_TIMED || (kind === HASH && hasTimes(db, p));
-  if (isTimed && db.store.rdbWriteVersion === VALKEY_VERSION) return saveForValkey(db, p, to, from);
+  if (isTimed && db.store.rdbFormat.version === VALKEY_VERSION)
+    return saveForValkey(db, p, to, from);
   if (from === 0 && isTimed) {
     fromNumber(earliest);
     to.int64(int64.hi, int64.lo);

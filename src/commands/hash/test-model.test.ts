@@ -295,7 +295,7 @@ not ${JSON.stringify(expected.slice(0, 200))} of ${expected.length}`);
   walk(): void {
     const { store } = this.t;
     for (let shard = 0; shard < 4; shard++) {
-      store.enterShard(shard);
+      store.shardTimes.enter(shard);
       for (let n = 0; n < 3; n++) expireSlice(store, shard, 1 + this.random.below(600));
     }
   }

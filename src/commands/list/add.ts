@@ -161,7 +161,8 @@ export function fillFirst(
   end: number,
   count: number,
 ): boolean {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   const bytes = end - start;
   const block = addBlock(db, shard, head, 0, bytes, count, false);
   if (block === 0) return false;
@@ -197,7 +198,8 @@ export function insertEntry(db: Database, shard: number, head: number, index: nu
 }
 
 function writeToGap(db: Database, head: number, block: number): void {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   const u8 = heap.u8[block >>> CHUNK_SHIFT]!;
   entry.write(u8, heap.view[block >>> CHUNK_SHIFT]!, endBlocks.gap);
   addEntryBytes(heap, head, entry.length);

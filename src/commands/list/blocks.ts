@@ -47,7 +47,8 @@ export const run: Run = new Run();
 keepScratch(run);
 
 function openBlock(db: Database, head: number, block: number, first: number): void {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   run.head = head;
   run.block = block;
   run.first = first;
@@ -60,7 +61,8 @@ function openBlock(db: Database, head: number, block: number, first: number): vo
 
 /** Opens the block that holds element `index`, which must exist. */
 export function openAt(db: Database, head: number, index: number): void {
-  const { blockTree, endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree, endBlocks } = db.store.ordered;
   const m = heap.i32[head >>> CHUNK_SHIFT]!;
   const at = headAt(head);
   const front = endBlocks.count(m[at + FIRST]!);
@@ -82,7 +84,8 @@ function isBetween(heap: Heap, head: number, block: number): boolean {
 }
 
 function replaceOpen(db: Database, head: number, block: number): void {
-  const { blockTree, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree } = db.store.ordered;
   const old = run.block;
   if (block === old) return;
   if (isBetween(heap, head, old)) blockTree.replace(0, block);
@@ -104,7 +107,8 @@ export function spliceOpen(
   inserted: number,
   change: number,
 ): number {
-  const { blockTree, endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree, endBlocks } = db.store.ordered;
   const block = endBlocks.splice(shard, run.block, at, removed, inserted, change);
   if (block === 0 || block === FULL) return block;
   replaceOpen(db, head, block);
@@ -116,7 +120,8 @@ export function spliceOpen(
 
 /** Shrinks the open block, or frees it if it is empty. */
 export function tidyOpen(db: Database, shard: number, head: number): void {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   if (endBlocks.count(run.block) > 0) {
     replaceOpen(db, head, endBlocks.shrink(shard, run.block));
   } else if (valueWord(heap, head, V_COUNT) > 0) {
@@ -126,7 +131,8 @@ export function tidyOpen(db: Database, shard: number, head: number): void {
 
 /** Frees the open block, which must not be the only one. */
 function dropOpen(db: Database, shard: number, head: number): void {
-  const { blockTree, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree } = db.store.ordered;
   const { block } = run;
   const root = valueWord(heap, head, TREE);
   const first = valueWord(heap, head, FIRST);
@@ -143,7 +149,8 @@ function dropOpen(db: Database, shard: number, head: number): void {
 
 /** Puts a block after the open one. False if out of memory, with nothing changed. */
 function linkAfter(db: Database, shard: number, head: number, added: number): boolean {
-  const { blockTree, endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree, endBlocks } = db.store.ordered;
   const { block } = run;
   const root = valueWord(heap, head, TREE);
   const isFirst = block === valueWord(heap, head, FIRST);
@@ -163,7 +170,8 @@ function linkAfter(db: Database, shard: number, head: number, added: number): bo
 
 /** Puts a block before all others. False if out of memory, with nothing changed. */
 function linkFirst(db: Database, shard: number, head: number, added: number): boolean {
-  const { blockTree, endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree, endBlocks } = db.store.ordered;
   const first = valueWord(heap, head, FIRST);
   if (first !== valueWord(heap, head, LAST)) {
     const root = valueWord(heap, head, TREE);
@@ -180,7 +188,8 @@ function linkFirst(db: Database, shard: number, head: number, added: number): bo
  * Splits the open block at `at`. It keeps `kept` elements; the rest move to a new block after it.
  */
 function splitOpen(db: Database, shard: number, head: number, at: number, kept: number): boolean {
-  const { blockTree, endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree, endBlocks } = db.store.ordered;
   const { block, count, end, first } = run;
   const hasWeight = isBetween(heap, head, block);
   const right = endBlocks.split(shard, block, at, kept);
@@ -207,7 +216,8 @@ export function linkBlock(
   index: number,
   block: number,
 ): boolean {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   const length = valueWord(heap, head, V_COUNT);
   if (length === 0) {
     setValueWord(heap, head, FIRST, block);
@@ -232,7 +242,8 @@ export function addBlock(
   count: number,
   isClosed: boolean,
 ): number {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   const growsLeft = !isClosed && index === 0 && valueWord(heap, head, V_COUNT) > 0;
   const block = endBlocks.make(shard, bytes, growsLeft);
   if (block === 0) return 0;
@@ -256,7 +267,8 @@ export function openGap(
   bytes: number,
   isReference: boolean,
 ): number {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   const length = valueWord(heap, head, V_COUNT);
   if (!isReference && length > 0 && (index === 0 || index === length)) {
     const block = valueWord(heap, head, index === 0 ? FIRST : LAST);
@@ -302,7 +314,8 @@ export function positionInRun(index: number): number {
 }
 
 export function countBlocks(db: Database, head: number): number {
-  const { blockTree, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree } = db.store.ordered;
   const { nodes } = blockTree;
   let count = valueWord(heap, head, FIRST) === valueWord(heap, head, LAST) ? 1 : 2;
   blockTree.eachNode(valueWord(heap, head, TREE), (node) => {
@@ -318,7 +331,8 @@ export function eachListBlock(
   visit: (block: number) => void,
   visitNode: (node: number) => void,
 ): void {
-  const { blockTree, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree } = db.store.ordered;
   const first = valueWord(heap, head, FIRST);
   const last = valueWord(heap, head, LAST);
   if (first !== 0) visit(first);
@@ -343,7 +357,8 @@ export function takeApart(
   limit: number,
   release: (block: number) => void,
 ): number {
-  const { blockTree, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree } = db.store.ordered;
   let done = 0;
   const releaseNext = (block: number): void => {
     done++;
@@ -368,7 +383,8 @@ export function moveListBlocks(
   head: number,
   from: number,
 ): number {
-  const { blockTree, heap } = db.store;
+  const { heap } = db.store;
+  const { blockTree } = db.store.ordered;
   const isSingle = valueWord(heap, head, FIRST) === valueWord(heap, head, LAST);
   const first = mover.moveAt(head, FIRST);
   if (isSingle) setValueWord(heap, head, LAST, first);

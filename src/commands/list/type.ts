@@ -95,7 +95,8 @@ export const LIST_TYPE: ValueType = {
 
 /** The out-of-line string that a closed block refers to; 0 for other blocks. */
 function textBlock(db: Database, block: number): number {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   if (endBlocks.count(block) === 0) return 0;
   return entryBlock(heap.u8[block >>> CHUNK_SHIFT]!, endBlocks.start(block));
 }
@@ -128,7 +129,8 @@ function copyBlock(
   length: number,
   block: number,
 ): boolean {
-  const { endBlocks, heap } = db.store;
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
   const copied = endBlocks.duplicate(shard, block);
   if (copied === 0) return false;
   if (copyReference(heap, heap.u8[copied >>> CHUNK_SHIFT]!, endBlocks.start(copied))) {

@@ -185,13 +185,13 @@ const FUNCTION_DUMP: CommandSpec = {
   run(_db, _args, reply, { server }) {
     const { services, store } = server;
     const writer = new RdbWriter();
-    writer.isCompressing = store.rdbCompression;
+    writer.isCompressing = store.rdbFormat.isCompressing;
     for (const { text } of services.functions.libraries()) {
       const bytes = latin1Bytes(text);
       writer.byte(LIBRARY);
       writer.string(bytes, 0, bytes.length);
     }
-    writer.footer(store.rdbWriteVersion);
+    writer.footer(store.rdbFormat.version);
     reply.bulk(writer.bytes, 0, writer.length);
   },
 };

@@ -1,7 +1,7 @@
 /**
  * Large sorted sets: a header with a table of SCORED elements, which finds members by name, and a
- * tree of the same elements by score (`store.scoreTree`). A member is named by the pointer to its
- * element.
+ * tree of the same elements by score (`store.ordered.scoreTree`). A member is named by the
+ * pointer to its element.
  *
  * An operation that runs out of memory returns false or 0 and changes nothing.
  */
@@ -67,7 +67,8 @@ export function addTo(
   score: number,
   isLikelyLast = false,
 ): boolean {
-  const { elements, heap, scoreTree } = store;
+  const { elements, heap } = store;
+  const { scoreTree } = store.ordered;
   const element = addElement(store, shard, head, SCORED, 0);
   if (element === 0) return false;
   elements.setScore(element, score);
@@ -89,7 +90,8 @@ export function moveLarge(
   member: number,
   score: number,
 ): boolean {
-  const { elements, heap, scoreTree } = db.store;
+  const { elements, heap } = db.store;
+  const { scoreTree } = db.store.ordered;
   const slot = args.slot[key]!;
   const shard = db.store.shardOf(slot);
   const head = db.blockOf(p);
@@ -111,14 +113,16 @@ export function removeFromLarge(
   p: number,
   member: number,
 ): void {
-  const { elements, scoreTree } = db.store;
+  const { elements } = db.store;
+  const { scoreTree } = db.store.ordered;
   scoreTree.find(treeOf(db, p), elements.scoreOf(member), member);
   removeHere(db, args, key, p, member);
 }
 
 /** Removes a member. The cursors of both the tree and the table must be on it. */
 function removeHere(db: Database, args: Args, key: number, p: number, member: number): void {
-  const { heap, scoreTree } = db.store;
+  const { heap } = db.store;
+  const { scoreTree } = db.store.ordered;
   const slot = args.slot[key]!;
   const shard = db.store.shardOf(slot);
   const head = db.blockOf(p);
@@ -138,7 +142,8 @@ export function removeRangeOfLarge(
   index: number,
   count: number,
 ): void {
-  const { elements, heap, scoreTree } = db.store;
+  const { elements, heap } = db.store;
+  const { scoreTree } = db.store.ordered;
   for (let i = 0; i < count; i++) {
     scoreTree.seek(treeOf(db, p), index);
     const member = scoreTree.item();
@@ -149,14 +154,16 @@ export function removeRangeOfLarge(
 
 /** A member's rank. */
 export function indexOfLarge(db: Database, p: number, member: number): number {
-  const { elements, scoreTree } = db.store;
+  const { elements } = db.store;
+  const { scoreTree } = db.store.ordered;
   scoreTree.find(treeOf(db, p), elements.scoreOf(member), member);
   return scoreTree.rank();
 }
 
 /** How many members are before a bound. */
 export function countLargeBefore(db: Database, p: number, bound: Bound): number {
-  const { elements, scoreTree } = db.store;
+  const { elements } = db.store;
+  const { scoreTree } = db.store.ordered;
   const { isAfter, name, score } = bound;
   const root = treeOf(db, p);
   if (name === null) {

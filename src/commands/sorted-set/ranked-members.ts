@@ -47,7 +47,7 @@ export class RankedMembers implements ScoredMembers {
     this.member = 0;
     if (db.kindOf(p) === ZSET) {
       this.set = 0;
-      db.store.scoreTree.seek(treeOf(db, p), index);
+      db.store.ordered.scoreTree.seek(treeOf(db, p), index);
     } else {
       this.set = p;
       this.edge = packedPlace(db, p, isDown ? index + 1 : index);
@@ -61,7 +61,7 @@ export class RankedMembers implements ScoredMembers {
     this.member = BEFORE;
     if (db.kindOf(p) === ZSET) {
       this.set = 0;
-      db.store.scoreTree.find(treeOf(db, p), score, BEFORE);
+      db.store.ordered.scoreTree.find(treeOf(db, p), score, BEFORE);
     } else {
       this.set = p;
       bound.at(score, null, false);
@@ -75,7 +75,7 @@ export class RankedMembers implements ScoredMembers {
     const { db, set, isDown, edge } = this;
     if (db === null) return false;
     if (set === 0) {
-      const { scoreTree } = db.store;
+      const { scoreTree } = db.store.ordered;
       if (this.member === 0) this.member = scoreTree.item();
       else this.member = isDown ? scoreTree.previous() : scoreTree.next();
       return this.member !== 0;
@@ -88,7 +88,7 @@ export class RankedMembers implements ScoredMembers {
 
   /** Prefetches up to `count` members, starting at the current one. Returns how many. */
   warm(count: number): number {
-    return this.set === 0 ? this.db!.store.scoreTree.warm(count, this.isDown) : count;
+    return this.set === 0 ? this.db!.store.ordered.scoreTree.warm(count, this.isDown) : count;
   }
 
   /** Loads the current member. */
@@ -105,6 +105,6 @@ export class RankedMembers implements ScoredMembers {
   /** The current score. For a large set it comes from the tree, without reading the element. */
   score(): number {
     const { db, set, member } = this;
-    return set === 0 ? db!.store.scoreTree.key() : packedScore(db!, set, member);
+    return set === 0 ? db!.store.ordered.scoreTree.key() : packedScore(db!, set, member);
   }
 }

@@ -82,7 +82,7 @@ describe("a sorted set in a payload", () => {
       [`1 a 0.1 ${LONG}`, long],
     ]) {
       const t = store();
-      t.store.rdbCompression = false;
+      t.store.rdbFormat.isCompressing = false;
       t.calls(`ZADD z ${members}`);
       assert.equal(dump(t, "z").toString("hex").slice(0, -20), hex);
     }

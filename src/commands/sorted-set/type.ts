@@ -53,7 +53,8 @@ export const SORTED_SET_TYPE: ValueType = {
   },
   copy: copyLarge,
   free(db, shard, head, limit) {
-    const { heap, scoreTree } = db.store;
+    const { heap } = db.store;
+    const { scoreTree } = db.store.ordered;
     const count = Math.min(limit, valueWord(heap, head, V_COUNT));
     const rest = scoreTree.free(shard, valueWord(heap, head, V_TREE), count, () => {});
     setValueWord(heap, head, V_TREE, rest);
@@ -62,10 +63,10 @@ export const SORTED_SET_TYPE: ValueType = {
   moveWalks: [
     MOVE_TABLE,
     (db, mover, head, from) =>
-      moveLeaf(db.store.scoreTree, mover, head, from, (p) => moveNamed(db, mover, head, p)),
+      moveLeaf(db.store.ordered.scoreTree, mover, head, from, (p) => moveNamed(db, mover, head, p)),
   ],
   eachBlock(db, head, visit) {
     eachElementBlock(db.store, head, visit);
-    db.store.scoreTree.eachNode(valueWord(db.store.heap, head, V_TREE), visit);
+    db.store.ordered.scoreTree.eachNode(valueWord(db.store.heap, head, V_TREE), visit);
   },
 };

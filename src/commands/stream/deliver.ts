@@ -152,7 +152,8 @@ function findIdle(
   count: number,
   into: IdList,
 ): void {
-  const { heap, idTree, stampMs } = db.store;
+  const { heap, stampMs } = db.store;
+  const { idTree } = db.store.ordered;
   const root = valueWord(heap, group, V_BY_TIME);
   for (let n = 0; n < idTree.total(root) && (count === 0 || into.count < count); n++) {
     idTree.seek(root, n);
@@ -166,7 +167,8 @@ function findIdle(
 
 /** The earliest Unix time at which `findIdle` will find an entry, if the group does not change. */
 export function firstIdleAt(db: Database, head: number, group: number, idleMs: number): number {
-  const { heap, idTree, stampMs } = db.store;
+  const { heap, stampMs } = db.store;
+  const { idTree } = db.store.ordered;
   const root = valueWord(heap, group, V_BY_TIME);
   for (let n = 0; n < idTree.total(root); n++) {
     idTree.seek(root, n);

@@ -89,7 +89,8 @@ function replyProgress(db: Database, head: number, group: number, reply: Reply):
 }
 
 function replyConsumers(db: Database, group: number, reply: Reply): void {
-  const { idTree, now } = db.store;
+  const { now } = db.store;
+  const { idTree } = db.store.ordered;
   const consumers = inOrder(db, group);
   reply.array(consumers.length);
   for (const consumer of consumers) {
@@ -107,7 +108,8 @@ function replyConsumers(db: Database, group: number, reply: Reply): void {
 }
 
 function replyGroups(db: Database, head: number, reply: Reply): void {
-  const { elements, heap, idTree } = db.store;
+  const { elements, heap } = db.store;
+  const { idTree } = db.store.ordered;
   const groups = inOrder(db, head);
   reply.array(groups.length);
   for (const element of groups) {
@@ -175,7 +177,8 @@ function replyPending(
   hasConsumers: boolean,
   reply: Reply,
 ): void {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const total = idTree.total(root);
   const shown = count === 0 ? total : Math.min(count, total);
   reply.array(shown);
@@ -192,7 +195,8 @@ function replyPending(
 }
 
 function replyFullStream(db: Database, head: number, count: number, reply: Reply): void {
-  const { elements, heap, idTree } = db.store;
+  const { elements, heap } = db.store;
+  const { idTree } = db.store.ordered;
   reply.map(15);
   replyCounters(db, head, reply);
   reply.text("entries");
@@ -233,7 +237,7 @@ function replyFullConsumers(db: Database, group: number, count: number, reply: R
     reply.text("active-time");
     replyWhole(reply, activeAt(db, consumer));
     reply.text("pel-count");
-    reply.integer(db.store.idTree.total(root));
+    reply.integer(db.store.ordered.idTree.total(root));
     reply.text("pending");
     replyPending(db, root, count, false, reply);
   }

@@ -10,12 +10,13 @@ import { V_LAST } from "./value.ts";
 
 function moveBlocks(db: Database, mover: BlockMover, head: number, from: number): number {
   mover.moveAt(head, V_LAST);
-  return moveLeaf(db.store.idTree, mover, head, from);
+  return moveLeaf(db.store.ordered.idTree, mover, head, from);
 }
 
 /** The cursor counts the pending entries of all groups. */
 function moveGroups(db: Database, mover: BlockMover, head: number, from: number): number {
-  const { elements, heap, idTree } = db.store;
+  const { elements, heap } = db.store;
+  const { idTree } = db.store.ordered;
   let next = from;
   let first = 0;
   eachNamed(db, head, (element) => {

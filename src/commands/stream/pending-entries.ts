@@ -79,7 +79,8 @@ export function setDelivery(
 
 /** Takes an entry out of a tree that is ordered by time or rank, if it is there. */
 function takeFrom(db: Database, shard: number, group: number, word: number, pending: number): void {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const root = valueWord(heap, group, word);
   const key = timeOrRank(heap, pending);
   if (root === 0 || idTree.find(root, key, pending) !== pending || idTree.key() !== key) return;
@@ -88,7 +89,8 @@ function takeFrom(db: Database, shard: number, group: number, word: number, pend
 
 /** If out of memory, drops the index and returns false. */
 function addToIndex(db: Database, shard: number, group: number, pending: number): boolean {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const old = valueWord(heap, group, V_BY_TIME);
   const root = idTree.insert(shard, old, timeOrRank(heap, pending), pending);
   if (root === 0) idTree.free(shard, old, Number.MAX_SAFE_INTEGER, () => {});
@@ -98,7 +100,8 @@ function addToIndex(db: Database, shard: number, group: number, pending: number)
 
 /** Builds the index by time unless the group has it. False if out of memory. */
 export function indexByTime(db: Database, shard: number, group: number): boolean {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   if (valueWord(heap, group, V_BY_TIME) !== 0) return true;
   const root = valueWord(heap, group, V_TREE);
   for (let p = idTree.first(root); p !== 0; p = pendingAfter(db, root, p)) {
@@ -115,7 +118,8 @@ export function releasePending(
   pending: number,
   times: number,
 ): boolean {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const old = valueWord(heap, group, V_RELEASED);
   const last = idTree.last(old);
   if (last === pending) {
@@ -134,7 +138,8 @@ export function releasePending(
 
 /** The pending entry of a group with an ID, 0 if there is none. */
 export function findPending(db: Database, group: number, id: StreamId): number {
-  const { heap, idTree, soughtId } = db.store;
+  const { heap } = db.store;
+  const { idTree, soughtId } = db.store.ordered;
   soughtId.copy(id);
   const found = idTree.find(valueWord(heap, group, V_TREE), id.key, PROBE);
   return found !== 0 && compareToItem(heap, id, found) === 0 ? found : 0;
@@ -142,7 +147,8 @@ export function findPending(db: Database, group: number, id: StreamId): number {
 
 /** The first pending entry in a tree at or after `id`, or 0. */
 export function pendingFrom(db: Database, root: number, id: StreamId): number {
-  const { heap, idTree, soughtId } = db.store;
+  const { heap } = db.store;
+  const { idTree, soughtId } = db.store.ordered;
   soughtId.copy(id);
   const found = idTree.find(root, id.key, PROBE);
   return found !== 0 && compareToItem(heap, id, found) === 0 ? found : idTree.next();
@@ -150,7 +156,8 @@ export function pendingFrom(db: Database, root: number, id: StreamId): number {
 
 /** The next pending entry in a tree, or 0. */
 export function pendingAfter(db: Database, root: number, pending: number): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   idTree.find(root, itemKey(heap, pending), pending);
   return idTree.next();
 }
@@ -178,7 +185,8 @@ export function addUnowned(
   group: number,
   id: StreamId,
 ): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const pending = makePending(heap, shard);
   if (pending === 0) return 0;
   id.write(heap.i32[pending >>> CHUNK_SHIFT]!, ((pending & UNIT_MASK) << 1) + ITEM_ID);
@@ -203,7 +211,8 @@ export function givePending(
   pending: number,
   consumer: number,
 ): boolean {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   if (consumerOf(heap, pending) === consumer) return true;
   const root = idTree.insert(shard, consumerTree(db, consumer), itemKey(heap, pending), pending);
   if (root === 0) return false;
@@ -215,7 +224,8 @@ export function givePending(
 
 /** Takes an entry out of the tree of its consumer, or of released entries. */
 function takeFromHolder(db: Database, shard: number, group: number, pending: number): void {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const consumer = consumerOf(heap, pending);
   if (consumer === 0) {
     takeFrom(db, shard, group, V_RELEASED, pending);
@@ -233,7 +243,8 @@ export function removePending(
   group: number,
   pending: number,
 ): void {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   takeFromHolder(db, shard, group, pending);
   takeFrom(db, shard, group, V_BY_TIME, pending);
   const root = valueWord(heap, group, V_TREE);
@@ -250,7 +261,8 @@ export function movePending(
   group: number,
   pending: number,
 ): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const relink = (from: number, to: number): void => {
     const inTree = (root: number, key: number): number => {
       if (idTree.find(root, key, from) !== from) return root;

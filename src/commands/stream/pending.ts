@@ -29,7 +29,8 @@ const id = new StreamId();
 
 /** How many entries are pending, the first and the last of them, and how many each consumer has. */
 function replySummary(db: Database, group: number, reply: Reply): void {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const root = valueWord(heap, group, V_TREE);
   reply.array(4);
   reply.integer(idTree.total(root));

@@ -48,7 +48,7 @@ const PAYLOADS: readonly (readonly [number, string])[] = [
 
 function store(): TestStore {
   const t = new TestStore({ commands: COMMANDS });
-  t.store.rdbCompression = false;
+  t.store.rdbFormat.isCompressing = false;
   return t;
 }
 
@@ -70,7 +70,7 @@ describe("a stream in a payload", () => {
       assert.match(t.call("XINFO", "GROUPS", "s"), /name\r\n\$1\r\ng\r\n.*consumers\r\n:1\r\n/s);
       assert.match(t.call("XPENDING", "s", "g", "-", "+", "9"), /^\*1\r\n\*4\r\n\$3\r\n1-1\r\n/);
       assert.match(t.call("XINFO", "STREAM", "s"), /max-deleted-entry-id\r\n\$3\r\n(1-2|0-0)/);
-      t.store.rdbWriteVersion = type === 21 ? 11 : 10;
+      t.store.rdbFormat.version = type === 21 ? 11 : 10;
       const written = dump(t, "s").toString("hex");
       if (type > 15) assert.equal(written.slice(0, hex.length), hex);
       t.check();

@@ -229,7 +229,8 @@ class Loading {
   }
 
   private readReleased(db: Database, shard: number, from: RdbReader): number {
-    const { heap, idTree } = db.store;
+    const { heap } = db.store;
+    const { idTree } = db.store.ordered;
     const { group } = this;
     if (!from.raw(ID_BYTES)) return loadFailure(from);
     takeRawId(from, id);

@@ -112,7 +112,7 @@ export function streamRdbType(db: Database, p: number): number {
   });
   if (hasReleased) return RDB_STREAM_RELEASED;
   if (stateOf(db, head) !== 0) return RDB_STREAM_PRODUCERS;
-  return db.store.rdbWriteVersion < ACTIVE_VERSION ? RDB_STREAM_COUNTED : RDB_STREAM_ACTIVE;
+  return db.store.rdbFormat.version < ACTIVE_VERSION ? RDB_STREAM_COUNTED : RDB_STREAM_ACTIVE;
 }
 
 /** Selects the range of a stream's parts that one step writes. */
@@ -276,7 +276,8 @@ function saveCounters(db: Database, head: number, to: RdbWriter): void {
 }
 
 function saveGroup(db: Database, element: number, type: number, step: Step, to: RdbWriter): void {
-  const { elements, heap, idTree } = db.store;
+  const { elements, heap } = db.store;
+  const { idTree } = db.store.ordered;
   const group = elements.pointerOf(element);
   const root = valueWord(heap, group, V_TREE);
   const count = idTree.total(root);
@@ -348,7 +349,8 @@ function savePending(
   hasDelivery: boolean,
   to: RdbWriter,
 ): void {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   idTree.seek(root, first);
   let pending = idTree.item();
   for (let n = first; n < end; n++) {

@@ -91,7 +91,8 @@ export const STREAM_TYPE: ValueType = {
     return 0;
   },
   free(db, shard, head, limit) {
-    const { heap, idTree } = db.store;
+    const { heap } = db.store;
+    const { idTree } = db.store.ordered;
     let done = 0;
     const release = (block: number): void => {
       done++;
@@ -105,7 +106,8 @@ export const STREAM_TYPE: ValueType = {
   },
   moveWalks: STREAM_MOVE_WALKS,
   eachBlock(db, head, visit) {
-    const { heap, idTree } = db.store;
+    const { heap } = db.store;
+    const { idTree } = db.store.ordered;
     const { nodes } = idTree;
     const visitBlock = (block: number): void => {
       visit(block);

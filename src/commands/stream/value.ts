@@ -149,7 +149,8 @@ export function appendEntry(
 
 /** Puts a block after all others. False if out of memory, with nothing changed. */
 export function linkLast(db: Database, shard: number, head: number, block: number): boolean {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const last = valueWord(heap, head, V_LAST);
   if (last !== 0) {
     const before = cutToSize(heap, shard, last);
@@ -166,7 +167,8 @@ export function linkLast(db: Database, shard: number, head: number, block: numbe
 
 /** Takes a block out of its stream and frees it. */
 export function removeBlock(db: Database, shard: number, head: number, block: number): void {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const root = valueWord(heap, head, V_TREE);
   const isLast = block === valueWord(heap, head, V_LAST);
   // When the last block is removed, its predecessor moves from the tree to the header.
@@ -179,7 +181,8 @@ export function removeBlock(db: Database, shard: number, head: number, block: nu
 
 /** The first block, 0 in an empty stream. */
 export function firstBlock(db: Database, head: number): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const first = idTree.first(valueWord(heap, head, V_TREE));
   return first === 0 ? valueWord(heap, head, V_LAST) : first;
 }
@@ -202,13 +205,15 @@ export function copyCounters(heap: Heap, from: number, to: number): void {
 }
 
 export function countBlocks(db: Database, head: number): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const before = idTree.total(valueWord(heap, head, V_TREE));
   return valueWord(heap, head, V_LAST) === 0 ? before : before + 1;
 }
 
 export function blockAt(db: Database, head: number, index: number): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const root = valueWord(heap, head, V_TREE);
   if (index === idTree.total(root)) return valueWord(heap, head, V_LAST);
   idTree.seek(root, index);
@@ -221,7 +226,8 @@ export function lastBlock(heap: Heap, head: number): number {
 
 /** The block where the entry with an ID is or would be; 0 if all are after it. */
 export function blockWith(db: Database, head: number, id: StreamId): number {
-  const { heap, idTree, soughtId } = db.store;
+  const { heap } = db.store;
+  const { idTree, soughtId } = db.store.ordered;
   const last = valueWord(heap, head, V_LAST);
   if (last !== 0 && compareToItem(heap, id, last) >= 0) return last;
   soughtId.copy(id);
@@ -230,7 +236,8 @@ export function blockWith(db: Database, head: number, id: StreamId): number {
 
 /** The block after another one, 0 if that is the last. */
 export function blockAfter(db: Database, head: number, block: number): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const last = valueWord(heap, head, V_LAST);
   if (block === last) return 0;
   idTree.find(valueWord(heap, head, V_TREE), itemKey(heap, block), block);
@@ -240,7 +247,8 @@ export function blockAfter(db: Database, head: number, block: number): number {
 
 /** The block before another one, 0 if that is the first. */
 export function blockBefore(db: Database, head: number, block: number): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const root = valueWord(heap, head, V_TREE);
   if (block === valueWord(heap, head, V_LAST)) return idTree.last(root);
   idTree.find(root, itemKey(heap, block), block);

@@ -42,7 +42,8 @@ export function removeConsumer(
   group: number,
   consumer: number,
 ): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   let removed = 0;
   for (let root = consumerTree(db, consumer); root !== 0; removed++) {
     removePending(db, shard, head, group, idTree.last(root));
@@ -67,7 +68,8 @@ export function removeGroup(db: Database, shard: number, head: number, element: 
  * none is left.
  */
 function freeGroup(db: Database, shard: number, group: number, limit: number): number {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   let done = 0;
   const root = idTree.free(shard, valueWord(heap, group, V_TREE), limit, (pending) => {
     heap.free(shard, pending);
@@ -104,7 +106,8 @@ export function freeGroups(db: Database, shard: number, head: number, limit: num
 
 /** Calls `visit` with all blocks of the groups of a stream. */
 export function eachGroupBlock(db: Database, head: number, visit: (block: number) => void): void {
-  const { elements, heap, idTree } = db.store;
+  const { elements, heap } = db.store;
+  const { idTree } = db.store.ordered;
   const { nodes } = idTree;
   eachElementBlock(db.store, head, visit);
   eachNamed(db, head, (element) => {
@@ -150,7 +153,8 @@ function copyReleased(
   head: number,
   group: number,
 ): boolean {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   const root = valueWord(heap, from, V_RELEASED);
   for (let i = 0; i < idTree.total(root); i++) {
     idTree.seek(root, i);
@@ -170,7 +174,8 @@ function copyConsumer(
   head: number,
   group: number,
 ): boolean {
-  const { heap, idTree } = db.store;
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
   seekName(db, from);
   const consumer = addConsumer(db, shard, head, group);
   if (consumer === 0) return false;

@@ -139,7 +139,7 @@ test("a damaged payload is refused, or is a series that works", () => {
   for (const encoding of ["COMPRESSED", "UNCOMPRESSED"]) {
     const t = newStore(`TS.CREATE k CHUNK_SIZE 48 ENCODING ${encoding} LABELS a b`);
     for (let n = 1; n < 9; n++) say(t, `TS.ADD k ${n ** 3} ${n / 7}`);
-    t.store.rdbCompression = false;
+    t.store.rdbFormat.isCompressing = false;
     const value = latin1Bytes(/\n(.*)\r\n$/s.exec(say(t, "DUMP k"))![1]!).slice(1, -10);
     let refused = 0;
     for (let at = 0; at < value.length; at++) {

@@ -59,7 +59,8 @@ function checkBound(args: Args, i: number, which: string): void {
 /** The number of names in front of the bound in argument `i`, or also equal to it. */
 function rankOf(set: VectorSet, args: Args, i: number, countsEqual: boolean): number {
   if (args.length(i) === 1) return args.is(i, "-") ? 0 : set.count;
-  const { elements, scoreTree } = set.store;
+  const { elements } = set.store;
+  const { scoreTree } = set.store.ordered;
   elements.seek(args.source(i), args.viewOf(i), args.start[i]! + 1, args.end[i]!);
   const last = scoreTree.find(set.get(V_TREE), 0, PROBE);
   const isEqual = last !== 0 && elements.compareMeant(last) === 0;

@@ -27,7 +27,7 @@ export const VECTOR_SET_TYPE: ValueType = {
     const count = Math.min(limit, set.count);
     set.set(
       V_TREE,
-      store.scoreTree.free(shard, set.get(V_TREE), count, () => {}),
+      store.ordered.scoreTree.free(shard, set.get(V_TREE), count, () => {}),
     );
     if (set.get(PROJECTION) !== 0) store.heap.free(shard, set.get(PROJECTION));
     set.set(PROJECTION, 0);
@@ -45,7 +45,7 @@ export const VECTOR_SET_TYPE: ValueType = {
       visit(node);
       if (set.get(ATTRIBUTES, node) !== 0) visit(set.get(ATTRIBUTES, node));
     });
-    store.scoreTree.eachNode(set.get(V_TREE), visit);
+    store.ordered.scoreTree.eachNode(set.get(V_TREE), visit);
     if (set.get(PROJECTION) !== 0) visit(set.get(PROJECTION));
   },
 };
@@ -101,7 +101,8 @@ function copy(db: Database, head: number, shard: number): number {
 }
 
 function moveNodes(db: Database, mover: BlockMover, head: number, from: number): number {
-  const { elements, scoreTree } = db.store;
+  const { elements } = db.store;
+  const { scoreTree } = db.store.ordered;
   const set = new VectorSet(db.store, mover.shard, head);
   const relink = (old: number, node: number): void => {
     if (set.get(ENTRY) === old) set.set(ENTRY, node);

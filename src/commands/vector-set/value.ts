@@ -208,14 +208,16 @@ export class VectorSet implements Shape {
 
   /** In the order of the names. */
   nodeAt(rank: number): number {
-    const { elements, scoreTree } = this.store;
+    const { elements } = this.store;
+    const { scoreTree } = this.store.ordered;
     scoreTree.seek(this.get(V_TREE), rank);
     return elements.pointerOf(scoreTree.item());
   }
 
   /** `visit` must not use the tree. */
   eachNode(visit: (node: number) => void): void {
-    const { elements, scoreTree } = this.store;
+    const { elements } = this.store;
+    const { scoreTree } = this.store.ordered;
     for (let element = scoreTree.first(this.get(V_TREE)); element !== 0; element = scoreTree.next())
       visit(elements.pointerOf(element));
   }
@@ -263,7 +265,8 @@ export class VectorSet implements Shape {
     const node = heap.alloc(shard, (this.#upperLayerAt(level + 1, extraRoom) + 1) >>> 1);
     if (node === 0) return 0;
     const element = addElement(store, shard, head, GROUP, POINTER_BYTES);
-    const root = element === 0 ? 0 : store.scoreTree.insert(shard, this.get(V_TREE), 0, element);
+    const root =
+      element === 0 ? 0 : store.ordered.scoreTree.insert(shard, this.get(V_TREE), 0, element);
     if (root === 0) {
       if (element !== 0) removeElement(store, shard, head, element);
       heap.free(shard, node);
@@ -286,8 +289,8 @@ export class VectorSet implements Shape {
     const element = this.get(ELEMENT, node);
     this.setAttributes(node, null);
     this.heap.free(shard, node);
-    store.scoreTree.find(this.get(V_TREE), 0, element);
-    this.set(V_TREE, store.scoreTree.remove(shard, this.get(V_TREE)));
+    store.ordered.scoreTree.find(this.get(V_TREE), 0, element);
+    this.set(V_TREE, store.ordered.scoreTree.remove(shard, this.get(V_TREE)));
     store.elements.findAgain(this.get(V_TABLE), element);
     removeElement(store, shard, head, element);
   }

@@ -111,7 +111,7 @@ function replay(requests: readonly string[][], to: TestStore): void {
 
 function removeExpired(t: TestStore): void {
   for (let shard = 0; shard < t.store.shards; shard++) {
-    t.store.enterShard(shard);
+    t.store.shardTimes.enter(shard);
     for (let n = 0; n < 8; n++) expireSlice(t.store, shard, 512, true);
   }
 }

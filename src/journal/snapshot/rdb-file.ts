@@ -27,7 +27,7 @@ export const NO_MEMORY = "Cannot allocate memory";
 
 export function newRdbWriter(store: Store): RdbWriter {
   const writer = new RdbWriter();
-  writer.isCompressing = store.rdbCompression;
+  writer.isCompressing = store.rdbFormat.isCompressing;
   return writer;
 }
 
@@ -37,7 +37,7 @@ export function newRdbWriter(store: Store): RdbWriter {
  */
 export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean): void {
   const { status, services, store } = context;
-  writeFileHead(to, store.rdbWriteVersion);
+  writeFileHead(to, store.rdbFormat.version);
   writeAuxField(to, "redis-ver", status.redisVersion);
   writeAuxField(to, "redis-bits", "64");
   writeAuxField(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));

@@ -30,7 +30,7 @@ function spansWith({ heap }: TestStore, spareBytes: number): number {
 
 function fileOf(t: TestStore, write: (to: RdbWriter) => void): Uint8Array {
   const writer = new RdbWriter();
-  writeFileHead(writer, Math.max(14, t.store.rdbWriteVersion));
+  writeFileHead(writer, Math.max(14, t.store.rdbFormat.version));
   write(writer);
   writeFileEnd(writer);
   assert.equal(writer.isFull, false);
@@ -92,7 +92,7 @@ for (const [title, lines] of Object.entries(VALUES)) {
   test(`${title} is saved and loaded without a copy (${seedText(seed)})`, () => {
     const random = new Random(seed);
     const [t, text] = [newStore(), longText(random)];
-    if (random.chance(0.5)) t.store.rdbWriteVersion = VALKEY_VERSION;
+    if (random.chance(0.5)) t.store.rdbFormat.version = VALKEY_VERSION;
     const run = (line: string): void => {
       const words = line.split(" ").map((word) => word.replace("$", text));
       assert.doesNotMatch(t.call(...words), /^-/);

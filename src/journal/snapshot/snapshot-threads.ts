@@ -103,12 +103,11 @@ export class SnapshotThreads {
 
   private askOne(walker: Walker): void {
     const { host } = this;
-    const { padsListpacks, rdbWriteVersion } = host.store;
-    const format = { isCompressing: this.to.isCompressing, padsListpacks, rdbWriteVersion };
+    const format = { ...host.store.rdbFormat, isCompressing: this.to.isCompressing };
     const progress = walker.state === "new" ? this.join(walker) : null;
     walker.state = "walking";
     host.share(true);
-    walker.thread!.ask({ piece: walker.piece, progress, ...format }, (reply) => {
+    walker.thread!.ask({ piece: walker.piece, progress, format }, (reply) => {
       host.share(false);
       walker.state = "full";
       walker.bufferBytes = reply.bufferBytes;

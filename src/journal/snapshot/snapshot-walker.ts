@@ -1,4 +1,5 @@
 /** Continues a snapshot on a dedicated thread, a piece at a time: see snapshot-threads.ts. */
+import type { RdbFormat } from "../../keyspace/context.ts";
 import { copyLong } from "../../base/bytes.ts";
 import { H_KEPT_WAITING } from "../../memory/layout.ts";
 import { type Crc64, crc64 } from "../../rdb/crc64.ts";
@@ -28,9 +29,7 @@ export type PieceRequest = {
   readonly piece: Uint8Array;
   /** In the first request of each snapshot. */
   readonly progress: Progress | null;
-  readonly isCompressing: boolean;
-  readonly rdbWriteVersion: number;
-  readonly padsListpacks: boolean;
+  readonly format: RdbFormat;
 };
 
 export type PieceReply = {
@@ -93,9 +92,8 @@ class SnapshotWalker {
   private walk(request: PieceRequest): void {
     const { snapshot, writer } = this;
     const { sleep, store } = this.parts;
-    store.rdbWriteVersion = request.rdbWriteVersion;
-    store.padsListpacks = request.padsListpacks;
-    writer.isCompressing = request.isCompressing;
+    Object.assign(store.rdbFormat, request.format);
+    writer.isCompressing = request.format.isCompressing;
     writer.skip();
     this.taken = 0;
     snapshot.forgetDatabase();

@@ -142,7 +142,7 @@ test(`snapshots among random writes are of one moment (${seedText(seed)})`, () =
   const locks: ShardLocks = {
     tryShard(shard, run) {
       if (random.chance(0.1)) return false;
-      t.store.enterShard(shard);
+      t.store.shardTimes.enter(shard);
       run();
       return true;
     },

@@ -234,9 +234,11 @@ describe("damage", () => {
   test("an expiry that the walk would come too late for", () => {
     const p = records(t).find((one) => t.db.expiryOf(one) !== 0) as number;
     const expiry = t.db.expiryOf(p);
-    for (let shard = 0; shard < t.store.shards; shard++) t.store.setExpiryDue(shard, expiry + 1000);
+    for (let shard = 0; shard < t.store.shards; shard++)
+      t.store.expirySchedule.setDue(shard, expiry + 1000);
     assert.deepEqual(checkHeap(t.store.databases), []);
-    for (let shard = 0; shard < t.store.shards; shard++) t.store.setExpiryDue(shard, expiry + 1001);
+    for (let shard = 0; shard < t.store.shards; shard++)
+      t.store.expirySchedule.setDue(shard, expiry + 1001);
     found(t, /: the expiry walk comes too late for record 0x\w+$/);
   });
 

@@ -3,6 +3,7 @@
  * big strings, and the databases that were flushed and wait to be freed. Everything found is
  * marked as reached.
  */
+
 import { keySlot } from "../../base/crc16.ts";
 import { BIG_STRING_BYTES, SLOTS } from "../../limits.ts";
 import {
@@ -38,6 +39,7 @@ import {
 } from "../../structures/table-walks.ts";
 import type { Database } from "../database.ts";
 import { dueTime, isMissed } from "../expiry/expiry.ts";
+import { expirySeconds } from "../expiry/schedule.ts";
 import { eachLabelBlock } from "../indexes/label-index.ts";
 import { nextKeptBlock } from "../snapshot/kept-blocks.ts";
 import { SIDE_TABLES } from "../tables/side-table.ts";
@@ -148,7 +150,7 @@ function walk(check: HeapCheck, db: Database, root: number, what: string): Found
       const expiry = db.expiryOf(p);
       if (expiry === 0) return;
       expires++;
-      if (info.earliest >>> 0 > db.store.expirySeconds(expiry) >>> 0) {
+      if (info.earliest >>> 0 > expirySeconds(expiry) >>> 0) {
         check.findings.add(`${what}: a record expires before its segment's earliest`);
       }
     });

@@ -188,7 +188,7 @@ test("shards whose locks are taken are left alone, and nobody waits for them", (
     const locks: ShardLocks = {
       tryShard(shard, run) {
         if (taken.has(shard)) return false;
-        t.store.enterShard(shard);
+        t.store.shardTimes.enter(shard);
         run();
         return true;
       },

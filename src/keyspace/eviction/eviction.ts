@@ -185,7 +185,7 @@ export class Eviction {
     const { drawn, pool } = this;
     const { count, found, accesses, heads } = drawn;
     const isTtl = this.policy.by === "ttl";
-    this.clock = this.store.lruClock;
+    this.clock = this.store.access.lruClock;
     this.minutes = lfuMinutes(this.store.now);
     // A step that is smaller than the count and coprime with it visits each key once.
     const step = count < STEP || count % STEP === 0 ? 1 : STEP;
@@ -241,7 +241,7 @@ export class Eviction {
     const { by } = this.policy;
     if (by === "lru") return idleSeconds(state, this.clock);
     if (by === "ttl") return -state;
-    return LFU_MAX - frequencyAt(state, this.minutes, this.store.lfu.decayMinutes);
+    return LFU_MAX - frequencyAt(state, this.minutes, this.store.access.lfu.decayMinutes);
   }
 
   /** The part of the score that does not change with time. */

@@ -83,7 +83,7 @@ export class ExpirySweep {
   private sweepShard(): void {
     const { shard, store } = this;
     if (store.databases.every(({ tables }) => tables.shardKeys(shard) === 0)) return;
-    const now = (): number => Math.max(store.clock.unixMs, store.timeOf(shard));
+    const now = (): number => Math.max(store.clock.unixMs, store.shardTimes.of(shard));
     let since = now();
     while (this.locks.tryShard(shard, this.slice)) {
       since = Math.min(since, now());

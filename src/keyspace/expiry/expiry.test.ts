@@ -11,7 +11,7 @@ import { averageTimeToLive, expireSlice, isExpiryDue } from "./expiry.ts";
 function tick(t: TestStore, limit = 512): number {
   let removed = 0;
   for (let shard = 0; shard < t.store.shards; shard++) {
-    t.store.enterShard(shard);
+    t.store.shardTimes.enter(shard);
     removed += slice(t, shard, limit);
   }
   return removed;
@@ -68,7 +68,7 @@ for (const shards of [1, 4, 64]) {
         t.advance(100);
         for (let shard = 0; shard < shards; shard++) {
           table.work.elementsVisited = 0;
-          t.store.enterShard(shard);
+          t.store.shardTimes.enter(shard);
           const removed = expireSlice(t.store, shard, 100);
           assert.ok(removed <= 100);
           table.work.entriesMoved = 0;
@@ -89,7 +89,7 @@ test("a slice that removed its limit says that there may be more", () => {
   t.advance(2000);
   const removals: number[] = [];
   for (;;) {
-    t.store.enterShard(0);
+    t.store.shardTimes.enter(0);
     t.heap.work.settle(true);
     removals.push(expireSlice(t.store, 0, 30));
     if ((removals.at(-1) as number) < 30 && t.heap.work.mayRemove) break;
@@ -113,7 +113,7 @@ for (const keys of [500, 10_000]) {
     work.clear();
     let slices = 0;
     for (let removed = 0; removed < keys; slices++) {
-      t.store.enterShard(0);
+      t.store.shardTimes.enter(0);
       const before = removed;
       removed += slice(t, 0, 512);
       assert.ok(removed > before, `nothing removed after ${removed} keys`);
@@ -165,7 +165,7 @@ function dueSlices(t: TestStore): number {
   let slices = 0;
   for (let shard = 0; shard < t.store.shards; shard++) {
     if (!isExpiryDue(t.store, shard)) continue;
-    t.store.enterShard(shard);
+    t.store.shardTimes.enter(shard);
     slice(t, shard, 512);
     slices++;
   }

@@ -15,6 +15,7 @@
  * forward (`Store.expiresAt`). After a round, the shard is skipped until then (`isExpiryDue`), but
  * for at most a second, since the average needs samples.
  */
+
 import { S_EXPIRY_CURSOR, S_ROUND_BEGAN, S_ROUND_ENDED, shardRow } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { segmentOf } from "../../structures/directory.ts";
@@ -27,7 +28,7 @@ import {
   earliestOfSmall,
   HASH_END,
 } from "../../structures/table-walks.ts";
-import { EXACT_KEYS_MAX, LAST_EXPIRY_SECOND, type StoreContext } from "../context.ts";
+import type { StoreContext } from "../context.ts";
 import type { Database } from "../database.ts";
 import type { Store } from "../store.ts";
 import {
@@ -39,6 +40,7 @@ import {
   ROOT_COUNTERS_AT,
   SOME_EXPIRE,
 } from "../tables/roots.ts";
+import { EXACT_KEYS_MAX, expirySeconds, LAST_EXPIRY_SECOND, secondAfter } from "./schedule.ts";
 
 const ACTIVE_KEYS = statIndex("expired_keys_active");
 const ACTIVE_ELEMENTS = statIndex("expired_subkeys_active");
@@ -111,7 +113,7 @@ export function expireSlice(store: Store, shard: number, limit: number, isExact 
     hash: 0,
     isExact,
     waits: false,
-    dueMs: isAtStart(store, shard) ? Number.POSITIVE_INFINITY : store.expiryDue(shard),
+    dueMs: isAtStart(store, shard) ? Number.POSITIVE_INFINITY : store.expirySchedule.due(shard),
     sampleSlot: -1,
     sampleOf: 0,
   };
@@ -139,7 +141,7 @@ export function expireSlice(store: Store, shard: number, limit: number, isExact 
   const step = Math.floor(walk.hash / HASH_STEP);
   control[at] = (index << DATABASE_SHIFT) | (walk.slot << SLOT_SHIFT) | step;
   // A walk that is still at its start has not finished a round.
-  store.setExpiryDue(shard, !isRound && isAtStart(store, shard) ? 0 : walk.dueMs);
+  store.expirySchedule.setDue(shard, !isRound && isAtStart(store, shard) ? 0 : walk.dueMs);
   return most - walk.removals;
 }
 
@@ -153,12 +155,12 @@ function isAtStart(store: StoreContext, shard: number): boolean {
 
 /** False if the walk would find nothing. Needs no lock: the next call sees a concurrent change. */
 export function isExpiryDue(store: StoreContext, shard: number): boolean {
-  return !isAtStart(store, shard) || store.clock.unixMs >= store.expiryDue(shard);
+  return !isAtStart(store, shard) || store.clock.unixMs >= store.expirySchedule.due(shard);
 }
 
 /** For checks: true if the walk would be over a second late for a key expiring at `unixMs`. */
 export function isMissed(store: StoreContext, shard: number, unixMs: number): boolean {
-  return isAtStart(store, shard) && store.expiryDue(shard) > unixMs + PAUSE_MS;
+  return isAtStart(store, shard) && store.expirySchedule.due(shard) > unixMs + PAUSE_MS;
 }
 
 /** Ends the round that began at S_ROUND_BEGAN, and begins the next. */
@@ -180,7 +182,7 @@ function roundTime(unixMs: number): number {
 export function isSwept(store: StoreContext, shard: number, ms: number): boolean {
   const ended = store.control[shardRow(shard) + S_ROUND_ENDED]!;
   // If the clock stepped back a little, the shard's time stands still and nothing new expires.
-  const now = Math.max(store.clock.unixMs, store.timeOf(shard));
+  const now = Math.max(store.clock.unixMs, store.shardTimes.of(shard));
   const age = (roundTime(now) - ended) | 0;
   return age >= 0 && age < ms;
 }
@@ -197,12 +199,12 @@ function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
     db.tables.setElementExpiry(shard, NONE_MET);
   }
   const last = store.firstSlot(shard + 1) - 1;
-  const nowSeconds = store.expirySeconds(store.now) >>> 0;
+  const nowSeconds = expirySeconds(store.now) >>> 0;
   walk.waits = expires > EXACT_KEYS_MAX && !walk.isExact && nowSeconds < LAST_EXPIRY_SECOND;
   const seconds = nowSeconds - (walk.waits ? 1 : 0);
   const secondsOf = (p: number): number => {
     const unixMs = dueTime(db, p);
-    return unixMs === 0 ? NO_EXPIRY : store.expirySeconds(unixMs);
+    return unixMs === 0 ? NO_EXPIRY : expirySeconds(unixMs);
   };
   due.timedKinds = db.tables.elementExpiry(shard) === NONE_EXPIRE ? 0 : CONTAINER_KINDS;
   walk.sampleSlot = -1;
@@ -302,10 +304,9 @@ export function dueTime(db: Database, p: number): number {
 /** Records `earliest`, the earliest expiry among the records that the walk has just passed. */
 function leave(db: Database, slot: number, earliest: number, walk: Walk): void {
   if (earliest === NO_EXPIRY) return;
-  const { store } = db;
   noteElements(db, slot);
   // A walk that skips the current second is due at the end of that second; any other at its start.
-  const end = store.secondAfter(earliest);
+  const end = secondAfter(earliest);
   walk.dueMs = Math.min(walk.dueMs, walk.waits ? end : end - 1000);
 }
 

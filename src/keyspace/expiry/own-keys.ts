@@ -3,8 +3,8 @@
  * checks them in turn, and forgets those that are gone or have no expiry.
  */
 import type { Args } from "../../base/args.ts";
-import type { OwnWrites } from "../context.ts";
 import type { ShardLocks } from "../flush.ts";
+import type { OwnWrites } from "../hooks.ts";
 import type { Store } from "../store.ts";
 import { dueTime } from "./expiry.ts";
 

@@ -7,7 +7,7 @@ import { type Database, SAVED } from "../database.ts";
 /** Prepares a writer for a value, and returns the value's RDB type. */
 export function beginValue(db: Database, p: number, to: RdbWriter): number {
   const rdbType = db.typeOf(p).rdbType!(db, p);
-  to.padsListpacks = db.store.padsListpacks && versionOfType(rdbType) <= RDB_VERSION_MAX;
+  to.padsListpacks = db.store.rdbFormat.padsListpacks && versionOfType(rdbType) <= RDB_VERSION_MAX;
   return rdbType;
 }
 

@@ -225,7 +225,8 @@ export class SlotTables {
   /** Exchanges the keys of two databases. All shards are locked. */
   swapWith(other: SlotTables): void {
     // An expiry walk may be past the database that the keys move to.
-    for (let shard = 0; shard < this.store.shards; shard++) this.store.setExpiryDue(shard, 0);
+    for (let shard = 0; shard < this.store.shards; shard++)
+      this.store.expirySchedule.setDue(shard, 0);
     const { control } = this.store;
     const roots = control[this.row]!;
     control[this.row] = control[other.row]!;

@@ -3,10 +3,12 @@
  * (large-value.ts), which counts them. Everything here runs under the lock of the value's shard,
  * and callers report the change to `RecordWriter.settle`.
  */
+
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { NO_EXPIRY } from "../../structures/segment.ts";
 import { depthOf, dismantle, eachOfSegment, eachSegment } from "../../structures/table-walks.ts";
 import type { StoreContext } from "../context.ts";
+import { expirySeconds } from "../expiry/schedule.ts";
 import { headAt, setValueWord, V_COUNT, V_TABLE, valueWord } from "./large-value.ts";
 
 /** Creates an empty value's table, with room for `count` elements. False when memory runs out. */
@@ -45,7 +47,7 @@ export function addElement(
 ): number {
   const cells = store.heap.i32[head >>> CHUNK_SHIFT]!;
   const at = headAt(head);
-  const seconds = expiryMs > 0 ? store.expirySeconds(expiryMs) : NO_EXPIRY;
+  const seconds = expiryMs > 0 ? expirySeconds(expiryMs) : NO_EXPIRY;
   const { elements } = store;
   const p = elements.add(shard, cells, at + V_TABLE, kind, valueLength, expiryMs, seconds);
   if (p !== 0) cells[at + V_COUNT]!++;

@@ -136,7 +136,7 @@ export class LockedCalls {
       locks.releaseOne(shard);
       return AGAIN;
     }
-    context.store.enterShard(shard);
+    context.store.shardTimes.enter(shard);
     context.store.heap.pool.sync();
     if (router !== null) {
       const redirect = lockedRedirectOfKey(context, session, args, routing);

@@ -113,7 +113,7 @@ export class Reclaimer {
       config.number("lfu-log-factor"),
       config.number("lfu-decay-time"),
     );
-    this.store.readsTouch = !config.maxmemoryPolicy.endsWith("-lrm");
+    this.store.access.readsTouch = !config.maxmemoryPolicy.endsWith("-lrm");
     this.timeLimitMs = evictionTimeMs(config.number("maxmemory-eviction-tenacity"));
     this.slack = slack;
     this.removed = 0;

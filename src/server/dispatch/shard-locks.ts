@@ -182,7 +182,7 @@ export class DispatchLocks implements ShardLocks {
         return shard;
       }
     }
-    context.store.enterShards(list, this.count);
+    context.store.shardTimes.enterAll(list, this.count);
     this.taken += this.count;
     this.isHolding = true;
     return -1;
@@ -201,7 +201,7 @@ export class DispatchLocks implements ShardLocks {
   renewTime(): void {
     const { store } = this.context;
     store.clock.refresh();
-    store.enterShards(this.list, this.count);
+    store.shardTimes.enterAll(this.list, this.count);
   }
 
   release(): void {
@@ -230,7 +230,7 @@ export class DispatchLocks implements ShardLocks {
     assert(this.isHolding, "only a running script takes more shards");
     if (!this.mayTakeMore || !this.acquireLine(shardRow(shard))) return false;
     this.want(shard);
-    this.context.store.joinShard(shard);
+    this.context.store.shardTimes.join(shard);
     this.taken++;
     return true;
   }
@@ -354,7 +354,7 @@ export class DispatchLocks implements ShardLocks {
     } else if (!tryAcquire(control, line, context.thread)) {
       return false;
     }
-    context.store.enterShard(shard);
+    context.store.shardTimes.enter(shard);
     context.store.heap.pool.sync();
     this.runInBackground(run);
     const { work } = context.store.heap;
@@ -366,7 +366,7 @@ export class DispatchLocks implements ShardLocks {
 
   private runHolding(shard: number, run: () => void): void {
     const { context, waiting } = this;
-    context.store.enterShard(shard);
+    context.store.shardTimes.enter(shard);
     context.store.heap.pool.sync();
     const began = waiting.now();
     this.runInBackground(run);

@@ -108,7 +108,7 @@ export const SERVER: Section = {
     field(
       "lru_clock",
       "Unix seconds in 24 bits, as keys remember them.",
-      ({ server }) => server.store.lruClock,
+      ({ server }) => server.store.access.lruClock,
     ),
     field("executable", "The program.", ({ server }) => server.status.executable),
     field(

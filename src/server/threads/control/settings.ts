@@ -281,9 +281,9 @@ export class ThreadSettings implements SettingsHost {
     const wanted = config.text("notify-keyspace-events");
     const isWanted = /[KESTIV]/.test(wanted);
     store.listener = isWanted ? new KeyEvents(channels, wanted) : null;
-    store.padsListpacks = config.text("rdb-format") === "redis7";
-    store.rdbCompression = config.rdbCompression;
-    store.rdbWriteVersion =
+    store.rdbFormat.padsListpacks = config.text("rdb-format") === "redis7";
+    store.rdbFormat.isCompressing = config.rdbCompression;
+    store.rdbFormat.version =
       config.text("rdb-format") === "valkey9" ? VALKEY_VERSION : config.rdbWriteVersion;
     dispatcher.configure(config);
     dispatcher.memory.configure(config);

@@ -1,0 +1,32 @@
+/** The access values that the running command gives to records, by the eviction policy. */
+import { LFU_INITIAL, type LfuSettings, lfuAccess, lfuMinutes, lruClock } from "./last-use.ts";
+
+/** No record has this access value. */
+const NEVER_TOUCHED = -1;
+
+export class AccessValues {
+  /** 24 bits: seconds for LRU. */
+  lruClock = 0;
+  /** The access value of a new record. */
+  newAccess = 0;
+  /** The access value of a record that needs no touch. With LFU, every record needs one. */
+  touchedAccess = 0;
+  /** Records store a usage counter instead of the time of their last use. */
+  isLfu = false;
+  readonly lfu: LfuSettings = { logFactor: 10, decayMinutes: 1 };
+  /** False under the LRM policies, where only writes count as a use. */
+  readsTouch = true;
+
+  setTime(unixMs: number): void {
+    this.lruClock = lruClock(unixMs);
+    this.newAccess = this.isLfu ? lfuAccess(lfuMinutes(unixMs), LFU_INITIAL) : this.lruClock;
+    this.touchedAccess = this.isLfu ? NEVER_TOUCHED : this.lruClock;
+  }
+
+  /** Takes effect with the next `setTime`. */
+  setMode(isLfu: boolean, logFactor: number, decayMinutes: number): void {
+    this.isLfu = isLfu;
+    this.lfu.logFactor = logFactor;
+    this.lfu.decayMinutes = decayMinutes;
+  }
+}

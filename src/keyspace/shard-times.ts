@@ -1,0 +1,80 @@
+/** The time of each shard's latest command, which keeps the threads' clocks in agreement. */
+import type { Clock } from "../env/env.ts";
+import { S_TIME_LOW, shardRow } from "../memory/layout.ts";
+
+/** If the system clock steps back by up to this much, the shards' time stands still instead. */
+export const SET_BACK_MS = 1000;
+
+type TimedStore = {
+  readonly clock: Clock;
+  readonly control: Int32Array;
+  readonly now: number;
+  setTime(unixMs: number): void;
+};
+
+export class ShardTimes {
+  /** A test's clock has one reader, and only steps back on purpose. */
+  readonly setBackMs: number;
+  private readonly store: TimedStore;
+  private readonly clock: Clock;
+  private readonly times: Float64Array;
+
+  constructor(store: TimedStore) {
+    this.store = store;
+    this.clock = store.clock;
+    this.setBackMs = store.clock.hasFakeWallClock ? 0 : SET_BACK_MS;
+    this.times = new Float64Array(store.control.buffer);
+  }
+
+  /**
+   * Sets the time of a command under this shard's lock. The time is no earlier than that of the
+   * shard's latest command, so a key that has expired on one thread has expired on all. The
+   * exception is a system clock that was set back, since no new key would expire until the clock
+   * had caught up.
+   */
+  enter(shard: number): void {
+    const { clock, store } = this;
+    const at = (shardRow(shard) + S_TIME_LOW) >> 1;
+    const latest = this.times[at]!;
+    if (latest === store.now && latest === clock.unixMs) return;
+    if (clock.unixMs >= latest || this.isSetBack(latest)) {
+      this.times[at] = clock.unixMs;
+      if (store.now !== clock.unixMs) store.setTime(clock.unixMs);
+    } else if (store.now !== latest) {
+      store.setTime(latest);
+    }
+  }
+
+  /** Like `enter`, with one time for the first `count` shards of a list. */
+  enterAll(list: Int32Array, count: number): void {
+    const { clock, store } = this;
+    let time = clock.unixMs;
+    for (let n = 0; n < count; n++) time = Math.max(time, this.of(list[n]!));
+    if (this.isSetBack(time)) time = clock.unixMs;
+    for (let n = 0; n < count; n++) {
+      this.times[(shardRow(list[n]!) + S_TIME_LOW) >> 1] = time;
+    }
+    if (store.now !== time) store.setTime(time);
+  }
+
+  /** Like `enter`, but adds a shard to a running script, whose time stays fixed. */
+  join(shard: number): void {
+    const { store } = this;
+    const at = (shardRow(shard) + S_TIME_LOW) >> 1;
+    if (this.times[at]! < store.now) this.times[at] = store.now;
+  }
+
+  /** True if a thread has seen a time well ahead of the system clock. */
+  private isSetBack(seenMs: number): boolean {
+    const { clock } = this;
+    if (seenMs - clock.unixMs <= this.setBackMs) return false;
+    // After a long command, this thread's reading may just be old.
+    clock.refresh();
+    return seenMs - clock.unixMs > this.setBackMs;
+  }
+
+  /** Time of the latest command in a shard. */
+  of(shard: number): number {
+    return this.times[(shardRow(shard) + S_TIME_LOW) >> 1]!;
+  }
+}

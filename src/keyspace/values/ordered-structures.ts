@@ -1,0 +1,40 @@
+/** One thread's code for the structures that keep the parts of large values in order. */
+import type { Heap } from "../../memory/heap.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
+import type { Elements } from "../../structures/element.ts";
+import { EndBlocks } from "../../structures/end-block.ts";
+import { OrderTree, PROBE } from "../../structures/order-tree.ts";
+import { compareToItem, StreamId } from "../../structures/stream-id.ts";
+
+export class OrderedStructures {
+  /** For lists: their end blocks, and the trees of the blocks in between. */
+  readonly endBlocks: EndBlocks;
+  readonly blockTree: OrderTree;
+  /** Members of sorted sets by score, then by name. PROBE is the name that `elements` was given. */
+  readonly scoreTree: OrderTree;
+  /** Blocks and pending entries of streams by their IDs. PROBE is `soughtId`. */
+  readonly idTree: OrderTree;
+  readonly soughtId: StreamId = new StreamId();
+  /** Elements of arrays by index, then by their first two bytes. PROBE is `soughtRest`. */
+  readonly indexTree: OrderTree;
+  soughtRest = 0;
+
+  constructor(heap: Heap, elements: Elements) {
+    this.endBlocks = new EndBlocks(heap);
+    this.blockTree = new OrderTree(heap, null);
+    this.scoreTree = new OrderTree(heap, (item, other) =>
+      item === PROBE ? elements.compareMeant(other) : elements.compareNames(item, other),
+    );
+    const itemId = new StreamId();
+    this.idTree = new OrderTree(heap, (item, other) => {
+      if (item === PROBE) return compareToItem(heap, this.soughtId, other);
+      itemId.readItem(heap, item);
+      return compareToItem(heap, itemId, other);
+    });
+    const restOf = (item: number): number =>
+      item === PROBE
+        ? this.soughtRest
+        : heap.view[item >>> CHUNK_SHIFT]!.getUint16((item & UNIT_MASK) << 3, true);
+    this.indexTree = new OrderTree(heap, (item, other) => restOf(item) - restOf(other));
+  }
+}
