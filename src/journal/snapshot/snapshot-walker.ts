@@ -1,6 +1,7 @@
 /** Continues a snapshot on a dedicated thread, a piece at a time: see snapshot-threads.ts. */
-import type { RdbFormat } from "../../keyspace/context.ts";
+
 import { copyLong } from "../../base/bytes.ts";
+import type { RdbFormat } from "../../keyspace/context.ts";
 import { H_KEPT_WAITING } from "../../memory/layout.ts";
 import { type Crc64, crc64 } from "../../rdb/crc64.ts";
 import { RdbWriter } from "../../rdb/writer.ts";

@@ -37,6 +37,7 @@ import { ROUTE_MIGRATE } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
 import { ABORTED } from "./admission.ts";
 import { NOT_QUIET } from "./await-writes.ts";
+import { runWithCopies } from "./block-copies.ts";
 import type { CallCounts } from "./call-counts.ts";
 import { type EachShard, setScope } from "./each-shard.ts";
 import type { MemoryGate } from "./memory-gate.ts";
@@ -227,24 +228,21 @@ export class LockedCalls {
   private runWithCopy(session: Session, command: Command, args: Args, reply: Reply): number {
     const { context, copy, locks } = this;
     const db = context.store.databases[session.db]!;
-    let outcome = DONE;
-    while (copy.isWanted) {
+    const forgetRunIfPutOff = (): void => {
+      if (!copy.isWanted) return;
       this.counts.keyedRun--;
       context.store.heap.work.settle(command.isBounded);
-      if (this.memory.makeRoomForBlock(copy.wantedBytes) === LATER) {
-        copy.finish();
-        return PARKED;
-      }
-      copy.make();
-      setScope(this.context, session, db);
+    };
+    forgetRunIfPutOff();
+    return runWithCopies(context.store, this.memory, null, () => {
+      setScope(context, session, db);
       this.nested.findKeys(command, args);
       locks.wantNone();
       locks.wantKeys(this.nested.keys, args);
-      outcome = this.runLocked(session, command, db, args, reply, LOCKS_KEYS);
-    }
-    // A copy made before a wait for a lock is kept for the retry.
-    if (outcome === DONE || copy.block === 0) copy.finish();
-    return outcome;
+      const outcome = this.runLocked(session, command, db, args, reply, LOCKS_KEYS);
+      forgetRunIfPutOff();
+      return outcome;
+    });
   }
 
   /** Another command holds the lock, possibly a runaway script. */

@@ -24,9 +24,11 @@ import { H_SNAPSHOT } from "../../memory/layout.ts";
 import { ADMITTED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
+import { runWithCopies } from "./block-copies.ts";
 import { type EachShard, setScope } from "./each-shard.ts";
 import type { LinkedKeyLocks } from "./linked-key-locks.ts";
 import type { MemoryGate } from "./memory-gate.ts";
+import { DONE } from "./outcome.ts";
 import { Route, redirectOfKeys, routingOf } from "./routing.ts";
 
 /**
@@ -249,7 +251,7 @@ export class NestedCalls {
     );
   }
 
-  /** Copies a big string under the locks. The handler has returned, so blocks may move first. */
+  /** A method of its own, so that `runHandler` allocates no closure. */
   private runWithCopy(
     session: Session,
     command: Command,
@@ -257,13 +259,9 @@ export class NestedCalls {
     args: Args,
     reply: Reply,
   ): void {
-    const { blockCopy, heap } = this.context.store;
-    while (blockCopy.isWanted) {
-      this.memory.makeRoomForBlock(blockCopy.wantedBytes, this.locks);
-      blockCopy.make();
-      if (blockCopy.block !== 0) heap.work.copied(blockCopy.wantedBytes);
+    runWithCopies(this.context.store, this.memory, this.locks, () => {
       command.runData(db, args, reply, session);
-    }
-    blockCopy.finish();
+      return DONE;
+    });
   }
 }

@@ -1,0 +1,32 @@
+/** The dispatcher's part in copying a big string: see `keyspace/values/big-string-copy.ts`. */
+
+import type { ShardLocks } from "../../keyspace/flush.ts";
+import type { Store } from "../../keyspace/store.ts";
+import { LATER } from "../../protocol/parser.ts";
+import type { MemoryGate } from "./memory-gate.ts";
+import { DONE, PARKED } from "./outcome.ts";
+
+/**
+ * Makes each copy that a command wants, and runs the command `again`. Its handler has returned, so
+ * blocks may move first. `held` is null unless a script or transaction keeps its locks meanwhile.
+ */
+export function runWithCopies(
+  { blockCopy: copy, heap }: Store,
+  memory: MemoryGate,
+  held: ShardLocks | null,
+  again: () => number,
+): number {
+  let outcome = DONE;
+  while (copy.isWanted) {
+    if (memory.makeRoomForBlock(copy.wantedBytes, held) === LATER) {
+      copy.finish();
+      return PARKED;
+    }
+    copy.make();
+    if (held !== null && copy.block !== 0) heap.work.copied(copy.wantedBytes);
+    outcome = again();
+  }
+  // A copy made before a wait for a lock is kept for the retry.
+  if (outcome === DONE || copy.block === 0) copy.finish();
+  return outcome;
+}
