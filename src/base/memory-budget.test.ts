@@ -89,7 +89,6 @@ test("short-lived buffers are collected as they add up, without a full collectio
   for (let n = 0; n < 100; n++) {
     state.buffers += MB;
     state.peak = Math.max(state.peak, state.buffers);
-    budget.dropped(MB);
     budget.allocated(MB);
   }
   assert.deepEqual([state.peak, state.collections], [4 * MB, 0]);

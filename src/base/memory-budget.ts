@@ -13,7 +13,7 @@ const MARGIN_BYTES: number = 20 << 20;
 /** Left free for the kernel's tables, as a part of the limit. */
 const KERNEL_SHARE: number = 1 / 128;
 /** Less garbage than this is not worth a collection. */
-const GARBAGE_BYTES: number = 8 << 20;
+export const GARBAGE_BYTES: number = 8 << 20;
 /** An exhausted process shrinks again only after it has grown by this much. */
 const REGROWN_BYTES: number = 4 << 20;
 /** From this size on, other threads must know of granted bytes that are not written yet. */
@@ -71,8 +71,9 @@ export class MemoryBudget {
    */
   private uncollected = 0;
   private collectedTo = 0;
-  /** The least bytes in buffers since the last collection of any kind. */
-  private buffersTo = 0;
+  /** The least bytes in buffers since the last collection of young garbage, and of all garbage. */
+  private youngFrom = 0;
+  private oldFrom = 0;
   /** The least resident bytes since the process was shrunk. */
   private shrunkTo = 0;
   /** A collection has not made enough room. None is tried for a grant before the next `tend`. */
@@ -142,7 +143,7 @@ export class MemoryBudget {
     this.isFutile = false;
   }
 
-  /** This many bytes have become garbage, or soon will. */
+  /** This many bytes that may have outlived a collection have become garbage, or soon will. */
   dropped(bytes: number): void {
     if (this.isLimited) this.uncollected += bytes;
   }
@@ -161,12 +162,18 @@ export class MemoryBudget {
     const dueBytes = Math.max(GARBAGE_BYTES, (container.limitBytes - resident) / 4);
     // Malloc keeps the memory of freed buffers, so resident memory shows their garbage too late.
     const buffers = container.bufferBytes();
-    this.buffersTo = Math.min(this.buffersTo, buffers);
-    if (buffers - this.buffersTo >= dueBytes / 2) this.collectYoung(buffers);
+    this.youngFrom = Math.min(this.youngFrom, buffers);
+    this.oldFrom = Math.min(this.oldFrom, buffers);
     this.collectedTo = Math.min(this.collectedTo, resident);
-    if (Math.max(this.uncollected, resident - this.collectedTo) >= dueBytes) {
+    const old = this.youngFrom - this.oldFrom;
+    if (Math.max(this.uncollected, resident - this.collectedTo, old) >= dueBytes) {
       this.collect();
       resident = this.collectedTo;
+    } else if (buffers - this.youngFrom >= dueBytes / 2) {
+      // Most buffers of requests and replies are garbage within a turn.
+      container.collectYoungGarbage();
+      container.collectYoungGarbage();
+      this.youngFrom = container.bufferBytes();
     }
     this.shrunkTo = Math.min(this.shrunkTo, resident);
     // Free pages add up in V8 and malloc even if nobody asks for room.
@@ -221,16 +228,8 @@ export class MemoryBudget {
     container.collectGarbage();
     container.collectGarbage();
     this.uncollected = 0;
+    this.youngFrom = this.oldFrom = container.bufferBytes();
     this.collectedTo = this.measure();
-  }
-
-  /** Most buffers of requests and replies are garbage within a turn. */
-  private collectYoung(buffers: number): void {
-    const { container } = this;
-    container.collectYoungGarbage();
-    container.collectYoungGarbage();
-    this.buffersTo = container.bufferBytes();
-    this.uncollected = Math.max(0, this.uncollected - (buffers - this.buffersTo));
   }
 
   /** The bytes that are free now, without collecting garbage. */

@@ -12,7 +12,7 @@
  * Replication streams and the embedding program are exempt, and the main thread is not involved.
  * Each step is taken only while clients hold enough memory for it to help.
  */
-import { LARGE_BYTES, type MemoryBudget } from "../../base/memory-budget.ts";
+import { GARBAGE_BYTES, LARGE_BYTES, type MemoryBudget } from "../../base/memory-budget.ts";
 import { SERVER_BYTES, SPAN_BYTES } from "../../limits.ts";
 import { H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
@@ -125,6 +125,8 @@ export class MemoryPressure {
    * clients wait.
    */
   private awaitedBytes = 0;
+  /** How far the buffers have fallen below their peak. The budget measures all other garbage. */
+  private freedBytes = 0;
   /** How much the heap may still grow within `maxmemory`, as of the last tick. */
   private heapGrowth = 0;
   private limitsLinks = false;
@@ -165,7 +167,8 @@ export class MemoryPressure {
     this.awaitedBytes += awaited - session.awaitedBytes;
     session.awaitedBytes = awaited;
     if (growth > 0) this.budget.allocated(growth);
-    else if (growth < -SMALL_BYTES && !session.isListening) this.budget.dropped(-growth);
+    // Listeners share the bytes of their messages.
+    if (!session.isListening) this.freedBytes = Math.max(0, this.freedBytes - growth);
     this.findLevel();
   }
 
@@ -324,6 +327,10 @@ export class MemoryPressure {
     if (!budget.isLimited) return;
     const touched = context.store.heap.pool.touchedSpans() * SPAN_BYTES;
     this.heapGrowth = Math.max(0, this.keysBytes - touched);
+    if (this.freedBytes >= GARBAGE_BYTES) {
+      budget.dropped(this.freedBytes);
+      this.freedBytes = 0;
+    }
     budget.tend();
     if (!budget.isExhausted) this.lastResortAt = LAST_RESORT_AT;
     if (this.level === "full" && budget.estimatedLeft < 0) this.shrink();
