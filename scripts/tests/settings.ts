@@ -93,7 +93,7 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
       "test/deploy/pods",
       "test/soak",
       "test/upgrade",
-      "test/abuse/capped-snapshots",
+      ...["test/abuse/capped-snapshots", "test/abuse/capped-crowd"],
     ],
     environment: { ZEROHOP_LONG: "1" },
     cores: 1,

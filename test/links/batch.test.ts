@@ -100,4 +100,21 @@ for (const kind of KINDS.filter(({ base }) => base === "batched libuv")) {
         assert.ok(heard.data.equals(noise.subarray(from, to)));
     },
   );
+
+  test(
+    `${nameOf(kind)}: with limited reads, a pause stops the next read`,
+    needsOf(kind),
+    async (t) => {
+      const pairs = [await openPair(t, kind), await openPair(t, kind), await openPair(t, kind)];
+      for (const { link, peer, seen } of pairs) {
+        link.limitReads!(true);
+        seen.afterData = () => link.pause();
+        peer.write(Buffer.alloc(1 << 20));
+      }
+      await until(() => pairs.every(({ seen }) => seen.bytes > 0));
+      await until(3);
+      // A read of TLS can complete two records.
+      for (const { link, seen } of pairs) assert.ok(seen.bytes + link.keptInput!() <= 32_768);
+    },
+  );
 }

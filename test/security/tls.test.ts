@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import tls from "node:tls";
 import { Cluster, Redis } from "ioredis";
+import { residentBytes } from "../../bench/process-stats.ts";
 import { open, openReplica } from "../../src/entries/index.ts";
 import { ask, clusterTool, startNode, untilAll } from "../cluster/nodes.ts";
 import { planTrio } from "../quorum/members.ts";
@@ -68,6 +69,30 @@ function visit(
     socket.on("error", () => {}).on("close", () => resolve(null));
   });
 }
+
+function secureClient(port: number): Redis {
+  const client = new Redis({
+    host: "127.0.0.1",
+    port,
+    tls: clientOptions("first"),
+    retryStrategy: null,
+  });
+  return client.on("error", () => {});
+}
+
+const COLLECT_ON_SIGNAL = `import { writeSync } from "node:fs";
+import { isMainThread } from "node:worker_threads";
+const channel = new BroadcastChannel("collect");
+channel.onmessage = () => (gc(), gc(), writeSync(1, "collected\\n"));
+channel.unref();
+if (isMainThread) process.on("SIGUSR2", () => channel.postMessage(0));`;
+/** After SIGUSR2, the server's resident memory has no garbage, also within glibc's malloc. */
+const COLLECTING = {
+  NODE_OPTIONS: `--expose-gc --import=data:text/javascript,${encodeURIComponent(COLLECT_ON_SIGNAL)}`,
+  MALLOC_MMAP_THRESHOLD_: "65536",
+};
+
+const onLinux = { skip: process.platform !== "linux" && "it reads /proc" };
 
 const CLI_TLS = [
   "--tls",
@@ -170,6 +195,66 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     });
     install("second", "key");
     await untilAll([server], async () => (await shown()) === "second");
+    await server.stop();
+  });
+
+  test("no thread serves files that have changed since the server loaded them", async () => {
+    const install = (name: string): void => {
+      for (const kind of ["crt", "key"])
+        copyFileSync(path(`${name}.${kind}`), path(`kept.${kind}`));
+    };
+    install("first");
+    const options = await directives("kept");
+    const server = await startZeroHop({ ...options, threads: 4 });
+    const shown = async (): Promise<unknown[]> => {
+      const clients = Array.from({ length: 16 }, () => secureClient(options["tls-port"]));
+      const threads = await Promise.all(clients.map((one) => one.client("INFO")));
+      const names = clients.map(({ stream }) => (stream as tls.TLSSocket).getPeerCertificate());
+      for (const client of clients) client.disconnect();
+      assert.equal(new Set(threads.map((line) => / io-thread=(\d+)/.exec(line)![1])).size, 4);
+      return [...new Set(names.map(({ subject }) => subject.CN))];
+    };
+    install("second");
+    assert.deepEqual(await shown(), ["first"]);
+    assert.equal(await ask(server, `CONFIG SET tls-cert-file ${path("kept.crt")}`), "OK");
+    install("live");
+    assert.deepEqual(await shown(), ["second"]);
+    await server.stop();
+  });
+
+  test("an idle connection keeps at most 100 KiB, which is counted", onLinux, async (t) => {
+    const [count, kibibytesMax] = [200, 100];
+    const options = await directives();
+    const server = await startZeroHop({ ...options, threads: 1 }, { environment: COLLECTING });
+    const page = randomBytes(150_000);
+    const clients: Redis[] = [];
+    t.after(() => {
+      for (const client of clients) client.disconnect();
+    });
+    const figure = async (name: string): Promise<number> =>
+      Number(RegExp(`${name}:(\\d+)`).exec(await ask(server, "INFO"))![1]);
+    const residentAfter = async (more: number): Promise<number> => {
+      for (let n = 0; n < more; n++) {
+        const client = secureClient(options["tls-port"]);
+        clients.push(client);
+        await client.set("page", page);
+        assert.ok(page.equals((await client.getBuffer("page"))!));
+      }
+      const before = server.output().length;
+      server.child.kill("SIGUSR2");
+      await untilAll([server], async () => server.output().includes("collected", before));
+      return residentBytes(server.child.pid!);
+    };
+    // The first clients also pay for the compiled code.
+    const before = await residentAfter(count / 2);
+    const taken = ((await residentAfter(count)) - before) / count / 1024;
+    const counted = (await figure("mem_clients_normal")) / clients.length / 1024;
+    t.diagnostic(`KiB for each connection: ${taken.toFixed()} taken, ${counted.toFixed()} counted`);
+    assert.ok(taken <= kibibytesMax && counted <= kibibytesMax && counted >= 0.75 * taken);
+    await ask(server, "CONFIG SET maxmemory-clients 10mb");
+    const kept = Math.ceil((10 * 1024) / counted);
+    await untilAll([server], async () => (await figure("connected_clients")) <= kept + 1);
+    assert.ok((await figure("evicted_clients")) >= clients.length - kept);
     await server.stop();
   });
 
