@@ -55,8 +55,9 @@ export function loadCached<Exports>(path: string, purpose = ""): CachedBundle<Ex
     exports: module.exports as Exports,
     save(stage = 0) {
       if (stage <= savedStage) return;
+      const earlier = savedStage < 0 ? null : readCache(file, seed);
       savedStage = stage;
-      writeCache(path, file, { seed, stage, script });
+      writeCache(path, file, { seed, stage, script }, earlier);
     },
   };
 }
@@ -117,7 +118,13 @@ function readCache(file: string, seed: number): Buffer<ArrayBuffer> | null {
 
 type Contents = { readonly seed: number; readonly stage: number; readonly script: Script };
 
-function writeCache(bundle: string, file: string, { seed, stage, script }: Contents): void {
+/** V8 drops code that has not run for a while, so the `earlier` cache stays if it is larger. */
+function writeCache(
+  bundle: string,
+  file: string,
+  { seed, stage, script }: Contents,
+  earlier: Buffer | null,
+): void {
   const fresh = `${file}.${process.pid}.${threadId}`;
   try {
     // The cache is code, so it is no more writable than the bundle, whatever the umask.
@@ -128,7 +135,8 @@ function writeCache(bundle: string, file: string, { seed, stage, script }: Conte
     return;
   }
   try {
-    const bytes = Buffer.concat([Buffer.alloc(DATA_AT), script.createCachedData()]);
+    const made = Buffer.concat([Buffer.alloc(DATA_AT), script.createCachedData()]);
+    const bytes = earlier !== null && earlier.length > made.length ? earlier : made;
     bytes[STAGE_AT] = stage;
     bytes.writeUInt32LE(crc32(bytes.subarray(STAGE_AT), seed));
     writeFileSync(fresh, bytes);

@@ -56,8 +56,8 @@ export function preloadEngine(purpose: "kit" | "store"): (stage: number) => void
 }
 
 /**
- * Like `preloadEngine`, for `open`. The result saves the cache a moment after a store has opened, or
- * at exit, so that it has the code of the first calls too.
+ * Like `preloadEngine`, for `open`. The result saves the cache when a store has opened, before V8
+ * can drop the code that did it. It saves again a moment later, or at exit, to add the first calls.
  */
 export function preloadStore(): (hasFiles: boolean) => void {
   // In a test runner's sandbox the store must belong to that realm. An application's own bundle may
@@ -67,11 +67,12 @@ export function preloadStore(): (hasFiles: boolean) => void {
   let wanted = -1;
   const saveNow = (): void => {
     process.off("exit", saveNow);
-    save?.(wanted);
+    save?.(2 * wanted + 1);
   };
   return (hasFiles) => {
     if (save === null || wanted >= Number(hasFiles)) return;
     wanted = Number(hasFiles);
+    save(2 * wanted);
     process.on("exit", saveNow);
     realTime.wake(SAVE_AFTER_MS, saveNow);
   };

@@ -32,6 +32,18 @@ test("the first run writes the cache, and later ones load little else", async ()
   assert.equal(statSync(path.join(CACHE, name!)).ino, ino);
 });
 
+test("a first run in which V8 drops unused code still leaves a full cache", async () => {
+  rmSync(CACHE, { recursive: true, force: true });
+  const busy = `require("zerohop").open();
+    const [fs, folder] = [require("node:fs"), ${JSON.stringify(CACHE)}];
+    console.log(fs.statSync(folder + "/" + fs.readdirSync(folder)[0]).size);
+    gc();`;
+  project.write({ "busy.cjs": busy });
+  const atOpen = Number(await project.run(["--stress-flush-code", "--expose-gc", "busy.cjs"]));
+  const atExit = statSync(path.join(CACHE, readdirSync(CACHE)[0]!)).size;
+  assert.ok(atExit >= atOpen, `${atExit} of ${atOpen} bytes`);
+});
+
 test("a package whose cache cannot be written works", async () => {
   rmSync(CACHE, { recursive: true, force: true });
   writeFileSync(CACHE, "");
