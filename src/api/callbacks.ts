@@ -17,11 +17,6 @@ const LOOKALIKES: ReadonlyMap<string, number | "any"> = new Map<string, number |
   ["jsonArrAppend", "any"],
   ["jsonArrInsert", "any"],
 ]);
-/** Methods that take only keys. A key is no number, so an index stands out without its array. */
-export const KEY_LISTS: ReadonlySet<string> = new Set([
-  ...["del", "unlink", "exists", "touch", "pfcount"],
-  ...["mget", "sinter", "sunion", "sdiff"].flatMap((name) => [name, `${name}Buffer`]),
-]);
 
 /** By method: the index that `Array.from` or an iterator's `map` would pass next. */
 const nextIndex = new Map<string, number>();
@@ -53,14 +48,6 @@ export function endsInCollection(args: readonly unknown[]): boolean {
 
 /** The arguments that the program means, without those that a method such as `map` has added. */
 export function ownArguments<Args extends readonly unknown[]>(name: string, args: Args): Args {
-  if (args.length === 2) {
-    const hasIndex =
-      typeof args[1] === "number" &&
-      typeof args[0] !== "number" &&
-      KEY_LISTS.has(name) &&
-      isNextIndex(name, args[1]);
-    return hasIndex ? (args.slice(0, 1) as unknown as Args) : args;
-  }
   if (!endsInCollection(args)) return args;
   const lookalike = LOOKALIKES.get(name);
   if (lookalike === "any" || lookalike === args.length) return args;

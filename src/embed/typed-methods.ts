@@ -3,7 +3,7 @@
  * called without a database, as in `keys.map(store.get)`, uses the caller `own`.
  */
 
-import { KEY_LISTS, ownArguments } from "../api/callbacks.ts";
+import { ownArguments } from "../api/callbacks.ts";
 import {
   CODECS,
   METHOD_NAMES,
@@ -34,9 +34,8 @@ function methodOf(own: Caller, name: MethodName): Method {
   const { asBuffers, decode, encode } = CODECS[name];
   const id = IDS.get(name)!;
   const arity = arityOf(name);
-  const fewestInCallback = KEY_LISTS.has(name) ? 2 : 3;
   return function (...given) {
-    const args = given.length < fewestInCallback ? given : ownArguments(name, given);
+    const args = ownArguments(name, given);
     const words = encode(...args);
     if (args.length > arity) checkSurplus(name, args, warnOnce);
     return decode((this?.caller ?? own).reply(id, asBuffers, words) as never, args);

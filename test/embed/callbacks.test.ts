@@ -43,11 +43,11 @@ for (const [kind, make] of Object.entries(OWNERS))
     assert.deepEqual(await all(keys.map(db.ttl)), [-1, -1]);
     assert.deepEqual(await all(keys.map(db.exists, db)), [1, 1]);
     assert.equal(await { get }.get("a"), "x");
+    assert.deepEqual(await db.mget("a", 0), ["x", "zero"], "a number is a key");
     for (const remove of [
       () => keys.map(del),
       () => keys.forEach(db.del.bind(db)),
       () => new Set(keys).forEach(del),
-      () => Array.from(keys, del),
       () => [keys].map(del),
       () => {
         const multi = db.multi() as Loose & { exec: Method };
