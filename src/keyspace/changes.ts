@@ -175,7 +175,7 @@ export class Changes {
         if (store.interest.raise(row)) this.ready(key);
       });
     }
-    // Last, because it takes the keys out of the database.
+    // This comes last, because it takes the keys out of the database.
     if (other === null && keys > 0)
       store.kept.keepAll(this.index, this.db.firstVisibleSlot, this.db.lastVisibleSlot);
   }

@@ -49,7 +49,7 @@ export class StoreContext {
   readonly budget: MemoryBudget;
   /** This thread's copy of a big string, made without a lock. */
   readonly blockCopy: BlockCopy;
-  /** The table code for keys. */
+  /** Operates on the hash tables that hold the keys. */
   readonly table: Table;
   /** The members and fields of large values. */
   readonly elements: Elements;
@@ -85,7 +85,7 @@ export class StoreContext {
    * true during a command, which restarts instead.
    */
   hasStaleSettings = false;
-  /** A log is being applied. It has its own entries for keys that expire. */
+  /** A log is being applied. No key expires meanwhile, since the log has the removals. */
   isApplying = false;
   /** A blocked client's command is running, within the command that woke it. */
   isServing = false;

@@ -95,7 +95,7 @@ export function keysInScope(db: Database): number {
   return keys;
 }
 
-/** Keeps new blocks out of the slabs that hold the garbage. */
+/** Keeps new blocks out of the flushed keys' slabs, so that those slabs become empty. */
 function ageSlabs(db: Database): void {
   const { store } = db;
   const last = store.shardOf(db.lastVisibleSlot);
@@ -324,7 +324,7 @@ function unlink(store: StoreContext, roots: Roots): void {
   const next = Atomics.load(roots.cells, roots.base + NEXT_AT);
   const { pointer } = roots;
   if (Atomics.compareExchange(control, H_GARBAGE, pointer, next) === pointer) return;
-  // Other blocks have been pushed in front of it.
+  // The block is no longer first in the list, so find its predecessor.
   let before = Atomics.load(control, H_GARBAGE);
   store.heap.pool.sync();
   while (nextOf(store, before) !== pointer) before = nextOf(store, before);

@@ -112,7 +112,7 @@ export class RecordWriter {
     if (old !== 0 && blockSize(oldUnits) === blockSize(units)) {
       const oldKind = this.db.head(old) & 0xff;
       if (oldKind === (flags | kind) && (flags & FLAG_LONG) === 0) {
-        // Only length, value and time of expiry differ.
+        // The record can be updated in place: only its length, value and expiry time change.
         const m = this.i32[old >>> CHUNK_SHIFT]!;
         m[(old & UNIT_MASK) << 1] = flags | kind | (keyLength << 8) | (valueLength << 16);
         if (expiry > 0) this.writeExpiry(args, i, old, expiry, true);
@@ -414,7 +414,7 @@ export class RecordWriter {
     const kind = valueWord(this.heap, head, V_KIND);
     let p = old;
     if (old !== 0 && this.db.kindOf(old) === kind) {
-      // `write` would overwrite the pointer in place, without freeing the old value.
+      // Avoid `write` here: it would overwrite the pointer without freeing the old value.
       if (expiryMs !== KEEP_EXPIRY) p = this.setExpiry(args, i, old, expiryMs);
       if (p === 0) return 0;
       this.db.dropValue(p, args.slot[i]!);

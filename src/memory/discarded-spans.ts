@@ -52,7 +52,7 @@ export function discardSpans(
   let end = control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_TOP]!;
   while (end > 0 && done < limit) {
     let first = end;
-    // Span 0 is a part of the page table, so it is never free.
+    // The loop stops above span 0, which holds the page table and is never free.
     while (done + end - first < limit && isIdle(first - 1)) first--;
     if (first === end) {
       end = idleAround(end - 1) === 0 ? (end - 1) & ~31 : end - 1;

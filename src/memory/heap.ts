@@ -74,7 +74,7 @@ import { Work } from "./work.ts";
 
 /** The most remote frees that one allocation drains. */
 const DRAIN_MAX = 512;
-/** The most old slabs that one `trim` renews. */
+/** One `trim` makes at most this many old slabs current again. */
 const RENEWED_MAX = 512;
 /** The size of a shard's quarantine in checked mode. */
 const QUARANTINE_BLOCKS = 64;
@@ -197,7 +197,7 @@ export class Heap {
     return p;
   }
 
-  /** Units of all blocks, at class size. Counters wrap at 2^32, the heap's maximum size. */
+  /** The units of all blocks, rounded up to their classes. The counters wrap at 2^32 units. */
   usedUnits(): number {
     const { control } = this;
     let units = control[H_LARGE_UNITS]!;
@@ -313,7 +313,7 @@ export class Heap {
     }
   }
 
-  /** Renews up to `limit` old slabs of a class. Returns how many. */
+  /** Makes up to `limit` old slabs of a class current again. Returns how many. */
   private renewSlabs(row: number, cls: number, limit: number): number {
     const { control } = this;
     let renewed = 0;
@@ -354,7 +354,7 @@ export class Heap {
     }
   }
 
-  /** Moves a slab with free blocks to the front of the list of old or of current slabs. */
+  /** Puts a slab with free blocks first among the old slabs if `isOld`, else the current ones. */
   private setOld(row: number, slab: number, cls: number, isOld: boolean): void {
     const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
     const at = pageRow(slab) + P_USED;
@@ -470,7 +470,7 @@ export class Heap {
       this.setLink(p, head);
       if (Atomics.compareExchange(this.control, stack, head, p) === head) break;
     }
-    // Subtract the units here. The owner adds them back just before it frees the block.
+    // Count the block as freed now. Its owner cancels this when it really frees the block.
     this.count(shard, -units);
   }
 

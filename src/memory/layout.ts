@@ -30,7 +30,7 @@ const CHUNK_SPANS_MAX: number = CHUNK_BYTES_MAX / SPAN_BYTES;
 
 export const BITMAP_WORDS: number = CHUNK_SPANS_MAX / 32;
 export const CHUNK_ROW_WORDS = 8;
-/** 0 none, 1 present. */
+/** 1 if the chunk exists, else 0. */
 export const CHUNK_STATE = 0;
 export const CHUNK_SPANS = 1;
 export const CHUNK_FREE = 2;
@@ -106,7 +106,7 @@ export const H_LEASE_TIME = 133;
 /** Handles of an embedded store that are within `close`. */
 export const H_CLOSING = 139;
 
-/** Six doubles: see `topology/lease.ts`. */
+/** The leases, as six doubles: see `topology/lease.ts`. */
 export const H_LEASES = 192;
 /**
  * See `topology/commit-lease.ts`. Every commit writes to this cache line, so little else is in it.
@@ -117,7 +117,7 @@ export const H_LEASE_SUSPENSION = 226;
 export const H_JOURNAL_LOCK = 225;
 /** Four words: see `server/dispatch/exceeded-time.ts`. */
 export const H_EXCEEDED = 212;
-/** Two words, low first: counts the writes that search indexes have seen. */
+/** Counts the writes that search indexes have seen. It takes two words, the low one first. */
 export const H_INDEXED_WRITES = 252;
 /** Incremented after every change of the slot rows. */
 export const H_SLOT_ROWS = 142;
@@ -151,7 +151,7 @@ export const H_KEPT_MAX = 153;
 /** The descriptor, or 0, and the length of `keyspace/snapshot/spill-file.ts`. */
 export const H_SPILL_FILE = 210;
 export const H_SPILL_UNITS = 211;
-/** Five words: the lists of `large-blocks.ts`. */
+/** The heads of the five lists of groups: see `large-blocks.ts`. */
 export const H_GROUP_LISTS = 216;
 /** 1 if a writer waits for the snapshot. */
 export const H_KEPT_WAITING = 154;

@@ -47,7 +47,7 @@ import { acquire, type LockCounters, release, type Waiting } from "./lock.ts";
 
 /** Free spans that must remain elsewhere before an empty chunk is dropped. */
 const KEEP_FREE_SPANS = 1024;
-/** `renew` costs a garbage collection, so at least this many spans must have been in use. */
+/** `renew` costs a garbage collection, so it runs only once this many spans have been used. */
 const RENEWED_FROM_SPANS = 256;
 const DISCARDED_PER_LOCK = 64;
 /** See `mayOverdraw`. */
@@ -256,7 +256,7 @@ export class ChunkPool {
     return limit === 0 || spans <= 0 || this.touchedSpans() + spans <= limit || this.canDiscard;
   }
 
-  /** The first of `spans` free spans in a row that the limit allows; -1 if a chunk has none. */
+  /** Finds `spans` adjacent free spans in a chunk, within the limit. Returns the first, or -1. */
   private runIn(chunk: number, spans: number): number {
     const { control } = this;
     const row = CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS;

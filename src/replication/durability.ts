@@ -37,7 +37,7 @@ export class Durability {
     const isFailing = (gate.reasons & LOG_FAILS) !== 0;
     if (isFailing || (lacksBase && files.get("rewrite_failures") > 0)) return LOG_ERROR;
     if ((gate.reasons & SNAPSHOT_FAILS) !== 0) return "this node cannot write its snapshot";
-    // The members of a quorum gain their replicas only after a hand-over.
+    // In a quorum, a member has no replicas until the hand-over is complete.
     const hasOwnReplicas = replication.primary === null && this.context.groups === null;
     if (hasOwnReplicas && (gate.reasons & NO_REPLICAS) !== 0 && gate.lacksReplicas()) {
       return "this node has fewer replicas than min-replicas-to-write";

@@ -32,10 +32,10 @@ const SECOND_MS = 1000;
 /** Reading from the primary pauses while more than this many bytes wait to be applied. */
 const WAITING_BYTES_MAX: number = 32 << 20;
 
-/** Refusals by a primary that has an outage of its own. */
+/** Errors which show that the primary itself is unavailable, not that it rejects this replica. */
 const OUTAGE = /-(?:LOADING|NOMASTERLINK|MASTERDOWN)/;
 
-/** In addition, any state returns to "connect" when the link ends. */
+/** The allowed transitions. Any state may also return to "connect" when the link ends. */
 const NEXT_STATES: Readonly<Record<UpstreamState, readonly UpstreamState[]>> = {
   connect: ["connecting"],
   connecting: ["handshake"],
@@ -156,7 +156,7 @@ export class Follower implements UpstreamHost {
     return this.parts.context.files.get("loading_since") !== 0;
   }
 
-  /** A snapshot is on its way, perhaps from a dead primary, and the old data is still there. */
+  /** True while a full sync can be abandoned safely, since the old data is still there. */
   get mayBreakOff(): boolean {
     return this.loader?.isReceived === false && this.parts.context.files.get("emptied") === 0;
   }

@@ -27,7 +27,7 @@ export type ShardStatus = {
   readonly primary: string | null;
   /** The config epoch of the shard's primary. */
   readonly epoch: number;
-  /** The primary has taken that epoch to outbid its own replicas. */
+  /** The primary has raised the epoch so that its data outranks that of its replicas. */
   readonly beginsGeneration: boolean;
 };
 

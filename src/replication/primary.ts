@@ -472,7 +472,7 @@ export class Primary implements ReplicationLimits {
     this.progress.tick();
     this.syncReplicas.recount();
     this.scopeSync?.update();
-    // Bytes in transit hold replies only until the socket is full, and no event reports that.
+    // Replies stop waiting for a replica once its socket is full. No event reports that, so poll.
     this.journal?.commit();
     if (this.replicas.size === 0) {
       this.dropBacklog();

@@ -20,7 +20,7 @@ const UNMEASURED = {
 export type Rank = {
   /** The epoch or term of the primary whose history the data belongs to; 0 for none. */
   readonly generation: number;
-  /** In a cluster, when that history began: a primary can restart within its epoch. */
+  /** In a cluster, when the history began. It orders the restarts of a primary within an epoch. */
   readonly startedMs?: number;
   readonly offset: number | keyof typeof UNMEASURED;
 };
@@ -43,7 +43,7 @@ export function compareRanks(a: Rank, b: Rank): number {
   );
 }
 
-/** Any fall that a peer can cause has a reason here, so no message can fail the assertion. */
+/** Why a rank may fall. It covers all that a peer can cause, so no message fails the check. */
 type FallReason = "files loaded" | "data dropped" | "history changed" | "position received";
 
 /** Asserts that the rank of this node's copy falls only for a named reason. */

@@ -352,7 +352,7 @@ export class ReplicationManager {
     if (groups !== null) this.earlier.restore(restored.groups, keys);
     for (const stream of this.groupStreams) stream.restore(restored.groups);
     this.terms.restore(restored.groups);
-    // Each scope has noted an offset of its own by now.
+    // With scopes, each has its own offset by now, so the whole log's offset may advance again.
     if (groups?.isDivided) this.thawRank();
     // With scopes, this log mixes the streams of several owners, so no other member shares it.
     if (position !== null && !groups?.isDivided) {

@@ -189,7 +189,7 @@ export class SnapshotLoader {
       return problem;
     }
     this.tellClients();
-    // The snapshot file still has the old data, so a save point must come due.
+    // The snapshot file still has the old data, so count the keys as changes for the save points.
     if (!this.file?.isKept) context.stats.add(DIRTY, Math.max(keys, 1));
     context.files.set("loaded_keys", keys);
     context.log("notice", `Done loading RDB, keys loaded: ${keys}`);

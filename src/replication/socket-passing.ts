@@ -30,7 +30,7 @@ const REPLICA: Topic<Numbered, null> = { name: "replica" };
 export class SocketSender {
   private readonly journal: RpcClient;
   private pipe: HandlePipe | null = null;
-  /** Sends that wait for the pipe. The list is not empty exactly while the pipe is being opened. */
+  /** Sends that wait while the pipe is being opened. Empty at all other times. */
   private readonly early: ((pipe: HandlePipe | null) => void)[] = [];
   private sent = 0;
 

@@ -14,7 +14,7 @@ import { ApplySession } from "../journal/replay/apply-session.ts";
 import { DIRTY } from "../keyspace/changes.ts";
 
 const BUDGET_MS = 5;
-/** A longer request goes to the log's readers in steps, so that the log need not hold it whole. */
+/** The log's readers are fed after this many bytes, so the log need not hold a whole request. */
 const FED_BYTES = 4 << 20;
 const RETRY_MS = 1;
 const DISK_RETRY_MS = 100;
@@ -91,8 +91,8 @@ export class StreamApplier {
   }
 
   /**
-   * Objects if a filter with guessed parameters has refused an item. Only a new snapshot can tell
-   * whether the primary has that item.
+   * Returns an error if a filter with guessed parameters has refused an item. Only a new snapshot
+   * can tell whether the primary has that item.
    */
   private objection(): string {
     const guesses = this.session.filterGuesses!;

@@ -39,7 +39,7 @@ export const FILED = 12;
 export const FILED_BYTES = 13;
 /** The disk has the file up to this offset, or -1. */
 export const SYNCED = 14;
-/** When the owner last ran or the file was last synced, and how long that sync took. */
+/** The later of the owner's last turn and the last sync. The next field is that sync's duration. */
 export const SYNCED_AT_MS = 15;
 export const SYNC_TOOK_MS = 16;
 /**

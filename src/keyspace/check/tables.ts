@@ -57,7 +57,7 @@ class Unsound extends Error {}
 export function checkGarbage(check: HeapCheck, db: Database, pointers: readonly number[]): void {
   const { heap } = db.store;
   for (const pointer of pointers) {
-    // Since the list was read, the block's last record may have been freed, and the block with it.
+    // The block may have been freed after the list was read.
     if (unitsAt(heap, pointer) === 0) continue;
     if (reach(check, pointer, "the garbage list") === 0) continue;
     const m = heap.i32[pointer >>> CHUNK_SHIFT]!;

@@ -38,7 +38,7 @@ export class ShardCompaction {
     return this.database === this.store.databases.length;
   }
 
-  /** The shard is locked. */
+  /** Call with the shard locked. */
   step(): void {
     const { mover, store } = this;
     const { shard } = mover;

@@ -36,7 +36,7 @@ const THRESHOLDS = [
   { bytes: 4 << 20, share: 1 / 16, spanGaps: SPAN_BYTES / 10 },
   { bytes: 2 << 20, share: 1 / 64, spanGaps: SPAN_BYTES / 16 },
 ] as const;
-/** New spans that a shard may take before it has freed any. */
+/** During a pass, a shard may take this many new spans before it has freed any. */
 const NEW_SPANS = 16;
 const SPANS_PER_STEP = 1024;
 const TRIMMED_FREES = 512;
@@ -53,7 +53,7 @@ type Pass = {
   /** Where the search for sparse spans continues. */
   chunk: number;
   span: number;
-  /** The shards that are left, and the walk of the last one. */
+  /** The shards still to be compacted. The walk is in the last of them. */
   readonly shards: number[];
   walk: ShardCompaction | null;
   /** When the walk last advanced. */
@@ -122,7 +122,7 @@ export class Compactor {
     return true;
   }
 
-  /** A renamed value keeps its blocks, so the spans of all shards count. */
+  /** Searches all shards, since a renamed value keeps its blocks in the shard of its old key. */
   private findSparseSpans(pass: Pass): void {
     const { control, heap } = this.store;
     const top = control[CHUNK_ROWS_AT + pass.chunk * CHUNK_ROW_WORDS + CHUNK_TOP]!;

@@ -92,7 +92,7 @@ export class Eviction {
   constructor(store: Store, locks: ShardLocks) {
     this.store = store;
     this.locks = locks;
-    // Needs no division, and is biased by only n in 2^32.
+    // A random number below `n`, without a division. The bias is at most n in 2^32.
     const below = (n: number): number => Math.floor((store.random.u32() * n) / 2 ** 32);
     this.weights = new KeyWeights(store, below);
     this.drawn = new EvictionSamples(store, this.weights, below);
@@ -221,7 +221,7 @@ export class Eviction {
     pool.hashes[entry] = this.hashOf(db, slot, p);
   }
 
-  /** Hash of a key, if its table needs that. */
+  /** The key's hash. It is computed only if its table needs one. */
   private hashOf(db: Database, slot: number, p: number): number {
     const { table } = this.store;
     return table.needsHash(db.tables.rootOf(slot)) ? table.hashOf(p) : 0;

@@ -21,9 +21,9 @@ const MINUTES_MASK = 0xffff;
 const U32 = 0x100000000;
 
 export type LfuSettings = {
-  /** How much harder each step of the counter is: `lfu-log-factor`. */
+  /** `lfu-log-factor`: the higher it is, the more slowly the counter rises. */
   logFactor: number;
-  /** Minutes per step down, 0 for never: `lfu-decay-time`. */
+  /** `lfu-decay-time`: the counter falls by one in this many minutes; 0 for never. */
   decayMinutes: number;
 };
 
@@ -31,7 +31,7 @@ export function lruClock(unixMs: number): number {
   return Math.floor(unixMs / 1000) & ACCESS_MASK;
 }
 
-/** Seconds between a use and the LRU clock. */
+/** The seconds since a record's last use, given the current LRU clock. */
 export function idleSeconds(access: number, clock: number): number {
   return clock >= access ? clock - access : clock + (LRU_CLOCK_MAX - access);
 }

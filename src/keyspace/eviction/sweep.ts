@@ -53,7 +53,7 @@ export class ExpirySweep {
     while (this.shardsLeft > 0) {
       if (!isSwept(this.store, this.shard, FRESH_MS)) {
         const got = this.locks.tryShard(this.shard, this.slice);
-        // A shard that stays locked may still have expired keys.
+        // Move on from a locked shard, although it may still have expired keys.
         if (!got || isSwept(this.store, this.shard, FRESH_MS)) this.next();
         break;
       }

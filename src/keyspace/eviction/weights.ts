@@ -13,11 +13,11 @@
 import type { Database } from "../database.ts";
 import type { Store } from "../store.ts";
 
-/** The sums of a shard are good for this many draws at least. */
+/** A shard's sums are reused for at least this many draws. */
 const SLOT_DRAWS_MIN = 4;
 
 export class KeyWeights {
-  /** The choice of `draw`. */
+  /** Set by `draw`. */
   database = 0;
   shard = 0;
   /** The approximate number of keys in that shard. Valid after `drawSlot`. */

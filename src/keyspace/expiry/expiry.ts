@@ -60,18 +60,18 @@ const PAUSE_MS = 1000;
 const LATE_KEY_MS = 250;
 const LATE_ELEMENT_MS: number = 1000 + LATE_KEY_MS;
 const CONTAINER_KINDS: number = -1 << (STRING_LAST + 1);
-/** Records drawn for one sample of the average, and the weight of the previous average. */
+/** For the average TTL: the records in one sample, and the weight of the previous average. */
 const SAMPLE_DRAWS = 8;
 const OLD_WEIGHT = 0.9;
 
-/** The largest average that fits its two words. */
+/** The largest average TTL that can be stored. */
 const TTL_MAX: number = 2 ** 62;
 
 const SLOT_SHIFT = 7;
 const DATABASE_SHIFT = 21;
 const SLOT_MASK = 0x3fff;
 const HASH_MASK = 0x7f;
-/** Hashes per step of the cursor's hash bits. */
+/** The cursor keeps only the top bits of a hash, so it counts in steps of this many hashes. */
 const HASH_STEP: number = 2 ** 25;
 
 const found = new Int32Array(REMOVALS_MAX);

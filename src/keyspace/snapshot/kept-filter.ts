@@ -7,7 +7,7 @@ import { KEPT_FILTER_WORDS, keptFilterAt } from "../../memory/layout.ts";
 const MULTIPLIER: number = 0x9e3779b1 | 0;
 const SHIFT: number = Math.clz32(32 * KEPT_FILTER_WORDS - 1);
 
-/** A collision costs only a table lookup, so the hash needs no secret. */
+/** The hash is not keyed, since a collision only costs one table lookup. */
 function bitOf(view: DataView, start: number, end: number): number {
   let hash = 0;
   let at = start;

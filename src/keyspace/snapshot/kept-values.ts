@@ -192,7 +192,7 @@ export class KeptValues implements Keeping {
     return db.unitsAfter(p) > Math.min(COPIED_UNITS_MAX, keptHeapLimit(this.control));
   }
 
-  /** Asks the snapshot to write `key` next. A lone small value waits only for room. */
+  /** Asks the snapshot to write `key` next. A single small value only waits for memory. */
   private waitFor(slot: number, row: number, units: number): true {
     const shard = this.store.shardOf(slot);
     const wanted = shardRow(shard) + S_KEPT_WANTED;
@@ -431,7 +431,7 @@ export class KeptValues implements Keeping {
     let before = heap.balance;
     const root = shardRow(shard) + S_KEPT;
     const freed = dismantle(this.rows.table, shard, control, root, limit, (row) => {
-      // The blocks have a counter of their own.
+      // Exclude the blocks, which are counted separately.
       before -= heap.balance;
       this.dropBlocks(shard, row);
       before += heap.balance;

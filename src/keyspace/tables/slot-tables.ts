@@ -100,7 +100,7 @@ export class SlotTables {
       eachRecord(table, cells[base + slot]!, visit);
   }
 
-  /** Notes that the slot has a key. Small shards share a word of marks. */
+  /** Marks the slot as not empty. Small shards share a word of these marks. */
   mark(slot: number): void {
     const at = this.base + ROOT_MARKS_AT + (slot >> 5);
     const bit = 1 << (slot & 31);

@@ -18,7 +18,7 @@ export const BIG_BLOCK_LOOSE = 1;
  */
 const LOOSE = 0x4c5b0000;
 
-/** One unit more than a span: smaller blocks come from a shard's own pages. */
+/** Just over one span, since a smaller block would need a shard's lock. */
 const UNITS_MIN = SPAN_BYTES / UNIT_BYTES + 1;
 
 export const BIG_BLOCK_ORPHAN: number = 1 << 30;
@@ -28,7 +28,7 @@ export const BIG_BLOCK_PINS: number = BIG_BLOCK_ORPHAN - 1;
  * Allocates a block for a string, without pins or a record; 0 when memory runs out. Needs no lock.
  */
 export function makeBigBlock(heap: Heap, bytes: number, owner: number = heap.thread): number {
-  // Not a shift: a length beyond 2^32 must not wrap, or it would be accepted.
+  // Divide instead of shifting, so that a length beyond 2^32 does not wrap and get accepted.
   const units = Math.ceil((bytes + BIG_HEADER_BYTES) / UNIT_BYTES);
   return heap.allocLarge(Math.max(units, UNITS_MIN), looseBy(owner));
 }

@@ -30,7 +30,7 @@ export class LoadedValue {
   readonly small: Uint8Array = new Uint8Array(BIG_STRING_BYTES);
   readonly view: DataView = new DataView(this.small.buffer);
   length = 0;
-  /** Head of a large value, or block of a big string, whose length is `length`. */
+  /** The head of a large value, or the block of a big string of `length` bytes. */
   block = 0;
   /** Elements that are still to come; -1 before their number was read. */
   left = -1;

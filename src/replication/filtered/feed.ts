@@ -61,9 +61,9 @@ export class Feed implements LogReader, Downstream {
   private sieve: Sieve | null = null;
   private whenDrained: (() => void) | null = null;
   private siftedBytes = 0;
-  /** The value of `offset` the last time no bytes were in transit. */
+  /** The log is known to be sent up to here. It catches up with `offset` when the link is idle. */
   private sentOffset = 0;
-  /** +CURRENT is due at this offset. */
+  /** The replica is sent +CURRENT once it has been sent the log up to this offset. */
   private currentAt: number = Number.POSITIVE_INFINITY;
   heardMs: number;
   private saidMs = 0;

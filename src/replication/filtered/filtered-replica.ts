@@ -90,7 +90,7 @@ export class FilteredReplica {
   private ranBytes = 0;
   /** Where the last FLUSHALL is, if it has not been reported to the plan yet. */
   private flush: "none" | "in this frame" | "before position" = "none";
-  /** The offset before each change that `replaced` has yet to save; -1 for a copy. */
+  /** For each flush or copy that is not saved yet, the offset before it; -1 for a copy. */
   private readonly unsaved: number[] = [];
   /** The last turn had to stop for a lock or a rendezvous. */
   private isStuck = false;
@@ -143,7 +143,7 @@ export class FilteredReplica {
       if (line.startsWith(EVERYWHERE_NOTE))
         rendezvous.arrive(Number(line.slice(EVERYWHERE_NOTE.length)));
     };
-    // The applier's `problem` ends the link, and is logged then.
+    // Errors are not logged here: a failed command ends the link, which logs the reason.
     return new LogApplier({
       ...{ dispatcher, session, mayDiffer: () => false, failed: () => {}, noted },
       mustWait: () => rendezvous.mustWait(),
@@ -345,7 +345,7 @@ export class FilteredReplica {
     }
     if (this.position !== position) {
       plan.advanced?.(this.waitingBytes !== waitingBytes || position === null);
-      // Without a link, `showState` does not report that the copy is complete.
+      // Report the complete copy here, since `showState` does so only while there is a link.
       if (position === null && this.link === null) plan.changed?.();
     }
     const isFlushed = this.flush === "before position";

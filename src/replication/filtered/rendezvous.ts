@@ -42,7 +42,7 @@ export class Rendezvous {
     this.stop = { offset, sinceMs: this.stream.nowMs(), hasRun: false };
   }
 
-  /** Sets `choice`, before each attempt to run a command. */
+  /** Call before each attempt to run a command. Also sets `choice`. */
   mustWait(): boolean {
     const { stop, stream } = this;
     if (stop === null) return false;

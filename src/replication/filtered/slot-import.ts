@@ -125,7 +125,7 @@ export class SlotImport {
       const text = problem ?? this.problemOfCopy(replica, order.id);
       this.end(text === null ? null : { code: "ERR", text });
     };
-    // The barrier waits for a FLUSHALL that began before the hand-over.
+    // Check only after the barrier, so that a FLUSHALL from before the hand-over has finished.
     const checkLast = (problem: string | null): void =>
       this.parts.afterInFlightWrites(() => check(problem));
     const secure = (done: (problem: string | null) => void): void => {

@@ -47,7 +47,7 @@ export class CopyFile {
   /** Counts new files and calls of `release`; each cancels any pending removal. */
   private uses = 0;
 
-  /** `key` identifies the group's note. */
+  /** `key` names the group, as it does in the position notes of the data files. */
   constructor(files: JournalDeps, journal: () => Journal, key: string) {
     this.files = files;
     this.journal = journal;

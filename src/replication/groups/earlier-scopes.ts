@@ -55,7 +55,7 @@ const RETIRED = "old";
  * Prefixes the key of a note that only marks a group as not new. It may be the group's only note.
  */
 const KNOWN = "has";
-/** Like `KNOWN`, but the earlier groups still determine the group's rank. */
+/** Prefixes the key of a note that marks a group as still ranked by the earlier groups. */
 const PENDING = "new";
 const MARKS = new RegExp(`^(${RETIRED}|${KNOWN}|${PENDING})+`);
 const EMPTY_NOTE: GroupNote = { generation: 0, extent: 0 };

@@ -36,9 +36,9 @@ export type DataOrder =
   | { readonly kind: "drop" }
   /** Neither order changes anything. "settle" answers once every write in flight is in the log. */
   | { readonly kind: "look" | "settle" }
-  /** Like "look", but answers once the data is durable here, or with `isUnsafe`. */
+  /** Answers once the data is durable here. If that fails, the answer has `isUnsafe` set. */
   | { readonly kind: "secure" }
-  /** Like "look", but answers once another member follows this one, or after `limitMs`. */
+  /** Answers once another member follows this one, or after `limitMs`. */
   | { readonly kind: "link"; readonly limitMs: number }
   | Fetch;
 

@@ -25,7 +25,7 @@ import type { ScopeSnapshots } from "./scope-snapshots.ts";
 
 /** After a hand-over, a follower has this long to get the last writes, or it needs a new copy. */
 const LINGER_MS = 250;
-/** A position in no log. It requests a copy, and the replica keeps it until the copy begins. */
+/** Matches no log, so a follower at this position is sent a full copy. */
 const NOWHERE: LogPosition = { id: "", offset: -1, database: 0 };
 
 export type ScopeParts = {

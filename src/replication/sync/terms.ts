@@ -118,7 +118,7 @@ export class Terms implements FollowerTerms {
     return this.promised === 0 ? "" : `${this.shard} ${this.promised}`;
   }
 
-  /** A primary without a term promises nothing, and is followed as usual. */
+  /** Whether to follow a primary with this offer. One without a term is always followed. */
   accepts(offer: SyncOffer | null): boolean {
     return offer === null || offer.term === 0 || offer.term === this.promised;
   }

@@ -20,7 +20,7 @@ export type TermPromise = {
   readonly term: number;
   /** The primary of that term has just begun to take replicas. */
   readonly hasBegun: boolean;
-  /** The term only records that the directive is 0. */
+  /** `min-sync-replicas` is 0, and the term exists only to record that. */
   readonly isOff?: boolean;
   /** The shard whose data is asked about. */
   readonly about: string;
