@@ -324,7 +324,7 @@ function unlink(store: StoreContext, roots: Roots): void {
   const next = Atomics.load(roots.cells, roots.base + NEXT_AT);
   const { pointer } = roots;
   if (Atomics.compareExchange(control, H_GARBAGE, pointer, next) === pointer) return;
-  // The block is no longer first in the list, so find its predecessor.
+  // Other blocks are in front of this one, so find its predecessor.
   let before = Atomics.load(control, H_GARBAGE);
   store.heap.pool.sync();
   while (nextOf(store, before) !== pointer) before = nextOf(store, before);
