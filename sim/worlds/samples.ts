@@ -96,10 +96,11 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excuses: STORMY,
   },
   "cluster-restarts": {
-    fixed: 13,
+    // Of 300 seeds the share is 0.09, but one seed may lose all its writes: ten are too few.
+    fixed: 30,
     fresh: 10,
     least: { writes: 20, sleep: 0.5 },
-    excusedMax: 0.3,
+    excusedMax: 0.25,
     excuses: STORMY,
   },
   "quorum-restarts": {
