@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writersOf } from "../nodes/checks.ts";
 import { breakStreams } from "../nodes/faults.ts";
-import type { SimServer } from "../nodes/server.ts";
+import { PORT, type SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { quorum } from "./members.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
@@ -81,7 +81,7 @@ test("a member that cannot get the last writes exits in time, and then waits for
   replica.start();
   sibling.start();
   stage.time.run(5000);
-  assert.deepEqual(writersOf(servers, "{b}"), []);
+  assert.equal(writersOf(servers, "{b}").length, 0);
   assert.match(String(sibling.ask("INFO", "quorum")), new RegExp(`more data: ${primary.name}`));
   primary.start();
   assert.equal(writer().ask("GET", "{b}"), "new");
@@ -101,7 +101,7 @@ test("a member that does not follow a scope votes for no copy that lacks its las
   fallback.start();
   bystander.start();
   stage.time.run(5000);
-  assert.deepEqual(writersOf(servers, "{b}"), []);
+  assert.equal(writersOf(servers, "{b}").length, 0);
   owner.start();
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
@@ -122,6 +122,54 @@ test("a member that is stopped while it loads keeps the last writes from being g
   sibling.start();
   stage.time.run(5000);
   primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a member that is released does not count while it saves its files", () => {
+  const { primary, replica, sibling, stage } = quorum();
+  stop(stage, replica);
+  sibling.disk.state = "slow";
+  sibling.open(0).send([["SHUTDOWN"]]);
+  stage.time.run(5);
+  for (let ms = 0; ms < 2000; ms += 2) {
+    assert.equal(primary.takesWrite("{b}probe"), false, `a write after ${ms} ms`);
+    stage.time.run(2);
+  }
+  assert.ok(sibling.hasExited);
+});
+
+test("a member is not released on the old promise of one that has fallen silent", () => {
+  const { primary, replica, sibling, stage } = quorum();
+  sibling.pause();
+  stop(stage, replica);
+  assert.equal(primary.takesWrite("{b}probe"), false);
+});
+
+test("a member that shuts down ends a hand-over to itself", () => {
+  const { primary, replica, stage } = quorum();
+  breakStreams(stage, replica);
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  assert.equal(primary.ask("FAILOVER", "TO", replica.host, PORT), "OK");
+  stage.time.run(50);
+  assert.ok(stop(stage, replica) < 200);
+  assert.equal(primary.ask("SET", "{b}", "newer"), "OK");
+});
+
+test("a member that has resigned stays until its successor is elected", () => {
+  const { primary, replica, sibling, stage, writer } = quorum();
+  stop(stage, sibling);
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  stage.time.run(50);
+  replica.disk.state = "hung";
+  assert.equal(primary.ask("FAILOVER", "TO", replica.host, PORT), "OK");
+  stage.time.run(100);
+  primary.open(0).send([["SHUTDOWN"]]);
+  stage.time.run(200);
+  assert.equal(primary.phase, "running");
+  replica.disk.state = "sound";
+  exited(stage, primary);
+  assert.deepEqual(risksIn(stage), []);
+  sibling.start();
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
 
@@ -174,7 +222,7 @@ test("a restarted replica replaces a primary that was shut down only if it is fo
   stage.time.run(4 * TIMEOUT_MS);
   assert.equal(replica.replication("role"), "slave");
   assert.equal(replica.ask("CLUSTER", "FAILOVER", "FORCE"), "OK");
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
 });
 
 test("voters that were down during the primary's shutdown refuse a restarted replica too", () => {
@@ -188,13 +236,28 @@ test("voters that were down during the primary's shutdown refuse a restarted rep
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
 
+test("voters keep a primary's final rank across their own restarts", () => {
+  const shard = cluster(6, { "cluster-replica-validity-factor": 0 }, 1);
+  const { primary, replica, servers, stage, writer } = shard;
+  // After a crash, the replica does not say that it has restarted.
+  replica.kill();
+  assert.equal(primary.ask("SET", "{b}", "new"), "OK");
+  const voters = servers.slice(1, 3);
+  for (const server of [...servers.slice(4), primary, ...voters]) stop(stage, server);
+  for (const server of [...voters, replica]) server.start();
+  stage.time.run(4 * TIMEOUT_MS);
+  assert.equal(replica.replication("role"), "slave");
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
 for (const how of ["crashes", "stops with NOSAVE"]) {
   test(`a restarted replica still replaces a primary that ${how}`, () => {
     const { primary, replica, stage, writer } = staleShard();
     if (how === "crashes") primary.kill();
     else stop(stage, primary, "NOSAVE");
     replica.start();
-    assert.equal(writer(), replica);
+    assert.equal(writer().name, replica.name);
   });
 }
 
@@ -208,6 +271,6 @@ test("a running replica replaces a primary that was shut down only if it has the
   primary.start();
   rest();
   stop(stage, primary);
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   assert.equal(replica.ask("GET", "{b}"), "new");
 });

@@ -47,7 +47,7 @@ test("a client that waits in vain costs no full sync in a CLUSTER FAILOVER", () 
   stage.time.run(10);
   replica.ask("CLUSTER", "FAILOVER");
   stage.time.run(1000);
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   rest();
   assert.match(String(replica.ask("INFO", "stats")), /sync_full:0/);
   assert.equal(sibling.replication("master_host"), replica.host);
@@ -64,7 +64,7 @@ for (const restarts of [false, true]) {
     stage.time.run(1000);
     stage.until(() => unequalReplica([primary, replica]));
     replica.kill();
-    assert.equal(writer(), primary);
+    assert.equal(writer().name, primary.name);
     primary.kill();
     primary.disk.erase((path) => /\.(rdb|aof|manifest)$/.test(path));
     for (let round = restarts ? 0 : 1; round < 2; round++) {
@@ -83,7 +83,7 @@ test("a replica whose link was down does not replace a primary that restarts", (
   primary.kill();
   stage.time.run(TIMEOUT_MS / 2);
   primary.start();
-  assert.equal(writer(), primary);
+  assert.equal(writer().name, primary.name);
   assert.equal(primary.ask("GET", "{b}"), "new");
 });
 
@@ -155,7 +155,7 @@ for (const [what, begin, end] of [
     primary.kill();
     stage.time.run(2000);
     sibling[end]();
-    assert.equal(writer(), sibling);
+    assert.equal(writer().name, sibling.name);
     assert.equal(sibling.ask("GET", "{b}"), "new");
   });
 }
@@ -239,7 +239,7 @@ test("a dead sibling does not delay the election", () => {
   sibling.kill();
   primary.kill();
   const killedMs = stage.time.nowMs;
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   assert.ok(stage.time.nowMs - killedMs < 500);
 });
 
@@ -248,7 +248,7 @@ test("a replica that alone finds the primary's ports closed gets no votes", () =
   firewall(stage, primary, replica);
   stage.time.run(2 * TIMEOUT_MS);
   assert.match(stage.events.join("\n"), /no proof yet/);
-  assert.deepEqual(writersOf(servers, "{b}"), [primary]);
+  assert.equal(String(writersOf(servers, "{b}").map(({ name }) => name)), primary.name);
 });
 
 test("a replica that has asked in vain does not get the votes when the primary crashes later", () => {
@@ -279,7 +279,7 @@ test("a primary without files that restarts at once leaves the shard to its repl
 test("a new primary that loses its files leaves the shard to the old one", () => {
   const { primary, replica, writer } = cluster(6);
   primary.kill();
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   replica.kill();
   replica.disk.erase((path) => path.includes("appendonly"));
   replica.start();
@@ -391,7 +391,7 @@ test("a late message from before an election does not lead a replica back to the
   link.pause();
   while (pongs.mock.callCount() === 0) stage.time.run(5);
   primary.kill();
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   stage.time.run(100);
   assert.equal(sibling.replication("master_host"), replica.host);
   link.resume();

@@ -25,7 +25,7 @@ for (const [mode, start] of Object.entries({ cluster: () => cluster(6, {}, 1), q
     primary.askWithin(500, ["SET", "{b}", "new"]);
     primary.disk.state = "sound";
     stage.time.run(5000);
-    assert.equal(writer(), primary);
+    assert.equal(writer().name, primary.name);
   });
 }
 

@@ -57,7 +57,7 @@ test("a lagging replica passes the probe once it is promoted", () => {
   breakStreams(stage, replica);
   write(stage, primary, 3);
   primary.kill();
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   assert.equal(lackOf(replica), null);
 });
 

@@ -356,7 +356,7 @@ for (const restarts of [false, true]) {
     stage.time.run(500);
     for (const server of [a, follower]) assert.match(named(server), /^-(IDONTKNOW|NOQUORUM) /);
     stage.time.run(4000);
-    assert.deepEqual(writersOf(pods.servers, "k"), [primary]);
+    assert.equal(String(writersOf(pods.servers, "k").map(({ name }) => name)), primary.name);
     assert.deepEqual([a.ask("GET", "k"), follower.ask("GET", "k")], ["old", "new"]);
     assert.match(named(a), /^-NOQUORUM /);
     assert.equal(named(follower), named(primary));

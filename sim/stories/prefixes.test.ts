@@ -78,7 +78,7 @@ test("the first election waits for every member, unless an operator gives one up
   const living = servers.slice(0, 2);
   restart(X, living);
   stage.time.run(5000);
-  assert.deepEqual(writersOf(servers, "y:k"), []);
+  assert.equal(writersOf(servers, "y:k").length, 0);
   assert.match(stage.events.join("\n"), /waiting to hear what n3 had before/);
   count("x:k");
   for (const server of living)

@@ -48,11 +48,11 @@ for (const [mode, make] of Object.entries(MODES)) {
         return String(line.values[0]);
       };
       for (const _ of [1, 2]) assert.equal(run(8), "done");
-      assert.equal(writer(), primary);
+      assert.equal(writer().name, primary.name);
       assert.equal(primary.ask("GET", "{b}n"), "2");
       // A client that is closed without a reply sends its request again by itself.
       assert.match(run(20), /^-ERR .* gave up its role/);
-      assert.notEqual(writer(), primary);
+      assert.notEqual(writer().name, primary.name);
       assert.equal(writer().ask("GET", "{b}n"), "2");
     });
   }

@@ -55,6 +55,6 @@ test("cluster: a wall clock that runs ahead during a crash does not delay the el
   primary.kill();
   stage.time.run(10);
   replica.skewMs = 1000;
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   assert.ok(stage.time.nowMs - killedMs < 500, `${stage.time.nowMs - killedMs} ms`);
 });

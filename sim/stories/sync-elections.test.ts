@@ -35,7 +35,7 @@ function group(stage: Stage, servers: readonly SimServer[]) {
     },
     assertNobodyServes(): void {
       stage.time.run(4 * TIMEOUT_MS);
-      assert.deepEqual(writersOf(servers, "{b}"), []);
+      assert.equal(writersOf(servers, "{b}").length, 0);
     },
   };
 }
@@ -92,7 +92,7 @@ for (const [mode, start] of Object.entries({ cluster, quorum })) {
         ? `FAILOVER TO ${stale.host} ${PORT} FORCE TIMEOUT 1`
         : "CLUSTER FAILOVER FORCE";
     assert.equal(stale.ask(...order.split(" ")), "OK");
-    assert.notEqual(writer(), primary);
+    assert.notEqual(writer().name, primary.name);
     assert.match(stage.events.join("\n"), /FORCE voids the promise of min-sync-replicas/);
   });
 }

@@ -42,7 +42,7 @@ test("quorum: a member is elected without a base, and serves once it has one", (
   rebase(stage, [replica]);
   sibling.ask("CONFIG", "SET", "replica-priority", 0);
   primary.kill();
-  assert.equal(writer(), replica);
+  assert.equal(writer().name, replica.name);
   assert.equal(figure(replica, "aof_rewrite_in_progress"), "0");
 });
 

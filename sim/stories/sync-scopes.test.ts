@@ -58,7 +58,7 @@ function members(needed = 1) {
     },
     assertNobodyServes(): void {
       stage.time.run(4 * TIMEOUT_MS);
-      assert.deepEqual(writersOf(servers, "p:"), []);
+      assert.equal(writersOf(servers, "p:").length, 0);
     },
   };
 }
@@ -132,7 +132,7 @@ test("the fallback waits for the only copy of a write, and gets it from a reader
   reader.pause();
   assertNobodyServes();
   reader.resume();
-  assert.equal(writer(), fallback);
+  assert.equal(writer().name, fallback.name);
   assert.equal(fallback.ask("GET", "p:k"), "new");
 });
 

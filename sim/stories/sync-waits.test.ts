@@ -114,7 +114,7 @@ test("check says that a hand-over waits for a destination without slots or repli
   stage.time.run(3 * TIMEOUT_MS);
   for (const server of all) for (const id of lostIds) server.ask("CLUSTER", "FORGET", id);
   stage.time.run(3 * TIMEOUT_MS);
-  assert.deepEqual(writersOf(all, "{b}"), []);
+  assert.equal(writersOf(all, "{b}").length, 0);
   expectMark(t, "check examines the destination of a hand-over");
   const [problem] = await findProblems(stage, `${primary.host}:${PORT}`);
   assert.match(problem?.why ?? "", new RegExp(`Add a replica: .* --replica-of ${head.host}:`));

@@ -98,7 +98,7 @@ test("a shard has one writer when the network splits its voters as the replica w
   }
   heal();
   rest();
-  assert.deepEqual(writersOf(servers, "{b}"), [writer()]);
+  assert.equal(String(writersOf(servers, "{b}").map(({ name }) => name)), writer().name);
   assert.equal(writer().name, replica.name);
 });
 
