@@ -172,12 +172,32 @@ test("planted: an empty member that is ready", async (t) => {
 test("planted: a primary that lets the last member of its majority go, and writes on", async (t) => {
   plant(t, WriteFence.prototype, "update", () => {});
   plant(t, Departure.prototype, "begin", (_takesWrites: boolean, done: () => void) => done());
-  await assertFound(t, "quorum-stops", 9, /is lost/);
+  await assertFound(t, "quorum-stops", 1, /is lost/);
+});
+
+test("planted: a scope's owner that lets the last member of its majority go", async (t) => {
+  const { update } = WriteFence.prototype;
+  const { begin } = Departure.prototype;
+  const isOfScope = (part: object): boolean =>
+    (Reflect.get(part, "group") as ElectionGroup).parts.listed.prefix !== "";
+  plant(t, WriteFence.prototype, "update", function (this: WriteFence) {
+    if (!isOfScope(this)) update.call(this);
+  });
+  plant(
+    t,
+    Departure.prototype,
+    "begin",
+    function (this: Departure, ...args: [boolean, () => void]) {
+      if (isOfScope(this)) args[1]();
+      else begin.apply(this, args);
+    },
+  );
+  await assertFound(t, "scopes-stops", 1, /of [pq]: is lost/);
 });
 
 test("planted: a cluster's primary that shuts down without its final rank", async (t) => {
   plant(t, ClusterMember.prototype, "leave", (_how: unknown, done: () => void) => done());
-  await assertFound(t, "cluster-stops", 36, /is lost/);
+  await assertFound(t, "cluster-stops", 1, /is lost/);
 });
 
 test("planted: expiry that cannot count from before the start", async (t) => {

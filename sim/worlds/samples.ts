@@ -41,7 +41,7 @@ const PODS = {
 
 const SHORTAGES = { writes: 10, "full buffers": 1, "disk nearly full": 1 };
 
-const STOPS = { "judged writes": 20, stops: 4, "stops of all": 1 };
+const STOPS = { "judged writes": 20, stops: 4, "stops of all": 1, "stale starts": 1 };
 
 export const SAMPLES: Readonly<Record<string, Sample>> = {
   journal: {

@@ -18,6 +18,8 @@ const ELECTION_MS = 3000;
 /** A hand-over, `shutdown-timeout`, and the files. */
 const STOP_MS_MAX = 17_000;
 const ROUNDS = 3;
+/** The share of rounds that follow one which is aimed at a writer. */
+const AIMED = 0.5;
 
 const PERSISTENCE: readonly Directives[] = [
   { appendonly: "yes", appendfsync: "always" },
@@ -41,8 +43,6 @@ class Operator {
     const { random } = this.stage;
     const order = this.shuffled();
     this.inTurn(order, random.pick([0.5, 1, 1]), -1, (server) => this.stop(server));
-    if (this.servers.every((one) => one.phase === "down" || this.stopping.has(one)))
-      this.stage.count("stops of all");
     // The last servers to stop have the most data. They are apt to miss an election.
     const early = random.pick([
       -1,
@@ -54,6 +54,37 @@ class Operator {
     const starts = random.chance(0.7) ? order : this.shuffled();
     this.inTurn(starts, share, early, (server) => this.start(server));
     this.pass(random.pick([0, 300, ELECTION_MS, ELECTION_MS]) * random.float());
+  }
+
+  /**
+   * The most dangerous order. The writer goes on while the others stop, and stops last. They return
+   * first, and have time for an election. `voters` hold no copy, and mostly keep running.
+   */
+  aimedRound(client: SimClient, voters: readonly SimServer[]): void {
+    const { stage, servers } = this;
+    const { random } = stage;
+    const writers = (): SimServer[] => writersOf(servers, client.plan.prefix);
+    for (const server of this.shuffled()) this.start(server);
+    stage.until(() => unlinked(servers) ?? (writers().length === 1 ? null : "nobody writes"));
+    const idleAt = client.acknowledged.size;
+    stage.until(() => (client.acknowledged.size > idleAt ? null : "the client does not write"));
+    const [writer] = writers();
+    const others = this.shuffled().filter((one) => one !== writer);
+    const copies = others.filter((one) => !voters.includes(one));
+    const order = [
+      ...copies,
+      ...others.filter((one) => voters.includes(one) && random.chance(0.3)),
+    ];
+    const before = client.acknowledged.size;
+    for (const server of [...order, ...(writer ? [writer] : [])]) {
+      this.stop(server);
+      if (random.chance(0.8)) this.awaitExit(server);
+      this.pass(50 + random.below(300));
+    }
+    if (client.acknowledged.size > before) stage.count("stale starts");
+    for (const server of order) this.start(server);
+    this.pass(2 * ELECTION_MS);
+    if (writer) this.start(writer);
   }
 
   private shuffled(): SimServer[] {
@@ -85,6 +116,8 @@ class Operator {
     stage.note(`=== ${server.name}: ${handsOver ? "SIGTERM" : "SHUTDOWN"} (${server.phase})`);
     stage.count("stops");
     this.stopping.set(server, stage.time.nowMs);
+    if (this.servers.every((one) => one.phase === "down" || this.stopping.has(one)))
+      stage.count("stops of all");
     if (handsOver) server.terminate();
     else server.open(0).send([["SHUTDOWN"]]);
     return true;
@@ -92,7 +125,7 @@ class Operator {
 
   private start(server: SimServer): boolean {
     const { random } = this.stage;
-    while (this.stopping.has(server)) this.pass(10);
+    this.awaitExit(server);
     if (server.phase !== "down") return false;
     this.stage.note(`=== ${server.name}: start`);
     server.start();
@@ -100,6 +133,10 @@ class Operator {
     this.pass(random.float() * random.pick([2, 200]));
     this.stop(server);
     return this.start(server);
+  }
+
+  private awaitExit(server: SimServer): void {
+    while (this.stopping.has(server)) this.pass(10);
   }
 
   private pass(ms: number): void {
@@ -117,6 +154,7 @@ function run(
   servers: readonly SimServer[],
   prefixes: readonly string[],
   unrest: () => string | null,
+  voters: readonly SimServer[] = [],
 ): void {
   const vacancy = (): string | null => {
     const prefix = prefixes.find((each) => writersOf(servers, each).length !== 1);
@@ -130,7 +168,10 @@ function run(
   stage.time.run(300);
   // Such a server is often stopped while it loads or syncs.
   for (const { disk } of servers) if (stage.random.chance(0.15)) disk.state = "slow";
-  for (let round = 1; round <= ROUNDS; round++) operator.round(round === ROUNDS);
+  for (let round = 1; round <= ROUNDS; round++) {
+    if (stage.random.chance(AIMED)) operator.aimedRound(stage.random.pick(clients), voters);
+    operator.round(round === ROUNDS);
+  }
   for (const { disk } of servers) disk.state = "sound";
   stage.until(vacancy);
   for (const client of clients) client.stop();
@@ -185,7 +226,7 @@ export function clusterStopsWorld(stage: Stage): void {
     "cluster-allow-replica-migration": "no",
     "cluster-require-full-coverage": random.pick(["yes", "no"]),
     // With 0, a replica stands however old its data is.
-    "cluster-replica-validity-factor": random.pick([0, 10]),
+    "cluster-replica-validity-factor": random.pick([0, 0, 0, 10]),
     ...random.pick(PERSISTENCE),
   };
   const servers = Array.from(
@@ -193,5 +234,11 @@ export function clusterStopsWorld(stage: Stage): void {
     (_, index) => new SimServer(stage, index + 1, directives),
   );
   found(stage, servers, () => 0);
-  run(stage, servers, ["{b}"], () => unequalReplica(servers) ?? discord(servers));
+  run(
+    stage,
+    servers,
+    ["{b}"],
+    () => unequalReplica(servers) ?? discord(servers),
+    servers.slice(1, 3),
+  );
 }
