@@ -95,7 +95,7 @@ test("short-lived buffers are collected as they add up, without a full collectio
 });
 
 test("socket buffers take room where the container is charged for them", () => {
-  const sockets = { bytes: () => 200 * MB, queues: () => () => 0, limitUnsent() {} };
+  const sockets = { bytes: () => 200 * MB, queues: () => () => 0, limit() {} };
   const budget = testBudget({ residentBytes: () => 100 * MB, sockets });
   assert.equal(budget.left(), 188 * MB);
   assert.equal(budget.reserve(200 * MB), false);

@@ -12,6 +12,9 @@ export const LARGE_BYTES: number = 1 << 20;
 const MARGIN_BYTES: number = 20 << 20;
 /** Left free for the kernel's tables, as a part of the limit. */
 const KERNEL_SHARE: number = 1 / 128;
+/** The kernel's objects for a connection. The margins cover those of the first connections. */
+const CONNECTION_KERNEL_BYTES = 4096;
+const COVERED_CONNECTIONS = 1000;
 /** Less garbage than this is not worth a collection. */
 export const GARBAGE_BYTES: number = 8 << 20;
 /** An exhausted process shrinks again only after it has grown by this much. */
@@ -42,8 +45,8 @@ export type SocketMemory = {
   bytes(): number;
   /** Slow: returns a function that gives the bytes that are now queued in a socket. */
   queues(): (descriptor: number) => number;
-  /** Makes a socket take little more output than it can send at once. */
-  limitUnsent(descriptor: number, isOn: boolean): void;
+  /** Keeps a socket's buffers small, at some cost in throughput. */
+  limit(descriptor: number, isOn: boolean): void;
 };
 
 export type BudgetHost = {
@@ -62,6 +65,8 @@ export class MemoryBudget {
   readonly sockets: SocketMemory | undefined;
   /** The part of the last measurement that is in socket buffers. */
   socketBytes = 0;
+  /** The connections of all threads. */
+  connections = 0;
   private readonly container: Container;
   private readonly host: BudgetHost;
   /** Bytes that were granted since the last measurement. */
@@ -203,7 +208,8 @@ export class MemoryBudget {
 
   /** The limit, less the margins. */
   get usableBytes(): number {
-    return this.container.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES;
+    const kernel = Math.max(0, this.connections - COVERED_CONNECTIONS) * CONNECTION_KERNEL_BYTES;
+    return this.container.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES - kernel;
   }
 
   /** Whether there is room for what cannot ask as it grows, such as a thread or a replica's lag. */

@@ -165,9 +165,13 @@ export class RestSession implements Link {
     this.wire.limitReads?.(isOn);
   }
 
-  pause(): void {}
+  pause(): void {
+    this.wire.pause();
+  }
 
-  resume(): void {}
+  resume(): void {
+    if (!this.isInputHeld) this.wire.resume();
+  }
 
   end(): void {
     this.destroy();

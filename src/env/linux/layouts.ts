@@ -50,6 +50,7 @@ export const KERNEL = {
   SOCK_CLOEXEC: 0x80000,
   SOL_SOCKET: 1,
   SO_SNDBUF: 7,
+  SO_RCVBUF: 8,
   IPPROTO_TCP: 6,
   TCP_NOTSENT_LOWAT: 25,
   SHUT_WR: 1,
@@ -76,8 +77,9 @@ export const KERNEL = {
   ECANCELED: 125,
 } as const;
 
-/** Since Linux 6.15. Older headers lack them, and older kernels do not report the feature. */
+/** Since Linux 5.14 and 6.15. Older headers lack them, and older kernels do not offer them. */
 export const NEWER_KERNEL = {
+  SO_BUF_LOCK: 72,
   IORING_FEAT_NO_IOWAIT: 0x20000,
   IORING_ENTER_NO_IOWAIT: 0x80,
 } as const;

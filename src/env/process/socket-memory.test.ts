@@ -49,7 +49,7 @@ test("a socket's queue is measured, and can be limited", onLinux, async (t) => {
     await unreadSocket(t),
   ];
   assert.equal(sockets.queues()(freeDescriptor), 0);
-  sockets.limitUnsent(limitedDescriptor, true);
+  sockets.limit(limitedDescriptor, true);
   for (const socket of [free, limited]) socket.write(Buffer.alloc(16 << 20));
   const queued = sockets.queues();
   assert.ok(queued(freeDescriptor) > 256 << 10);

@@ -5,13 +5,16 @@
 import { fstatSync } from "node:fs";
 import { performance } from "node:perf_hooks";
 import type { SocketMemory } from "../../base/memory-budget.ts";
-import { KERNEL } from "../linux/layouts.ts";
+import { KERNEL, NEWER_KERNEL } from "../linux/layouts.ts";
 import { systemCalls } from "../linux/native.ts";
 import { readKernelFile } from "./kernel-file.ts";
 
 /** The kernel adds up the statistics of all processors for each read. */
 const MEASURE_EVERY_MS = 1;
 const UNSENT_BYTES_MAX = 16384;
+/** The kernel doubles these. The first holds the window that a new connection has been offered. */
+const LIMITED_INPUT_BYTES: number = 32 << 10;
+const USUAL_INPUT_BYTES: number = 64 << 10;
 
 /** `statPath` is the group's `memory.stat`. Undefined if the group is not charged for sockets. */
 export function socketMemory(statPath: string): SocketMemory | undefined {
@@ -27,7 +30,7 @@ export function socketMemory(statPath: string): SocketMemory | undefined {
       return bytes;
     },
     queues,
-    limitUnsent,
+    limit,
   };
 }
 
@@ -50,8 +53,12 @@ function queues(): (descriptor: number) => number {
 }
 
 /** Does nothing without `node:ffi`. */
-function limitUnsent(descriptor: number, isOn: boolean): void {
-  const { IPPROTO_TCP, TCP_NOTSENT_LOWAT } = KERNEL;
-  const value = Int32Array.of(isOn ? UNSENT_BYTES_MAX : 0);
-  systemCalls()?.c.setsockopt(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, value, value.byteLength);
+function limit(descriptor: number, isOn: boolean): void {
+  const { IPPROTO_TCP, SO_RCVBUF, SOL_SOCKET, TCP_NOTSENT_LOWAT } = KERNEL;
+  const set = (level: number, name: number, value: number): unknown =>
+    systemCalls()?.c.setsockopt(descriptor, level, name, Int32Array.of(value), 4);
+  set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, isOn ? UNSENT_BYTES_MAX : 0);
+  set(SOL_SOCKET, SO_RCVBUF, isOn ? LIMITED_INPUT_BYTES : USUAL_INPUT_BYTES);
+  // From Linux 5.14 on, this lets the kernel size the buffer again.
+  if (!isOn) set(SOL_SOCKET, NEWER_KERNEL.SO_BUF_LOCK, 0);
 }

@@ -19,14 +19,15 @@ import {
 const CLASS_BITS_MIN = 15;
 const CLASS_BITS_MAX = 33;
 
-/** Doubles per thread's row: one cache line. Only four are used. */
+/** Doubles per thread's row: one cache line. Only five are used. */
 const ROW_DOUBLES = 16;
 /** Index of the client bytes that count toward `maxmemory`: requests and subscriptions. */
 const REQUESTS = 1;
 /** Index of the bytes that connections take even while they are idle. */
 const FIXED = 2;
-/** Index of the number of TLS connections. */
-const SECURE = 3;
+/** Indexes of the number of connections, and of those with TLS. */
+const CLIENTS = 3;
+const SECURE = 4;
 
 /** The part of a session that memory accounting needs. */
 export type MemoryClient = {
@@ -85,6 +86,10 @@ export class ClientMemory {
     return this.sum(FIXED);
   }
 
+  clients(): number {
+    return this.sum(CLIENTS);
+  }
+
   secureClients(): number {
     return this.sum(SECURE);
   }
@@ -130,6 +135,7 @@ export class ClientMemory {
 
   private countFixed(session: MemoryClient, sign: 1 | -1): void {
     this.f64[this.own + FIXED]! += sign * fixedBytes(session);
+    this.f64[this.own + CLIENTS]! += sign;
     if (session.isSecure) this.f64[this.own + SECURE]! += sign;
   }
 

@@ -451,7 +451,7 @@ export class ClientSession
   /** Enforces the idle timeout and output limits, which also apply to inactive clients. */
   everySecond(unixMs: number, timeoutSeconds: number): void {
     if (this.output.everySecond()) this.state.lastUseMs = unixMs;
-    if (this.hasWork) return;
+    if (this.hasWork || this.input.isPaused) return;
     const idleMs = unixMs - this.state.lastUseMs;
     if (timeoutSeconds > 0 && idleMs > timeoutSeconds * 1000 && this.mayBeIdle) {
       this.shown.logVerbose((client) => `Closing idle client ${client}`);

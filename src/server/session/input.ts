@@ -48,7 +48,7 @@ export class SessionInput {
   readonly backlog: Backlog = new Backlog();
   /** The parser holds a whole request, which could not be run. */
   hasRequest = false;
-  /** Reading has stopped because too much input is waiting to run. */
+  /** Reading has stopped because too much input is waiting to run, or memory is short. */
   isPaused = false;
   /**
    * The bytes that HTTP holds for the current request: its body, and the replies that wait for the
@@ -119,7 +119,8 @@ export class SessionInput {
     return owner.waitsForOthers && owner.mayBufferInput();
   }
 
-  private pause(): void {
+  /** Stops reading until `readOn`. */
+  pause(): void {
     const { owner } = this;
     if (owner.phase === "linkGone") return;
     this.isPaused = true;

@@ -87,13 +87,29 @@ test("a client that sends its whole pipeline before it reads is read on", () => 
   assert.ok(!sender!.link.isPaused);
 });
 
+test("without room for one read from each client, only operators are read", () => {
+  const { admin, crowd, leave } = cappedServer();
+  const [idle, holders] = [crowd(900), crowd(50)];
+  for (const client of idle) client.say("EXISTS page");
+  for (const holder of holders) holder.send(requestText(["SET", "k", PAGE]).slice(0, 45_000));
+  admin.say("PING");
+  const unread = (clients: TestClient[]): number => clients.filter((c) => c.link.isPaused).length;
+  leave(-4);
+  assert.equal(unread(idle), 0);
+  leave(-6);
+  assert.ok(unread(idle) > 880 && unread(idle) < 900, "a few are read in each tick");
+  assert.equal(unread([admin, ...holders]), 0);
+  leave(1);
+  assert.equal(unread(idle), 0);
+});
+
 test("the input that TLS clients hold while they wait is reserved when they connect", () => {
   const { admin, server } = cappedServer();
   const connect = () => server.connect({ isSecure: true });
   let admitted = 0;
   while (connect().say("EXISTS page") === ":1\r\n") admitted++;
-  // 154 MiB remain beside the program.
-  assert.equal(Math.round((154 * 1024) / admitted), 97);
+  // 152 MiB remain beside the program and the kernel's share.
+  assert.equal(Math.round((152 * 1024) / admitted), 97);
   const operator = connect();
   assert.equal(operator.say("PING"), "+PONG\r\n");
   assert.match(operator.say("GET page"), /^-ERR max number of clients reached: no memory/);
@@ -132,7 +148,7 @@ test("socket buffers that fill the container are limited, and their holder is cl
     {
       bytes: () => [...queued.values()].reduce((a, b) => a + b, 0),
       queues: () => (descriptor) => queued.get(descriptor) ?? 0,
-      limitUnsent: (descriptor, isOn) => void limited[isOn ? "add" : "delete"](descriptor),
+      limit: (descriptor, isOn) => void limited[isOn ? "add" : "delete"](descriptor),
     },
   );
   const [stopped, reading] = crowd(2).map((client, n) => {
@@ -149,4 +165,7 @@ test("socket buffers that fill the container are limited, and their holder is cl
   queued.clear();
   tick();
   assert.ok(!limited.has(101));
+  crowd(200);
+  tick();
+  assert.ok(limited.has(101), "a crowd is limited before it sends anything");
 });

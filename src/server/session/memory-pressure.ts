@@ -5,6 +5,7 @@
  *   2  Slow down. `tight`: a client whose replies have not drained runs nothing, and is not read
  *      until it looks like one that sends its whole pipeline first. `full`: no client begins a
  *      command on data until the output and the unfinished requests of the others have drained.
+ *      If even the input of the clients that wait does not fit, the others are not read at all.
  *   3  Refuse connections, except for a few that can only replicate or administer.
  *   4  Close the largest of the clients that cannot be slowed down: listeners that lag, and clients
  *      that have stopped. If the process is about to be killed, close the largest of any kind.
@@ -19,6 +20,7 @@ import { statIndex } from "../../observe/counters.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
 import type { ThreadContext } from "../context.ts";
+import { usesData } from "../dispatch/sync-guard.ts";
 import { type ClientMemory, fixedBytes, type MemoryClient } from "./client-memory.ts";
 import { type StallingClient, Stalls } from "./stalls.ts";
 
@@ -41,6 +43,8 @@ const CAUSE_BYTES: number = 2 << 20;
  */
 const USUAL_READ_BYTES: number = 256 << 10;
 const READ_BYTES: number = 32 << 10;
+/** The input that the kernel takes for a new connection, unless it is limited. */
+const SOCKET_INPUT_BYTES: number = 128 << 10;
 /** What a TLS client holds on average while it waits: one read, and a part of the next record. */
 const WAITING_TLS_BYTES: number = 24 << 10;
 /** The number of connections that are accepted even without room, for replicas and operators. */
@@ -55,6 +59,8 @@ const STOPPED_MS = 10_000;
 const FULL_MS_MAX = 30_000;
 /** Only a few pipelines are read at a time, so that some of them end before memory runs out. */
 const RESUMED_PER_TICK = 8;
+/** With this little left, there is no room for even one read from each client. */
+const NO_READS_AT: number = -5 << 20;
 /** With this little left, the budget's margin is nearly gone, and any client may be closed. */
 const LAST_RESORT_AT: number = -14 << 20;
 const SHRINK_EVERY_MS = 1000;
@@ -89,13 +95,18 @@ export type PressedClient = MemoryClient &
     readonly noEvict: boolean;
     /** The client gets output without asking: it subscribes, tracks or monitors. */
     readonly isListening: boolean;
-    readonly input: { readonly isPaused: boolean; readOn(): boolean };
+    readonly input: {
+      readonly isPaused: boolean;
+      readonly unparsed: number;
+      pause(): void;
+      readOn(): boolean;
+    };
     readonly transitBytes: number;
     /** The client's share of the bytes that `full` waits for. Maintained by this file. */
     awaitedBytes: number;
     /** The client has one of the reserved connections. Maintained by this file. */
     isReserved: boolean;
-    readonly state: { readonly lastUseMs: number };
+    readonly state: { readonly lastUseMs: number; readonly lastCommand: number };
     readonly shown: { describe(): string };
     updateSlowPath(): void;
     refuse(error: string): void;
@@ -129,7 +140,9 @@ export class MemoryPressure {
   private freedBytes = 0;
   /** How much the heap may still grow within `maxmemory`, as of the last tick. */
   private heapGrowth = 0;
-  private limitsLinks = false;
+  private limitsReads = false;
+  private limitsSockets = false;
+  private hasStoppedReads = false;
   private fullSinceMs = 0;
   private relievedMs = Number.NEGATIVE_INFINITY;
   private lastResortAt: number = LAST_RESORT_AT;
@@ -205,24 +218,56 @@ export class MemoryPressure {
     const isAwaiting = this.awaitedBytes >= (level === "full" ? CAUSE_BYTES / 2 : CAUSE_BYTES);
     const isFull = isAwaiting && room < this.fullRoom(buffers);
     this.level = isFull ? "full" : isTight ? "tight" : "none";
-    const isCrowded = this.host.sessions.size * USUAL_READ_BYTES > Math.max(room, 4 * CAUSE_BYTES);
-    if (this.level !== "none" && (isCrowded || socketBytes > CAUSE_BYTES)) this.limitLinks(true);
+    if (this.level !== "none" && this.isCrowded(USUAL_READ_BYTES)) this.limitReads(true);
+    if (this.level !== "none" && socketBytes > CAUSE_BYTES) this.limitSockets(true);
+    if (this.level !== "none" && !this.hasStoppedReads && this.lacksRoomForReads())
+      this.stopReads();
     if (this.level === level) return;
     if (isFull) this.fullSinceMs = this.stalls.nowMs;
     this.host.levelChanged();
   }
 
-  private limitLinks(isOn: boolean): void {
-    if (isOn === this.limitsLinks) return;
-    this.limitsLinks = isOn;
-    for (const session of this.host.sessions.values()) this.limitLink(session);
+  /** False while the clients that may yet send a request cannot take the rest of the margin. */
+  private lacksRoomForReads(): boolean {
+    const { estimatedLeft } = this.budget;
+    const reads = READ_BYTES * (this.budget.connections - this.waiting.size);
+    return estimatedLeft < NO_READS_AT && estimatedLeft - reads < 2 * LAST_RESORT_AT;
   }
 
-  /** Bounds what a connection holds before it can be stopped. Call it if `isPausable` changes. */
+  /** Leaves the next request in the kernel, except for those of operators and health checks. */
+  private stopReads(): void {
+    const { list } = this.context.commands;
+    this.hasStoppedReads = true;
+    for (const { input, isPausable, state, waitsFor } of this.host.sessions.values()) {
+      const last = list[state.lastCommand];
+      const isIdle = input.unparsed + input.unfinishedBytes === 0 && waitsFor === "nothing";
+      if (isPausable && isIdle && last !== undefined && usesData(last)) input.pause();
+    }
+  }
+
+  private isCrowded(bytesOfEach: number): boolean {
+    return this.host.sessions.size * bytesOfEach > Math.max(this.room, 4 * CAUSE_BYTES);
+  }
+
+  private limitReads(isOn: boolean): void {
+    if (isOn === this.limitsReads) return;
+    this.limitsReads = isOn;
+    for (const { isPausable, link } of this.host.sessions.values())
+      if (isPausable) link.limitReads?.(isOn);
+  }
+
+  private limitSockets(isOn: boolean): void {
+    const { sockets } = this.budget;
+    if (isOn === this.limitsSockets || sockets === undefined) return;
+    this.limitsSockets = isOn;
+    for (const { isPausable, link } of this.host.sessions.values())
+      if (isPausable) sockets.limit(link.descriptor, isOn);
+  }
+
+  /** Applies the current limits to a new connection, or lifts them from a new stream. */
   limitLink({ isPausable, link }: PressedClient): void {
-    const isOn = this.limitsLinks && isPausable;
-    link.limitReads?.(isOn);
-    this.budget.sockets?.limitUnsent(link.descriptor, isOn);
+    if (this.limitsReads) link.limitReads?.(isPausable);
+    if (this.limitsSockets) this.budget.sockets!.limit(link.descriptor, isPausable);
   }
 
   limitsOf(session: PressedClient): BufferLimits {
@@ -281,7 +326,7 @@ export class MemoryPressure {
    * the one that has been idle longest.
    */
   connected(session: PressedClient): void {
-    if (this.limitsLinks) this.limitLink(session);
+    this.limitLink(session);
     if (this.hasRoomForConnection() || session.link.isHttp) return;
     const others = [...this.reserved].filter(({ isPausable }) => isPausable);
     this.setReserved(session, true);
@@ -307,6 +352,7 @@ export class MemoryPressure {
    */
   hasRoomForConnection(): boolean {
     if (!this.budget.isLimited) return true;
+    this.budget.connections = this.memory.clients();
     const fixed = this.memory.fixed();
     if (fixed < CAUSE_BYTES) return true;
     const held = fixed + this.memory.secureClients() * WAITING_TLS_BYTES;
@@ -331,18 +377,31 @@ export class MemoryPressure {
       budget.dropped(this.freedBytes);
       this.freedBytes = 0;
     }
+    budget.connections = this.memory.clients();
     budget.tend();
     if (!budget.isExhausted) this.lastResortAt = LAST_RESORT_AT;
-    if (this.level === "full" && budget.estimatedLeft < 0) this.shrink();
+    if ((this.level === "full" || this.hasStoppedReads) && budget.estimatedLeft < 0) this.shrink();
     this.findLevel();
-    if (this.level === "none") this.limitLinks(false);
+    if (this.level === "none") this.limitReads(false);
+    // Input fills the kernel's buffers before the server sees it, so a crowd is limited in advance.
+    if (this.isCrowded(SOCKET_INPUT_BYTES)) this.limitSockets(true);
+    else if (this.level === "none" && !this.isCrowded(2 * SOCKET_INPUT_BYTES))
+      this.limitSockets(false);
     stalls.update(host.sessions.values());
     this.relieve();
     if (this.level === "full") this.closeStopped();
+    this.resumeReads();
+  }
+
+  private resumeReads(): void {
+    if (this.level === "none" || this.budget.estimatedLeft >= 0) this.hasStoppedReads = false;
     const paused = this.matching(({ input }) => input.isPaused);
     paused.sort((a, b) => b.memoryBytes - a.memoryBytes);
     let left = this.level === "none" ? paused.length : RESUMED_PER_TICK;
-    for (const { input } of paused) if (left > 0 && input.readOn()) left--;
+    for (const { input } of paused) {
+      if (input.unparsed === 0 && !this.hasStoppedReads) input.readOn();
+      else if (left > 0 && input.readOn()) left--;
+    }
   }
 
   /** Closes clients if that cannot wait for the next tick. Call it between turns. */
