@@ -1,5 +1,6 @@
 /** The worlds can fail: each of these faults, planted in the product, is found. */
 
+import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { ClusterMember } from "../../src/cluster/member.ts";
 import { Command } from "../../src/commands/core/command.ts";
@@ -11,7 +12,7 @@ import { Journal } from "../../src/journal/log/journal.ts";
 import { JournalWriter } from "../../src/journal/log/journal-writer.ts";
 import { LeaseCheck } from "../../src/journal/log/lease-check.ts";
 import { RingWriter } from "../../src/journal/log/ring.ts";
-import { StoreContext } from "../../src/keyspace/context.ts";
+import { ExpirySchedule } from "../../src/keyspace/expiry/schedule.ts";
 import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/snapshot/kept-values.ts";
 import { ReplicationStatus } from "../../src/observe/replication-status.ts";
 import { Departure } from "../../src/quorum/departure.ts";
@@ -44,7 +45,8 @@ test("planted: a rewrite whose new part is not in the manifest", async (t) => {
 
 /** Replaces a method for one test. A mock would keep a record of every call. */
 function plant(t: TestContext, prototype: object, name: string, method: unknown): void {
-  const own = Object.getOwnPropertyDescriptor(prototype, name)!;
+  const own = Object.getOwnPropertyDescriptor(prototype, name);
+  assert(own !== undefined, `there is no method ${name} to replace`);
   Object.defineProperty(prototype, name, { ...own, value: method });
   t.after(() => Object.defineProperty(prototype, name, own));
 }
@@ -201,9 +203,11 @@ test("planted: a cluster's primary that shuts down without its final rank", asyn
 });
 
 test("planted: expiry that cannot count from before the start", async (t) => {
-  const startSeconds = 1_800_000_000;
-  plant(t, StoreContext.prototype, "expirySeconds", (unixMs: number) =>
-    Math.max(Math.floor(unixMs / 1000), startSeconds),
-  );
+  const startMs = 1_800_000_000_000;
+  const { add } = ExpirySchedule.prototype;
+  const late: typeof add = function (this: ExpirySchedule, shard, unixMs, expires) {
+    add.call(this, shard, Math.max(unixMs, startMs), expires);
+  };
+  plant(t, ExpirySchedule.prototype, "add", late);
   await assertFound(t, "quorum-stops", 6, /keeps expired/);
 });

@@ -81,6 +81,8 @@ export async function assertFound(
 ): Promise<void> {
   const others = seedsFrom(1, SEARCHED_SEEDS).filter((seed) => seed !== pinned);
   for (const seed of [pinned, ...others]) {
+    // Lets the reporter print the results so far.
+    await new Promise(setImmediate);
     const { failure } = await runWorld(world, seed);
     if (!symptom.test(failure?.message ?? "")) continue;
     if (seed !== pinned) t.diagnostic(`${t.name}: pin seed ${seed} in place of ${pinned}`);
