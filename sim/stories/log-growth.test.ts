@@ -47,3 +47,29 @@ test("without automatic rewrites, a start does not rewrite", () => {
 test("a rewrite that fails costs neither a start nor a write", () => {
   assert.ok(shortRuns({}, "SHUTDOWN", true) > RUNS * RUN_BYTES);
 });
+
+test("a start removes the temporary files of its own log's rewrites, and no others", () => {
+  const stage = new Stage("killed rewrites");
+  const server = new SimServer(stage, 1, { appendonly: "yes", save: "" }, 1);
+  const temporaries = (): string[] =>
+    [...server.disk.files.keys()].filter((path) => /temp-.*\.rdb$/.test(path));
+  const killDuring = (command: string, directives: Directives = {}): void => {
+    stage.until(() => (server.phase === "running" ? null : "it does not start"));
+    const before = temporaries().length;
+    server.ask("MSET", "a", 1, "b", 2);
+    server.ask("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
+    server.ask(command);
+    stage.until(() => (temporaries().length > before ? null : "no snapshot runs"));
+    server.kill();
+    server.directives = { ...server.directives, ...directives };
+    server.start();
+    stage.until(() => (server.phase === "running" ? null : "it does not start"));
+  };
+  killDuring("BGREWRITEAOF");
+  assert.deepEqual(temporaries(), []);
+  assert.equal(server.ask("GET", "b"), "2");
+  // Other servers may share `dir`, with a snapshot or a log of another name.
+  killDuring("BGSAVE");
+  killDuring("BGREWRITEAOF", { appendfilename: "other.aof" });
+  assert.equal(temporaries().length, 2);
+});

@@ -24,6 +24,7 @@ import type { Locate } from "./saved-position.ts";
 import { setDatasetAside } from "./set-aside.ts";
 import { Shutdown } from "./shutdown.ts";
 import { emptyStore } from "./snapshot/rdb-file.ts";
+import { removeUnfinishedBases } from "./snapshot/save-job.ts";
 import { SnapshotFile } from "./snapshot/snapshot-file.ts";
 import { checkSnapshotBeside } from "./snapshot/snapshot-origin.ts";
 
@@ -91,6 +92,7 @@ export class FilePersistence implements Persistence {
         checkSnapshotBeside(this.parts, log, () => this.appendOnly.load(loaded));
       else this.loadSnapshot(loaded);
     };
+    if (isLogged) removeUnfinishedBases(this.parts);
     const problem = isLogged ? files.read() : null;
     if (isLogged && problem === null) files.adoptOld(choose);
     else choose(problem);

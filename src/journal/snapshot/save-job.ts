@@ -3,6 +3,7 @@ import type { Done } from "../../env/files/disk.ts";
 import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
+import { keyOf } from "../position-notes.ts";
 import { beginRdb, NewRdbFile, newRdbWriter, syncedAsConfigured } from "./rdb-file.ts";
 import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
 
@@ -32,15 +33,29 @@ export type SavePlan = {
   readonly done: Done;
 };
 
-export function temporaryOf({ context, pathOf }: JournalDeps, id: number): string {
-  return pathOf(`temp-${context.status.processId}-${id}.rdb`);
+export function temporaryOf({ context, pathOf }: JournalDeps, id: number, end = ".rdb"): string {
+  return pathOf(`temp-${context.status.processId}-${id}${end}`);
+}
+
+/** The end of the name of a base's temporary file. It names the log, since several may share `dir`. */
+function baseEnd({ context: { config } }: JournalDeps): string {
+  return `-${keyOf(`${config.text("appenddirname")}/${config.text("appendfilename")}`)}.rdb`;
+}
+
+/** Only for a start, which has locked the log: each run may have ended within a rewrite. */
+export function removeUnfinishedBases(parts: JournalDeps): void {
+  const { context, disk, pathOf } = parts;
+  const end = baseEnd(parts);
+  for (const name of disk.list(context.config.dir) ?? [])
+    if (name.startsWith("temp-") && name.endsWith(end)) disk.remove(pathOf(name));
 }
 
 export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
   const { context, disk } = parts;
   const { choice = ALL_KEYS, done, isBase, isWanted, path } = plan;
   // Jobs wait for each other with their files open, so no two may share a name.
-  const temporary = temporaryOf(parts, plan.id ?? context.random.u32());
+  const id = plan.id ?? context.random.u32();
+  const temporary = isBase ? temporaryOf(parts, id, baseEnd(parts)) : temporaryOf(parts, id);
   const opened = disk.openOutput(temporary, 0);
   if (!opened.ok) {
     done(opened.error);
