@@ -213,6 +213,17 @@ function staleShard(): ReturnType<typeof cluster> {
   return shard;
 }
 
+/** The replica was down during the shutdown, so only the voters can tell it why it loses. */
+function assertExplained(stage: Stage, replica: SimServer): void {
+  for (let n = 0; n < 10; n++) {
+    assert.match(String(replica.ask("CLUSTER", "INFO")), /obstacle:last-writes/);
+    stage.time.run(TIMEOUT_MS / 2);
+  }
+  const warnings = stage.events.filter((event) => /cannot take over/.test(event));
+  assert.equal(warnings.length, 1, warnings.join("\n"));
+  assert.match(warnings[0]!, /shut down.*validity-factor.*Start the missing.*fix --force/);
+}
+
 test("a restarted replica replaces a primary that was shut down only if it is forced", () => {
   const { primary, replica, stage, writer } = staleShard();
   stage.time.run(3 * TIMEOUT_MS);
@@ -221,6 +232,7 @@ test("a restarted replica replaces a primary that was shut down only if it is fo
   replica.start();
   stage.time.run(4 * TIMEOUT_MS);
   assert.equal(replica.replication("role"), "slave");
+  assertExplained(stage, replica);
   assert.equal(replica.ask("CLUSTER", "FAILOVER", "FORCE"), "OK");
   assert.equal(writer().name, replica.name);
 });
@@ -232,8 +244,10 @@ test("voters that were down during the primary's shutdown refuse a restarted rep
   for (const server of [...voters, replica]) server.start();
   stage.time.run(4 * TIMEOUT_MS);
   assert.equal(replica.replication("role"), "slave");
+  assertExplained(stage, replica);
   primary.start();
   assert.equal(writer().ask("GET", "{b}"), "new");
+  assert.doesNotMatch(String(replica.ask("CLUSTER", "INFO")), /obstacle/);
 });
 
 test("voters keep a primary's final rank across their own restarts", () => {

@@ -11,7 +11,7 @@ import { type Header, MESSAGE_CRASH, MESSAGE_FORCEACK, NODE_FAIL } from "../bus/
 import type { ShardSync } from "../sync/shard-sync.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
-import { stopObjection } from "./final-rank.ts";
+import { REFUSAL_TEXT, stopObjection } from "./final-rank.ts";
 import { type ClusterNode, hasBit } from "./node.ts";
 import type { View } from "./view.ts";
 
@@ -120,7 +120,10 @@ export class Ballot {
       return isHolder ? null : "it is not one of the synchronous replicas";
     }
     const objection = primary === myself ? null : stopObjection(this.#view, primary, header);
-    if (objection !== null) return objection;
+    if (objection !== null) {
+      this.#busSender.answer(candidate, { kind: "module", text: REFUSAL_TEXT });
+      return objection;
+    }
     const { nodeTimeoutMs } = this.#view.settings;
     const isBack = primary.crashedMs === 0 && nowMs - primary.confirmedMs < nodeTimeoutMs;
     const compare = this.#view.rankOrder(primary);

@@ -27,7 +27,7 @@ import { Claims } from "./claims.ts";
 import { ConfigFile } from "./config-file.ts";
 import { Election } from "./election.ts";
 import { FailureDetector } from "./failure.ts";
-import { noteEnding, noteFinalRank } from "./final-rank.ts";
+import { noteEnding, noteFinalRank, REFUSAL_TEXT } from "./final-rank.ts";
 import { addressIn, Gossip, hasAddress } from "./gossip.ts";
 import { Health } from "./health.ts";
 import type { ClusterHost } from "./host.ts";
@@ -421,6 +421,7 @@ export class ClusterState {
         if (message !== null) this.sync?.heard(sender, message);
         else this.moveNotices.heard(sender, body.text);
         noteFinalRank(this.view, sender, header, body.text);
+        if (body.text === REFUSAL_TEXT) this.election.gotStopObjection(sender);
         this.#host.heardText?.(sender, body.text);
         break;
       }

@@ -65,7 +65,9 @@ const EXPLANATIONS: Partial<Record<Obstacle, string>> = {
   "old-data":
     "it has no data of its primary, or older data than cluster-replica-validity-factor allows. " +
     REMEDY,
-  "last-writes": `its primary was shut down with writes that it lacks. ${REMEDY}`,
+  "last-writes": 
+    "its primary was shut down, and may have writes that it lacks. " +
+    `cluster-replica-validity-factor does not lift this rule. ${REMEDY}`,
   witnesses: `other nodes of its shard may have acknowledged writes that it lacks. ${REMEDY}`,
   "no-majority": `half of the primaries or more do not answer. ${REMEDY}`,
   expired: "no majority of the primaries has voted for it in time",
@@ -95,6 +97,8 @@ export class Election {
   #staleMs = 0;
   #freshMs: number = VOTE_FRESH_MS;
   readonly #votes = new Set<ClusterNode>();
+  /** The voters that have refused because of the primary's shutdown, and have not voted since. */
+  readonly #objectors = new Set<ClusterNode>();
   #cause: Cause = "silence";
 
   constructor(
@@ -117,7 +121,13 @@ export class Election {
     assert(voter !== this.#view.myself, "a candidate votes for itself");
     if (this.#epoch === 0 || !voter.isVoter || header.currentEpoch < this.#epoch) return;
     this.#votes.add(voter);
+    this.#objectors.delete(voter);
     this.step();
+  }
+
+  /** See `stopObjection`. */
+  gotStopObjection(voter: ClusterNode): void {
+    if (this.#epoch !== 0 && voter.isVoter) this.#objectors.add(voter);
   }
 
   /** The primary has just crashed, and this node has not asked for votes yet. */
@@ -170,7 +180,6 @@ export class Election {
   }
 
   #advance(): void {
-    const { nowMs, settings, quorum, host } = this.#view;
     if (this.#causeNow !== this.#cause) {
       // A new cause does not wait for the end of an earlier attempt.
       this.#cause = this.#causeNow;
@@ -178,7 +187,23 @@ export class Election {
       this.#epoch = 0;
     }
     const primary = this.#electable();
+    if (primary === null || this.#cause === "operator") this.#objectors.clear();
     if (primary === null) return;
+    this.#stand(primary);
+    if (this.#isBlockedByStop) this.obstacle = "last-writes";
+  }
+
+  /** Too few voters are left for a majority, without those that have objected. */
+  get #isBlockedByStop(): boolean {
+    if (this.#objectors.size === 0) return false;
+    const { nodes, quorum } = this.#view;
+    const mayVote = (node: ClusterNode): boolean =>
+      node.isVoter && node.isWorking && !this.#objectors.has(node);
+    return nodes.all.filter(mayVote).length < quorum;
+  }
+
+  #stand(primary: ClusterNode): void {
+    const { nowMs, settings, quorum, host } = this.#view;
     const timeoutMs = Math.max(settings.nodeTimeoutMs * VOTE_TIMEOUTS, TIMEOUT_MS_MIN);
     const ageMs = nowMs - this.#startMs;
     if (ageMs > timeoutMs * 2) this.#schedule(primary);
@@ -203,6 +228,7 @@ export class Election {
     const cause = this.#cause === "operator" ? "hand-over" : "failure";
     host.elected?.({ group: "", cause, tookMs: nowMs - (this.#staleMs - this.#freshMs) });
     this.obstacle = "none";
+    this.#objectors.clear();
     this.#startMs = Number.NEGATIVE_INFINITY;
     this.#role.takeOver(this.#epoch);
     this.#epoch = 0;

@@ -6,8 +6,9 @@
  * A voter that was down meanwhile cannot tell a shutdown from a crash. It refuses a candidate that
  * was shut down itself and has had no link since, because the primary may have written on.
  *
- * The announcement is the module message `FINAL_TEXT`, whose header carries the rank. Redis and
- * earlier releases ignore it.
+ * The announcement is the module message `FINAL_TEXT`, whose header carries the rank. A candidate
+ * that was down has missed it, so a voter that refuses answers with `REFUSAL_TEXT`, which serves
+ * only to tell the operator. Redis and earlier releases ignore both.
  */
 import { type Header, MESSAGE_LOADING, MESSAGE_RESTARTED } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
@@ -16,6 +17,7 @@ import type { ReportedRank } from "./reported-rank.ts";
 import type { View } from "./view.ts";
 
 const FINAL_TEXT = "final";
+export const REFUSAL_TEXT = "last-writes";
 
 /** Called after this node's last write. */
 export function announceFinalRank({ myself, nodes, shardPeers }: View, sender: BusSender): void {
