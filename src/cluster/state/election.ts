@@ -65,7 +65,7 @@ const EXPLANATIONS: Partial<Record<Obstacle, string>> = {
   "old-data":
     "it has no data of its primary, or older data than cluster-replica-validity-factor allows. " +
     REMEDY,
-  "last-writes": 
+  "last-writes":
     "its primary was shut down, and may have writes that it lacks. " +
     `cluster-replica-validity-factor does not lift this rule. ${REMEDY}`,
   witnesses: `other nodes of its shard may have acknowledged writes that it lacks. ${REMEDY}`,

@@ -139,7 +139,8 @@ export const CLUSTER: readonly DirectiveSpec[] = [
     alias: "cluster-slave-validity-factor",
     type: integer(0, INT_MAX),
     default: "10",
-    summary: "How stale a replica may be to take over from a primary that has failed; 0 for no limit. After a clean stop, it needs all writes.",
+    summary:
+      "How stale a replica may be to take over from a primary that has failed; 0 for no limit. After a clean stop, it needs all writes.",
   },
   {
     name: "cluster-migration-barrier",

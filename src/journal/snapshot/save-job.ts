@@ -37,7 +37,7 @@ export function temporaryOf({ context, pathOf }: JournalDeps, id: number, end = 
   return pathOf(`temp-${context.status.processId}-${id}${end}`);
 }
 
-/** The end of the name of a base's temporary file. It names the log, since several may share `dir`. */
+/** Ends the name of a base's temporary file. It names the log, since logs may share `dir`. */
 function baseEnd({ context: { config } }: JournalDeps): string {
   return `-${keyOf(`${config.text("appenddirname")}/${config.text("appendfilename")}`)}.rdb`;
 }
