@@ -120,6 +120,16 @@ export class SoakQuorum {
     });
   }
 
+  /** Stops all members at once, and has each load its files under its cap. */
+  async restart(): Promise<void> {
+    const { nodes } = this.deployment;
+    assert.equal(await (await this.primary()).ask("SET", "last write", "kept"), "OK");
+    await Promise.all(nodes.map((node) => node.end("SIGTERM", DIGEST_MS)));
+    await Promise.all(nodes.map((node) => node.start()));
+    assert.equal(await (await this.primary()).ask("GET", "last write"), "kept");
+    await this.checkDigests();
+  }
+
   /** The traffic must have stopped. */
   async checkDigests(): Promise<void> {
     await this.askAll("DEBUG", "SET-ACTIVE-EXPIRE", "0");

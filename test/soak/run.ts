@@ -82,6 +82,9 @@ export async function runSoak({ minutes, say, seed }: SoakOptions): Promise<void
     while (rounds.length < ROUNDS_MIN || seconds() < 60 * minutes) await addRound();
     if (growing().length > 0) while (rounds.length < ROUNDS_IF_GROWING) await addRound();
     assert.ok(growing().length === 0, `these keep growing: ${growing().join("; ")}`);
+    await application.close();
+    application = undefined;
+    await quorum.restart();
     hasFailed = false;
   } finally {
     await application?.close();
