@@ -21,7 +21,7 @@ const MIB = 1 << 20;
 const GROUP_BYTES = 172 * MIB;
 const FULL_BYTES = 22 * MIB;
 const BALLAST = `import { isMainThread } from "node:worker_threads";
-if (isMainThread) globalThis.ballast = Buffer.alloc(${28 * MIB}, 1);`;
+if (isMainThread) globalThis.ballast = Buffer.alloc(${48 * MIB}, 1);`;
 const ENVIRONMENT = {
   NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(BALLAST)}`,
 };

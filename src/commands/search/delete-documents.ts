@@ -6,6 +6,8 @@ import type { Indexes } from "../../search/index/indexes.ts";
 import { propagateDeletions } from "../server/propagate-databases.ts";
 
 export const KEYS_MIGRATING = "TRYAGAIN Keys are being migrated";
+/** An estimate of the garbage, and of the copy for a snapshot, that deleting a document leaves. */
+const KEY_BYTES = 1024;
 
 /**
  * Deletes the documents in all slots, or in those with 1 in `slots`. All shards are locked. The
@@ -23,6 +25,7 @@ export function deleteDocuments(indexes: Indexes, index: Index, slots: Uint8Arra
       keys !== null;
       keys = indexes.nextKeys(shard, definition, cursor)
     ) {
+      store.budget.allocated(keys.length * KEY_BYTES);
       for (const key of keys) {
         const p = indexes.recordOf(key);
         if (!indexes.hasDocument(shard, index, key)) continue;
