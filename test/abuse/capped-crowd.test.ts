@@ -23,7 +23,13 @@ const GROUP_BYTES = 300 << 20;
 const BALLAST_BYTES = 10_000;
 const FIRST_SEED = testSeed(1);
 const isRepeat = process.env["ZEROHOP_TEST_SEED"] !== undefined;
-const SEEDS = Number(process.env["ZEROHOP_CROWDS"] ?? (isRepeat || !isLong ? 1 : 6));
+const COUNT = process.env["ZEROHOP_CROWDS"];
+/** Harsh crowds of each kind: listeners, scripts, TLS transactions, large writes and HTTP. */
+const LONG_SEEDS: readonly number[] = [2, 3, 15, 17, 18, 122];
+const SEEDS =
+  isLong && !isRepeat && COUNT === undefined
+    ? LONG_SEEDS
+    : Array.from({ length: Number(COUNT ?? 1) }, (_, n) => FIRST_SEED + n);
 const entry = process.env["ZEROHOP_CROWD_MAIN"];
 
 async function fill(admin: RespClient, random: Random): Promise<void> {
@@ -128,7 +134,7 @@ async function runCrowd(t: TestContext, random: Random, crowd: Crowd): Promise<v
   assert.equal(group.kills(), 0, "the system has killed the server");
 }
 
-for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+for (const seed of SEEDS) {
   const options = { ...needs("openssl"), timeout: 600_000 };
   test(`a crowd, ${seedText(seed)}`, options, (t) => {
     const random = new Random(seed);
