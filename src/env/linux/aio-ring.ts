@@ -9,7 +9,15 @@ import { performance } from "node:perf_hooks";
 import { assert } from "../../base/assert.ts";
 import { AioTransfers, PIECES_MAX, TRANSFERS_END, TRANSFERS_MAX } from "./aio-transfers.ts";
 import { KERNEL, STRUCTS } from "./layouts.ts";
-import { INT, type Mapping, type Native, POINTER, SystemCallError, signature } from "./native.ts";
+import {
+  HOT_POINTER,
+  INT,
+  type Mapping,
+  type Native,
+  POINTER,
+  SystemCallError,
+  signature,
+} from "./native.ts";
 import {
   BUFFER_BYTES,
   BUFFERS,
@@ -82,7 +90,7 @@ export class AioRing implements Ring {
     this.c = native.open<Calls>({
       epoll_create1: signature(INT, INT),
       epoll_ctl: signature(INT, INT, INT, INT, POINTER),
-      epoll_wait: signature(INT, INT, POINTER, INT, INT),
+      epoll_wait: signature(INT, INT, HOT_POINTER, INT, INT),
     });
     this.mapping = native.map(MEMORY_BYTES);
     this.memory = new RingMemory(this.mapping);

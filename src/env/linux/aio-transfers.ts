@@ -8,11 +8,13 @@
  */
 import { assert } from "../../base/assert.ts";
 import { KERNEL, STRUCTS } from "./layouts.ts";
-import { INT, type Native, POINTER, signature } from "./native.ts";
+import { HOT_POINTER, INT, type Native, POINTER, signature } from "./native.ts";
 import { BUFFERS, CONTROL_AT, type RingMemory } from "./ring.ts";
 
 /** The transfers of one call. A context takes this many of the host's `fs.aio-max-nr`. */
 export const BATCH = 32;
+/** Fewer transfers are cheaper as plain calls. */
+const BATCH_MIN = 3;
 export const TRANSFERS_MAX: number = BUFFERS;
 /** The most pieces of one `receiveInto`. */
 export const PIECES_MAX = 4;
@@ -65,9 +67,9 @@ export class AioTransfers {
     this.native = native;
     this.memory = memory;
     this.c = native.open<Calls>({
-      syscall: signature(INT, INT, POINTER, POINTER, POINTER),
-      sendmsg: signature(INT, INT, POINTER, INT),
-      recvmsg: signature(INT, INT, POINTER, INT),
+      syscall: signature(INT, INT, HOT_POINTER, POINTER, POINTER),
+      sendmsg: signature(INT, INT, HOT_POINTER, INT),
+      recvmsg: signature(INT, INT, HOT_POINTER, INT),
     });
     const { words } = memory;
     for (let n = 0; n < TRANSFERS_MAX; n++) {
@@ -111,8 +113,8 @@ export class AioTransfers {
     this.count = 0;
     for (let first = 0; first < count; first += BATCH) {
       const size = Math.min(BATCH, count - first);
-      // A plain call is cheaper than a batch of one. It also finds out why the kernel refused one.
-      const taken = size === 1 ? 0 : this.submit(first, size);
+      // A plain call also finds out why the kernel has refused a transfer.
+      const taken = size < BATCH_MIN ? 0 : this.submit(first, size);
       for (let n = taken; n < size; n++) this.runAlone(first + n);
       batched += taken;
     }

@@ -37,6 +37,11 @@ export const INT = "int32";
 const LONG = "int64";
 /** Also for counts that are never negative, since Node checks a pointer faster than an int64. */
 export const POINTER = "pointer";
+/**
+ * A pointer, declared as one to a function. Node then passes the arguments through shared memory,
+ * which for three or more of them is cheaper than its usual way.
+ */
+export const HOT_POINTER = "function";
 
 export function signature(result: string, ...types: string[]): Signature {
   return { return: result, arguments: types };
