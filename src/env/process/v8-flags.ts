@@ -8,11 +8,11 @@ const INLINING = [
 ];
 
 /**
- * Maglev's code is nearly as fast as TurboFan's and far cheaper to make. By default, TurboFan would
- * take as much CPU in a server's first seconds as the commands do.
+ * By default, TurboFan would take as much CPU in a server's first seconds as the commands do. But
+ * Maglev's code is about a quarter slower, so TurboFan must not wait long.
  */
 const TIERING = [
-  "--invocation-count-for-turbofan=30000",
+  "--invocation-count-for-turbofan=10000",
   // A burst of compilations would otherwise take four cores from the clients.
   "--concurrent-maglev-max-threads=1",
   "--concurrent-turbofan-max-threads=1",
