@@ -52,8 +52,8 @@ export class SessionRow {
   private readonly session: ShownSession;
   private readonly memory: ClientMemory;
   private readonly link: Link;
-  /** The row says that the session holds no memory. */
-  private isBare = false;
+  /** The input capacity in the row, if the row shows no other memory; else -1. */
+  private idleCapacity = -1;
   private readonly counts: ClientCounts;
 
   constructor(session: ShownSession, memory: ClientMemory, link: Link) {
@@ -163,15 +163,16 @@ export class SessionRow {
     const { lastUseMs, lastCommand } = session.state;
     const outputBytes = session.output.countedBytes;
     const held = session.transaction.size + session.subscriptions.bytes;
-    const isBare = input.capacity === 0 && outputBytes === 0 && held === 0;
-    if (isBare && this.isBare) {
+    const { capacity } = input;
+    const isIdle = outputBytes === 0 && held === 0 && (capacity === 0 || input.isUnused);
+    if (isIdle && capacity === this.idleCapacity) {
       server.clients.setLast(row, lastUseMs, lastCommand);
       return;
     }
-    this.isBare = isBare;
     const argumentBytes = parser.argumentBytes;
     const queryBytes = input.unparsed + (link.keptInput?.() ?? 0);
-    const rest = input.capacity - input.unparsed - argumentBytes;
+    this.idleCapacity = isIdle && queryBytes === 0 ? capacity : -1;
+    const rest = capacity - input.unparsed - argumentBytes;
     const free = Math.max(0, rest);
     server.clients.setUse(
       row,

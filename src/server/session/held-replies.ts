@@ -43,7 +43,7 @@ export type HeldHost = {
 /** The output of a session. */
 export type HeldTarget = {
   /** True if the buffer may be used again at once. */
-  sendHeld(bytes: Uint8Array, length: number): boolean;
+  sendHeld(bytes: Uint8Array, start: number, end: number): boolean;
   /** An entry of length `bytes` was sent. Returns true if `goOn` must be called. */
   released(bytes: number): boolean;
   goOn(): void;
@@ -76,8 +76,6 @@ export class HeldReplies {
   private count = 0;
   private bytes: Uint8Array = new Uint8Array(0);
   private length = 0;
-  /** The buffer that replies are written from. A link may keep it. */
-  private outgoing: Uint8Array | null = null;
   /** `deferred`: the commit was put off in the last turn, and happens after this one. */
   private nextCommit: "none" | "due" | "deferred" = "none";
   /** When replies began waiting for a failing file or missing replicas; -1 if none are. */
@@ -125,7 +123,7 @@ export class HeldReplies {
     const length = end - start;
     if (length > SHORT_BYTES) {
       const own = new Uint8Array(source.subarray(start, end));
-      this.add(target, awaited, length, () => void target.sendHeld(own, length));
+      this.add(target, awaited, length, () => void target.sendHeld(own, 0, length));
       return;
     }
     if (this.length + length > this.bytes.length) {
@@ -281,9 +279,8 @@ export class HeldReplies {
     entry.point = null;
     entry.send = null;
     if (send === null) {
-      this.outgoing ??= new Uint8Array(SHORT_BYTES);
-      copyLong(this.outgoing, 0, this.bytes, at, length);
-      if (!target.sendHeld(this.outgoing, length)) this.outgoing = null;
+      // Links copy short writes, but they are allowed to keep the buffer.
+      if (!target.sendHeld(this.bytes, at, at + length)) this.bytes = this.bytes.slice();
     } else {
       send();
     }

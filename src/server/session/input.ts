@@ -71,6 +71,11 @@ export class SessionInput {
     return this.parser.idle && !this.hasRequest;
   }
 
+  /** The buffers hold nothing. */
+  get isUnused(): boolean {
+    return this.isEmpty && this.parser.idle && this.httpBytes === 0;
+  }
+
   /** Bytes allocated for input. */
   get capacity(): number {
     const { backlog, httpBytes, owner, parser } = this;

@@ -206,8 +206,8 @@ export class SessionOutput implements HeldTarget {
     this.holdsMuch ||= this.heldBytes > SMALL_BYTES;
   }
 
-  sendHeld(bytes: Uint8Array, length: number): boolean {
-    return this.isGone || this.link.write(bytes, 0, length);
+  sendHeld(bytes: Uint8Array, start: number, end: number): boolean {
+    return this.isGone || this.link.write(bytes, start, end);
   }
 
   released(bytes: number): boolean {
