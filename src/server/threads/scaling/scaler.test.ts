@@ -33,9 +33,9 @@ for (const most of [2, 4, 8, 16]) {
       model.run(3, world);
       if (world.cores === most) assert.ok(model.run(0.1, world) >= 0.85 * best, `late; ${about}`);
       else model.run(3, world);
-      // Less than half a core is left unused, and a thread may stay on less than half a core.
-      const isPartial = world.cores > 1 && world.cores < 1.5;
-      assert.ok(model.run(11, world) >= (isPartial ? 1 / 1.5 : 0.85) * best, about);
+      // Up to three quarters of a core are left unused.
+      const isPartial = world.cores > 1 && world.cores < 1.75;
+      assert.ok(model.run(11, world) >= (isPartial ? 1 / 1.75 : 0.85) * best, about);
     }
   });
 }
@@ -94,9 +94,9 @@ test("threads that only share a core give way to one, until there are cores", ()
   assert.equal(model.run(10, { demand: 3, cores: 2 }), 2);
 });
 
-test("a second thread needs half a core to start, and a quarter to stay", () => {
+test("a second thread needs three quarters of a core to start, and half to stay", () => {
   const model = new LoadModel(2);
-  const inUse = [1.45, 1.55, 1.3, 1.2].map((cores) => {
+  const inUse = [1.7, 1.8, 1.55, 1.45].map((cores) => {
     model.run(10, { demand: 3, cores });
     return model.inUse;
   });

@@ -38,8 +38,8 @@ const RUNNING = 0.8;
 /** If the process uses this much more CPU than its threads, V8's compiler is at work. */
 const COMPILER_CPU = 0.25;
 /** The share of a core that a thread needs in order to get clients, and in order to keep them. */
-const CORE_TO_GROW = 0.5;
-const CORE_TO_STAY = 0.25;
+const CORE_TO_GROW = 0.75;
+const CORE_TO_STAY = 0.5;
 /** A thread is worth starting for this much data to load. */
 const LOAD_BYTES_PER_THREAD: number = 16 << 20;
 
