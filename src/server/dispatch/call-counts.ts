@@ -1,5 +1,5 @@
 /** Counts one thread's calls, refusals and errors. A turn's totals are published at its end. */
-import type { Command } from "../../commands/core/command.ts";
+import { type Command, LOCKS_QUEUED } from "../../commands/core/command.ts";
 import type { Work } from "../../memory/work.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -53,7 +53,7 @@ export class CallCounts {
 
   /** Counts a call; false if it was refused before it ran. */
   ran(command: Command, errors: number, reply: Reply = this.context.reply): boolean {
-    if (errors !== 0 && !(this.hasRunQueue && command.name === "exec")) {
+    if (errors !== 0 && !(this.hasRunQueue && command.locks === LOCKS_QUEUED)) {
       if (this.wasRefused) {
         // Already counted as rejected, so it does not count as a call.
         this.wasRefused = false;
