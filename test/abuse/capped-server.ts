@@ -63,12 +63,14 @@ export async function startCapped(
   return { server, group, connect };
 }
 
-/** A start fails unless the server is ready, with its data loaded. */
+/** A start fails unless the server is ready, with its data loaded. An AOF hides a snapshot. */
 async function loadFiles(options: Options, launch: Launch): Promise<void> {
-  const file = options["appendonly"] === "yes" ? "appendonlydir" : options["dbfilename"];
-  if (!existsSync(path.join(String(options["dir"]), String(file ?? "dump.rdb")))) return;
-  const server = await startZeroHop({ ...options, "rdb-key-save-delay": 0 }, launch);
-  await server.end("SIGKILL");
+  const files = { yes: "appendonlydir", no: String(options["dbfilename"] ?? "dump.rdb") };
+  for (const [appendonly, file] of Object.entries(files)) {
+    if (!existsSync(path.join(String(options["dir"]), file))) continue;
+    const server = await startZeroHop({ ...options, appendonly, "rdb-key-save-delay": 0 }, launch);
+    await server.end("SIGKILL");
+  }
 }
 
 /** Waits for the running snapshot, and returns its result. */
