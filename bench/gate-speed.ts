@@ -10,9 +10,13 @@ import type { ServerPlan } from "./server.ts";
 /** `plain` covers the ring, and `all` covers libuv, the journal and eviction. */
 export type GateSetup = "plain" | "all";
 
+/**
+ * The rounds are short and many. The host and V8's compiler add tens of milliseconds to a server's
+ * CPU at random, which then spoils only a few rounds, and not their median.
+ */
 export const GATE_SETUPS: Readonly<Record<GateSetup, Plan>> = {
-  plain: { shapes: SHAPES, warmUpTurns: 40, rounds: 8, turnsPerRound: 2 },
-  all: { shapes: ["mix"], warmUpTurns: 80, rounds: 12, turnsPerRound: 8 },
+  plain: { shapes: SHAPES, warmUpMs: 4000, rounds: 120, roundMs: 20 },
+  all: { shapes: ["mix"], warmUpMs: 8000, rounds: 300, roundMs: 20 },
 };
 
 /** Starts a server for each plan, and returns their figures by the name of the metric. */

@@ -134,6 +134,7 @@ class Pool {
   private state: "idle" | "flat out" | "paced" | "draining" = "idle";
   private sent = 0;
   private answered = 0;
+  private sentMax = 0;
   private beganMs = 0;
   private histogram = new Histogram();
 
@@ -168,10 +169,13 @@ class Pool {
   }
 
   private sendNext(client: Client, dueMs: number): void {
+    if (this.state === "draining") return;
     client.send(this.trace[this.sent++ % this.trace.length]!, dueMs);
+    if (this.sent === this.sentMax) this.stop();
   }
 
-  start(rate: number): void {
+  start(rate: number, requests: number): void {
+    this.sentMax = this.sent + requests;
     this.histogram = new Histogram();
     const beganMs = performance.now();
     this.beganMs = beganMs;
@@ -220,7 +224,7 @@ delete process.env["ZEROHOP_IO"];
 clientPath();
 process.on("disconnect", () => process.exit());
 for (;;) {
-  const [{ rate, shape, to }] = (await once(process, "message")) as [TrafficOrder];
+  const [{ rate, requests, shape, to }] = (await once(process, "message")) as [TrafficOrder];
   const name = `${to.pid} ${to.port} ${shape}`;
   let pool = pools.get(name);
   if (pool === undefined) {
@@ -228,8 +232,9 @@ for (;;) {
     pools.set(name, pool);
     await pool.open();
   }
+  pool.start(rate, requests ?? Number.POSITIVE_INFINITY);
+  if (requests !== undefined) continue;
   process.send!("started");
-  pool.start(rate);
   await once(process, "message", { signal: AbortSignal.timeout(RUN_MS_MAX) });
   pool.stop();
 }

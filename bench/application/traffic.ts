@@ -15,6 +15,8 @@ export type TrafficOrder = {
   readonly to: Destination;
   readonly rate: number;
   readonly shape: Shape;
+  /** Without it, the traffic goes on until the order "stop". */
+  readonly requests?: number;
 };
 /** `p99Ms` counts from when a request was due. */
 export type TrafficReport = {
@@ -23,11 +25,11 @@ export type TrafficReport = {
   readonly p99Ms: number;
 };
 
-/** Sends `rate` requests a second for as long as `during` takes. */
+/** Sends `rate` requests a second: `extent` of them, or for as long as that function takes. */
 export type SendTraffic = (
   to: Destination,
   rate: number,
-  during: () => Promise<unknown>,
+  extent: number | (() => Promise<unknown>),
   shape?: Shape,
 ) => Promise<TrafficReport>;
 
@@ -49,9 +51,10 @@ export async function withTraffic<T>(
     return (await once(child, "message", { signal: ended.signal }))[0];
   };
   try {
-    return await use(async (to, rate, during, shape = "mix") => {
+    return await use(async (to, rate, extent, shape = "mix") => {
+      if (typeof extent === "number") return ask({ to, rate, shape, requests: extent });
       await ask({ to, rate, shape });
-      await during();
+      await extent();
       return ask("stop");
     });
   } finally {

@@ -1,5 +1,5 @@
 /** Row `application`: applications' traffic on servers that are set up as in production. */
-import { compareWarm, type Plan, TURN_MS, takeTurns } from "../application/comparison.ts";
+import { compareWarm, type Plan, takeTurns } from "../application/comparison.ts";
 import { withSetup } from "../application/setups.ts";
 import { type SendTraffic, withTraffic } from "../application/traffic.ts";
 import { withBaseOf } from "../gate-base.ts";
@@ -11,7 +11,7 @@ import { pairedRatio } from "../stats.ts";
 import { formatRatio, type Table } from "../table.ts";
 
 /** For each server, divided among the shapes. */
-const WARM_UP_TURNS = 240;
+const WARM_UP_MS = 24_000;
 const LIGHT_RATE = 300;
 const YOUNG_MS = 30_000;
 
@@ -29,8 +29,8 @@ function measureYoung({ options, plans, send }: Run): Promise<string[][]> {
   return withSetup("plain", plans, async (servers) => {
     // A server has traffic only during its turns.
     const load = { shape: "mix", rate: LIGHT_RATE * servers.length } as const;
-    const turns = options.smoke ? 1 : YOUNG_MS / TURN_MS / servers.length;
-    const rounds = (await takeTurns(send, servers, load, turns)).map((figure) => [figure]);
+    const ms = options.smoke ? 100 : YOUNG_MS / servers.length;
+    const rounds = (await takeTurns(send, servers, load, ms)).map((figure) => [figure]);
     return [["young", "mix", ...cellsOf(options, rounds)]];
   });
 }
@@ -39,9 +39,9 @@ function measureWarm({ options, plans, send }: Run, setup: Setup): Promise<strin
   const shapes = setup === "plain" ? options.shapes : (["mix"] as const);
   const plan: Plan = {
     shapes,
-    warmUpTurns: options.smoke ? 0 : WARM_UP_TURNS / shapes.length,
+    warmUpMs: options.smoke ? 0 : WARM_UP_MS / shapes.length,
     rounds: options.pairs,
-    turnsPerRound: Math.ceil((1000 * options.seconds) / TURN_MS),
+    roundMs: 1000 * options.seconds,
   };
   return withSetup(setup, plans, async (servers) => {
     const figures = await compareWarm(send, servers, plan);
