@@ -125,11 +125,16 @@ export class SocketLink implements Link {
       this.handler?.onData(buffer, result);
       this.isDelivering = false;
     } else if (result === END_OF_STREAM) {
-      this.input = "ended";
-      this.handler?.onEnd();
+      this.endInput();
     } else if (result < 0) {
       this.destroy();
     }
+  }
+
+  /** Reports that a read, also one by the ring, has reached the end of the input. */
+  endInput(): void {
+    this.input = "ended";
+    this.handler?.onEnd();
   }
 
   write(source: Uint8Array, start: number, end: number): boolean {
@@ -300,7 +305,7 @@ export class SocketLink implements Link {
 
   /** True if no input is left. Otherwise the check discards one byte. */
   private isInputRead(): boolean {
-    if (systemCalls()?.isQuiet(this.descriptor)) return true;
+    if (this.input === "ended" || systemCalls()?.isQuiet(this.descriptor)) return true;
     try {
       return readSync(this.descriptor, discarded) === 0;
     } catch (error) {

@@ -124,7 +124,7 @@ export class RingLink implements StartableLink {
     if (this.keptBytes > 0) return;
     this.input = "ended";
     if (socket.input === "failed") this.destroy();
-    else this.below.handler?.onEnd();
+    else this.below.endInput();
   }
 
   /** Resumes receiving only after all kept input is delivered, which bounds the kept input. */
