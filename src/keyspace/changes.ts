@@ -97,7 +97,7 @@ export class Changes {
     if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) return;
     const row = store.interest.find(shard, this.index, args.range(i));
     if (row === 0 || store.interest.word(row, I_FIRST) === 0) return;
-    store.ready.push({ database: this.index, args: args.keep(i) });
+    store.ready.push({ database: this.index, args: store.waiters.keys.of(args, i) });
   }
 
   /**
@@ -118,7 +118,7 @@ export class Changes {
       if ((interest & INDEXED) !== 0 && this.index === 0)
         store.indexes!.changed(shard, key, changeOf(event, also));
       if (store.interest.changed(shard, this.index, key)) {
-        store.ready.push({ database: this.index, args: args.keep(i) });
+        store.ready.push({ database: this.index, args: store.waiters.keys.of(args, i) });
       }
     }
     if (store.control[shardRow(shard) + S_TRACKED] !== 0)

@@ -9,6 +9,7 @@
  * A listening client takes its thread's events once its own command has its locks, and again after
  * the reply. So the reply has its place in that order too.
  */
+import { clear } from "../base/arrays.ts";
 import { assert } from "../base/assert.ts";
 import type { ClientEvent, EventQueues } from "./event-queues.ts";
 
@@ -20,9 +21,10 @@ export const EVENT_INVALIDATION = 2;
 export const EVENT_REDIRECTED = 3;
 /** Changed keys, for clients that track prefixes. */
 export const EVENT_CHANGES = 4;
-/** The finished reply to a blocked command. */
+/** The finished reply to a blocked command, from another thread or from the client's own. */
 export const EVENT_SERVED = 5;
-const KINDS = 6;
+export const EVENT_SERVED_HERE = 6;
+const KINDS = 7;
 
 /** A command that has collected this much commits it, so that it cannot fill the thread's heap. */
 const PENDING_BYTES_MAX = 4 << 20;
@@ -81,7 +83,7 @@ export class ClientEvents {
   /** Adds an event, by default after the pending ones. The bytes must stay as they are. */
   add(thread: number, kind: number, client: number, bytes: Uint8Array, position = -1): void {
     const event = { thread, kind, client, bytes };
-    if (position < 0) this.pending.push(event);
+    if (position < 0 || position === this.pending.length) this.pending.push(event);
     else this.pending.splice(position, 0, event);
     this.pendingBytes += bytes.length + EVENT_OVERHEAD_BYTES;
     this.hasPending = true;
@@ -148,7 +150,7 @@ export class ClientEvents {
     }
     if (this.isPublishing) queues.endPublishing(thread, wake);
     side.unlock();
-    this.pending.length = 0;
+    clear(this.pending);
     this.pendingBytes = 0;
     this.isPublishing = false;
     this.hasPending = false;
@@ -179,7 +181,7 @@ export class ClientEvents {
       const { kind, client, bytes } = inbox[this.delivered++]!;
       receivers[kind]!.receive(bytes, client);
     }
-    inbox.length = 0;
+    clear(inbox);
     this.delivered = 0;
   }
 

@@ -101,7 +101,7 @@ function join(
   const names: Args[] = [];
   let hasRoom = request !== 0;
   for (let i = wait.firstKey; i < wait.firstKey + wait.keys && hasRoom; i++) {
-    const key = args.keep(i);
+    const key = waiters.keys.of(args, i);
     const shard = store.shardOf(args.slot[i]!);
     const row = interest.need(shard, db.index, key.range(1));
     // A key that is named twice needs one waiter, unless each mention has a stream ID.

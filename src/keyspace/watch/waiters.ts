@@ -18,6 +18,7 @@ import type { Args } from "../../base/args.ts";
 import { copyLong } from "../../base/bytes.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, S_AWAITED_KEYS, UNIT_MASK } from "../../memory/layout.ts";
+import { KeyCopies } from "./key-copies.ts";
 import { I_FIRST, I_LAST, type Interest } from "./watched-keys.ts";
 
 const NEXT = 0;
@@ -48,6 +49,7 @@ export type WaitingClient = {
 export type ReadyKey = { readonly database: number; readonly args: Args };
 
 export class Waiters {
+  readonly keys: KeyCopies = new KeyCopies();
   private readonly heap: Heap;
   private readonly interest: Interest;
 

@@ -4,6 +4,7 @@
  */
 
 import { Args } from "../../base/args.ts";
+import { clear } from "../../base/arrays.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { FLAG_WRITE } from "../../commands/core/flags.ts";
 import { WAITING } from "../../commands/core/waiting.ts";
@@ -58,7 +59,7 @@ export class Serving {
     blockCopy.isOff = true;
     // Serving may make more keys ready, which are appended to the list.
     for (let n = 0; n < ready.length; n++) this.serveKey(ready[n]!, held);
-    ready.length = 0;
+    clear(ready);
     blockCopy.isOff = wasOff;
   }
 

@@ -32,6 +32,11 @@ export type BlockedClient = {
   readonly id: number;
   readonly row: number;
   readonly waits: {
+    /**
+     * The current block, which only `BlockedSessions` uses. A map of them would be rebuilt all the
+     * time, and V8's discarded tables keep their entries alive until a full collection.
+     */
+    entry: BlockEntry | undefined;
     /** Ends the block; `write` writes the answer. */
     unblock(write: (reply: Reply) => void): void;
   };
@@ -39,13 +44,14 @@ export type BlockedClient = {
 };
 
 export type BlockedHost = {
+  readonly sessions: ReadonlyMap<number, BlockedClient>;
   /** Calls `run` on this thread after `ms`. Returns a function that cancels it. */
   after(ms: number, run: () => void): () => void;
   readClock(): void;
 };
 
 /** `endMs` uses the monotonic clock, since the system clock may be adjusted. */
-type Entry = {
+export type BlockEntry = {
   readonly block: Block;
   readonly endMs: number;
   cancelTimer: () => void;
@@ -74,9 +80,8 @@ export class BlockedSessions {
   ignoresTopology = false;
   private readonly context: ThreadContext;
   private readonly host: BlockedHost;
-  private readonly entries: Map<BlockedClient, Entry> = new Map();
   /** The blocks that have a `poll`, and when each is due, in Unix milliseconds. */
-  private readonly polled: Map<Entry, number> = new Map();
+  private readonly polled: Map<BlockEntry, number> = new Map();
   /** One timer serves all polled blocks. */
   private nextPoll: { readonly atMs: number; cancel(): void } | null = null;
   /** `H_BACKDATED` at the last poll. */
@@ -91,8 +96,8 @@ export class BlockedSessions {
   add(session: BlockedClient, block: Block): void {
     const { context } = this;
     const endMs = context.store.clock.monotonicMs() + block.forMs;
-    const entry: Entry = { block, endMs, cancelTimer: noTimer };
-    this.entries.set(session, entry);
+    const entry: BlockEntry = { block, endMs, cancelTimer: noTimer };
+    session.waits.entry = entry;
     context.clients.setBlocked(session.row);
     if (block.forMs > 0) {
       context.stats.add(TIMED, 1);
@@ -138,9 +143,9 @@ export class BlockedSessions {
   /** Removes a session that was answered or closed. Statistics go to the session's port. */
   remove(session: BlockedClient): void {
     const { context } = this;
-    const entry = this.entries.get(session);
+    const { entry } = session.waits;
     if (entry === undefined) return;
-    this.entries.delete(session);
+    session.waits.entry = undefined;
     if (this.polled.delete(entry) && this.polled.size === 0) this.stopPolling();
     entry.cancelTimer();
     context.clients.takeUnblock(session.row);
@@ -151,13 +156,13 @@ export class BlockedSessions {
     entry.block.ended?.();
   }
 
-  private arm(session: BlockedClient, entry: Entry): void {
+  private arm(session: BlockedClient, entry: BlockEntry): void {
     const ms = entry.endMs - this.context.store.clock.monotonicMs();
     const run = (): void => this.timeIsUp(session, entry);
     entry.cancelTimer = this.host.after(Math.min(Math.max(ms, 1), TIMER_MS_MAX), run);
   }
 
-  private timeIsUp(session: BlockedClient, entry: Entry): void {
+  private timeIsUp(session: BlockedClient, entry: BlockEntry): void {
     const { context } = this;
     this.host.readClock();
     // Timers round to whole milliseconds, and a long timeout takes several timers.
@@ -167,7 +172,7 @@ export class BlockedSessions {
 
   /** Checks every blocked session for CLIENT UNBLOCK or a failure. */
   pollAll(): void {
-    for (const session of this.entries.keys()) this.poll(session);
+    for (const session of this.host.sessions.values()) this.poll(session);
     if (this.nextPoll === null) return;
     const { clock, control } = this.context.store;
     // The timer does not follow a system clock that jumps.
@@ -180,14 +185,16 @@ export class BlockedSessions {
    * closes.
    */
   dismissAll(): void {
-    for (const [session, entry] of [...this.entries]) {
+    for (const session of this.host.sessions.values()) {
+      const { entry } = session.waits;
+      if (entry === undefined) continue;
       entry.isDismissed = true;
       this.answer(session, entry);
     }
   }
 
   poll(session: BlockedClient): void {
-    const entry = this.entries.get(session);
+    const { entry } = session.waits;
     if (entry === undefined) return;
     entry.failure ??= this.ignoresTopology ? null : (entry.block.failure?.() ?? null);
     if (entry.failure !== null || this.context.clients.isAskedToUnblock(session.row))
@@ -196,7 +203,7 @@ export class BlockedSessions {
 
   /** Ends a wait with the error that its request would get now, if any. */
   recheck(session: BlockedClient, refusalOf: (request: Args) => string | null): void {
-    const entry = this.entries.get(session);
+    const { entry } = session.waits;
     if (entry?.block.words === undefined) return;
     entry.failure ??= refusalOf(argsOf(entry.block.words));
     this.poll(session);
@@ -204,7 +211,7 @@ export class BlockedSessions {
 
   /** Ends a wait as if its time were up. */
   interrupt(session: BlockedClient): void {
-    const entry = this.entries.get(session);
+    const { entry } = session.waits;
     if (entry !== undefined) this.answer(session, entry);
   }
 
@@ -212,7 +219,7 @@ export class BlockedSessions {
    * Marks the session as served, so nothing else ends its wait. False if the wait is already over.
    */
   claim(session: BlockedClient): boolean {
-    const entry = this.entries.get(session);
+    const { entry } = session.waits;
     if (entry === undefined) return false;
     entry.cancelTimer();
     entry.isServed = true;
@@ -220,7 +227,7 @@ export class BlockedSessions {
     return true;
   }
 
-  private answer(session: BlockedClient, entry: Entry): void {
+  private answer(session: BlockedClient, entry: BlockEntry): void {
     const { block } = entry;
     const asked = this.context.clients.cancelBlocked(session.row);
     if (asked < 0) {

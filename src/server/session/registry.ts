@@ -4,6 +4,8 @@
  */
 
 import { APPLICATION, type Users } from "../../acl/users.ts";
+import { clear } from "../../base/arrays.ts";
+import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { Slab } from "../../base/slab.ts";
 import {
@@ -20,7 +22,7 @@ import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
 import type { ParserLimits } from "../../protocol/parser.ts";
-import { type ClientEvents, EVENT_SERVED } from "../../pubsub/client-events.ts";
+import { type ClientEvents, EVENT_SERVED, EVENT_SERVED_HERE } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import { yieldingBarrier } from "../dispatch/barrier.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
@@ -166,6 +168,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.monitors = parts.monitors;
     this.mailboxes = parts.mailboxes;
     this.blocked = new BlockedSessions(context, {
+      sessions: this.sessions,
       after: (ms, run) => host.after(ms, run),
       readClock: () => dispatcher.readClock(),
     });
@@ -386,18 +389,21 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.mailboxes.post(thread, MAIL_UNBLOCK, bytesOf(id), ID_BYTES);
   }
 
-  /** Sends a finished reply to a blocked client on any thread. */
+  /** Sends a finished reply to a blocked client on any thread. The bytes must stay as they are. */
   serve({ thread, id }: ClientPlace, reply: Uint8Array, popped?: Popped, position?: number): void {
-    const isOwn = thread === this.context.thread;
+    if (thread === this.context.thread) {
+      // The caller has just seen that the client is still connected, so nothing is put back.
+      this.events.add(thread, EVENT_SERVED_HERE, id, reply, position);
+      this.events.take();
+      return;
+    }
     const bytes = servedBytes.take(SERVED_AT + reply.length);
     const view = new DataView(bytes.buffer, bytes.byteOffset);
     view.setFloat64(0, id, true);
     view.setInt32(ID_BYTES, popped?.database ?? 0, true);
-    view.setInt32(ID_BYTES + 4, popped && !isOwn ? PUT_BACK.indexOf(popped.putBack) : -1, true);
+    view.setInt32(ID_BYTES + 4, popped ? PUT_BACK.indexOf(popped.putBack) : -1, true);
     bytes.set(reply, SERVED_AT);
     this.events.add(thread, EVENT_SERVED, id, bytes, position);
-    // The caller has just seen that a client of this thread is still connected.
-    if (isOwn) this.events.take();
   }
 
   private receiveServed(bytes: Uint8Array): void {
@@ -429,6 +435,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       },
     });
     mailboxes.register(MAIL_SERVED, { message: (_, bytes) => this.receiveServed(bytes) });
+    this.events.register(EVENT_SERVED_HERE, {
+      receive: (reply, id) => sessions.get(id)?.waits.serve(reply),
+      lost: () => assert(false, "an event has left its thread"),
+    });
     this.events.register(EVENT_SERVED, {
       receive: (bytes) => this.receiveServed(bytes),
       sendOtherwise: ({ thread, bytes }) =>
@@ -465,7 +475,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   private sendPushed(): void {
     for (const session of this.pushedSessions) this.dueSessions.push(session);
-    this.pushedSessions.length = 0;
+    clear(this.pushedSessions);
     if (this.hasDue) this.sendDue();
   }
 
@@ -482,7 +492,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       if (this.pressure.level !== "none") this.pressure.relieve();
     }
     forgetJoined();
-    dueSessions.length = 0;
+    clear(dueSessions);
     this.isSending = false;
   }
 

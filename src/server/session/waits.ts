@@ -5,7 +5,7 @@ import type { ClientTotals } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { PARKED } from "../dispatch/outcome.ts";
-import type { BlockedClient } from "./blocked.ts";
+import type { BlockEntry, BlockedClient } from "./blocked.ts";
 import type { ConnectionState } from "./connection-state.ts";
 import { type EndingSession, giveUp, turnDone } from "./lifecycle.ts";
 import type { WaitsFor } from "./phase.ts";
@@ -27,6 +27,7 @@ type WaitingSession = EndingSession &
 
 export class SessionWaits {
   reason: WaitsFor = "nothing";
+  entry: BlockEntry | undefined = undefined;
   private readonly session: WaitingSession;
 
   constructor(session: WaitingSession) {
