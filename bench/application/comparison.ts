@@ -1,7 +1,7 @@
 /**
  * Compares servers by the requests that they serve in a second of their CPU. A shared machine
- * changes its speed by a quarter within seconds, so the servers take short turns. Some requests cost
- * a hundred times more than others, so in each turn all servers get the same ones.
+ * changes its speed by a quarter within seconds, so the servers take short turns. Some requests
+ * cost a hundred times more than others, so in each turn all servers get the same ones.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Shape } from "../options.ts";
@@ -14,8 +14,8 @@ export type Load = { readonly shape: Shape; readonly rate: number };
 
 /**
  * Gives each server about `ms` of traffic, and returns one figure for each. Its background work may
- * run in another's turn, so its CPU counts throughout. The server that goes first sets the number of
- * requests, and `round` decides which that is.
+ * run in another's turn, so its CPU counts throughout. The server that goes first sets the number
+ * of requests, and `round` decides which that is.
  */
 export async function takeTurns(
   send: SendTraffic,
