@@ -23,6 +23,8 @@ const NET_INPUT = statIndex("net_input_bytes");
 const QUERY_LIMIT = statIndex("query_limit_disconnections");
 /** How many bytes of an oversized request are logged. */
 const SHOWN_BYTES = 64;
+/** V8 creates typed arrays of up to 64 bytes without `malloc`, which makes a connect cheaper. */
+const FIRST_ARGUMENTS = 16;
 
 /** The part of a session that its input needs. */
 export type InputOwner = {
@@ -59,7 +61,7 @@ export class SessionInput {
 
   constructor(owner: InputOwner) {
     this.owner = owner;
-    this.parser = new Parser(owner.server.store.heap, new Args());
+    this.parser = new Parser(owner.server.store.heap, new Args(FIRST_ARGUMENTS));
   }
 
   get isEmpty(): boolean {
