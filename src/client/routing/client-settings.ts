@@ -121,12 +121,15 @@ function urlOf(name: string, text: unknown): ServerUrl {
 }
 
 function addressOf({ host, port }: Pick<ServerUrl, "host" | "port">): string {
-  return normalAddress(host.startsWith("/") ? host : `${host}:${port ?? DEFAULT_PORT}`);
+  if (host.startsWith("/")) return host;
+  return normalAddress(`${host}:${host.includes("/") ? 0 : (port ?? DEFAULT_PORT)}`);
 }
 
 /** Reads `host`, `port` and `path`. */
 function placeIn(source: Given): ServerUrl {
-  const url = urlOf("option host", source["path"] || source["host"] || "");
+  const { host, path } = source;
+  const file = typeof path === "string" && /^[^/]+$/.test(path) ? `./${path}` : path;
+  const url = urlOf("option host", file || host || "");
   return { ...url, port: url.port ?? portOf(source["port"]) };
 }
 
@@ -168,6 +171,12 @@ function seedOf(seed: unknown): string {
   return addressOf(urlOf("a seed", text));
 }
 
+/** An empty seed, as from an unset variable, must not stand for the default address. */
+function seedsOf(given: unknown): string[] {
+  const isList = typeof given === "object" && given !== null && Symbol.iterator in given;
+  return (isList ? [...(given as Iterable<unknown>)] : [given]).filter(Boolean).map(seedOf);
+}
+
 /** Takes `(host, port, options?)`, `(url, options?)`, `(port, host?, options?)` or `(options)`. */
 export function settingsOf(args: readonly unknown[]): ClientSettings {
   const options = args.find(isObject) ?? {};
@@ -186,11 +195,11 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
   for (const source of sources) checkNames(source);
   const first = (name: string): unknown =>
     sources.map((source) => source[name]).find((value) => (value ?? "") !== "");
-  const addressMap = first("addressMap");
+  const addressMap = first("addressMap") || undefined;
   if (addressMap !== undefined && !isObject(addressMap) && typeof addressMap !== "function")
     refuse("addressMap", `is ${kindOf(addressMap)}: an object or a function`);
   return {
-    seeds: [firstAddress(servers, options), ...[first("seeds") ?? []].flat().map(seedOf)],
+    seeds: [firstAddress(servers, options), ...seedsOf(first("seeds"))],
     username: (first("username") || undefined)?.toString(),
     password: (first("password") || undefined)?.toString(),
     tls: tlsOf(sources),
@@ -199,7 +208,7 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
     retries: numberOf("retries", first("retries"), RETRIES),
     timeoutMs: numberOf("timeoutMs", first("timeoutMs"), TIMEOUT_MS),
     readFrom:
-      READ_FROM.get(first("readFrom") ?? "primary") ??
+      READ_FROM.get(first("readFrom") || "primary") ??
       refuse("readFrom", 'must be "primary" or "replica"'),
   };
 }

@@ -10,8 +10,16 @@ export type ServerUrl = {
 };
 
 /** A login may contain anything, since people often do not escape their passwords. */
-const PARTS = /^(?:([a-z][\w+.-]*):\/\/)?(?:(.*)@)?([^?#]*)(?:\?([^#]*))?(?:#.*)?$/is;
-const PLACE = /^(\[[\da-f:.]+\]|[\w.-]*)(?::(\d*))?(?:\/(\d*)\/?)?$/i;
+const LOGIN = "((?:(?![?&](?:password|username)=).)*)@";
+const QUERY = "(?:[?]([^#]*))?(?:#.*)?$";
+const PARTS = new RegExp(`^(?:([a-z][\\w+.-]*)://)?(?:${LOGIN})?([^?#]*)${QUERY}`, "is");
+/** A path may contain "@" too. */
+const UNIX_PARTS = new RegExp(`^((?:redis[+])?unix)://(?:(?!/)${LOGIN})?(/[^?#]*)${QUERY}`, "is");
+const PLACE = /^(\[[\da-f:.]+\]|[\p{L}\p{M}\w.-]*)(?::(\d*))?(?:\/(\d*)\/?)?$/iu;
+/** `host/2` names a database instead. */
+const PATH = /^\.{0,2}\/|^[^:@?/]+\/(?!\d*\/?$)[^:@?]+$/;
+/** More digits are a name, as a container's may be. */
+const PORT = /^\d{1,10}$/;
 const BARE_IPV6 = /^[\da-f]*:[\da-f]*:[\da-f:.]*(?:%\w+)?$/i;
 const FORM = "redis://user:password@host:port/db";
 
@@ -33,15 +41,14 @@ export function portOf(given: unknown): number | undefined {
 /** Takes a URL, a host, `host:port`, a port, or the path of a unix socket. */
 export function parseServerUrl(given: string): ServerUrl {
   const text = given.trim();
-  if (text.startsWith("/") || BARE_IPV6.test(text))
-    return { host: text, port: undefined, options: {} };
-  if (/^\d+$/.test(text) && text !== "0") return { host: "", port: portOf(text), options: {} };
-  const [, scheme = "redis", login, place = "", query] = PARTS.exec(text)!;
+  if (PATH.test(text) || BARE_IPV6.test(text)) return { host: text, port: undefined, options: {} };
+  if (PORT.test(text) && text !== "0") return { host: "", port: portOf(text), options: {} };
+  const unix = UNIX_PARTS.exec(text);
+  const [, scheme = "redis", login, place = "", query] = unix ?? PARTS.exec(text)!;
   const options: Record<string, unknown> = Object.fromEntries(new URLSearchParams(query));
   const [username, password] = (login ?? "").split(/:(.*)/s).map(unescaped);
   Object.assign(options, username && { username }, password && { password });
-  if (/^(?:redis\+)?unix$/i.test(scheme) && place.startsWith("/"))
-    return { host: unescaped(place), port: undefined, options };
+  if (unix !== null) return { host: unescaped(place), port: undefined, options };
   const [, host, port, db] = PLACE.exec(place) ?? [];
   if (host === undefined || !/^(?:redis|valkey)s?$/i.test(scheme))
     throw new TypeError(`the address is no host, and no URL like ${FORM}`);
