@@ -65,6 +65,17 @@ for (const target of ["", "memorystore"])
     await assert.rejects(client.callAny("CLIENT", "REPLY", "OFF"), TypeError);
   });
 
+test("an abort also ends a call that is being retried", async (t) => {
+  const server = await startServer();
+  const client = await ClusterClient.connect(server.url, { timeoutMs: 3000 });
+  t.after(() => client.close());
+  await server.stop();
+  const controller = new AbortController();
+  const popped = client.blpop("l", { signal: controller.signal });
+  controller.abort();
+  await assert.rejects(popped, { name: "AbortError" });
+});
+
 test("workers, watches and subscriptions reuse their connections", async (t) => {
   const client = await start(t);
   const before = await infoField(client, "total_connections_received");

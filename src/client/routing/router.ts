@@ -225,6 +225,7 @@ export class Router {
     let backOff = errand.awaits ? null : new BackOff(this.timeoutMs);
     let target = this.#choose(errand, true);
     for (let redirects = 0; ; ) {
+      errand.signal?.throwIfAborted();
       try {
         return await attempt(target);
       } catch (thrown) {
