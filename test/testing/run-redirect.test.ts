@@ -145,6 +145,9 @@ test("a Node that the project pins is redirected too", needsPosix("a shell"), as
   const script = `cd pinned/src; node --run test -- "a 'b"; ! node --run missing 2>/dev/null`;
   assert.equal(await underRun(["sh", "-c", script]), "null\na 'b\n");
   await runs(`process.chdir("pinned"); assert.equal(node(["--run=test", "--", "c"]), "null\\nc")`);
+  const flagged = ["node", "--title", "t", "-r", "os", "--run", "test", "--", "d"];
+  for (const words of [flagged, flagged.with(0, process.execPath)])
+    assert.equal(await project.run([...run, ...words], 0, "pinned"), "null\nd\n");
 });
 
 test("a wrapper passes on variables that no shell could name", needsPosix("a shell"), async () => {

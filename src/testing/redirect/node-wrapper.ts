@@ -29,6 +29,12 @@ export const WRAPPER_FOLDERS: Readonly<Record<"bash" | "bun" | "node" | "pnpm", 
   pnpm: "redirect-pnpm",
 };
 
+/** The flags of Node that people follow with a separate value, which is then not the script. */
+export const VALUE_FLAGS: readonly string[] = `-r --require --import -C --conditions --loader
+  --experimental-loader --env-file --env-file-if-exists --disable-warning --redirect-warnings
+  --title --watch-path --inspect-port --unhandled-rejections --dns-result-order
+  --max-http-header-size --allow-fs-read --allow-fs-write`.split(/\s+/);
+
 const READ_PATH = `#!/bin/sh
 set -f
 if [ -z "$BASH_VERSION" ] && [ -r /proc/$$/environ ]; then
@@ -79,6 +85,7 @@ run_pinned() {
     case $1 in
       --run) _name=$2; shift; break ;;
       --run=*) _name=\${1#--run=}; break ;;
+      ${VALUE_FLAGS.join("|")}) [ $# -gt 1 ] && shift 2 || return ;;
       -*) shift ;;
       *) return ;;
     esac
@@ -98,9 +105,11 @@ case ":$*" in
     run_pinned "$@"
     exec "$(PATH=$_others NODE_OPTIONS= node -p process.execPath </dev/null)" "$@" ;;
 esac
-_flags=$NODE_OPTIONS
+_flags=$NODE_OPTIONS _is_value=
 for _word; do
+  [ -n "$_is_value" ] && _is_value= && continue
   case $_word in
+    ${VALUE_FLAGS.join("|")}) _is_value=yes ;;
     -*) _flags="$_flags $_word" ;;
     *) break ;;
   esac

@@ -13,7 +13,13 @@ import { absolutePath, exists } from "../../env/files/paths.ts";
 import { foldersAbove, hasPinnedNode } from "../../env/files/project-folders.ts";
 import { isWindows } from "../../env/runtime.ts";
 import type { Place } from "./addresses.ts";
-import { PRELOAD_FILE, PROGRAM_FLAG, SETTINGS_MARK, WRAPPER_FOLDERS } from "./node-wrapper.ts";
+import {
+  PRELOAD_FILE,
+  PROGRAM_FLAG,
+  SETTINGS_MARK,
+  VALUE_FLAGS,
+  WRAPPER_FOLDERS,
+} from "./node-wrapper.ts";
 import type { ProjectServer } from "./project-server.ts";
 
 export type TreeSettings = {
@@ -91,7 +97,9 @@ export function treeCommand(folder: string, words: readonly string[], cwd: strin
   )
     return [`${folder}/${WRAPPER_FOLDERS.pnpm}/pnpm`, PROGRAM_FLAG, program, ...rest];
   if (!/(?:^|[\\/])node(?:\.exe)?$/.test(program)) return [...words];
-  const end = rest.findIndex((word) => !word.startsWith("-"));
+  const end = rest.findIndex(
+    (word, i) => !word.startsWith("-") && !VALUE_FLAGS.includes(rest[i - 1] ?? ""),
+  );
   const has = (flag: RegExp): boolean =>
     rest.some((word, i) => (end < 0 || i < end) && flag.test(word));
   if (!isWindows && has(/^--run(?:=|$)/) && hasPinnedNode(foldersAbove(absolutePath(cwd))))
