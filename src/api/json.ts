@@ -4,7 +4,7 @@
  */
 import { asText, type Codecs } from "./codec.ts";
 import { checkOptions, kindOf, optionKinds } from "./options.ts";
-import type { Text } from "./words.ts";
+import { type Many, type Text, tuplesOf } from "./words.ts";
 
 export type JsonValue =
   | null
@@ -26,7 +26,7 @@ export interface JsonMethods {
   jsonSet(key: Text, path: string, value: unknown, options?: JsonSetOptions): "OK" | null;
 
   /** Like `jsonSet`, for several values atomically. */
-  jsonMset(...entries: (readonly [key: Text, path: string, value: unknown])[]): "OK" | null;
+  jsonMset(...entries: Many<readonly [key: Text, path: string, value: unknown]>): "OK" | null;
 
   /** Applies a merge patch (RFC 7396), in which null removes a member. */
   jsonMerge(key: Text, path: string, patch: unknown): "OK" | null;
@@ -123,7 +123,9 @@ export const JSON_CODECS: Codecs<JsonMethods> = {
       ...(["NX", "XX"] as const).filter((flag) => options[flag]),
     ];
   }),
-  jsonMset: asText("JSON.MSET", (...entries) => entries.flatMap((entry) => withValue(...entry))),
+  jsonMset: asText("JSON.MSET", (...entries) =>
+    tuplesOf<readonly [Text, string, unknown]>(entries).flatMap((entry) => withValue(...entry)),
+  ),
   jsonMerge: asText("JSON.MERGE", withValue),
   jsonGet: asText("JSON.GET", (key, path) => [key, pathOrWhole(path)], parse),
   jsonMget: asText(

@@ -1,7 +1,7 @@
 /** Count-Min Sketches, Top-Ks and t-digests. */
 import { asText, type Codecs } from "./codec.ts";
 import { allOrThrow, asGiven, asRecord, listed, optionWords } from "./filters.ts";
-import { keyAndList, type Many, type Text, type Value, type Word } from "./words.ts";
+import { keyAndList, type Many, type Text, tuplesOf, type Value, type Word } from "./words.ts";
 
 export type Increment = readonly [item: Text, increment: number];
 export type TDigestOptions = { COMPRESSION?: number };
@@ -18,7 +18,7 @@ export interface SketchMethods {
   cmsInitByProb(key: Text, error: number, probability: number): "OK";
 
   /** Increments the counts of items, and returns the new counts. */
-  cmsIncrBy(key: Text, ...increments: Increment[]): number[];
+  cmsIncrBy(key: Text, ...increments: Many<Increment>): number[];
 
   /** Returns each item's estimated count, which may be too high. */
   cmsQuery(key: Text, ...items: Many<Value>): number[];
@@ -40,7 +40,7 @@ export interface SketchMethods {
   topkAdd(key: Text, ...items: Many<Value>): (string | null)[];
 
   /** Like `topkAdd`, with increments. */
-  topkIncrBy(key: Text, ...increments: Increment[]): (string | null)[];
+  topkIncrBy(key: Text, ...increments: Many<Increment>): (string | null)[];
 
   /** Returns whether each item is in the top list. */
   topkQuery(key: Text, ...items: Many<Value>): boolean[];
@@ -100,9 +100,9 @@ export interface SketchMethods {
   tdigestInfo(key: Text): Record<string, number>;
 }
 
-const withIncrements = (key: Text, ...increments: Increment[]): Word[] => [
+const withIncrements = (key: Text, ...increments: Many<Increment>): Word[] => [
   key,
-  ...increments.flat(),
+  ...tuplesOf<Increment>(increments).flat(),
 ];
 const withSources = (key: Text, sources: readonly Text[]): Word[] => [
   key,

@@ -51,6 +51,15 @@ export function listOf<Item extends Word>(
   return items.length === 1 && Array.isArray(items[0]) ? items[0] : (items as Item[]);
 }
 
+/** Like `listOf`, for items that are tuples. */
+export function tuplesOf<Item extends readonly [Word, ...unknown[]]>(
+  items: Many<Item>,
+): readonly Item[] {
+  const first: unknown = items[0];
+  const isList = items.length === 1 && Array.isArray(first) && first.every(Array.isArray);
+  return (isList ? items[0] : items) as readonly Item[];
+}
+
 /** For an argument that should be an array: a lone string must not be read as its characters. */
 function arrayOf<Item>(items: readonly Item[]): readonly Item[] {
   return typeof items === "string" || isUint8Array(items) ? [items as Item] : items;

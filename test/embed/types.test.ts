@@ -100,15 +100,27 @@ test("every method with many arguments takes one array, of any length", async ()
       .slice(1)
       .map((_, i) => `w${i}`);
     const wordsOf = (...list: unknown[]): unknown => prepare(name, [...before, ...list]).words;
-    assert.deepEqual(wordsOf(["a", "b", "c"]), wordsOf("a", "b", "c"), name);
+    const rest = name === "jsonMset" ? ["$", 1] : name.endsWith("IncrBy") ? [1] : null;
+    const [a, b, c] = ["a", "b", "c"].map((word) => (rest ? [word, ...rest] : word));
+    assert.deepEqual(wordsOf([a, b, c]), wordsOf(a, b, c), name);
     // As `forEach` would call it: the index must not become a key.
-    assert.deepEqual(wordsOf("a", 0, ["a"]), wordsOf("a"), name);
-    assert.throws(() => wordsOf("a", 0, ["b"]), TypeError, name);
+    assert.deepEqual(wordsOf(a, 0, [a]), wordsOf(a), name);
+    assert.throws(() => wordsOf(a, 0, [b]), TypeError, name);
   }
   assert.deepEqual(prepare("lmpop", ["key", "LEFT"]).words.slice(1, 3), [1, "key"]);
   const store = open();
   const members = Array.from({ length: 200_000 }, (_, i) => i);
   assert.deepEqual([store.sadd("s", members), store.rpush("l", members)], [200_000, 200_000]);
+  await store.close();
+});
+
+test("so do the methods whose items are tuples", async () => {
+  const store = open();
+  store.jsonMset(keys.map((key) => [key, "$", [key]] as const));
+  store.multi().jsonMset(["c", "$", 1]).exec();
+  assert.deepEqual([store.jsonGet("b"), store.jsonGet("c")], [["b"], 1]);
+  store.cmsInitByDim("s", 100, 2);
+  assert.deepEqual([store.cmsIncrBy("s", [["7", 2]]), store.cmsIncrBy("s", ["7", 1])], [[2], [3]]);
   await store.close();
 });
 
