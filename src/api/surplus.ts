@@ -4,6 +4,8 @@ import { endsInCollection, isNextIndex, ownArguments } from "./callbacks.ts";
 
 /** The methods that run a command but have no codec, and the most arguments that each takes. */
 const OTHER_ARITIES: Readonly<Record<string, number>> = {
+  multi: 0,
+  exec: 0,
   publish: 2,
   spublish: 2,
   runScript: 3,
@@ -42,8 +44,8 @@ export function arityOf(name: string): number {
 /** Whether the method serves as a callback, as in `keys.map(store.get)`. */
 function isCallback(name: string, args: readonly unknown[], arity: number): boolean {
   const last = args.at(-1);
-  // A hook or a listener gets a context or an event.
-  if (arity === 0 && typeof last === "object") return true;
+  // A hook or a listener gets a context or an event. In ioredis, `multi` takes a list of commands.
+  if (arity === 0 && typeof last === "object" && name !== "multi") return true;
   return endsInCollection(args) || (args.length === arity + 1 && isNextIndex(name, last));
 }
 

@@ -125,7 +125,8 @@ function keyPaths(own: Caller): FastPaths {
       return runWithKey(this?.caller ?? own, GET, key).buffer();
     },
     set(key: Text, value: Text, options?: object, more: unknown = undefined) {
-      if (options !== undefined) return general(this, own, "set", key, value, options, more);
+      if (options !== undefined || more !== undefined)
+        return general(this, own, "set", key, value, options, more);
       return runWithTwo(this?.caller ?? own, SET, key, value).isOk() ? "OK" : null;
     },
     incr(key: Text, more: unknown = undefined, last: unknown = undefined) {

@@ -112,18 +112,24 @@ test("tests can still replace methods", async (t) => {
   assert.deepEqual([db.get("k"), await remote.get("k")], ["own", "inherited"]);
 });
 
-test("messages, scripts and blocking calls warn of an ignored argument", async (t) => {
+test("messages, scripts, transactions and blocking calls warn of an ignored argument", async (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => {});
   const [db, remote] = [store(t), await client(t)] as unknown as [Loose, Loose];
   db.publish("c", "m", "more");
   await remote.runScript("return 1", [], [], 4);
   await remote.blpop("l", { timeout: 0.001 }, 5);
+  // As with ioredis.
+  await (remote.multi([["set", "k", "v"]]) as { exec: Method }).exec(() => {});
+  db.set("k", "v", undefined, 60);
   assert.deepEqual(
     mock.calls.map((call) => call.arguments[0]),
     [
       "publish() takes 2 arguments, and ignores any more",
       "runScript() takes 3 arguments, and ignores any more",
       "blpop() takes 2 arguments, and ignores any more",
+      "multi() takes 0 arguments, and ignores any more",
+      "exec() takes 0 arguments, and ignores any more",
+      "set() takes 3 arguments, and ignores any more",
     ],
   );
 });

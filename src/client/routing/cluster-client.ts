@@ -191,7 +191,10 @@ export class ClientSession {
     const sender = this.#sender;
     const watch = await sender.watch(keys);
     return {
-      multi: () => new Queue(sender, watch) as unknown as ClientTransaction<[], null>,
+      multi(...args) {
+        checkSurplus("multi", args, warnOnce);
+        return new Queue(sender, watch) as unknown as ClientTransaction<[], null>;
+      },
       unwatch: () => sender.watches.end(watch),
     };
   }

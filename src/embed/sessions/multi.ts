@@ -179,7 +179,10 @@ export function beginWatch(caller: Caller, keys: readonly Text[]): Watch {
   const { transaction } = caller.session;
   const watching: Watching = { caller, keys: transaction.watches };
   const watch: Watch = {
-    multi: () => new Queue(caller, watching) as unknown as Multi<[], null>,
+    multi(...args) {
+      checkSurplus("multi", args, warnOnce);
+      return new Queue(caller, watching) as unknown as Multi<[], null>;
+    },
     unwatch: () => unwatch(watching),
   };
   try {
