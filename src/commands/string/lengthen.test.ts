@@ -83,6 +83,8 @@ function newStore(beside?: TestStore): TestStore {
 }
 
 function fill(t: TestStore): void {
+  t.whileUnlocked = () => {};
+  assert.equal(t.call("FLUSHALL", "SYNC"), OK);
   t.call("SET", "k", BIG, "EX", "1000");
   t.call("SET", "l", "short");
   t.call("SET", "m", OTHER);
@@ -99,15 +101,15 @@ function shown(command: readonly string[]): string {
 
 test("whatever another thread does meanwhile, the command has come after it", () => {
   for (const command of PUT_OFF) {
+    const expected = newStore();
+    const t = newStore();
+    const beside = newStore(t);
     for (const others of MEANWHILE) {
-      const expected = newStore();
       fill(expected);
       for (const other of others) expected.call(...other);
       expected.takeEvents();
       const reply = expected.call(...command);
       for (const moment of [0, 1]) {
-        const t = newStore();
-        const beside = newStore(t);
         fill(t);
         let looks = 0;
         t.whileUnlocked = () => {
