@@ -265,6 +265,25 @@ test("voters keep a primary's final rank across their own restarts", () => {
   assert.equal(writer().ask("GET", "{b}"), "new");
 });
 
+test("voters that were down do not take an earlier shutdown's rank for the primary's last", () => {
+  const shard = cluster(4, { "cluster-replica-validity-factor": 0 }, 1);
+  const { primary, replica, servers, stage, writer } = shard;
+  const voters = servers.slice(1, 3);
+  stop(stage, replica);
+  stage.time.run(2 * TIMEOUT_MS);
+  stop(stage, primary);
+  primary.start();
+  // The voters renew its lease, and stop before its first write.
+  stage.time.run(500);
+  for (const server of voters) stop(stage, server);
+  stage.until(() => (primary.ask("SET", "{b}", "new") === "OK" ? null : "it takes no write"));
+  stop(stage, primary);
+  for (const server of [...voters, replica]) server.start();
+  stage.time.run(6 * TIMEOUT_MS);
+  primary.start();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
 for (const how of ["crashes", "stops with NOSAVE"]) {
   test(`a restarted replica still replaces a primary that ${how}`, () => {
     const { primary, replica, stage, writer } = staleShard();

@@ -20,7 +20,7 @@ type Shard = {
 };
 
 /** Three primaries with a replica each; with 7 nodes the first has two. Its key is {b}. */
-export function cluster(nodes: 6 | 7, directives: Directives = {}, threads?: number): Shard {
+export function cluster(nodes: 4 | 6 | 7, directives: Directives = {}, threads?: number): Shard {
   const stage = new Stage("elections");
   stage.network.delayMs = () => 0.2;
   const all = {

@@ -4,7 +4,8 @@
  * the candidate and the voters apply it.
  *
  * A voter that was down meanwhile cannot tell a shutdown from a crash. It refuses a candidate that
- * was shut down itself and has had no link since, because the primary may have written on.
+ * was shut down itself and has had no link since, because the primary may have written on. A rank
+ * that the voter has saved does not rule that out, since it may be that of an earlier shutdown.
  *
  * The announcement is the module message `FINAL_TEXT`, whose header carries the rank. A candidate
  * that was down has missed it, so a voter that refuses answers with `REFUSAL_TEXT`, which serves
@@ -28,32 +29,32 @@ export function announceFinalRank({ myself, nodes, shardPeers }: View, sender: B
 export function noteFinalRank(view: View, sender: ClusterNode, header: Header, text: string): void {
   const { generation, offset } = header;
   if (text !== FINAL_TEXT || generation === null || sender.says(MESSAGE_LOADING)) return;
-  sender.ending = { generation, offset };
+  sender.finalRank = { generation, offset };
   view.changed();
 }
 
 /** For every message. A final rank holds until its node reports another one. */
 export function noteEnding(view: View, sender: ClusterNode, header: Header): void {
-  const { ending } = sender;
-  if (ending === "not stopped" || sender.says(MESSAGE_LOADING)) return;
-  if (ending !== "unknown") {
-    const isSame = String(ending.generation) === String(header.generation);
-    if (isSame && ending.offset === header.offset) return;
-    view.changed();
-  }
-  sender.ending = "not stopped";
+  if (sender.says(MESSAGE_LOADING)) return;
+  sender.hasReportedRank = true;
+  const { finalRank } = sender;
+  if (finalRank === null) return;
+  const isSame = String(finalRank.generation) === String(header.generation);
+  if (isSame && finalRank.offset === header.offset) return;
+  sender.finalRank = null;
+  view.changed();
 }
 
 export function lacksFinalWrites(view: View, primary: ClusterNode, copy: ReportedRank): boolean {
-  const { ending } = primary;
-  return typeof ending === "object" && view.rankOrder(primary)(copy, ending) < 0;
+  const { finalRank } = primary;
+  return finalRank !== null && view.rankOrder(primary)(copy, finalRank) < 0;
 }
 
 /** Why a voter must not let the sender of this request replace a primary; null if it may. */
 export function stopObjection(view: View, primary: ClusterNode, request: Header): string | null {
   if (lacksFinalWrites(view, primary, request))
     return "its primary was shut down with writes that it lacks";
-  return primary.ending === "unknown" && (request.messageFlags & MESSAGE_RESTARTED) !== 0
+  return !primary.hasReportedRank && (request.messageFlags & MESSAGE_RESTARTED) !== 0
     ? "it has restarted, and its primary may have been shut down with later writes"
     : null;
 }

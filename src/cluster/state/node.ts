@@ -88,8 +88,10 @@ export class ClusterNode {
   deferredMs = 0;
   /** For a failed primary: the lowest rank at which a sibling of this node has been eligible. */
   eligibleRank: ReportedRank | null = null;
-  /** What this node knows of the end of its last process: see `final-rank.ts`. */
-  ending: "unknown" | "not stopped" | ReportedRank = "unknown";
+  /** The rank that it announced at a shutdown: see `final-rank.ts`. */
+  finalRank: ReportedRank | null = null;
+  /** Until it reports a rank to this process, it may have shut down unheard, past `finalRank`. */
+  hasReportedRank = false;
   /** This node's last vote for one of its replicas. */
   vote: Vote | null = null;
   /** By candidate: those votes whose outcome this node has not heard. See `open-votes.ts`. */

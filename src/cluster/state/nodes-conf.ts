@@ -107,9 +107,9 @@ export function formatNodesConf(view: View): string {
   for (const { id, openVotes } of view.nodes.all)
     for (const { candidate, epoch } of openVotes.values())
       text += ` openVote:${id}:${candidate.id} ${epoch}`;
-  for (const { ending, id } of view.nodes.all)
-    if (typeof ending === "object")
-      text += ` finalRank:${id}:${ending.generation!.join(":")} ${ending.offset}`;
+  for (const { finalRank, id } of view.nodes.all)
+    if (finalRank !== null)
+      text += ` finalRank:${id}:${finalRank.generation!.join(":")} ${finalRank.offset}`;
   for (const [first, last] of view.myself.isReplica ? view.expendable : [])
     text += ` expendableFrom ${first} expendableTo ${last}`;
   return `${text}\n`;

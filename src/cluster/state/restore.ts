@@ -42,7 +42,7 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
   }
   for (const [id, rank] of saved.finalRanks ?? []) {
     const primary = view.nodes.find(id);
-    if (primary !== null) primary.ending = rank;
+    if (primary !== null) primary.finalRank = rank;
   }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
   view.expendable = saved.expendable ?? [];
