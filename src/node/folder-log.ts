@@ -6,9 +6,10 @@
 import type { Config } from "../config/config.ts";
 import { fromPath, toPath } from "../env/config-host.ts";
 import { readAddress } from "../env/files/folder-address.ts";
-import { absolutePath, exists, fileSizes, modifiedMs, move } from "../env/files/paths.ts";
+import { absolutePath, exists, fileSizes, modifiedMs, move, readHead } from "../env/files/paths.ts";
 import { manifestName } from "../journal/aof/manifest.ts";
 import { FOLDER } from "../journal/kept-files.ts";
+import { HEAD_BYTES, isOfLoggingServer } from "../journal/snapshot/snapshot-origin.ts";
 import { StartError } from "./start-error.ts";
 
 /** Within `dir`. */
@@ -45,6 +46,13 @@ function isSnapshotNewer(config: Config, manifest: string): boolean {
   return name !== "" && modifiedMs(dir, name) > Math.max(...times);
 }
 
+/** Only such a snapshot can have writes that the log lacks, whatever the times of the files. */
+function wasSavedWithoutLog(config: Config): boolean {
+  const path = absolutePath(toPath(config.dir), toPath(config.text("dbfilename")));
+  const head = readHead(path, HEAD_BYTES);
+  return head !== null && !isOfLoggingServer(head);
+}
+
 /**
  * For a folder's server that turns `appendonly` on: moves an earlier BGREWRITEAOF's base to
  * `discarded`, since the start would load it in place of the newer snapshot.
@@ -78,7 +86,7 @@ export function checkLogIsRead(config: Config, manifest: string): void {
   if (isBaseAlone(toPath(config.dir), manifest)) return;
   const logs = fromPath(manifest.slice(0, manifest.lastIndexOf("/")));
   let way = isLogged ? "Keep appenddirname and appendfilename" : "Set appendonly yes";
-  if (isSnapshotNewer(config, manifest))
+  if (isSnapshotNewer(config, manifest) && wasSavedWithoutLog(config))
     way = `${config.text("dbfilename")} is newer, so move ${logs} away to start from that snapshot`;
   const shown = fromPath(manifest);
   throw new StartError(

@@ -224,6 +224,23 @@ describe("files", () => {
     assert.equal(await ask(await folder.ensure(), "GET", "k"), "v");
   });
 
+  test("a refusal prefers a later snapshot only if it was saved without the log", async (t) => {
+    const folder = new Folder(t);
+    const snapshot = path.join(folder.dir, "dump.rdb");
+    const server = await folder.ensure();
+    await ask(server, "SAVE");
+    await ask(server, "SET", "k", "v");
+    await server.close({ stop: true });
+    // As after a BGSAVE that outlasts the last write, or a copy of the folder.
+    const later = new Date(Date.now() + 60_000);
+    fs.utimesSync(snapshot, later, later);
+    await assert.rejects(folder.ensure({ appendonly: false }), /Set appendonly yes/);
+    const unlogged = new Folder(t);
+    await fill(unlogged, { appendonly: false });
+    fs.copyFileSync(path.join(unlogged.dir, "dump.rdb"), snapshot);
+    await assert.rejects(folder.ensure({ appendonly: false }), /dump.rdb is newer/);
+  });
+
   test("stores and plain servers open its files with their log, and never while it runs", async (t) => {
     const folder = new Folder(t);
     const { dir } = folder;

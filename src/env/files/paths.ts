@@ -1,8 +1,11 @@
 /** Paths as applications write them, for the layers that do not see Node's modules. */
 import {
+  closeSync,
   existsSync,
   mkdirSync,
+  openSync,
   readdirSync,
+  readSync,
   realpathSync,
   renameSync,
   rmSync,
@@ -35,6 +38,20 @@ export function removeFile(...parts: string[]): void {
 /** Unix milliseconds; 0 if there is no such file. */
 export function modifiedMs(...parts: string[]): number {
   return statSync(resolve(...parts), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+/** Up to `length` bytes from the start of a file; null if it cannot be read. */
+export function readHead(path: string, length: number): Uint8Array | null {
+  let file: number | null = null;
+  try {
+    file = openSync(path, "r");
+    const head = new Uint8Array(length);
+    return head.slice(0, readSync(file, head));
+  } catch {
+    return null;
+  } finally {
+    if (file !== null) closeSync(file);
+  }
 }
 
 /** Makes the folder of `to` if it is missing. Throws the system's error. */

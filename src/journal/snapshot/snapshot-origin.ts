@@ -9,14 +9,14 @@ import type { JournalDeps } from "../log/journal-deps.ts";
 import { LOGGED_AUX_FIELD } from "./rdb-file.ts";
 
 /** The aux fields that identify the snapshot's server lie within this many bytes. */
-const HEAD_BYTES = 512;
+export const HEAD_BYTES = 512;
 /**
  * Releases before 0.7.0 lack our field. They are recognized by a Redis version that does not match
  * their RDB version.
  */
 const EARLIER_RELEASE = /^REDIS00(?:09|10|11).{1,2}redis-ver.7\.4\.2/s;
 
-function isOfLoggingServer(head: Uint8Array): boolean {
+export function isOfLoggingServer(head: Uint8Array): boolean {
   const file = new RdbFileReader();
   file.open(head, new DataView(head.buffer), 0, head.length);
   while (file.next() === "aux") if (file.name === LOGGED_AUX_FIELD) return file.value === "1";
