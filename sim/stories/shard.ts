@@ -19,7 +19,7 @@ type Shard = {
   writeWithout(lagging: SimServer): void;
 };
 
-/** Three primaries with a replica each; with 7 nodes the first has two. Its key is {b}. */
+/** Three primaries, and replicas given to them in turn. The first primary has the key {b}. */
 export function cluster(nodes: 4 | 6 | 7, directives: Directives = {}, threads?: number): Shard {
   const stage = new Stage("elections");
   stage.network.delayMs = () => 0.2;
