@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { copyFileSync, readFileSync } from "node:fs";
+import net from "node:net";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import tls from "node:tls";
@@ -219,6 +220,27 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     assert.equal(await ask(server, `CONFIG SET tls-cert-file ${path("kept.crt")}`), "OK");
     install("live");
     assert.deepEqual(await shown(), ["second"]);
+    await server.stop();
+  });
+
+  test("only so many refused connections get a handshake for their error at once", async (t) => {
+    const options = await directives();
+    const server = await startZeroHop({ ...options, threads: 1 });
+    await (await server.connect()).call("CONFIG", "SET", "maxclients", 1);
+    const waiting = new Set<net.Socket>();
+    t.after(() => {
+      for (const socket of waiting) socket.destroy();
+    });
+    await new Promise<void>((done) => {
+      for (let n = 0; n < 150; n++) {
+        const socket = net.connect(options["tls-port"], "127.0.0.1").on("error", () => {});
+        waiting.add(socket);
+        socket.on("close", () => waiting.delete(socket) && waiting.size === 128 && done());
+      }
+    });
+    const [socket] = waiting;
+    const secure = tls.connect({ ...clientOptions("first"), host: "127.0.0.1", socket });
+    assert.match((await secure.toArray()).join(""), /^-ERR max number of clients/);
     await server.stop();
   });
 

@@ -38,7 +38,9 @@ import { relayFrom } from "../relay/relay.ts";
 import {
   CLIENT_WINDOW_BYTES,
   commonNameOf,
+  forgetRefused,
   HANDSHAKE_MS,
+  keepsRefused,
   startTls,
   type TlsRole,
 } from "./tls-handshake.ts";
@@ -138,7 +140,7 @@ export class TlsHandleLink implements Link, InputHost {
 
   private closed(): void {
     this.close();
-    this.output.clear();
+    forgetRefused(this);
     this.below.handler?.onClose();
   }
 
@@ -328,7 +330,8 @@ export class TlsHandleLink implements Link, InputHost {
   end(): void {
     const { socket } = this;
     this.isEnding = true;
-    if (this.state === "reset") this.close();
+    const isRefused = !this.isClient && (this.state === "accepted" || this.state === "handshake");
+    if (this.state === "reset" || (isRefused && !keepsRefused(this))) this.close();
     else if (this.state === "open" && this.pending() === 0 && !socket.writableEnded)
       socket.end(() => this.close());
   }
@@ -343,6 +346,8 @@ export class TlsHandleLink implements Link, InputHost {
     this.state = "closed";
     this.stopTimer?.();
     this.input.close();
+    // A client that is closed for its memory must give it up within the turn.
+    this.output.clear();
     this.handler?.onClosing?.();
     if (state === "accepted") closeConnection(wire, () => this.closed());
     else if (socket.destroyed || wire.writeQueueSize! > 0) socket.destroy();

@@ -13,6 +13,21 @@ export const HANDSHAKE_MS = 30_000;
  */
 export const CLIENT_WINDOW_BYTES = 16_320;
 
+/** Each takes as much memory as a connection that was admitted. */
+const REFUSED_MAX = 128;
+/** This thread's links that were ended before their handshake, and only have an error to send. */
+const refused: Set<object> = new Set();
+
+/** False if a refused link must close without its error. Call `forgetRefused` when it closes. */
+export function keepsRefused(link: object): boolean {
+  if (refused.size < REFUSED_MAX) refused.add(link);
+  return refused.has(link);
+}
+
+export function forgetRefused(link: object): void {
+  refused.delete(link);
+}
+
 export type TlsRole = {
   readonly context: SecureContext;
   /** Whether a client must show a certificate; null for the side that connects. */

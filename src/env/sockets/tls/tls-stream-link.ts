@@ -5,7 +5,14 @@ import type { Link, LinkHandler } from "../../env.ts";
 import { PacedOutput, WINDOW_BYTES } from "../buffers/paced-output.ts";
 import { streamOf } from "../link-stream.ts";
 import { relayFrom } from "../relay/relay.ts";
-import { CLIENT_WINDOW_BYTES, commonNameOf, startTls, type TlsRole } from "./tls-handshake.ts";
+import {
+  CLIENT_WINDOW_BYTES,
+  commonNameOf,
+  forgetRefused,
+  keepsRefused,
+  startTls,
+  type TlsRole,
+} from "./tls-handshake.ts";
 
 export class TlsStreamLink implements Link {
   readonly remote: string;
@@ -17,12 +24,14 @@ export class TlsStreamLink implements Link {
   private readonly below: Link;
   private readonly socket: TLSSocket;
   private readonly output: PacedOutput;
+  private readonly isClient: boolean;
   private isTrusted = false;
   private isEnding = false;
   private isRelayed = false;
 
   constructor(below: Link, role: TlsRole) {
     this.below = below;
+    this.isClient = role.clientCertificate === null;
     this.remote = below.remote;
     this.local = below.local;
     this.descriptor = below.descriptor;
@@ -53,6 +62,7 @@ export class TlsStreamLink implements Link {
     socket.on("end", () => (this.isTrusted ? this.handler?.onEnd() : socket.destroy()));
     socket.once("close", () => {
       wire.destroy();
+      forgetRefused(this);
       this.output.close();
       this.handler?.onClose();
     });
@@ -128,7 +138,9 @@ export class TlsStreamLink implements Link {
   end(): void {
     this.isEnding = true;
     const { socket } = this;
-    if (this.isTrusted && this.output.isFed && !socket.writableEnded)
+    const isRefused = !this.isClient && !this.isTrusted && !socket.destroyed;
+    if (isRefused && !keepsRefused(this)) socket.destroy();
+    else if (this.isTrusted && this.output.isFed && !socket.writableEnded)
       socket.end(() => socket.destroy());
   }
 
