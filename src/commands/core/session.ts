@@ -98,6 +98,8 @@ export type Session = {
   writeEvents?(reply: Reply): void;
   /** Whether memory allows a command on data: ADMITTED, LATER, or REFUSED for this connection. */
   admitData?(): number;
+  /** The session must not begin a long request or reply now, and is resumed when it may. */
+  mustWaitForMemory?(): boolean;
   /** Within EXEC: discards the reply from `mark` on, if CLIENT REPLY has muted the session. */
   trimMuted?(reply: Reply, mark: number): void;
   /** The client connected to `sentinel-port`. */

@@ -18,6 +18,8 @@ export type Traits = {
   readonly changesReadKeys: boolean;
   /** Its reply is a number that INFO has too. */
   readonly onlyCounts: boolean;
+  /** It uses no data, but every driver may ask for its long reply at once. */
+  readonly hasLongReply: boolean;
   /** What it does with the libraries of functions. */
   readonly libraries: "changes" | "shows" | "calls" | null;
   /** The argument that is a script's text, or 0. */
@@ -38,6 +40,7 @@ export const NO_TRAITS: Traits = {
   readsByPattern: false,
   changesReadKeys: false,
   onlyCounts: false,
+  hasLongReply: false,
   libraries: null,
   scriptAt: 0,
   migrates: false,

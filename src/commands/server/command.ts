@@ -149,6 +149,7 @@ const COMMAND: CommandSpec = {
   categories: ["connection"],
   arity: -1,
   tips: ["nondeterministic_output_order"],
+  traits: { hasLongReply: true },
   locks: "none",
   run: (session, _args, reply) => writeInfo(session, topCommands(session), reply),
 };
@@ -173,6 +174,7 @@ const COMMAND_DOCS: CommandSpec = {
   categories: ["connection"],
   args: [opt(multiple(str("command-name")))],
   tips: ["nondeterministic_output_order"],
+  traits: { hasLongReply: true },
   locks: "none",
   run: commandDocsOf,
 };
@@ -217,6 +219,7 @@ const COMMAND_INFO: CommandSpec = {
   args: [opt(multiple(str("command-name")))],
   tips: ["nondeterministic_output_order"],
   history: [["7.0.0", "Without names, it describes every command."]],
+  traits: { hasLongReply: true },
   locks: "none",
   run: commandInfoOf,
 };

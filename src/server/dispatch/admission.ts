@@ -148,7 +148,7 @@ export class Admission {
     if (mayPause && pause.holds(exec.flagBitsOf(session, command, flagBits))) {
       return this.refusesBeforePause(session, command, args, reply) ? DONE : POSTPONED;
     }
-    const forMemory = isNew ? this.admitData(session, command, reply) : PASSED;
+    const forMemory = isNew ? this.admitData(session, command, args, reply) : PASSED;
     if (forMemory !== PASSED) return forMemory;
     if (session.transaction.isOpen && !command.traits.isNeverQueued)
       return this.enqueue(session, command, args, reply);
@@ -158,9 +158,12 @@ export class Admission {
       : PASSED;
   }
 
-  /** Commands that use no data never wait for the memory of other clients. */
-  private admitData(session: Session, command: Command, reply: Reply): number {
+  /** The commands of operators and health checks never wait for the memory of other clients. */
+  private admitData(session: Session, command: Command, args: Args, reply: Reply): number {
+    if (command.traits.hasLongReply) return session.mustWaitForMemory?.() ? PARKED : PASSED;
     if (!usesData(command) && (command.flagBits & FLAG_MAY_REPLICATE) === 0) return PASSED;
+    // Redis Sentinel sends its PING on the same connection, and fails over if that waits.
+    if (command.spec.group === "pubsub" && args.is(1, "__SENTINEL__:HELLO")) return PASSED;
     const verdict = session.admitData?.() ?? ADMITTED;
     if (verdict !== REFUSED) return verdict === LATER ? PARKED : PASSED;
     this.parts.counts.refuseNested(command, reply, NO_ROOM_FOR_CLIENT);

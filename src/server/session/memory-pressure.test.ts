@@ -169,3 +169,23 @@ test("socket buffers that fill the container are limited, and their holder is cl
   tick();
   assert.ok(limited.has(101), "a crowd is limited before it sends anything");
 });
+
+test("Sentinel's greeting does not hold up the PING behind it", () => {
+  const { admin, crowd, leave } = cappedServer();
+  leave(1);
+  for (const reader of crowd(100)) askWithoutReading(reader, 3);
+  assert.equal(admin.send("PUBLISH __sentinel__:hello me\r\nPING\r\n"), ":0\r\n+PONG\r\n");
+  assert.equal(admin.say("PUBLISH news me"), "");
+});
+
+test("the descriptions of commands, which drivers fetch on connecting, wait like data", () => {
+  const { crowd, leave, server } = cappedServer();
+  leave(1);
+  const [drivers, readers] = [crowd(3), crowd(100)];
+  for (const reader of readers) askWithoutReading(reader, 3);
+  for (const [n, line] of ["COMMAND", "COMMAND INFO", "COMMAND DOCS"].entries())
+    assert.equal(drivers[n]!.say(line).length, 0);
+  for (const { link } of readers) link.drain();
+  server.host.settle();
+  for (const { link } of drivers) assert.ok(link.sent.length > 50_000);
+});
