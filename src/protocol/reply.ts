@@ -443,6 +443,15 @@ export class Reply {
     this.length = at + bytes.length;
   }
 
+  /** Like `raw`, for long bytes that never change. Only the first and the last are copied. */
+  rawShared(source: Uint8Array): void {
+    const end = source.length - 1;
+    this.raw(source.subarray(0, 1));
+    this.shared.push({ before: this.length, source, start: 1, end, done() {} });
+    this.sharedBytes += end - 1;
+    this.raw(source.subarray(end));
+  }
+
   private putText(at: number, text: string): number {
     return writeLatin1(this.buffer, at, text);
   }

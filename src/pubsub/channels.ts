@@ -25,7 +25,7 @@ import { isSentinelChannel } from "../commands/quorum/sentinel-port.ts";
 import { rangeOf, type SideTables } from "../keyspace/tables/side-table.ts";
 import { H_LISTENERS } from "../memory/layout.ts";
 import { type ClientEvents, EVENT_MESSAGE } from "./client-events.ts";
-import { messageOf, packMessage, pushOf, unpackMessage } from "./messages.ts";
+import { messageOf, packMessage, pushOf, splitMessage, unpackMessage } from "./messages.ts";
 
 export type ChannelParts = {
   readonly thread: number;
@@ -211,6 +211,9 @@ function named(name: string): ViewedRange {
   return rangeOf(latin1Bytes(name));
 }
 
+/** A longer message is not copied for each pattern that it matches. */
+const COPIED_BYTES = 1 << 14;
+
 /** Sends a message to many; both forms are written at most once. */
 function push(
   clients: ReadonlySet<Subscriber>,
@@ -220,10 +223,12 @@ function push(
   pattern: string | null,
 ): void {
   const forms: (Uint8Array | undefined)[] = [];
+  const parts = pattern !== null && packed.length > COPIED_BYTES ? splitMessage(packed) : null;
   for (const client of clients) {
     if (slot >= 0 && client.seesSlot?.(slot) === false) continue;
     if (client.isSentinel === true && !isSentinelChannel(channel)) continue;
-    const bytes = (forms[client.proto] ??= messageOf(packed, pattern, client.proto));
+    const bytes = (forms[client.proto] ??= messageOf(parts?.[0] ?? packed, pattern, client.proto));
     client.queuePush(bytes);
+    if (parts !== null) client.queuePush(parts[1]);
   }
 }

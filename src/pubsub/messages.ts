@@ -73,6 +73,11 @@ export function messageOf(packed: Uint8Array, pattern: string | null, proto: num
   return bytes;
 }
 
+/** Splits a packed message: `messageOf` the first part, then the second, make the whole push. */
+export function splitMessage(packed: Uint8Array): [header: Uint8Array, body: Uint8Array] {
+  return [packed.subarray(0, HEADER_BYTES), packed.subarray(HEADER_BYTES)];
+}
+
 /** A push of these words and numbers: an array in RESP2. Only the first byte differs. */
 export function pushOf(
   items: readonly (string | Uint8Array | number)[],

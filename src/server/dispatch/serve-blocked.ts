@@ -7,6 +7,7 @@ import { Args } from "../../base/args.ts";
 import { clear } from "../../base/arrays.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { FLAG_WRITE } from "../../commands/core/flags.ts";
+import type { ClientPlace, Popped } from "../../commands/core/hosts/connection.ts";
 import { WAITING } from "../../commands/core/waiting.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { NO_COMMAND } from "../../keyspace/effects.ts";
@@ -16,6 +17,7 @@ import { DEMOTED } from "../../protocol/errors.ts";
 import { Reply } from "../../protocol/reply.ts";
 import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
+import { EqualReplies } from "./equal-replies.ts";
 import { READONLY } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 import type { PauseGate } from "./slow-path.ts";
@@ -28,6 +30,7 @@ const LATER = 2;
 
 /** Several slots may be changed. */
 const NO_SLOT = -1;
+const NO_REPLY = new Uint8Array(0);
 
 export class Serving {
   private readonly context: ThreadContext;
@@ -36,6 +39,7 @@ export class Serving {
   private readonly events: ClientEvents;
   private readonly args: Args = new Args();
   private readonly reply: Reply;
+  private readonly equalReplies: EqualReplies;
   /** An extra shard, locked because serving a waiter changed one of its keys; or -1. */
   private alsoHeld = -1;
 
@@ -49,6 +53,7 @@ export class Serving {
     this.pause = pause;
     this.context = context;
     this.reply = new Reply(context.store.budget);
+    this.equalReplies = new EqualReplies(context, events);
     this.locks = locks;
   }
 
@@ -111,6 +116,7 @@ export class Serving {
     store.isHiding = false;
     store.isServing = true;
     this.serveQueue(key, shard, held);
+    this.equalReplies.send(this.events.pending.length);
     store.isServing = false;
     store.isHiding = isHiding;
   }
@@ -198,12 +204,20 @@ export class Serving {
         const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;
         store.effects?.commit(NO_COMMAND, db.index, slot, args);
         const popped = putBack && { database: db.index, putBack: putBack(args, reply) };
-        services.clients.serve({ thread, id }, reply.copy(), popped, position);
+        this.answer({ thread, id }, popped, position);
       } else {
         outcome = PASSED_OVER;
       }
     }
     if (taken >= 0) this.locks.releaseOne(taken);
     return outcome;
+  }
+
+  private answer(client: ClientPlace, popped: Popped | undefined, position: number): void {
+    const { context, equalReplies, events, reply } = this;
+    const mayWait = popped === undefined && events.pending.length === position;
+    if (mayWait && equalReplies.add(client, reply)) return;
+    const bytes = reply.isOverflown ? NO_REPLY : reply.copy();
+    context.services.clients.serve(client, bytes, popped, equalReplies.send(position));
   }
 }

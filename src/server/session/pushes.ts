@@ -4,6 +4,8 @@ import type { Reply } from "../../protocol/reply.ts";
 
 const MINUS = 45;
 const JOINED_BYTES = 1 << 16;
+/** A longer reply to a blocked command is not copied, since many clients may share it. */
+const COPIED_BYTES = 1 << 14;
 
 /** A buffer, shared by all sessions, for joining messages into one write. */
 let joined: Uint8Array | null = null;
@@ -50,13 +52,14 @@ export class Pushes {
   sendTo(target: PushTarget): void {
     const { served } = this;
     this.served = null;
-    if (this.isLost) {
+    if (this.isLost || served?.reply.length === 0) {
       target.closeOverLimit();
     } else if (served !== null) {
       sendAll(served.earlier, target);
       const bytes = served.reply;
       target.waits.endBlock((reply) => {
         if (bytes[0] === MINUS) reply.error(latin1(bytes, 1, bytes.length - 2));
+        else if (bytes.length > COPIED_BYTES) reply.rawShared(bytes);
         else reply.raw(bytes);
       });
     }

@@ -7,13 +7,7 @@ import { APPLICATION, type Users } from "../../acl/users.ts";
 import { clear } from "../../base/arrays.ts";
 import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
-import { Slab } from "../../base/slab.ts";
-import {
-  type ClientPlace,
-  type ClientsHost,
-  type Popped,
-  PUT_BACK,
-} from "../../commands/core/hosts/connection.ts";
+import type { ClientPlace, ClientsHost, Popped } from "../../commands/core/hosts/connection.ts";
 import type { Link } from "../../env/env.ts";
 import { MAIL_KILL, MAIL_SERVED, MAIL_UNBLOCK } from "../../memory/mail-kinds.ts";
 import type { Mailboxes } from "../../memory/mailbox.ts";
@@ -43,6 +37,7 @@ import { acceptsPeer, PROTECTED_MODE_ERROR } from "./protected-mode.ts";
 import { forgetJoined } from "./pushes.ts";
 import { RequestRunner } from "./requests.ts";
 import { SerialLoad } from "./serial-load.ts";
+import { packServed, unpackServed } from "./served-replies.ts";
 import type { SessionHost, SessionStart } from "./session-host.ts";
 import { Shedding } from "./shedding.ts";
 import { Unclaimed } from "./unclaimed.ts";
@@ -53,9 +48,6 @@ const REJECTED = statIndex("connections_rejected");
 const CURRENT = statIndex("connections_current");
 const PARKED = statIndex("parked_sessions");
 const ID_BYTES = 8;
-/** A served reply: the id, the database, the place in `PUT_BACK` or -1, and the reply. */
-const SERVED_AT = ID_BYTES + 8;
-const servedBytes = new Slab(16384);
 /** After this many failed logins, each further failure delays the connection's next command. */
 const FREE_LOGINS = 10;
 const LOGIN_DELAY_MS = 100;
@@ -397,25 +389,24 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       this.events.take();
       return;
     }
-    const bytes = servedBytes.take(SERVED_AT + reply.length);
-    const view = new DataView(bytes.buffer, bytes.byteOffset);
-    view.setFloat64(0, id, true);
-    view.setInt32(ID_BYTES, popped?.database ?? 0, true);
-    view.setInt32(ID_BYTES + 4, popped ? PUT_BACK.indexOf(popped.putBack) : -1, true);
-    bytes.set(reply, SERVED_AT);
+    const bytes = packServed([id], reply, popped);
     this.events.add(thread, EVENT_SERVED, id, bytes, position);
   }
 
+  serveAll(thread: number, ids: readonly number[], reply: Uint8Array): void {
+    this.events.add(thread, EVENT_SERVED, 0, packServed(ids, reply));
+  }
+
   private receiveServed(bytes: Uint8Array): void {
-    const view = new DataView(bytes.buffer, bytes.byteOffset);
-    const session = this.sessions.get(view.getFloat64(0, true));
-    const putBack = PUT_BACK[view.getInt32(ID_BYTES + 4, true)];
-    const reply = bytes.subarray(SERVED_AT);
-    if (putBack === undefined) {
-      session?.waits.serve(reply);
-    } else if (session === undefined || session.waits.hasLeft() || !session.waits.serve(reply)) {
-      this.host.soon(() => session?.destroy());
-      this.unclaimed.add({ database: view.getInt32(ID_BYTES, true), putBack }, reply);
+    const { ids, popped, reply } = unpackServed(bytes);
+    for (const id of ids) {
+      const session = this.sessions.get(id);
+      if (popped === undefined) {
+        session?.waits.serve(reply);
+      } else if (session === undefined || session.waits.hasLeft() || !session.waits.serve(reply)) {
+        this.host.soon(() => session?.destroy());
+        this.unclaimed.add(popped, reply);
+      }
     }
   }
 

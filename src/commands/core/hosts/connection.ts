@@ -57,8 +57,13 @@ export type ClientsHost = {
   closeKilled(client: { readonly id: number; readonly row: number }): void;
   /** Has the client answered by its thread. That is asked for in the table of clients. */
   endBlock(client: ClientPlace): void;
-  /** Sends a blocked client its finished reply, at `position` among the pending events. */
+  /**
+   * Sends a blocked client its finished reply, at `position` among the pending events. An empty
+   * reply is one that did not fit in memory, and closes the client.
+   */
   serve(client: ClientPlace, reply: Uint8Array, popped?: Popped, position?: number): void;
+  /** Like `serve`, for clients of one thread that share a reply. */
+  serveAll(thread: number, ids: readonly number[], reply: Uint8Array): void;
   /** True if a blocked client of this thread has closed its connection. */
   hasLeft(id: number): boolean;
   /** Somebody gave the wrong password, or no user's name. */
