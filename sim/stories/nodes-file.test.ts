@@ -1,4 +1,4 @@
-/** A cluster's node loses its power within a save of nodes.conf that nobody waits for. */
+/** A cluster's node crashes or loses power within a save of nodes.conf that nobody waits for. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectMark } from "./expect-mark.ts";
@@ -21,4 +21,20 @@ test("a node starts as itself after a power cut at any step of a save", (t) => {
     rest();
     assert.equal(replica.ask("CLUSTER", "MYID"), id);
   }
+});
+
+test("a save outlives a crash before nodes.conf is replaced", (t) => {
+  const { primary, replica, stage } = cluster(6, { appendonly: "no", save: "" }, 1);
+  stage.time.run(500);
+  expectMark(t, "a save that nobody awaits goes to the log first");
+  let isSaving = false;
+  replica.disk.duringWrite = () => (isSaving = true);
+  primary.ask("CONFIG", "SET", "cluster-announce-hostname", "new-name");
+  for (let ms = 0; ms < 5000 && !isSaving; ms += 0.1) stage.time.run(0.1);
+  replica.kill();
+  // The node must not hear the name again.
+  stage.cut((from, to) => from === replica || to === replica);
+  replica.start();
+  stage.time.run(100);
+  assert.match(String(replica.ask("CLUSTER", "NODES")), /new-name/);
 });
