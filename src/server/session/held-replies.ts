@@ -18,7 +18,7 @@ import type { ThreadContext } from "../context.ts";
 import { LOG_FAILS } from "../dispatch/gate.ts";
 
 /** Longer replies get a buffer of their own. */
-const SHORT_BYTES = 16384;
+export const SHORT_BYTES = 16384;
 const FIRST_BYTES: number = 4 * SHORT_BYTES;
 /** More entries than this are not kept for later turns. */
 const KEPT_ENTRIES = 4096;

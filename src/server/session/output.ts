@@ -14,7 +14,7 @@ import { CLASS_PUBSUB, CLASS_REPLICA, type ClientTotals } from "../../observe/cl
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
-import type { Awaited, HeldReplies, HeldTarget } from "./held-replies.ts";
+import { type Awaited, type HeldReplies, type HeldTarget, SHORT_BYTES } from "./held-replies.ts";
 import { type BufferLimits, SMALL_BYTES } from "./memory-pressure.ts";
 import { OutputWatch } from "./output-limit.ts";
 import type { Phase } from "./phase.ts";
@@ -270,15 +270,23 @@ export class SessionOutput implements HeldTarget {
     this.countWrite(end - start);
     const awaited = this.held.awaitedByMessages;
     const isHeld = this.heldCount > 0 || awaited !== "nothing";
-    if (isHeld) {
-      this.countHeld(end - start);
-      this.held.hold(this, awaited, bytes, start, end);
-    }
-    const isFree = isHeld || link.write(bytes, start, end);
+    const isFree = isHeld
+      ? this.holdPush(awaited, bytes, start, end)
+      : link.write(bytes, start, end);
     const { pending } = this;
     if (pending > REPLY_BYTES_MAX) this.closeOverLimit();
     else if (pending > 0) this.check(pending);
     return isFree;
+  }
+
+  /** A long message with an array of its own is not copied, since all its receivers share it. */
+  private holdPush(awaited: Awaited, bytes: Uint8Array, start: number, end: number): boolean {
+    const length = end - start;
+    const isCopied = length <= SHORT_BYTES || length < bytes.length;
+    this.countHeld(length);
+    if (isCopied) this.held.hold(this, awaited, bytes, start, end);
+    else this.held.holdCall(this, awaited, length, this.sendHeld.bind(this, bytes, start, end));
+    return isCopied;
   }
 
   private check(pending: number): void {

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { NO_CONTAINER } from "../../base/memory-budget.ts";
 import { requestText } from "../../protocol/test-request.ts";
 import { type TestClient, TestServer } from "../test-server.ts";
+import { HeldReplies } from "./held-replies.ts";
 
 const PAGE = "p".repeat(100_000);
 const BULK = `$${PAGE.length}\r\n${PAGE}\r\n`;
@@ -89,4 +90,14 @@ test("subscribers with different patterns share a long message", () => {
     const head = `${session.proto === 3 ? ">" : "*"}4\r\n$8\r\npmessage\r\n`;
     assert.ok(link.sent === `${head}$6\r\n[n${n + 10}]*\r\n$4\r\nnews\r\n${BULK}`);
   }
+});
+
+test("subscribers share a long message that waits for the replicas", (t) => {
+  const server = new TestServer({ threads: 1 });
+  const clients = Array.from({ length: 10 }, () => server.connect());
+  for (const client of clients) client.say("SUBSCRIBE news");
+  t.mock.getter(HeldReplies.prototype, "awaitedByMessages", () => "changes" as const);
+  assert.equal(copiesAfter(server, clients, "PUBLISH", "news", PAGE), 1);
+  for (const { link } of clients)
+    assert.ok(link.sent === `*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n${BULK}`);
 });
