@@ -112,7 +112,7 @@ export function notesAt(notes: string, offset: number): string {
 export class NoteReader {
   /** Null if the files record no offset. */
   offset: number | null = null;
-  /** Null unless the data ranks as of an earlier offset. */
+  /** The offset from #ZH-FROZEN, which elections use in place of `offset`. Null without one. */
   frozenOffset: number | null = null;
   source: Source | null = null;
   generation: Generation | null = null;

@@ -22,7 +22,10 @@ export class AcrossScopes {
     this.context = context;
   }
 
-  /** Whether a request must be logged through `tell`. A served waiter's request has no id. */
+  /**
+   * Whether a request may carry data between scopes, so that `tell` must log it. `id` is its
+   * command's, or negative for the request of a blocked client.
+   */
   concerns(id: number, args: Args): boolean {
     const { commands, groups } = this.context;
     const { keys } = this;

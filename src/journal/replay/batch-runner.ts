@@ -57,8 +57,8 @@ export class BatchRunner {
 
   /**
    * Runs a group, then every further group that this thread can claim. Returns the number of
-   * groups. The leader found no journal and no listener, so the groups run without them, whatever
-   * this thread has learned since.
+   * groups. They log nothing and send no key events, because both were off when the leader began
+   * the batch.
    */
   private runGroups(first: number): number {
     const { reply, store } = this.parts.context;

@@ -349,8 +349,7 @@ export class Snapshot {
       saveKey(db, p, to);
       return;
     }
-    // Bypasses `saveKey`: V8 compiles each of its layers with all callees, in every snapshot
-    // thread.
+    // Strings bypass `saveKey`, which is costly for V8 to optimize in each new snapshot thread.
     writeKey(to, db.expiryOf(p), RDB_STRING, source, start, end);
     to.string(source, end, end + db.valueLength(p));
   }

@@ -195,7 +195,7 @@ function rowAt(thread: number): number {
   return (1 + thread) * ROW_DOUBLES;
 }
 
-/** The clients that may be evicted, by class. */
+/** The clients that may be evicted, the largest size class first. */
 function largestFirst(sizes: readonly ClientSize[]): ClientSize[] {
   return sizes
     .filter(({ isEvictable }) => isEvictable)

@@ -165,7 +165,7 @@ export class MemoryPressure {
     return this.budget.estimatedLeft - this.heapGrowth;
   }
 
-  /** The part of the heap that is promised to keys or, without `maxmemory`, that they have. */
+  /** The bytes reserved for keys: `maxmemory` up to the heap's limit, or else their current use. */
   private get keysBytes(): number {
     const { config, store } = this.context;
     const promised = Math.min(config.maxmemory, store.control[H_SPANS_LIMIT]! * SPAN_BYTES);

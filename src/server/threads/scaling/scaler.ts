@@ -127,7 +127,7 @@ function hasSideWork({ cpu, isSaving = false, threads }: Sample): boolean {
   return isSaving || cpu - totalLoad(threads) > COMPILER_CPU;
 }
 
-/** The cores that the threads use, and the idle ones. Infinite if the latter are not known. */
+/** The cores available to the threads: used plus idle. Infinite if the idle time is unknown. */
 function coresOf({ cpu, idleCores = Number.NaN, threads }: Sample): number {
   return idleCores >= 0 ? Math.min(cpu, totalLoad(threads)) + idleCores : Number.POSITIVE_INFINITY;
 }
