@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { isLong, needs } from "../test/support/environment.ts";
@@ -18,9 +18,12 @@ const needed = needs("redis-server", "redis-benchmark");
 const main = fileURLToPath(new URL("./main.js", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "zerohop-bench-test-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
+/** The long form has rows for commands that the system's Redis may lack. */
+const folders = [isLong && process.env["REDIS8"], process.env["PATH"]].filter(Boolean);
+const env = { ...process.env, PATH: folders.join(delimiter) };
 
 function bench(...args: readonly string[]): { code: number | null; out: string; err: string } {
-  const ran = spawnSync(process.execPath, [main, ...args], { encoding: "utf8" });
+  const ran = spawnSync(process.execPath, [main, ...args], { encoding: "utf8", env });
   return { code: ran.status, out: ran.stdout, err: ran.stderr };
 }
 
