@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
 import { codeHash } from "../test/support/code-hash.ts";
 import { repositoryRoot } from "../test/support/environment.ts";
-import { readDurations, recordDurations } from "./tests/durations.ts";
+import { DURATIONS_PATH, readDurations, recordDurations } from "./tests/durations.ts";
 import { allJobs, isQuick, type Job, jobsOf, startsWithAny, testFiles } from "./tests/jobs.ts";
 import { runAll } from "./tests/pool.ts";
 import { type Result, runJob } from "./tests/run-job.ts";
@@ -69,10 +69,12 @@ function printList(title: string, lines: readonly string[]): void {
   if (lines.length > 0) console.log(`\n${title}:\n${lines.map((line) => `  ${line}`).join("\n")}`);
 }
 
+function git(...words: string[]): string {
+  return execFileSync("git", words, { cwd: repositoryRoot, encoding: "utf8" });
+}
+
 /** The changed paths of each commit, newest first. What is not committed counts as the newest. */
 function changesSince(commit: string): string[][] {
-  const git = (...words: string[]): string =>
-    execFileSync("git", words, { cwd: repositoryRoot, encoding: "utf8" });
   const log = git("log", "--format=%x00", "--name-only", `${commit}..HEAD`).split("\0");
   return [git("diff", "--name-only", "HEAD"), ...log].map((paths) => paths.match(/.+/g) ?? []);
 }
@@ -145,7 +147,9 @@ function withNeverRun(job: Job, result: Result): Result {
 const shard = parseShard(options.shard ?? "1/1") ?? fail("--shard takes a part such as 2/4");
 const chosen = chosenJobs().filter(({ part }) => part.includes(options.part ?? ""));
 if (chosen.length === 0) fail("no test is chosen");
-const jobs = jobsOfShard(chosen, shard, durations);
+// The durations that one shard records must not change the jobs of the next.
+const weights = shard.count > 1 ? readDurations(git("show", `HEAD:${DURATIONS_PATH}`)) : durations;
+const jobs = jobsOfShard(chosen, shard, weights);
 if (options.list) {
   printList(
     "jobs",

@@ -7,12 +7,13 @@ import type { Job } from "./jobs.ts";
 export type Duration = { readonly seconds: number; readonly cpuSeconds: number };
 export type Durations = ReadonlyMap<string, Duration>;
 
-const FILE: string = join(repositoryRoot, "scripts/tests/durations.txt");
+export const DURATIONS_PATH = "scripts/tests/durations.txt";
+const FILE: string = join(repositoryRoot, DURATIONS_PATH);
 const HEADER = "# seconds, seconds of CPU, job. Written by `.ci/run --full --record`.";
 const UNRECORDED: Duration = { seconds: 10, cpuSeconds: 10 };
 
-export function readDurations(): Map<string, Duration> {
-  const rows = readFileSync(FILE, "utf8").matchAll(/^([\d.]+) ([\d.]+) (.+)$/gm);
+export function readDurations(text: string = readFileSync(FILE, "utf8")): Map<string, Duration> {
+  const rows = text.matchAll(/^([\d.]+) ([\d.]+) (.+)$/gm);
   return new Map(
     [...rows].map(([, seconds, cpu, name]) => [
       name!,

@@ -16,6 +16,11 @@ function isSimulation({ file }: Job): boolean {
   return file.startsWith("sim/");
 }
 
+/** It judges latencies, so it needs the machine to itself. */
+function runsAlone({ file, setting }: Job): boolean {
+  return setting === "long" && file === "test/threads/latency.test.ts";
+}
+
 /** Starts a job whenever the cores that the running ones are known to use leave room for it. */
 async function runLane(
   jobs: readonly Job[],
@@ -56,12 +61,13 @@ export async function runAll(
     const { cpuSeconds, seconds } = durationOf(durations, job);
     return SETTINGS[job.setting].cores ?? (cpuSeconds >= seconds ? 1 : cpuSeconds / seconds);
   };
-  // Long forms take gigabytes and measure: one after another.
+  // Long forms take gigabytes, so `ZEROHOP_LONG=1` runs them one after another.
   const places = isLong ? 1 : JOBS_PER_CORE * Math.min(availableParallelism(), CORES_MAX);
-  const ordered = jobs.toSorted((a, b) => secondsOf(b) - secondsOf(a));
+  const ordered = jobs.filter((job) => !runsAlone(job)).sort((a, b) => secondsOf(b) - secondsOf(a));
   const lane = (isBackground: boolean): Promise<void> => {
     const own = ordered.filter((job) => (hasBackground && isSimulation(job)) === isBackground);
     return runLane(own, places, coresOf, (job) => run(job, isBackground));
   };
   await Promise.all([lane(false), lane(true)]);
+  for (const job of jobs.filter(runsAlone)) await run(job, false);
 }
