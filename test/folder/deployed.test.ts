@@ -32,7 +32,12 @@ worker.on("error", () => {});
 process.on("SIGINT", () => worker.close().then(() => process.exit()));
 process.send?.("ready");`;
 
-const web = (options: object): string => `import { createServer } from "node:http";
+/**
+ * It disconnects from pm2 before it exits. With `server.close` alone, Node's cluster may be handing
+ * it a connection just then, which nobody ever answers.
+ */
+const web = (options: object): string => `import cluster from "node:cluster";
+import { createServer } from "node:http";
 import { Queue } from "bullmq";
 import { ensureServer } from "zerohop";
 const options = ${JSON.stringify(options)};
@@ -43,7 +48,7 @@ const server = createServer((request, response) => {
     .then((status) => response.writeHead(status).end());
 });
 server.listen(process.env.PORT, "127.0.0.1", () => process.send("ready"));
-process.on("SIGINT", () => server.close(() => process.exit()));`;
+process.on("SIGINT", () => cluster.worker.disconnect().once("disconnect", () => process.exit()));`;
 
 /** An application beside its folder. */
 class Project {
