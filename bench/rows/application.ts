@@ -10,7 +10,7 @@ import { planServer, type ServerPlan } from "../server.ts";
 import { pairedRatio } from "../stats.ts";
 import { formatRatio, type Table } from "../table.ts";
 
-/** For each server, divided among the shapes. */
+/** For each server and shape. V8 compiles the mix's code for about 20 s. */
 const WARM_UP_MS = 24_000;
 const LIGHT_RATE = 300;
 const YOUNG_MS = 30_000;
@@ -39,7 +39,7 @@ function measureWarm({ options, plans, send }: Run, setup: Setup): Promise<strin
   const shapes = setup === "plain" ? options.shapes : (["mix"] as const);
   const plan: Plan = {
     shapes,
-    warmUpMs: options.smoke ? 0 : WARM_UP_MS / shapes.length,
+    warmUpMs: options.smoke ? 0 : WARM_UP_MS,
     rounds: options.pairs,
     roundMs: 1000 * options.seconds,
   };
