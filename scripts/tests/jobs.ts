@@ -85,13 +85,13 @@ export function jobsOf(files: readonly string[], setting: SettingName): Job[] {
 export function allJobs(isNightly: boolean = false): Job[] {
   const files = testFiles();
   return (Object.keys(SETTINGS) as SettingName[]).flatMap((setting) => {
-    const { paths, hasQuickSet = false, isOnlyNightly = false } = SETTINGS[setting];
+    const { paths, except = [], hasQuickSet = false, isOnlyNightly = false } = SETTINGS[setting];
     if (isOnlyNightly && !isNightly) return [];
-    for (const path of paths)
+    for (const path of [...paths, ...except])
       if (!files.some((file) => file.startsWith(path))) throw new Error(`no test is at ${path}`);
-    const own = files.filter(
-      (file) => startsWithAny(file, paths) || (hasQuickSet && isQuick(file)),
-    );
+    const own = files
+      .filter((file) => startsWithAny(file, paths) || (hasQuickSet && isQuick(file)))
+      .filter((file) => !startsWithAny(file, except));
     return jobsOf(own, setting);
   });
 }

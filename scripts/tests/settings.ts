@@ -17,6 +17,8 @@ export type SettingName =
 export type Setting = {
   /** The tests that run in it, by the start of their paths. */
   readonly paths: readonly string[];
+  /** Tests among those that the setting cannot affect. */
+  readonly except?: readonly string[];
   readonly hasQuickSet?: boolean;
   readonly isOnlyNightly?: boolean;
   /** Another Node than the runner's own. */
@@ -55,6 +57,10 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
       ...DEPEND_ON_SOCKETS,
       ...["test/abuse", "test/chaos/chaos", "test/persistence", "test/threads"],
       ...["test/clients/", "test/http", "test/security", "test/cluster/failover"],
+    ],
+    except: [
+      "test/abuse/collisions",
+      ...["test/threads/lock.", "test/threads/work-bounds", "test/threads/workers"],
     ],
     environment: { ZEROHOP_IO: "aio" },
   },
