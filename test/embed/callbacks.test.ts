@@ -112,6 +112,26 @@ test("tests can still replace methods", async (t) => {
   assert.deepEqual([db.get("k"), await remote.get("k")], ["own", "inherited"]);
 });
 
+for (const [kind, make] of Object.entries({ "a store": store, "a client": client }))
+  for (const [reads, spied, assigned] of [
+    [1, "strlen", "hlen"],
+    [5000, "llen", "scard"],
+  ] as const)
+    test(`a patch of its class reaches ${kind} after ${reads} uses`, async (t) => {
+      const db = (await make(t)) as unknown as Loose;
+      const prototype = db.constructor.prototype as Loose;
+      const original = db[assigned];
+      for (let n = 0; n < reads; n++) assert.notEqual(db[spied], db[assigned]);
+      const { mock } = t.mock.method(prototype, spied);
+      prototype[assigned] = async function (...args) {
+        return [await original.apply(this, args)];
+      };
+      assert.deepEqual([await db[spied]("k"), await db[assigned]("k")], [0, [0]]);
+      assert.equal(mock.callCount(), 1);
+      Reflect.deleteProperty(prototype, assigned);
+      assert.equal(db[assigned], original);
+    });
+
 test("messages, scripts, transactions and blocking calls warn of an ignored argument", async (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => {});
   const [db, remote] = [store(t), await client(t)] as unknown as [Loose, Loose];

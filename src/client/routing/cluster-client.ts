@@ -1,7 +1,7 @@
 /** The client that `zerohop/client` exports. Its typed methods are the embedded store's own. */
 
 import { type BlockingMethods, blockingMethods } from "../../api/blocking.ts";
-import { inheritBound } from "../../api/bound-methods.ts";
+import { inheritBound, type Method } from "../../api/bound-methods.ts";
 import {
   defineMethods,
   METHOD_NAMES,
@@ -134,13 +134,10 @@ export class ClientSession {
     ];
     const isInstance = (self: unknown): boolean =>
       typeof self === "object" && self !== null && #sender in self;
-    const bind = (owner: ClientSession, name: string) => {
-      const { prototype } = owner.constructor;
-      // The method is looked up at each call, since a test may replace it on the class.
-      return function (this: unknown, ...args: unknown[]): unknown {
-        return prototype[name].apply(isInstance(this) ? this : owner, args);
+    const bind = (owner: ClientSession, _: string, method: Method) =>
+      function (this: unknown, ...args: unknown[]): unknown {
+        return Reflect.apply(method, isInstance(this) ? this : owner, args);
       };
-    };
     inheritBound(ClientSession.prototype, { methods, isInstance, bind });
   }
 
