@@ -26,7 +26,7 @@ import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ROUTE_WRITES } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
-import { NO_ROOM_FOR_CLIENT } from "../session/memory-pressure.ts";
+import { NO_ROOM_FOR_CLIENT, SHORT_REQUEST_BYTES } from "../session/memory-pressure.ts";
 import type { CallCounts } from "./call-counts.ts";
 import type { Exec } from "./exec.ts";
 import { JOURNAL_FULL } from "./gate.ts";
@@ -162,8 +162,7 @@ export class Admission {
   private admitData(session: Session, command: Command, args: Args, reply: Reply): number {
     if (command.traits.hasLongReply) return session.mustWaitForMemory?.() ? PARKED : PASSED;
     if (!usesData(command) && (command.flagBits & FLAG_MAY_REPLICATE) === 0) return PASSED;
-    // Redis Sentinel sends its PING on the same connection, and fails over if that waits.
-    if (command.spec.group === "pubsub" && args.is(1, "__SENTINEL__:HELLO")) return PASSED;
+    if (isSentinelHello(command, args)) return PASSED;
     const verdict = session.admitData?.() ?? ADMITTED;
     if (verdict !== REFUSED) return verdict === LATER ? PARKED : PASSED;
     this.parts.counts.refuseNested(command, reply, NO_ROOM_FOR_CLIENT);
@@ -401,4 +400,10 @@ function notForListeners({ name }: Command): string {
 
 function isForListeners({ changesSubscriptions, traits }: Command): boolean {
   return changesSubscriptions || traits.isForSubscribers;
+}
+
+/** Redis Sentinel sends its PING on the same connection, and fails over if that waits. */
+function isSentinelHello({ spec }: Command, args: Args): boolean {
+  if (spec.group !== "pubsub" || !args.is(1, "__SENTINEL__:HELLO")) return false;
+  return args.length(args.count - 1) <= SHORT_REQUEST_BYTES;
 }

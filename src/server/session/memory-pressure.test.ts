@@ -178,6 +178,13 @@ test("Sentinel's greeting does not hold up the PING behind it", () => {
   assert.equal(admin.say("PUBLISH news me"), "");
 });
 
+test("a long message on Sentinel's channel waits like any other", () => {
+  const { admin, crowd, leave } = cappedServer();
+  leave(1);
+  for (const reader of crowd(100)) askWithoutReading(reader, 3);
+  assert.equal(admin.say(`PUBLISH __sentinel__:hello ${"x".repeat(2000)}`), "");
+});
+
 test("the descriptions of commands, which drivers fetch on connecting, wait like data", () => {
   const { crowd, leave, server } = cappedServer();
   leave(1);
