@@ -83,6 +83,7 @@ export const CLUSTER_SYNCSLOTS: CommandSpec = {
   complexity: "O(1)",
   summary: "Carries the steps of an atomic slot migration between nodes.",
   flags: ["admin", "stale", "no_async_loading"],
+  traits: { isBetweenNodes: true },
   system: true,
   arity: -3,
   tips: ["nondeterministic_output"],

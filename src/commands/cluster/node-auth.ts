@@ -21,6 +21,7 @@ export const NODEAUTH: CommandSpec = {
   availability: ZEROHOP_ONLY,
   system: true,
   flags: ["noscript", "loading", "stale", "no_auth", "no_multi", "skip_monitor", "allow_busy"],
+  traits: { isBetweenNodes: true },
   args: [str("node-id"), opt(str("secret"))],
   hidden: (args) => Array.from({ length: args.count - 1 }, (_, i) => i + 1),
   locks: "none",

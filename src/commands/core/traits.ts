@@ -26,6 +26,8 @@ export type Traits = {
   readonly scriptAt: number;
   /** It sends its keys to another node. */
   readonly migrates: boolean;
+  /** Only replicas, migrations and other nodes send it, so `target` does not apply. */
+  readonly isBetweenNodes: boolean;
   /** For a protected command: the directive that enables it. */
   readonly enabledBy: "enable-debug-command" | "enable-module-command";
 };
@@ -44,5 +46,6 @@ export const NO_TRAITS: Traits = {
   libraries: null,
   scriptAt: 0,
   migrates: false,
+  isBetweenNodes: false,
   enabledBy: "enable-debug-command",
 };

@@ -106,6 +106,7 @@ export const REPLCONF: CommandSpec = {
   complexity: "O(1)",
   summary: "Exchanges settings and acknowledgements on a replication link.",
   flags: ["admin", "noscript", "loading", "stale", "allow_busy"],
+  traits: { isBetweenNodes: true },
   system: true,
   arity: -1,
   locks: "none",
@@ -158,6 +159,7 @@ export const PSYNC: CommandSpec = {
   complexity: "",
   summary: "Asks for the replication stream from an offset. Replicas send it.",
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
+  traits: { isBetweenNodes: true },
   args: [str("replicationid"), int("offset")],
   arity: -3,
   locks: "none",
@@ -178,6 +180,7 @@ export const SYNC: CommandSpec = {
   complexity: "",
   summary: "Asks for a snapshot and the replication stream. PSYNC has replaced it.",
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
+  traits: { isBetweenNodes: true },
   locks: "none",
   run(session, _args, reply) {
     attach(session, null, reply);

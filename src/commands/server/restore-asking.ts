@@ -10,6 +10,7 @@ export const RESTORE_ASKING: CommandSpec = {
   since: "3.0.0",
   summary: "Like RESTORE, for a slot that is being imported. MIGRATE sends it.",
   flags: ["write", "denyoom", "asking"],
+  traits: { isBetweenNodes: true },
   categories: ["keyspace", "dangerous"],
   system: true,
 };

@@ -21,8 +21,6 @@ import { SCRIPT_CROSSSLOT } from "./script-keys.ts";
 
 const NO_SLOT = -1;
 const SEVERAL_SLOTS = -2;
-/** Replicas, migrations and other nodes use these. */
-const OF_REPLICATION = /^(?:psync|sync|replconf|restore-asking|cluster\|syncslots|nodeauth)$/;
 const OWN_SCRIPT = `--${UNRESTRICTED}`;
 const NO_KEYS = "ERR Lua scripts without any input keys are not supported.";
 
@@ -125,7 +123,7 @@ export class TargetCheck {
   private refusalOf(session: Session, command: Command, args: Args): Refusal | null {
     const { target } = this;
     const isScript = command.locks === LOCKS_SCRIPT;
-    if (!this.applies(session) || OF_REPLICATION.test(command.name)) return null;
+    if (!this.applies(session) || command.traits.isBetweenNodes) return null;
     if (isScript && args.head(1, OWN_SCRIPT.length) === OWN_SCRIPT) return null;
     const rules = this.rulesOf(command);
     const ofName = rules.refusalOfName(args);
