@@ -85,7 +85,7 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
     cores: 2,
   },
   // The long forms that guard a promise of durability, and those that install other versions. The
-  // nightly run has all others, among them the products of all values, paths and commands.
+  // nightly run has all others, among them the full products, such as every stall on every path.
   long: {
     paths: [
       "test/chaos/bullmq",
@@ -94,12 +94,11 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
       "test/testing/versions",
       ...["test/testing/target-keyv", "test/differential/targets"],
       ...["test/folder/deployed", "test/folder/churn", "test/process/install"],
-      ...["test/quorum/stalled-clients", "test/abuse/capped."],
       ...["test/cluster/spanning", "test/search/spanning-answers"],
       "test/deploy/pods",
       "test/soak",
       "test/upgrade",
-      ...["test/abuse/capped-snapshots", "test/abuse/capped-crowd"],
+      "test/abuse/capped-crowd",
     ],
     environment: { ZEROHOP_LONG: "1" },
     cores: 1,
