@@ -4,7 +4,7 @@
  * annotations, which Redis skips:
  *
  *   #ZH-LOG <offset> [<id> <place>]       the next command is at this offset of the log
- *   #ZH-FROZEN <offset>                   before a #ZH-LOG: until the one after that, the data
+ *   #ZH-FROZEN <offset>                   precedes a #ZH-LOG; until a further #ZH-LOG, the data
  *                                           ranks as of this offset, however the log grows
  *   #ZH-GEN [<shard> <epoch> <ms> <history>]  the generation of a cluster node's data
  *   #ZH-SEAT <key> <generation> <extent>  the group's keys are of this generation; the extent is
@@ -12,14 +12,14 @@
  *       log [<generation> <offset>]         as of this log; from that offset on, of that generation
  *       torn                                part of a copy
  *       gone                                there is no such election group any more
- *   #ZH-OWN                               up to the next #ZH-LOG, commands are no part of the log
+ *   #ZH-OWN                               up to the next #ZH-LOG, commands are not part of the log
  *   #ZH-FLUSHED                           a client has flushed this replica; it holds until a
  *                                           #ZH-LOG without an id, as after a promotion
- *   #ZH-ALONE                             what follows was written by a server that is no member
+ *   #ZH-ALONE                             a standalone server wrote the commands that follow
  *
- * A member's file has every byte of its log, so counting gives the offset of its end. A snapshot
- * has the same lines in an auxiliary field. The offset ranks data and never resumes a stream, since
- * another program may have appended to the file.
+ * A member's file has every byte of its log, so the loader finds the end offset by counting bytes.
+ * A snapshot has the same lines in an auxiliary field. The offset ranks data and never resumes a
+ * stream, since another program may have appended to the file.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import { sha256Hex } from "../env/sha256.ts";
@@ -27,8 +27,8 @@ import type { ThreadContext } from "../server/context.ts";
 
 export const NOTES_AUX_FIELD = "zerohop-position";
 /**
- * Notes for a node that has never had a log. Any replica synced later, so it has at least this
- * data.
+ * Notes for a node that has never had a log. Any replica must have synced after this snapshot, so
+ * the replica's data is at least as recent.
  */
 export const FIRST_NOTES = "#ZH-LOG 0\r\n";
 export const ALONE_LINE = "#ZH-ALONE\r\n";

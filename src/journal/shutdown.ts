@@ -156,7 +156,7 @@ export class Shutdown {
     begin();
   }
 
-  /** Waits for the other members and for the replicas, which share one `shutdown-timeout`. */
+  /** Waits for the other members, then for the replicas, within a single `shutdown-timeout`. */
   private leave({ forces, isNow, saves }: EndOptions, persists: boolean, done: Settled): void {
     const { context } = this.parts;
     const { cluster, config, groups, services, store } = context;

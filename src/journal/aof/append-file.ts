@@ -3,8 +3,8 @@
  * `appendfsync`, and switches files when the log is rewritten.
  *
  * Writes block until the kernel has the bytes, as in Redis. Syncs run in the background, one at a
- * time, while writes continue. With `always` a sync blocks instead while the disk is fast, which
- * saves two thread switches per commit, except with `min-sync-replicas`.
+ * time, while writes continue. With `always` and a fast disk, a sync blocks instead, which saves
+ * two thread switches per commit. With `min-sync-replicas` it stays in the background.
  *
  * If a write fails, the log keeps the missing bytes; a second later the file is truncated to its
  * last good size and writing resumes. If a rewrite has finished its base by then, the base replaces
@@ -29,7 +29,9 @@ export type SyncPolicy = "always" | "everysec" | "no";
 
 export type AppendHost = {
   readonly policy: SyncPolicy;
-  /** Replies wait for replicas too, whose acknowledgements this thread can read during a sync. */
+  /**
+   * Replies also wait for replicas, so this thread must stay free to read their acknowledgements.
+   */
   readonly awaitsReplicas: boolean;
   nowMs(): number;
   /** `advance` must be called soon. */
@@ -52,7 +54,7 @@ export type Turnover = {
   mayReplace(): boolean;
   /** Replaces `prepare` if this file fails: completes the log up to `offset` without this file. */
   replace(done: Done): void;
-  /** After `prepare` or `replace` fails: true to keep this as the last file, false to retry. */
+  /** Called if `prepare` or `replace` fails. True keeps the current file; false retries. */
   mayGiveUp(): boolean;
   /** On success, writing moves to the next file; after an error it stays with this one. */
   readonly done: Done;
@@ -134,7 +136,7 @@ export class AppendFile implements LogReader {
     this.fail(error);
   }
 
-  /** Only a rewrite lets the log continue. */
+  /** True after a failed sync. Logging resumes only once a rewrite has replaced the file. */
   get isDamaged(): boolean {
     return this.syncError !== null;
   }
@@ -300,7 +302,7 @@ export class AppendFile implements LogReader {
     };
   }
 
-  /** All notes so far. */
+  /** The number of notes so far, written or pending. */
   get noteCount(): number {
     return this.writtenNotes + this.notes.length;
   }
@@ -350,7 +352,7 @@ export class AppendFile implements LogReader {
     );
   }
 
-  /** Syncs what is written, and blocks meanwhile. */
+  /** Blocks until the written bytes are synced. */
   syncNow(): void {
     if (this.file === null) return;
     const error = this.isDirty ? this.file.syncNow() : null;
@@ -447,7 +449,7 @@ export class AppendFile implements LogReader {
     assert(false, "the log has dropped what the append-only file lacks");
   }
 
-  /** Calls back once everything that the log has is on the disk, or cannot be written. */
+  /** Calls back once the log is synced up to its current end, or the file has failed. */
   whenSynced(done: Done): void {
     this.log.claim();
     this.waiters.push({ offset: this.log.end, notes: this.noteCount, done });

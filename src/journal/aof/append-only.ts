@@ -49,7 +49,7 @@ export class AppendOnly {
   /** The valid bytes in the last loaded part, and the bytes of the parts before it. */
   private lastBytes = 0;
   private earlierBytes = 0;
-  /** The last part that was loaded records defaults of new filters. */
+  /** The last loaded part has a note with the defaults for new filters. */
   private hasDefaultsNote = false;
   state: LogState = "off";
   /** The replication position at the end of the loaded log, if it records one. */
@@ -117,7 +117,7 @@ export class AppendOnly {
     next(null);
   }
 
-  /** Loads one file, whose end may be torn off if it is the last one. */
+  /** Loads one file. Only the last file may have a torn end. */
   private loadPart(name: string, isLast: boolean, guesses: FilterGuesses, done: Done): void {
     const path = this.files.pathOf(name);
     const { context, disk, dispatcher, locked, soon } = this.parts;

@@ -89,7 +89,7 @@ export class LogConsumer implements FileConsumer {
     } else if (at === end && !applier.isStuck) next(end);
     else {
       const again = (): void => soon(() => this.apply(bytes, view, at, end, next));
-      // Unless the applier seeks the end of a transaction, it stopped for a lock.
+      // The applier has stopped to find a transaction's end, or to wait for a lock or for memory.
       if (applier.transactionEnd === "sought") this.findEnd(again, () => next(end));
       else again();
     }

@@ -6,8 +6,8 @@
  * written to, and is removed only when no manifest lists it.
  *
  * After a failed sync, a restarted server may read data from the kernel's cache that the disk
- * lacks, and its own sync then succeeds. An empty marker file beside the part tells it about the
- * failure. The marker need not outlive the cache.
+ * lacks, and its own sync then succeeds. An empty marker file beside the part tells that server
+ * about the failure. The marker needs no sync, since it matters only while the cache lasts.
  */
 import type { Config } from "../../config/config.ts";
 import type { Disk, Done } from "../../env/files/disk.ts";
@@ -156,7 +156,7 @@ export class LogFiles {
     return true;
   }
 
-  /** Whether the manifest on the disk may name a file that `manifest` does not. */
+  /** Whether the manifest on disk may list this file even though `this.manifest` does not. */
   mayName(name: string): boolean {
     return this.perhapsNamed.has(name) || this.unknown?.includes(name) === true;
   }

@@ -6,7 +6,7 @@ export type LogState =
   | "logging"
   /** A full sync has replaced the data. The files hold the old data until there is a new base. */
   | "baseDue"
-  /** The base that was due is being written, and changes go to a new part beside it. */
+  /** The new base is being written, while changes go to a new incremental part. */
   | "rebasing";
 
 export type LogEvent = "start" | "stop" | "refill" | "baseWritten" | "disable";

@@ -1,6 +1,6 @@
 /**
- * Keeps the heap ready for the next commands of a load, which lays out keys in a different order
- * from the server that logged them.
+ * Makes room in the heap for replayed commands. A load lays out keys in a different order from the
+ * server that logged them.
  *
  * - A command that is never refused, such as EXPIRE, may still move a record, and nothing compacts
  *   for it. So the load compacts.

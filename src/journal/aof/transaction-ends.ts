@@ -18,7 +18,7 @@ export class TransactionEnds {
   private readonly path: string;
   private file: InputFile | null = null;
   private piece: Uint8Array = new Uint8Array(0);
-  /** The piece has `length` bytes, from this offset of the file. */
+  /** The file offset of `piece`, and the number of valid bytes in it. */
   private offset = 0;
   private length = 0;
 

@@ -28,7 +28,7 @@ import {
   READY,
 } from "./load-queue.ts";
 
-/** The thread's clients are served this often. */
+/** The length of a turn. The thread serves its clients between turns. */
 const TURN_MS = 2;
 
 export class BatchLoader {

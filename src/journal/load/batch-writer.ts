@@ -127,7 +127,7 @@ export class BatchWriter {
     }
   }
 
-  /** No more keys will come. True once all are loaded and collected. */
+  /** Sends the partial batches after the last key. True once all are loaded and collected. */
   drain(): boolean {
     for (const [shard, batch] of this.open.entries()) if (batch !== NONE) this.send(shard);
     return this.free.length === this.queue.batches;

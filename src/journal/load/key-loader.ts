@@ -42,7 +42,7 @@ export class KeyLoader {
   private readonly longElements: LongElements | null;
   private readonly args: Args = new Args();
   private readonly types: (ValueType | null)[] = [];
-  /** A module's id precedes only the first step of its value. */
+  /** Kept between steps, since the module id appears only at the start of a value. */
   private moduleType: ValueType | null = null;
 
   /** The caller updates `head` for each key. */
@@ -110,7 +110,7 @@ export class KeyLoader {
     return JSON.stringify(this.args.head(KEY, SHOWN_BYTES));
   }
 
-  /** Frees a value whose end will never come. */
+  /** Frees a partly loaded value. */
   release(): void {
     this.longElements?.release();
     const shard = this.store.shardOf(this.args.slot[KEY]!);

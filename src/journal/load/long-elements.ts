@@ -41,7 +41,7 @@ export class LongElements {
     this.heap = heap;
   }
 
-  /** Like `ValueAsRdb.load`, which `read` calls. */
+  /** Has the same contract as `ValueAsRdb.load`. `read` must call that method. */
   load(from: RdbReader, into: LoadedValue, read: (from: RdbReader) => number): number {
     for (;;) {
       const decoded = this.decode(from);

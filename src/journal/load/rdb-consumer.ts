@@ -32,7 +32,7 @@ export class RdbConsumer implements FileConsumer {
   readonly loader: RdbLoader;
   /** Bytes that are loaded. */
   taken = 0;
-  /** Called once the head of the file has shown a version that can be loaded. */
+  /** Called once the file header has been read, if its RDB version is supported. */
   beforeKeys: ((goOn: () => void) => void) | null = null;
   /** Keep expired keys even if the store is not applying a log. */
   keepsExpired = false;
@@ -134,7 +134,7 @@ export class RdbConsumer implements FileConsumer {
     context.log("verbose", `The load goes on in ${threads} threads`);
   }
 
-  /** Reads before it loads batches itself, so that the other threads have work. */
+  /** Queues more input before loading batches on this thread, to keep the other threads busy. */
   private loadShared(batches: BatchLoader, load: () => void, loaded: () => void): void {
     const { after, context, wake, soon } = this.parts;
     const again = (): void => this.loadShared(batches, load, loaded);

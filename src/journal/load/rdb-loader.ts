@@ -48,7 +48,10 @@ export class RdbLoader {
   private readonly store: Store;
   private readonly file: RdbFileReader = new RdbFileReader();
   private readonly own: KeyLoader;
-  /** Our own index field was read. It precedes Redis's record and can hold more, so it wins. */
+  /**
+   * ZeroHop's index field was read. Redis's index record, which follows and may hold less, is then
+   * ignored.
+   */
   private hasOwnIndexes = false;
   private state: State = "item";
   private slot = 0;
@@ -99,7 +102,7 @@ export class RdbLoader {
     return this.file.close();
   }
 
-  /** Stops the other threads, and frees a value whose end will never come. All shards are locked. */
+  /** Stops the other threads, and frees a partly loaded value. All shards are locked. */
   release(): void {
     this.shared?.batches.queue.close();
     if (this.state === "rest") this.own.release();

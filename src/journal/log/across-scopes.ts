@@ -23,8 +23,8 @@ export class AcrossScopes {
   }
 
   /**
-   * Whether a request may carry data between scopes, so that `tell` must log it. `id` is its
-   * command's, or negative for the request of a blocked client.
+   * Whether a request may carry data between scopes, so that `tell` must log it. `id` is the
+   * command id, or negative for the request of a blocked client.
    */
   concerns(id: number, args: Args): boolean {
     const { commands, groups } = this.context;

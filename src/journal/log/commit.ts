@@ -22,11 +22,11 @@ import type { AppendFile } from "../aof/append-file.ts";
 import type { LeaseCheck } from "./lease-check.ts";
 import type { StreamLog } from "./stream-log.ts";
 
-/** The limits that replication sets. Each is `logEnd` or more if it holds nothing back. */
+/** The limits that replication sets. A limit that delays no write returns at least `logEnd`. */
 export type ReplicationLimits = {
   noticedOffset(logEnd: number): number;
   confirmedOffset(logEnd: number): number;
-  /** The next write needs a lag notice, even if all sockets take it. */
+  /** The next write needs a lag notice, even if every socket accepts the write. */
   readonly owesNotice: boolean;
   /** For the assertion: recounts whether `min-sync-replicas` replicas have this offset. */
   isConfirmed(offset: number): boolean;
@@ -37,7 +37,9 @@ export type CommitParts = {
   readonly log: StreamLog;
   readonly leaseCheck: LeaseCheck;
   readonly reader: { readonly owesCommit: boolean };
-  /** `hasLogged` is false if only a replica's own writes are waiting. Those go to no other node. */
+  /**
+   * `hasLogged` is false if only a replica's own writes are waiting. Own writes are not replicated.
+   */
   readonly merge: { readonly hasLogged: boolean };
   awaitsBase(needsSync: boolean): boolean;
 };

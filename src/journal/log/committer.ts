@@ -55,7 +55,8 @@ const OWNER_ALIVE_MS = 20;
 /** If the owner has not run for OWNER_ALIVE_MS, commits read its sockets, at most this often. */
 const READ_EVERY_MS = 5;
 /**
- * Without commits, ticks read the owner's sockets after this long. An idle owner runs more often.
+ * If the owner has not run for this long, `tick` reads its sockets, in case no commit does. Even an
+ * idle owner runs more often than this.
  */
 const OWNER_BUSY_MS = 250;
 
@@ -146,7 +147,7 @@ export class Committer {
     this.release();
   }
 
-  /** Keeps the promise of `appendfsync everysec` for the last writes. */
+  /** Syncs the last writes in time for `appendfsync everysec`. */
   private syncIfOverdue(): void {
     if (!this.isSyncOverdue(this.nowMs) || !this.acquire()) return;
     if (this.log.fields[IN_DOUBT]! < 0 && this.isSyncOverdue(this.lockedAtMs)) this.syncFile();
@@ -156,7 +157,8 @@ export class Committer {
   private acquire(): boolean {
     const { lock, log } = this;
     if (!log.isOpen || !lock.tryAcquire()) return false;
-    // The owner closes the log and then reads the lock, so one of the two sees the other.
+    // The owner closes the log, then checks the lock. This thread locks, then checks the log. So at
+    // least one of them sees the other's change.
     if (!log.isOpen) {
       this.unlock();
       return false;

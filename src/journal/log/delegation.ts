@@ -6,11 +6,11 @@
  *
  *   1. One thread at a time reads the ring and writes to the sinks: the lock's holder while the
  *      shared log is open, and otherwise the owner.
- *   2. The owner delegates only when all that it has read is committed, and no limit of `commit.ts`
- *      but the sinks and the lease can hold up a later write.
- *   3. Meanwhile its own log stands still, and is a prefix of the whole.
- *   4. A descriptor is recalled before it is closed, so no write meets a number that was reused.
- *      Only if the owner runs out of heap does Node close its sockets unasked: see `isStillLent`.
+ *   2. The owner delegates only when every entry that it has read is committed, and only the sinks
+ *      and the lease can delay a later write (see `commit.ts`).
+ *   3. Meanwhile the owner's log does not change, and is a prefix of the whole log.
+ *   4. A descriptor is recalled before it is closed, so no write goes to a reused descriptor.
+ *      The exception: Node closes the sockets of an owner that runs out of heap. See `isStillLent`.
  *   5. A call without a recorded success stops all commits until the owner has repaired that sink.
  */
 import { assert } from "../../base/assert.ts";
@@ -59,7 +59,7 @@ import { NO_ACK, UNREADABLE } from "./socket-input.ts";
 import type { LogReader, StreamLog } from "./stream-log.ts";
 
 export const FOREVER: number = Number.POSITIVE_INFINITY;
-/** How long a broken store waits for a holder of the lock, which may never release it. */
+/** How long to wait for the lock if the store is broken: the holder may never release it. */
 const BROKEN_MS = 1000;
 const SLEEP_MS = 10;
 /** After this many commits of other threads, the owner waits for the lock. */

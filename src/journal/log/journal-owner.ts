@@ -1,6 +1,6 @@
 /**
- * Owns the journal, on the thread that keeps it. There is a journal for as long as the append-only
- * file or replication subscribes to it.
+ * Creates and stops the journal on its owning thread. The journal exists while the append-only file
+ * or replication subscribes to it.
  */
 import type { Done } from "../../env/files/disk.ts";
 import type { Journal } from "./journal.ts";

@@ -3,9 +3,9 @@
  * under the locks of the changed keys, so entries are in the same order as the changes.
  *
  *   a command      its request, or the commands that its handler has written instead
- *   several        MULTI, the commands, EXEC; a SELECT before one of another database
- *   expired,       in front of the command that met them: in their place within a transaction that
- *   evicted        has changed something, else as entries of their own, at once
+ *   several        MULTI, the commands, EXEC; a SELECT wherever the database changes
+ *   expired,       logged before the command that triggered the removal: inside the transaction
+ *   evicted        if it has already changed something, otherwise at once as a separate entry
  */
 
 import type { Args } from "../../base/args.ts";
@@ -28,7 +28,7 @@ const COMMANDS_AT = 16;
 const NOT_KNOWN = -2;
 /** The first line of a request with up to nine words. */
 const COUNT_BYTES = 4;
-/** The most that a word takes besides its bytes. */
+/** The maximum RESP framing overhead of an argument. */
 const WORD_BYTES = 16;
 
 /** The text of an entry that holds a single command. */
@@ -50,13 +50,13 @@ export type WriterHost = {
   readonly guard: { readonly isOn: boolean; readonly dropsMessages: boolean };
   /** Wakes the thread that reads the ring. */
   wake(): void;
-  /** There was no room for an entry: the ring must be flushed until there is. */
+  /** An entry did not fit in the ring. The host must call `RingWriter.flush` until it fits. */
   isFull(): void;
   /** The command under way keeps the lock of this slot's shard until it ends. */
   holds(slot: number): boolean;
   /** With `isOwnOnly`: a command of the primary's stream has run, and still has its locks. */
   applied(): void;
-  /** With `isOwnOnly`: a client's FLUSHDB has run. FLUSHALL tells persistence by itself. */
+  /** With `isOwnOnly`: a client's FLUSHDB has run. FLUSHALL notifies persistence directly. */
   flushed(): void;
 };
 
@@ -207,7 +207,7 @@ export class JournalWriter implements Effects {
     const flags = command === NO_COMMAND ? 0 : this.commandList[command]!.flagBits;
     if (store.changes === this.seen) {
       if (this.commands !== this.before) this.forget();
-      // A write that finds nothing to do still confirms another client's change.
+      // The reply to a no-op write may still reveal another client's uncommitted change.
       if ((flags & FLAG_WRITE) !== 0) store.needsCommit = true;
       return;
     }

@@ -4,9 +4,9 @@
  *
  * The journal works in turns. Each turn ends with a commit, which publishes the place in the ring
  * up to which writes may be acknowledged (see `commit.ts`). Between turns, other threads commit by
- * themselves if they can (`delegation.ts`), and otherwise ask for a turn. For changes that no
- * client waits for, the journal polls while it has read something recently; after that it sleeps
- * until a writer wakes it.
+ * themselves if they can (`delegation.ts`), and otherwise ask for a turn. To pick up changes that
+ * no client waits for, the journal polls for a while after each entry, and then sleeps until a
+ * writer wakes it.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -64,7 +64,7 @@ export class Journal implements Interleaving {
   readonly ring: SharedArrayBuffer;
   readonly log: StreamLog;
   readonly merge: Merge;
-  /** Null while there is only a log for replicas, or none is needed. */
+  /** Null while no append-only file is open, as when the log serves only replicas. */
   file: AppendFile | null = null;
   /** On a replica, the database that the primary's stream is in; else -1. */
   streamDatabase: () => number = () => -1;
@@ -84,7 +84,7 @@ export class Journal implements Interleaving {
   /** The nesting of `enter`, and when the outermost call was made. */
   private depth = 0;
   private enteredMs = 0;
-  /** `due`: a turn follows this turn of the event loop. */
+  /** `due`: a journal turn is scheduled to run after the current event loop iteration. */
   private state: "idle" | "due" | "running" | "stopped" = "idle";
   private isPolling = false;
   private pollMs = 1;
@@ -129,7 +129,7 @@ export class Journal implements Interleaving {
     this.wake();
   }
 
-  /** The end of the log, including what other threads have added since the last turn. */
+  /** The end of the log, including the bytes that other threads have added since the last turn. */
   get end(): number {
     return this.delegation?.end ?? this.log.end;
   }
@@ -195,7 +195,7 @@ export class Journal implements Interleaving {
     return this.host.context.store.clock.monotonicMs();
   }
 
-  /** There may be something to read. */
+  /** Schedules a turn, since the ring may have new entries. */
   wake(): void {
     if (this.state !== "idle") return;
     this.state = "due";
@@ -312,7 +312,7 @@ export class Journal implements Interleaving {
   private frameOwn(insert: (file: AppendFile) => void): void {
     const { file, notes } = this;
     if (file === null) return;
-    // Wherever a member's file may be cut off, these commands must not raise the member's rank.
+    // Own writes must not raise a member's election rank, even if the file is cut off among them.
     if (notes !== null) file.insert(latin1Bytes(OWN_LINE + this.flushedNote));
     insert(file);
     this.selectStream();
@@ -369,7 +369,8 @@ export class Journal implements Interleaving {
 
   /**
    * With `appendonly`, the offset up to which a restarted process would find the log in the files;
-   * -1 while the files have no base. For `min-sync-replicas`, no copy counts beyond this offset.
+   * -1 while the files have no base. For `min-sync-replicas`, no write beyond this offset counts as
+   * confirmed.
    */
   get filedOffset(): number {
     const { config, files } = this.host.context;

@@ -13,7 +13,7 @@ export class Merge {
   private readonly log: StreamLog;
   private readonly own: OwnWrites;
   readonly pieces: PieceMerge;
-  /** Set by each entry that goes into the log, which own writes do not. The journal clears it. */
+  /** Set when an entry goes into the log, so never for own writes. The journal clears it. */
   hasLogged = false;
   private readonly marks: Mark[] = [];
   /** Text for replicas, deferred until the current entry is complete. */
@@ -48,7 +48,7 @@ export class Merge {
     return this.marks.length > 0;
   }
 
-  /** Nothing waits for a later entry. */
+  /** No mark or deferred text is pending. */
   get isIdle(): boolean {
     return this.marks.length === 0 && this.unsaid.length === 0;
   }

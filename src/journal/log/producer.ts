@@ -58,7 +58,10 @@ export class Producer {
     if (this.writer?.isOwnOnly && !store.isApplying) status.set("was_flushed", 1);
   }
 
-  /** A replica keeps the ring that it had as a primary. In a quorum it takes no writes. */
+  /**
+   * A replica keeps the ring that it had as a primary. A replica in a quorum accepts no client
+   * writes.
+   */
   private get logsOwnWrites(): boolean {
     const { config, replication, groups } = this.parts.context;
     if (this.ring !== null || replication.primary === null || groups !== null) return false;
@@ -144,7 +147,7 @@ export class Producer {
       if (end.flush()) unflushed.delete(end);
     }
     if (unflushed.size > 0) {
-      // This makes room, and then wakes this thread.
+      // A commit frees space in the ring, and then wakes this thread.
       this.committer?.commit(false);
       return;
     }

@@ -1,7 +1,7 @@
 /**
- * Lets replicas lag if a commit that only they need is waiting for the journal's owner. In an
- * embedded store the owner is a thread of the application, which may itself be waiting for the
- * writer.
+ * Lets a write proceed without its commit if the journal's owner is stalled and only replicas need
+ * that commit. In an embedded store the owner is a thread of the application, which may itself be
+ * waiting for the writer.
  */
 import type { ThreadContext } from "../../server/context.ts";
 import type { RingWriter } from "./ring.ts";

@@ -1,4 +1,4 @@
-/** One thread's view of how far the journal has committed, and its way to ask for more. */
+/** Lets a thread read the journal's commit point and request commits. */
 
 import type { Waiting } from "../../memory/lock.ts";
 import type { CommitPoint } from "../../server/commit-point.ts";
@@ -62,7 +62,8 @@ export class RingCommitPoint implements CommitPoint {
   }
 
   /**
-   * After two ticks, this thread has taken the mail and sent the output of any abandoned writes.
+   * Clears `hasAbandoned` after two ticks. By then this thread has processed its mail and the
+   * output of any abandoned writes.
    */
   tick(): void {
     this.settledAbandons = this.lastAbandons;
@@ -82,8 +83,7 @@ export class RingCommitPoint implements CommitPoint {
     if (this.isCommitted(place)) return true;
     host.lag?.missed(place);
     ring.wantCommit();
-    // Group commit: writes that arrive during a commit are requested when that commit wakes this
-    // thread.
+    // Group commit: if a commit is under way, this thread asks again when that commit wakes it.
     if (!isUnderWay && !ring.isRead(place) && ring.isCommitted(this.asked)) {
       this.asked = place;
       host.wakeReader();

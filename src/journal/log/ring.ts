@@ -9,11 +9,11 @@
  *   word 34   1 once the journal has ended, after which nothing waits for it
  *   word 35   how many times uncommitted writes were abandoned
  *   word 36   the size of the ring, in units
- *   word 64   1 while the reader sleeps, and must be rung
+ *   word 64   1 while the reader sleeps, and must be woken
  *   word 65   bit per thread (modulo 32) that waits for room
  *   word 66   bit per thread (modulo 32) that waits for a commit
- *   word 96   with `min-sync-replicas`, the place after the last change: of anything, of several
- *             slots, and of each slot
+ *   word 96   with `min-sync-replicas`, the place after the last change; then the same for the last
+ *             multi-slot change, and for each slot
  *   then      the ring, and after it room for an entry that begins at its end
  *   last      with several threads, the shared log (`shared-log.ts`)
  *

@@ -37,7 +37,7 @@ export const IS_WITHIN = 11;
 /** The file holds the log up to this offset. The next field counts the bytes added to it. */
 export const FILED = 12;
 export const FILED_BYTES = 13;
-/** The disk has the file up to this offset, or -1. */
+/** The log offset up to which the file is synced, or -1. */
 export const SYNCED = 14;
 /** The later of the owner's last turn and the last sync. The next field is that sync's duration. */
 export const SYNCED_AT_MS = 15;

@@ -32,7 +32,7 @@ export class SpilledLog {
   /** The position of each piece in the file, and the unused positions. */
   private readonly positions: number[] = [];
   private readonly unused: number[] = [];
-  /** The piece that each reader is in. */
+  /** Each reader's current piece, cached in memory. */
   private loaded: WeakMap<object, SpilledPiece> = new WeakMap();
 
   constructor(host: SpillHost, pieceBytes: number) {
@@ -57,7 +57,7 @@ export class SpilledLog {
     return this.positions.length === 0;
   }
 
-  /** Appends the next piece. False if the disk does not take it. */
+  /** Appends the next piece. False if the disk has no room or the write fails. */
   add({ bytes, offset }: SpilledPiece): boolean {
     const { host, pieceBytes, positions, unused } = this;
     const grows = unused.length === 0;

@@ -18,7 +18,7 @@ import { SpilledLog, type SpillHost } from "./spilled-log.ts";
 
 /** Bytes per allocation. */
 const PIECE_BYTES = 1 << 20;
-/** Enough for all that one turn takes from the ring. */
+/** Enough spare pieces for the bytes that one turn reads from the ring. */
 const SPARES_MAX = 5;
 /**
  * glibc may keep freed allocations of up to 32 MiB, and the heap cannot use that memory. So in a
@@ -108,11 +108,14 @@ function sliceAfter({ buffer, byteOffset }: Uint8Array): Uint8Array {
 export class StreamLog {
   /** Bytes kept at the end of the log, even after all readers have consumed them. */
   backlogBytes = 0;
-  /** Files get every byte, so that their length tells the offset. */
+  /** If set, files also get the replica-only bytes, so that a file's length gives the offset. */
   isFiledWhole = false;
   /** Set by the journal. */
   interleaving: Interleaving | null = null;
-  /** Set by the journal: makes this the whole log until the next commit. See `delegation.ts`. */
+  /**
+   * Set by the journal: adopts other threads' commits, and stops those threads from committing
+   * until the journal delegates again. See `delegation.ts`.
+   */
   claim: () => void = () => {};
   /** Called within `append` whenever the log has taken more memory. */
   grown: () => void = () => {};
@@ -225,7 +228,7 @@ export class StreamLog {
     asides.push({ start, end });
   }
 
-  /** The first part for replicas alone that ends after an offset, or null. */
+  /** The first replica-only range that ends after an offset, or null. */
   asideAt(offset: number): { readonly start: number; readonly end: number } | null {
     return this.asides[this.asidesUpTo(offset)] ?? null;
   }
@@ -270,7 +273,7 @@ export class StreamLog {
 
   private addPiece(): void {
     this.hasGrown = true;
-    // Two pieces for each new one, so that the memory shrinks without a long pause.
+    // Spill two pieces for each piece added, so that memory use falls without a long pause.
     if (this.spillPiece()) this.spillPiece();
     const isLong = this.budget.isLimited && this.lagBytes > LAG_BYTES;
     const spare = isLong ? undefined : this.spares.pop();
@@ -302,8 +305,8 @@ export class StreamLog {
         return;
       }
       const piece = this.pieceAt(reader.offset);
-      // Keep this a small integer: offsets outgrow V8's small integers, and their type would spread
-      // to the code of all links.
+      // Keep this a small integer: offsets outgrow V8's small integers, and passing a double would
+      // affect the optimized code that all links share.
       const from = (reader.offset - piece.offset) | 0;
       if (from === piece.length) return;
       const taken = reader.take(piece.bytes, from, piece.length);

@@ -58,7 +58,7 @@ export type ApplyParts = {
   failed(command: string, error: string, offset: number): void;
   /** Why the replay must stop before it counts the request that has just run, or "". */
   objection?(): string;
-  /** True while the next request must wait, as for a lock. */
+  /** While this returns true, the next request waits, just as it would for a lock. */
   mustWait?(): boolean;
   /** A request has run, and `applied` does not count it yet. */
   ran?(hasFailed: boolean): void;
@@ -153,7 +153,7 @@ export class LogApplier {
     return this.hasRequest || this.problem !== "" || this.transactionEnd === "sought";
   }
 
-  /** Frees a request or transaction that will never be whole. */
+  /** Frees an incomplete request or transaction. */
   release(): void {
     this.parser.release();
     endTransaction(this.parts.session);

@@ -20,7 +20,7 @@ export class BatchRunner {
   private readonly parts: RunnerParts;
   private readonly session: ApplySession;
   private readonly ahead: Ahead;
-  /** One group's requests in a row, as `ahead` reads them. */
+  /** A contiguous copy of one group's requests, for `ahead` to parse. */
   private readonly bytes: Uint8Array = new Uint8Array(REQUEST_BYTES_MAX);
   /** For requests with too many arguments for `ahead`. */
   private readonly args: Args = new Args();
@@ -35,13 +35,13 @@ export class BatchRunner {
     this.args.view = this.ahead.viewOf(this.bytes);
   }
 
-  /** The leader's share, within its turn: every group that no other thread has claimed. */
+  /** Runs all unclaimed groups on the leader, within its current turn. */
   lead(): void {
     const first = this.batch.claim(null);
     if (first !== NONE) this.batch.finish(this.runGroups(first), 0);
   }
 
-  /** Another thread's share, as a turn of its own. */
+  /** Runs unclaimed groups on a helper thread, in a separate turn. */
   help(): void {
     const { context, dispatcher } = this.parts;
     const first = this.batch.claim(context.controlLog);

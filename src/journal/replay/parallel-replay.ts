@@ -1,6 +1,7 @@
 /**
  * Replays long runs of single-key writes on all threads. The thread that reads the log leads: it
- * sorts a run by shard, locks those shards, wakes the others, and runs groups like them.
+ * sorts a run by shard, locks those shards, wakes the other threads, and runs groups alongside
+ * them.
  *
  * - A batch is atomic: the leader holds its locks, and stays in one call, until all of it has run.
  *   So readers, snapshots, offsets and changes of role see a prefix of the log.
@@ -78,7 +79,7 @@ export class ParallelReplay {
   helpersChanges = 0;
   private readonly parts: ReplayParts;
   private readonly args: Args = new Args();
-  /** Null until a log has needed it. */
+  /** Null until the first batch is needed. */
   private runner: BatchRunner | null = null;
   /** `batchedWordsMax` for each command. */
   private wordsMax: Uint16Array = new Uint16Array(0);
@@ -136,7 +137,7 @@ export class ParallelReplay {
     return at;
   }
 
-  /** Runs the whole run that was just framed at `start`. Returns false if it runs none of it. */
+  /** Executes all requests that `frame` just sorted from `start`, or none and returns false. */
   run(chunk: Uint8Array, start: number, terms: BatchOptions, failed: BatchFailed): boolean {
     const { args, runner } = this;
     if (runner === null) return false;
@@ -176,7 +177,7 @@ export class ParallelReplay {
       control[shardRow(0) + S_TRACKED] !== 0 ||
       (listener !== null && control[H_LISTENERS] !== 0);
     const mayWait = control[H_SNAPSHOT] !== 0 || control[H_HELD] !== 0;
-    // While a script is late, a reader that meets any lock gets -BUSY.
+    // While a script is over its time limit, a reader that finds any lock taken gets -BUSY.
     return !isOrderSeen && !mayWait && control[H_LATE_SCRIPTS] === 0;
   }
 

@@ -37,12 +37,12 @@ export function temporaryOf({ context, pathOf }: JournalDeps, id: number, end = 
   return pathOf(`temp-${context.status.processId}-${id}${end}`);
 }
 
-/** Ends the name of a base's temporary file. It names the log, since logs may share `dir`. */
+/** The suffix of a base's temporary file. It identifies the log, since logs may share `dir`. */
 function baseEnd({ context: { config } }: JournalDeps): string {
   return `-${keyOf(`${config.text("appenddirname")}/${config.text("appendfilename")}`)}.rdb`;
 }
 
-/** Only for a start, which has locked the log: each run may have ended within a rewrite. */
+/** Cleans up after interrupted rewrites. Call only at startup, once the log is locked. */
 export function removeUnfinishedBases(parts: JournalDeps): void {
   const { context, disk, pathOf } = parts;
   const end = baseEnd(parts);

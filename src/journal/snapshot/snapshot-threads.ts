@@ -1,8 +1,8 @@
 /**
  * Walks a large snapshot on dedicated threads, so that it takes no time from clients or the
  * journal, and puts the threads' pieces in order. Each thread is at most one piece ahead of the
- * file, and holds no lock between pieces. Pieces may come in any order, unless one ends within a
- * value.
+ * file, and holds no lock between pieces. Pieces may come in any order, except that a piece that
+ * ends within a value must be followed by the same thread's next piece.
  */
 import type { SideThread } from "../../env/side-thread.ts";
 import type { Store } from "../../keyspace/store.ts";

@@ -98,7 +98,8 @@ class SnapshotWalker {
     writer.skip();
     this.taken = 0;
     snapshot.forgetDatabase();
-    // Return as soon as a cut value ends, since the pieces of other threads are waiting for that.
+    // Return as soon as a partly written value is complete, since it holds up other threads'
+    // pieces.
     const enough = snapshot.isPartBegun ? 0 : request.piece.length / 2;
     // The last step usually fits in the remainder.
     const most = request.piece.length * 0.9;

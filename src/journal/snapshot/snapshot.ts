@@ -306,7 +306,8 @@ export class Snapshot {
     control[row + S_SAVED_SLOT] = slot;
     control[row + S_SAVED_DATABASE] = index;
     control[row + S_SAVED_HASH] = hash | 0;
-    // Until a large value is fully written, a command that changes it must keep the rest.
+    // Pending large values keep the walk open, so that writers still preserve their unwritten
+    // parts.
     return slot === end && this.parts.length === 0;
   }
 
