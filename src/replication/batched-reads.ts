@@ -1,6 +1,6 @@
 /**
- * Reads a dense stream of small writes by a timer. A primary sends a few commands at a time, and
- * waking up for them costs a replica more than running them.
+ * Batches the reads of a busy stream of small writes by polling on a timer. A primary sends a few
+ * commands at a time, and waking up for them costs a replica more than running them.
  *
  * The bytes wait in this machine's kernel, and only while no client needs them. Batching stops when
  * the primary needs an acknowledgement, at the tick after a client's request, and while the socket
@@ -17,7 +17,7 @@ const LEAD_BYTES = 32768;
 
 export type BatchedLink = {
   pause(isOn: boolean): void;
-  /** Delivers what the socket holds, even while paused. False if there is nothing. */
+  /** Reads and delivers the socket's buffered bytes, even while paused. False if there are none. */
   readNow(): boolean;
 };
 
@@ -51,7 +51,7 @@ export class BatchedReads {
     const read = (): void => {
       if (this.nextRead !== read) return;
       if (this.link.readNow()) this.after(BATCH_MS, read);
-      // The event loop finds the next write, or the end of the link.
+      // No data: let the event loop wait for the next write, or for the link to close.
       else this.resume();
     };
     this.nextRead = read;
@@ -61,8 +61,8 @@ export class BatchedReads {
 
   /**
    * Leaves the next read to the event loop. Call it before resuming the link for any other reason:
-   * a paused in-process node queues what the loop reads, and the timer's read would overtake the
-   * queued bytes.
+   * a paused in-process node queues the bytes that the loop reads, and the timer's read would
+   * overtake the queued bytes.
    */
   resume(): void {
     if (this.nextRead !== null) this.link.pause(false);

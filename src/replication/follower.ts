@@ -113,13 +113,14 @@ export class Follower implements UpstreamHost {
   private saidMs = 0;
   private heardMs = 0;
   /**
-   * Since when the primary has answered every connection attempt without the link coming up; null
-   * if it has not.
+   * When the primary began to answer connection attempts without the link ever coming up. Null if
+   * the link is up or the primary is unavailable.
    */
   private shutOutSinceMs: number | null = null;
   /**
-   * Only a full sync helps: the last snapshot could not be kept, or a command of the stream has
-   * failed. Resuming before that command would fail again, and repeat part of its transaction.
+   * True if a full sync is required: the last snapshot could not be kept, or a command of the
+   * stream has failed. Resuming before that command would fail again, and repeat part of its
+   * transaction.
    */
   private hasDiverged = false;
   /** Only a snapshot of the current history proves that the local filters match the primary's. */

@@ -36,7 +36,7 @@ export type FullSyncHost = {
 type SnapshotRequest = Pick<LivePlan, "choice" | "isWanted">;
 
 export class FullSync {
-  /** Syncs must make way for the last snapshot of a shutdown. */
+  /** Set when a shutdown cancels all syncs, so that its final snapshot can start. */
   isGivenUp = false;
   private readonly parts: JournalDeps;
   private readonly host: FullSyncHost;

@@ -7,8 +7,8 @@
  *   6 a constant | 6 config epoch | 11 Unix milliseconds | 12 the offset it begins at | 5 random
  *
  * The epoch orders the primaries of a shard, and the time orders the restarts of one primary. Redis
- * names its histories at random. A replica dates such a history by its own first link, and keeps
- * part of the name, so that copies of the same history can recognize each other.
+ * names its histories at random. For such a history, a replica uses the time of its own first link,
+ * and stores part of the name to identify other copies of that history.
  */
 
 import { verify } from "../base/assert.ts";

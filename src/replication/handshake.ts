@@ -60,7 +60,7 @@ function anything(): null {
 export function loginWords(config: Config): string[] {
   const [user, password] = [config.text("masteruser"), config.text("masterauth")];
   if (password === "") {
-    // The members of a quorum stand in for each other, so they share their clients' password.
+    // Any member of a quorum may become the primary, so all have the same `requirepass`.
     const own = config.text("quorum-peers") === "" ? "" : config.text("requirepass");
     return own === "" ? [] : [own];
   }

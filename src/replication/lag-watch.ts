@@ -1,6 +1,6 @@
 /**
- * Whether a replica has long been behind a live primary, for `/readyz/copy`. Only the primary's own
- * reports advance the time, so an outage neither sets nor clears the verdict.
+ * Detects a replica that stays behind a live primary, for `/readyz/copy`. Time counts only while
+ * the primary keeps reporting, so an outage neither sets nor clears `isLagging`.
  */
 
 /** A replica lags once it has been behind for this many timeouts. */

@@ -23,7 +23,7 @@ export function logSpillHost(context: ThreadContext, { scratch }: Disk): SpillHo
     hasRoom(bytes, more) {
       const free = scratch.freeBytes(config.dir);
       const snapshot = usedBytes(store.heap);
-      // Without persistence, the disk may never have been meant to hold the data.
+      // Without persistence, reserve room for a snapshot only if the disk could hold one.
       const maySave = config.appendOnly || config.text("save") !== "" || free + bytes >= snapshot;
       return free - more >= APPEND_RESERVE_BYTES + (maySave ? snapshot : 0);
     },

@@ -27,7 +27,7 @@ import { SyncReplicas } from "./sync/sync-replicas.ts";
 import type { SyncSet } from "./sync/topics.ts";
 
 /**
- * In a container, the free memory that a replica's lag needs in order to grow until the next check.
+ * In a container, the free memory required for the log to keep growing until the next lag check.
  */
 const LAG_BYTES_PER_TURN: number = 24 << 20;
 const SYNC_FULL = statIndex("sync_full");
@@ -46,7 +46,7 @@ export type PrimaryHost = {
   readonly journals: JournalOwner;
   /** See `FullSyncHost`. */
   streamDatabase(): number;
-  /** Writes wait for a change of primary. */
+  /** True while writes are paused for a change of primary. */
   isHandingOver(): boolean;
   /** A replica has acknowledged an offset. */
   heard(): void;
@@ -518,7 +518,9 @@ export class Primary implements ReplicationLimits {
       client.closeForLoss();
   }
 
-  /** In a container, closes the replicas whose lag has no room to grow. */
+  /**
+   * In a container, disconnects lagging replicas when too little memory is left to buffer for them.
+   */
   private dropLagging(): void {
     const { log, store } = this.parts.context;
     if (!store.budget.isLimited || this.journal?.log.isLagBounded) return;

@@ -43,7 +43,10 @@ export function compareRanks(a: Rank, b: Rank): number {
   );
 }
 
-/** Why a rank may fall. It covers all that a peer can cause, so no message fails the check. */
+/**
+ * Why a rank may fall. These cover every fall that a peer can cause, so a peer's message cannot
+ * trigger the assertion.
+ */
 type FallReason = "files loaded" | "data dropped" | "history changed" | "position received";
 
 /** Asserts that the rank of this node's copy falls only for a named reason. */

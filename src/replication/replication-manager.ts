@@ -352,7 +352,7 @@ export class ReplicationManager {
     if (groups !== null) this.earlier.restore(restored.groups, keys);
     for (const stream of this.groupStreams) stream.restore(restored.groups);
     this.terms.restore(restored.groups);
-    // With scopes, each has its own offset by now, so the whole log's offset may advance again.
+    // Each scope has restored its own offset by now, so the whole log's offset may advance again.
     if (groups?.isDivided) this.thawRank();
     // With scopes, this log mixes the streams of several owners, so no other member shares it.
     if (position !== null && !groups?.isDivided) {
@@ -512,8 +512,8 @@ export class ReplicationManager {
       return;
     }
     const id = newHistoryId(context.random);
-    // No member knows the ID that this server created at startup, but members may know the ID in
-    // its files, so that one stays the previous ID.
+    // Keep the ID from the files as the previous ID, since other members may know it. No member
+    // knows the ID that this server created at startup.
     const isFirstRole = context.replicationStatus.get("frozen_offset") >= 0;
     if (isFirstRole) this.changeHistory({ id });
     else this.renameHistory(id);

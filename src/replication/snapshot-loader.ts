@@ -1,8 +1,9 @@
 /**
  * Replaces the whole dataset with a primary's snapshot. `repl-diskless-load` selects the method:
  *
- *   disabled      into a file; then the old data goes and the file is loaded
- *   on-empty-db   straight from the socket if there is nothing to lose, else as above
+ *   disabled      into a file; then the old data is deleted and the file is loaded
+ *   flushdb       straight from the socket, after the old data is deleted
+ *   on-empty-db   straight from the socket if there is nothing to lose, else like `disabled`
  *   swapdb        straight from the socket into staged databases, which are swapped in at the end
  *
  * An interrupted load leaves the old data or none, never part of the new data.
@@ -44,7 +45,7 @@ export class SnapshotLoader {
   private database = 0;
   private isStopped = false;
   private hasEmptied = false;
-  /** The last key is loaded, and the mark after it has not come yet. */
+  /** The last key is loaded, but the snapshot's end mark has not arrived yet. */
   private awaitsMark = false;
 
   /** `id` is the snapshot's history. */

@@ -8,7 +8,10 @@ import type { JournalDeps } from "../journal/log/journal-deps.ts";
 
 /** A poll that reads fewer bytes than this has emptied the socket. */
 const BACKLOG_BYTES = 16384;
-/** A live primary may keep the socket full forever. Draining both kernels' buffers takes less. */
+/**
+ * Limits the wait, since a live primary may keep the socket full forever. This is long enough to
+ * drain both kernels' buffers.
+ */
 const LIMIT_MS = 1000;
 
 export class SocketDrain {

@@ -47,7 +47,7 @@ export class StreamApplier {
   /** The last command has run, but stays out of the log until earlier local writes are filed. */
   private awaitsOwnWrites = false;
   private receivedBytes = 0;
-  /** The session's defaults for new filters: the version of the configuration, and their note. */
+  /** The configuration version that the session's filter defaults come from, and their AOF note. */
   private defaults: { readonly generation: number; readonly note: string } | null = null;
   /** Pending `whenApplied` callbacks, each with `receivedBytes` at the time of the call. */
   private readonly waits: { readonly bytes: number; readonly done: () => void }[] = [];

@@ -151,7 +151,7 @@ export class Upstream implements LinkHandler {
     else this.link.resume();
   }
 
-  /** Delivers what the socket holds, even while paused. False if there is nothing. */
+  /** Reads and delivers the socket's buffered bytes, even while paused. False if there are none. */
   readNow(): boolean {
     this.batch ??= new Uint8Array(BATCH_BYTES);
     const length = this.isOver ? 0 : (this.link.readNow?.(this.batch) ?? 0);

@@ -66,7 +66,7 @@ export class Waits {
   private readonly wakeJournal: () => void;
   /** Null unless this thread keeps the journal. */
   private readonly waiters: Waiters | null;
-  /** The waits of this thread, if another keeps the journal. */
+  /** This thread's pending waits. Unused on the journal's thread. */
   private readonly asking: Set<Waiter> = new Set();
 
   constructor(context: ThreadContext, wakeJournal: () => void, waiters: Waiters | null) {

@@ -1,4 +1,7 @@
-/** Both ends of all filtered replicas of this server, on the thread that keeps the journal. */
+/**
+ * Manages filtered replication in both directions: this server's filtered replicas, and its feeds
+ * to other servers. Runs on the journal's thread.
+ */
 
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { dropKeys } from "../../server/drop-keys.ts";

@@ -61,7 +61,7 @@ export class Feed implements LogReader, Downstream {
   private sieve: Sieve | null = null;
   private whenDrained: (() => void) | null = null;
   private siftedBytes = 0;
-  /** The log is known to be sent up to here. It catches up with `offset` when the link is idle. */
+  /** The log offset known to be sent. Catches up with `offset` when the link is idle. */
   private sentOffset = 0;
   /** The replica is sent +CURRENT once it has been sent the log up to this offset. */
   private currentAt: number = Number.POSITIVE_INFINITY;

@@ -2,16 +2,16 @@
  * A filtered replica follows some keys of another server and keeps a journal of its own. It asks by
  * `REPLCONF zerohop-filter <Subscription as JSON>` and PSYNC, and the source sends frames:
  *
- *   +COPY                                   drop these keys: all of them follow
+ *   +COPY                                   drop the filter's keys; a full copy follows
  *   +PART <bytes> <keys so far>             commands that build keys of the copy
  *   +AT <bytes> <id> <offset> <database>    commands that bring the keys to this position
  *   +CURRENT                                for scopes with `min-sync-replicas`: the frames so far
- *                                           have all that was written before this link or copy
+ *                                           hold every write from before this link or copy
  *
  * The commands follow the line, and no transaction spans frames. An empty line is a heartbeat. The
  * replica answers `REPLCONF ACK <offset>`. There are two annotations among the commands:
  *
- *   #FLUSHED              what came before was a FLUSHALL
+ *   #FLUSHED              the preceding changes came from a FLUSHALL
  *   #EVERYWHERE <offset>  the next command is on whole databases and outside a transaction, so
  *                         every stream has it at this offset (rendezvous.ts)
  */

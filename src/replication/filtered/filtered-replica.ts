@@ -88,7 +88,7 @@ export class FilteredReplica {
   private waitingBytes = 0;
   /** Bytes of the first frame that have run. */
   private ranBytes = 0;
-  /** Where the last FLUSHALL is, if it has not been reported to the plan yet. */
+  /** Tracks the last FLUSHALL until it has been reported through `plan.replaced`. */
   private flush: "none" | "in this frame" | "before position" = "none";
   /** For each flush or copy that is not saved yet, the offset before it; -1 for a copy. */
   private readonly unsaved: number[] = [];

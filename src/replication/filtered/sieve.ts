@@ -128,8 +128,8 @@ export class Sieve {
       if (this.transaction === "sent") this.pass(start);
       this.transaction = "none";
     } else if (command.spec.writes === "all keys") this.decideOnDatabases(name, start);
-    // The indexes of slots travel only in a copy, so a search command forces a new one. FT._RESTORE
-    // is exempt: it concerns slots that this server imports.
+    // A slot migration sends search indexes only with a full copy, so a search command forces a new
+    // copy. FT._RESTORE is exempt: it concerns slots that this server imports.
     else if (this.isOfSlots && command.spec.group === "search" && name !== "ft._restore")
       this.obstacle = name;
     else if (this.takesKeyless && name !== "ping" && name !== "replconf") this.pass(start);

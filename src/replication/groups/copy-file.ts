@@ -44,7 +44,7 @@ export class CopyFile {
   private readonly files: JournalDeps;
   private readonly journal: () => Journal;
   private readonly name: string;
-  /** Counts new files and calls of `release`; each cancels any pending removal. */
+  /** Incremented for each new file and each `release`, which cancels any pending removal. */
   private uses = 0;
 
   /** `key` names the group, as it does in the position notes of the data files. */

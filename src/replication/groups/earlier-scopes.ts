@@ -26,7 +26,7 @@ export type Part = Position & { readonly isRetired: boolean };
  */
 export type Parts = Readonly<Record<string, Part>>;
 
-/** Replaces this member's copy of a removed scope by a better one. */
+/** An order to replace this member's copy of a removed scope with a higher-ranked copy. */
 export type Fetch = {
   readonly kind: "fetch";
   readonly prefix: string;
@@ -49,13 +49,11 @@ export type EarlierHost = {
 export const OUTSIDE = "outside";
 /** The key of the note of an undivided dataset: `keyOf("")`, without loading `node:crypto`. */
 export const WHOLE_KEY: string = "e3b0c44298fc1c14";
-/** Prefixes a note's key, so that the note is not used for a group if its scope is added again. */
+/** Key prefix for retired notes, so that a scope that is added again does not reuse its note. */
 const RETIRED = "old";
-/**
- * Prefixes the key of a note that only marks a group as not new. It may be the group's only note.
- */
+/** Key prefix for a marker note: the group is not new, even if it has no other note. */
 const KNOWN = "has";
-/** Prefixes the key of a note that marks a group as still ranked by the earlier groups. */
+/** Key prefix for a marker note: the earlier groups still determine this group's rank. */
 const PENDING = "new";
 const MARKS = new RegExp(`^(${RETIRED}|${KNOWN}|${PENDING})+`);
 const EMPTY_NOTE: GroupNote = { generation: 0, extent: 0 };
@@ -66,7 +64,7 @@ export function scopeKey(prefix: string): string {
   return keyOf(`${prefix}*`);
 }
 
-/** Different prefixes leave different keys outside them, so each list gets its own note. */
+/** The note key for data outside all scopes. It depends on the prefixes, as that data does. */
 export function outsideKey(prefixes: readonly string[]): string {
   return scopeKey("") + keyOf(prefixes.join());
 }
@@ -134,9 +132,7 @@ export class EarlierScopes {
     }
   }
 
-  /**
-   * True while a copy that the previous process began is being finished. This counts as loading.
-   */
+  /** True while finishing a copy that a restart interrupted. This counts as loading. */
   get isRecovering(): boolean {
     return this.recoveries > 0;
   }

@@ -1,6 +1,6 @@
 /**
- * The data behind the groups of a quorum, on the thread that keeps the journal: carries out the
- * orders that result from elections, one at a time, and reports the position of each group's data.
+ * Manages the data of a quorum's election groups, on the journal's thread. Carries out the orders
+ * that result from elections, one at a time, and reports the position of each group's data.
  */
 
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
@@ -136,7 +136,7 @@ export function serveGroups(
   rpcServer.on(GROUP_DATA, ({ group, order }, answer) => {
     const stream = streams[group]!;
     const done = (holding: Holding): void => {
-      // A partial copy may turn out to be the best one if the rest has already arrived.
+      // Report a partial copy as loading if the rest has arrived: it may yet rank highest.
       const isFinishing = earlier.isRecovering || (holding.isTorn && stream.isHeldUp);
       const isLoading = parts.context.gate.isLoading || isFinishing;
       const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";

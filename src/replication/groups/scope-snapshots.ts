@@ -51,7 +51,7 @@ export class ScopeSnapshots {
     for (const done of waiting.splice(0, waiting.length - (this.changes - changes))) done();
   }
 
-  /** Saves if a snapshot is due: the last partial copy may be complete by now. */
+  /** Saves if a snapshot is due and no scope has a partial copy. */
   poll(): void {
     if (!this.isDue || this.isPreparing) return;
     const { changes } = this;

@@ -1,7 +1,8 @@
 /**
  * The keys of one group on a member with scopes: written here, or followed by a filtered replica.
  * Offsets are those of the owner's log. An owner serves only followers that name its generation,
- * and closes their links before it follows another member, so followed changes are never passed on.
+ * and closes their links before it follows another member, so it never forwards changes that it
+ * received as a follower.
  */
 
 import { verify } from "../../base/assert.ts";
@@ -146,7 +147,10 @@ export class ScopeStream implements GroupStream {
     return role.kind === "leading" && name.endsWith(this.nameOf("", role.origin));
   }
 
-  /** With `min-sync-replicas`, an owner that may have been replaced must not replace a copy. */
+  /**
+   * With `min-sync-replicas`, an owner that may have been deposed must not overwrite a follower's
+   * copy.
+   */
   admits(name: string): boolean {
     const { files, group } = this.parts;
     const { groups, syncGuard } = files.context;

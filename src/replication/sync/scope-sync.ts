@@ -1,4 +1,7 @@
-/** `min-sync-replicas` with scopes: joins their terms to the journal and the threads. */
+/**
+ * `min-sync-replicas` with scopes: combines the scopes' terms into one commit limit, and publishes
+ * their states to all threads.
+ */
 import type { ScopeState } from "../../commands/core/hosts/replication.ts";
 import type { Journal } from "../../journal/log/journal.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";

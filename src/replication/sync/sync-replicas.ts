@@ -16,7 +16,8 @@ export class SyncReplicas {
   /** Called when a replica has advanced, or time has passed. */
   onProgress: () => void = () => {};
   /**
-   * On an elected primary, a write commits once it satisfies every set. With no sets, none does.
+   * On an elected primary, a write commits once it satisfies every set. With no sets, no write
+   * commits.
    */
   sets: readonly SyncSet[] = [];
   /** Whether a member's acknowledgements count now. */
@@ -56,7 +57,7 @@ export class SyncReplicas {
     return this.good;
   }
 
-  /** True if a replica that counts acknowledges only on request. */
+  /** True if GETACK is needed, because some counted replica acknowledges writes only on request. */
   get mustAsk(): boolean {
     if (!this.parts.context.syncGuard.isOn || this.isElected) return false;
     for (const { options } of this.replicas.values()) if (options.syncId === "") return true;
@@ -75,11 +76,11 @@ export class SyncReplicas {
     this.recount();
   }
 
-  /** Whether a replica may synchronize: an elected primary must have told it its current term. */
+  /** Whether a replica may synchronize: the replica must know an elected primary's current term. */
   admits({ syncId, syncTerm }: Replica["options"]): boolean {
     const { hasScopes, isOn, needed } = this.parts.context.syncGuard;
     if (hasScopes) return true;
-    // A node that has become a replica passes the stream on, but cannot tell its term.
+    // A node that has become a replica forwards the stream, but has no term to announce.
     const needsTerm = isOn || (needed > 0 && syncId !== "");
     if (this.isElected && needsTerm && this.term === 0) return false;
     return syncId === "" || syncTerm === this.term;

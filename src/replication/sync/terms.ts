@@ -118,7 +118,7 @@ export class Terms implements FollowerTerms {
     return this.promised === 0 ? "" : `${this.shard} ${this.promised}`;
   }
 
-  /** Whether to follow a primary with this offer. One without a term is always followed. */
+  /** Whether to follow a primary with this offer. A primary without a term is always accepted. */
   accepts(offer: SyncOffer | null): boolean {
     return offer === null || offer.term === 0 || offer.term === this.promised;
   }
@@ -180,7 +180,8 @@ export class Terms implements FollowerTerms {
     this.promised = term;
     const isNew = this.promiseKey !== before;
     if (isNew && primary.syncReplicas.term !== 0) this.begin(0, 0);
-    // Writes are acknowledged at once from now on, and a replica without a link would miss them.
+    // If `min-sync-replicas` was turned off, keep the link: writes no longer wait for replicas, so
+    // a reconnecting replica would miss acknowledged writes.
     if (isNew && isOff && follower.keepLink()) this.linked(null);
     else if (isNew || (hasBegun && !follower.isLinked)) follower.reconnect();
   }
