@@ -1,6 +1,6 @@
 /**
- * The consequences of a change to a key: counters, key events, and the rows of clients that watch
- * the key or wait for it. Everything runs under the lock of the key's shard.
+ * Reports changes to keys: updates counters, sends key events, and updates the rows of clients that
+ * watch the key or wait for it. Everything runs under the lock of the key's shard.
  */
 import { Args } from "../base/args.ts";
 import { scratchViewedRange, type ViewedRange } from "../base/byte-range.ts";
@@ -72,7 +72,7 @@ export class Changes {
     this.notify(event, args, i, also);
   }
 
-  /** Adds `elements` to the count of the change just passed to `key`, such as one per member. */
+  /** Counts `elements` extra changes for the key just passed to `key`, such as one per member. */
   addCount(elements: number): void {
     this.store.stats.add(DIRTY, elements);
   }
@@ -152,8 +152,8 @@ export class Changes {
   }
 
   /**
-   * Reports that all `keys` keys in the scope are about to change. With `other`, the two databases
-   * are swapped. All shards are locked.
+   * Reports that every key in the visible slots is about to change; `keys` is their count. With
+   * `other`, the two databases are swapped. All shards are locked.
    */
   allKeys(keys: number, other: Database | null = null): void {
     const { store } = this;

@@ -111,7 +111,7 @@ export class StoreContext {
   /** Set once the databases are made. */
   kept!: Keeping;
   readonly waiters: Waiters;
-  /** The awaited keys that the running command has changed. */
+  /** The keys that the running command has changed and that clients are blocked on. */
   readonly ready: ReadyKey[] = [];
   /** The number of changes by the running command. */
   changes = 0;

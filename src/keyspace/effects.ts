@@ -18,11 +18,14 @@ export type CommandWriter = {
 export type Effects = {
   /** A script has turned propagation off. */
   isMuted: boolean;
-  /** Begins a command of `words` words, including its name. The writer takes the others. */
+  /**
+   * Begins a command of `words` words, including its name. Pass the remaining words to the returned
+   * writer.
+   */
   command(name: string, words: number): CommandWriter;
   /**
-   * Like `command`, for removing expired elements. The removal becomes a separate entry before the
-   * running command's entry, and does not affect how that command is propagated.
+   * Like `command`, for removing expired elements. The removal is logged before the running
+   * command, and does not affect how that command is propagated.
    */
   expired(database: number, slot: number, name: string, words: number): CommandWriter;
   /** Propagates the removal of an expired or evicted key. */

@@ -60,9 +60,9 @@ export type ShardLocks = { tryShard(shard: number, run: () => void): boolean };
 type Roots = { pointer: number; cells: Int32Array; base: number };
 
 /**
- * Removes all keys in the database's scope, and returns how many. All shards are locked. Up to
- * `atOnceMax` keys are freed at once, which is cheaper than using the list. More keys are also
- * freed at once if the scope covers only some slots and memory has run out.
+ * Removes all keys in the database's visible slots, and returns how many. All shards are locked. Up
+ * to `atOnceMax` keys are freed at once, which is cheaper than using the garbage list. More keys
+ * are also freed at once if only some slots are visible and memory has run out.
  */
 export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MAX): number {
   const { store } = db;
@@ -83,7 +83,7 @@ export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MA
   return keys;
 }
 
-/** Keys in the database's scope, including expired ones that are not removed yet. */
+/** Keys in the database's visible slots, including expired ones that are not removed yet. */
 export function keysInScope(db: Database): number {
   const { store } = db;
   if (seesAllKeys(db)) return db.tables.keysOfShards(0, store.shards - 1);
@@ -103,7 +103,7 @@ function ageSlabs(db: Database): void {
     store.heap.age(shard);
 }
 
-/** Moves the slots within the scope to a block of roots of their own; 0 if there is no memory. */
+/** Moves the visible slots to a block of roots of their own; 0 if there is no memory. */
 function detachSlots(db: Database): number {
   const { store } = db;
   const pointer = makeRoots(store.heap, store.shards);
@@ -115,7 +115,7 @@ function detachSlots(db: Database): number {
   return pointer;
 }
 
-/** Frees the keys in the scope immediately. */
+/** Frees the keys in the visible slots immediately. */
 function freeSlots(db: Database): void {
   const cell = new Int32Array(1);
   for (let slot = db.firstVisibleSlot; slot <= db.lastVisibleSlot; slot++) {

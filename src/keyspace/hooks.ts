@@ -1,4 +1,4 @@
-/** What a store calls in the parts that follow its changes. */
+/** The hooks through which a store notifies other components of its changes. */
 import type { Args } from "../base/args.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 

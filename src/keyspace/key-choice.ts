@@ -1,7 +1,7 @@
 /** A subset of a store's keys, across all databases. */
 import { SLOTS } from "../limits.ts";
 
-/** A key is chosen if both its slot and its name are. */
+/** A key is chosen if both `hasSlot` and `hasName` accept it. */
 export type KeyChoice = {
   /** Every chosen slot lies in `first..end`; `end` is exclusive. */
   readonly bounds?: { readonly first: number; readonly end: number };

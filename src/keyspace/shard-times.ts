@@ -13,7 +13,7 @@ type TimedStore = {
 };
 
 export class ShardTimes {
-  /** A test's clock has one reader, and only steps back on purpose. */
+  /** SET_BACK_MS, or 0 for a test's clock, which has one reader and steps back only on purpose. */
   readonly setBackMs: number;
   private readonly store: TimedStore;
   private readonly clock: Clock;

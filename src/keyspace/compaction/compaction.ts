@@ -10,7 +10,7 @@ import { HASH_END } from "../../structures/table-walks.ts";
 import type { Database } from "../database.ts";
 import type { Store } from "../store.ts";
 
-/** A large value, and the position in the walks of its type. */
+/** A large value being compacted. `walk` indexes its type's `moveWalks`. */
 type Pending = {
   readonly key: DataView;
   readonly kind: number;

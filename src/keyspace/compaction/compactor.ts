@@ -1,6 +1,6 @@
 /**
  * Decides when a thread compacts. A pass finds the sparse spans, and then walks one shard after
- * another. Gaps that a pass could not close start no further pass, so compaction always ends.
+ * another. Gaps that a pass could not close do not trigger another pass, so compaction always ends.
  */
 import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import { BlockMover, ClosableGaps, gapsOfSpan, ownerOfSpan } from "../../memory/block-mover.ts";
@@ -28,8 +28,8 @@ export const BEFORE_EVICTION = 1;
 export const BEFORE_REFUSAL = 2;
 
 /**
- * By reason: a pass starts once the gaps have grown by both `bytes` and this share of the data. A
- * span counts as sparse if its gaps reach `spanGaps` bytes.
+ * Indexed by reason. A pass starts once the gaps have grown by `bytes` or by `share` of the data,
+ * whichever is larger. A span counts as sparse if its gaps reach `spanGaps` bytes.
  */
 const THRESHOLDS = [
   { bytes: 8 << 20, share: 1 / 16, spanGaps: SPAN_BYTES / 5 },
@@ -53,7 +53,7 @@ type Pass = {
   /** Where the search for sparse spans continues. */
   chunk: number;
   span: number;
-  /** The shards still to be compacted. The walk is in the last of them. */
+  /** The shards still to be compacted, last first. */
   readonly shards: number[];
   walk: ShardCompaction | null;
   /** When the walk last advanced. */

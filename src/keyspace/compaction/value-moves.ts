@@ -29,7 +29,7 @@ export const MOVE_TABLE_AND_ELEMENTS: MoveWalk = tableWalk(() => {});
 export const MOVE_TABLE: MoveWalk = tableWalk(null);
 
 /**
- * A step of a `MoveWalk` over the tree of a head: one leaf. `moveItem` returns an item's new
+ * A `MoveWalk` step that moves one leaf of a large value's tree. `moveItem` returns an item's new
  * pointer, and may use other trees of the same sort.
  */
 export function moveLeaf(

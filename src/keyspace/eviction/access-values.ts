@@ -1,4 +1,4 @@
-/** The access values that the running command gives to records, by the eviction policy. */
+/** The LRU or LFU values that the running command writes to the records it accesses. */
 import { LFU_INITIAL, type LfuSettings, lfuAccess, lfuMinutes, lruClock } from "./last-use.ts";
 
 /** No record has this access value. */

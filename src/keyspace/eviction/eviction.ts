@@ -29,10 +29,7 @@ export const NOT_NOW = 3;
 
 /** The most rounds of draws in one call of `removeSome`. */
 const TRIES = 16;
-/**
- * After drawing this many keys in a row that other servers write, eviction reports that nothing is
- * left.
- */
+/** Eviction reports NOTHING_LEFT after drawing this many keys that other servers own. */
 const FOREIGN_KEYS_MAX = 4096;
 /**
  * One draw serves this many evictions, since nearby keys cost little more. The best keys of the
@@ -75,7 +72,7 @@ export class Eviction {
   private readonly drawn: EvictionSamples;
   private readonly pool: EvictionPool = new EvictionPool();
   private wantedBytes = 0;
-  /** The number of keys drawn for this removal that other servers write. */
+  /** How many of the keys drawn in this `removeSome` call belong to other servers. */
   private foreignKeys = 0;
   private samplesLeft = 0;
   /** The number of evictions that the keys already drawn can serve. */

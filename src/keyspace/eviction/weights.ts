@@ -4,11 +4,11 @@
  * Databases count their keys by shard, and tables by slot. Adding those up for every draw would
  * cost more than the eviction, so a thread caches running sums of both:
  *
- *   over all shards of all databases with keys      read again after as many draws as sums
- *   over the slots of one shard of one database     read again after four times as many draws,
- *                                                   or after a quarter of its keys was drawn
+ *   over all shards of all databases with keys      refreshed after one draw per sum
+ *   over the slots of one shard of one database     refreshed after four draws per sum,
+ *                                                   or one draw per four keys if that is sooner
  *
- * The chosen slot may have become empty, which the caller sees.
+ * The sums may be stale, so the caller must handle an empty slot.
  */
 import type { Database } from "../database.ts";
 import type { Store } from "../store.ts";
@@ -31,7 +31,7 @@ export class KeyWeights {
   private pairs = 0;
   private total = 0;
   private drawsLeft = 0;
-  /** By database and shard: running sums over the slots, and the draws they are good for. */
+  /** By database and shard: running sums over the slots, and the draws left until a refresh. */
   private readonly slotSums: Float64Array[] = [];
   private readonly slotDraws: Int32Array;
 

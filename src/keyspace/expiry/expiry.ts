@@ -6,14 +6,14 @@
  * segment stores its earliest expiry, so the walk reads its records only when one is due. The walk
  * also samples the average time to live for INFO.
  *
- * Segments count in seconds. With few expiring keys in a shard, the walk also visits the segments
- * that are due in the current second, and so removes their keys promptly. With many, the walk waits
- * for the end of the second, and so visits each segment at most once a second. Eviction asks for an
- * exact walk, and checks with `isSwept` whether the walk has finished a round.
+ * Segments store expiry times in whole seconds. With few expiring keys in a shard, the walk also
+ * visits the segments that are due in the current second, and so removes their keys promptly. With
+ * many, the walk waits for the end of the second, and so visits each segment at most once a second.
+ * Eviction asks for an exact walk, and checks with `isSwept` whether the walk has finished a round.
  *
  * The walk records when the first remaining key is due, and setting an expiry may bring that time
- * forward (`Store.expiresAt`). After a round, the shard is skipped until then (`isExpiryDue`), but
- * for at most a second, since the average needs samples.
+ * forward (`ExpirySchedule.add`). After a round, the shard is skipped until then (`isExpiryDue`),
+ * but for at most a second, since the average needs samples.
  */
 
 import { S_EXPIRY_CURSOR, S_ROUND_BEGAN, S_ROUND_ENDED, shardRow } from "../../memory/layout.ts";
@@ -119,7 +119,7 @@ export function expireSlice(store: Store, shard: number, limit: number, isExact 
   };
   walk.slot = Math.max((place >>> SLOT_SHIFT) & SLOT_MASK, first);
   walk.hash = (place & HASH_MASK) * HASH_STEP;
-  // The walk visits its first database twice: first from the cursor to the end, and at last from
+  // The walk visits its first database twice: first from the cursor to the end, and finally from
   // the start.
   let isRound = true;
   for (let n = 0; n <= databases.length && isRound; n++) {
@@ -346,8 +346,8 @@ function setAverage(db: Database, shard: number, ms: number): void {
 }
 
 /**
- * The estimated average time to live of the scope's expiring keys, in milliseconds; 0 if none has
- * been sampled. Needs no lock.
+ * The estimated average time to live of the expiring keys in the visible slots, in milliseconds; 0
+ * if none has been sampled. Needs no lock.
  */
 export function averageTimeToLive(db: Database): number {
   const { store } = db;

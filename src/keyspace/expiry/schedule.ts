@@ -1,7 +1,10 @@
 /** When each shard's expiry walk is due. */
 import { S_EXPIRY_DUE, shardRow } from "../../memory/layout.ts";
 
-/** Up to this many expiring keys per shard and database, the expiry walk is exact to its tick. */
+/**
+ * With at most this many expiring keys per shard and database, the expiry walk removes a key at the
+ * next tick rather than at the end of its second.
+ */
 export const EXACT_KEYS_MAX = 256;
 /** The latest expiry that a segment can store. */
 export const LAST_EXPIRY_SECOND = 0xfffffffe;

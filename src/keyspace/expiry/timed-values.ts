@@ -1,13 +1,16 @@
-/** Counts the values that have elements with an expiry. No counter is kept, so it samples. */
+/**
+ * Counts the values that have elements with an expiry. No counter is kept, so large shards are
+ * sampled.
+ */
 import { randomRecord } from "../../structures/table-samples.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 import type { Database } from "../database.ts";
 import { firstSlotOf, keysOfSlot, lastSlotOf } from "../tables/walk.ts";
 
-/** A shard with more keys than this is estimated from about this many. */
+/** The approximate sample size. A shard with no more keys than this is counted exactly. */
 export const TIMED_SAMPLE_KEYS = 128;
 
-/** Counts within the database's scope, in a locked shard. */
+/** Counts within the database's visible slots, in a locked shard. */
 export function countTimedValues(db: Database, shard: number): number {
   const { below, table } = db.store;
   const keysPerSample = Math.max(1, db.tables.shardKeys(shard) / TIMED_SAMPLE_KEYS);

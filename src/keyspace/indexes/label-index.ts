@@ -11,7 +11,7 @@
  * The index knows nothing of databases. A reader looks the key up, and checks that it still has
  * this value. So flushes, swaps, moves, expiry and eviction need no hooks.
  *
- * Everything runs under the lock of the shard. The index's memory counts for no key.
+ * Everything runs under the lock of the shard. The index's memory is not attributed to any key.
  */
 import type { Args } from "../../base/args.ts";
 import { copyLong, latin1Bytes } from "../../base/bytes.ts";

@@ -1,7 +1,7 @@
 /**
- * How much a snapshot may keep: at most H_KEPT_MAX, and in a heap with a limit, at most a quarter
- * of the memory that the data leaves free. The rest is for new data, and for copies that cannot
- * wait.
+ * Limits the memory for a snapshot's copies of old values: at most H_KEPT_MAX, and in a heap with a
+ * limit, at most a quarter of the memory that the data leaves free. The rest is for new data, and
+ * for copies made by writes that cannot wait.
  */
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { UNIT_BYTES } from "../../limits.ts";

@@ -91,9 +91,7 @@ export class KeptValues implements Keeping {
   spillFile: SpillFile | null = null;
   private readonly store: StoreContext;
   private readonly control: Int32Array;
-  /**
-   * The units that will be kept for the keys that have passed `mustWait`, once their request runs.
-   */
+  /** The units needed to copy the current request's keys that have already passed `mustWait`. */
   private expectedUnits = 0;
   private writer: RdbWriter | null = null;
   private name: Uint8Array = new Uint8Array(256);
@@ -192,7 +190,10 @@ export class KeptValues implements Keeping {
     return db.unitsAfter(p) > Math.min(COPIED_UNITS_MAX, keptHeapLimit(this.control));
   }
 
-  /** Asks the snapshot to write `key` next. A single small value only waits for memory. */
+  /**
+   * Asks the snapshot to write `key` next. A write to a single small value just waits until the
+   * snapshot frees memory.
+   */
   private waitFor(slot: number, row: number, units: number): true {
     const shard = this.store.shardOf(slot);
     const wanted = shardRow(shard) + S_KEPT_WANTED;

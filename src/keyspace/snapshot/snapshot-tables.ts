@@ -1,5 +1,5 @@
 /**
- * Tracks where the tables that a snapshot walks are, while clients swap and flush databases.
+ * Locates a snapshot's tables while clients swap and flush databases.
  *
  * The snapshot numbers databases as they were when it began; SWAPDB only changes the mapping to the
  * current numbers. A flush moves the tables into a block of roots that the snapshot owns, one block

@@ -60,7 +60,7 @@ export class SideTables {
     if (this.depth++ > 0) return;
     const { control, heap, thread } = this.store;
     while (!acquire(control, this.line, thread, this.waiting, PATIENCE_MS, this.counters)) {
-      // Retry: the lock is never held for long, or the watchdog ends the process.
+      // Retry. If a thread holds the lock for too long, the watchdog ends the process.
     }
     heap.pool.sync();
   }

@@ -54,7 +54,7 @@ export class SlotTables {
 
   private attachTo(pointer: number): void {
     const { heap } = this.store;
-    // Another thread may have created the roots, and their chunk, since this one took its lock.
+    // Another thread may have created the roots, and their chunk, since this thread took its lock.
     heap.pool.sync();
     this.rootsPointer = pointer;
     this.cells = heap.i32[pointer >>> CHUNK_SHIFT]!;

@@ -1,11 +1,11 @@
 /**
- * Helpers for walking the keys that a session may see: the slots of one shard within the database's
- * scope. The caller holds that shard's lock.
+ * Helpers for walking the keys that a session may see: the visible slots of one shard. The caller
+ * holds that shard's lock.
  */
 import { SLOTS } from "../../limits.ts";
 import type { Database } from "../database.ts";
 
-/** First slot of the shard within the scope; beyond `lastSlotOf` if there is none. */
+/** The shard's first visible slot; beyond `lastSlotOf` if there is none. */
 export function firstSlotOf(db: Database, shard: number): number {
   return Math.max(db.store.firstSlot(shard), db.firstVisibleSlot);
 }
@@ -31,7 +31,7 @@ export function keysOfSlot(db: Database, slot: number): number {
   return db.store.table.count(shownRoot(db, slot));
 }
 
-/** Keys of a shard within the scope, including expired ones that are not removed yet. */
+/** Keys in a shard's visible slots, including expired ones that are not removed yet. */
 export function keysOfShard(db: Database, shard: number): number {
   const first = firstSlotOf(db, shard);
   const last = lastSlotOf(db, shard);

@@ -29,7 +29,7 @@ export const NO_MEMORY = 2;
 
 /** Wasted copies in a row before a command copies under its locks. */
 const VAIN_MAX = 4;
-/** Bytes copied between checks that a key still holds the string. */
+/** Bytes copied between checks that the source block still belongs to a key. */
 const SLICE_BYTES = 1 << 20;
 
 export class BlockCopy {

@@ -1,4 +1,4 @@
-/** One thread's code for the structures that keep the parts of large values in order. */
+/** One thread's accessors for the ordered structures inside large values. */
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import type { Elements } from "../../structures/element.ts";
