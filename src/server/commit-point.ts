@@ -1,6 +1,6 @@
 /** One thread's view of how far the journal has committed. */
 export type CommitPoint = {
-  /** The place after all changes so far, of every thread. */
+  /** The journal position ("place") just after the latest change of any thread. */
   readonly tail: number;
   /** Whether the writes before a place may be acknowledged. */
   isCommitted(place: number): boolean;
@@ -15,7 +15,7 @@ export type CommitPoint = {
    * after `isCommitted`.
    */
   readonly hasAbandoned: boolean;
-  /** Many times a second, between commands. */
+  /** Called many times a second, between commands. */
   tick(): void;
   /**
    * Makes the journal commit up to a place, and returns whether it has. If not, this thread is

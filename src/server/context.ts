@@ -99,7 +99,7 @@ export class ThreadContext implements Server {
   readonly reply: Reply;
   readonly gate: Gate = new Gate();
   readonly syncGuard: SyncGuard = new SyncGuard(this);
-  /** Rows that the running session is counted in. */
+  /** The statistics rows for the current session. */
   stats: Stats;
   commandStats: CommandStats;
   replication: ReplicationView;

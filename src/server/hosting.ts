@@ -15,7 +15,10 @@ import { MigrateConnections } from "./migrate-connections.ts";
 
 /** The terms on which the journal's thread lets other threads commit. */
 export type CommitOptions = {
-  /** False if this thread can be terminated, which closes its descriptors without a recall. */
+  /**
+   * Whether other threads may borrow this thread's descriptors. False if this thread can be
+   * terminated, which would close the descriptors without recalling them.
+   */
   readonly mayLend: boolean;
   /** Without a file or a quorum, replicas may lag rather than hold up commits: see `ReplicaLag`. */
   readonly mayPassReplicas: boolean;
@@ -42,7 +45,7 @@ export type Hosting = {
   readonly savesInBackground: boolean;
   /** The program calls the store itself. Such calls are never parked, paused or killed. */
   readonly hasDirectCalls: boolean;
-  /** A full sync may leave a snapshot file that no save point asks for. */
+  /** A full sync may leave a snapshot file behind even if no save point is configured. */
   readonly mayLeaveFiles: boolean;
 };
 

@@ -160,7 +160,10 @@ class NodeLink implements LinkHandler {
     });
   }
 
-  /** Only ZeroHop knows this command. The extra argument makes it fail, so it needs no login. */
+  /**
+   * Tells an older ZeroHop from another server, with a command that only ZeroHop knows. The extra
+   * argument makes the command fail, so it needs no login.
+   */
   private identify(): void {
     this.sendStep(["FT._DUMP", ""], ({ kind, text }) =>
       this.close(kind === "unsupported" ? kind : "old", text),

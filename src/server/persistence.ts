@@ -30,7 +30,7 @@ export type Persistence = PersistenceHost & {
   attached(): { ring: SharedArrayBuffer | null; thread: number };
   /** This thread has changes for which the ring had no room. */
   readonly isFlushing: boolean;
-  /** Gives up the changes that wait for room in a ring whose reader has ended. */
+  /** Discards the changes that wait for room in a ring whose reader has ended. */
   dropUnflushed(): void;
   /** On the journal's thread: calls back once the append-only file, if any, is on the disk. */
   syncLog(done: (error: string | null) => void): void;

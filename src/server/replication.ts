@@ -8,7 +8,7 @@ import type { RpcClient, RpcServer } from "./threads/control/rpc.ts";
 export type Replication = ReplicationHost & {
   /** This thread was woken. */
   woken(): void;
-  /** Many times a second, on the thread that keeps the journal. */
+  /** Called many times a second, on the journal's thread. */
   tick(): void;
   /** The dataset is loaded: begins to follow the primary that the configuration names. */
   begin(): void;

@@ -26,7 +26,7 @@ const NODE_ID = "07c37dfeb235213a872192d90877d0cd55635b91";
 const PORT = 6379;
 const COMMANDS = serverCommands();
 
-/** Keeps what the server sends. */
+/** A link that records the server's output. */
 export class TestLink extends TakingLink {
   override readonly descriptor = 7;
   declare isSecure?: true;
@@ -105,7 +105,7 @@ export class TestClient {
     return this.link.isClosed;
   }
 
-  /** Sends one request and returns what came back, with one character per byte. */
+  /** Sends one request and returns the reply, with one character per byte. */
   call(...words: string[]): string {
     return this.send(requestText(words));
   }

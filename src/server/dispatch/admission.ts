@@ -124,7 +124,7 @@ export class Admission {
         this.awaitsRole(session, command, args, flagBits));
     if (mustWait) return this.refusesBeforePause(session, command, args, reply) ? DONE : PARKED;
     if (refusal !== null) {
-      // An owner learns only at the end of a FAILOVER where to send a write.
+      // Until a FAILOVER ends, a shard owner does not know where to redirect a write.
       const isUndecided =
         context.replication.failover === "failover-in-progress" &&
         context.groups === null &&
@@ -177,8 +177,9 @@ export class Admission {
   }
 
   /**
-   * A cluster node's slots and its replication do not change in the same instant. While it has a
-   * slot and follows a primary, a write would be told READONLY, and a read could miss writes.
+   * Whether a command must wait for a role change to complete. A cluster node's slots and its role
+   * do not change atomically. While the node owns a slot and also follows a primary, a write would
+   * get -READONLY, and a read could miss writes.
    */
   private awaitsRole(session: Session, command: Command, args: Args, flagBits: number): boolean {
     const { context, nested } = this.parts;
@@ -259,7 +260,10 @@ export class Admission {
     );
   }
 
-  /** A member that is not the primary reports that, rather than a lack of replicas. */
+  /**
+   * Runs before the gate, so that a member that is not the primary replies with its role error
+   * rather than -NOREPLICAS.
+   */
   private unelectedRefusal(session: Session, command: Command, args: Args): string | null {
     const { context } = this.parts;
     const isAsked = context.syncGuard.isOn && !context.gate.isLoading;
@@ -272,7 +276,7 @@ export class Admission {
     return syncGuard.readRefusal(command, this.slotRead(command, args));
   }
 
-  /** The one slot whose changes the reply may show; -1 if the reply may show other slots too. */
+  /** The only slot that the command reads; -1 if it may read others too, or FOLLOWED_KEYS. */
   slotRead(command: Command, args: Args): number {
     const { context, nested } = this.parts;
     if (command.locks !== LOCKS_KEYS) return -1;
@@ -402,7 +406,10 @@ function isForListeners({ changesSubscriptions, traits }: Command): boolean {
   return changesSubscriptions || traits.isForSubscribers;
 }
 
-/** Redis Sentinel sends its PING on the same connection, and fails over if that waits. */
+/**
+ * Detects Redis Sentinel's hello message, which must not wait for memory: Sentinel sends PING on
+ * the same connection, and starts a failover if the PING is delayed.
+ */
 function isSentinelHello({ spec }: Command, args: Args): boolean {
   if (spec.group !== "pubsub" || !args.is(1, "__SENTINEL__:HELLO")) return false;
   return args.length(args.count - 1) <= SHORT_REQUEST_BYTES;

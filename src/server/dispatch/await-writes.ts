@@ -85,8 +85,9 @@ function isQuiet(
 }
 
 /**
- * A commit is the best proof that the writes count in the offset. Being read also suffices, since a
- * pause must work while the disk or the replicas stall.
+ * Whether the writes before `place` count in the replication offset. A commit is the best proof. On
+ * a retry it is enough that the journal has read them, since a pause must work while the disk or
+ * the replicas stall.
  */
 function isInOffset(context: ThreadContext, place: number, hasAsked: boolean): boolean {
   const { commitPoint, gate } = context;

@@ -7,8 +7,9 @@ import type { MemoryGate } from "./memory-gate.ts";
 import { DONE, PARKED } from "./outcome.ts";
 
 /**
- * Makes each copy that a command wants, and runs the command `again`. Its handler has returned, so
- * blocks may move first. `held` is null unless a script or transaction keeps its locks meanwhile.
+ * Makes each copy that a command requests, then reruns the command through `again`. The handler has
+ * returned, so compaction may move blocks to make room. `held` is null unless a script or
+ * transaction keeps its locks meanwhile.
  */
 export function runWithCopies(
   { blockCopy: copy, heap }: Store,

@@ -32,12 +32,12 @@ export type SlowCaller = { readonly remote: string; readonly name: string };
 export class CallTimes {
   /** One in this many calls of a fast command is timed. */
   sampleEvery: number = SAMPLE_EVERY;
-  /** Sizes above which COMMANDLOG takes a call. */
+  /** COMMANDLOG records calls whose request or reply exceeds these sizes. */
   largeRequestBytes: number = Number.POSITIVE_INFINITY;
   largeReplyBytes: number = Number.POSITIVE_INFINITY;
   /**
-   * For each command, the microseconds that a call is charged in advance, or in total if it is not
-   * timed.
+   * The estimated microseconds per call of each command. Every call is charged the estimate, and a
+   * timed call is also charged any excess.
    */
   readonly estimates: Float64Array;
   /** The lower of the slow log and LATENCY thresholds. */
@@ -90,7 +90,7 @@ export class CallTimes {
     const usec = Math.max(0, ms * 1000);
     const charged = estimates[id]!;
     if (usec > charged) context.commandStats.addTime(id, usec - charged);
-    // A call that stands only for itself, such as a long one, must not raise the estimate.
+    // A call that is not a sample (weight 1), such as a long request, must not raise the estimate.
     estimates[id] = weight > 1 ? usec : Math.min(usec, charged);
     if (this.tracks) context.latencyHistograms.record(command.id, usec, weight);
     if (usec < this.noticedUsec) return false;

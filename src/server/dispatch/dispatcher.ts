@@ -242,7 +242,7 @@ export class Dispatcher implements ShardsHost {
     return outcome;
   }
 
-  /** The call stands for `weight` calls. */
+  /** Runs and times a call, as a sample that represents `weight` calls. */
   private runTimed(
     session: Session,
     command: Command,

@@ -8,7 +8,7 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 
-/** A shorter reply takes less than its connection does. */
+/** A shorter reply is not worth sharing: it takes less memory than its connection. */
 const LONG_BYTES = 4096;
 /** A reply is compared with this many others. Readers differ by their protocol and their COUNT. */
 const COMPARED = 8;
@@ -43,7 +43,8 @@ export class EqualReplies {
   send(position: number): number {
     if (this.groups.length === 0) return position;
     const { pending } = this.events;
-    // Long replies may cause a commit, which must not let the later events pass.
+    // Set the later events aside: a long reply may trigger a commit, which would send them ahead of
+    // the remaining replies.
     const later = pending.splice(position);
     for (const { bytes, idsByThread } of this.groups.splice(0)) {
       for (const [thread, ids] of idsByThread)

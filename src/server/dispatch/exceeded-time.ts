@@ -4,8 +4,8 @@ import { H_EXCEEDED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 
 /**
- * Two times in Unix milliseconds, both 0 within the limit: when the limit was exceeded, and up to
- * when the excess has been counted.
+ * Indexes of two times in Unix milliseconds: when the limit was first exceeded, and when the
+ * counter was last updated. Both are 0 while memory is within the limit.
  */
 const SINCE = 0;
 const COUNTED = 1;

@@ -1,8 +1,8 @@
 /**
- * Answers a script during which this node has given up its role. The script's reply may never be
- * acknowledged. If the connection were closed, the client would resend the script to the next
- * primary, and stall that one too. Clients do not repeat a request that was answered, and a
- * script's error never promises that nothing was written.
+ * Replies with an error if this node gives up the primary role while a script runs, since the
+ * script's writes may never be committed. If the connection were closed, the client would resend
+ * the script to the next primary, and stall that one too. Clients do not repeat a request that was
+ * answered, and a script's error never promises that nothing was written.
  *
  * The script may never end, so the error is sent at once if the connection allows it.
  */
@@ -23,7 +23,9 @@ export class ForfeitedScript {
   private caller: Session | null = null;
   private forfeits = 0;
   private mark = 0;
-  /** An earlier reply of this turn waits for the commit of `place`, so no error can follow it. */
+  /**
+   * An earlier reply of this turn waits for the commit of `place`, so the error cannot be sent yet.
+   */
   private followsWrite = false;
   private place = 0;
 
@@ -41,13 +43,13 @@ export class ForfeitedScript {
     if (this.followsWrite) this.place = this.context.commitPoint?.tail ?? 0;
   }
 
-  /** Called now and then while a script that has written runs. */
+  /** Called periodically while a script runs, once it has written. */
   poll(): void {
     const { caller } = this;
     if (caller === null) return;
     const point = this.context.commitPoint;
     const isCommitted = this.followsWrite && point?.isCommitted(this.place) && !point.hasAbandoned;
-    // Read last: a commit that follows the forfeit acknowledges nothing.
+    // Check for a forfeit after checking the commit: a commit made after a forfeit does not count.
     if (this.lease.forfeits === this.forfeits) {
       if (isCommitted) this.followsWrite = false;
       return;

@@ -33,7 +33,7 @@ export function groupRefusal(
   return null;
 }
 
-/** With `min-sync-replicas`: whether this member only follows all of these keys. */
+/** With `min-sync-replicas`: whether this member is a follower for every key in the list. */
 export function areFollowed(context: ThreadContext, list: KeyList, args: Args): boolean {
   for (let k = 0; k < list.count; k++) {
     const i = list.at[k]!;

@@ -29,7 +29,7 @@ export class HotKeyCalls {
     keys.clear();
     if (command.hasKeys) command.keyPositions(args, keys);
     if (keys.count === 0) return;
-    // The block of a long argument may belong to a value by now.
+    // Skip calls with a long key: a stored value may have taken over the argument's block.
     for (let k = 0; k < keys.count; k++) if (args.length(keys.at[k]!) >= BIG_ARGUMENT_BYTES) return;
     const first = keys.at[0]!;
     if (!active.selects(keySlot(args.source(first), args.start[first]!, args.end[first]!))) return;

@@ -6,7 +6,7 @@
  * - A script takes the missing ones like those of any undeclared key.
  * - A transaction locks all shards, since its own commands may change the links.
  *
- * Until a store has had a link, scripts and transactions lock only what they name.
+ * Until a store has had a link, scripts and transactions lock only the keys that they name.
  */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/core/command.ts";
@@ -104,9 +104,9 @@ export class LinkedKeyLocks {
 
   /**
    * Why a write cannot follow the found links, or null. Slots and scopes are replicated and moved
-   * one by one, so a link must not leave its slot or scope. Data from before they were set up may
-   * have such a link. While a slot migrates key by key, a write would mistake a key on the other
-   * node for a deleted one.
+   * one by one, so a link must not leave its slot or scope. Data that predates the cluster or the
+   * scopes may still have such a link. While a slot migrates key by key, a write would mistake a
+   * key on the other node for a deleted one.
    */
   refusal(session: Session, command: Command, db: Database, args: Args): string | null {
     if (!writesLinks(command) || session.isApplying) return null;

@@ -8,8 +8,8 @@
  * otherwise its session is parked while the thread keeps evicting between other sessions' turns. If
  * there is nothing to evict, the command is refused.
  *
- * When maxmemory is lowered, the limit in force follows the memory down (`excess`), so a request
- * waits only for the room that it needs itself.
+ * When maxmemory is lowered, the effective limit falls gradually as keys are evicted (`excess`), so
+ * a request waits only for the room that it needs itself.
  *
  * Summing the counters of all shards costs more than a SET. So after a check, a thread admits small
  * requests unchecked until it has used its `allowance`. All allowances together are a thousandth of
@@ -43,7 +43,7 @@ const UNSEEN = 1024;
 const HOLES_MIN = 16;
 /** Limit on the extra bytes evicted to make room for the next requests. */
 const SLACK_BYTES_MAX = 4096;
-/** Connections that take less than this are not the reason why a container is full. */
+/** Writes are refused on account of connections only if those take at least this much memory. */
 const CROWD_BYTES: number = 8 << 20;
 const GROWN_UNITS: number = (2 << 20) / UNIT_BYTES;
 
@@ -73,11 +73,14 @@ export type MemoryHost = {
 export class MemoryGate {
   /** During a pause, nothing is evicted or refused. */
   isPaused = false;
-  /** Changes to followed scopes are admitted over the limit, since only their writers can evict. */
+  /**
+   * Replicated writes to followed scopes are admitted over the limit, since only a scope's owner
+   * can evict its keys.
+   */
   admitsApplied = false;
   /** Commands from the log or the primary have already happened, so they are never refused. */
   exemptsApplied = false;
-  /** How often keys of arriving slots were refused. */
+  /** The number of times that memory was refused for keys of slots being imported. */
   importsRefused = 0;
   readonly reclaimer: Reclaimer;
   readonly exceeded: ExceededTime;
@@ -108,10 +111,10 @@ export class MemoryGate {
   /** The least that a waiting session needs, in bytes. */
   private leastWanted = Number.POSITIVE_INFINITY;
   private isScheduled = false;
-  /** A block that did not fit within the last script or transaction. */
+  /** The size of a block that did not fit during the last script or transaction, or 0. */
   private nestedBlockBytes = 0;
 
-  /** Keys are evicted under `briefLocks`, one or a few under each. */
+  /** Eviction uses `briefLocks`, and removes only a few keys each time it takes a lock. */
   constructor(
     store: Store,
     locks: ShardLocks,
@@ -235,8 +238,9 @@ export class MemoryGate {
 
   /**
    * Frees adjacent spans for one block: frees garbage, compacts and, in a cache, evicts. A script
-   * or transaction passes its locks as `withinCommand`. It cannot wait, and no key may vanish while
-   * it runs, so this method only compacts. The next script makes the room before it runs.
+   * or transaction passes its locks as `withinCommand`. Such a caller cannot wait, and no key may
+   * vanish while it runs, so the method then only compacts. If that fails, `admitScript` makes the
+   * room before the next script.
    */
   makeRoomForBlock(bytes: number, withinCommand: ShardLocks | null = null): number {
     const { pool } = this.store.heap;
@@ -325,7 +329,10 @@ export class MemoryGate {
     this.reserve(-units);
   }
 
-  /** No call lies between the two steps, so the thread cannot be terminated between them. */
+  /**
+   * Updates the shared total and this thread's record of its share. There is no function call
+   * between the two writes, so the thread cannot be terminated between them.
+   */
   private reserve(units: number): void {
     Atomics.add(this.control, H_RESERVED_UNITS, units);
     this.host.reservation[0] = this.reserved + this.held;
@@ -388,7 +395,8 @@ export class MemoryGate {
       this.release();
       return REFUSED;
     }
-    // Until a round has evicted something, the request may yet have to be refused.
+    // Allow for `excess` only if the last round evicted a key. Otherwise there may be nothing to
+    // evict, and the request may still have to be refused.
     const excess = this.reclaimer.removed > 0 ? this.excess : 0;
     if (room + this.band + excess >= 0) {
       // One round of eviction for each turn, not for each command of a pipeline.

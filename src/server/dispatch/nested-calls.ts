@@ -107,7 +107,10 @@ export class NestedCalls {
     }
   }
 
-  /** Like `findKeys`, for a direct command. It trusts `args.isPlaced`, and sets it. */
+  /**
+   * Like `findKeys`, for a direct command. Skips the hashing if `args.isPlaced`, and sets that
+   * flag.
+   */
   findOnlyKey(command: Command, args: Args): void {
     if (args.isPlaced) {
       this.keys.clear();
@@ -118,7 +121,7 @@ export class NestedCalls {
     args.isPlaced = true;
   }
 
-  /** Keeps the keys that `findKeys` found for the snapshot under way, before they change. */
+  /** Before a write, preserves the keys that `findKeys` found for the running snapshot. */
   keepKeys(command: Command, db: Database, args: Args): void {
     const { keys } = this;
     const { control, kept } = this.context.store;
@@ -126,7 +129,7 @@ export class NestedCalls {
     for (let k = 0; k < keys.count; k++) kept.keep(db.index, args, keys.at[k]!);
   }
 
-  /** Whether a call with this lock set, whose keys `findKeys` found, must wait for MIGRATE. */
+  /** Whether a call must wait for MIGRATE or a snapshot. Call `findKeys` first. */
   areHeld(db: Database, command: Command, args: Args, lockSet: number): boolean {
     const { keys } = this;
     if (command.each?.awaitsQuiet) return isAnyMigrating(db.store);
@@ -157,7 +160,8 @@ export class NestedCalls {
   }
 
   /**
-   * Slot of the keys that `findKeys` found for a call with this lock set; -1 for several or none.
+   * The slot shared by all keys that `findKeys` found. -1 if there is no such slot, or the lock set
+   * is not LOCKS_KEYS.
    */
   slotOf(lockSet: number, args: Args): number {
     const { keys } = this;

@@ -37,7 +37,7 @@ const GARBAGE_SLICE = 64;
 /** Failed attempts to get a lock or a key before the round gives up. */
 const FAILURES_MAX = 4;
 
-/** The number of visits that a step of compaction counts as, toward the work limit of a round. */
+/** One compaction step counts as this many visits toward a round's work limit. */
 const COMPACTION_VISITS = 1024;
 /**
  * A command stops compacting after this many waits for a shard, since that shard's holder may be
@@ -59,7 +59,7 @@ export type ReclaimerParts = {
   readonly store: Store;
   readonly limit: MemoryLimit;
   readonly locks: ShardLocks;
-  /** Keys are evicted under these, one or a few under each. */
+  /** The locks for eviction, which removes only a few keys each time it takes one. */
   readonly briefLocks: ShardLocks;
   readonly exceeded: ExceededTime;
   readonly evicted: (ms: number) => void;
@@ -67,7 +67,10 @@ export type ReclaimerParts = {
 
 export class Reclaimer {
   readonly compactor: Compactor;
-  /** For an embedded store, whose caller may never return to the event loop that expires keys. */
+  /**
+   * Forces an expiry sweep before a refusal. Set for an embedded store, whose caller may never
+   * return to the event loop, where keys normally expire.
+   */
   sweepsBeforeRefusal = false;
   /** This turn of the event loop has used up its time. */
   isSpent = false;
@@ -129,7 +132,7 @@ export class Reclaimer {
     if (isThere()) return ENOUGH;
     this.trimShards();
     if (isThere()) return ENOUGH;
-    // If the heap has room, it is `maxmemory` that refuses.
+    // If the heap has enough spans, the obstacle is `maxmemory`, and compaction cannot help.
     return this.hasSpans(bytes) ? NOTHING_TO_FREE : this.compactUntil(isThere, began);
   }
 
@@ -223,8 +226,8 @@ export class Reclaimer {
   }
 
   /**
-   * The amount of work bounds a round too, since elapsed time says nothing about a thread that was
-   * not running.
+   * A round is limited by work as well as time, since elapsed time is no measure of work if the
+   * thread was descheduled.
    */
   private isRoundOver(began: number): boolean {
     return (

@@ -46,7 +46,7 @@ export function redirectOfKeys(
   return redirectOf(router, session, slot, routing | (context.mustFinish ? ROUTE_FINISHING : 0));
 }
 
-/** Whether this call, once admitted, makes its script or transaction run to the end. */
+/** Whether this call is a write after which its script or transaction must run to the end. */
 export function beginsWrites({ cluster }: ThreadContext, { flagBits, hasKeys }: Command): boolean {
   // A cluster admits a command without keys even while it is down.
   return (flagBits & FLAG_WRITE) !== 0 && (hasKeys || cluster === null);
@@ -84,7 +84,9 @@ export class Route {
     this.session = session;
   }
 
-  /** Adds a request's keys. Returns an error if no later request can change it. */
+  /**
+   * Adds a request's keys. Returns an error if it is certain regardless of later requests, or null.
+   */
   add(args: Args, keys: KeyList, routing: number): string | null {
     const { context, session } = this;
     const { cluster, config } = context;

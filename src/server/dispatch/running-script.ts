@@ -33,7 +33,9 @@ export function scriptRunOn(control: Int32Array, thread: number): number {
   return state === 0 ? 0 : (state >>> RUN_SHIFT) + 1;
 }
 
-/** Like `scriptRunOn`, for an overdue script that has written, or for one that has not. */
+/**
+ * Like `scriptRunOn`, but 0 unless the script is overdue and its write flag equals `hasWritten`.
+ */
 export function lateRunOn(control: Int32Array, thread: number, hasWritten: boolean): number {
   const state = Atomics.load(control, stateWord(thread));
   const wanted = hasWritten ? IS_LATE | HAS_WRITTEN : IS_LATE;
@@ -150,7 +152,9 @@ export class RunningScript implements RunningHost {
     this.parts.wakeAll();
   }
 
-  /** Publishes the script's caller. With 0, the caller counts as any other client. */
+  /**
+   * Publishes the ID of the script's caller. After 0, the caller is treated like any other client.
+   */
   showCaller(id: number): void {
     Atomics.store(this.control, scriptRow(this.parts.context.thread) + SCRIPT_CALLER, id);
   }

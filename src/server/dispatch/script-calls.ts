@@ -92,7 +92,7 @@ export class ScriptCalls implements ScriptCaller {
   private isOutOfMemory = false;
   private mayCrossSlots = true;
   private staysInSlot = false;
-  /** Slot of its keys so far, -1 while there are none. */
+  /** The slot of the script's first key; -1 until it has a key. */
   private slot = -1;
 
   constructor(parts: ScriptCallsParts) {
@@ -140,7 +140,7 @@ export class ScriptCalls implements ScriptCaller {
     }
     context.store.heap.pool.sync();
     const mayBeHeld = context.store.control[H_HELD] !== 0;
-    // Only these two checks look the declared keys up.
+    // Only the checks for held keys and for redirects below need the hashes of the declared keys.
     if (mayBeHeld || context.cluster !== null) nested.hashKeys(args);
     const db = context.store.databases[session.db]!;
     if (mayBeHeld && nested.areHeld(db, command, args, LOCKS_SCRIPT)) {
@@ -383,7 +383,10 @@ export class ScriptCalls implements ScriptCaller {
     return (flagBits & FLAG_WRITE) === 0 ? null : this.parts.context.gate.refusal(command);
   }
 
-  /** Other commands that scripts may not call would take locks or wait, so they stay refused. */
+  /**
+   * Tests may enable DEBUG PROTOCOL and DEBUG SLEEP in scripts. Other `noscript` commands would
+   * take locks or wait, so they stay refused.
+   */
   private isAllowedForTests(command: Command, args: Args): boolean {
     const isDebug = (command.flagBits & FLAG_PROTECTED) !== 0 && command.container === null;
     if (!this.parts.context.allowsDebugInScripts || !isDebug) return false;

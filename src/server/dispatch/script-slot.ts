@@ -22,7 +22,9 @@ function tagStart(args: Args, i: number): number {
   return at < end && at > first ? first : -1;
 }
 
-/** True if the script declares keys, all with the same hash tag, and has not asked for more. */
+/**
+ * True if the script declares keys, all with the same hash tag, and lacks `allow-cross-slot-keys`.
+ */
 export function staysInSlot(script: Script, args: Args, keys: KeyList): boolean {
   if (keys.count === 0 || script.flags?.has("allow-cross-slot-keys")) return false;
   const first = args.source(keys.at[0]!);

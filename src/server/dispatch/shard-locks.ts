@@ -188,7 +188,10 @@ export class DispatchLocks implements ShardLocks {
     return -1;
   }
 
-  /** With slow scripts on every thread, many locks would never be free at the same time. */
+  /**
+   * Makes the next few scripts take the script lock, and so run one at a time. With slow scripts on
+   * every thread, a command that needs many locks would otherwise never find them all free.
+   */
   private serializeScripts(): void {
     Atomics.store(this.control, H_SERIAL_SCRIPTS, 2 * this.context.threads);
   }
@@ -224,7 +227,7 @@ export class DispatchLocks implements ShardLocks {
     return this.mayTakeMore || this.count === 0 ? this.context.shards : this.list[0]!;
   }
 
-  /** Takes one more shard for the script that runs; false if that must be tried again. */
+  /** Locks one more shard for the running script. Returns false if the lock was not acquired. */
   takeMore(shard: number): boolean {
     if (this.marks[shard] !== 0) return true;
     assert(this.isHolding, "only a running script takes more shards");
@@ -271,7 +274,9 @@ export class DispatchLocks implements ShardLocks {
     return this.waitFor(shardRow(shard));
   }
 
-  /** Like `acquireSlowly`, but the thread does not sleep behind a batch that it could help with. */
+  /**
+   * Like `acquireSlowly`, but fails at once if this thread could help with a replay batch instead.
+   */
   acquireForCommand(shard: number): boolean {
     return this.batch?.hasUnclaimed !== true && this.acquireSlowly(shard);
   }

@@ -140,7 +140,9 @@ export class SyncGuard {
     return this.isNew || (cluster !== null && sinceLossMs < LOSS_MS);
   }
 
-  /** The scope's changes would not wait for its followers yet, so its keys must not expire. */
+  /**
+   * True while the scope's writes do not yet wait for its followers. Its keys must not expire then.
+   */
   isGathering(group: number): boolean {
     return this.scopeStates[group] === "gathering";
   }
@@ -167,7 +169,8 @@ export class SyncGuard {
   readRefusal(command: Command, slot: number): string | null {
     const { commitPoint } = this.context;
     if (slot === FOLLOWED_KEYS) return null;
-    // Tools send these to every node, and INFO reveals the same numbers anyway.
+    // Commands that only count keys or show functions need no lease: tools send them to every node,
+    // and INFO reveals the same numbers anyway.
     if (!this.holdsLease && !command.traits.onlyCounts && !showsFunctions(command))
       return UNCONFIRMED;
     const mustWait = commitPoint !== null && !commitPoint.isSlotCommitted(slot);

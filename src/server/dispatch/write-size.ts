@@ -1,7 +1,7 @@
 /**
- * In a container, admits a large write only if its copies fit too: see `base/memory-budget.ts`. The
- * journal's entry is one copy. The entry moves into the log part by part. A command's short words
- * form one part, which exists twice if the log keeps it for a replica.
+ * In a container, admits a large write only if its copies fit too: see `base/memory-budget.ts`. One
+ * copy is the journal entry, which moves into the log part by part. A command's short arguments
+ * form one part, which is held twice if the log keeps it for a replica.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -20,11 +20,11 @@ export class WriteSize {
   private readonly context: ThreadContext;
   /** The bytes since `begin`. */
   private total = 0;
-  /** The bytes to log, to store and to pass to scripts that `admits` has not seen yet. */
+  /** Bytes added since the last check in `admits`: to log, to store, and to pass to scripts. */
   private logged = 0;
   private stored = 0;
   private scripted = 0;
-  /** The most bytes of short words in one command. */
+  /** The largest total size of the short arguments of one command. */
   private longestPart = 0;
 
   constructor(context: ThreadContext) {
@@ -45,14 +45,14 @@ export class WriteSize {
     }
     this.longestPart = Math.max(this.longestPart, short);
     this.total += bytes;
-    // A script's arguments become strings. What it writes is counted call by call.
+    // A script's arguments are copied into strings. Its writes are counted call by call.
     if (locks === LOCKS_SCRIPT) this.scripted += bytes;
     else this.logged += bytes;
     if ((flagBits & FLAG_DENYOOM) === 0) return;
     this.stored += args.bigs !== null && ADOPTING.test(name) ? args.plainBytes() : bytes;
   }
 
-  /** Whether there is room for all that was added since the last call. */
+  /** Whether there is room for the bytes added since the last check. */
   admits(): boolean {
     if (this.total < LARGE_BYTES) return true;
     const { replication, store } = this.context;

@@ -33,8 +33,9 @@ export type BlockedClient = {
   readonly row: number;
   readonly waits: {
     /**
-     * The current block, which only `BlockedSessions` uses. A map of them would be rebuilt all the
-     * time, and V8's discarded tables keep their entries alive until a full collection.
+     * The current block, which only `BlockedSessions` uses. It is stored here because a Map of
+     * blocks would be rehashed constantly, and V8's discarded tables keep their entries alive until
+     * a full collection.
      */
     entry: BlockEntry | undefined;
     /** Ends the block; `write` writes the answer. */
@@ -76,7 +77,7 @@ function argsOf(words: readonly string[]): Args {
 function noTimer(): void {}
 
 export class BlockedSessions {
-  /** While this is set, no wait ends because its key is not served here. */
+  /** While set, a client stays blocked even if this node no longer serves its key. */
   ignoresTopology = false;
   private readonly context: ThreadContext;
   private readonly host: BlockedHost;

@@ -35,14 +35,15 @@ export class BusyResponder {
     const { args, buffer, reply } = this;
     const { input, link } = session;
     const { backlog } = input;
-    // Earlier writes are committed once the replicas' sockets have them.
+    // Update the count of bytes sent to a replica: earlier writes are committed only once they
+    // reach the replicas' sockets.
     if (session.isStream) link.takeReports?.();
     if (!isBetweenRequests(session)) return;
     if (session.server.clients.isKilled(session.row, session.id)) {
       free(session);
       return;
     }
-    // Read before checking the output: a relayed link only learns what was sent by reading.
+    // Read before checking the output: reading also updates a relayed link's count of sent bytes.
     const read = backlog.length < READ_BYTES ? (link.readNow?.(buffer) ?? 0) : 0;
     backlog.keep(buffer, 0, Math.max(0, read));
     const { end, start } = backlog;

@@ -6,7 +6,7 @@ import type { ThreadContext } from "../context.ts";
 
 const DENIED_CERTIFICATES = statIndex("acl_denied_certificate");
 
-/** Call it on the first bytes after the handshake. */
+/** Call when the first input arrives after the TLS handshake. */
 export function loginByCertificate(server: ThreadContext, link: Link, session: Session): void {
   const { users } = server.services;
   const name = server.config.text("tls-auth-clients-user") === "CN" ? link.peerName?.() : undefined;

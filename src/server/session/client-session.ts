@@ -168,7 +168,7 @@ export class ClientSession
     this.shown.publishUse();
   }
 
-  // The view of `state` that handlers have: see `Session`.
+  // Accessors that expose `state` to command handlers: see `Session`.
   get db(): number {
     return this.state.db;
   }
@@ -345,7 +345,7 @@ export class ClientSession
   }
 
   writeEvents(reply: Reply): void {
-    // The reply to a muted request is dropped, with all that it contains.
+    // A muted request's reply is discarded, so any push messages written into it would be lost.
     if (this.isListening && (!this.isMuted || this.hasPushed)) this.writePushes(reply);
   }
 

@@ -7,8 +7,8 @@
  * entries are reused, so holding a short reply allocates nothing.
  *
  * With `min-sync-replicas`, messages wait here too. A message may arrive while the command that
- * caused it still runs on another thread, so the message gets its place only once the commands in
- * flight have ended.
+ * caused it still runs on another thread, so the message gets its journal position (`place`) only
+ * once the commands in flight have ended.
  */
 
 import { copyLong } from "../../base/bytes.ts";
@@ -20,7 +20,7 @@ import { LOG_FAILS } from "../dispatch/gate.ts";
 /** Longer replies get a buffer of their own. */
 export const SHORT_BYTES = 16384;
 const FIRST_BYTES: number = 4 * SHORT_BYTES;
-/** More entries than this are not kept for later turns. */
+/** The entry pool is freed when idle if it has grown beyond this size. */
 const KEPT_ENTRIES = 4096;
 /** With at least this many replies, a commit that needs an fsync waits one more turn. */
 const GROUP_MIN = 4;
@@ -31,7 +31,7 @@ const SYNC_WAITS = statIndex("sync_waits");
 const SYNC_WAIT_USEC = statIndex("sync_wait_usec");
 const SYNC_CLOSED = statIndex("sync_disconnections");
 
-/** The event that output waits for, besides the output before it. */
+/** The event that held output waits for. It always waits for earlier output too. */
 export type Awaited = "nothing" | "changes" | "commands in flight";
 
 export type HeldHost = {
@@ -81,8 +81,7 @@ export class HeldReplies {
   /** When replies began waiting for a failing file or missing replicas; -1 if none are. */
   private failingSinceMs = -1;
   /**
-   * Barrier numbers: the last that an entry needs, the last that has begun, and the last that was
-   * passed.
+   * Sequence numbers of barriers: the latest requested, the latest started and the latest passed.
    */
   private wantedBarrier = 0;
   private begunBarrier = 0;
@@ -110,7 +109,7 @@ export class HeldReplies {
     return point === null || point.isCommitted(place) ? null : place;
   }
 
-  /** What a push message must wait for. */
+  /** The event that a push message must wait for. */
   get awaitedByMessages(): Awaited {
     const { commitPoint: point, syncGuard, threads } = this.context;
     if (point === null || syncGuard.needed === 0) return "nothing";
@@ -301,7 +300,7 @@ export class HeldReplies {
     this.failingSinceMs = -1;
   }
 
-  /** Many times a second. */
+  /** Called many times a second. */
   tick(): void {
     const { commitPoint, gate, store, syncGuard } = this.context;
     if (commitPoint?.hasAbandoned && this.count > 0) this.abandonAll("a new primary may lack");

@@ -39,7 +39,7 @@ export type InputOwner = {
   readonly bufferLimits: BufferLimits;
   readonly host: { readonly parserLimits: ParserLimits };
   readonly shown: { publishUse(): void; publishFlags(): void; describe(): string };
-  /** Memory allows it to buffer more input while it waits for others. */
+  /** Whether there is memory to buffer more input while `waitsForOthers` is true. */
   mayBufferInput(): boolean;
   destroy(): void;
 };
@@ -53,8 +53,7 @@ export class SessionInput {
   /** Reading has stopped because too much input is waiting to run, or memory is short. */
   isPaused = false;
   /**
-   * The bytes that HTTP holds for the current request: its body, and the replies that wait for the
-   * rest.
+   * The bytes buffered for the current HTTP request: its body, and the replies collected so far.
    */
   httpBytes = 0;
   private readonly owner: InputOwner;
@@ -146,7 +145,7 @@ export class SessionInput {
     return true;
   }
 
-  /** Frees the buffers that earlier requests have left, if they have more than `keptBytes`. */
+  /** Frees buffers left over from earlier requests, if they are larger than `keptBytes`. */
   trim(keptBytes: number): void {
     const { capacity, owner, parser } = this;
     // A long request under way would only grow its buffer again.

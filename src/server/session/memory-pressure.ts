@@ -3,9 +3,9 @@
  *
  *   1  Reclaim. The budget collects garbage as buffers grow, and shrinks a process that is full.
  *   2  Slow down. `tight`: a client whose replies have not drained runs nothing, and is not read
- *      until it looks like one that sends its whole pipeline first. `full`: no client begins a
+ *      until it appears to be blocked on sending a long pipeline. `full`: no client begins a
  *      command on data until the output and the unfinished requests of the others have drained.
- *      If even the input of the clients that wait does not fit, the others are not read at all.
+ *      If there is no room even for the waiting clients' input, idle clients are not read at all.
  *   3  Refuse connections, except for a few that can only replicate or administer.
  *   4  Close the largest of the clients that cannot be slowed down: listeners that lag, and clients
  *      that have stopped. If the process is about to be killed, close the largest of any kind.
@@ -45,23 +45,23 @@ const USUAL_READ_BYTES: number = 256 << 10;
 const READ_BYTES: number = 32 << 10;
 /** The input that the kernel takes for a new connection, unless it is limited. */
 const SOCKET_INPUT_BYTES: number = 128 << 10;
-/** What a TLS client holds on average while it waits: one read, and a part of the next record. */
+/** The average memory of a waiting TLS client: one read, and a part of the next record. */
 const WAITING_TLS_BYTES: number = 24 << 10;
 /** The number of connections that are accepted even without room, for replicas and operators. */
 const RESERVED_CONNECTIONS = 16;
 /**
- * A client that reads no output for SENDING_MS may be waiting to send. After STOPPED_MS it counts
- * as stopped.
+ * A client that reads no output for SENDING_MS may be blocked on sending its pipeline. After
+ * STOPPED_MS it counts as stopped.
  */
 const SENDING_MS = 1000;
 const STOPPED_MS = 10_000;
-/** No thread stays `full` for longer, however its clients trickle. */
+/** After this long at `full`, slow clients are closed even if they still make progress. */
 const FULL_MS_MAX = 30_000;
 /** Only a few pipelines are read at a time, so that some of them end before memory runs out. */
 const RESUMED_PER_TICK = 8;
-/** With this little left, there is no room for even one read from each client. */
+/** Below this remaining budget, there is no room for even one read from each client. */
 const NO_READS_AT: number = -5 << 20;
-/** With this little left, the budget's margin is nearly gone, and any client may be closed. */
+/** Below this remaining budget, the safety margin is nearly gone, and any client may be closed. */
 const LAST_RESORT_AT: number = -14 << 20;
 const SHRINK_EVERY_MS = 1000;
 /** Rate-limited, since looking for clients to close visits all of them. */
@@ -180,7 +180,7 @@ export class MemoryPressure {
     this.awaitedBytes += awaited - session.awaitedBytes;
     session.awaitedBytes = awaited;
     if (growth > 0) this.budget.allocated(growth);
-    // Listeners share the bytes of their messages.
+    // Skip listeners: they share their messages, so one listener's decrease may free nothing.
     if (!session.isListening) this.freedBytes = Math.max(0, this.freedBytes - growth);
     this.findLevel();
   }
@@ -201,8 +201,8 @@ export class MemoryPressure {
   }
 
   /**
-   * `full` begins below this much room: enough for one more read from each client, plus the work
-   * that has begun.
+   * The free memory below which the level is `full`: enough for one more read from each client,
+   * plus `awaitedBytes`.
    */
   private fullRoom(buffers: number): number {
     const reads = READ_BYTES * this.host.sessions.size * this.context.loads.running;
@@ -227,14 +227,20 @@ export class MemoryPressure {
     this.host.levelChanged();
   }
 
-  /** False while the clients that may yet send a request cannot take the rest of the margin. */
+  /**
+   * True if the budget is below NO_READS_AT, and one more read from each client that is not already
+   * waiting could exhaust the safety margin.
+   */
   private lacksRoomForReads(): boolean {
     const { estimatedLeft } = this.budget;
     const reads = READ_BYTES * (this.budget.connections - this.waiting.size);
     return estimatedLeft < NO_READS_AT && estimatedLeft - reads < 2 * LAST_RESORT_AT;
   }
 
-  /** Leaves the next request in the kernel, except for those of operators and health checks. */
+  /**
+   * Pauses idle clients whose last command used data, so their next requests stay in the kernel.
+   * Operators and health checks are still read.
+   */
   private stopReads(): void {
     const { list } = this.context.commands;
     this.hasStoppedReads = true;
@@ -322,8 +328,8 @@ export class MemoryPressure {
   }
 
   /**
-   * Without room, a new connection becomes a reserved one. If all of those are taken, it replaces
-   * the one that has been idle longest.
+   * Without room, a new connection becomes a reserved one. If the reserve is full, the reserved
+   * connection that has been idle longest is closed.
    */
   connected(session: PressedClient): void {
     this.limitLink(session);
@@ -334,7 +340,7 @@ export class MemoryPressure {
     const idle = others.reduce((a, b) => (b.state.lastUseMs < a.state.lastUseMs ? b : a));
     this.reserved.delete(idle);
     this.context.stats.add(REJECTED, 1);
-    // Over TLS, the error would take the memory of a handshake.
+    // Sending the error over TLS would need memory for a handshake.
     if (this.budget.isExhausted && idle.isSecure) idle.destroy();
     else idle.refuse(NO_ROOM_FOR_CLIENT);
   }
@@ -347,8 +353,8 @@ export class MemoryPressure {
   }
 
   /**
-   * Also checks the sum of what connections can be made to hold, since a new connection has not
-   * allocated its buffers yet.
+   * Checks the free memory, and also the projected memory of all connections, since new connections
+   * have not allocated their buffers yet.
    */
   hasRoomForConnection(): boolean {
     if (!this.budget.isLimited) return true;
@@ -367,7 +373,7 @@ export class MemoryPressure {
     this.shrunkMs = this.nowMs;
   }
 
-  /** Many times a second. */
+  /** Called many times a second. */
   tick(): void {
     const { budget, context, host, stalls } = this;
     if (!budget.isLimited) return;
@@ -383,7 +389,8 @@ export class MemoryPressure {
     if ((this.level === "full" || this.hasStoppedReads) && budget.estimatedLeft < 0) this.shrink();
     this.findLevel();
     if (this.level === "none") this.limitReads(false);
-    // Input fills the kernel's buffers before the server sees it, so a crowd is limited in advance.
+    // Input fills the kernel's buffers before the server sees it, so with many clients those
+    // buffers are limited in advance.
     if (this.isCrowded(SOCKET_INPUT_BYTES)) this.limitSockets(true);
     else if (this.level === "none" && !this.isCrowded(2 * SOCKET_INPUT_BYTES))
       this.limitSockets(false);
@@ -404,11 +411,11 @@ export class MemoryPressure {
     }
   }
 
-  /** Closes clients if that cannot wait for the next tick. Call it between turns. */
+  /** Closes clients if memory is too short to wait for the next tick. Call between turns. */
   relieve(): void {
     const { budget, memory, stalls } = this;
     if (budget.estimatedLeft >= 0 || memory.ownBuffers + budget.socketBytes < LARGE_BYTES) return;
-    // The thread that holds the most acts first.
+    // Threads whose clients hold at least an average share of the buffers act first.
     const isFirst = memory.ownBuffers * this.context.loads.running >= memory.buffers();
     if (!isFirst && budget.socketBytes < memory.buffers()) return;
     if (this.nowMs - this.relievedMs < RELIEVE_EVERY_MS) return;
@@ -424,7 +431,8 @@ export class MemoryPressure {
         () => true,
         () => (budget.estimatedLeft < this.lastResortAt ? CAUSE_BYTES : 0),
       );
-      // Closing more does not help a process that cannot shrink, but has stopped growing.
+      // Lower the threshold: if the process cannot shrink but has stopped growing, closing more
+      // clients does not help.
       this.lastResortAt = Math.min(LAST_RESORT_AT, budget.left() - LARGE_BYTES);
     }
     this.relievedMs = this.nowMs;
@@ -439,7 +447,7 @@ export class MemoryPressure {
     );
   }
 
-  /** Closes the matching sessions that hold the most, until they have freed the `missing` bytes. */
+  /** Closes matching sessions, largest first, until `missing()` bytes are freed. */
   private close(matches: (session: PressedClient) => boolean, missing: () => number): void {
     const { budget, context } = this;
     const closable = this.matching((one) => one.isPausable && !one.noEvict && matches(one));

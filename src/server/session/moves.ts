@@ -6,8 +6,8 @@
  *   1. A session is offered between requests, with no unsent output and nothing that ties it to
  *      its thread.
  *   2. A thread runs a session only while the row is its own and has no offer.
- *   3. The source calls its offers off before it applies an entry of the control log, and the
- *      destination takes one only after the same entries. So a session misses none.
+ *   3. The source cancels its offers before it applies an entry of the control log, and the
+ *      destination accepts an offer only at the same log position. So a session misses no entry.
  */
 import { assert } from "../../base/assert.ts";
 import type { Link } from "../../env/env.ts";
@@ -47,7 +47,9 @@ export type SessionSnapshot = {
   readonly state: MovingState;
   /** Requests that were read and have not run. The last may be incomplete. */
   readonly input: Uint8Array;
-  /** A muted client may have written since its last reply. */
+  /**
+   * The event that the next reply waits for: a muted client may have written since its last reply.
+   */
   readonly awaited: Awaited;
 };
 
@@ -59,7 +61,10 @@ export type MovedDescriptor = {
 };
 
 export type SessionPipe = {
-  /** Each descriptor in transit uses two more, so only a limited number may be in transit. */
+  /**
+   * Whether another descriptor may be sent. The number in transit is limited, since each one uses
+   * two extra descriptors.
+   */
   readonly hasRoom: boolean;
   /** Sends the snapshot and a copy of the descriptor to the ticket's destination. */
   send(snapshot: SessionSnapshot, handle: AcceptedHandle): void;
@@ -235,7 +240,8 @@ export class SessionMoves {
     if (controlLog.isBehind()) controlLog.take();
     const source = moves.sourceOf(ticket);
     if (source < 0) return false;
-    // The client may be coming back, and its old session here must not count as refused.
+    // Settle first: if the client is moving back here, this thread's earlier offer would otherwise
+    // look refused once the row is ours again.
     this.settle();
     const isWanted = hasDescriptor && !host.isEnding() && entries === controlLog.applied;
     const isTaken = isWanted && moves.take(ticket);

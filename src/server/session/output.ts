@@ -74,8 +74,8 @@ export class SessionOutput implements HeldTarget {
   }
 
   /**
-   * Like `pending`, but excludes short replies that are about to leave: those that wait for the
-   * journal, as the replies to most writes do, and those in transit, as all are over TLS.
+   * Like `pending`, but excludes short replies that will be sent soon: replies that wait for the
+   * journal (as for most writes), and replies in transit (as always with TLS).
    */
   get countedBytes(): number {
     if (this.holdsMuch) return this.pending;
@@ -113,7 +113,7 @@ export class SessionOutput implements HeldTarget {
     this.owner.server.reply.limit = Math.min(Math.max(rest, UNCOUNTED_BYTES), REPLY_BYTES_MAX);
   }
 
-  /** Writes what the turn has produced. True if the session must stop until it has drained. */
+  /** Writes the turn's replies. True if the session must stop until its output has drained. */
   flush(): boolean {
     const { link, owner } = this;
     const { server } = owner;

@@ -9,7 +9,7 @@ const COPIED_BYTES = 1 << 14;
 
 /** A buffer, shared by all sessions, for joining messages into one write. */
 let joined: Uint8Array | null = null;
-/** The last messages that did not go through `joined`, and their copy. */
+/** The last list of messages that bypassed `joined`, and the pieces that it was sent in. */
 let last: { readonly messages: readonly Uint8Array[]; readonly pieces: Uint8Array[] } | null = null;
 
 export type PushTarget = {

@@ -244,7 +244,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.parkedSessions.length > 0 || this.pause.isOn || this.pause.hasWaiting;
   }
 
-  /** A session of this thread, even one that was about to move. */
+  /** Finds a session of this thread. Cancels the pending moves if the session may be among them. */
   find(id: number): ClientSession | undefined {
     if (!this.sessions.has(id)) this.moves.callOffAll();
     return this.sessions.get(id);
@@ -306,7 +306,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     }
     store.clock.refresh();
     const session = this.open(link, { id: clients.nextId(), row, ownerPort, isUnix });
-    // Keep these two together: the acceptor adds up current and in-transit connections.
+    // Count the arrival right after `open` has counted the connection: the acceptor adds up current
+    // and in-transit connections.
     context.stats.add(ARRIVED, 1);
     if (context.isTalkative) context.log("verbose", acceptedLine(link, isUnix));
     if (!isOutgoing) this.pressure.connected(session);

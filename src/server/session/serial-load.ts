@@ -16,7 +16,7 @@ import { NO_SERIAL_LOAD, type SerialShare } from "../../observe/thread-loads.ts"
  */
 const SERIAL_FROM = 0.4;
 const SERIAL_UNTIL = 0.25;
-/** The weight that a session's earlier turns keep at each new turn. */
+/** At each new turn, the times of a session's earlier turns are multiplied by this factor. */
 const DECAY = 0.9;
 
 type SessionUse = { lock: number; lockedMs: number; busyMs: number; isSerial: boolean };
@@ -101,7 +101,8 @@ export class SerialLoad {
     const { ms, serialMs, serialTurns, turns } = this;
     const most = serialMs.reduce((a, b) => Math.max(a, b));
     const lock = most > 0 ? serialMs.indexOf(most) : -1;
-    // Long turns starve short ones, whose share of the time then understates their demand.
+    // Also limit the share by the count of turns: long turns starve short ones, so time alone
+    // understates the demand of the other sessions.
     const share = lock < 0 ? 0 : Math.min(most / ms, serialTurns[lock]! / turns);
     this.lock = lock;
     this.turns = 0;

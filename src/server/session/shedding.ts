@@ -11,7 +11,7 @@ import { mayMove, mayStopToMove, stay } from "./moves.ts";
 import type { MoveOrder } from "./session-host.ts";
 
 const MEASURE_MS = 30;
-/** How long a choice holds. The main thread repeats an order that is still due. */
+/** How long a chosen session keeps trying to move. The main thread repeats the order if needed. */
 const ORDER_MS = 2000;
 /** How long a stopped session waits for its replies to be committed, and for room in the pipe. */
 const STOP_MS = 50;
@@ -81,10 +81,7 @@ export class Shedding {
     this.host = host;
   }
 
-  /**
-   * Ignores an order while turns are being timed. The main thread repeats an order that is still
-   * due.
-   */
+  /** Ignores an order while turns are being timed. The main thread repeats it if needed. */
   shed({ share, to }: ShedOrder): void {
     const { host, times } = this;
     if (this.isTiming) return;

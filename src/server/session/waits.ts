@@ -12,7 +12,7 @@ import type { WaitsFor } from "./phase.ts";
 import type { Pushes } from "./pushes.ts";
 
 const BLOCKED = statIndex("blocked_clients");
-/** `hasLeft` reads at most this many bytes while it looks for the end of the input. */
+/** `hasLeft` stops looking for the end of the input once it has read this many bytes. */
 const lookAhead = new Uint8Array(16 << 10);
 
 type WaitingSession = EndingSession &

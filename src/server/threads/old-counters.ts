@@ -44,7 +44,10 @@ type Buffers = Record<
   SharedArrayBuffer
 >;
 
-/** 1 to 128 below a wrap. Short distances are likelier, since some counters rarely move. */
+/**
+ * A count that is 1 to 128 below 2^31 or 2^32. Short distances are likelier, since some counters
+ * rarely change.
+ */
 export function oldCount(randomBits: number): number {
   const most = 1 << ((randomBits >>> 1) & 7);
   return 2 ** (31 + (randomBits & 1)) - 1 - ((randomBits >>> 4) % most);

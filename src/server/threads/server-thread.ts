@@ -520,8 +520,8 @@ export class ServerThread {
     this.registry.moves.settle();
     this.settings.lookAtScript();
     this.replication.woken();
-    // Help with a replay batch first, so that parked sessions wait for its locks only when it needs
-    // no more help.
+    // Help with a replay batch first, so that parked sessions wait for the batch's locks only once
+    // all its work is claimed.
     this.persistence.woken();
     this.registry.held.woken();
     this.registry.resumeParked();

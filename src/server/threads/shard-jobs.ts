@@ -76,7 +76,7 @@ export class ShardJobs {
     const { context, host } = this;
     host.afterInFlightWrites(() => {
       if (isAnyMigrating(context.store)) host.after(RETRY_MS, () => this.visit(done));
-      // The last key may have been released by a thread that is still deleting it.
+      // Wait once more: a thread may have released the last migrating key and still be deleting it.
       else host.afterInFlightWrites(() => done(0));
     });
   }

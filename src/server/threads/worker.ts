@@ -378,8 +378,7 @@ class WorkerThread implements ThreadHost {
     handle: AcceptedHandle,
     owner: number,
   ): void {
-    // Reading in this order keeps a connection that leaves the acceptor meanwhile from counting
-    // twice.
+    // Read in this order, or a connection that leaves the acceptor in between would count twice.
     const current = context.stats.sum("connections_current");
     const reserved = context.stats.sum("connections_reserved");
     if (reserved === 0 || current + reserved < this.config.maxclients) {
@@ -546,7 +545,8 @@ class WorkerThread implements ThreadHost {
   }
 
   handleOrder(order: ThreadOrder): void {
-    // An order to shed repeats for as long as a client stays, and by itself creates no work.
+    // A shed order does not end dozing: it repeats for as long as a client remains on the thread,
+    // and creates no work by itself.
     if (order.kind !== "shed") this.pacer?.rouse();
     switch (order.kind) {
       case "end":

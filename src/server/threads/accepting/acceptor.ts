@@ -58,7 +58,8 @@ const SCRIPT_WAITS_MAX = 50;
 /** How often a connection that waits for a new thread checks for it. */
 const THREAD_WAIT_MS = 20;
 /**
- * One thread is started per this many immovable connections, since their load may come at any time.
+ * One thread is started per this many immovable (TLS or HTTP) connections, since they may become
+ * busy at any time.
  */
 const STAYING_PER_THREAD = 4;
 /** Bounds on the connections in a thread's pipe. The minimum fits in `DESCRIPTORS_PER_THREAD`. */
@@ -286,8 +287,8 @@ export class Acceptor {
   }
 
   /**
-   * Reserves places for the waiting connections, so that threads that accept by themselves do not
-   * count on the descriptors in use here.
+   * Counts the waiting connections toward `maxclients`, so that threads with their own listeners
+   * allow for the descriptors in use here.
    */
   private reservePlaces(): void {
     const spare = Math.max(0, this.connectionsMax - this.parts.config.maxclients);
@@ -354,7 +355,10 @@ export class Acceptor {
     if (!this.watched.has(senders[thread]!)) this.watchPipe(thread, senders[thread]!);
   }
 
-  /** The thread may get stuck in a script, a command or a disk call before it reads its pipe. */
+  /**
+   * Recalls the connections in a pipe if the thread gets stuck in a script, a command or a disk
+   * call before it reads them.
+   */
   private watchPipe(thread: number, sender: HandlePipe): void {
     const run = scriptRunOn(this.control, thread);
     this.watched.add(sender);
@@ -401,8 +405,8 @@ export class Acceptor {
   }
 
   /**
-   * Picks the thread with the fewest connections. Prefers threads that are both free and open, then
-   * threads that are only free.
+   * Picks the thread with the fewest connections. Prefers threads that are not stuck, and among
+   * those the threads that are open to new connections.
    */
   private choose(avoidsScript: boolean, spread: number): number {
     const { isStuck, placement } = this.parts;
@@ -438,7 +442,7 @@ export class Acceptor {
       const current = this.stats.of(thread, "connections_current");
       // A connection that arrived between the reads would be counted twice or not at all.
       if (this.stats.of(thread, "connections_arrived") !== arrived) continue;
-      // The thread may have accepted some by itself.
+      // The thread may also have accepted connections on its own listener.
       this.passed[thread] = Math.max(this.passed[thread]!, arrived);
       return current + this.passed[thread] - arrived;
     }

@@ -1,6 +1,7 @@
 /**
- * Lets the main thread stop accepting while the only server thread keeps up with it. Otherwise each
- * connection wakes both threads, and a connection that the main thread wins takes a detour.
+ * Lets the main thread stop accepting connections while the only server thread can accept them
+ * itself. Otherwise each connection wakes both threads, and has to go through the pipe if the main
+ * thread accepts it first.
  *
  * Node cannot pause a listener. So the main thread exchanges its handle for a copy that the thread
  * sends back, and listens on that copy only when it is needed again.

@@ -17,7 +17,10 @@ import { awaitsScript } from "../../dispatch/running-script.ts";
 import type { SharedState } from "../shared-state.ts";
 import type { RelayedClients } from "./relayed-clients.ts";
 
-/** A connection made after the loss lasts this long: enough for SCRIPT KILL or SHUTDOWN NOSAVE. */
+/**
+ * A connection opened after the node lost its role or lease stays open this long: enough for SCRIPT
+ * KILL or SHUTDOWN NOSAVE.
+ */
 const GRACE_MS = 1000;
 
 export type StrandedParts = {

@@ -9,7 +9,7 @@ import type { ControlEntry } from "./control-entry.ts";
 export type BusMessage =
   | { to: "chunks"; message: ChunkMessage }
   | { to: "control"; entry: ControlEntry }
-  /** The main thread sends this worker the state that results from all earlier entries. */
+  /** This worker must drop all earlier entries: the main thread sends it the resulting state. */
   | { to: "joiner"; worker: number };
 
 /** A broadcast channel that can be read without waiting. */

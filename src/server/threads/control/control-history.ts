@@ -57,7 +57,8 @@ export class ControlHistory {
         this.latest.delete("pause");
         return;
       case "journal":
-        // A replica logs its own clients' writes to the last ring.
+        // Keep the last ring even after logging stops: a replica logs its own clients' writes
+        // there.
         this.latest.delete("no journal");
         this.keep(entry.ring === null ? "no journal" : "journal", entry);
         return;

@@ -21,7 +21,10 @@ export class ControlLog<Entry> {
   private readonly control: Int32Array;
   private readonly channel: ControlChannel<Entry>;
   private readonly apply: (entry: Entry) => void;
-  /** A thread that starts late finds the entries it missed in its channel. */
+  /**
+   * The serial that this thread has caught up to. A thread that starts late finds the entries that
+   * it missed in its channel.
+   */
   serial: number;
   /** Counts the entries applied. `serial` may lag behind it. */
   applied: number;
@@ -43,7 +46,9 @@ export class ControlLog<Entry> {
     };
   }
 
-  /** For a thread that has received the state after `serial` entries in another way. */
+  /**
+   * Skips the first `serial` entries, for a thread that has received their result as a snapshot.
+   */
   skipTo(serial: number): void {
     this.serial = serial;
     this.applied = serial;
@@ -54,7 +59,7 @@ export class ControlLog<Entry> {
     return this.control[H_CONTROL_SERIAL] !== this.serial;
   }
 
-  /** Applies what other threads have published. */
+  /** Applies the entries that other threads have published. */
   take(): void {
     const serial = Atomics.load(this.control, H_CONTROL_SERIAL);
     for (const entry of this.channel.takeControl()) this.apply(entry);

@@ -71,8 +71,8 @@ export class Housekeeping {
   }
 
   /**
-   * Divides the shards among the running threads. A thread that is still joining, or whose number
-   * is above a gap, gets none.
+   * Divides the shards among the running threads. A thread that is still joining, or that comes
+   * after a gap in the thread numbers, gets no shards.
    */
   updateShare(): void {
     const { loads, shards, thread } = this.context;

@@ -14,7 +14,7 @@ export class RecentMost {
   private readonly output: Float64Array = new Float64Array(SECONDS);
   private second = 0;
 
-  /** Once a second. */
+  /** Called once a second. */
   poll(clients: Iterable<Buffers>): void {
     this.second = (this.second + 1) % SECONDS;
     let input = 0;

@@ -59,8 +59,8 @@ export type CoordinatorHost = {
   /** Passes a question to the first thread, whose answer goes to `Coordinator.first`. */
   askFirst(question: Question): void;
   /**
-   * Runs a job without the first thread, provided that it has already seen all earlier questions.
-   * `done` is called later.
+   * Tries to run a job on the main thread, which requires that the first thread has seen all
+   * earlier questions. On success, returns true and calls `done` later.
    */
   runDirectly?(job: ShardJob, done: () => void): boolean;
 };

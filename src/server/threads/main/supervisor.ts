@@ -1,6 +1,6 @@
 /**
- * The main thread: binds everything, starts the threads, and ends the
- * process. It runs no command and never waits for a lock.
+ * The main thread: binds the listeners, starts the threads, and ends the process. It runs no
+ * command and never waits for a shard's lock.
  */
 
 import type { Server } from "node:net";
@@ -530,7 +530,7 @@ export class Supervisor {
       return;
     }
     this.chunks.delete(chunk);
-    // The plan references the first chunk; the others are referenced by their announcements.
+    // The plan also references the first chunk, and would keep it from being garbage collected.
     if (chunk === 0) this.plan.chunks.chunks.length = 0;
     this.collectSoon();
   }
@@ -572,7 +572,8 @@ export class Supervisor {
   }
 
   /**
-   * Kills a runaway read that would block the first thread's shutdown order and replication stream.
+   * Kills a runaway read-only script on the first thread, where it would block the shutdown order
+   * and the replication stream.
    */
   private freeFirst(): void {
     const control = new Int32Array(this.plan.shared.control);

@@ -33,7 +33,9 @@ const IDLE = 0.05;
 const OTHER = 0.1;
 /** The target load per thread when the number of threads is reduced. */
 const PLANNED = 0.7;
-/** Threads that run for less than this share of their busy time wait for cores, locks or a disk. */
+/**
+ * If CPU time is below this share of busy time, the threads are waiting for cores, locks or a disk.
+ */
 const RUNNING = 0.8;
 /** If the process uses this much more CPU than its threads, V8's compiler is at work. */
 const COMPILER_CPU = 0.25;
@@ -46,15 +48,18 @@ const LOAD_BYTES_PER_THREAD: number = 16 << 20;
 // The durations below are counted in samples.
 const GROW_AFTER = 3;
 const GROW_COLD_AFTER = 20;
-/** A move shows in the loads only after this long. */
+/** The wait between balancing steps, since a move takes this long to show in the loads. */
 const SETTLE = 2;
 const WINDOW = 4;
 /** How long the load must be light, or the cores scarce, before the number of threads falls. */
 const SHRINK_AFTER = 50;
 const GATHER_EVERY = 10;
-/** Not a multiple of the balancing period, since a thread follows only one order at a time. */
+/**
+ * The period of `joinSerial`. Not a multiple of the balancing period, since a thread follows only
+ * one order at a time.
+ */
 const JOIN_EVERY = 4;
-/** Saturation for this long keeps the spare threads. */
+/** After this long at saturation, the spare threads count as in use, and are not retired. */
 const FULL_AFTER = 10;
 const END_AFTER = 300;
 
@@ -106,7 +111,7 @@ function serialLoad({ load, serial }: ThreadSample): number {
   return load * serial.share;
 }
 
-/** The threads whose serial load is under the same lock as that of `one`, the busiest first. */
+/** The threads whose serial load uses the same lock as the given thread's, the busiest first. */
 function rivalsOf(one: ThreadSample, threads: readonly ThreadSample[]): ThreadSample[] {
   return threads
     .filter(({ serial }) => serial.share > 0 && serial.lock === one.serial.lock)
@@ -164,7 +169,7 @@ export class Scaler implements ScalingPolicy {
     return {
       wanted,
       retired: this.longIdle(sample, wanted),
-      // A client that cannot move later must find the spare threads now.
+      // Under saturation, open the spare threads too, since some new clients cannot move later.
       open: Math.max(
         active.length,
         this.isSaturated(1) ? Math.min(usable.length, this.affordable) : 0,
@@ -219,7 +224,7 @@ export class Scaler implements ScalingPolicy {
 
   private shrink(): void {
     if (this.recent.length < SHRINK_AFTER) return;
-    // The highest samples may only show a garbage collection or a late report.
+    // Skip the highest samples, which may only reflect a garbage collection or a late report.
     const highest = (of: (sample: Sample) => number): number =>
       this.recent.map(of).sort((a, b) => b - a)[WINDOW]!;
     const needed = this.isSaturated(1)
@@ -238,8 +243,8 @@ export class Scaler implements ScalingPolicy {
   /** The number of threads needed for work other than the clients' load. */
   private helpers({ loadingBytes, readsLog }: Sample, usable: readonly ThreadSample[]): number {
     const count = usable.length;
-    // A new connection must find a thread that answers. A connection that arrives before this
-    // triggers asks for a thread itself.
+    // Add a thread if all stay stuck, so that new connections get an answer. If a connection
+    // arrives sooner, the acceptor asks for the thread.
     this.stuckFor = usable.every(({ isStuck }) => isStuck) ? this.stuckFor + 1 : 0;
     if (this.stuckFor >= GROW_AFTER) return count + 1;
     const isReplaying = (sample: Sample): boolean => {
@@ -260,7 +265,8 @@ export class Scaler implements ScalingPolicy {
     const { now } = this;
     const isFull = this.isSaturated(FULL_AFTER);
     const usedAt = threads.map(({ clients, thread }): [number, number] => {
-      // Any other load of a thread without clients is a garbage collection, or a wait for a core.
+      // Without clients, load counts only while a log is replayed. At other times it comes from
+      // garbage collection or from waiting for a core.
       const helps = (sample: Sample): boolean =>
         sample.threads.some((one) => one.thread === thread && one.load > IDLE);
       const isUsed = clients > 0 || isFull || (readsLog && this.heldFor(WINDOW, helps));
@@ -282,7 +288,7 @@ export class Scaler implements ScalingPolicy {
     );
     if (sources.length === 0) return [];
     this.balancedAt = this.now;
-    // The sources take turns at the best target, since some sources may have no movable load.
+    // Rotate which source gets the least busy target, since some sources may have no movable load.
     const first = this.balancings++;
     return sources.flatMap(({ load, thread }, i) => {
       const target = targets[(first + i) % sources.length]!;

@@ -45,7 +45,7 @@ function move(shares: number[], from: number, to: number, share: number): void {
   shares[to]! += moved;
 }
 
-/** What the best fixed number of threads achieves. */
+/** The work done with the best fixed number of threads. */
 export function bestWork(world: World, limit: number): number {
   const counts = Array.from({ length: world.isOneClient ? 1 : limit }, (_, n) => n + 1);
   return Math.max(...counts.map((count) => workOf(world, new Array(count).fill(1 / count))));
@@ -58,7 +58,7 @@ export class LoadModel {
   /** Each thread's share of the serial clients. */
   serialShares: number[] = [1];
   decision!: Decision;
-  /** How often clients have moved. */
+  /** The number of times that clients have moved. */
   moves = 0;
 
   constructor(limit: number) {
