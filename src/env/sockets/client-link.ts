@@ -84,7 +84,10 @@ export function batchedLink(link: SocketLink): StartableLink {
   return new BatchedSocketLink(link, batch);
 }
 
-/** Offers a client's TLS link as a part of the thread's batch. Returns the handler for `secure`. */
+/**
+ * Adds a client's TLS link to the thread's batch, and passes the batched link to `offer`. Returns
+ * the handler for `secure`.
+ */
 export function offerBatched(
   secure: Link,
   offer: (link: Link) => LinkHandler | null,

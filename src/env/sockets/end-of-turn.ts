@@ -5,7 +5,10 @@
  */
 import { setImmediate } from "node:timers";
 
-/** Further work waits for an immediate, so work that adds work cannot keep a turn from ending. */
+/**
+ * The most callbacks per turn. Any more run in an immediate, so callbacks that schedule callbacks
+ * cannot keep a turn from ending.
+ */
 const DUE_MAX = 8;
 
 const due: ((() => void) | null)[] = new Array(DUE_MAX).fill(null);
@@ -22,7 +25,7 @@ export function beginTurn(): void {
 }
 
 export function endTurn(): void {
-  // The work may read a socket, and so end a turn within this one.
+  // A callback may read a socket, which re-enters this function.
   for (let n = 0; n < count; n++) {
     const run = due[n];
     due[n] = null;

@@ -3,7 +3,7 @@ import type { LinkHandler } from "../../env.ts";
 
 const SPARE_BYTES = 16384;
 
-/** Null while a handler reads it. */
+/** A reusable buffer for short input. Null while a handler is reading it. */
 let spare: Uint8Array | null = null;
 
 /**

@@ -29,7 +29,7 @@ export class InputQueue {
     else this.keep(chunk.slice(0, length));
   }
 
-  /** Takes the chunk, and delivers it in a later turn. */
+  /** Queues the chunk without copying it, for delivery in a later turn. */
   keep(chunk: Uint8Array): void {
     if (this.state === "closed") return;
     this.chunks.push(chunk);

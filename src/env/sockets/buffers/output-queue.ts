@@ -80,7 +80,7 @@ export class OutputQueue {
     );
   }
 
-  /** Drops everything, and releases the values of the heap. */
+  /** Drops all queued output, and releases the heap values that it references. */
   clear(): void {
     while (this.first !== null) this.take(Number.POSITIVE_INFINITY, (_, done) => done?.());
   }

@@ -27,7 +27,7 @@ export class PacedOutput {
     return this.queue.bytes + this.sink.buffered();
   }
 
-  /** The sink has been given everything. */
+  /** All output has been passed to the sink. */
   get isFed(): boolean {
     return this.queue.bytes === 0;
   }

@@ -36,7 +36,7 @@ export class PolledOutput {
     return false;
   }
 
-  /** Sends what the socket has room for. */
+  /** Sends as many queued bytes as the socket accepts. */
   poll(): void {
     const { host, queue } = this;
     if (this.pending === 0) return;

@@ -70,8 +70,8 @@ export function makeHttpServer(handler: HttpHandler, failed: (error: unknown) =>
   });
   server.maxConnections = HTTP_CONNECTIONS_MAX;
   server.setTimeout(HTTP_SEND_MS);
-  // For example, no descriptor is left for a connection. The caller that binds the port handles
-  // errors before that.
+  // A listening server may fail to accept, for example for lack of descriptors. Errors before it
+  // listens are handled by the caller that binds the port.
   server.on("error", (error) => {
     if (server.listening) failed(error);
   });

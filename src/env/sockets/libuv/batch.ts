@@ -19,7 +19,7 @@ const COPIED_BYTES_MAX = 16384;
 const OUTPUT_BYTES: number = 4 * COPIED_BYTES_MAX;
 /** Finished replies are written after this long, even if more requests wait. */
 const RUN_MS = 0.5;
-/** The clock is read once for this many sockets. */
+/** The clock is read once per this many sockets. */
 const CLOCK_EVERY = 4;
 
 const { nodeTiming } = performance;
@@ -106,7 +106,7 @@ export class Batch {
     endTurn();
   };
 
-  /** A closed member must not be kept alive. */
+  /** Drops the reference to a member, so that it can be garbage collected once closed. */
   forget(member: BatchMember): void {
     if (this.lastReader === member) this.lastReader = null;
   }

@@ -36,7 +36,7 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
   onData(chunk: Uint8Array, length: number): void {
     if (this.batch === null) this.receive(chunk, length);
     else this.batch.read(this, chunk, length);
-    // Only a handler that has seen this read can stop the next one.
+    // Deliver this read now, so that the handler can pause the link before the next read.
     if (this.limitsReads) this.batch?.run();
   }
 

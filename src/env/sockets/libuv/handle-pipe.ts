@@ -59,7 +59,8 @@ type PipeBinding = {
 };
 
 /**
- * The details that the receiving end needs. `claims` may be omitted if nothing is ever recalled.
+ * The details that a thread needs to connect to a hub. `claims` may be omitted if no handle is ever
+ * recalled.
  */
 export type Ticket = {
   readonly token: string;
@@ -106,7 +107,7 @@ export class HandlePipe {
   private readonly peerClaims: Int32Array;
   /** Sends that wait for their receipts, oldest first; null for one that was recalled. */
   private readonly unconfirmed: (Returned | null)[] = [];
-  /** Counts of messages, which wrap as the claims do. */
+  /** Message counts. Like the claim counts, they wrap at 32 bits. */
   private confirmed = 0;
   private written = 0;
   private received = 0;

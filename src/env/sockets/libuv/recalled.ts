@@ -1,6 +1,7 @@
 /**
  * A connection that was recalled from a stuck thread leaves a descriptor in that thread's pipe.
- * Until the thread reads that descriptor, closing the others does not end the connection.
+ * Until the thread reads that descriptor, closing the connection's other descriptors does not end
+ * the connection.
  */
 import { newShutdownRequest, type WriteRequest } from "./stream-binding.ts";
 

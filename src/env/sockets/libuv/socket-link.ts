@@ -131,7 +131,7 @@ export class SocketLink implements Link {
     }
   }
 
-  /** Reports that a read, also one by the ring, has reached the end of the input. */
+  /** Called when a read, by this link or by the ring, reaches the end of the input. */
   endInput(): void {
     this.input = "ended";
     this.handler?.onEnd();

@@ -8,7 +8,7 @@ export type ReservedPort = {
   close(): void;
 };
 
-/** A connection calls `wanted` as long as `accepted` is not replaced. `wanted` must replace it. */
+/** Until `accepted` is replaced, a new connection calls `wanted`, which must replace it. */
 export function reservePort(host: string, wanted: () => void): Promise<ReservedPort> {
   const { createServer } = process.getBuiltinModule("node:net");
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }).unref();

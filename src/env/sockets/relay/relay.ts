@@ -9,13 +9,13 @@ import { PacedOutput, WINDOW_BYTES } from "../buffers/paced-output.ts";
 import type { RelayMessage } from "./relay-ring.ts";
 
 /**
- * A number reports that many more bytes as read. "lazy" and "eager" select how soon sent bytes are
- * reported.
+ * A number is the count of input bytes consumed since the last report. "lazy" and "eager" select
+ * how soon sent bytes are reported.
  */
 type ToLink = Uint8Array | number | "pause" | "resume" | "end" | "destroy" | "lazy" | "eager";
 /**
- * A number reports that many more bytes as sent. "full": the remaining output waits for the peer.
- * "peer": the next bytes are the name in the peer's certificate, not input.
+ * A number is the count of output bytes sent since the last report. "full": the remaining output
+ * waits for the peer. "peer": the next bytes are the name in the peer's certificate, not input.
  */
 type FromLink = Uint8Array | number | "full" | "end" | "close" | "peer";
 

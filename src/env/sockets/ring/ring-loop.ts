@@ -63,8 +63,8 @@ export class RingLoop {
 
   private readonly run = (): void => {
     const { loop, sockets } = this;
-    // Node keeps libuv from waiting until all immediates have run. Scheduling and clearing an
-    // immediate lifts that, unless more immediates are due.
+    // While immediates run, Node keeps libuv's poll timeout at 0. Scheduling and clearing an
+    // immediate restores the real timeout, unless more immediates are pending.
     clearImmediate(setImmediate(this.run));
     let timeoutMs = loop.timeoutMs();
     while (sockets.count > 0) {

@@ -116,7 +116,7 @@ export class RingSockets {
   private lastSender: RingSocket | null = null;
   private sendsEnd: number = SENDS_AT;
   private readonly shortSends: { socket: RingSocket; bytes: Uint8Array }[] = [];
-  /** By buffer. */
+  /** Indexed by buffer: its received bytes, and the next buffer in its socket's list. */
   private readonly lengths = new Int32Array(BUFFERS);
   private readonly following = new Int32Array(BUFFERS);
   private freeBuffers: number = BUFFERS;
@@ -163,7 +163,7 @@ export class RingSockets {
 
   /**
    * Queues receives for the `submit` that must follow. Sockets that found the pool empty take
-   * turns, so that each call costs at most what the pool can serve.
+   * turns, so that each call queues no more receives than there are free buffers.
    */
   startReceives(): void {
     const { due, ring } = this;

@@ -99,7 +99,7 @@ function commonOptions(settings: TlsSettings): SecureContextOptions {
   const usualOf = (isSuite: boolean): string =>
     usual.filter((name) => name.startsWith("TLS_") === isSuite).join(":");
   return {
-    // Never undefined, for which Node would trust the public authorities.
+    // Never undefined, or Node would trust the public certificate authorities.
     ca: authorities.filter((path) => path !== "").map(read),
     dhparam: dhFile === "" ? undefined : read(dhFile),
     minVersion: versions[0],

@@ -346,7 +346,7 @@ export class TlsHandleLink implements Link, InputHost {
     this.state = "closed";
     this.stopTimer?.();
     this.input.close();
-    // A client that is closed for its memory must give it up within the turn.
+    // A client that is closed for using too much memory must free its output within this turn.
     this.output.clear();
     this.handler?.onClosing?.();
     if (state === "accepted") closeConnection(wire, () => this.closed());

@@ -8,17 +8,17 @@ import { systemTimers } from "../../system.ts";
 
 export const HANDSHAKE_MS = 30_000;
 /**
- * The longest write to a client. Node keeps a buffer for the longest write until the connection
- * closes, and one record of this length fits in the buffer that the handshake has left.
+ * The maximum size of a write to a client. Node keeps a buffer as large as the largest write until
+ * the connection closes, and a record of this size fits in the buffer left by the handshake.
  */
 export const CLIENT_WINDOW_BYTES = 16_320;
 
-/** Each takes as much memory as a connection that was admitted. */
+/** The most refused links kept open. Each takes as much memory as an admitted connection. */
 const REFUSED_MAX = 128;
 /** This thread's links that were ended before their handshake, and only have an error to send. */
 const refused: Set<object> = new Set();
 
-/** False if a refused link must close without its error. Call `forgetRefused` when it closes. */
+/** Whether a refused link may stay open to send its error. Call `forgetRefused` when it closes. */
 export function keepsRefused(link: object): boolean {
   if (refused.size < REFUSED_MAX) refused.add(link);
   return refused.has(link);

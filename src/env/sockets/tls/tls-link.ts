@@ -8,7 +8,9 @@ import { TlsHandleLink } from "./tls-handle-link.ts";
 import type { TlsRole } from "./tls-handshake.ts";
 import { TlsStreamLink } from "./tls-stream-link.ts";
 
-/** Puts TLS on a link and offers the result. Returns the handler for the link below. */
+/**
+ * Wraps a link in TLS and passes the new link to `offer`. Returns the handler for the link below.
+ */
 export function withTls(
   below: Link,
   role: TlsRole,
