@@ -26,7 +26,7 @@ import {
 import { pagesOfSlab } from "./pages.ts";
 import { CLASS_OF_UNITS, CLASS_UNITS, SLAB_BLOCK_MAX, SLAB_UNITS } from "./size-classes.ts";
 
-/** The work of one step. */
+/** Limits per step: units copied, and blocks visited. */
 const STEP_UNITS: number = (64 << 10) / UNIT_BYTES;
 const STEP_VISITS = 2048;
 
@@ -72,8 +72,8 @@ export function gapsOfSpan(heap: Heap, span: number): number {
 }
 
 /**
- * Counts the most bytes that compaction could free. Each shard needs a slab for every size in use,
- * so a small heap with many sizes has gaps that no move can close.
+ * Computes an upper bound on the bytes that compaction could free. Each shard needs a slab for
+ * every size in use, so a small heap with many sizes has gaps that no move can close.
  */
 export class ClosableGaps {
   /** Used blocks, by the P_KIND of their slabs, which names the shard and the size class. */
@@ -110,7 +110,7 @@ export class BlockMover {
   private readonly sparse: Set<number>;
   /** The shard takes no new span once it has this many. */
   private readonly spansMax: number;
-  /** The span that was last taken, or chosen to be filled. */
+  /** The span being filled: the last one taken from the pool, or removed from `sparse`. */
   private target = 0;
   private copiedUnits = 0;
   /** Blocks that the current step has seen, and moved. */

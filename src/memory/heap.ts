@@ -296,8 +296,8 @@ export class Heap {
   }
 
   /**
-   * Marks all slabs of a locked shard as old, since much of its data is about to be freed. Does
-   * nothing more while old slabs of an earlier flush remain.
+   * Marks all slabs of a locked shard as old, since much of its data is about to be freed. If old
+   * slabs of an earlier flush remain, only releases the empty slabs.
    */
   age(shard: number): void {
     const { control } = this;
@@ -354,7 +354,9 @@ export class Heap {
     }
   }
 
-  /** Puts a slab with free blocks first among the old slabs if `isOld`, else the current ones. */
+  /**
+   * Moves a slab with free blocks to the head of the old list if `isOld`, else the current list.
+   */
   private setOld(row: number, slab: number, cls: number, isOld: boolean): void {
     const m = this.i32[slab >>> PAGE_CHUNK_SHIFT]!;
     const at = pageRow(slab) + P_USED;
@@ -470,7 +472,8 @@ export class Heap {
       this.setLink(p, head);
       if (Atomics.compareExchange(this.control, stack, head, p) === head) break;
     }
-    // Count the block as freed now. Its owner cancels this when it really frees the block.
+    // Subtract the units now. The owner adds them back just before it frees the block, so they are
+    // not subtracted twice.
     this.count(shard, -units);
   }
 

@@ -20,7 +20,7 @@ export class IdleMemory {
     this.pool = pool;
   }
 
-  /** Called many times a second. True if more is due. */
+  /** Call many times a second. Returns true if more spans are waiting to be discarded. */
   step(nowMs: number): boolean {
     const idle = this.pool.idleSpans() - SPARE_SPANS;
     this.fewest = Math.min(this.fewest, idle);

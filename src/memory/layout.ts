@@ -100,7 +100,10 @@ export const H_BROKEN = 129;
 export const H_WANTED = 130;
 /** Whether the last handle was closed. */
 export const H_CLOSED = 131;
-/** The housekeeping handle plus 1, and the low 32 bits of its last turn's Unix milliseconds. */
+/**
+ * The row, plus 1, of the handle that does the housekeeping, and the time of its last turn (the low
+ * 32 bits of the Unix milliseconds).
+ */
 export const H_LEASE = 132;
 export const H_LEASE_TIME = 133;
 /** Handles of an embedded store that are within `close`. */
@@ -148,7 +151,7 @@ export const H_SNAPSHOT = 151;
 /** Units of the old values kept for the snapshot, and their limit. */
 export const H_KEPT_UNITS = 152;
 export const H_KEPT_MAX = 153;
-/** The descriptor, or 0, and the length of `keyspace/snapshot/spill-file.ts`. */
+/** The spill file's descriptor (or 0) and length: see `keyspace/snapshot/spill-file.ts`. */
 export const H_SPILL_FILE = 210;
 export const H_SPILL_UNITS = 211;
 /** The heads of the five lists of groups: see `large-blocks.ts`. */
@@ -235,7 +238,9 @@ export const S_REMOVED = 18;
 export const S_INTEREST_ROOT = 19;
 /** Threads (modulo 32) with clients that track keys, a bit each; set and cleared by Atomics. */
 export const S_TRACKED = 20;
-/** 1 while a snapshot thread writes large values of this shard. The other threads skip it. */
+/**
+ * 1 while a snapshot thread writes large values of this shard. The other threads skip the shard.
+ */
 export const S_SAVED_CLAIM = 21;
 /** Root of the table of keys that tracking clients have read. */
 export const S_READERS = 31;
@@ -279,8 +284,8 @@ export const S_QUARANTINE_COUNT = 59;
 export const S_ROUND_ENDED = 60;
 export const S_ROUND_BEGAN = 61;
 /**
- * The Unix milliseconds before which no key expires in the part already walked, or anywhere if the
- * walk is at its start. Two halves of a double.
+ * A lower bound, in Unix milliseconds, on the expiry times in the part of the shard already walked,
+ * or in the whole shard if the walk is at its start. Two halves of a double.
  */
 export const S_EXPIRY_DUE = 62;
 /** The number of large flushes of this shard, within FLUSH_MASK. */

@@ -29,7 +29,7 @@ export type Waiting = {
   wait(words: Int32Array, index: number, value: number, timeoutMs: number): void;
   /** Monotonic milliseconds with a fraction. */
   now(): number;
-  /** How often to poll a lock before sleeping on it. The default is SPIN_LOADS. */
+  /** How many times to poll a lock before sleeping on it. The default is SPIN_LOADS. */
   readonly spins?: number;
   /**
    * Called around each change of a starving count. Where threads can be terminated, this hook

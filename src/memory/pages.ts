@@ -86,8 +86,8 @@ export class Pages {
   }
 
   /**
-   * True if the pages left over in this class's spans add up to more than a half-filled wide slab
-   * would waste.
+   * True if the shard's spans waste at least half a wide slab in leftover pages, which this class's
+   * normal slabs cannot use.
    */
   needsWideSlab(shard: number, cls: number): boolean {
     if (WIDE_SLAB_PAGES[cls] === 0) return false;

@@ -174,14 +174,14 @@ export class ChunkPool {
   }
 
   /**
-   * Claims the RAM for `spans` new spans, which a command's working memory may have taken. Returns
-   * false if it is not available.
+   * Claims RAM for `spans` new spans from the memory budget, which the heap shares with the working
+   * memory of commands. Returns false if the RAM is not available.
    */
   claims(spans: number): boolean {
     if (this.control[H_SPANS_LIMIT] === 0 || this.mayOverdraw || !this.isAllowed(spans))
       return true;
     const missing = spans - this.idleSpans();
-    // A claim may discard the idle spans.
+    // Claiming may discard the idle spans, so count on them only if they cannot be discarded.
     return missing <= 0 || tryClaim((this.canDiscard ? spans : missing) * SPAN_BYTES);
   }
 
@@ -250,7 +250,10 @@ export class ChunkPool {
     return false;
   }
 
-  /** The limit applies to RAM, so it also counts idle spans, unless they can be discarded. */
+  /**
+   * Whether `spans` more spans may become resident. The limit applies to RAM, so it also counts
+   * idle spans, unless they can be discarded.
+   */
   private mayTouch(spans: number): boolean {
     const { limit } = this;
     return limit === 0 || spans <= 0 || this.touchedSpans() + spans <= limit || this.canDiscard;
@@ -267,7 +270,7 @@ export class ChunkPool {
     return first >= 0 && this.mayTouch(first + spans - top) ? first : -1;
   }
 
-  /** In spans; 0 for none. */
+  /** The most spans that may be in use, including any overdraft; 0 for no limit. */
   private get limit(): number {
     const limit = this.control[H_SPANS_LIMIT]!;
     return this.mayOverdraw && limit !== 0 ? limit + OVERDRAFT_SPANS : limit;

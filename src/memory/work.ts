@@ -7,9 +7,7 @@
  * locks calls `settle`.
  */
 
-/**
- * The most table entries that may move under one lock, and the most that removing one key can move.
- */
+/** Limits on table entries moved: under one lock, and by the removal of one key. */
 const MOVED_MAX = 512;
 const REMOVAL_MOVED_MAX = 409;
 
@@ -28,7 +26,7 @@ export class Work {
   entriesMovedMax = 0;
   elementsVisitedMax = 0;
 
-  /** False once a walk's removal of another key could move too many entries under this lock. */
+  /** False if removing another key could exceed MOVED_MAX under the current lock. */
   get mayRemove(): boolean {
     return this.entriesMoved <= MOVED_MAX - REMOVAL_MOVED_MAX;
   }
