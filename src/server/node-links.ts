@@ -21,7 +21,7 @@ import { Loopback } from "./loopback.ts";
 import type { ClientSession } from "./session/client-session.ts";
 
 const LINKS_PER_NODE = 4;
-/** A query may take longer than a short node timeout. */
+/** The minimum silence before a request fails, since a query may outlast a short node timeout. */
 const SILENCE_MS_MIN = 15_000;
 const WATCH_MS = 250;
 

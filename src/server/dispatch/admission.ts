@@ -238,7 +238,10 @@ export class Admission {
     return command.locks === LOCKS_SCRIPT || (command.flagBits & FLAG_WRITE) !== 0;
   }
 
-  /** EXEC counts as a write if a write was queued: the server may have changed its role since. */
+  /**
+   * The error if the server's state forbids the command, or null. EXEC counts as a write if a write
+   * was queued, since the server may have changed its role after the queueing.
+   */
   private refusalOfServer(session: Session, command: Command, args: Args): string | null {
     const { context, exec } = this.parts;
     const flagBits = exec.flagBitsOfCall(command, args);
@@ -276,7 +279,10 @@ export class Admission {
     return syncGuard.readRefusal(command, this.slotRead(command, args));
   }
 
-  /** The only slot that the command reads; -1 if it may read others too, or FOLLOWED_KEYS. */
+  /**
+   * The only slot that the command reads, or -1 if it may read others too. Returns FOLLOWED_KEYS if
+   * this member is a follower for all the command's keys.
+   */
   slotRead(command: Command, args: Args): number {
     const { context, nested } = this.parts;
     if (command.locks !== LOCKS_KEYS) return -1;

@@ -13,7 +13,8 @@ import { LOG_FAILS } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
 /**
- * Returned instead of a shard. A lock release, finished MIGRATE, commit or tick resumes the call.
+ * Returned instead of a shard when the call must keep waiting for writes. The call is retried after
+ * a lock release, the end of a MIGRATE, a commit or a tick.
  */
 export const NOT_QUIET = -2;
 

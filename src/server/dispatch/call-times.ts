@@ -102,7 +102,10 @@ export class CallTimes {
     return usec >= this.slowUsec && (command.flagBits & FLAG_SKIP_SLOWLOG) === 0;
   }
 
-  /** Charges the first key's slot, and samples that key for HOTKEYS once in SAMPLE_EVERY calls. */
+  /**
+   * Adds the call's time to the slot of its first key. Also samples that key for HOTKEYS, once in
+   * SAMPLE_EVERY calls.
+   */
   sampleKey(
     { keyFirst, container, traits }: Command,
     args: Args,

@@ -153,7 +153,7 @@ export class Dispatcher implements ShardsHost {
     this.samples = new Int32Array(context.commands.list.length);
   }
 
-  /** Only `run --redirect` changes the target of a running server. */
+  /** Applies the `target` directive. On a running server, only `run --redirect` changes it. */
   takeTarget(): void {
     const { commands, config } = this.context;
     this.targetCheck = config.target && new TargetCheck(config.target, commands);
@@ -371,7 +371,10 @@ export class Dispatcher implements ShardsHost {
     monitors.ran(session);
   }
 
-  /** Earlier messages precede the reply, and no thread publishes until the change is complete. */
+  /**
+   * Runs a command that changes subscriptions. Earlier messages precede its reply, and no thread
+   * publishes until the change is complete.
+   */
   private changeSubscriptions(
     session: Session,
     command: Command,

@@ -10,7 +10,10 @@ import type { ThreadContext } from "../context.ts";
 
 /** A shorter reply is not worth sharing: it takes less memory than its connection. */
 const LONG_BYTES = 4096;
-/** A reply is compared with this many others. Readers differ by their protocol and their COUNT. */
+/**
+ * How many recent distinct replies to search for a match. Readers of one stream can get different
+ * replies, depending on their RESP version and COUNT.
+ */
 const COMPARED = 8;
 
 type Group = { readonly bytes: Uint8Array; readonly idsByThread: Map<number, number[]> };

@@ -220,7 +220,8 @@ export class Exec {
   }
 
   /**
-   * True if MIGRATE holds a key that the transaction would change, or must finish before a pause.
+   * True if a queued command must wait for MIGRATE or a snapshot: for example, it would change a
+   * key that MIGRATE holds, or start a pause before MIGRATE has finished.
    */
   private mustWait(session: Session, transaction: Transaction): boolean {
     const { context, nested } = this.parts;

@@ -55,7 +55,7 @@ function refusalOfOne(
   return isGuarded ? refusalOfSync(context, command, args) : refusal;
 }
 
-/** With `min-sync-replicas`, the keys that a command reads count too. */
+/** The `min-sync-replicas` error for a command, or null. Also checks keys that are only read. */
 function refusalOfSync(context: ThreadContext, command: Command, args: Args): string | null {
   const { syncGuard } = context;
   const groups = context.groups!;
@@ -132,7 +132,10 @@ function changesKey(command: Command, keyFlags: number): boolean {
   return (keyFlags & KEY_RO) === 0 || command.traits.changesReadKeys;
 }
 
-/** An election group without an owner gets its own error, which tells the client to try again. */
+/**
+ * Whether two election groups have the same owner. A group without an owner matches any other,
+ * since it gets a separate error that tells the client to try again.
+ */
 function isSameOwner(a: GroupRow, b: GroupRow): boolean {
   return a.owner === b.owner || a.owner === "" || b.owner === "";
 }

@@ -59,7 +59,7 @@ export class LinkedKeyLocks {
       this.hasPolicy = config.text("ts-compaction-policy") !== "";
     }
     if (store.control[H_HAS_LINKS] !== 0 || this.hasPolicy) return true;
-    // A write from a log must not be refused.
+    // Assume links while applying a log, so that no logged write is refused for a missing lock.
     return session.isApplying;
   }
 
@@ -84,7 +84,10 @@ export class LinkedKeyLocks {
     for (let n = 0; n < this.keys.count; n++) this.locks.want(this.shardOf(n));
   }
 
-  /** For a script's call, whose keys are locked. False if a lock was unavailable. */
+  /**
+   * Locks the linked keys of a script's call, whose named keys are already locked. False if a lock
+   * was unavailable.
+   */
   takeMore(session: Session, command: Command, args: Args): boolean {
     const { context, keys, locks } = this;
     context.store.heap.pool.sync();

@@ -245,9 +245,12 @@ export class LockedCalls {
     });
   }
 
-  /** Another command holds the lock, possibly a runaway script. */
+  /**
+   * Handles a lock that another command holds. Parks the session, or replies -BUSY if a script is
+   * overdue, since that script may be the holder.
+   */
   wait(session: Session, command: Command, reply: Reply, shard: number): number {
-    // The primary does not send a refused write again.
+    // Never refuse a replicated write: the primary would not send it again.
     const mayBeBusy = !session.isApplying && (command.flagBits & FLAG_ALLOW_BUSY) === 0;
     const busy = mayBeBusy ? this.running.refusal() : null;
     if (busy === null) {
@@ -296,7 +299,8 @@ export class LockedCalls {
       const { keys } = this.nested;
       if (keys.count > 2) this.prefetch.keysOf(db, args, keys.at, keys.count);
       locks.wantKeys(keys, args);
-      // A running script could not wait for the keys that MIGRATE is about to hold.
+      // MIGRATE takes the script lock too, since a running script cannot wait for the keys that
+      // MIGRATE is about to hold.
       if ((command.routing & ROUTE_MIGRATE) !== 0) locks.wantScripts();
     } else if (lockSet === LOCKS_CURSOR) {
       const slot = Math.max(command.slotOf(args), db.firstVisibleSlot);

@@ -345,7 +345,7 @@ export class MemoryGate {
     return this.used() < taken - taken / HOLES_MIN;
   }
 
-  /** For a heap that is out of spans. If the time runs out, the session waits. */
+  /** Frees spans when the heap has too few. If the time runs out, the session waits. */
   private reclaimSpans(bytes: number, isThere: () => boolean): number {
     const { kept } = this.store;
     const outcome = this.reclaimer.freeSpans(bytes, isThere);
@@ -371,7 +371,7 @@ export class MemoryGate {
     if (this.isPaused || (this.admitsApplied && this.store.isApplying)) return ADMITTED;
     this.lowerExcess();
     const units = Math.ceil(need / UNIT_BYTES);
-    // This may be the request that `held` is reserved for.
+    // Release the reservation kept for a waiting request, since this may be its retry.
     if (units >= this.held) this.unhold();
     const isSmall = need <= this.smallMax;
     if (!isSmall) {
@@ -408,7 +408,10 @@ export class MemoryGate {
     return LATER;
   }
 
-  /** Reservations count as taken, so the room made for a waiting request stays reserved for it. */
+  /**
+   * Lowers `excess` to the bytes still over the limit. Reservations count as used, so the room made
+   * for a waiting request stays reserved for it.
+   */
   private lowerExcess(): void {
     if (this.excess > 0) this.excess = Math.max(0, Math.min(this.excess, -this.limit.room()));
   }
@@ -473,7 +476,8 @@ export class MemoryGate {
       this.exceeded.note(false);
       return;
     }
-    // Queued transactions take memory without allocating from the heap.
+    // Force a check at the next request. The allowance tracks only heap allocations, and queued
+    // transactions take memory outside the heap.
     this.allowance = 0;
     this.goOnSoon();
   }

@@ -143,7 +143,10 @@ export class NestedCalls {
     return lockSet === LOCKS_SCRIPT && this.context.store.kept.mustScriptWait();
   }
 
-  /** A script may change undeclared keys. In a cluster it is expected to stay in its slot. */
+  /**
+   * Whether a script may touch a key that MIGRATE holds, declared or not. In a cluster, a script is
+   * expected to stay in the slot of its first key, so only that slot is checked.
+   */
   private mayReachMigratingKeys(args: Args): boolean {
     const { cluster } = this.context;
     const { keys } = this;

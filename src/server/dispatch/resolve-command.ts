@@ -72,7 +72,7 @@ export class Naming {
   }
 
   private mayUseProtected(session: Session, command: Command, args: Args): boolean {
-    // Version 0.1.0 logs DEBUG POPULATE as it was sent.
+    // Allow DEBUG POPULATE from a log, since version 0.1.0 logs that command as it was sent.
     if (session.isApplying && args.is(0, "DEBUG") && args.is(1, "POPULATE")) return true;
     const allowed = this.context.config.text(command.traits.enabledBy);
     return allowed === "yes" || (allowed === "local" && session.isLocal);

@@ -48,7 +48,7 @@ export function redirectOfKeys(
 
 /** Whether this call is a write after which its script or transaction must run to the end. */
 export function beginsWrites({ cluster }: ThreadContext, { flagBits, hasKeys }: Command): boolean {
-  // A cluster admits a command without keys even while it is down.
+  // In a cluster, a write without keys does not count: it is admitted even if the cluster is down.
   return (flagBits & FLAG_WRITE) !== 0 && (hasKeys || cluster === null);
 }
 

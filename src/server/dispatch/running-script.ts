@@ -152,9 +152,7 @@ export class RunningScript implements RunningHost {
     this.parts.wakeAll();
   }
 
-  /**
-   * Publishes the ID of the script's caller. After 0, the caller is treated like any other client.
-   */
+  /** Publishes the ID of the script's caller. Pass 0 to treat the caller like any other client. */
   showCaller(id: number): void {
     Atomics.store(this.control, scriptRow(this.parts.context.thread) + SCRIPT_CALLER, id);
   }

@@ -167,7 +167,7 @@ export class ScriptCalls implements ScriptCaller {
     return DONE;
   }
 
-  /** `libraries` is the version of the libraries before the lookup. */
+  /** Handles a failed script lookup. `libraries` is the libraries' version before the lookup. */
   private failLookup(
     session: Session,
     command: Command,
@@ -177,7 +177,8 @@ export class ScriptCalls implements ScriptCaller {
     libraries: number,
   ): number {
     const { context, host, locked } = this.parts;
-    // A transaction may have deleted the library, and be about to load it again.
+    // Wait for library changes, and retry if there were any: a transaction may have deleted the
+    // library and be about to load it again.
     if (command.traits.libraries === "calls") {
       const failed = this.passLibraryChanges();
       if (failed >= 0) return locked.wait(session, command, reply, failed);
@@ -193,8 +194,8 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   /**
-   * The declared keys must have been found. A logged script is exempt, since it has already run
-   * under its primary's rules.
+   * Whether `scripts-stay-in-slot` applies to this script. Find its declared keys first. A script
+   * from a log is exempt, since it has already run under its primary's rules.
    */
   private mustStayInSlot(session: Session, script: Script, args: Args): boolean {
     const { context, nested } = this.parts;
@@ -203,8 +204,8 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   /**
-   * A library change holds every shard, so locking any one shard waits for it. Returns the same
-   * values as `acquire`.
+   * Waits for any library change in progress. Such a change holds every shard, so locking one shard
+   * is enough. Returns the same values as `acquire`.
    */
   private passLibraryChanges(): number {
     const { locks } = this.parts;
@@ -249,7 +250,7 @@ export class ScriptCalls implements ScriptCaller {
       reply.error(refusal);
       return;
     }
-    // The variables of a library belong to this thread.
+    // Pin a function's caller to this thread, since each thread has its own library variables.
     if (script.isFunction && !session.isApplying) context.clients.moves.pin(session.row);
     this.session = session;
     this.isReadOnly = isReadCommand || flags?.has("no-writes") === true;
@@ -317,7 +318,8 @@ export class ScriptCalls implements ScriptCaller {
         counts.refuseNested(command, reply, UNDECLARED);
         return true;
       }
-      // The shard's holder may be an endless script, and this thread must still answer.
+      // Poll between attempts, so that this thread still answers its clients even if an endless
+      // script holds the shard.
       if (running.mustEnd()) return false;
       this.findKeys(command, args);
     }

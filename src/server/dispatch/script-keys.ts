@@ -69,7 +69,7 @@ export class ScriptKeys {
     );
   }
 
-  /** Declared keys were routed to this node when the script started. */
+  /** Whether key `i` is declared, and so was routed to this node when the script started. */
   private isDeclared(args: Args, i: number): boolean {
     for (let k = 0; k < this.declared; k++) {
       if (args.isSameAs(i, this.script!, FIRST_KEY + k)) return true;

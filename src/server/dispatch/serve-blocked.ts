@@ -28,7 +28,7 @@ const PASSED_OVER = 1;
 /** A needed shard is locked, or another thread has claimed the client. */
 const LATER = 2;
 
-/** Several slots may be changed. */
+/** Used in place of a slot when serving a waiter may change several slots. */
 const NO_SLOT = -1;
 const NO_REPLY = new Uint8Array(0);
 

@@ -129,7 +129,7 @@ export class DispatchLocks implements ShardLocks {
     this.scriptLines = SCRIPT_LOCK;
   }
 
-  /** For a script that takes no more shards once it has started. */
+  /** Wants the lock for a confined script, which takes no more shards once it has started. */
   wantConfinedScript(): void {
     const { control } = this;
     const isSerial = control[H_SERIAL_SCRIPTS]! > 0;
@@ -220,8 +220,8 @@ export class DispatchLocks implements ShardLocks {
   }
 
   /**
-   * The lock that makes others wait for this script: its first shard, or `shards` for the script
-   * lock.
+   * Identifies the lock that makes others wait for this script. The value is the script's first
+   * shard, or the number of shards, which stands for the script lock.
    */
   get scriptLock(): number {
     return this.mayTakeMore || this.count === 0 ? this.context.shards : this.list[0]!;
@@ -339,7 +339,10 @@ export class DispatchLocks implements ShardLocks {
     return count;
   }
 
-  /** Leaves the command's time frozen, and its events uncommitted. */
+  /**
+   * Calls `run` under a shard's lock in the middle of a command. Leaves the command's time frozen,
+   * and its events uncommitted.
+   */
   private tryWithinCommand(shard: number, run: () => void): boolean {
     const isHeld = this.holds(shard);
     if (!isHeld && !this.acquireLine(shardRow(shard))) return false;

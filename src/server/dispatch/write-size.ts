@@ -68,7 +68,7 @@ export class WriteSize {
   }
 }
 
-/** For a request that the parser holds. */
+/** Whether the container has room for the copies of a request that the parser holds. */
 export function admitsRequest(context: ThreadContext, args: Args): boolean {
   if (!context.store.budget.isLimited) return true;
   if (args.bigs === null && args.plainBytes() < LARGE_BYTES) return true;

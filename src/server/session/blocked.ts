@@ -77,7 +77,7 @@ function argsOf(words: readonly string[]): Args {
 function noTimer(): void {}
 
 export class BlockedSessions {
-  /** While set, a client stays blocked even if this node no longer serves its key. */
+  /** While set, a client stays blocked even if this node stops serving its key. */
   ignoresTopology = false;
   private readonly context: ThreadContext;
   private readonly host: BlockedHost;
@@ -176,7 +176,8 @@ export class BlockedSessions {
     for (const session of this.host.sessions.values()) this.poll(session);
     if (this.nextPoll === null) return;
     const { clock, control } = this.context.store;
-    // The timer does not follow a system clock that jumps.
+    // Poll now if a pending stream entry was backdated, or the system clock jumped past the poll
+    // time. The timer detects neither.
     if (control[H_BACKDATED] !== this.backdated || clock.unixMs > this.nextPoll.atMs + POLL_MS)
       this.pollDue();
   }

@@ -58,7 +58,7 @@ export class ClientMemory {
   private limit = 0;
   private readonly host: MemoryHost;
   private readonly f64: Float64Array;
-  /** Word 0: thread that evicts, plus 1. */
+  /** The eviction lock: word 0 holds the evicting thread's number plus 1, or 0 if it is free. */
   private readonly i32: Int32Array;
   private readonly own: number;
   /** Eviction could not meet the limit, and the warning has been logged. */

@@ -537,7 +537,7 @@ export class ClientSession
   }
 
   answerEarly(mark: number, error: string): boolean {
-    // TLS and HTTP send nothing without the event loop.
+    // TLS and HTTP cannot answer early, since they need the event loop to send.
     if (this.link.readNow === undefined || this.isHttp) return false;
     if (this.isClosing || this.phase === "linkGone") return true;
     if (!this.output.endEarly(mark, latin1Bytes(this.isMuted ? "" : `-${error}\r\n`))) return false;

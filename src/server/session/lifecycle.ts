@@ -57,7 +57,7 @@ export function giveUp(session: EndingSession): void {
   if (session.phase === "leaving") {
     advance(session, "closing");
   } else if (session.phase === "peerEnded" && session.output.isHolding) {
-    // The client may still read, and the replies to its earlier writes wait for the journal.
+    // Do not close yet: the client may still read the replies that wait for the journal.
     leaveWaits(session);
     advance(session, "closing");
   } else {

@@ -64,7 +64,7 @@ const NO_READS_AT: number = -5 << 20;
 /** Below this remaining budget, the safety margin is nearly gone, and any client may be closed. */
 const LAST_RESORT_AT: number = -14 << 20;
 const SHRINK_EVERY_MS = 1000;
-/** Rate-limited, since looking for clients to close visits all of them. */
+/** The minimum time between searches for clients to close, since a search visits all clients. */
 const RELIEVE_EVERY_MS = 5;
 
 export const NO_ROOM_FOR_CLIENT: string = `${MAX_CLIENTS}: no memory for more connections`;
@@ -165,7 +165,10 @@ export class MemoryPressure {
     return this.budget.estimatedLeft - this.heapGrowth;
   }
 
-  /** The bytes reserved for keys: `maxmemory` up to the heap's limit, or else their current use. */
+  /**
+   * The bytes reserved for keys: `maxmemory`, capped at the heap's limit. If `maxmemory` is 0, the
+   * bytes of the spans in use.
+   */
   private get keysBytes(): number {
     const { config, store } = this.context;
     const promised = Math.min(config.maxmemory, store.control[H_SPANS_LIMIT]! * SPAN_BYTES);
@@ -185,7 +188,10 @@ export class MemoryPressure {
     this.findLevel();
   }
 
-  /** A long write may stay in the kernel, where the container may be charged for it. */
+  /**
+   * Counts a long write against the budget. Its bytes may stay in the kernel, where the container
+   * may be charged for them.
+   */
   sent(bytes: number): void {
     if (this.budget.sockets === undefined) return;
     this.budget.allocated(bytes);
@@ -209,7 +215,7 @@ export class MemoryPressure {
     return Math.min(reads, 3 * buffers) + this.awaitedBytes;
   }
 
-  /** Uses hysteresis, so that the level does not change with every reply. */
+  /** Updates `level`, with hysteresis so that it does not change with every reply. */
   private findLevel(): void {
     const { level, room } = this;
     const { socketBytes } = this.budget;
@@ -490,7 +496,10 @@ function isLagging({ isListening, outputBytes, transitBytes }: PressedClient): b
   return isListening && outputBytes > SMALL_BYTES && transitBytes === 0;
 }
 
-/** A listener's output counts only while the server itself is behind with sending it. */
+/**
+ * The session's share of the bytes that `full` waits for. A listener's output counts only while the
+ * server itself is behind with sending it.
+ */
 function awaitedBytesOf(session: PressedClient): number {
   if (!session.isPausable || buffersOf(session) <= SMALL_BYTES) return 0;
   // The rest of a request cannot be held back, so the request counts in full from the start.

@@ -279,7 +279,10 @@ export class SessionOutput implements HeldTarget {
     return isFree;
   }
 
-  /** A long message with an array of its own is not copied, since all its receivers share it. */
+  /**
+   * Holds a push message, and returns true if it was copied. A long message that fills its array is
+   * not copied, since all its receivers share that array.
+   */
   private holdPush(awaited: Awaited, bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     const isCopied = length <= SHORT_BYTES || length < bytes.length;

@@ -8,7 +8,7 @@
  */
 import { FLAG_MAY_REPLICATE, FLAG_WRITE } from "../../commands/core/flags.ts";
 
-/** A timer cannot wait for as long as a pause can last. */
+/** The maximum delay of one timer. A pause can last longer than a timer can wait. */
 const TIMER_MS_MAX = 3_600_000;
 
 /** A session that is waiting for a pause to end. */

@@ -443,7 +443,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     if (session === undefined) return;
     logRefusal(this.context, session, "auth", "AUTH", user);
     if (++session.state.failedLogins <= FREE_LOGINS) return;
-    // A transaction cannot be slowed down, and would let a client guess at full speed.
+    // Close a session that cannot be delayed, as in a transaction. Otherwise its client could guess
+    // passwords at full speed.
     if (session.isNested || session.waitsFor !== "nothing") {
       session.destroy();
       return;
@@ -475,7 +476,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.dueSessions.length > 0 && !this.isSending;
   }
 
-  /** A served session resumes and may serve others, which this loop then handles too. */
+  /**
+   * Sends the output of all due sessions. An unblocked session resumes and may unblock others,
+   * which the same call handles too.
+   */
   sendDue(): void {
     const { dueSessions } = this;
     this.isSending = true;

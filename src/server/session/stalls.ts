@@ -48,8 +48,8 @@ export class Stalls {
 }
 
 /**
- * The output bytes that the client has read, or else the input bytes that it has sent. -1 if the
- * server waits for neither.
+ * If output is pending, the bytes that the client has read. If the server awaits the rest of a
+ * request, the bytes that the client has sent. Otherwise -1.
  */
 function progressOf(session: StallingClient): number {
   const { awaitedBytes, link, outputBytes, totals, waitsFor } = session;

@@ -13,7 +13,7 @@ import type { ThreadContext } from "../context.ts";
 import type { ClientSession } from "./client-session.ts";
 
 const RETRY_MS = 1000;
-/** Errors that are worth a retry: nothing was written, and the cause may be temporary. */
+/** Errors that are worth a retry: nothing was written, and the cause may go away. */
 const TEMPORARY = /^(OOM|NOREPLICAS|MISCONF|BUSY|TRYAGAIN|CLUSTERDOWN|ERR max number of clients)\b/;
 
 export type UnclaimedHost = {

@@ -53,7 +53,7 @@ export class SessionWaits {
         write(session.server.reply);
         return;
       }
-      // The changes that the thread has made meanwhile belong to other clients.
+      // Do not hold this reply for the thread's changes during the wait: other clients made them.
       session.server.store.needsCommit = false;
       this.answer(write);
     };

@@ -81,7 +81,10 @@ export class ShardJobs {
     });
   }
 
-  /** A slot must be empty before this node serves it again. */
+  /**
+   * Whether a job must wait until the keys of its slots are deleted. A slot must be empty before
+   * this node serves it again.
+   */
   private mustWait(job: ShardJob): boolean {
     if (job.kind === "visit" || this.emptying.size === 0) return false;
     const isServed = (row: number): boolean =>

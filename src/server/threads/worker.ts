@@ -123,7 +123,8 @@ export function runThread(
   const start = workerData as ThreadStart | ReaderStart;
   if ("isReader" in start) {
     runStoreReader(start, subsystems.makeStoreReader);
-    // V8's flags have changed since startup, so the first thread's code cache does not apply here.
+    // Save a separate code cache. The first thread's cache does not apply here, because V8's flags
+    // have changed since startup.
     saveCache();
     return;
   }
@@ -143,7 +144,8 @@ export function runThread(
       kind: "serving",
       users: isFirst ? server.users : [],
     } satisfies ToSupervisor);
-    // V8's flags have changed since startup, and so has the name of the code cache.
+    // A late thread saves its own code cache. The cache's name depends on V8's flags, which have
+    // changed since startup.
     if (message.late !== null) saveCache();
   });
 }
@@ -594,7 +596,7 @@ class WorkerThread implements ThreadHost {
   private newReader(): SideThread<unknown, unknown> | null {
     const { channel, shared, url } = this.start;
     const { store } = this.server!.context;
-    // The portable path uses a port, which cannot connect a third thread.
+    // The portable path gets no reader: its bus is a port, which cannot connect a third thread.
     if (typeof channel !== "string" || !store.budget.hasSpare(THREAD_BYTES)) return null;
     const start = {
       isReader: true,
@@ -640,7 +642,7 @@ class WorkerThread implements ThreadHost {
       this.log("warning", `${reason} but errors trying to shut down the server, check the logs`);
       this.post({ kind: "shutdown-refused" });
     };
-    // A hand-over may just have taken the slots away.
+    // Catch up on the control log first: a hand-over may just have taken this node's slots away.
     if (context.controlLog.isBehind()) context.controlLog.take();
     if (isUnsafe(context, options)) refuse();
     else persistence.prepareEnd(options, (error) => (error === null ? this.shutdown() : refuse()));

@@ -51,8 +51,8 @@ import {
 import { StandbyListener } from "./standby.ts";
 
 /**
- * A connection waits this many times, 1 ms each, for a script to end. Then the thread counts as
- * stuck.
+ * Maximum retries, 1 ms apart, to pass a connection to a thread that is running a script. After the
+ * last retry, that thread counts as stuck.
  */
 const SCRIPT_WAITS_MAX = 50;
 /** How often a connection that waits for a new thread checks for it. */
@@ -248,7 +248,10 @@ export class Acceptor {
     closeAll(this.bound);
   }
 
-  /** A Unix socket is not shared, because its path is removed when the first handle closes. */
+  /**
+   * Gives each thread a copy of the plain TCP listeners that belong to it alone. A Unix socket is
+   * not shared, because its path is removed when the first handle closes.
+   */
   private share(listeners: readonly Bound[]): void {
     const { senders } = this;
     if (this.parts.relay !== null) return;

@@ -24,7 +24,7 @@ export class Housekeeper {
   private readonly house: Household;
   private tickAt: number;
   private slowAt: number;
-  /** Infinite if no work is behind. */
+  /** When to call `catchUp` next; Infinity if there is no backlog. */
   private catchUpAt = Number.POSITIVE_INFINITY;
 
   constructor(house: Household) {

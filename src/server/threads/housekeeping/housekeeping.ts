@@ -129,7 +129,7 @@ export class Housekeeping {
     return behindShard >= 0;
   }
 
-  /** A backlog gets longer turns while no client sends commands. */
+  /** The time limit for a turn of expiry. A backlog gets longer turns while clients are idle. */
   private expiryBudgetMs(): number {
     const { config, stats } = this.context;
     const isQuiet =
@@ -137,7 +137,7 @@ export class Housekeeping {
     return Math.max(BUDGET_MS * config.activeExpireEffort, isQuiet ? LONG_BUDGET_MS : 0);
   }
 
-  /** `shard` is a shard whose expiry is behind, or -1. */
+  /** Updates the expiry backlog's statistics. `shard` has a backlog, or is -1 if none does. */
   private noteBacklog(shard: number): void {
     const { sampled } = this;
     const { stats, store } = this.context;

@@ -94,7 +94,7 @@ export class Pacer {
     if (commands === this.commands) return nowMs - this.usedAtMs >= DOZE_AFTER_MS && host.mayDoze();
     this.commands = commands;
     this.usedAtMs = nowMs;
-    // The commands may have left work in the shards of other threads.
+    // Wake the dozing threads, since the commands may have left work in their shards.
     for (let other = 0; other < host.loads.contiguous; other++)
       if (other !== host.thread && host.loads.isDozing(other)) host.wake(other);
     return false;

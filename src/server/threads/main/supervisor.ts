@@ -253,13 +253,15 @@ export class Supervisor {
   /** Why no thread may start now, or null. */
   private obstacle(): string | null {
     if (isPackageReplaced()) return PACKAGE_REPLACED;
-    // The limit was set after startup. V8 ends the process if it finds no room for a thread.
+    // Any address space limit seen here was set after startup. Start no thread under such a limit,
+    // since V8 ends the process if it finds no room for one.
     return Number.isFinite(addressSpaceLeft()) ? "the address space is limited" : null;
   }
 
   /**
-   * With a fixed number of threads, sessions never move, so a short delay must not skew their
-   * distribution. Then a thread counts as stuck only while some thread is blocked on the disk.
+   * Whether new connections should avoid a thread. With a fixed number of threads, that also
+   * requires that some thread is blocked on the disk: sessions never move in that mode, so a short
+   * delay must not skew their distribution.
    */
   private isStuck(thread: number): boolean {
     const { files, loads } = this;
@@ -592,7 +594,7 @@ export class Supervisor {
     this.log("warning", reason);
     this.acceptor.close();
     this.workers.end(() => this.coordinator.whenSaved(() => this.exit()));
-    // A thread that is stuck in a script never answers.
+    // Exit at once if a script is overdue, since a thread that is stuck in it never answers.
     const isStuck = isScriptLate(new Int32Array(this.plan.shared.control));
     systemTimers.after(isStuck ? 0 : DRAIN_MS, () => this.exit());
   }

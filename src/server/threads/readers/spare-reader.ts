@@ -4,7 +4,10 @@
  */
 import type { SideThread } from "../../../env/side-thread.ts";
 
-/** A little longer than the 5 minutes between the default save points of a server in use. */
+/**
+ * How long an idle thread is kept: a little longer than the 5 minutes between the default save
+ * points of a server in use.
+ */
 export const KEPT_MS = 360_000;
 export const CHECK_EVERY_MS = 1000;
 /**
