@@ -126,7 +126,10 @@ export class FilePersistence implements Persistence {
     this.appendOnly.start(this.journals.subscribe("file"), done);
   }
 
-  /** Elections cannot rank writes that a standalone server has added to a member's files. */
+  /**
+   * Continues the loaded append-only file. Writes that a standalone server adds to a member's files
+   * are marked and handled separately, since elections cannot rank them.
+   */
   private resumeLog(notes: NoteReader, done: Done): void {
     const begin = (): void =>
       this.beginLog((error) => {

@@ -207,7 +207,7 @@ export class Shutdown {
     });
   }
 
-  /** On the journal's thread. */
+  /** Syncs the log if a shutdown has asked for it. Does nothing except on the journal's thread. */
   flushIfAsked(): void {
     const { files } = this.parts.context;
     if (this.journals.current === null || files.get("flush_asked") !== ASKED) return;

@@ -8,11 +8,14 @@
  */
 
 const BATCH_MS = 4;
-/** About 5,000 short writes a second. */
+/** Reads are batched only above this rate, which is about 5,000 short writes a second. */
 const DENSE_BYTES_PER_MS = 300;
 /** A read this large is already a batch, and more data may follow. */
 const LARGE_READ_BYTES = 16384;
-/** Bytes of small reads before batching begins. Above `SocketDrain`'s backlog threshold. */
+/**
+ * The bytes that must arrive in small reads before batching begins. This is more than
+ * `SocketDrain`'s backlog threshold.
+ */
 const LEAD_BYTES = 32768;
 
 export type BatchedLink = {

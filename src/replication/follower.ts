@@ -123,7 +123,10 @@ export class Follower implements UpstreamHost {
    * transaction.
    */
   private hasDiverged = false;
-  /** Only a snapshot of the current history proves that the local filters match the primary's. */
+  /**
+   * Tracks whether the local Bloom and Cuckoo filters are known to match the primary's. Only a
+   * snapshot of the current history proves that they do.
+   */
   private guesses: FilterGuesses = new FilterGuesses("unknown");
   /** Null unless this link's primary accepts unsolicited acknowledgements. */
   private offer: SyncOffer | null = null;

@@ -73,11 +73,11 @@ export class FullSync {
     return isTaken && !this.wasTooSlow && this.parts.context.config.flag("repl-diskless-sync");
   }
 
-  /** As in Redis, only a diskless sync waits for more replicas to join. */
+  /** Whether to start a snapshot now. As in Redis, only a diskless sync waits for more replicas. */
   private get isDue(): boolean {
     const { config, isFrozen, groups } = this.parts.context;
     if (this.waiting.size === 0 || this.saving.length > 0 || this.isGivenUp) return false;
-    // Until the members of a quorum have synced, their primary has the only copy.
+    // A quorum does not wait: until its members have synced, their primary has the only copy.
     if (groups !== null || isFrozen || !this.isDiskless([...this.waiting])) return true;
     const most = config.number("repl-diskless-sync-max-replicas");
     if (most > 0 && this.waiting.size >= most) return true;

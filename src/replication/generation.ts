@@ -98,7 +98,10 @@ export class Generations {
     if (current?.shard === last.shard) this.set({ ...current, shard });
   }
 
-  /** Call it before each change of role, and from time to time. */
+  /**
+   * Asserts that the data's rank has not fallen without a reason. Call it before each change of
+   * role, and from time to time.
+   */
   checkRank(): void {
     const { current } = this;
     if (current === null) return;

@@ -81,7 +81,7 @@ export class LiveTransfer implements Transfer {
     this.parts.soon(() => flushed(problem));
   }
 
-  /** False if a replica has no room for the rest. */
+  /** Sends the writer's unsent bytes. False if a replica has no room for them, or none is left. */
   private sendAll(): boolean {
     const { writer } = this;
     const clients = this.replicas.filter(({ isGone }) => !isGone).map(({ client }) => client);
@@ -96,7 +96,9 @@ export class LiveTransfer implements Transfer {
     return true;
   }
 
-  /** The remaining replicas may have been waiting for the one that left. */
+  /**
+   * Called when a replica leaves. Resumes sending, since that replica may have held up the rest.
+   */
   stop(): void {
     this.parts.soon(() => this.advance());
   }

@@ -279,7 +279,7 @@ export class Primary implements ReplicationLimits {
   }
 
   isConfirmed(offset: number): boolean {
-    // A follower of a scope may have left since it confirmed the write.
+    // With scopes, do not recount: a follower may have left since it confirmed the write.
     if (this.scopeSync !== null) return this.scopeSync.confirmedOffset() >= offset;
     let count = 0;
     for (const replica of this.replicas.values())

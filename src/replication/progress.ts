@@ -73,7 +73,7 @@ export class Progress {
     if (offset > row.offset || follower.kind !== "replica") row.offset = offset;
   }
 
-  /** -1 for a follower that has acknowledged nothing, or is gone. */
+  /** The follower's acknowledged offset; -1 if it has acknowledged nothing, or is gone. */
   offsetOf(follower: Downstream | undefined): number {
     const offset = (follower && this.rows.get(follower))?.offset ?? -1;
     assert(offset <= this.logEnd(), "an acknowledged offset is past the end of the log");

@@ -396,7 +396,7 @@ export class ReplicationManager {
       if (context.isFrozen) journal.file?.note(noteOf(position));
       this.persistence.syncLog(() => done(position));
     };
-    // The request for acknowledgements goes into the log in a turn of its own.
+    // Wait a turn first, since the request for acknowledgements is logged in a turn of its own.
     const secured = (): void => this.parts.soon(() => this.findOffset(end));
     const { changes } = this;
     const stop = (): void => {
@@ -601,7 +601,8 @@ export class ReplicationManager {
     this.renameHistory(this.generations.newId());
     const hasGap = context.replicationStatus.get("has_gap") !== 0;
     if (hasGap) context.log("warning", GAP);
-    // The log lacks the flush, or the writes after the gap, so a node that resumed would differ.
+    // Refuse partial resyncs under the old ID. The log lacks the flush, or the writes after the
+    // gap, so a node that resumed would end up with different data.
     if (hasGap || (context.cluster !== null && isFlushedReplica(context)))
       this.changeHistory({ previousId: NO_ID, previousEnd: -1 });
     this.follower.setSource(null);

@@ -161,11 +161,14 @@ export class StreamApplier {
     else done();
   }
 
-  /** Defers the callbacks, since they may stop this applier. */
+  /**
+   * Ends the `whenApplied` waits that are met. Defers their callbacks, since they may stop this
+   * applier.
+   */
   private endWaits(): void {
     const { waits } = this;
     const takenBytes = this.receivedBytes - this.waitingBytes;
-    // The last request that was taken may not have run.
+    // Compare with `<`, not `<=`, since the last request that was taken may not have run.
     while (waits.length > 0 && (!this.isBusy || waits[0]!.bytes < takenBytes))
       this.parts.soon(waits.shift()!.done);
   }
@@ -213,7 +216,7 @@ export class StreamApplier {
   private rest(): void {
     const { replicationStatus: status } = this.parts.context;
     this.state = "idle";
-    // If a read ends in the middle of a command, more data is on its way.
+    // The replica is not caught up if a read ends within a command, since more data is on its way.
     if (this.logged > 0 && this.applier.isWhole)
       status.set("level_at", status.get("primary_heard_at"));
   }

@@ -23,7 +23,7 @@ export const OFFSET: Topic<null, number> = { name: "wait-offset" };
 
 type Waiter = {
   readonly demand: Demand;
-  /** -1 until it is known. */
+  /** The log offset to wait for; -1 until it is known. */
   offset: number;
   /** The number of this waiter's request for the offset. Unused on the journal's thread. */
   request: number;
@@ -75,7 +75,7 @@ export class Waits {
     this.waiters = waiters;
   }
 
-  /** `reached` is not called before this returns. */
+  /** Starts a wait. Calls `reached` once the demand is met, but never before this returns. */
   begin(demand: Demand, reached: () => void): ReplicaWait {
     const { context, waiters } = this;
     const waiter: Waiter = { demand, offset: -1, request: 0, reached };

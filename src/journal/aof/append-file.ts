@@ -197,7 +197,10 @@ export class AppendFile implements LogReader {
     return !this.wasSlow && !!this.file?.syncsFast();
   }
 
-  /** See `Lendable`. Returns -1 unless the next bytes of the log can simply be appended. */
+  /**
+   * Lends the file's descriptor: see `Lendable`. Returns -1 unless the next bytes of the log can
+   * simply be appended.
+   */
   lend(recall: () => void): number {
     const isPlain = this.hasAll && this.error === null && this.turnover === null;
     return isPlain && this.file !== null ? this.file.lend(recall) : -1;
@@ -241,7 +244,7 @@ export class AppendFile implements LogReader {
   take(): number {
     this.writeAll();
     this.host.wake();
-    // `writeAll` has moved the offset.
+    // Report 0 bytes consumed, since `writeAll` has already advanced the offset.
     return 0;
   }
 

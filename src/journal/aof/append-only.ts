@@ -221,7 +221,7 @@ export class AppendOnly {
       return;
     }
     journal.openFile(this.parts.disk, this.files.pathOf(last.name), this.lastBytes);
-    // The last note may have been cut off with a torn end.
+    // Treat the filter defaults as unknown: their last note may have been cut off with a torn end.
     if (this.hasDefaultsNote) journal.defaultsNote = null;
     this.countBytes(journal);
     // Growth counts from the last rewrite, or a server that restarts often would never rewrite.
@@ -404,7 +404,8 @@ export class AppendOnly {
       offset: journal.log.end,
       path,
       prepare: (ready) => this.files.addPart(part, ready),
-      // Only the last part that a manifest names may have a torn end.
+      // Keep the current file only if no manifest may list the new part, since only the last part
+      // in a manifest may have a torn end.
       mayGiveUp: () => !this.files.mayName(part.name),
       done: (error) => {
         if (error === null) this.earlierBytes += size;

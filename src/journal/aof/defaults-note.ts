@@ -27,7 +27,7 @@ export function defaultsNote(defaults: FilterDefaults): string {
 /** Every file begins with these defaults, so it needs no note for them. */
 export const STANDARD_NOTE: string = defaultsNote(STANDARD_FILTER_DEFAULTS);
 
-/** Null for any other annotation. */
+/** Parses a #ZH-FILTERS annotation. Returns null for a malformed one, or any other line. */
 export function defaultsOfNote(line: string): FilterDefaults | null {
   if (!line.startsWith(PREFIX)) return null;
   const words = line.slice(PREFIX.length).trim().split(" ");
@@ -37,7 +37,10 @@ export function defaultsOfNote(line: string): FilterDefaults | null {
   return isWhole ? filterDefaultsFrom((_name, index) => values[index]!, series) : null;
 }
 
-/** These are only warnings, since a log written by version 0.5.0 may well be complete. */
+/**
+ * Describes signs that a load has guessed a filter's settings wrongly. These are only warnings,
+ * since a log written by version 0.5.0 may well be complete.
+ */
 export function guessWarnings(guesses: FilterGuesses, config: Config): string[] {
   const configured = configuredFilterDefaults(config);
   const changed = FILTER_DIRECTIVES.filter(

@@ -146,7 +146,7 @@ export class LogFiles {
     return this.mayName(name) || (this.unknown === null && this.exists(name) === true);
   }
 
-  /** Null if the system cannot tell. */
+  /** Whether the log's folder has this file; null if the system cannot tell. */
   private exists(name: string): boolean | null {
     const names = this.disk.list(this.folder);
     if (names !== null) return names.includes(name);

@@ -11,7 +11,7 @@ const HASH = 35;
 const DOLLAR = 36;
 const STAR = 42;
 const ZERO = 48;
-/** No argument is longer, whatever `proto-max-bulk-len` was. */
+/** The maximum length of an argument, under any setting of `proto-max-bulk-len`. */
 const LENGTH_MAX = 2 ** 32;
 const NAME_BYTES_MAX = 8;
 

@@ -13,9 +13,15 @@ import type { JournalDeps } from "../log/journal-deps.ts";
 import type { ParallelReplay } from "../replay/parallel-replay.ts";
 import { REQUESTS_MAX } from "../replay/replay-batch.ts";
 
-/** More than admission control demands for a command, unless the command has a long argument. */
+/**
+ * The heap space to have free before each command. It exceeds what admission control demands,
+ * unless the command has a long argument.
+ */
 const COMMAND_BYTES: number = 2 << 20;
-/** A batch cannot compact, and each of its commands may move a record of up to a span. */
+/**
+ * The most heap space to require for a batch. A batch cannot compact, and each of its commands may
+ * move a record as large as a span.
+ */
 const BATCH_BYTES_MAX: number = REQUESTS_MAX * SPAN_BYTES;
 
 export class ReplayRoom {
@@ -36,7 +42,7 @@ export class ReplayRoom {
     return false;
   }
 
-  /** Null unless a whole batch is sure to fit. */
+  /** Returns the runner of batches if a whole batch is sure to fit in the heap, else null. */
   parallel(): ParallelReplay | null {
     const { control, heap } = this.parts.context.store;
     const bytes = Math.min(control[H_SPANS_USED]! * SPAN_BYTES, BATCH_BYTES_MAX);

@@ -67,7 +67,7 @@ export class TransactionEnds {
     }
   }
 
-  /** Null if the transaction goes on after this piece. */
+  /** Searches the current piece for the transaction's end; null if the end lies beyond it. */
   private scanPiece(syntax: LogSyntax, from: number): TransactionEnd | null {
     for (let at = Math.max(0, from - this.offset); at < this.length; ) {
       at = syntax.scan(this.piece, at, this.length);

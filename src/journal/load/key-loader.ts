@@ -22,7 +22,10 @@ import { LongElements } from "./long-elements.ts";
 const KEY = 1;
 const SHOWN_BYTES = 100;
 
-/** One standard deviation above the mean keys per slot: enough for five slots in six. */
+/**
+ * The number of keys to expect in a slot: the mean plus one standard deviation, which is enough for
+ * five slots in six.
+ */
 function keysPerSlot(keys: number): number {
   const mean = keys / SLOTS;
   return Math.floor(mean + Math.sqrt(mean));
@@ -54,7 +57,9 @@ export class KeyLoader {
     this.args.count = KEY + 1;
   }
 
-  /** The name must stay in place until the value is loaded. */
+  /**
+   * Starts a key. Its name is not copied, so it must stay in `source` until the value is loaded.
+   */
   begin(source: Uint8Array, view: DataView, start: number, end: number, slot: number): void {
     const { args } = this;
     args.buffer = source;

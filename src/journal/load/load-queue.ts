@@ -39,10 +39,10 @@ export const R_IDLE = 28;
 export const R_NAME = 36;
 
 const CLOSED = 0;
-/** In addition to one batch per shard, which the writer may be filling. */
+/** The queue has one batch per shard for the writer to fill, plus this many. */
 const SPARE_BATCHES = 128;
 
-/** Only large values touch more than an eighth of the queue's memory. */
+/** The size of the queue. Only an eighth of it is touched, unless the file has large values. */
 export const QUEUE_BYTES: number = 32 << 20;
 
 export function batchRow(batch: number): number {

@@ -48,8 +48,8 @@ const ADOPTED_FROM: number = 1 << 20;
 /** How long `min-replicas-to-write` may rely on the owner's last count of replicas. */
 const COUNT_VALID_MS = 1000;
 /**
- * An owner that ran within this time is alive: a thread that runs out of heap first stalls for
- * longer, to collect all its garbage.
+ * The owner counts as alive if it ran within this time. A thread cannot die of a full heap that
+ * quickly, since it first stalls to collect all its garbage.
  */
 const OWNER_ALIVE_MS = 20;
 /** If the owner has not run for OWNER_ALIVE_MS, commits read its sockets, at most this often. */
@@ -186,7 +186,7 @@ export class Committer {
     const { fields } = this.log;
     if (fields[IN_DOUBT]! >= 0) return false;
     reader.rejoin();
-    // The previous lock holder may have died before it could write.
+    // Write any leftover bytes first: the previous lock holder may have died before writing them.
     if (!this.writeFile()) return false;
     while (reader.isBefore(until) && this.take(until)) if (!this.writeFile()) return false;
     const isSent = this.writeSockets();

@@ -140,7 +140,10 @@ export class Delegation {
     this.reopen();
   }
 
-  /** False if commits would have to wait for the owner anyway. */
+  /**
+   * Lends the sockets of the followers that commits wait for. Returns false if one is behind or
+   * cannot be lent, since commits would then have to wait for the owner anyway.
+   */
   private lendSockets(file: AppendFile | null): boolean {
     const { followers } = this;
     const { log } = this.parts;

@@ -400,7 +400,7 @@ export class Journal implements Interleaving {
     }
     limits.update(this.file, this.needsSync);
     if (limits.heldBy === "lease") {
-      // Nothing wakes the journal when the lease is renewed or lost.
+      // Keep polling, since nothing wakes the journal when the lease is renewed or lost.
       this.lastMs = this.nowMs;
       if (!this.isPolling) this.wake();
     }
@@ -474,7 +474,10 @@ export class Journal implements Interleaving {
     this.leave();
   }
 
-  /** The file's next command must not depend on an earlier SELECT. */
+  /**
+   * Starts a new part of the append-only file. Repeats the SELECT and the notes, so that the part
+   * does not depend on earlier parts for them.
+   */
   beginPart(): void {
     this.enter(FOREVER);
     this.stampedAt = 0;

@@ -23,8 +23,8 @@ export class LeaseCheck {
   private seenLosses: number;
   private seenForfeits: number;
   /**
-   * The number of lease losses after which a script that began under the lease may still be
-   * running.
+   * The number of unsettled lease losses. A loss is unsettled while a script that began under the
+   * lost lease may still be running.
    */
   private openLosses = 0;
 
@@ -55,7 +55,10 @@ export class LeaseCheck {
     return true;
   }
 
-  /** Also called many times a second, so that an old loss does not affect a new lease's writes. */
+  /**
+   * If a lease was lost, closes the waiting clients once the running commands have ended. Runs many
+   * times a second as well as at commits, so that an old loss does not affect a new lease's writes.
+   */
   poll(): void {
     const { losses, forfeits } = this.commitLease;
     const isLost = losses !== this.seenLosses && this.context.syncGuard.needed === 0;

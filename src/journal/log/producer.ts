@@ -59,13 +59,13 @@ export class Producer {
   }
 
   /**
-   * A replica keeps the ring that it had as a primary. A replica in a quorum accepts no client
-   * writes.
+   * True on a writable replica, which logs its own clients' writes to the ring that it had as a
+   * primary. False in a quorum, where a replica accepts no client writes.
    */
   private get logsOwnWrites(): boolean {
     const { config, replication, groups } = this.parts.context;
     if (this.ring !== null || replication.primary === null || groups !== null) return false;
-    // Regardless of `appendonly`, since the file stays open for a moment after it is turned off.
+    // Ignore `appendonly`, since the file stays open for a moment after that is turned off.
     return !config.flag("replica-read-only");
   }
 
@@ -143,7 +143,7 @@ export class Producer {
     const { unflushed } = this;
     for (const end of unflushed) {
       if (!end.flush()) end.want();
-      // The reader may have made room before it could see the request.
+      // Try again, since the reader may have made room before it could see the request.
       if (end.flush()) unflushed.delete(end);
     }
     if (unflushed.size > 0) {

@@ -7,7 +7,10 @@ import type { ThreadContext } from "../../server/context.ts";
 import type { RingWriter } from "./ring.ts";
 
 const PATIENCE_MS = 1000;
-/** A longer gap between two requests means that this thread was stalled too. */
+/**
+ * The most waiting time counted between two commit requests. A longer gap means that this thread
+ * was stalled too.
+ */
 const ROUND_MS_MAX = 200;
 
 export class ReplicaLag {
@@ -23,7 +26,7 @@ export class ReplicaLag {
     this.context = context;
   }
 
-  /** Writes count as committed until the owner has caught up. */
+  /** True if writes may proceed without their commit, until the stalled owner has caught up. */
   get isAccepted(): boolean {
     if (!this.isStalled() || this.waitedMs < PATIENCE_MS) return false;
     const { config, groups, syncGuard } = this.context;

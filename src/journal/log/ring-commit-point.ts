@@ -74,7 +74,7 @@ export class RingCommitPoint implements CommitPoint {
   request(place: number, isWithinScript: boolean): boolean {
     const { host, ring } = this;
     if (ring.isCommitted(place)) return true;
-    // Entries that found no room hold up all later ones.
+    // First copy in the entries that found no room, since they hold up all later entries.
     if (ring.isWaiting) ring.flush();
     const journal = host.journal();
     if (isWithinScript) journal?.turnWithinScript();

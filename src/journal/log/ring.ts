@@ -42,7 +42,7 @@ const ASLEEP = 64;
 const WANTED = 65;
 const COMMIT_WANTED = 66;
 const CHANGED = 96;
-/** Slot -1 uses the preceding word. */
+/** The word for slot 0's last change. The word before it is for multi-slot changes (slot -1). */
 const SLOT_CHANGED = 98;
 const RING_AT: number = 128 + SLOTS;
 /** The maximum size of a piece. */
@@ -141,7 +141,7 @@ function unitsOf(length: number): number {
   return (length + 15) >>> 3;
 }
 
-/** `Buffer.slice` does not copy. */
+/** Copies a range of bytes. `slice` would not copy them if `bytes` is a Buffer. */
 function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
   return new Uint8Array(bytes.subarray(start, end));
 }
@@ -272,7 +272,7 @@ export class RingWriter extends RingEnd {
     this.raise(CHANGED);
   }
 
-  /** TAIL is read after the word, so that the word never moves back. */
+  /** Sets a word to TAIL. TAIL is read after the word, so that the word never moves back. */
   private raise(word: number): void {
     const { words } = this;
     let seen = Atomics.load(words, word);

@@ -39,7 +39,10 @@ export const FILED = 12;
 export const FILED_BYTES = 13;
 /** The log offset up to which the file is synced, or -1. */
 export const SYNCED = 14;
-/** The later of the owner's last turn and the last sync. The next field is that sync's duration. */
+/**
+ * The time of the owner's last turn or of the last sync, whichever is later. SYNC_TOOK_MS is the
+ * duration of that sync.
+ */
 export const SYNCED_AT_MS = 15;
 export const SYNC_TOOK_MS = 16;
 /**
@@ -71,10 +74,13 @@ const ASIDES_AT: number = SOCKETS_AT + SOCKET_FIELDS * SOCKETS_MAX;
 const ASIDES_MAX = 256;
 const FIELDS: number = ASIDES_AT + 2 * ASIDES_MAX;
 const ERROR_BYTES = 128;
-/** A piece, and a SELECT before it. */
+/** The room needed to log one piece of the ring, with a SELECT before it. */
 const ROOM_BYTES: number = PIECE_BYTES + 64;
 
-/** The shared log uses only as much RAM as is filled between two turns of the owner. */
+/**
+ * The capacity of the shared log. Only the part that is filled between two turns of the owner takes
+ * up RAM.
+ */
 export const SHARED_LOG_BYTES: number = 32 << 20;
 
 /** The index of a socket's row in `fields`. */

@@ -27,7 +27,7 @@ const UNEXPECTED = statIndex("unexpected_errors");
 const HASH = 35;
 const LF = 10;
 const SHOWN_BYTES = 128;
-/** The longest annotation is that of aof/defaults-note.ts. */
+/** The length limit for an annotation. It fits the longest one, from aof/defaults-note.ts. */
 const NOTE_BYTES_MAX = 1024;
 
 /** A transaction in a file is queued only up to this size. */

@@ -104,7 +104,10 @@ export class ParallelReplay {
     this.runner?.help();
   }
 
-  /** Sorts the run that begins at `start`. Returns its end; `end` if no batch may run now. */
+  /**
+   * Sorts the run of writes at `start` into a batch, by shard. Returns the index after the run, or
+   * `end` if no batch may run now.
+   */
   frame(chunk: Uint8Array, start: number, end: number): number {
     const { context, settings } = this.parts;
     this.runner?.batch.clear();
@@ -166,7 +169,7 @@ export class ParallelReplay {
     return true;
   }
 
-  /** The result is final only while the batch's locks are held. */
+  /** Whether a batch may run now. The result is final only while the batch's locks are held. */
   private get mayShare(): boolean {
     const { context, dispatcher, hosting } = this.parts;
     const { control, effects, listener } = context.store;

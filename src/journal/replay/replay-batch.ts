@@ -36,7 +36,10 @@ const WORDS = FAILURES_AT + REQUESTS_MAX * FAILURE_WORDS;
 
 export const BATCH_BYTES: number = WORDS * 4 + REQUEST_BYTES_MAX;
 
-/** Spin first: the last groups usually finish sooner than a sleeping thread would wake up. */
+/**
+ * How many times the leader spins before it sleeps. The last groups usually finish sooner than a
+ * sleeping thread would wake up.
+ */
 const SPINS = 2000;
 const WAIT_MS = 1000;
 
@@ -49,7 +52,7 @@ export class ReplayBatch {
   /** The requests as they are in the log. */
   readonly bytes: Uint8Array;
   readonly view: DataView;
-  /** Known to the leader only. */
+  /** The batch's numbers of requests and groups. Valid only on the leader. */
   requests = 0;
   groups = 0;
   private readonly words: Int32Array;
@@ -162,7 +165,7 @@ export class ReplayBatch {
     return this.words[CHANGES]!;
   }
 
-  /** In the order of the log. */
+  /** Returns the batch's failed requests, in the order of the log. */
   failures(): Failure[] {
     const { words } = this;
     const failures: Failure[] = [];

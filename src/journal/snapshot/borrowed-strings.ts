@@ -58,7 +58,7 @@ export class BorrowedStrings {
     return true;
   }
 
-  /** Needs no lock. */
+  /** Writes up to STEP_BYTES of the deferred output. Needs no lock. */
   step(to: RdbWriter): void {
     const next = this.pieces.pop()!;
     to.raw(next, 0, Math.min(next.length, STEP_BYTES));

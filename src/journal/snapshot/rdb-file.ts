@@ -1,4 +1,7 @@
-/** Writes and reads the snapshot in `dbfilename`: an RDB file that is replaced as a whole. */
+/**
+ * The steps shared by the code that writes or loads RDB files: writing the header, replacing a file
+ * as a whole, loading a function library, and emptying the store.
+ */
 
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import type { Disk, Done, OutputFile } from "../../env/files/disk.ts";
@@ -98,7 +101,10 @@ export class NewRdbFile {
     });
   }
 
-  /** `objection` is checked last: a newer snapshot may have been installed during a slow sync. */
+  /**
+   * Ends and syncs the file, then renames it into place unless `objection` returns an error. That
+   * check comes last, since a newer snapshot may have been installed during a slow sync.
+   */
   finish(done: Done, objection: () => string | null = () => null): void {
     const { disk, file, path, temporary } = this;
     writeFileEnd(this.writer);

@@ -1,3 +1,5 @@
+/** Writes and reads the snapshot in `dbfilename`: an RDB file that is replaced as a whole. */
+
 import type { Position } from "../../commands/core/hosts/replication.ts";
 import type { Disk, Done, InputFile, Opened } from "../../env/files/disk.ts";
 import { writeAuxField } from "../../rdb/file.ts";
@@ -329,7 +331,7 @@ export class SnapshotFile {
     const changes = stats.sum("dirty") - files.get("saved_changes");
     for (const { most, within } of savePoints(config.text("save"))) {
       const isDue = changes >= most && now - files.get("saved_at") > within;
-      // While writes are refused, no save point would ever come due.
+      // While writes are refused, retry the save anyway, since no save point would ever come due.
       if (!isDue && !this.isRefusing) continue;
       log("notice", `${most} changes in ${within} seconds. Saving...`);
       save();

@@ -38,7 +38,7 @@ const HUNG_MS = 10_000;
 const DATA_BYTES_PER_THREAD: number = 16 << 20;
 /** If the snapshot thread takes longer than this to start, the job begins the walk itself. */
 const START_MS = 500;
-/** Large, because each piece wakes the job's thread twice. */
+/** The size of a snapshot thread's piece. It is large, since each wakes the job's thread twice. */
 const THREAD_PIECE_BYTES: number = 1 << 20;
 /** The writer may grow to this size without a check, since a container's reserve covers it. */
 const UNCHECKED_BYTES: number = 8 << 20;
@@ -228,7 +228,7 @@ export class SnapshotJob {
     });
   }
 
-  /** A stalled receiver must not stall the writers too. */
+  /** Checks periodically for a stalled receiver, and keeps it from stalling the writers too. */
   private watchReceiver(): void {
     if (this.snapshot.isDone) return;
     const { store } = this.parts.context;

@@ -101,7 +101,7 @@ class SnapshotWalker {
     // Return as soon as a partly written value is complete, since it holds up other threads'
     // pieces.
     const enough = snapshot.isPartBegun ? 0 : request.piece.length / 2;
-    // The last step usually fits in the remainder.
+    // Leave a tenth of the piece for the last step, which usually fits in that space.
     const most = request.piece.length * 0.9;
     const began = store.clock.monotonicMs();
     let yieldAtMs = began + YIELD_EVERY_MS;

@@ -1,7 +1,7 @@
 /** Estimates how many cores the server's own threads leave to background work. */
 import type { ThreadContext } from "../../server/context.ts";
 
-/** The threads report their load with each tick of the housekeeping. */
+/** The minimum length of a sample, in housekeeping ticks. Threads report their load once a tick. */
 const TICKS_PER_SAMPLE = 2;
 /** A core counts as spare if no more than this part of it is in use. */
 const USED_MAX = 0.25;

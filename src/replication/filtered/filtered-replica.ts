@@ -281,7 +281,8 @@ export class FilteredReplica {
   }
 
   /**
-   * A copy that is still being applied counts too, since it completes before the next copy begins.
+   * True if a new copy would replace keys worth keeping. A copy that is still being applied counts
+   * as such keys, since it completes before the next copy begins.
    */
   private get hasOldCopy(): boolean {
     const { frames, plan } = this;
@@ -291,7 +292,8 @@ export class FilteredReplica {
 
   private received(frame: Frame): void {
     if (frame.kind === "at") {
-      // A copy names its history only in its last frame, but no old keys are replaced until then.
+      // A copy names its history only in its last frame. That is early enough for this check, since
+      // no old keys are replaced until then.
       if (isOtherHistory(this.plan.endpoint, frame.position.id)) {
         this.lost(NOT_ELECTED);
         return;
@@ -395,7 +397,7 @@ export class FilteredReplica {
     });
   }
 
-  /** False if a command could not run. */
+  /** Applies queued frames for one turn. Returns false if a command could not run. */
   private runFrames(): boolean {
     const { applier, frames } = this;
     const endMs = this.nowMs + TURN_MS;

@@ -79,7 +79,10 @@ export class Sieve {
     return picked;
   }
 
-  /** False if the input ends first. The log has well-formed requests only, of any size. */
+  /**
+   * Parses the next request, or returns false if the input ends first. The log has only well-formed
+   * requests, but they may be of any size.
+   */
   private readRequest(): boolean {
     const { args, input } = this;
     if (this.at === input.length) return false;

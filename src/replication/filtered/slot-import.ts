@@ -105,7 +105,7 @@ export class SlotImport {
     }
     this.flushes = Atomics.load(context.store.control, H_FLUSHES);
     const { importsRefused } = dispatcher.memory;
-    // Once the copy is complete, the replica resumes a lost link by itself.
+    // A lost link fails the import only during the copy. Afterwards the replica resumes by itself.
     const changed = (): void => {
       if (replica.position !== null || replica.problem === "") return;
       const isFull = dispatcher.memory.importsRefused !== importsRefused;

@@ -106,7 +106,7 @@ export class ScopeSnapshots {
 
   private saveInBackground(changes: number): void {
     const { config, files, services } = this.files.context;
-    // The append-only file has the change, and startup loads that file.
+    // With `appendonly`, skip the snapshot: startup loads the log, which has the change.
     if (config.appendOnly || !this.mayWrite()) this.release(changes);
     else if (files.get("saving_since") === 0)
       services.persistence.save((error) => {

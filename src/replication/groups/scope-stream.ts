@@ -148,8 +148,8 @@ export class ScopeStream implements GroupStream {
   }
 
   /**
-   * With `min-sync-replicas`, an owner that may have been deposed must not overwrite a follower's
-   * copy.
+   * Whether the follower `name` may connect. With `min-sync-replicas`, an owner that may have been
+   * deposed refuses, since it must not overwrite the follower's copy.
    */
   admits(name: string): boolean {
     const { files, group } = this.parts;
@@ -238,9 +238,9 @@ export class ScopeStream implements GroupStream {
   }
 
   /**
-   * Writes to other scopes advance this scope's offset, here and on its followers. If no successor
-   * appears, the offset must stop advancing, or every voter would find the candidate's offset out
-   * of date.
+   * Stops leading after LINGER_MS, unless the role has changed by then. Until that happens, writes
+   * to other scopes advance this scope's offset, here and on its followers. If that went on with no
+   * successor, every voter would find the candidate's offset out of date.
    */
   private restLater(): void {
     const { changed, copies, files } = this.parts;
@@ -319,7 +319,8 @@ export class ScopeStream implements GroupStream {
   private lead(epoch: number, final: Position | null, done: () => void): void {
     const own = this.position;
     verify(() => epoch >= own.generation, "a member leads a scope in an epoch before its data's");
-    // No command is one byte long, so adding 1 keeps any follower from matching an inexact offset.
+    // After a restart the offset is inexact, so no follower may match it. Adding 1 ensures that,
+    // since no command is one byte long.
     const base = this.before.at?.id === "" ? { ...own, offset: own.offset + 1 } : own;
     const isFinal =
       final !== null && final.generation === own.generation && own.offset >= final.offset;

@@ -29,7 +29,7 @@ export type WholeHost = {
   /** Calls back once everything received from the primary is applied. */
   whenApplied(done: () => void): void;
   follow(endpoint: PrimaryEndpoint): void;
-  /** Stops following, and continues under a new ID. */
+  /** Stops following the primary, and starts a new history with a new replication ID. */
   beginHistory(): void;
   /** The history with this ID contains all local data. */
   containedIn(id: string): void;

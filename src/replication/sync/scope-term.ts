@@ -54,7 +54,10 @@ export class ScopeTerm {
     this.confirmed = Math.max(this.confirmed, progress.reachedBy(ids, syncGuard.needed, feedOf));
   }
 
-  /** Call once the scope's last write is logged. Clients must not see an unconfirmed write. */
+  /**
+   * Closes the waiting clients if the scope has an unconfirmed write, which they must not see. Call
+   * once the scope's last write is logged.
+   */
   end(): void {
     if (this.isServing && this.hasUnconfirmed()) this.parts.journal().closeWaiting();
   }

@@ -133,7 +133,7 @@ export class SyncReplicas {
     this.onProgress();
   }
 
-  /** Empty for a replica that cannot count. */
+  /** The ID under which a replica's acknowledgements count; "" if they cannot count. */
   private idOf({ name, options }: Replica): string {
     if (!this.isElected) return name;
     return this.term > 0 && options.syncTerm === this.term ? options.syncId : "";

@@ -60,7 +60,7 @@ export class Terms implements FollowerTerms {
     this.data = new DataTerm(host);
   }
 
-  /** For a node of a cluster. */
+  /** On a cluster node, registers the handlers for the requests in `topics.ts`. */
   serve(rpcServer: RpcServer): void {
     this.host.primary.syncReplicas.onProgress = () => this.propose();
     rpcServer.on(SYNC_PROMISE, (promise, answer) => {
@@ -75,7 +75,7 @@ export class Terms implements FollowerTerms {
     });
   }
 
-  /** For a member of a quorum, whose set is all other members. */
+  /** Sets up a member of a quorum. Its set of replicas is always all other members. */
   serveQuorum(groups: GroupMap): void {
     const { syncGuard } = this.parts.context;
     const { primary } = this.host;
@@ -94,7 +94,7 @@ export class Terms implements FollowerTerms {
     };
   }
 
-  /** In a quorum, the election group's lease also limits the sync lease. */
+  /** Sets the end of the sync lease. In a quorum, the election group's lease limits it too. */
   private serveUntil(end: LeaseEnd): void {
     storeLease(nodeLeases(this.parts.context.store.control.buffer), SYNC_LEASE, end);
   }
@@ -180,8 +180,8 @@ export class Terms implements FollowerTerms {
     this.promised = term;
     const isNew = this.promiseKey !== before;
     if (isNew && primary.syncReplicas.term !== 0) this.begin(0, 0);
-    // If `min-sync-replicas` was turned off, keep the link: writes no longer wait for replicas, so
-    // a reconnecting replica would miss acknowledged writes.
+    // If `min-sync-replicas` was turned off, keep the link: writes do not wait for replicas then,
+    // so a reconnecting replica would miss acknowledged writes.
     if (isNew && isOff && follower.keepLink()) this.linked(null);
     else if (isNew || (hasBegun && !follower.isLinked)) follower.reconnect();
   }
@@ -211,7 +211,7 @@ export class Terms implements FollowerTerms {
     };
     context.controlLog.take();
     this.host.primary.keepBacklog();
-    // Writes from before the directive was set belong to the start of the term.
+    // Wait for writes from before `min-sync-replicas` was set: the term's start must include them.
     this.parts.afterInFlightWrites(() => this.host.findOffset(() => soon(begin)));
   }
 
