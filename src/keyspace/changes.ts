@@ -51,7 +51,7 @@ export class Changes {
     this.secondKey(event, args, i, also);
   }
 
-  /** As in Redis, a restored or copied value is a new key, even if it replaces `old`. */
+  /** Sends "new" for a restored or copied value that replaces `old`, as Redis does. */
   replacedWhole(args: Args, i: number, old: number): void {
     if (old !== 0) this.notifyOf("new", args, i);
   }
@@ -66,7 +66,8 @@ export class Changes {
   secondKey(event: string, args: Args, i: number, also = ""): void {
     const { store } = this;
     store.changes++;
-    // PFCOUNT has no event: it only refreshes a cache, so the key still belongs to the primary.
+    // Track a client's write to a replica. PFCOUNT, which has no event, is exempt: it only
+    // refreshes a cache, so the key still belongs to the primary.
     if (store.ownKeys !== null && !store.isApplying && event !== "")
       store.ownKeys.written(this.index, args, i);
     this.notify(event, args, i, also);

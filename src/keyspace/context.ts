@@ -147,14 +147,14 @@ export class StoreContext {
     return (slot * this.shards) >> SLOT_BITS;
   }
 
-  /** First slot of a shard; `shards` gives one past the last slot. */
+  /** The first slot of a shard. `firstSlot(shards)` is one past the store's last slot. */
   firstSlot(shard: number): number {
     return Math.ceil((shard * SLOTS) / this.shards);
   }
 
   /**
-   * Expired keys are hidden but not removed. This includes a thread with stale settings, which may
-   * not know where to report a removal.
+   * Whether expired keys are hidden instead of removed. They are also hidden while this thread's
+   * settings are stale, since it may not know where to report a removal.
    */
   get hidesExpired(): boolean {
     return this.isHiding || this.hasStaleSettings;
@@ -166,12 +166,15 @@ export class StoreContext {
     this.setTime(this.clock.unixMs);
   }
 
-  /** The longest string that a command may create. A lowered limit does not apply to a log. */
+  /**
+   * The longest string that a command may create. Commands from a log ignore `proto-max-bulk-len`,
+   * which may have been lowered since they were logged.
+   */
   get bulkMax(): number {
     return this.isApplying ? CHUNK_BYTES_MAX : this.clientBulkMax;
   }
 
-  /** Like `now`, but also while a log is applied: for times that are stored, not compared. */
+  /** The time to store in values. Unlike `now`, it is not 0 while a log is applied. */
   get stampMs(): number {
     return this.isApplying ? this.clock.unixMs : this.now;
   }

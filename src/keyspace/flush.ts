@@ -60,9 +60,9 @@ export type ShardLocks = { tryShard(shard: number, run: () => void): boolean };
 type Roots = { pointer: number; cells: Int32Array; base: number };
 
 /**
- * Removes all keys in the database's visible slots, and returns how many. All shards are locked. Up
- * to `atOnceMax` keys are freed at once, which is cheaper than using the garbage list. More keys
- * are also freed at once if only some slots are visible and memory has run out.
+ * Removes all keys in the database's visible slots, and returns how many. All shards are locked.
+ * With at most `atOnceMax` keys, frees them at once, which is cheaper than using the garbage list.
+ * Also frees them at once if only some slots are visible and there is no memory to detach them.
  */
 export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MAX): number {
   const { store } = db;

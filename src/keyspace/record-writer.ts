@@ -169,7 +169,7 @@ export class RecordWriter {
     return p;
   }
 
-  /** A key that is only hidden must not get a second record. */
+  /** Guards against a second record for a key that exists but is hidden from `find`. */
   private assertAbsent(args: Args, i: number): void {
     const root = this.tables.rootOf(args.slot[i]!);
     const { table } = this.store;

@@ -28,9 +28,9 @@ export class ShardTimes {
 
   /**
    * Sets the time of a command under this shard's lock. The time is no earlier than that of the
-   * shard's latest command, so a key that has expired on one thread has expired on all. The
-   * exception is a system clock that was set back, since no new key would expire until the clock
-   * had caught up.
+   * shard's latest command, so a key that has expired on one thread has expired on all. But if the
+   * system clock was set back by more than `setBackMs`, the time goes back too. Otherwise no new
+   * key would expire until the clock had caught up.
    */
   enter(shard: number): void {
     const { clock, store } = this;
@@ -68,7 +68,7 @@ export class ShardTimes {
   private isSetBack(seenMs: number): boolean {
     const { clock } = this;
     if (seenMs - clock.unixMs <= this.setBackMs) return false;
-    // After a long command, this thread's reading may just be old.
+    // Read the clock again: after a long command, this thread's reading may just be old.
     clock.refresh();
     return seenMs - clock.unixMs > this.setBackMs;
   }

@@ -43,7 +43,7 @@ function eachSlab(
   for (let n = 0; n < PAGES_PER_SPAN; n++) {
     const page = span * PAGES_PER_SPAN + n;
     const row = pageRow(page);
-    // The view of a chunk that was dropped is empty.
+    // The read gives undefined if the chunk was dropped, since its view is then empty.
     const kind = words[row + P_KIND] ?? 0;
     if ((kind & 0xff) !== KIND_SLAB) continue;
     visit(kind, words[row + P_USED]! & USED_MASK, pagesOfSlab(words, page, (kind >>> 8) & 0xff));

@@ -236,7 +236,7 @@ export class Heap {
     return ((slab << PAGE_UNIT_SHIFT) + unit) | 0;
   }
 
-  /** A slab without a free block is in no list. */
+  /** True if the slab has no free block. A full slab is in no list. */
   private isFull(m: Int32Array, slab: number, cls: number): boolean {
     const at = pageRow(slab);
     const after = m[at + P_BUMP]! + CLASS_UNITS[cls]!;
@@ -326,8 +326,8 @@ export class Heap {
   }
 
   /**
-   * Marks the leading slabs of a class as old for as long as they match. Returns true if another
-   * slab has room.
+   * Marks the slabs at the front of a class's list as old, until `matches` rejects one. Returns
+   * true if the list still has a slab to allocate from.
    */
   ageSlabs(shard: number, cls: number, matches: (slab: number) => boolean): boolean {
     const { control } = this;
@@ -412,8 +412,9 @@ export class Heap {
       if (head !== 0) this.giveIfEmpty(shard, list, head, cls);
     }
     if (!isEmpty) return;
-    // Keep the last slab of a class, so that freeing and allocating one block costs no slab. Old
-    // slabs are not kept, and neither are large ones, which would add up across shards.
+    // Keep the last slab of a class, so that freeing and allocating one block does not release and
+    // recreate a slab each time. Old slabs are not kept, and neither are slabs of several pages,
+    // whose memory would add up across shards.
     const isLast = m[at + P_NEXT] === 0 && m[at + P_PREVIOUS] === 0;
     const isKept = isLast && SLAB_PAGES[cls] === 1 && list === row + S_CLASS_LISTS + cls;
     if (!isKept) this.giveIfEmpty(shard, list, slab, cls);
@@ -511,7 +512,8 @@ export class Heap {
 
   private giveEmptySlabs(shard: number): void {
     const lists = shardRow(shard) + S_CLASS_LISTS;
-    // An empty slab is always alone in its list, and is never old.
+    // Check only the head of each current list: an empty slab is always alone in its list, and is
+    // never old.
     for (let cls = 0; cls < CLASS_COUNT; cls++) {
       const slab = this.control[lists + cls]!;
       if (slab !== 0) this.giveIfEmpty(shard, lists + cls, slab, cls);

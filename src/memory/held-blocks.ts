@@ -50,7 +50,8 @@ export class HeldBlocks {
         const contains = page + i32[chunk]![row + P_USED]! > last;
         return contains ? (chunk << CHUNK_SHIFT) | (page << PAGE_UNIT_SHIFT) : 0;
       }
-      // Only a block in a group can begin within a span.
+      // Only a block in a group can begin within a span. So once the search has gone back further
+      // than the largest such block, it steps by whole spans.
       const isFar = last - page > GROUPED_PAGES.at(-1)! && page % PAGES_PER_SPAN === 0;
       page -= isFar ? PAGES_PER_SPAN : LARGE_PAGE_STEP;
     }

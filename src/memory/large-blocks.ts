@@ -61,7 +61,10 @@ export class LargeBlocks {
     return this.pool.i32[page >>> PAGE_CHUNK_SHIFT]!;
   }
 
-  /** Allocates in one step, since the thread may end at any moment. See `Heap.allocLarge`. */
+  /**
+   * Allocates and marks a block under one hold of the pool's lock, since the thread may end at any
+   * moment. See `Heap.allocLarge`.
+   */
   take(units: number, mark: number): number {
     const { control, pool } = this;
     const pages = pagesOf(units);

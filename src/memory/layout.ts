@@ -3,7 +3,7 @@
  * noted, an index counts Int32 words of the control buffer.
  *
  *   header      HEADER_WORDS
- *   chunk rows  CHUNKS_MAX x CHUNK_ROW_WORDS   state, spans, first word of the bitmap of free spans
+ *   chunk rows  CHUNKS_MAX x CHUNK_ROW_WORDS   state and span counts: see CHUNK_STATE onward
  *   bitmaps     CHUNKS_MAX x BITMAP_WORDS      one bit per span, 1 = free
  *   bitmaps     CHUNKS_MAX x BITMAP_WORDS      one bit per span, 1 = discarded
  *   databases   DATABASES_MAX x DATABASE_ROW_WORDS
@@ -173,7 +173,11 @@ export const DATABASE_ROW_WORDS = 5;
 export const DB_ROOTS = 0;
 /** Like DB_ROOTS, for the keys that a replica loads while it serves the old ones. */
 export const DB_STAGED = 1;
-/** For the snapshot under way: its flushed tables, and the mapping that SWAPDB changes. */
+/**
+ * For the running snapshot: the block of roots with its flushed tables; this database's number when
+ * the snapshot began; and the current number of the database that had this number then. SWAPDB
+ * changes the last two.
+ */
 export const DB_RETAINED = 2;
 export const DB_ORIGIN = 3;
 export const DB_CURRENT = 4;
@@ -214,20 +218,22 @@ export const S_SPANS = 5;
 export const S_REMOTE_FREE = 6;
 /** The expiry walk's cursor: 10 bits database, 14 bits slot, the highest 7 bits of the hash. */
 export const S_EXPIRY_CURSOR = 7;
-/** The latest Unix milliseconds of a command in this shard, as two halves of a double. */
+/** The time of this shard's latest command, in Unix milliseconds: a double in two words. */
 export const S_TIME_LOW = 8;
 /** The number of commands recorded by the flight recorder. Its ring holds the latest. */
 export const S_RECORDER_AT = 10;
-/** Per command: 10 bits command + 1, 7 bits thread, 15 bits slot + 1. */
+/**
+ * The flight recorder's ring, with one word per command: the command + 1 (10 bits), the thread (7
+ * bits) and the slot + 1 (15 bits).
+ */
 export const S_RECORDER = 11;
 export const RECORDER_ENTRIES = 4;
 /**
  * Flags of the shard:
  *
- *   bits 0 to 3    a key is watched, awaited, tracked, or held by MIGRATE
- *   bit 4          the shard has a search index
- *   bit 7          a snapshot needs keys of the shard
- *   bits 16 to 31  where blocked moves may push: 0 no other shard, shard + 1, 0xffff several
+ *   bit 0  a key is watched, awaited, or held by MIGRATE
+ *   bit 4  the shard has a search index
+ *   bit 7  a snapshot needs keys of the shard
  */
 export const S_INTEREST = 15;
 /** Root of the table of old values for the running snapshot; see kept-values.ts. */
@@ -269,7 +275,7 @@ export const S_WATCHED_KEYS = 45;
 export const S_AWAITED_KEYS = 46;
 /** Roots of the side shard's tables: one word each. */
 export const S_SIDE_TABLES = 22;
-/** Lists of spans by the longest run of free pages, 1..8. */
+/** Eight lists of spans. A span whose longest run of free pages is n is in the nth list. */
 export const S_SPAN_LISTS = 48;
 /** Remote frees left over from the last drain. Only the owner uses this list. */
 export const S_REMOTE_REST = 56;
@@ -288,7 +294,7 @@ export const S_ROUND_BEGAN = 61;
  * or in the whole shard if the walk is at its start. Two halves of a double.
  */
 export const S_EXPIRY_DUE = 62;
-/** The number of large flushes of this shard, within FLUSH_MASK. */
+/** The number of large flushes of this shard. It wraps to 0 after FLUSH_MASK. */
 export const S_FLUSHES = 47;
 /** Lists of slabs with free blocks, by their first page, one per class. */
 export const S_CLASS_LISTS = 64;
@@ -298,7 +304,7 @@ export const S_OLD_LISTS = 224;
 /** Words of one page's row in the page table at the start of its chunk. */
 export const PAGE_ROW_WORDS = 8;
 export const P_KIND = 0;
-/** Unit offset in the slab of the first free block, plus 1; 0 none. */
+/** The offset of the slab's first free block in units, plus 1; 0 if its free list is empty. */
 export const P_FREE_HEAD = 1;
 /** For a large block: the second page of its group, or 0. */
 export const P_GROUP = 1;
@@ -342,7 +348,10 @@ export function pageRow(page: number): number {
 
 export const KEPT_FILTER_WORDS = 512;
 
-/** After the last shard comes the row of the side shard: see keyspace/tables/side-table. */
+/**
+ * Where the filters begin: after the rows of all shards, including the extra row of the side shard
+ * (keyspace/tables/side-table.ts).
+ */
 export function keptFilterAt(shards: number): number {
   return shardRow(shards + 1);
 }

@@ -9,8 +9,8 @@
  * starving count, and the next release grants the lock, which means that only starving threads may
  * take it.
  *
- * A thread that gives up decrements the count. That thread and the releasing thread each read the
- * other's write, so one of them always revokes an unwanted grant.
+ * A starving thread that gives up decrements the count, then checks for a grant. A releasing thread
+ * grants, then checks the count. So one of them always revokes a grant that no thread wants.
  */
 import { KEEPS_ORDER } from "../env/processor.ts";
 import { LOCK_OWNER, LOCK_PARKED, LOCK_STARVING, LOCK_WORD } from "./layout.ts";
@@ -150,9 +150,9 @@ function takeBackGrant(words: Int32Array, line: number): void {
 /**
  * Releases the lock. Returns the threads with parked sessions, which the caller must wake.
  *
- * The reads are plain, since an atomic read is a call that costs 8 ns. The next release sees a
- * starving count that this release missed, and on x64 the exchange orders the read of the parked
- * mask.
+ * Two reads are plain, since an atomic read is a call that costs 8 ns. A stale starving count is
+ * harmless, because the next release sees the new count. The parked mask is safe to read on x64,
+ * where the read cannot move ahead of the atomic write before it.
  */
 export function release(words: Int32Array, line: number): number {
   words[line + LOCK_OWNER] = 0;

@@ -4,12 +4,17 @@
  * bytes that do not fit, and the receiver wakes it once there is room. A mailbox, in Int32 words of
  * one shared buffer:
  *
- *   0   lock line    32  written: bytes ever written    64  read: bytes ever read
- *   96  bit per thread (modulo 32) that waits for room  128 the ring, a power of two of bytes
+ *     0  the lock line
+ *    32  `written`: the total of bytes written
+ *    64  `read`: the total of bytes read
+ *    96  one bit for each thread (modulo 32) that waits for room
+ *   128  the ring, whose size in bytes is a power of two
  *
- * A message is one or more pieces, and the pieces of different senders may be interleaved. A piece
- * is an i32 length; an i32 with the sender, the kind from bit 8, and bit 16 on the last piece; then
- * the bytes, padded to 8.
+ * A message is one or more pieces, and the pieces of different senders may be interleaved. A piece:
+ *
+ *   i32  length
+ *   i32  bits 0 to 7: sender; bits 8 to 15: kind; bit 16: set on a message's last piece
+ *   the bytes, padded to a multiple of 8
  *
  * The writer advances `written`, then loads `read`; the reader does the opposite. So either the
  * writer sees that its piece is the first unread one and wakes the reader, or the reader sees the
@@ -42,7 +47,7 @@ export function mailboxBytes(threads: number, ringBytes: number = RING_BYTES): n
   return threads * (RING_AT * 4 + ringBytes);
 }
 
-/** Sets the positions of unused mailboxes. */
+/** Starts the `written` and `read` counts of all mailboxes at `bytes`. Call before any use. */
 export function startMailboxesAt(buffer: SharedArrayBuffer, threads: number, bytes: number): void {
   const words = new Int32Array(buffer);
   for (let box = 0; box < words.length; box += words.length / threads)
@@ -115,7 +120,7 @@ export class Mailboxes {
       this.queues.delete(to);
       return;
     }
-    // The receiver may have made room before it could see this thread's bit.
+    // Ask to be woken, then retry: the receiver may have made room before it saw the request.
     const box = to * this.boxWords;
     Atomics.or(this.i32, box + WANTED, 1 << (this.parts.thread & 31));
     if (this.sendAll(to, queue)) this.queues.delete(to);
@@ -144,7 +149,7 @@ export class Mailboxes {
     const box = to * this.boxWords;
     const pieceMax = this.ringBytes >> 2;
     while (!acquire(this.i32, box, thread, waiting, 1000, counters)) {
-      // The lock is held for microseconds only, so its holder must be waiting for a core.
+      // Retry. The lock is held for microseconds only, so its holder must be waiting for a core.
     }
     const first = this.i32[box + WRITTEN]!;
     let written = first;

@@ -58,7 +58,7 @@ const OVERDRAFT_SPANS = 128;
  */
 const SMALLER_BY = 8;
 
-/** Kernels run in place only on a WebAssembly memory. */
+/** A chunk's memory. WebAssembly kernels can work on it in place only if it is a `WasmMemory`. */
 type ChunkBuffer = SharedArrayBuffer | WasmMemory;
 
 export type ChunkMessage = {
@@ -82,7 +82,7 @@ export type PoolHost = {
   receive(): ChunkMessage | null;
   /** Makes a buffer, or returns null when the system refuses. */
   makeBuffer(bytes: number): SharedArrayBuffer | null;
-  /** Tried first for a chunk. */
+  /** Makes a WebAssembly memory for a chunk. If it returns null, `makeBuffer` is used. */
   makeWasmMemory?(bytes: number): WasmMemory | null;
   discardPages?: Discard;
 };
@@ -187,7 +187,7 @@ export class ChunkPool {
 
   /** Like `take`, within `frozen` and after `claims`. */
   takeLocked(spans: number): number {
-    // `find` may choose a chunk that another thread created.
+    // Update this thread's views, since `find` may choose a chunk that another thread created.
     this.sync();
     const isAllowed = (this.mayOverdraw || !this.isSealed) && this.isAllowed(spans);
     let p = isAllowed ? this.find(spans) : 0;
@@ -529,7 +529,7 @@ export class ChunkPool {
     if (this.lockDepth++ > 0) return;
     const { thread, waiting, counters } = this.host;
     while (!acquire(this.control, H_POOL_LOCK, thread, waiting, 1000, counters)) {
-      // The pool's lock is held for microseconds; its owner is only waiting for a core.
+      // Retry. The lock is held for microseconds only, so its holder must be waiting for a core.
     }
   }
 

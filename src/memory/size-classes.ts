@@ -11,7 +11,7 @@
 import { PAGE_UNITS, PAGES_PER_SPAN } from "./layout.ts";
 
 const SMALL_STEPS = 128;
-/** Units of a block, pages of its slab. */
+/** The classes above 1 KiB, each as [units per block, pages per slab]. */
 const LARGER: readonly (readonly [number, number])[] = [
   [146, 1],
   [170, 1],

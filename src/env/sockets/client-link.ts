@@ -20,7 +20,7 @@ let chosen: IoPath | null = null;
 
 type Choice = { readonly path: IoPath; readonly loop: RingLoop | null };
 
-/** The first ring that the setting allows and that works, or else libuv. */
+/** Chooses the first working ring that the setting allows. If there is none, chooses libuv. */
 function chooseRing(setting: string): Choice {
   const reasons = new Set(setting === "auto" ? [] : [`ZEROHOP_IO is ${setting}`]);
   for (const name of RING_NAMES) {

@@ -39,7 +39,7 @@ function hasDescriptors(): boolean {
     binding("pipe_wrap");
     const { TCP, constants } = binding("tcp_wrap") as TcpBinding;
     const probe = new TCP(constants.SERVER);
-    // Only a successful bind counts: after a failed bind, no system provides a descriptor.
+    // A failed bind leaves no descriptor on any system, so it does not rule out the fast path.
     const lacksOne = probe.bind("127.0.0.1", 0, 0) === 0 && !(probe.fd >= 0);
     probe.close();
     return !lacksOne;

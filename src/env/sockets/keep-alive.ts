@@ -7,8 +7,9 @@ type Probed = {
 const PROBES = 3;
 
 /**
- * The socket counts time in `unitsPerSecond`. Older versions of Node ignore the interval and the
- * count, and send ten probes, one second apart.
+ * Turns keep-alive on. `unitsPerSecond` is 1 if the socket expects seconds, or 1000 for
+ * milliseconds. Older versions of Node ignore the interval and the count, and send ten probes, one
+ * second apart.
  */
 export function keepAlive(socket: Probed, seconds: number, unitsPerSecond: number): void {
   const interval = Math.max(1, Math.floor(seconds / PROBES));

@@ -147,7 +147,8 @@ export class Compactor {
     const { store } = this;
     const { control, heap } = store;
     const shard = pass.shards.at(-1)!;
-    // New spans are the lowest free ones, which leaves room for large blocks above them.
+    // Allow half of the idle spans too. New spans come from the lowest free positions, so moving
+    // into them leaves room for large blocks higher up.
     const newSpans = NEW_SPANS + heap.pool.idleSpans() / 2;
     pass.walk ??= new ShardCompaction(store, new BlockMover(heap, shard, pass.sparse, newSpans));
     const { walk } = pass;

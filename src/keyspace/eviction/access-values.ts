@@ -5,11 +5,11 @@ import { LFU_INITIAL, type LfuSettings, lfuAccess, lfuMinutes, lruClock } from "
 const NEVER_TOUCHED = -1;
 
 export class AccessValues {
-  /** 24 bits: seconds for LRU. */
+  /** The low 24 bits of the current Unix time in seconds. */
   lruClock = 0;
   /** The access value of a new record. */
   newAccess = 0;
-  /** The access value of a record that needs no touch. With LFU, every record needs one. */
+  /** A record that already has this access value needs no update. With LFU, no record has it. */
   touchedAccess = 0;
   /** Records store a usage counter instead of the time of their last use. */
   isLfu = false;

@@ -131,8 +131,8 @@ export class Eviction {
   }
 
   /**
-   * Only the server that writes a key may evict it. A thread with stale settings may not know which
-   * server that is.
+   * True if eviction must skip this key. Only the server that writes a key may evict it. A thread
+   * with stale settings may not know which server that is, so it skips every key.
    */
   private passesOver(db: Database, p: number, slot: number): boolean {
     if (!db.isForeign(p, slot)) return this.store.hasStaleSettings;
@@ -143,7 +143,7 @@ export class Eviction {
   /** Draws enough keys for one more eviction. False if there are none. */
   private drawCandidates(): boolean {
     if (this.evictionsDrawn > 0 && this.pool.length > 0) return true;
-    // Even if no lock is available, the pool may hold a candidate.
+    // Allow one eviction even if the draw gets no lock, since the pool may hold a candidate.
     this.evictionsDrawn = 1;
     return this.drawSamples(this.samples * EVICTIONS_PER_DRAW);
   }
@@ -241,7 +241,7 @@ export class Eviction {
     return LFU_MAX - frequencyAt(state, this.minutes, this.store.access.lfu.decayMinutes);
   }
 
-  /** The part of the score that does not change with time. */
+  /** The value that a key's score is computed from: its expiry time or its access value. */
   private stateOf(db: Database, p: number): number {
     return this.policy.by === "ttl" ? db.expiryOf(p) : db.accessOf(p);
   }
@@ -301,7 +301,7 @@ export class Eviction {
       const root = db.tables.rootOf(slot);
       const hash = this.hashOf(db, slot, p);
       const segment = found.segments[n]!;
-      // The key may have been drawn twice.
+      // A key that was drawn twice may already be evicted.
       if (!store.table.findPlaced(root, hash, segment, found.places[n]!, p)) continue;
       if (this.passesOver(db, p, slot) || store.kept.postpones(db.index, slot, p)) continue;
       const expiry = db.expiryOf(p);

@@ -42,8 +42,9 @@ export class EvictionPool {
   }
 
   /**
-   * Adds a candidate, replacing an entry of the same record or else the worst. Returns its entry,
-   * whose other fields the caller fills; -1 if it is refused.
+   * Adds a candidate. It replaces any entry for the same record; otherwise, in a full pool, it
+   * replaces the worst entry. Returns its entry, whose other fields the caller fills, or -1 if its
+   * score is too low.
    */
   offer(score: number, state: number, record: number): number {
     const known = this.indexOf(record);

@@ -24,7 +24,7 @@ export class ExpirySweep {
   private nextRoundMs = 0;
   private pauseMs = 0;
   private spentMs = 0;
-  /** On the monotonic clock. */
+  /** The earliest time at which `force` may run again, on the monotonic clock. */
   private nextForcedMs = 0;
   private removed = 0;
   private readonly slice: () => void;

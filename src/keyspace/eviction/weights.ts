@@ -4,9 +4,9 @@
  * Databases count their keys by shard, and tables by slot. Adding those up for every draw would
  * cost more than the eviction, so a thread caches running sums of both:
  *
- *   over all shards of all databases with keys      refreshed after one draw per sum
- *   over the slots of one shard of one database     refreshed after four draws per sum,
- *                                                   or one draw per four keys if that is sooner
+ *   by shard, over all databases with keys: n sums are refreshed after n draws
+ *   by slot, within one shard of one database: n sums are refreshed after 4n draws,
+ *     or after (keys in the shard) / 4 draws if that is sooner
  *
  * The sums may be stale, so the caller must handle an empty slot.
  */
@@ -77,7 +77,7 @@ export class KeyWeights {
     for (let n = 0; n < count; n++) {
       const db = databases[this.databases[n]!]!;
       for (let shard = 0; shard < shards; shard++) {
-        // No lock is held, so roots that are being freed may hold any value.
+        // Clamp at 0: no lock is held, so the count may be garbage from roots that are being freed.
         this.total += Math.max(
           0,
           this.isExpiring ? db.tables.shardExpires(shard) : db.tables.shardKeys(shard),

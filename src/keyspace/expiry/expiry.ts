@@ -140,7 +140,7 @@ export function expireSlice(store: Store, shard: number, limit: number, isExact 
   }
   const step = Math.floor(walk.hash / HASH_STEP);
   control[at] = (index << DATABASE_SHIFT) | (walk.slot << SLOT_SHIFT) | step;
-  // A walk that is still at its start has not finished a round.
+  // If the budget ran out at the very start of a round, make the shard due again at once.
   store.expirySchedule.setDue(shard, !isRound && isAtStart(store, shard) ? 0 : walk.dueMs);
   return most - walk.removals;
 }

@@ -64,7 +64,8 @@ export class OwnKeys implements OwnWrites {
   private poll({ args, database }: OwnKey): boolean {
     const db = this.store.databases[database]!;
     const p = db.find(args, 1);
-    // A thread with stale settings only hides an expired key.
+    // A thread with stale settings hides an expired key without removing it, so must check it
+    // again.
     if (p === 0) return this.store.hidesExpired;
     if (dueTime(db, p) === 0) return false;
     db.expireElements(p, args.slot[1]!, SLICE);

@@ -28,7 +28,7 @@ const [HEAD, SHARD, TERMS, KEY_BYTES] = [0, 1, 2, 3];
 const [ROW, PREVIOUS, NEXT, LISTING] = [0, 1, 2, 3];
 /** The size of a node, and also of a listing's header. */
 const PART_UNITS = 2;
-/** Bytes in the value of a row. */
+/** A row's value: the byte offsets of its two fields, and its size. */
 const [FIRST, LENGTH, ROW_BYTES] = [0, 4, 8];
 
 export type Term = ReturnType<typeof rangeOf>;
@@ -47,8 +47,8 @@ function nodeOf(listing: number, n: number): number {
 }
 
 /**
- * A short-lived accessor of the index. It has its own `Elements`, since a value may be freed at any
- * time.
+ * A short-lived accessor of the index. It has its own `Elements`, since a value may be freed while
+ * the store's `Elements` is in use.
  */
 export class LabelIndex {
   readonly #store: StoreContext;

@@ -21,7 +21,7 @@ const LENGTH = 1;
 const POSITION = 2;
 const HEADER_BYTES = 8;
 const BYTES_MAX: number = SPAN_BYTES - HEADER_BYTES;
-/** Fewer bytes are not worth a system call. */
+/** Shorter pieces are not worth a system call, so they spill only if the heap refuses them. */
 const SPILLED_BYTES_MIN = 256;
 
 let readBuffer: Uint8Array | null = null;
@@ -109,7 +109,7 @@ export function writeKeptBlock(
   }
   readBuffer ??= new Uint8Array(BYTES_MAX);
   const bytes = readBuffer.subarray(0, -length);
-  // A writer that is marked as full fails its snapshot.
+  // If the read fails, mark the writer as full, which fails the snapshot.
   to.isFull ||= !spillFile!.read(valueWord(heap, block, POSITION), bytes);
   to.raw(bytes, 0, bytes.length);
 }

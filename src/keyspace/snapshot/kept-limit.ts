@@ -38,7 +38,7 @@ export function shouldSpill(control: Int32Array): boolean {
   return keptUnits(control) > 2 * keptHeapLimit(control);
 }
 
-/** In units. */
+/** The limit on the copies of old values, in units. */
 export function keptLimit(control: Int32Array): number {
   return Math.min(control[H_KEPT_MAX]! >>> 0, keptHeapLimit(control));
 }

@@ -70,7 +70,7 @@ export const SNAPSHOT_REPLACED = 3;
 /** Nothing of a large value is written yet. */
 export const NOT_BEGUN = -2;
 
-/** No row has this pointer. */
+/** Returned instead of a row if the snapshot does not need the key. Never a valid row pointer. */
 const NOT_NEEDED = -1;
 
 const ROW_BYTES = 16;
@@ -82,7 +82,7 @@ const COPIED_UNITS_MAX: number = 1 << 17;
 
 export class KeptValues implements Keeping {
   readonly rows: Elements;
-  /** Meaningful for a shard that has rows. */
+  /** The filter of kept keys. A shard's part is valid only while the shard has rows. */
   readonly filter: KeptFilter;
   readonly tables: SnapshotTables;
   /** False on a thread whose writes must not wait for a snapshot. */
@@ -202,7 +202,7 @@ export class KeptValues implements Keeping {
     return this.wait();
   }
 
-  /** The snapshot resumes the parked sessions after its next turn. */
+  /** Tells the snapshot that a write waits, so it resumes parked sessions after its next turn. */
   private wait(): true {
     this.forgetExpected();
     Atomics.store(this.control, H_KEPT_WAITING, 1);

@@ -75,7 +75,10 @@ export class SnapshotTables {
     return this.retainedRoot(origin, slot) || this.databaseOf(origin).tables.rootOf(slot);
   }
 
-  /** Not 0 if the slot was flushed: no client can change the snapshot's table any more. */
+  /**
+   * The root of the table that the snapshot took over when the slot was flushed, or 0. No client
+   * can change that table.
+   */
   retainedRoot(origin: number, slot: number): number {
     const block = this.control[wordOf(origin, DB_RETAINED)]!;
     if (block === 0) return 0;

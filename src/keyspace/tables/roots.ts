@@ -2,17 +2,20 @@
  * The roots of one database: a block of the heap that is created with its first key, and released
  * as a whole by a flush.
  *
- *   u32 root[16384]      the slot's table
- *   u32 units[16384]     units of all records of the slot, the blocks of big strings included
- *   a bit for each slot  set with the slot's first key, and cleared only in a shard found empty
- *   per shard: u32 keys, u32 keys with an expiry,
- *              u32 low, u32 high of their average milliseconds to live, as the expiry walk found,
- *              u32 whether elements of values expire: a state below,
- *              u32 units of all its records
+ *   u32 root[16384]      the root of each slot's table
+ *   u32 units[16384]     the size of each slot's records, including the blocks they point to
+ *   bit mark[16384]      set when a slot gets a key; cleared only when its whole shard is empty
+ *   then, for each shard:
+ *     u32 number of keys
+ *     u32 number of keys with an expiry
+ *     u64 average TTL in ms (low word first), measured by the expiry walk
+ *     u32 whether any value has expiring elements: NONE_EXPIRE, NONE_MET or SOME_EXPIRE
+ *     u32 size of the shard's records, in units
  *
- * A flushed block stays in the garbage list until its tables are freed, slot by slot. The two words
- * of shard 0's average then hold the list's next block, and the first slot that may not be empty,
- * with a mark while a thread works on the block.
+ * A flushed block stays in the garbage list until its tables are freed, slot by slot. The list
+ * reuses the two words of shard 0's average TTL. The low word points to the next block. The high
+ * word holds the first slot that may still have keys. A thread that works on the block also marks
+ * its claim in the high word (see flush.ts).
  */
 import { SLOTS, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
@@ -45,7 +48,10 @@ export const SOME_EXPIRE = 2;
 export const C_NEXT_GARBAGE = 2;
 export const C_GARBAGE_SLOT = 3;
 
-/** The first marked slot from `first` to `last`, else `last + 1`. The roots begin at `base`. */
+/**
+ * The first marked slot from `first` to `last`, or `last + 1` if there is none. The roots begin at
+ * `base`.
+ */
 export function nextMarked(cells: Int32Array, base: number, first: number, last: number): number {
   const marks = base + ROOT_MARKS_AT;
   let mask = -1 << (first & 31);

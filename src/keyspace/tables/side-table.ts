@@ -42,7 +42,7 @@ export class SideTables {
   private readonly line: number;
   private readonly waiting: Waiting;
   private readonly counters: LockCounters;
-  /** The lock is reentrant. */
+  /** How many times this thread has taken the reentrant lock without releasing it. */
   private depth = 0;
 
   constructor(store: StoreContext, threads: number, waiting: Waiting, counters: LockCounters) {
@@ -66,7 +66,7 @@ export class SideTables {
   }
 
   unlock(): void {
-    // No session parks behind this lock.
+    // No session parks behind this lock, so there is no thread to wake.
     if (--this.depth === 0) release(this.store.control, this.line);
   }
 

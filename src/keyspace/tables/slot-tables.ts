@@ -71,7 +71,8 @@ export class SlotTables {
     const { heap, control, shards } = this.store;
     const block = makeRoots(heap, shards);
     if (block === 0) return false;
-    // Another thread may be creating the first key of another shard.
+    // Another thread may have created the roots meanwhile, for a key in another shard. If so, use
+    // those.
     if (Atomics.compareExchange(control, this.row, 0, block) !== 0) freeRoots(heap, block);
     return this.attach();
   }
@@ -100,7 +101,7 @@ export class SlotTables {
       eachRecord(table, cells[base + slot]!, visit);
   }
 
-  /** Marks the slot as not empty. Small shards share a word of these marks. */
+  /** Marks the slot as not empty. Atomic, since small shards share a word of these marks. */
   mark(slot: number): void {
     const at = this.base + ROOT_MARKS_AT + (slot >> 5);
     const bit = 1 << (slot & 31);
@@ -108,8 +109,8 @@ export class SlotTables {
   }
 
   /**
-   * The first shard from `first` to `last` that may have keys, else `last + 1`. Needs no lock: a shard
-   * that a running transaction has emptied keeps its marks.
+   * The first shard from `first` to `last` that may have keys, else `last + 1`. Needs no lock:
+   * a shard that a running transaction has emptied keeps its marks.
    */
   nextShard(first: number, last: number): number {
     if (first > last || !this.attach()) return last + 1;
@@ -224,7 +225,7 @@ export class SlotTables {
 
   /** Exchanges the keys of two databases. All shards are locked. */
   swapWith(other: SlotTables): void {
-    // An expiry walk may be past the database that the keys move to.
+    // Make every expiry walk due, since a walk may have passed the database that the keys move to.
     for (let shard = 0; shard < this.store.shards; shard++)
       this.store.expirySchedule.setDue(shard, 0);
     const { control } = this.store;

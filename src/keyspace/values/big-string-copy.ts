@@ -33,9 +33,9 @@ const VAIN_MAX = 4;
 const SLICE_BYTES = 1 << 20;
 
 export class BlockCopy {
-  /** The dispatcher must act: a command was put off, or has used the copy. */
+  /** True if the dispatcher must make a requested copy, or clean up after one was used. */
   isDue = false;
-  /** A command was put off. */
+  /** A command was put off, and its copy is not made yet. */
   isWanted = false;
   /** The caller cannot run a command again, so handlers make their own copies. */
   isOff = false;

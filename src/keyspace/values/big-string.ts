@@ -14,7 +14,8 @@ import { BIG_HEADER_BYTES } from "../../structures/record.ts";
  */
 export const BIG_BLOCK_LOOSE = 1;
 /**
- * The upper half of the BIG_BLOCK_LOOSE word, above the thread. No pointer or count has this value.
+ * Marks a block without a record. It fills the upper half of the BIG_BLOCK_LOOSE word, and the
+ * thread fills the lower half. No pointer or count has this value.
  */
 const LOOSE = 0x4c5b0000;
 
@@ -112,9 +113,9 @@ export function unpinAllOf(heap: Heap, pinned: Int32Array): void {
 }
 
 /**
- * V8 can terminate a thread at any loop or function entry, including the functions of Atomics. So
- * only plain stores follow the subtraction, until the pin's note is cleared and an orphan is marked
- * as loose.
+ * Undoes a pin, and clears its entry `note` in `pinned`. V8 can terminate a thread at any loop or
+ * function entry, including the functions of Atomics. So after the subtraction, only plain stores
+ * are used to clear the entry and to mark an orphan as loose.
  */
 function unpinNoted(heap: Heap, block: number, pinned: Int32Array | null, note: number): void {
   const m = heap.i32[block >>> CHUNK_SHIFT]!;

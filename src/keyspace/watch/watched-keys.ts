@@ -5,8 +5,9 @@
  *
  * A row is an element named by its database (u16) and key. Its words:
  *
- *   0  transactions that watch it
- *   1  first, 2 last of its blocked clients
+ *   0  the number of transactions that watch the key
+ *   1  its first blocked client
+ *   2  its last blocked client
  *   3  1 while MIGRATE holds it
  *   4  version, a double: incremented by every change of the key
  *

@@ -43,7 +43,10 @@ export class OutputQueue {
     return true;
   }
 
-  /** Blocks double, so that a few bytes between two long values take little room. */
+  /**
+   * Each block is twice as large as the previous one, up to COPIED_BYTES. Starting small saves
+   * memory when only a few bytes lie between two long values.
+   */
   private nextBlockBytes(length: number): number {
     return Math.max(length, Math.min(2 * (this.block?.source.length ?? 0), COPIED_BYTES));
   }

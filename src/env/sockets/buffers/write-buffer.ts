@@ -6,7 +6,7 @@
 import { copyLong } from "../../../base/bytes.ts";
 
 export const WRITE_BUFFER_BYTES = 16384;
-/** A power of two. Lengths that differ by a multiple of it share an entry. */
+/** The size of the view cache, a power of two. A view's index is its length modulo this size. */
 const VIEWS = 2048;
 
 const views = new Array<Uint8Array | null>(VIEWS).fill(null);

@@ -48,7 +48,7 @@ export function httpOnLinks(options: ServerOptions): ServeHttp {
     };
     return {
       ...handler,
-      // The last requests may not have been parsed yet.
+      // Deferred, since Node may not have parsed the last requests yet.
       onEnd: () => soon(endInput),
       onClose() {
         connection.closed();

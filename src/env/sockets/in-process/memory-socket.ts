@@ -106,7 +106,7 @@ class MemoryLink implements StartableLink {
     return this.phase === "paused" || this.phase === "reading";
   }
 
-  /** Null is the end of the input. */
+  /** Passes a client's write to the server. A null chunk ends the input. */
   receive(chunk: Buffer | null, done: () => void): void {
     if (this.phase === "paused") {
       this.held = () => this.receive(chunk, done);

@@ -14,7 +14,7 @@ import { beginTurn, endTurn } from "../end-of-turn.ts";
 
 const READS_MAX = 128;
 const WRITES_MAX = 256;
-/** Longer reads and writes are not worth a copy. */
+/** Longer writes bypass the batch, and longer reads do not start one: the copy costs too much. */
 const COPIED_BYTES_MAX = 16384;
 const OUTPUT_BYTES: number = 4 * COPIED_BYTES_MAX;
 /** Finished replies are written after this long, even if more requests wait. */

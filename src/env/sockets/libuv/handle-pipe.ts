@@ -102,7 +102,7 @@ export class HandlePipe {
   onEnd: () => void = () => {};
   private queue: Send[] = [];
   private pipe: PipeHandle | null;
-  /** The claim counts for the messages that this end sends, and for those that it receives. */
+  /** How many of the sent, and of the received, messages either end has claimed. */
   private readonly claims: Int32Array;
   private readonly peerClaims: Int32Array;
   /** Sends that wait for their receipts, oldest first; null for one that was recalled. */
@@ -159,7 +159,7 @@ export class HandlePipe {
     this.onEnd();
   }
 
-  /** A handle that is sent now need not wait. */
+  /** True if a handle sent now would enter the pipe at once, without being queued. */
   get hasRoom(): boolean {
     return this.unconfirmed.length < this.window;
   }
@@ -299,7 +299,7 @@ function writeText(pipe: PipeHandle, text: string): void {
 function hubPath(name: string): string {
   if (process.platform === "linux") return `\0${name}`;
   const path = join(tmpdir(), `${name}.sock`);
-  // A longer path would be cut off, and with it the part that makes it unique.
+  // Use /tmp if the path is too long: truncation would remove the part that makes it unique.
   return Buffer.byteLength(path) <= UNIX_PATH_BYTES_MAX ? path : `/tmp/${name}.sock`;
 }
 

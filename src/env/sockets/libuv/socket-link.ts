@@ -32,7 +32,7 @@ let secondBuffer: Uint8Array | null = null;
 
 const discarded = new Uint8Array(1);
 
-/** The handle does not keep a request that completes at once, so the request is reused. */
+/** The request for the next write. It is reused for as long as writes complete at once. */
 let spare: WriteRequest = newWriteRequest();
 
 /** An accepted handle; its shape is Node's own. */

@@ -13,7 +13,7 @@ export function reservePort(host: string, wanted: () => void): Promise<ReservedP
   const { createServer } = process.getBuiltinModule("node:net");
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }).unref();
   return new Promise((resolve, reject) => {
-    // Later errors are connections that could not be accepted.
+    // Errors after the port is bound are only failed accepts, and are ignored.
     server.on("error", reject);
     server.listen({ host, port: 0, exclusive: true }, () => {
       const reserved: ReservedPort = {

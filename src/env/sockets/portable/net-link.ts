@@ -32,7 +32,7 @@ export class NetHandle implements AcceptedHandle {
 
   constructor(socket: Socket) {
     this.socket = socket;
-    // A lost connection is reported by "close" too.
+    // Ignore errors, since "close" also reports a lost connection.
     socket.on("error", () => {});
   }
 
@@ -71,7 +71,7 @@ export function listenNet(
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
       accepted(new NetHandle(socket)),
     );
-    // Later errors are connections that could not be accepted.
+    // Errors after the server listens are only failed accepts, and are ignored.
     server.on("error", reject);
     server.listen({ ...options, exclusive: true }, () => resolve(server));
   });
@@ -151,8 +151,9 @@ class NetLink implements Link {
   }
 
   /**
-   * Node destroys a socket at its first error, and drops the input that the kernel and the stream
-   * still hold.
+   * Ignores writes that fail with a reset, and delivers the buffered input after an error.
+   * Otherwise Node would destroy the socket at its first error, and drop the input that the kernel
+   * and the stream still hold.
    */
   readToEnd(): void {
     const { socket } = this;

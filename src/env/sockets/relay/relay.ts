@@ -21,7 +21,10 @@ type FromLink = Uint8Array | number | "full" | "end" | "close" | "peer";
 
 /** The link stops reading while the other thread has more than this many unread bytes. */
 const UNREAD_MAX = 1 << 20;
-/** With more pending output than this, the writer may be waiting for it to drain. */
+/**
+ * Above this much pending output, sent bytes are reported at once, since the writer may be waiting
+ * for the output to drain.
+ */
 const LAZY_BYTES_MAX = WINDOW_BYTES / 8;
 
 /** Posting copies the bytes. */
@@ -72,7 +75,7 @@ export function relayFrom(link: Link, to: RelayRoute, destroy: () => void): Rela
     else if (link.pending() > 0) post("full");
   };
   let isPeerKnown = false;
-  /** The handshake is over when the first input arrives. */
+  /** Posts the name in the peer's certificate. Called at the first input, after the handshake. */
   const postPeerName = (): void => {
     isPeerKnown = true;
     const name = link.peerName?.();
@@ -91,7 +94,7 @@ export function relayFrom(link: Link, to: RelayRoute, destroy: () => void): Rela
     else if (order === "lazy" || order === "eager") isLazy = order === "lazy";
     else if (typeof order === "object") {
       written += order.length;
-      // The link may keep the buffer of a write that exceeds its window.
+      // Copy borrowed bytes if the write exceeds the window, since the link may then keep them.
       const mustCopy = isBorrowed && link.pending() + order.length > WINDOW_BYTES;
       link.write(mustCopy ? new Uint8Array(order) : order, 0, order.length);
       if (!isWatching) watchSocket();
@@ -188,7 +191,10 @@ export class RelayedLink implements Link {
     this.report("lazy");
   }
 
-  /** Called for a replication stream. Replies to writes wait until its bytes have been sent. */
+  /**
+   * Makes the other thread report sent bytes at once. A replication stream needs this, since
+   * replies to writes wait until the stream's bytes have been sent.
+   */
   stopBatching(): void {
     if (this.reports !== "eager") this.report("eager");
   }

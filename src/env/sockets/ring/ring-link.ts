@@ -99,7 +99,7 @@ export class RingLink implements StartableLink {
       this.deliverChunk(sockets.chunk, length);
       bytes += length;
       ms = performance.now() - beganMs;
-      // Pausing and leaving the ring both empty the socket's list.
+      // If the handler paused the link or took it off the ring, `take` returns 0 and the loop ends.
       const mayGoOn = this.keptBytes === 0 && ms < turnMs(isAlone);
       length = mayGoOn ? sockets.take(socket, turnBytes - bytes) : 0;
     }

@@ -89,7 +89,7 @@ export class RingLoop {
   private serveReady(timeoutMs: number): void {
     const { sockets } = this;
     this.submit(timeoutMs);
-    // More sockets may be ready than the pool has buffers.
+    // Serve the sockets in rounds, since more may be ready than the pool has buffers.
     for (let unserved = sockets.count; !sockets.receiveReady() && unserved > BUFFERS; ) {
       sockets.deliver();
       unserved -= BUFFERS;

@@ -156,7 +156,7 @@ export class TlsHandleLink implements Link, InputHost {
     if (this.state !== "handshake") return;
     this.state = "open";
     if (this.reading === "paused") this.handle.readStop();
-    // OpenSSL is on the stack, and must not be entered again.
+    // Write in a later turn: OpenSSL is on the stack, and must not be entered again.
     if (this.output.bytes > 0 || this.isEnding) setImmediate(() => this.advance());
   }
 
@@ -181,8 +181,9 @@ export class TlsHandleLink implements Link, InputHost {
   }
 
   /**
-   * If one of OpenSSL's own writes fails, such as a session ticket, Node reports nothing and never
-   * completes another write. The input then ends as if the peer could still read.
+   * Closes the link if its output stalls after the input has ended. When one of OpenSSL's own
+   * writes fails, such as a session ticket, Node reports nothing and never completes another write.
+   * The input then ends as if the peer could still read.
    */
   private watchForStall(): void {
     let stalledAt = -1;
@@ -207,7 +208,7 @@ export class TlsHandleLink implements Link, InputHost {
     const encrypted = Buffer.allocUnsafe(READ_BYTES);
     const length = readDescriptor(this.descriptor, encrypted);
     if (length <= 0) return;
-    // The caller may be working on another link's chunk.
+    // Save and restore the read buffer, since the caller may be using another link's chunk in it.
     const saved = readBuffer.slice();
     this.receive(encrypted.subarray(0, length));
     readBuffer.set(saved);
@@ -258,7 +259,7 @@ export class TlsHandleLink implements Link, InputHost {
     const request = this.nextRequest;
     this.nextRequest = this.request;
     this.request = request;
-    // A write that fails may complete before the call returns.
+    // Set these first, since a write that fails may complete before `writeBuffer` returns.
     request.oncomplete = this.sent;
     this.writingBytes = bytes.length;
     if (lastWriteError(this.handle.writeBuffer(request, bytes)) !== 0) this.close();
@@ -273,7 +274,8 @@ export class TlsHandleLink implements Link, InputHost {
   };
 
   /**
-   * A replica must receive everything that its primary has sent, even if it cannot acknowledge it.
+   * Whether to keep reading after a write has failed. A replica must receive everything that its
+   * primary has sent, even if it cannot acknowledge it.
    */
   private readsOnAfter(error: number): boolean {
     const hasInput = this.reading !== "ended" || this.input.bytes > 0;

@@ -88,10 +88,13 @@ function openSocket(wire: Duplex, { clientCertificate, context }: TlsRole): TLSS
   return socket;
 }
 
-/** Node checks a client's certificate only in its own servers. */
+/**
+ * Returns why the peer's certificate is rejected, or null. This check is needed because Node checks
+ * a client's certificate only in its own servers.
+ */
 function distrustOf(socket: TLSSocket, { clientCertificate }: TlsRole): Error | null {
   if (clientCertificate === "no") return null;
-  // A session that resumes without a certificate reports no verification error.
+  // Check that a certificate exists: a session resumed without one reports no verification error.
   if (clientCertificate !== null && socket.getPeerX509Certificate() === undefined)
     return clientCertificate === "optional" ? null : new Error("peer did not return a certificate");
   return (socket as unknown as { ssl: { verifyError(): Error | null } }).ssl.verifyError() ?? null;

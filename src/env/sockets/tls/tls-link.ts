@@ -16,7 +16,8 @@ export function withTls(
   role: TlsRole,
   offer: (link: Link) => LinkHandler | null,
 ): LinkHandler {
-  // A paused node gets its links only after they have begun to read.
+  // TLS cannot take over the handle of a link that is already reading, as a paused node's links
+  // are.
   const link =
     below instanceof SocketLink && below.handler === null
       ? new TlsHandleLink(below, role)
