@@ -85,6 +85,18 @@ for (const base of RING_NAMES)
       }
     });
 
+    test("limits the reads of a link that has left it", async (t) => {
+      for (const isLimitedFirst of [true, false]) {
+        const { link, peer, seen } = await openPair(t, RING);
+        if (isLimitedFirst) link.limitReads!(true);
+        link.stopBatching!();
+        if (!isLimitedFirst) link.limitReads!(true);
+        peer.write(Buffer.alloc(1 << 20));
+        await until(() => seen.bytes === 1 << 20);
+        assert.ok(Math.max(...seen.chunks.map(({ length }) => length)) <= 32_768);
+      }
+    });
+
     test("lets no client that floods it starve another, or a timer", async (t) => {
       const [greedy, modest] = [await openPair(t, RING), await openPair(t, RING)];
       echo(modest);

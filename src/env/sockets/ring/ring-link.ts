@@ -205,6 +205,8 @@ export class RingLink implements StartableLink {
 
   limitReads(isOn: boolean): void {
     if (this.socket !== null) this.sockets.limitReads(this.socket, isOn);
+    // The link below reads once this one has left the ring.
+    this.below.limitReads(isOn);
   }
 
   pause(): void {
