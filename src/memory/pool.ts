@@ -148,8 +148,8 @@ export class ChunkPool {
   }
 
   /**
-   * Takes the pending messages, and returns true if this thread then has every chunk. A thread that
-   * started after its snapshot may have missed some.
+   * Takes the pending messages, and returns true if this thread then has every chunk. A new thread
+   * may have missed the chunks created between `snapshot()` and its start.
    */
   isComplete(): boolean {
     this.lock();

@@ -104,8 +104,8 @@ export class Committer {
   commit(mayTakeSettings: boolean): boolean {
     const { host, log } = this;
     const { config, controlLog, syncGuard } = host.context;
-    // Read the tail first, so that no entry before it was made under newer settings than those
-    // checked below.
+    // Read the tail before checking the settings. The settings are then at least as new as every
+    // entry up to `until`.
     const until = this.reader.tail;
     if (controlLog.isBehind()) {
       if (!mayTakeSettings) return false;

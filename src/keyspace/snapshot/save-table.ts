@@ -4,7 +4,7 @@ import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 import { type Database, SAVED } from "../database.ts";
 
 const STEP_ELEMENTS = 512;
-/** Each step hashes all names in a segment, so a step must not end after only a few long names. */
+/** Each step hashes all names in a segment, and spreads that cost over at least this many. */
 const STEP_NAMES_MIN = 32;
 
 /** Calls `save` for the next elements of a table. See `ValueAsRdb.save`. */

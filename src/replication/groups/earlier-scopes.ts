@@ -225,7 +225,7 @@ export class EarlierScopes {
     else running.replica.stop(ended);
   }
 
-  /** Calls back once a group may change keys of the earlier scopes. */
+  /** Retires the earlier scopes if necessary. After `done`, the group can change their keys. */
   retire(groupKey: string, done: () => void): void {
     if (!this.unnoted.has(groupKey) || !this.isUnchanged) {
       done();

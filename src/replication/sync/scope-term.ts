@@ -1,10 +1,10 @@
 /**
- * `min-sync-replicas` for one scope, from this member's election until it closes the scope. Tracks
- * how far the other members have confirmed the log.
+ * A term is this member's ownership of one scope, from its election until it closes the scope. It
+ * tracks how far the other members have confirmed the log, for `min-sync-replicas`.
  *
- * The term starts serving once enough members have reached its start offset. From then on it limits
- * the commit point. A member has a single commit point, so each of its terms must also confirm the
- * writes to other scopes. For such a write, followers acknowledge an empty frame.
+ * The term starts serving once enough members have reached its start offset. From then on, the
+ * commit point cannot pass `confirmed`. All scopes of a member share one commit point, so this
+ * scope's followers must also confirm writes to other scopes. They acknowledge an empty frame.
  */
 
 import type { Journal } from "../../journal/log/journal.ts";

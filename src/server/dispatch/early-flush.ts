@@ -2,10 +2,9 @@
  * The I/O paths write a turn's replies together. This class sends the finished replies before a
  * command that may take long.
  *
- * A command's duration is not known in advance. But if its previous call began within RECENT_MS,
- * that call was quick, so the flush is skipped. All other calls are infrequent, so flushing before
- * them costs little. A long call among quick ones flushes once its reply is known to be long, or
- * from a script's budget check.
+ * The flush is skipped if the same command last began within RECENT_MS: that call was quick, so
+ * this one probably is too. Other calls are infrequent, so flushing before them costs little. If
+ * the guess is wrong, the flush happens when the reply grows long or a script checks its budget.
  */
 import type { Command } from "../../commands/core/command.ts";
 import { FLAG_FAST, FLAG_SLOW_CLOCK } from "../../commands/core/flags.ts";

@@ -278,7 +278,7 @@ export class HeldReplies {
     entry.point = null;
     entry.send = null;
     if (send === null) {
-      // Links copy short writes, but they are allowed to keep the buffer.
+      // If the link keeps our buffer, continue in a copy, so that its bytes are not overwritten.
       if (!target.sendHeld(this.bytes, at, at + length)) this.bytes = this.bytes.slice();
     } else {
       send();

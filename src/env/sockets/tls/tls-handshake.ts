@@ -13,7 +13,7 @@ export const HANDSHAKE_MS = 30_000;
  */
 export const CLIENT_WINDOW_BYTES = 16_320;
 
-/** The most refused links kept open. Each takes as much memory as an admitted connection. */
+/** How many refused links may stay open. Each takes as much memory as an admitted connection. */
 const REFUSED_MAX = 128;
 /** This thread's links that were ended before their handshake, and only have an error to send. */
 const refused: Set<object> = new Set();
