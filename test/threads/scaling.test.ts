@@ -269,8 +269,13 @@ test("an idle pool that cannot move is spread at once", needsOurs(), async () =>
   const port = Number(server.listeners.get("http")!.split(":")[1]);
   const open = async (): Promise<number> => {
     const socket = connect(port, "127.0.0.1");
-    socket.write("GET /client/info HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    const [answer] = await once(socket, "data");
+    const ask = () => {
+      socket.write("GET /client/info HTTP/1.1\r\nHost: localhost\r\n\r\n");
+      return once(socket, "data");
+    };
+    // A thread's first request can be so slow that it counts as stuck until its next turn.
+    await ask();
+    const [answer] = await ask();
     socket.on("error", () => {}).unref();
     return Number(/io-thread=(\d+)/.exec(String(answer))![1]);
   };
