@@ -57,7 +57,10 @@ test(`every job whose add returned is completed (${seedText(seed)})`, needsOurs(
   const options = { connection, prefix: LANE };
   const queue = new Queue("jobs", options);
   const stalls = { lockDuration: 5000, stalledInterval: 2000, maxStalledCount: 1000 };
-  const worker = new Worker("jobs", async () => {}, { ...options, ...stalls, concurrency: 8 });
+  // A worker disconnects when a wait outlasts `drainDelay`. If a MOVED arrives just then, ioredis
+  // stays "disconnecting" for ever, with Redis too. So the delay must be longer than a failover.
+  const pace = { concurrency: 8, drainDelay: 60 };
+  const worker = new Worker("jobs", async () => {}, { ...options, ...stalls, ...pace });
   connection.on("error", () => {});
   queue.on("error", () => {});
   worker.on("error", () => {});
