@@ -453,7 +453,7 @@ export class ClientSession
     if (this.output.everySecond()) this.state.lastUseMs = unixMs;
     if (this.hasWork || this.input.isPaused) return;
     const idleMs = unixMs - this.state.lastUseMs;
-    if (timeoutSeconds > 0 && idleMs > timeoutSeconds * 1000 && this.mayBeIdle) {
+    if (timeoutSeconds > 0 && idleMs > timeoutSeconds * 1000 && this.canTimeOut) {
       this.shown.logVerbose((client) => `Closing idle client ${client}`);
       this.destroy();
     } else if (idleMs > KEEP_BUFFER_MS) {
@@ -591,7 +591,7 @@ export class ClientSession
   }
 
   /** As in Redis, the idle timeout does not apply to clients that only listen. */
-  private get mayBeIdle(): boolean {
+  private get canTimeOut(): boolean {
     return !this.isMonitoring && this.subscriptions.isEmpty && this.streamEvents === null;
   }
 
