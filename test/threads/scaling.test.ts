@@ -140,6 +140,41 @@ test("a thread that starts beside a stuck one has all its settings", needsOurs()
   removeFolder(dir);
 });
 
+test("an idle spare thread does not make the main thread accept", needsOurs(), async () => {
+  const server = await start({ loglevel: "verbose" });
+  const first = await server.connect();
+  const connectBesideScript = async (): Promise<void> => {
+    const before = server.output().length;
+    const release = await occupy(first);
+    await until("a late script", async () => /Slow script/.test(server.output().slice(before)));
+    const other = await server.connect();
+    await release(other);
+    other.close();
+  };
+  const mainWakeUps = (): number => {
+    const status = readFileSync(`/proc/${server.pid}/status`, "latin1");
+    return Number(/^voluntary_ctxt_switches:\s*(\d+)/m.exec(status)![1]);
+  };
+  await connectBesideScript();
+  await until(
+    "connections that leave the main thread asleep",
+    async () => {
+      assert.ok((await figure(first, "threads_running")) > 1, "the spare thread has ended");
+      const before = mainWakeUps();
+      for (let n = 0; n < 200; n++) {
+        const client = await server.connect();
+        await client.call("PING");
+        client.close();
+      }
+      return mainWakeUps() - before < 100;
+    },
+    500,
+  );
+  assert.ok((await figure(first, "threads_running")) > 1);
+  await connectBesideScript();
+  await server.stop();
+});
+
 test("a large file is loaded by more threads, and a small one by one", needsOurs(), async () => {
   const dir = temporaryFolder();
   for (const keys of [1000, 50_000]) {

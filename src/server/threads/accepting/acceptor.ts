@@ -2,10 +2,10 @@
  * The main thread's part in accepting connections. It owns the client listeners, and passes each
  * connection to its shard owner's thread, or else to the thread with the fewest connections.
  *
- * A listener that belongs to one thread (an owner's port, or the only thread's) is also given to
- * that thread, as a separate descriptor. The main thread keeps accepting on the listener, so that a
- * client can still connect while the thread is stuck in a script. With `threads auto`, the main
- * thread accepts there only while the thread is stuck (`standby.ts`).
+ * If all connections of a listener go to one thread, that thread also gets the listener, as a
+ * separate descriptor. The main thread keeps accepting on the listener, so that a client can still
+ * connect while the thread is stuck in a script. With `threads auto`, the main thread accepts there
+ * only while the thread is stuck (`standby.ts`).
  *
  * The acceptor also forwards the descriptors of sessions that move, since threads have no pipes to
  * each other.
@@ -55,6 +55,8 @@ import { StandbyListener } from "./standby.ts";
  * last retry, that thread counts as stuck.
  */
 const SCRIPT_WAITS_MAX = 50;
+/** How often a pipe with unread connections is checked for a stuck thread. */
+const PIPE_CHECK_MS = 50;
 /** How often a connection that waits for a new thread checks for it. */
 const THREAD_WAIT_MS = 20;
 /**
@@ -136,6 +138,8 @@ export class Acceptor {
   /** The number of listener changes that are queued or running. */
   private changes = 0;
   private standbys = 0;
+  /** The first thread has the plain port's listeners too. */
+  private isPlainShared = false;
 
   constructor(parts: AcceptorParts) {
     const { control, owners, stats, threads } = parts.shared;
@@ -180,14 +184,30 @@ export class Acceptor {
     );
   }
 
-  /** Leaves accepting to the only thread, unless it is stuck. Called many times a second. */
+  /** Spare threads do not count: they may stay for minutes without getting a connection. */
+  private get isOnlyFirstOpen(): boolean {
+    return (this.parts.placement?.open ?? this.senders.length) === 1;
+  }
+
+  /**
+   * Leaves accepting to the first thread while it gets all new connections and is not stuck. Called
+   * many times a second.
+   */
   poll(): void {
     if (!this.isOpen) return;
-    const { senders } = this;
-    const isNeeded = senders.length > 1 || this.changes > 0 || this.parts.isStuck(0);
+    if (this.changes === 0 && this.isPlainShared !== this.isOnlyFirstOpen) {
+      this.isPlainShared = this.isOnlyFirstOpen;
+      // Beside other open threads, one that accepts by itself would take more than its share.
+      this.change(() =>
+        this.isPlainShared
+          ? this.share(this.bound.filter(isPlain))
+          : this.parts.closePlainOfThread(),
+      );
+    }
+    const isNeeded = !this.isPlainShared || this.changes > 0 || this.parts.isStuck(0);
     for (const listener of this.standby) {
       if (isNeeded) listener.listen();
-      else listener.rest(senders[0]!);
+      else listener.rest(this.senders[0]!);
     }
   }
 
@@ -204,12 +224,12 @@ export class Acceptor {
     this.setPipes(senders);
     this.isOpen = true;
     for (const [purpose, handle] of this.early.splice(0)) this.pass(purpose, handle);
-    this.share(this.bound);
+    this.isPlainShared = this.isOnlyFirstOpen;
+    this.change(() => this.share(this.bound));
   }
 
   /** The pipes to the running threads. */
   setPipes(senders: readonly HandlePipe[]): void {
-    const wasSingle = this.senders.length === 1;
     for (const sender of senders) {
       sender.window = this.window;
       sender.onDequeue = () => this.reservePlaces();
@@ -219,12 +239,6 @@ export class Acceptor {
       };
     }
     this.senders = senders;
-    if (!this.isOpen || wasSingle === (senders.length === 1)) return;
-    // Take the listener back: a thread that accepts by itself would take more than its share.
-    this.change(async () => {
-      await this.parts.closePlainOfThread();
-      this.share(this.bound);
-    });
   }
 
   /** Changes the listeners, one change at a time. Meanwhile the main thread accepts. */
@@ -250,17 +264,20 @@ export class Acceptor {
 
   /**
    * Gives each thread a copy of the plain TCP listeners that belong to it alone. A Unix socket is
-   * not shared, because its path is removed when the first handle closes.
+   * not shared, because its path is removed when the first handle closes. Resolves once the copies
+   * have arrived, so that a later order to close them cannot overtake them.
    */
-  private share(listeners: readonly Bound[]): void {
+  private async share(listeners: readonly Bound[]): Promise<void> {
     const { senders } = this;
     if (this.parts.relay !== null) return;
+    const receipts: Promise<unknown>[] = [];
     for (const { isHttp, isSentinel, isTls, isUnix, listener, owner } of listeners) {
       if (isUnix || isTls || isHttp || isSentinel) continue;
-      if (owner < 0 && senders.length > 1) continue;
-      const thread = owner >= 0 ? owner % senders.length : 0;
-      senders[thread]!.send(PASS_LISTENER, owner, listener.handle, () => {});
+      if (owner < 0 && !this.isPlainShared) continue;
+      const pipe = senders[owner >= 0 ? owner % senders.length : 0]!;
+      receipts.push(new Promise((done) => pipe.send(PASS_LISTENER, owner, listener.handle, done)));
     }
+    await Promise.all(receipts);
   }
 
   /**
@@ -365,7 +382,7 @@ export class Acceptor {
   private watchPipe(thread: number, sender: HandlePipe): void {
     const run = scriptRunOn(this.control, thread);
     this.watched.add(sender);
-    systemTimers.after(SCRIPT_WAITS_MAX, () => {
+    systemTimers.after(PIPE_CHECK_MS, () => {
       const isInScript = run !== 0 && run === scriptRunOn(this.control, thread);
       if (!sender.isIdle && (isInScript || this.hasBetterThan(thread) || this.isHungMember()))
         sender.recall();
@@ -500,8 +517,8 @@ export class Acceptor {
       const fresh = port !== 0 && bind.length > 0 ? await bindPlain(plan, port) : [];
       await this.closePlain();
       this.bound.push(...this.withStandby(fresh));
-      this.share(fresh);
       this.plain = { port, bind };
+      await this.share(fresh);
     });
   }
 

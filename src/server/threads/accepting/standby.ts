@@ -1,5 +1,5 @@
 /**
- * Lets the main thread stop accepting connections while the only server thread can accept them
+ * Lets the main thread stop accepting connections while the first server thread can accept them
  * itself. Otherwise each connection wakes both threads, and has to go through the pipe if the main
  * thread accepts it first.
  *
