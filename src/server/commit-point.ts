@@ -11,8 +11,8 @@ export type CommitPoint = {
   /** With `min-sync-replicas`: whether all changes of a slot are committed. -1 means all slots. */
   isSlotCommitted(slot: number): boolean;
   /**
-   * The journal recently abandoned uncommitted writes, so `isCommitted` proves nothing. Check this
-   * after `isCommitted`.
+   * True if the journal recently abandoned uncommitted writes, which `isCommitted` may then report
+   * as committed. Check this after `isCommitted`.
    */
   readonly hasAbandoned: boolean;
   /** Called many times a second, between commands. */

@@ -42,7 +42,7 @@ export type ContextParts = {
   readonly store: Store;
   readonly commands: CommandTable;
   readonly config: Config;
-  /** By row; see `observe/rows.ts`. */
+  /** Indexed by statistics row: see `observe/rows.ts`. */
   readonly stats: readonly Stats[];
   readonly commandStats: readonly CommandStats[];
   readonly latencyHistograms: LatencyHistograms;
@@ -58,7 +58,7 @@ export type ContextParts = {
   readonly files: FileStatus;
   readonly replicationStatus: ReplicationStatus;
   readonly topology: Topology | null;
-  /** Rows of `topology/slot-map.ts`. */
+  /** The shared slot table, with each slot's node and state: see `topology/slot-map.ts`. */
   readonly slots: Int32Array;
   readonly random: RandomSource;
   readonly status: ServerStatus;
@@ -112,8 +112,8 @@ export class ThreadContext implements Server {
   /** DEBUG SET-DISABLE-DENY-SCRIPTS. */
   allowsDebugInScripts = false;
   /**
-   * The running script or transaction has begun to write. Its further calls need no lease, since
-   * refusing them would leave it half done.
+   * Set once the running script or transaction has begun to write. Its remaining commands run even
+   * if the primary's lease expires, since refusing them would leave it half done.
    */
   mustFinish = false;
   hotKeys: HotKeys | null = null;
@@ -184,8 +184,8 @@ export class ThreadContext implements Server {
   }
 
   /**
-   * Selects the statistics rows of an owner's port. -1 selects this thread's rows for all other
-   * ports.
+   * Points `stats` and `commandStats` at the rows for a shard owner's port. Pass -1 for any other
+   * port.
    */
   countFor(ownerPort: number): void {
     this.ownerPort = ownerPort;
@@ -196,7 +196,10 @@ export class ThreadContext implements Server {
     this.commandStats = this.allCommandStats[row]!;
   }
 
-  /** Serves other sessions in the middle of a turn, then restores the turn's rows and protocol. */
+  /**
+   * Calls `run`, which may serve other sessions in the middle of a turn. Then restores the current
+   * session's statistics rows and RESP version.
+   */
   keepingRows(run: () => void): void {
     const { ownerPort } = this;
     const { proto } = this.reply;
@@ -215,7 +218,10 @@ export class ThreadContext implements Server {
     };
   }
 
-  /** No key expires here: the server is a replica, or about to become one. */
+  /**
+   * True if expired keys must not be deleted: the server is a replica, is in a FAILOVER, or is
+   * about to exit.
+   */
   get keepsKeys(): boolean {
     if (this.isFrozen) return true;
     const { failover, primary } = this.replication;

@@ -16,11 +16,14 @@ import { MigrateConnections } from "./migrate-connections.ts";
 /** The terms on which the journal's thread lets other threads commit. */
 export type CommitOptions = {
   /**
-   * Whether other threads may borrow this thread's descriptors. False if this thread can be
-   * terminated, which would close the descriptors without recalling them.
+   * Whether other threads may write to this thread's file and replica sockets. False if this thread
+   * can be terminated, which would close those descriptors while they are in use.
    */
   readonly mayLend: boolean;
-  /** Without a file or a quorum, replicas may lag rather than hold up commits: see `ReplicaLag`. */
+  /**
+   * Whether a write may proceed uncommitted while the journal's thread is stalled, leaving the
+   * replicas to lag. Applies only without an AOF or a quorum: see `ReplicaLag`.
+   */
   readonly mayPassReplicas: boolean;
   /** Other threads sync the file themselves, even on a slow disk. */
   readonly maySyncSlowly: boolean;

@@ -138,7 +138,8 @@ class NodeLink implements LinkHandler {
       if (link === null) this.close("silent", isRefused ? "connection refused" : "no connection");
       if (link === null || this.phase === "closed") return null;
       this.link = link;
-      // Try to log in first, since an older release would ignore the request for its secret.
+      // Send NODEAUTH without a secret first, to detect an older release. Such a node would never
+      // answer `askSecret`.
       this.logIn([], () => this.askSecret());
       return this;
     });
@@ -155,7 +156,7 @@ class NodeLink implements LinkHandler {
     this.sendStep(["NODEAUTH", this.node.id, ...secret], ({ kind, text }) => {
       if (kind === "value") then();
       else if (kind === "unsupported") this.identify();
-      // Valkey asks for a password before it looks at the command.
+      // NOAUTH means another server: Valkey replies with it even to unknown commands.
       else this.close(text.startsWith("NOAUTH") ? "unsupported" : "silent", text);
     });
   }
@@ -200,7 +201,7 @@ class NodeLink implements LinkHandler {
   /** An internal command replies with a bulk string, a status or an error. */
   onData(chunk: Uint8Array, length: number): void {
     this.quietMs = 0;
-    // The chunks of an answer are copied once more when it is complete.
+    // Reserve room for the whole reply too, since its chunks are joined once it is complete.
     const { budget } = this.host.context.store;
     if (this.wanted >= LARGE_BYTES && !budget.reserveBuffer(length, this.wanted)) {
       this.close("error", OOM);

@@ -22,7 +22,7 @@ export type Persistence = PersistenceHost & {
   load(done: (problem: string | null) => void, prepare?: () => void): void;
   /** Runs timed work. Called many times a second, on one thread. */
   tick(): void;
-  /** Sends future changes to this ring, which `thread` reads. Null stops logging. */
+  /** Sends future changes to this journal buffer, which `thread` reads. Null stops logging. */
   attach(ring: SharedArrayBuffer | null, thread: number): void;
   /** The configuration or the role may have changed. */
   updateSlowPath(): void;
@@ -30,7 +30,7 @@ export type Persistence = PersistenceHost & {
   attached(): { ring: SharedArrayBuffer | null; thread: number };
   /** This thread has changes for which the ring had no room. */
   readonly isFlushing: boolean;
-  /** Discards the changes that wait for room in a ring whose reader has ended. */
+  /** Discards the changes that wait for room in the journal buffer, after its reader has exited. */
   dropUnflushed(): void;
   /** On the journal's thread: calls back once the append-only file, if any, is on the disk. */
   syncLog(done: (error: string | null) => void): void;
@@ -66,7 +66,7 @@ export type PersistenceParts = Devices & {
   soon(run: () => void): void;
   /** Like `soon`, but after a delay. */
   after(ms: number, run: () => void): void;
-  /** Makes a thread call `woken`. This thread does so after the current turn. */
+  /** Makes `thread` call `woken`. If it is the calling thread, that happens after this turn. */
   wake(thread: number): void;
   /** Lets sessions that wait for room in the journal try again. */
   resume(): void;

@@ -22,8 +22,9 @@ export type Script = {
 /** The services that a running script needs from the dispatcher. */
 export type ScriptCaller = {
   /**
-   * Runs one command, leaving only its reply in `reply`. False if the script must end. The call
-   * trusts `args.named` and `args.isPlaced`, and sets them for later calls with the same words.
+   * Runs one command, leaving only its reply in `reply`. False if the script must end. The command
+   * lookup and the key's hash are cached in `args.named` and `args.isPlaced`, so reset those when
+   * the name or the key changes.
    */
   call(args: Args, reply: Reply): boolean;
   /** Whether the user may run a command; null if no command has this name. */

@@ -158,7 +158,10 @@ export class Admission {
       : PASSED;
   }
 
-  /** The commands of operators and health checks never wait for the memory of other clients. */
+  /**
+   * Parks or refuses a command while memory for clients is short. Administrative commands and
+   * health checks are exempt, unless their replies may be long.
+   */
   private admitData(session: Session, command: Command, args: Args, reply: Reply): number {
     if (command.traits.hasLongReply) return session.mustWaitForMemory?.() ? PARKED : PASSED;
     if (!usesData(command) && (command.flagBits & FLAG_MAY_REPLICATE) === 0) return PASSED;
@@ -188,8 +191,8 @@ export class Admission {
     if (!session.isPausable || session.node < 0 || !command.hasKeys) return false;
     nested.findKeys(command, args);
     if (nested.keys.count === 0) return false;
-    // For a write, always park and let the redirect check decide, since the slot may change between
-    // two checks.
+    // Return true for every write, since the slot's owner may change after this check. The caller
+    // then redirects the write, or parks it if the slot is ours.
     return (flagBits & FLAG_WRITE) !== 0 || cluster.isOwn(args.slot[nested.keys.at[0]!]!);
   }
 
@@ -211,7 +214,7 @@ export class Admission {
     return mayWrite && syncGuard.expectsReplicas;
   }
 
-  /** A command waits, as in a pause, while its slot is being handed to another node. */
+  /** Postpones a command, as CLIENT PAUSE does, while its slot is being handed to another node. */
   private afterHandOver(session: Session, command: Command, args: Args, reply: Reply): number {
     const { cluster, commands } = this.parts.context;
     if (cluster === null || cluster.isHeld === null) return PASSED;
@@ -247,11 +250,11 @@ export class Admission {
     const flagBits = exec.flagBitsOfCall(command, args);
     const isRelayed = !session.transaction.isOpen && command.spec.writesElsewhere?.(session, args);
     if (isRelayed) return context.gate.refusal(command, flagBits & ~FLAG_WRITE);
-    // In a cluster, EXEC does its own redirect to the new primary.
+    // In a cluster, ignore the flags of queued commands: EXEC itself redirects to the new primary.
     const isRedirected = session.node >= 0 && context.topology?.isUp !== true;
     const bits = isRedirected ? flagBits : exec.flagBitsOf(session, command, flagBits);
-    // A direct call to an embedded store cannot wait for a FAILOVER to end, and the failover would
-    // lose its write.
+    // Refuse an embedded store's direct write during a FAILOVER: the call cannot be paused, and the
+    // failover would lose its write.
     const isUnheld = !session.isPausable && context.replication.failover !== "no-failover";
     if (isUnheld && (bits & (FLAG_WRITE | FLAG_MAY_REPLICATE)) !== 0) return FAILING_OVER;
     return (
@@ -264,8 +267,8 @@ export class Admission {
   }
 
   /**
-   * Runs before the gate, so that a member that is not the primary replies with its role error
-   * rather than -NOREPLICAS.
+   * With `min-sync-replicas`, the error if this quorum member may not run the command. Checked
+   * before the gate, so that a member that is not the primary says so instead of -NOREPLICAS.
    */
   private unelectedRefusal(session: Session, command: Command, args: Args): string | null {
     const { context } = this.parts;
@@ -344,7 +347,10 @@ export class Admission {
     return DONE;
   }
 
-  /** Redirects as if the command ran now, locking a migrating slot to inspect its keys. */
+  /**
+   * The redirect that a command being queued would get if it ran now, or null. If its slot is
+   * migrating, locks the shard to see which keys are here.
+   */
   private redirectQueued(session: Session, command: Command, args: Args): string | null {
     const { context, locks, nested } = this.parts;
     const { keys } = nested;
@@ -361,8 +367,9 @@ export class Admission {
   }
 
   /**
-   * As in Redis, a command that would be refused anyway does not wait for a pause to end. During a
-   * pause, though, nothing is refused for lack of memory.
+   * Writes the command's redirect or other routing error, if any, and returns true if it did. As in
+   * Redis, such errors do not wait for a pause to end. Memory is not checked, since nothing is
+   * refused with -OOM during a pause.
    */
   private refusesBeforePause(
     session: Session,
@@ -394,7 +401,7 @@ export function breakTransaction({ transaction }: Session): void {
   if (transaction.isOpen) transaction.isBroken = true;
 }
 
-/** ASKING holds for the next command, or for the next transaction. */
+/** Clears ASKING after a command, unless that command sets it or a transaction is open. */
 export function endAsking(session: Session, command: Command | null): void {
   if (session.transaction.isOpen || command?.traits.setsAsking) return;
   session.isAsking = false;

@@ -39,7 +39,8 @@ export function runWhenQuiet(context: ThreadContext, locks: DispatchLocks, call:
   }
   const isResumed = session.progress !== null;
   if (!isResumed) {
-    // A running script may cause a -BUSY refusal, so the command starts only when none runs.
+    // Wait for running scripts before starting. That wait may end in -BUSY, and a command cannot be
+    // refused once it has started.
     locks.wantNone();
     locks.wantAllScripts();
     const failed = locks.acquire();
@@ -81,14 +82,14 @@ function isQuiet(
     locks.release();
   }
   const { place } = progress;
-  // A direct call to the embedded store would block the very thread that it waits for.
+  // A direct call to the embedded store does not wait: it would block the thread it waits for.
   return !session.mayBlock || (place !== null && isInOffset(context, place, hasAsked));
 }
 
 /**
- * Whether the writes before `place` count in the replication offset. A commit is the best proof. On
- * a retry it is enough that the journal has read them, since a pause must work while the disk or
- * the replicas stall.
+ * Whether the writes before `place` count in the replication offset. The first attempt requires
+ * them to be committed. A retry only requires that the journal has read them, so that CLIENT PAUSE
+ * works while the disk or the replicas are stalled.
  */
 function isInOffset(context: ThreadContext, place: number, hasAsked: boolean): boolean {
   const { commitPoint, gate } = context;

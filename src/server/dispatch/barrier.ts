@@ -1,6 +1,6 @@
 /**
- * Orders background work against commands. A script may hold no shard yet and write later, so the
- * locks of scripts are taken together with the shards.
+ * A barrier orders background work against commands by taking every shard lock. It takes the script
+ * locks too, since a running script may hold no shard yet and still write later.
  */
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { DispatchLocks } from "./shard-locks.ts";

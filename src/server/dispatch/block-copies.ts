@@ -27,7 +27,7 @@ export function runWithCopies(
     if (held !== null && copy.block !== 0) heap.work.copied(copy.wantedBytes);
     outcome = again();
   }
-  // A copy made before a wait for a lock is kept for the retry.
+  // If the command must be retried, as after a busy lock, keep its copy for the retry.
   if (outcome === DONE || copy.block === 0) copy.finish();
   return outcome;
 }

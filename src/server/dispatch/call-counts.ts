@@ -45,7 +45,7 @@ export class CallCounts {
     if (command !== null) this.context.commandStats.rejected(command.id);
   }
 
-  /** Like `refuse`, for a call that will not reach `ran`. */
+  /** Like `refuse`, but use this when `ran` will not be called for the command afterwards. */
   refuseNested(command: Command | null, reply: Reply, text: string): void {
     this.refuse(command, reply, text);
     this.wasRefused = false;

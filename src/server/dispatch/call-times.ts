@@ -36,8 +36,8 @@ export class CallTimes {
   largeRequestBytes: number = Number.POSITIVE_INFINITY;
   largeReplyBytes: number = Number.POSITIVE_INFINITY;
   /**
-   * The estimated microseconds per call of each command. Every call is charged the estimate, and a
-   * timed call is also charged any excess.
+   * The estimated microseconds per call, by command ID. Every call adds the estimate to its
+   * command's total time. A timed call that took longer adds the difference too.
    */
   readonly estimates: Float64Array;
   /** The lower of the slow log and LATENCY thresholds. */
@@ -71,9 +71,9 @@ export class CallTimes {
   }
 
   /**
-   * Drops entries beyond `slowlog-max-len`. Only the thread that set the directive does this: other
-   * threads may see the change late, after more was logged under a newer setting. A disabled log
-   * keeps its entries, as in Redis, which trims when it logs the CONFIG SET.
+   * Trims the slow log to `slowlog-max-len`. Only the thread that ran CONFIG SET calls this: a
+   * thread that saw the change late could drop entries logged under a newer, higher limit. A
+   * disabled log is not trimmed, since Redis trims only when it logs a command.
    */
   trimSlowLog(): void {
     if (this.slowUsec === Number.POSITIVE_INFINITY) return;
@@ -90,7 +90,8 @@ export class CallTimes {
     const usec = Math.max(0, ms * 1000);
     const charged = estimates[id]!;
     if (usec > charged) context.commandStats.addTime(id, usec - charged);
-    // A call that is not a sample (weight 1), such as a long request, must not raise the estimate.
+    // Only a periodic sample (weight above 1) may raise the estimate. Other timed calls, such as
+    // long requests, may be atypical.
     estimates[id] = weight > 1 ? usec : Math.min(usec, charged);
     if (this.tracks) context.latencyHistograms.record(command.id, usec, weight);
     if (usec < this.noticedUsec) return false;
@@ -141,7 +142,7 @@ export class CallTimes {
     );
   }
 
-  /** Logs a call whose request or reply is large. Bytes take the place of microseconds. */
+  /** Adds a large request or reply to COMMANDLOG. The entry's `usec` holds the size in bytes. */
   logLarge(
     session: SlowCaller,
     requestBytes: number,

@@ -451,7 +451,10 @@ export class Dispatcher implements ShardsHost {
     if (isShown) monitors.ran(session, caller?.inMonitor);
   }
 
-  /** Runs a logged write of one key, whose shard the leader of its batch has locked. */
+  /**
+   * Runs a single-key write during parallel replay. The thread that leads the batch holds the
+   * shard's lock.
+   */
   runInBatch(session: Session, command: Command, args: Args, reply: Reply): void {
     const before = reply.errors;
     const isTimed = this.isTimed(command);

@@ -83,7 +83,7 @@ export class EachShard {
       if (each.skipsEmpty) progress.shard = db.tables.nextShard(progress.shard, last);
       if (progress.shard > last) break;
       const { shard } = progress;
-      // A brief part skips the timed lock, since timing it would cost more than running it.
+      // Do not measure the lock's hold time for a short visit: that would cost more than the visit.
       const isBrief =
         !session.isNested && (isFast || (isRead && db.tables.shardKeys(shard) <= FEW_KEYS));
       each.prepare?.(state);
@@ -135,8 +135,8 @@ export class EachShard {
 }
 
 /**
- * Returns a `Refusal` instead of throwing it, since a throw would skip the release of the part's
- * lock.
+ * Runs the command on one shard. Returns a `Refusal` instead of throwing it, since a throw would
+ * leave the shard locked.
  */
 function runPart(
   each: EachCommand,

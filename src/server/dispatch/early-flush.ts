@@ -1,10 +1,10 @@
 /**
- * The I/O paths write a turn's replies together. This class sends the finished replies before a
- * command that may take long.
+ * Sends the finished replies before a command that may be slow. Otherwise they would wait for that
+ * command, since a turn's replies are written together.
  *
  * The flush is skipped if the same command last began within RECENT_MS: that call was quick, so
- * this one probably is too. Other calls are infrequent, so flushing before them costs little. If
- * the guess is wrong, the flush happens when the reply grows long or a script checks its budget.
+ * this one probably is too. This also keeps flushes rare. If the call is slow after all, the flush
+ * happens when its reply grows long, or at a script's next time check.
  */
 import type { Command } from "../../commands/core/command.ts";
 import { FLAG_FAST, FLAG_SLOW_CLOCK } from "../../commands/core/flags.ts";

@@ -42,7 +42,10 @@ export class EqualReplies {
     return true;
   }
 
-  /** Puts the replies at `position` among the pending events. Returns the position after them. */
+  /**
+   * Inserts the collected replies into the pending client events at index `position`. Returns the
+   * index after the last reply.
+   */
   send(position: number): number {
     if (this.groups.length === 0) return position;
     const { pending } = this.events;

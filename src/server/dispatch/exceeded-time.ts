@@ -26,7 +26,7 @@ export class ExceededTime {
     return since === 0n ? 0 : Math.max(0, Number(this.now() - since));
   }
 
-  /** Brings the counter up to date first, so that no later reading is lower. */
+  /** The total time over the limit. Updates the counter first, so no later reading is lower. */
   totalMs(): number {
     this.count();
     return this.store.stats.sum("eviction_exceeded_ms");

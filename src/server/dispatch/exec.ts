@@ -205,7 +205,10 @@ export class Exec {
     return areKnown;
   }
 
-  /** The transaction's orders for the main thread, or null if it contains anything else. */
+  /**
+   * If every queued command is a cluster command for the main thread, returns their orders.
+   * Otherwise, or if keys are watched, returns null.
+   */
   private ordersOf(transaction: Transaction): (ClusterOrder | string)[] | null {
     const { count, watches } = transaction;
     if (this.parts.context.cluster === null || count === 0 || watches.length > 0) return null;
@@ -236,7 +239,7 @@ export class Exec {
     return false;
   }
 
-  /** A transaction runs only on a node that has all its keys. */
+  /** The redirect or other routing error if this node cannot serve all queued keys; else null. */
   private redirect(session: Session, transaction: Transaction): string | null {
     const { context, nested } = this.parts;
     if (context.router === null || session.node < 0) return null;

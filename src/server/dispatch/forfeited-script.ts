@@ -1,8 +1,8 @@
 /**
- * Replies with an error if this node gives up the primary role while a script runs, since the
- * script's writes may never be committed. If the connection were closed, the client would resend
- * the script to the next primary, and stall that one too. Clients do not repeat a request that was
- * answered, and a script's error never promises that nothing was written.
+ * Replies with an error if this node gives up ("forfeits") the primary role while a script runs,
+ * since the script's writes may never be committed. Only closing the connection would make the
+ * client resend the script, and stall the next primary too. An error prevents the retry, and is
+ * accurate, since any script may fail after it has written.
  *
  * The script may never end, so the error is sent at once if the connection allows it.
  */
@@ -59,7 +59,10 @@ export class ForfeitedScript {
     this.running.showCaller(0);
   }
 
-  /** The script has ended, and its changes are in the journal. */
+  /**
+   * Call once the script has ended and its changes are in the journal. May replace its reply with
+   * the error, if the node gave up its role meanwhile.
+   */
   end(reply: Reply, wasLate: boolean): void {
     this.caller = null;
     if (!wasLate) return;

@@ -13,7 +13,7 @@ export const ASYNC_LOADING = 2;
 export const READONLY = 4;
 /** This replica is out of sync with its primary, and must not serve stale data. */
 export const STALE = 8;
-/** Writes need more replicas than there are. */
+/** This primary has `min-replicas-to-write` set. Writes are refused while `lacksReplicas()`. */
 export const NO_REPLICAS = 32;
 /** The last snapshot could not be written. */
 export const SNAPSHOT_FAILS = 64;
@@ -21,7 +21,7 @@ export const SNAPSHOT_FAILS = 64;
 export const LOG_FAILS = 128;
 /** A script has exceeded its time limit, and `script-busy-scope` is "process". */
 export const BUSY = 1024;
-/** This replica has a bound on the age of its data. */
+/** This replica has `replica-max-staleness-ms` set. Reads are refused while `isTooOld()`. */
 export const AGING = 4096;
 /** The journal has no room for this thread's changes: writes wait, and are not refused. */
 export const JOURNAL_FULL = 2048;
@@ -58,7 +58,7 @@ export class Gate {
     return (this.reasons & ASYNC_LOADING) !== 0;
   }
 
-  /** Sets or clears a reason that each thread detects by itself. */
+  /** Sets or clears a reason on this thread only, for reasons that bypass the control log. */
   hold(reason: number, isOn: boolean): void {
     this.reasons = isOn ? this.reasons | reason : this.reasons & ~reason;
   }

@@ -133,8 +133,8 @@ function changesKey(command: Command, keyFlags: number): boolean {
 }
 
 /**
- * Whether two election groups have the same owner. A group without an owner matches any other,
- * since it gets a separate error that tells the client to try again.
+ * Whether two election groups have the same owner. Also true if either has no owner, so that the
+ * client gets that group's retryable error instead of -CROSSSCOPE.
  */
 function isSameOwner(a: GroupRow, b: GroupRow): boolean {
   return a.owner === b.owner || a.owner === "" || b.owner === "";

@@ -18,7 +18,10 @@ export class HotKeyCalls {
     this.context = context;
   }
 
-  /** A call's keys share its cost equally. A nested call is already counted in EXEC's total. */
+  /**
+   * Splits a call's time and bytes equally among its keys. A call within EXEC is left out of the
+   * overall total, which counts the EXEC itself.
+   */
   record(command: Command, args: Args, ms: number, replyBytes: number, isNested: boolean): void {
     const { active, keys } = this;
     const { random, store } = this.context;
@@ -29,7 +32,7 @@ export class HotKeyCalls {
     keys.clear();
     if (command.hasKeys) command.keyPositions(args, keys);
     if (keys.count === 0) return;
-    // Skip calls with a long key: a stored value may have taken over the argument's block.
+    // Skip calls with a long key, which may be unreadable: a stored value may own its block by now.
     for (let k = 0; k < keys.count; k++) if (args.length(keys.at[k]!) >= BIG_ARGUMENT_BYTES) return;
     const first = keys.at[0]!;
     if (!active.selects(keySlot(args.source(first), args.start[first]!, args.end[first]!))) return;

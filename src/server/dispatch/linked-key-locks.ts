@@ -22,7 +22,10 @@ import { ownersOf } from "../../topology/slot-owners.ts";
 import type { ThreadContext } from "../context.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 
-/** Occurs only if the same transaction or script has restored the store's first link. */
+/**
+ * The error for a linked key that is not locked. This happens only if the same transaction or
+ * script created the store's first link, with RESTORE.
+ */
 const NOT_LOCKED = "TRYAGAIN The key has just been linked to another one";
 const OTHER_SLOT =
   "CROSSSLOT The key has a compaction rule with a key of another slot. Remove it with TS.DELETERULE";
@@ -97,7 +100,7 @@ export class LinkedKeyLocks {
     return true;
   }
 
-  /** Whether a write must wait for MIGRATE or a snapshot, because of a found key. */
+  /** Whether a write must wait because MIGRATE or a snapshot holds a key from the last `find`. */
   areHeld(command: Command, db: Database): boolean {
     if (!writesLinks(command)) return false;
     for (let n = 0; n < this.keys.count; n++)
@@ -106,10 +109,11 @@ export class LinkedKeyLocks {
   }
 
   /**
-   * Why a write cannot follow the found links, or null. Slots and scopes are replicated and moved
-   * one by one, so a link must not leave its slot or scope. Data that predates the cluster or the
-   * scopes may still have such a link. While a slot migrates key by key, a write would mistake a
-   * key on the other node for a deleted one.
+   * The error for a write that cannot follow the links from the last `find`, or null.
+   *
+   * A link must stay within its slot and scope, since each is replicated and moved separately. Data
+   * that predates the cluster or the scopes may break this rule. A linked key that is missing from
+   * a migrating slot gives -TRYAGAIN: it may be on the other node, rather than deleted.
    */
   refusal(session: Session, command: Command, db: Database, args: Args): string | null {
     if (!writesLinks(command) || session.isApplying) return null;

@@ -172,13 +172,16 @@ export class LockedCalls {
     return context.store.heap.missedBytes === 0 ? DONE : this.afterMiss(reply, mark, changes);
   }
 
-  /** A block did not fit. The command starts over if room can be made for it. */
+  /** Handles a failed allocation of a large block: reruns the command if room can be made. */
   private afterMiss(reply: Reply, mark: number, changes: number): number {
     const verdict = this.memory.afterMiss(reply, mark, changes);
     return verdict === ADMITTED ? AGAIN : verdict === LATER ? PARKED : DONE;
   }
 
-  /** The batch's leader holds the lock, and has already made the checks of `runOneKey`. */
+  /**
+   * Runs a single-key write during parallel replay. The thread that leads the batch holds the
+   * shard's lock, and has already made the checks of `runOneKey`.
+   */
   runInBatch(session: Session, command: Command, args: Args, reply: Reply): void {
     const { store } = this.context;
     if (!args.isPlaced) this.nested.findKeys(command, args);
@@ -278,7 +281,7 @@ export class LockedCalls {
       return DONE;
     }
     setScope(this.context, session, db);
-    // A started command must finish normally, or its progress would remain on the session.
+    // A resumed command takes no shortcut, since that would leave `session.progress` set.
     const mayShortcut = command.spec.shortcut !== undefined && session.progress === null;
     if (mayShortcut && this.takeShortcut(command, db, reply)) return DONE;
     if (lockSet === LOCKS_EACH) {

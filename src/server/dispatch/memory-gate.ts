@@ -39,11 +39,11 @@ const GROWTH_BYTES = 1024;
 const BAND = 200;
 /** Total that all threads may admit unchecked: maxmemory / 1024. */
 const UNSEEN = 1024;
-/** Holes are worth trying once 1/16 of the space in used spans is free. */
+/** A refused command may try the gaps in partly used spans once 1/16 of their space is free. */
 const HOLES_MIN = 16;
 /** Limit on the extra bytes evicted to make room for the next requests. */
 const SLACK_BYTES_MAX = 4096;
-/** Writes are refused on account of connections only if those take at least this much memory. */
+/** The least memory that connections must use before writes are refused because of them. */
 const CROWD_BYTES: number = 8 << 20;
 const GROWN_UNITS: number = (2 << 20) / UNIT_BYTES;
 
@@ -66,7 +66,10 @@ export type MemoryHost = {
   grown?(): void;
   /** Reports the duration of an eviction round. */
   readonly evicted: (ms: number) => void;
-  /** One word with this thread's reserved units, in case the thread ends before releasing them. */
+  /**
+   * A shared word that records this thread's reserved units, so that they can be released if the
+   * thread is terminated.
+   */
   readonly reservation: Int32Array;
 };
 
@@ -74,11 +77,14 @@ export class MemoryGate {
   /** During a pause, nothing is evicted or refused. */
   isPaused = false;
   /**
-   * Replicated writes to followed scopes are admitted over the limit, since only a scope's owner
+   * Set in a quorum: replicated writes are admitted even over the limit, since only a scope's owner
    * can evict its keys.
    */
   admitsApplied = false;
-  /** Commands from the log or the primary have already happened, so they are never refused. */
+  /**
+   * If set, commands from the AOF or the primary may exceed `maxmemory` when nothing can be
+   * evicted. They have already happened, so they must not be refused.
+   */
   exemptsApplied = false;
   /** The number of times that memory was refused for keys of slots being imported. */
   importsRefused = 0;
@@ -104,7 +110,7 @@ export class MemoryGate {
   private allocatedBefore = 0;
   /** This thread's allocation count when the host was last told of growth. */
   private grownAt = 0;
-  /** Units reserved for the current request, and for the largest waiting one. */
+  /** Reserved heap units: `reserved` for the current request, `held` for a request that waits. */
   private reserved = 0;
   private held = 0;
   private isHeldAgain = false;
@@ -237,10 +243,11 @@ export class MemoryGate {
   }
 
   /**
-   * Frees adjacent spans for one block: frees garbage, compacts and, in a cache, evicts. A script
-   * or transaction passes its locks as `withinCommand`. Such a caller cannot wait, and no key may
-   * vanish while it runs, so the method then only compacts. If that fails, `admitScript` makes the
-   * room before the next script.
+   * Makes a run of free spans for one block, by freeing garbage, compacting and, if the policy
+   * allows, evicting.
+   *
+   * A script or transaction passes its locks as `withinCommand`. It cannot wait or lose keys while
+   * it runs, so it only compacts. If that fails, `admitScript` makes room before the next script.
    */
   makeRoomForBlock(bytes: number, withinCommand: ShardLocks | null = null): number {
     const { pool } = this.store.heap;
@@ -257,7 +264,7 @@ export class MemoryGate {
     return REFUSED;
   }
 
-  /** A full heap's free spans may be scattered. A cache evicts until enough are contiguous. */
+  /** Evicts keys, if the policy allows, until the heap has `bytes` in contiguous free spans. */
   private evictForRun(bytes: number): number {
     const { heap, isApplying } = this.store;
     if (!this.limit.evicts || this.isPaused || isApplying || bytes >= this.limit.heapBytes / 2)
@@ -270,8 +277,8 @@ export class MemoryGate {
   }
 
   /**
-   * Like `admit`, for a script. A script may store a copy of a long argument, and cannot evict once
-   * it runs.
+   * Like `admit`, but first makes room for a copy of the script's longest argument. The script may
+   * store such a copy, and cannot evict once it runs.
    */
   admitScript(args: Args): number {
     let bytes = this.nestedBlockBytes;
@@ -283,9 +290,10 @@ export class MemoryGate {
   }
 
   /**
-   * Call after a handler if the heap has `missedBytes`. If the handler has only replied with an
-   * error, this makes room for the block. Unless the result is REFUSED, the error is retracted and
-   * the command must run again. `mark` and `changes` are the values from before the handler.
+   * Call after a handler has failed to allocate a large block (`heap.missedBytes`). Makes room for
+   * the block if the handler replied with an error and changed nothing. Unless the result is
+   * REFUSED, the error is removed from the reply, and the command must run again. `mark` and
+   * `changes` are `reply.length` and `store.changes` from before the handler.
    */
   afterMiss(
     reply: Reply,
@@ -309,7 +317,7 @@ export class MemoryGate {
     return this.store.isArriving !== null && this.store.isApplying;
   }
 
-  /** Arriving slots get only the room that is free: they must not evict the node's own keys. */
+  /** Admits data of a slot being imported. An import must not evict this node's own keys. */
   private admitImport(bytes: number, isArgument: boolean): number {
     this.release();
     const need = isArgument ? bytes + 2 * SPAN_BYTES : bytes * 2 + GROWTH_BYTES;
@@ -357,7 +365,10 @@ export class MemoryGate {
     return !this.reclaimer.hasSpans(bytes) && kept.awaitsMemory() ? LATER : REFUSED;
   }
 
-  /** Compacts for a load, which must evict nothing. True if it must wait for more compaction. */
+  /**
+   * Compacts the heap to fit a block while a dataset loads; evicts nothing. Returns true if the
+   * loader must wait for more compaction.
+   */
   awaitsBlock(bytes: number): boolean {
     const { pool } = this.store.heap;
     const isThere = (): boolean => pool.allows(bytes + SPAN_BYTES);

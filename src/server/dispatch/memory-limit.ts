@@ -14,7 +14,10 @@ import { CHUNKS_MAX, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import { H_RESERVED_UNITS, H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
 
 export class MemoryLimit {
-  /** In bytes, or infinite. With nothing to evict, commands are refused only above this. */
+  /**
+   * The limit in bytes, or Infinity. Eviction may start lower (`evictionStart`), but with nothing
+   * to evict, commands are refused only above this limit.
+   */
   maxmemory: number = Number.POSITIVE_INFINITY;
   evicts = false;
   /** The heap's maximum size; infinite if keys may not be evicted to stay within it. */

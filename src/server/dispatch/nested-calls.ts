@@ -39,8 +39,8 @@ export function isForKeys(command: Command, lockSet: number): boolean {
 }
 
 /**
- * Whether a call must wait for running scripts, which may hold no shard yet, because it uses the
- * libraries.
+ * Whether a call uses the function libraries, and so needs the script lock. Locking all shards is
+ * not enough, since a running script may hold no shard yet.
  */
 export function locksLibraries(command: Command, lockSet: number): boolean {
   return lockSet === LOCKS_ALL && command.traits.libraries !== null;
@@ -51,7 +51,7 @@ export function lockSetOf(command: Command, args: Args): number {
   return command.locks === LOCKS_DYNAMIC ? command.locksFor(args) : command.locks;
 }
 
-/** Commands such as INFO and MEMORY STATS visit shards from within their handlers. */
+/** Whether the handler may lock shards by itself, as INFO and MEMORY STATS do. */
 export function mayVisitShards(command: Command): boolean {
   return command.spec.group === "server" && (command.flagBits & FLAG_FAST) === 0;
 }
@@ -86,7 +86,7 @@ export class NestedCalls {
     this.hashKeys(args);
   }
 
-  /** The first half of `findKeys`. */
+  /** Fills `keys` with the positions of the request's keys, and computes each key's slot. */
   findSlots(command: Command, args: Args): void {
     const { keys } = this;
     keys.clear();
@@ -97,7 +97,7 @@ export class NestedCalls {
     }
   }
 
-  /** The second half of `findKeys`. */
+  /** Computes the hash of each key that `findSlots` found. */
   hashKeys(args: Args): void {
     const { keys } = this;
     const { table } = this.context.store;
@@ -108,8 +108,8 @@ export class NestedCalls {
   }
 
   /**
-   * Like `findKeys`, for a direct command. Skips the hashing if `args.isPlaced`, and sets that
-   * flag.
+   * Like `findKeys`, for a command whose only key is argument 1. Computes the slot and hash only
+   * once: `args.isPlaced` records that they are known.
    */
   findOnlyKey(command: Command, args: Args): void {
     if (args.isPlaced) {
@@ -153,7 +153,7 @@ export class NestedCalls {
     return cluster === null || keys.count === 0 || cluster.isOpen(args.slot[keys.at[0]!]!);
   }
 
-  /** Tracks the keys that a caching client is about to read. Their locks are held. */
+  /** For CLIENT TRACKING, records the keys that a client is about to read. Their locks are held. */
   remember(session: Session, command: Command, args: Args): void {
     if ((command.flagBits & FLAG_READONLY) === 0 || !command.hasKeys) return;
     // For a script, the commands that it calls are tracked instead.
@@ -172,7 +172,7 @@ export class NestedCalls {
     return isOne ? args.slot[keys.at[0]!]! : -1;
   }
 
-  /** Like `slotOf`, but also considers the links of a call that has run. */
+  /** Like `slotOf`, for a call that has run. Also -1 if it followed a link to another slot. */
   slotUsed(command: Command, lockSet: number, args: Args): number {
     const isSpread = command.followsLinks && this.links.leaveSlot(args.slot[1]!);
     return isSpread ? -1 : this.slotOf(lockSet, args);
@@ -183,7 +183,7 @@ export class NestedCalls {
     return redirectOfKeys(this.context, session, args, this.keys, routingOf(session, command));
   }
 
-  /** Like `redirect`, but with the keys' shards locked. */
+  /** Repeats `redirect` under the locks. In a migrating slot, also checks which keys are here. */
   lockedRedirect(session: Session, command: Command, args: Args): string | null {
     const { context, keys } = this;
     const redirect = this.redirect(session, command, args);
@@ -194,8 +194,8 @@ export class NestedCalls {
   }
 
   /**
-   * Runs a command whose shards are locked and whose keys are served here. A transaction's keys are
-   * all routed before its first command changes any.
+   * Runs a command whose shards are locked. Does not check for redirects: EXEC has checked all its
+   * keys before running its first command.
    */
   run(session: Session, command: Command, args: Args, reply: Reply): void {
     const locks = lockSetOf(command, args);
@@ -203,7 +203,9 @@ export class NestedCalls {
     this.runPlaced(session, command, locks, args, reply);
   }
 
-  /** Like `run`, for a direct command whose key has its slot and hash. */
+  /**
+   * Like `run`, for a command whose only key is argument 1, with its slot and hash already known.
+   */
   runDirect(session: Session, command: Command, args: Args, reply: Reply): void {
     const { store } = this.context;
     const db = store.databases[session.db]!;
@@ -258,7 +260,10 @@ export class NestedCalls {
     );
   }
 
-  /** A method of its own, so that `runHandler` allocates no closure. */
+  /**
+   * Copies a big string for the command, and reruns it. Kept out of `runHandler`, so that the
+   * common path allocates no closure.
+   */
   private runWithCopy(
     session: Session,
     command: Command,

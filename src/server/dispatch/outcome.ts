@@ -5,7 +5,7 @@ export const PARKED = 1;
 /** Clients are paused: retry when the pause ends. */
 export const POSTPONED = 2;
 /**
- * The control log changed between the checks and the locks: retry at once. So a thread that
- * publishes a stop to writes and then takes every lock knows that no more writes will run.
+ * The control log changed between the checks and the locks: retry at once. This lets a thread stop
+ * writes: once it has published the stop and taken every lock, no write can run on old checks.
  */
 export const AGAIN = 3;

@@ -51,7 +51,7 @@ export function refusalInScript(session: Session, command: Command, args: Args):
 function denialOf(session: Session, command: Command, args: Args, where: string): string | null {
   const { server, user } = session;
   if (user.isFree) return null;
-  // Recorded for ACL LOG, including entries caused by this command's nested calls.
+  // Publish the client's current command, which ACL LOG shows if it or a nested call is denied.
   if (!session.isNested) server.clients.setLast(session.row, server.store.clock.unixMs, command.id);
   const users = server.services.users as Users;
   const denial = users.deny(user as User, command, args);

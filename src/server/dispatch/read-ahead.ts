@@ -22,15 +22,15 @@ const WIDTH: number = 2 + 2 * SHORT_ARGS_MAX;
 /** In EVAL, EVALSHA and FCALL, the first key follows the script and the key count. */
 const FIRST_SCRIPT_KEY = 3;
 
-/** The index of the argument worth prefetching, or 0 for none. The request may be shorter. */
+/** The index of the argument that is probably a key, or 0. It may lie past the request's end. */
 function likelyKeyOf({ isDirect, keyFirst, locks }: Command): number {
   if (isDirect) return 1;
   return locks === LOCKS_SCRIPT ? FIRST_SCRIPT_KEY : keyFirst;
 }
 
 /**
- * The index of the argument that names an element of a large collection of this kind, or 0. The
- * element follows the key, or is the last argument if a score may come first.
+ * The index of the argument that probably names a field or member, or 0. It follows the key, except
+ * in a sorted set, where a score may come first and the last argument is used.
  */
 export function elementOf({ flagBits }: Command, kind: number, words: number): number {
   if (words <= 2 || (flagBits & FLAG_FAST) === 0) return 0;
@@ -51,7 +51,7 @@ export class Ahead {
     this.context = context;
   }
 
-  /** A view of an input chunk, cached so that the links' static read buffer reuses it. */
+  /** A DataView of an input chunk. The last view is cached, since links reuse one read buffer. */
   viewOf(chunk: Uint8Array): DataView {
     if (chunk !== this.lastChunk) {
       this.lastChunk = chunk;

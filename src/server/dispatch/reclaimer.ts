@@ -24,7 +24,7 @@ import type { MemoryLimit } from "./memory-limit.ts";
 /** The pause between sweeps for empty spans, unless much was freed. */
 const TRIM_PAUSE_MS = 100;
 const TRIM_FREED_BYTES: number = 1 << 20;
-/** The number of remote frees that one trim drains. */
+/** The most blocks that one trim takes from a shard's queue of remote frees. */
 const TRIMMED_FREES = 512;
 /** Limit on the keys evicted in one round, however much time is left. */
 export const SLICE_KEYS_MAX = 2048;
@@ -37,7 +37,7 @@ const GARBAGE_SLICE = 64;
 /** Failed attempts to get a lock or a key before the round gives up. */
 const FAILURES_MAX = 4;
 
-/** One compaction step counts as this many visits toward a round's work limit. */
+/** The cost of one compaction step, counted toward SLICE_VISITS_MAX. */
 const COMPACTION_VISITS = 1024;
 /**
  * A command stops compacting after this many waits for a shard, since that shard's holder may be
@@ -261,7 +261,7 @@ export class Reclaimer {
   }
 
   private sweeps(): boolean {
-    // Time stands still while a log is applied, so a sweep would never be done.
+    // The clock is frozen while a log is replayed, so an expiry sweep would never finish.
     if (this.sweep.isDone || this.store.isApplying) return false;
     this.sweep.step();
     return true;

@@ -66,7 +66,7 @@ export class Naming {
     return command;
   }
 
-  /** The error of a target that lacks the command, which takes precedence over any other error. */
+  /** The error if the `target` server lacks the command, or null. It overrides any other error. */
   private ofTarget(session: Session, command: Command, args: Args): string | null {
     return this.host.targetCheck?.ofName(session, command, args) ?? null;
   }

@@ -34,7 +34,7 @@ export function redirectOfKeys(
   const { config, router } = context;
   if (router === null || session.node < 0 || keys.count === 0) return null;
   const slot = args.slot[keys.at[0]!]!;
-  // One process has all slots, so a transaction or script that started here continues here.
+  // All shard owners are in this process, so a transaction or script under way needs no redirect.
   const hasBegun = session.isNested || session.transaction.isOpen;
   if (config.ownersCrossSlot && hasBegun && router.isUp) return null;
   const isByFirstKey = (routing & ROUTE_FIRST_KEY) !== 0 && context.cluster !== null;
@@ -67,7 +67,8 @@ function logCrossSlot({ config, log }: ThreadContext, args: Args, keys: KeyList)
 }
 
 /**
- * Like `redirectOfKeys`, but under the locks, for requests that are served together or not at all.
+ * Routes a group of requests, such as a transaction, that must all be served here or all be
+ * refused. Use it under the locks, since it looks up the keys of a migrating slot.
  */
 export class Route {
   private readonly context: ThreadContext;
@@ -76,7 +77,9 @@ export class Route {
   private routing = 0;
   private keys = 0;
   private here = 0;
-  /** The first key, stored as argument 1, until a different key is seen. */
+  /**
+   * A copy of the first key (as argument 1), to skip its repeats. Null once another key is seen.
+   */
   private onlyKey: Args | null = null;
 
   constructor(context: ThreadContext, session: Session) {
@@ -117,7 +120,7 @@ export class Route {
   }
 }
 
-/** Like `Route`, for a request whose only key is argument 1. */
+/** The redirect for a request whose only key is argument 1, or null. Its shard must be locked. */
 export function lockedRedirectOfKey(
   context: ThreadContext,
   session: Session,

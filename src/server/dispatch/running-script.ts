@@ -82,8 +82,8 @@ export type RunningParts = {
   readonly context: ThreadContext;
   readonly tables: SideTables;
   /**
-   * Set if no client could kill a late script. Such a script then ends by itself, unless it has
-   * written.
+   * Set if no client could send SCRIPT KILL, as in an embedded store. An overdue script is then
+   * killed automatically, unless it has written.
    */
   readonly endsLateReads: boolean;
   /** Wakes the other threads to answer their waiting clients. */
@@ -130,7 +130,7 @@ export class RunningScript implements RunningHost {
     return this.parts.context.store.clock.monotonicMs() - this.beganMs;
   }
 
-  /** A command that writes is about to run. False if the script was killed before. */
+  /** Marks the script as having written, before its first write. False if it is already killed. */
   write(): boolean {
     return (Atomics.or(this.control, this.word, HAS_WRITTEN) & MUST_END) === 0;
   }
@@ -152,7 +152,10 @@ export class RunningScript implements RunningHost {
     this.parts.wakeAll();
   }
 
-  /** Publishes the ID of the script's caller. Pass 0 to treat the caller like any other client. */
+  /**
+   * Publishes the caller's ID for `awaitsScript`, so that the main thread keeps it connected. Pass
+   * 0 to clear it.
+   */
   showCaller(id: number): void {
     Atomics.store(this.control, scriptRow(this.parts.context.thread) + SCRIPT_CALLER, id);
   }

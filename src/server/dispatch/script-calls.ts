@@ -50,7 +50,10 @@ import type { TargetCheck } from "./target-check.ts";
 import { WriteSize } from "./write-size.ts";
 
 const MINUS = 45;
-/** The error for a script wrongly classified as confined: waiting could deadlock. */
+/**
+ * The error for an undeclared key in a script that was expected to use only declared keys. Such a
+ * script does not hold the script lock, so waiting for another shard could deadlock.
+ */
 const UNDECLARED = "ERR Script attempted to access an undeclared key";
 const NO_CLUSTER = "ERR Can not run script on cluster, 'no-cluster' flag is set.";
 const FLAGS_CHANGING: number = FLAG_WRITE | FLAG_MAY_REPLICATE;
@@ -113,7 +116,7 @@ export class ScriptCalls implements ScriptCaller {
     const libraries = context.store.control[H_LIBRARIES]!;
     let script = engine.find(command, args, session.isHttp === true);
     if (script === OOM) {
-      // The script cache has no room for a new text. Admission compacts the heap.
+      // The script cache is out of memory. Let `admit` compact the heap, then try again.
       if (memory.admit(args.plainBytes()) === LATER) return PARKED;
       script = engine.find(command, args, session.isHttp === true);
     }
@@ -265,7 +268,7 @@ export class ScriptCalls implements ScriptCaller {
     running.begin(script.name, script.isFunction, args, session.id);
     const { errors, length } = reply;
     engine.run(script, args, this, reply);
-    // A command's error that ends the script counts as one error, but as two failed calls.
+    // If a command's error ended the script, it is counted already. Count the script as failed too.
     if (reply.errors === errors && reply.buffer[length] === MINUS)
       context.commandStats.failed(command.id);
     this.meter?.scriptRan(locks.scriptLock, running.elapsedMs);
@@ -379,7 +382,7 @@ export class ScriptCalls implements ScriptCaller {
       this.written.add(command, args);
       if (!this.written.admits()) return OOM;
     }
-    // A script or transaction that has begun to write continues, and so does a script from a log.
+    // Skip the remaining checks once writing has begun, or for a replayed script: both must finish.
     if (this.hasWritten || this.parts.context.mustFinish || this.session!.isApplying) return null;
     if (this.isOutOfMemory && (flagBits & FLAG_DENYOOM) !== 0) return OOM;
     return (flagBits & FLAG_WRITE) === 0 ? null : this.parts.context.gate.refusal(command);

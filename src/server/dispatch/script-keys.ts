@@ -41,7 +41,7 @@ export class ScriptKeys {
   refusal(session: Session, command: Command, args: Args, keys: KeyList): string | null {
     const { cluster, store } = this.context;
     const isWrite = (command.flagBits & FLAG_WRITE) !== 0;
-    // FLUSHALL would change slots that are being handed over.
+    // Refuse a write without keys, such as FLUSHALL, while any slot is being handed over.
     if (keys.count === 0) return isWrite && cluster?.isHeld ? NON_LOCAL : null;
     const redirect = redirectOfKeys(this.context, session, args, keys, routingOf(session, command));
     if (redirect === CROSSSLOT) return SCRIPT_CROSSSLOT;
@@ -61,7 +61,10 @@ export class ScriptKeys {
     return null;
   }
 
-  /** The script was admitted for this slot, and has changed no key, so a retry is safe. */
+  /**
+   * Whether the client may safely retry after this node stopped serving `slot`: it is the slot of
+   * the script's first declared key, and the script has written nothing.
+   */
   private isInterrupted(slot: number): boolean {
     const { cluster, mustFinish } = this.context;
     return (

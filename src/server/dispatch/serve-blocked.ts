@@ -57,7 +57,10 @@ export class Serving {
     this.locks = locks;
   }
 
-  /** Serves the waiters of changed keys. `held` is a locked shard, or -1 if `locks` tracks them. */
+  /**
+   * Serves the clients blocked on changed keys. `held` is the one shard that the caller has locked,
+   * or -1 if the caller used `locks.acquire`.
+   */
   run(held: number): void {
     const { blockCopy, ready } = this.context.store;
     const wasOff = blockCopy.isOff;
@@ -102,8 +105,8 @@ export class Serving {
   }
 
   /**
-   * Whether serving must wait. Serving may write, and outside a command no admission check would
-   * stop it during a hand-over.
+   * Whether serving must wait for a pause or a slot hand-over. Serving may write, and outside a
+   * command nothing else checks for those.
    */
   isPaused(slot: number): boolean {
     return this.pause.holds(FLAG_WRITE) || this.context.cluster?.isHeld?.(slot) === true;
@@ -112,7 +115,7 @@ export class Serving {
   private serveLocked(key: ReadyKey, shard: number, held: number): void {
     const { store } = this.context;
     const { isHiding } = store;
-    // A waiter may write to a key that has expired, which must then be removed first.
+    // Delete expired keys instead of hiding them, since the blocked command may write to one.
     store.isHiding = false;
     store.isServing = true;
     this.serveQueue(key, shard, held);
@@ -160,8 +163,8 @@ export class Serving {
     if (!isReady(db, db.find(key.args, 1))) return PASSED_OVER;
     const id = waiters.idOf(p);
     const thread = waiters.threadOf(p);
-    // Only a client's own thread knows whether the client has left. For clients of other threads,
-    // the popped data is put back later.
+    // Skip a client of this thread that has disconnected. We cannot tell for clients of other
+    // threads, so their threads put the popped data back if needed.
     if (isWrite && thread === context.thread && services.clients.hasLeft(id)) return PASSED_OVER;
     waiters.load(p, args);
     const at = waiters.keyOf(p);

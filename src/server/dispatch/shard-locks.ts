@@ -38,7 +38,7 @@ import type { ThreadContext } from "../context.ts";
 
 /** Longest wait for a lock. */
 const PATIENCE_MS = 1;
-/** Added to a script lock's line to distinguish it from a shard number. */
+/** `acquire` returns a busy script lock as SCRIPTS plus its index, to tell it from a shard. */
 const SCRIPTS = 1 << 30;
 const NO_LINES: readonly number[] = [];
 const SCRIPT_LOCK: readonly number[] = [H_SCRIPT_LOCK];
@@ -50,7 +50,7 @@ const WAIT_USEC = statIndex("lock_wait_usec");
 const HOLD_MAX = statIndex("lock_hold_max_usec");
 
 export type LockHost = {
-  /** Events are committed before a lock is released, so they precede the next holder's. */
+  /** Client events are published before a lock is released, so they precede the next holder's. */
   readonly events: { readonly hasPending: boolean; commit(): void };
   /** Wakes the threads in `mask` (modulo 32), which have sessions parked on a released lock. */
   wakeParked(mask: number): void;
@@ -64,7 +64,9 @@ export class DispatchLocks implements ShardLocks {
   isAlone: boolean;
   /** Locks taken since the dispatcher last counted. */
   taken = 0;
-  /** See journal/replay/parallel-replay.ts. */
+  /**
+   * The parallel replay batch that this thread can help with: journal/replay/parallel-replay.ts.
+   */
   batch: { readonly hasUnclaimed: boolean } | null = null;
   /**
    * Untimed locks, for steps so short that timing would cost more than the step. A caller that
@@ -129,7 +131,10 @@ export class DispatchLocks implements ShardLocks {
     this.scriptLines = SCRIPT_LOCK;
   }
 
-  /** Wants the lock for a confined script, which takes no more shards once it has started. */
+  /**
+   * Adds this thread's own script lock to the wanted locks, for a script that needs no more shards
+   * once it runs. After `serializeScripts`, adds the global script lock instead.
+   */
   wantConfinedScript(): void {
     const { control } = this;
     const isSerial = control[H_SERIAL_SCRIPTS]! > 0;
@@ -200,7 +205,7 @@ export class DispatchLocks implements ShardLocks {
     for (let n = count - 1; n >= 0; n--) this.releaseLine(this.scriptLines[n]!);
   }
 
-  /** Refreshes the time, frozen during a transaction, for further work under the same locks. */
+  /** Advances the clock, which a transaction freezes, before more work under the same locks. */
   renewTime(): void {
     const { store } = this.context;
     store.clock.refresh();
@@ -220,8 +225,8 @@ export class DispatchLocks implements ShardLocks {
   }
 
   /**
-   * Identifies the lock that makes others wait for this script. The value is the script's first
-   * shard, or the number of shards, which stands for the script lock.
+   * The lock that the running script's time is attributed to: its lowest shard, or the shard count,
+   * which stands for the global script lock.
    */
   get scriptLock(): number {
     return this.mayTakeMore || this.count === 0 ? this.context.shards : this.list[0]!;
@@ -383,7 +388,10 @@ export class DispatchLocks implements ShardLocks {
     this.releaseOne(shard);
   }
 
-  /** Checks for stale settings once, now that the lock is held. */
+  /**
+   * Calls `run` under a held lock, with `hasStaleSettings` set if this thread lags behind the
+   * control log.
+   */
   private runInBackground(run: () => void): void {
     const { controlLog, store } = this.context;
     const { hasStaleSettings } = store;

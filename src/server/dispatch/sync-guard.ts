@@ -28,7 +28,10 @@ type GuardContext = {
 
 /** How long commands wait for a new primary to gather its replicas, before they are refused. */
 const TAKEOVER_MS = 2000;
-/** The wait after a cluster primary loses its replicas, which may have moved to a new primary. */
+/**
+ * How long commands wait after a cluster primary loses its replicas, which may be following a new
+ * primary.
+ */
 const LOSS_MS = 500;
 const UNCONFIRMED = "NOREPLICAS Not enough good replicas to confirm the data.";
 const CHANGING_OWNER = "NOREPLICAS The scope is changing its owner.";
@@ -51,9 +54,9 @@ export class SyncGuard {
   showsNoData = false;
   /** `min-sync-replicas`. */
   needed = 0;
-  /** The directive is set, and this server follows no other. */
+  /** `min-sync-replicas` is set, and this server is not a replica. */
   isOn = false;
-  /** The directive is set, and keys may have different writers. */
+  /** `isOn` is true, and the quorum has scopes, so keys may have different primaries. */
   hasScopes = false;
   private readonly context: GuardContext;
   /** When this server became a primary, or a scope last changed its state. */
@@ -80,8 +83,8 @@ export class SyncGuard {
   }
 
   /**
-   * A member that is not the primary logs no published messages: no replica would confirm them, and
-   * in a hand-over they would count as unconfirmed writes.
+   * True if Pub/Sub messages must stay out of the log because this member is not the primary. No
+   * replica would confirm them, and a hand-over would count them as unconfirmed writes.
    */
   get dropsMessages(): boolean {
     if (this.hasScopes && this.scopeStates[PRIMARY_GROUP] !== "serving") return false;
@@ -89,8 +92,8 @@ export class SyncGuard {
   }
 
   /**
-   * True if no other node can have acknowledged a write that this node lacks. See also
-   * `scopeRefusal`.
+   * True while this node's lease guarantees that it has every acknowledged write. Always true with
+   * scopes, whose leases `scopeRefusal` checks.
    */
   get holdsLease(): boolean {
     const { cluster, groups, store } = this.context;
@@ -101,7 +104,7 @@ export class SyncGuard {
     return groups === null || groups.mayWrite(PRIMARY_GROUP);
   }
 
-  /** A write would not be confirmed now. */
+  /** True if too few replicas are in sync to confirm a write, or the lease has expired. */
   get lacksReplicas(): boolean {
     if (!this.isOn || (this.hasScopes && !this.servesScope)) return false;
     return this.context.replicationStatus.get("sync_replicas") < this.needed || !this.holdsLease;
@@ -141,7 +144,8 @@ export class SyncGuard {
   }
 
   /**
-   * True while the scope's writes do not yet wait for its followers. Its keys must not expire then.
+   * True while a scope's new owner is still gathering its replicas. Writes do not wait for those
+   * replicas yet, so the scope's keys must not expire.
    */
   isGathering(group: number): boolean {
     return this.scopeStates[group] === "gathering";
@@ -151,16 +155,14 @@ export class SyncGuard {
     return this.scopeStates[group] === "following" && !this.context.groups!.isOwn(group);
   }
 
-  /**
-   * Why the keys of an election group must be neither read nor changed for clients now, or null.
-   */
+  /** The error if clients may not read or write an election group's keys at the moment, or null. */
   scopeRefusal(group: number): string | null {
     if (!this.hasScopes || this.follows(group)) return null;
     const groups = this.context.groups!;
     const state = this.scopeStates[group];
     if (state === "serving" && groups.isOwn(group))
       return this.context.mustFinish || groups.leaseLeftMs(group) > 0 ? null : UNCONFIRMED;
-    // The election has ended, and the journal's thread is about to learn the result.
+    // These states contradict the election's result, which the journal's thread will soon apply.
     const isOutdated = state === "serving" || state === "following";
     return isOutdated || this.isNew ? CHANGING_OWNER : UNCONFIRMED;
   }

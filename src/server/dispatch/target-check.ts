@@ -87,16 +87,17 @@ export class TargetCheck {
   }
 
   /**
-   * Returns a cluster's error with the target's name added, if this session must behave as in a
-   * cluster. Otherwise returns null.
+   * Returns the error `text` with the target's name added, if the target is a cluster and applies
+   * to this session. Otherwise returns null.
    */
   asCluster(session: Session, text: string): string | null {
     return this.target.isCluster && this.applies(session) ? this.named(text) : null;
   }
 
   /**
-   * The error for a script that leaves its slot although its flags allow that, or null. A cluster
-   * refuses it only if the other slot is on another node.
+   * Handles a script that uses a second slot, which its flags allow. Returns an error only for a
+   * serverless target. For other clusters it warns once, since they refuse the script only if the
+   * slot is on another node.
    */
   ofLeavingSlot(session: Session): string | null {
     const error = this.asCluster(session, SCRIPT_CROSSSLOT);

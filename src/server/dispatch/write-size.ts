@@ -1,7 +1,7 @@
 /**
  * In a container, admits a large write only if its copies fit too: see `base/memory-budget.ts`. One
- * copy is the journal entry, which moves into the log part by part. A command's short arguments
- * form one part, which is held twice if the log keeps it for a replica.
+ * copy is the journal entry, which moves into the log in parts. All short arguments of a command
+ * make up one part, which exists twice while the log keeps it for a replica.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -60,7 +60,7 @@ export class WriteSize {
     const { logged, scripted, stored } = this;
     this.logged = this.stored = this.scripted = 0;
     const { pool } = store.heap;
-    // Idle spans that can be discarded already count as free.
+    // The value can reuse idle spans. If they can be discarded, the budget already counts them.
     const freed = pool.canDiscard ? 0 : pool.idleSpans() * SPAN_BYTES;
     const now = Math.max(0, stored - freed) + scripted + (isLogged ? logged : 0);
     const later = isLogged && replication.replicas.length > 0 ? this.longestPart : 0;

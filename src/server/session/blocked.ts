@@ -18,7 +18,7 @@ import type { ThreadContext } from "../context.ts";
 
 /** The longest delay that a timer accepts. */
 const TIMER_MS_MAX = 0x7fffffff;
-/** The least time between two polls of a block. */
+/** The minimum time between two calls of a blocked command's `poll`. */
 const POLL_MS = 100;
 /** Every block is polled at least once per period, in case its key was replaced. */
 const POLL_PERIOD_MS = 5000;
@@ -33,9 +33,8 @@ export type BlockedClient = {
   readonly row: number;
   readonly waits: {
     /**
-     * The current block, which only `BlockedSessions` uses. It is stored here because a Map of
-     * blocks would be rehashed constantly, and V8's discarded tables keep their entries alive until
-     * a full collection.
+     * The blocked command's state, for `BlockedSessions` only. A Map of these entries would be
+     * rehashed constantly, and V8's discarded tables would keep them alive until a full GC.
      */
     entry: BlockEntry | undefined;
     /** Ends the block; `write` writes the answer. */
@@ -85,7 +84,7 @@ export class BlockedSessions {
   private readonly polled: Map<BlockEntry, number> = new Map();
   /** One timer serves all polled blocks. */
   private nextPoll: { readonly atMs: number; cancel(): void } | null = null;
-  /** `H_BACKDATED` at the last poll. */
+  /** `H_BACKDATED` at the last poll. It changes when a pending stream entry is backdated. */
   private backdated = 0;
 
   constructor(context: ThreadContext, host: BlockedHost) {
@@ -233,8 +232,8 @@ export class BlockedSessions {
     const { block } = entry;
     const asked = this.context.clients.cancelBlocked(session.row);
     if (asked < 0) {
-      // Another thread has claimed the client: either its reply is on the way, or the client will
-      // turn out to be still blocked.
+      // Another thread is trying to serve the client. That may fail and leave the client blocked,
+      // so check again shortly.
       entry.cancelTimer();
       entry.cancelTimer = this.host.after(1, () => this.answer(session, entry));
       return;

@@ -73,7 +73,7 @@ export class BusyResponder {
     const { args } = this;
     const isInline = bytes[start] !== STAR;
     const after = start + bytes.subarray(start, end).indexOf(LF) + 1;
-    // Splitting overwrites the line, which may have to stay in the backlog.
+    // Copy an inline request: splitting modifies it, and it may have to return to the backlog.
     args.buffer = isInline ? bytes.slice(start, after) : bytes;
     args.view = new DataView(args.buffer.buffer);
     if (!isInline) return scan(bytes, start, end, args);
@@ -120,16 +120,16 @@ function isBetweenRequests(session: ClientSession): boolean {
 }
 
 /**
- * Refuses HELLO on a replaced primary, since a cluster client that can finish its handshake keeps
- * returning there.
+ * Whether to refuse HELLO because this node has lost its primary role. A cluster client keeps
+ * reconnecting to a node for as long as its handshake succeeds there.
  */
 function turnsAway({ server }: ClientSession, command: string): boolean {
   return command === "hello" && server.cluster !== null && server.replicationStatus.loss === "role";
 }
 
 /**
- * Frees a disconnected client's place, or health checks would use up `maxclients`. A client with
- * state in the store must wait for the script to end.
+ * Destroys a disconnected client's session during the script, or health checks would use up
+ * `maxclients`. A session that monitors, tracks, subscribes or watches stays until the script ends.
  */
 function free(session: ClientSession): void {
   const { isMonitoring, subscriptions, tracking, transaction } = session;

@@ -153,7 +153,7 @@ export class ClientMemory {
     session.memoryBytes = 0;
   }
 
-  /** Condemns the largest clients if the total has reached the limit. */
+  /** Evicts the largest clients if the total has reached `maxmemory-clients`. */
   evict(): void {
     if (!this.isLimited || this.total() < this.limit) {
       this.isHelpless = false;

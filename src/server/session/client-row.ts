@@ -52,7 +52,10 @@ export class SessionRow {
   private readonly session: ShownSession;
   private readonly memory: ClientMemory;
   private readonly link: Link;
-  /** The input capacity in the row, if the row shows no other memory; else -1. */
+  /**
+   * The input buffer's size when the session was last published as idle; -1 if it was not idle.
+   * While that size is unchanged, `publishUse` skips most of its work.
+   */
   private idleCapacity = -1;
   private readonly counts: ClientCounts;
 
@@ -114,7 +117,10 @@ export class SessionRow {
     this.publishFlags();
   }
 
-  /** Adds the session to the totals of INFO clients, or subtracts it, according to its row. */
+  /**
+   * Adds (1) or removes (-1) the session in INFO's counts of Pub/Sub, watching and tracking
+   * clients, based on its last published `counts`.
+   */
   countAmongAll(sign: 1 | -1): void {
     const { counts } = this;
     const { stats } = this.session.server;

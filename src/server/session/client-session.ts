@@ -107,7 +107,10 @@ export class ClientSession
   progress: unknown = null;
   phase: Phase = "open";
   readonly waits: SessionWaits = new SessionWaits(this);
-  /** The session is waiting, muted or listening, or should move. */
+  /**
+   * `requestDone` must run after each request, because the session is waiting, muted, listening, a
+   * replication stream or due to move.
+   */
   hasAfterRequestWork = false;
   /** The session subscribes, tracks or monitors, so pushes are interleaved with its replies. */
   isListening = false;
@@ -119,7 +122,7 @@ export class ClientSession
   /** The listener for a replication stream's events. */
   streamEvents: StreamEvents | null = null;
   readonly link: Link;
-  /** The session lasts only until the first thread has taken its connection. */
+  /** The socket is being handed to the first thread, and this session ends once it is taken. */
   isGivenAway = false;
   memoryBytes = 0;
   requestBytes = 0;
@@ -256,7 +259,8 @@ export class ClientSession
 
   onData(chunk: Uint8Array, length: number): void {
     const { host, server } = this;
-    // Delivers mail first: a change acknowledged elsewhere must be announced before the next reply.
+    // Deliver other threads' messages first: a notification of an acknowledged write must precede
+    // this client's next reply.
     if (this.isSpecial) host.deliverMail();
     server.countFor(this.ownerPort);
     server.stats.add(NET_INPUT, length);
@@ -309,7 +313,7 @@ export class ClientSession
       if (isBacklog) this.input.backlog.putBack(chunk, at, end);
       else this.input.keep(chunk, at, end);
     }
-    // Publish first: a client that has the reply may ask another thread about this session.
+    // Update the client table first: once the reply is out, any thread may be sent CLIENT LIST.
     this.shown.publishUse();
     this.output.flush();
     this.isRunning = false;
@@ -408,7 +412,7 @@ export class ClientSession
     closeAfterReplies(this);
   }
 
-  /** The session waits for an event or for its own client, rather than for the server. */
+  /** The session is blocked, paused, or waiting for its client to read replies. */
   get waitsForOthers(): boolean {
     return this.isHeldUp || this.output.isPaused;
   }
@@ -566,7 +570,7 @@ export class ClientSession
     return this.waitsFor === "event";
   }
 
-  /** The wait may be long, so it is abandoned if the client leaves. */
+  /** The session is blocked or paused. That may last long, so a disconnect cancels the wait. */
   get isHeldUp(): boolean {
     return this.waitsFor === "pause" || this.waitsFor === "event";
   }
@@ -689,7 +693,7 @@ export class ClientSession
   }
 
   stream(bytes: Uint8Array, start: number, end: number): boolean {
-    // CLIENT KILL on another thread takes effect with its reply, even if this thread wakes later.
+    // Check for a CLIENT KILL from another thread, which may have replied before this one wakes.
     if (this.phase !== "open" || this.server.clients.isKilled(this.row, this.id)) return true;
     this.countStreamed(end - start);
     return this.link.write(bytes, start, end);
@@ -704,7 +708,7 @@ export class ClientSession
     return this.phase === "open" && this.outputBytes === 0 ? (this.link.lend?.(recall) ?? -1) : -1;
   }
 
-  /** An owner's port shows the keys of that owner only. */
+  /** Whether a slot's keys are visible here. A shard owner's port may show only its own slots. */
   seesSlot(slot: number): boolean {
     const { config, topology } = this.server;
     if (this.ownerPort < 0 || config.ownersSeeAll) return true;

@@ -38,7 +38,7 @@ export type ConnectionState = {
   lastCommand: number;
 };
 
-/** The state on its way to another thread, which has its own objects for users. */
+/** The state as sent to another thread. The user is a name, since user objects are per thread. */
 export type MovingState = Omit<ConnectionState, "user"> & { readonly user: string };
 
 /** The user of a new connection. `isOpen` means that the user needs no login. */

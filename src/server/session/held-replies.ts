@@ -44,7 +44,7 @@ export type HeldHost = {
 export type HeldTarget = {
   /** True if the buffer may be used again at once. */
   sendHeld(bytes: Uint8Array, start: number, end: number): boolean;
-  /** An entry of length `bytes` was sent. Returns true if `goOn` must be called. */
+  /** Called after a held reply of `bytes` was sent. Returns true to request a call of `goOn`. */
   released(bytes: number): boolean;
   goOn(): void;
   /**
@@ -59,7 +59,10 @@ class Entry {
   /** Null if the entry waits only for the entries before it. */
   point: CommitPoint | null = null;
   place = 0;
-  /** The barrier that must be passed before the entry gets a place; 0 if it has a place. */
+  /**
+   * For a message: the number of the barrier that waits for the commands in flight. `place` is set
+   * once that barrier has passed. 0 if `place` is already set.
+   */
   barrier = 0;
   /** When the entry began to wait for replicas; -1 if it does not wait for them. */
   sinceMs = -1;
@@ -94,15 +97,15 @@ export class HeldReplies {
     this.host = host;
   }
 
-  /** Whether a reply that shows all changes so far must be held. */
+  /** True if some changes may be uncommitted, so a reply that depends on them must be held. */
   get isBehind(): boolean {
     const point = this.context.commitPoint;
     if (point === null) return false;
-    // Adding a reply to this turn's commit is cheaper than the atomic reads.
+    // If a commit is due anyway, holding the reply is cheaper than the atomic reads of a check.
     return this.isCommitDue || !point.isCommitted(point.tail) || point.hasAbandoned;
   }
 
-  /** The place of the oldest reply, if that reply waits for a commit. */
+  /** The journal position that the oldest held reply waits for, or null. */
   get awaitedPlace(): number | null {
     if (this.count === 0) return null;
     const { place, point } = this.entries[0]!;
@@ -218,7 +221,7 @@ export class HeldReplies {
     let last = this.count - 1;
     while (last >= 0 && this.entries[last]!.point === null) last--;
     const entry = last < 0 ? null : this.entries[last]!;
-    // The places of messages are not in order, so request the journal's tail.
+    // With `min-sync-replicas`, messages make the positions unordered, so commit up to the tail.
     const isSync = this.context.syncGuard.isOn;
     entry?.point?.request(isSync ? entry.point.tail : entry.place, false);
     this.release();
@@ -257,7 +260,7 @@ export class HeldReplies {
     if (sent > 0) this.dropFirst(sent, at);
   }
 
-  /** The number of entries if the journal has committed everything, and otherwise 0. */
+  /** How many entries need no commit check: all if the journal is fully committed, else 0. */
   private settledCount(): number {
     const { commitPoint: point } = this.context;
     if (point === null || this.passedBarrier !== this.wantedBarrier) return 0;
@@ -321,9 +324,9 @@ export class HeldReplies {
   }
 
   /**
-   * Closes the waiting clients. An error would imply that the write did not happen, and further
-   * waiting would block their reads. After reconnecting they can read, and their writes get
-   * -MISCONF or -NOREPLICAS.
+   * Disconnects all clients with held replies. An error reply would wrongly imply that the write
+   * did not happen, and waiting longer would block their reads. After reconnecting they can read,
+   * and their writes get -MISCONF or -NOREPLICAS.
    */
   abandonAll(why: string): void {
     this.context.log("warning", `Closing the clients whose writes ${why}.`);

@@ -1,10 +1,10 @@
 /**
  * The input that a session has received and not run yet, and the rules for reading more.
  *
- * A session that waits for its own client or for an event keeps reading, up to
- * client-query-buffer-limit, both to notice a disconnect and because a client may send a whole
- * pipeline before reading. It stops early only while it waits for the server, or memory is short:
- * see `memory-pressure.ts`.
+ * A session keeps reading, up to client-query-buffer-limit, while it is blocked, paused or waiting
+ * for its client to read. It must notice a disconnect, and a client may send a whole pipeline
+ * before reading. Reading stops sooner during other waits, such as for a lock, or if memory is
+ * short: see `memory-pressure.ts`.
  */
 import { Args } from "../../base/args.ts";
 import { latin1 } from "../../base/bytes.ts";
@@ -23,7 +23,10 @@ const NET_INPUT = statIndex("net_input_bytes");
 const QUERY_LIMIT = statIndex("query_limit_disconnections");
 /** How many bytes of an oversized request are logged. */
 const SHOWN_BYTES = 64;
-/** V8 creates typed arrays of up to 64 bytes without `malloc`, which makes a connect cheaper. */
+/**
+ * The initial argument capacity. V8 creates typed arrays of up to 64 bytes without `malloc`, which
+ * makes a new connection cheaper.
+ */
 const FIRST_ARGUMENTS = 16;
 
 /** The part of a session that its input needs. */
@@ -34,7 +37,7 @@ export type InputOwner = {
   readonly transaction: Transaction;
   readonly phase: Phase;
   readonly isClosing: boolean;
-  /** The session waits for an event or for its own client, rather than for the server. */
+  /** The session is blocked, paused, or waiting for its client to read replies. */
   readonly waitsForOthers: boolean;
   readonly bufferLimits: BufferLimits;
   readonly host: { readonly parserLimits: ParserLimits };
@@ -148,7 +151,7 @@ export class SessionInput {
   /** Frees buffers left over from earlier requests, if they are larger than `keptBytes`. */
   trim(keptBytes: number): void {
     const { capacity, owner, parser } = this;
-    // A long request under way would only grow its buffer again.
+    // Keep the buffer of a long request that is still arriving: it would only grow again.
     const isFilling = keptBytes > 0 && parser.heldBytes > keptBytes;
     if (!this.hasRequest && !isFilling && parser.capacity > keptBytes) parser.trim();
     if (owner.transaction.freeBytes > keptBytes) owner.transaction.freeBuffer();

@@ -93,7 +93,10 @@ export function linkClosed(session: EndingSession): void {
   if (waits.reason === "nothing") session.resume();
 }
 
-/** Runs the received requests unless the session waits for an event, answers them, and closes. */
+/**
+ * Closes the session after answering the requests received so far. A blocked or paused session
+ * drops them instead.
+ */
 export function closeAfterRequests(session: EndingSession): void {
   if (session.phase === "open" || session.phase === "peerEnded")
     advance(session, session.isHeldUp ? "closing" : "leaving");

@@ -24,13 +24,13 @@ import { usesData } from "../dispatch/sync-guard.ts";
 import { type ClientMemory, fixedBytes, type MemoryClient } from "./client-memory.ts";
 import { type StallingClient, Stalls } from "./stalls.ts";
 
-/** Output or an unfinished request below this size is not worth waiting for. */
+/** Pending output or an unfinished request up to this size does not count in `awaitedBytes`. */
 export const SMALL_BYTES: number = 16 << 10;
 /** A request up to this size may be an operator's, so it is read even at `full`. */
 export const SHORT_REQUEST_BYTES = 1024;
 /**
- * One client counts at most this much toward `full`, so that a few large clients cannot stop the
- * others.
+ * The cap on one client's `awaitedBytes`, so that a few large clients cannot raise the level to
+ * `full` and stall the others.
  */
 const AWAITED_BYTES_MAX: number = 256 << 10;
 /** Until it has run, an HTTP request exists as a body, as a command, and in the session's input. */
@@ -43,7 +43,7 @@ const CAUSE_BYTES: number = 2 << 20;
  */
 const USUAL_READ_BYTES: number = 256 << 10;
 const READ_BYTES: number = 32 << 10;
-/** The input that the kernel takes for a new connection, unless it is limited. */
+/** The bytes that the kernel buffers for a new connection's input, without `limitSockets`. */
 const SOCKET_INPUT_BYTES: number = 128 << 10;
 /** The average memory of a waiting TLS client: one read, and a part of the next record. */
 const WAITING_TLS_BYTES: number = 24 << 10;
@@ -57,7 +57,10 @@ const SENDING_MS = 1000;
 const STOPPED_MS = 10_000;
 /** After this long at `full`, slow clients are closed even if they still make progress. */
 const FULL_MS_MAX = 30_000;
-/** Only a few pipelines are read at a time, so that some of them end before memory runs out. */
+/**
+ * The most paused clients that resume reading per tick under pressure. Reading only a few pipelines
+ * at a time lets some of them finish before memory runs out.
+ */
 const RESUMED_PER_TICK = 8;
 /** Below this remaining budget, there is no room for even one read from each client. */
 const NO_READS_AT: number = -5 << 20;
@@ -102,7 +105,7 @@ export type PressedClient = MemoryClient &
       readOn(): boolean;
     };
     readonly transitBytes: number;
-    /** The client's share of the bytes that `full` waits for. Maintained by this file. */
+    /** This client's part of `MemoryPressure.awaitedBytes`. Maintained by this file. */
     awaitedBytes: number;
     /** The client has one of the reserved connections. Maintained by this file. */
     isReserved: boolean;
@@ -132,11 +135,14 @@ export class MemoryPressure {
   private readonly waiting: Set<Waiter> = new Set();
   private readonly reserved: Set<PressedClient> = new Set();
   /**
-   * The bytes of this thread's output and unfinished requests that will drain while the other
-   * clients wait.
+   * The bytes of pending output and unfinished requests on this thread. At level `full`, new
+   * commands wait for these bytes to drain.
    */
   private awaitedBytes = 0;
-  /** How far the buffers have fallen below their peak. The budget measures all other garbage. */
+  /**
+   * The buffer bytes freed since their peak, which `tick` reports to the budget as garbage. The
+   * budget measures all other garbage itself.
+   */
   private freedBytes = 0;
   /** How much the heap may still grow within `maxmemory`, as of the last tick. */
   private heapGrowth = 0;
@@ -189,8 +195,8 @@ export class MemoryPressure {
   }
 
   /**
-   * Counts a long write against the budget. Its bytes may stay in the kernel, where the container
-   * may be charged for them.
+   * Counts a large socket write against the budget, since the container may be charged for the
+   * kernel's socket buffers.
    */
   sent(bytes: number): void {
     if (this.budget.sockets === undefined) return;
@@ -276,7 +282,7 @@ export class MemoryPressure {
       if (isPausable) sockets.limit(link.descriptor, isOn);
   }
 
-  /** Applies the current limits to a new connection, or lifts them from a new stream. */
+  /** Applies the current limits to a new connection, or lifts them from a replication stream. */
   limitLink({ isPausable, link }: PressedClient): void {
     if (this.limitsReads) link.limitReads?.(isPausable);
     if (this.limitsSockets) this.budget.sockets!.limit(link.descriptor, isPausable);
@@ -287,8 +293,8 @@ export class MemoryPressure {
   }
 
   /**
-   * Whether a session must wait before it begins a command on data, or a long request. If so,
-   * `waiter` is resumed in its turn.
+   * Whether a session must wait for memory before it begins a data command or a long request. If
+   * so, `waiter` is queued for `resumeWaiting`.
    */
   holdsBack(session: PressedClient, waiter: Waiter = session): boolean {
     // A session with a large unfinished request must continue, since only finishing it frees the
@@ -326,7 +332,7 @@ export class MemoryPressure {
     return this.holdsBack(session) ? LATER : ADMITTED;
   }
 
-  /** Whether to buffer the input of a session that waits for its client, or for an event. */
+  /** Whether to keep reading from a session that is blocked, paused or has unread replies. */
   keepsReading(session: PressedClient): boolean {
     if (this.level === "none" || !session.isPausable) return true;
     const hasRoom = this.room > this.memory.buffers();
@@ -334,8 +340,8 @@ export class MemoryPressure {
   }
 
   /**
-   * Without room, a new connection becomes a reserved one. If the reserve is full, the reserved
-   * connection that has been idle longest is closed.
+   * Registers a new connection. If memory is short, it becomes one of the RESERVED_CONNECTIONS. If
+   * those are all taken, the one that has been idle longest is closed.
    */
   connected(session: PressedClient): void {
     this.limitLink(session);
@@ -470,7 +476,7 @@ export class MemoryPressure {
       const freed = held + fixedBytes(session);
       bytes -= freed;
       budget.dropped(session.memoryBytes);
-      // The buffers are freed only when the link has closed, after this turn.
+      // Credit the memory in advance: it is freed only when the link closes, after this turn.
       budget.estimatedLeft += freed;
       context.log("warning", `Memory is running out: closing client ${session.shown.describe()}`);
       context.countFor(session.ownerPort);
@@ -497,12 +503,12 @@ function isLagging({ isListening, outputBytes, transitBytes }: PressedClient): b
 }
 
 /**
- * The session's share of the bytes that `full` waits for. A listener's output counts only while the
- * server itself is behind with sending it.
+ * The session's part of `MemoryPressure.awaitedBytes`. A listener's output counts only while the
+ * server is slow to send it, and not while the client is slow to read it.
  */
 function awaitedBytesOf(session: PressedClient): number {
   if (!session.isPausable || buffersOf(session) <= SMALL_BYTES) return 0;
-  // The rest of a request cannot be held back, so the request counts in full from the start.
+  // A large request cannot be paused once it has begun, so count the maximum from the start.
   if (session.input.unfinishedBytes > SMALL_BYTES)
     return AWAITED_BYTES_MAX * (session.link.isHttp ? BODY_COPIES : 1);
   const output = session.isListening ? session.transitBytes : session.outputBytes;

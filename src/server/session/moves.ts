@@ -48,14 +48,15 @@ export type SessionSnapshot = {
   /** Requests that were read and have not run. The last may be incomplete. */
   readonly input: Uint8Array;
   /**
-   * The event that the next reply waits for: a muted client may have written since its last reply.
+   * What the next reply must wait for. Under CLIENT REPLY OFF or SKIP, an earlier write may still
+   * be uncommitted.
    */
   readonly awaited: Awaited;
 };
 
 /** A descriptor that has reached the destination. */
 export type MovedDescriptor = {
-  /** Null if the system had no room for the descriptor. */
+  /** Creates the link. Null if the descriptor was lost because too many files were open. */
   readonly open: ((isUnix: boolean) => StartableLink) | null;
   close(): void;
 };
@@ -72,7 +73,7 @@ export type SessionPipe = {
 
 type Offer = { readonly session: ClientSession; readonly cancelTimer: () => void };
 
-/** The two parts of a move arrive in either order, and one may be lost. */
+/** A move's snapshot and descriptor. They arrive in either order, and either may be lost. */
 type Arrival = {
   snapshot?: SessionSnapshot;
   descriptor?: MovedDescriptor;
@@ -93,8 +94,8 @@ export function mayMove(session: ClientSession): boolean {
 }
 
 /**
- * True if the session is between two requests and its client is reading. Replies may still wait
- * for the journal.
+ * True if the session can move, is between requests, and has no output queued on its link. It may
+ * still have replies that wait for the journal.
  */
 export function mayStopToMove(session: ClientSession): boolean {
   const { transaction, waitsFor } = session;
@@ -190,7 +191,7 @@ export class SessionMoves {
     if (context.clients.isOn(context.thread, session)) {
       host.sessions.set(session.id, session);
       stay(session);
-      // A turn of another session may be under way.
+      // Resume later, since another session's turn may be under way.
       host.soon(() => session.resume());
       return;
     }
@@ -240,8 +241,8 @@ export class SessionMoves {
     if (controlLog.isBehind()) controlLog.take();
     const source = moves.sourceOf(ticket);
     if (source < 0) return false;
-    // Settle first: if the client is moving back here, this thread's earlier offer would otherwise
-    // look refused once the row is ours again.
+    // Settle our own offers first. If this client moved away and is coming back, taking its row
+    // would make our earlier offer look refused.
     this.settle();
     const isWanted = hasDescriptor && !host.isEnding() && entries === controlLog.applied;
     const isTaken = isWanted && moves.take(ticket);

@@ -1,9 +1,9 @@
 /**
- * A session's output: a turn's replies in one write, long replies in pieces, and push messages. The
- * limits of the client's class apply to all of it. Redis counts everything that overflows the
- * client's first buffer, so a reply over the limit is not sent at all.
+ * A session's output: a turn's replies in one write, long replies in pieces, and push messages.
+ * `client-output-buffer-limit` applies to all of it. A reply over the limit is not sent at all, as
+ * in Redis, which counts everything beyond the client's static reply buffer.
  *
- * The reply to a write goes by way of `HeldReplies`, and so does everything that follows it.
+ * The reply to a write waits in `HeldReplies`, and later output queues behind it.
  */
 
 import { LARGE_BYTES } from "../../base/memory-budget.ts";
@@ -54,7 +54,7 @@ export class SessionOutput implements HeldTarget {
   /** The number of this session's entries in `held`, and their bytes. */
   private heldCount = 0;
   private heldBytes = 0;
-  /** `heldBytes` has exceeded SMALL_BYTES since the session last held nothing. */
+  /** Set once `heldBytes` exceeds SMALL_BYTES, and cleared when all held output is sent. */
   private holdsMuch = false;
   /**
    * The event that the next reply waits for: the journal's commit, if the session has written since
@@ -74,8 +74,8 @@ export class SessionOutput implements HeldTarget {
   }
 
   /**
-   * Like `pending`, but excludes short replies that will be sent soon: replies that wait for the
-   * journal (as for most writes), and replies in transit (as always with TLS).
+   * The output that counts as client memory: `pending`, except for short replies that will be sent
+   * soon. Those wait for the journal (as for most writes) or are in transit (as always with TLS).
    */
   get countedBytes(): number {
     if (this.holdsMuch) return this.pending;
@@ -97,7 +97,7 @@ export class SessionOutput implements HeldTarget {
     return this.owner.phase === "closed";
   }
 
-  /** As in Redis, a primary has the limits of a normal client. */
+  /** This client's output limit. As in Redis, the link to a primary counts as a normal client. */
   private get limit(): OutputLimit {
     const { kind, server } = this.owner;
     const { config } = server;
@@ -229,7 +229,7 @@ export class SessionOutput implements HeldTarget {
     return wasOpen;
   }
 
-  /** The next reply has messages in it. */
+  /** Call when push messages are written into the reply, so that it is held as they would be. */
   carriesMessages(): void {
     const awaited = this.held.awaitedByMessages;
     if (awaited !== "nothing") this.awaited = awaited;

@@ -28,17 +28,15 @@ export class Pause {
   isFrozen = false;
   /** Writes wait for the end of a FAILOVER; CLIENT UNPAUSE does not end that. */
   isFailingOver = false;
-  /**
-   * Writes wait for a change of primary until this time, despite CLIENT UNPAUSE; 0 if they do not.
-   */
+  /** The end of a write pause for a change of primary, or 0. CLIENT UNPAUSE does not end it. */
   heldUntilMs = 0;
   private isAll = false;
   private endMs = 0;
   private readonly waiting: Set<Postponed> = new Set();
   private readonly host: PauseHost;
   /**
-   * Set while sessions wait for a deadline. Without a timer, each thread's tick would notice the
-   * deadline at a different time.
+   * Cancels the timer that ends the pause; set while sessions wait. Relying on ticks instead would
+   * end the pause at a different time on each thread.
    */
   private cancelTimer: (() => void) | null = null;
 

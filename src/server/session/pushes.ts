@@ -9,7 +9,7 @@ const COPIED_BYTES = 1 << 14;
 
 /** A buffer, shared by all sessions, for joining messages into one write. */
 let joined: Uint8Array | null = null;
-/** The last list of messages that bypassed `joined`, and the pieces that it was sent in. */
+/** The last messages given to `piecesOf`, and its result, cached for their other recipients. */
 let last: { readonly messages: readonly Uint8Array[]; readonly pieces: Uint8Array[] } | null = null;
 
 export type PushTarget = {
@@ -76,8 +76,8 @@ function sendAll(messages: readonly Uint8Array[], target: PushTarget): void {
     if (!target.send(join(messages, joined), 0, length)) joined = null;
     return;
   }
-  // A backed-up link keeps the buffers that it is given, so the recipients of the same messages
-  // share one copy.
+  // A link with pending output retains the buffers it is given, so `joined` cannot be used. Make
+  // one copy for all recipients of the same messages.
   const isSame =
     last?.messages.length === messages.length &&
     last.messages.every((one, i) => one === messages[i]);

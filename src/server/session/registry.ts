@@ -244,7 +244,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.parkedSessions.length > 0 || this.pause.isOn || this.pause.hasWaiting;
   }
 
-  /** Finds a session of this thread. Cancels the pending moves if the session may be among them. */
+  /**
+   * Finds a session of this thread. If it is missing, it may be moving to another thread, so this
+   * cancels all pending moves and looks again.
+   */
   find(id: number): ClientSession | undefined {
     if (!this.sessions.has(id)) this.moves.callOffAll();
     return this.sessions.get(id);
@@ -275,7 +278,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     isUnix: boolean,
     isOutgoing = false,
   ): ClientSession | null {
-    // Nothing else would close a connection that was still in transit from another thread.
+    // Close a connection that arrives after `end` has run, since nothing else would.
     if (this.isEnding) {
       link.destroy();
       return null;
@@ -306,8 +309,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     }
     store.clock.refresh();
     const session = this.open(link, { id: clients.nextId(), row, ownerPort, isUnix });
-    // Count the arrival right after `open` has counted the connection: the acceptor adds up current
-    // and in-transit connections.
+    // Count the arrival right after `open`. Until then the acceptor counts this connection twice:
+    // as open, and as in transit.
     context.stats.add(ARRIVED, 1);
     if (context.isTalkative) context.log("verbose", acceptedLine(link, isUnix));
     if (!isOutgoing) this.pressure.connected(session);
@@ -322,7 +325,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     link.end();
   }
 
-  /** Counts a connection as arrived although it was lost on its way to this thread. */
+  /** Records a connection lost on its way here, so the acceptor stops counting it as in transit. */
   lost(ownerPort: number): void {
     this.context.countFor(ownerPort);
     this.context.stats.add(ARRIVED, 1);
@@ -368,7 +371,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   closeKilled({ id, row }: { readonly id: number; readonly row: number }): void {
-    // Read the thread after the kill: a thread that takes the client later sees the kill by itself.
+    // Look up the client's thread only after the kill. If it moves later, its new thread closes it.
     const thread = this.context.clients.threadOf(row);
     if (thread >= 0) this.mailboxes.post(thread, MAIL_KILL, bytesOf(id), ID_BYTES);
   }
@@ -385,7 +388,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   /** Sends a finished reply to a blocked client on any thread. The bytes must stay as they are. */
   serve({ thread, id }: ClientPlace, reply: Uint8Array, popped?: Popped, position?: number): void {
     if (thread === this.context.thread) {
-      // The caller has just seen that the client is still connected, so nothing is put back.
+      // `popped` need not be put back: the caller has just seen that the client is still connected.
       this.events.add(thread, EVENT_SERVED_HERE, id, reply, position);
       this.events.take();
       return;
@@ -533,8 +536,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /**
-   * Checks every client for kills and unblocks. Mail reports those too, so this is only the tick's
-   * safety net.
+   * Checks every client for CLIENT KILL and CLIENT UNBLOCK, on each tick. This is only a fallback,
+   * since both also notify the client's thread by mail.
    */
   pollAll(): void {
     const { clients } = this.context;

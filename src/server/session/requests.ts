@@ -38,10 +38,10 @@ export type RequestSession = Session & {
   readonly isClosing: boolean;
   /** `requestDone` must be called after each request. */
   readonly hasAfterRequestWork: boolean;
-  /** False if nothing may be run now. `mark` is where the request's reply begins. */
+  /** Finishes the request whose reply begins at `mark`. False if the next request must not run. */
   requestDone(reply: Reply, mark: number): boolean;
   readonly waits: {
-    /** The request under way cannot be run now. */
+    /** Suspends the session, since its current request was PARKED or POSTPONED. */
     stopHere(outcome: number): void;
   };
   /** Writes the replies so far. True if the session must stop until they have drained. */
@@ -189,7 +189,7 @@ function isLong(session: RequestSession, reply: Reply): boolean {
   return size > SMALL_BYTES && size > session.bufferLimits.pieceBytes;
 }
 
-/** Only for a request that the parser holds. */
+/** Whether the arguments total over BIG_ARGUMENT_BYTES. `args` must come from the parser. */
 function isLongRequest(args: Args): boolean {
   if (args.bigs !== null) return true;
   return args.end[args.count - 1]! - args.start[0]! > BIG_ARGUMENT_BYTES;

@@ -29,15 +29,15 @@ export type SerialLoadHost = {
 };
 
 export class SerialLoad {
-  /** `turnBegins` and `turnEnded` must be called. */
+  /** While true, the caller must call `turnBegins` and `turnEnded` around each turn. */
   isTiming = false;
   private readonly host: SerialLoadHost;
   private uses: WeakMap<object, SessionUse> = new WeakMap();
   private current: SessionUse | null = null;
   private turnBeganMs = 0;
-  /** The lock of the last report. */
+  /** The lock with the most serial load in the last `report`, or -1. */
   private lock = -1;
-  // Since the last report. The arrays are by lock, and count the turns of serial sessions.
+  // Totals since the last report. The arrays are indexed by lock, and cover only serial sessions.
   private hasScripts = false;
   private turns = 0;
   private ms = 0;
@@ -51,7 +51,7 @@ export class SerialLoad {
     this.serialMs = new Float64Array(locks);
   }
 
-  /** True for the sessions whose load the last report has counted. */
+  /** Whether a session is serial on the lock that the last `report` named. */
   includes(session: object): boolean {
     const use = this.uses.get(session);
     return use?.isSerial === true && use.lock === this.lock;
@@ -62,7 +62,7 @@ export class SerialLoad {
     if (!this.isTiming) this.setTiming(true);
     const use = this.current;
     if (use === null) return;
-    // A majority vote, weighted by time: a rare script under another lock changes nothing.
+    // Find the session's main lock by a time-weighted majority vote, which ignores rare scripts.
     use.lockedMs += lock === use.lock ? ms : -ms;
     if (use.lockedMs >= 0) return;
     use.lock = lock;
@@ -101,8 +101,8 @@ export class SerialLoad {
     const { ms, serialMs, serialTurns, turns } = this;
     const most = serialMs.reduce((a, b) => Math.max(a, b));
     const lock = most > 0 ? serialMs.indexOf(most) : -1;
-    // Also limit the share by the count of turns: long turns starve short ones, so time alone
-    // understates the demand of the other sessions.
+    // Cap the share of time at the share of turns. Long script turns starve the other sessions, so
+    // time alone understates their demand.
     const share = lock < 0 ? 0 : Math.min(most / ms, serialTurns[lock]! / turns);
     this.lock = lock;
     this.turns = 0;

@@ -41,9 +41,7 @@ export type SessionHost<S> = {
   due(session: S): void;
   readonly hasDue: boolean;
   sendDue(): void;
-  /**
-   * Like `due`, for messages, which accumulate until the event loop has served all ready clients.
-   */
+  /** The session has push messages, to be sent once the event loop has served all ready clients. */
   pushed(session: S): void;
   /** Delivers the messages that other threads have mailed for this thread's clients. */
   deliverMail(): void;

@@ -17,16 +17,16 @@ const ORDER_MS = 2000;
 const STOP_MS = 50;
 const RETRY_MS = 1;
 /**
- * A session's load may exceed the load left to shed by this factor. With a factor of 2, the two
- * threads would only swap their loads.
+ * A session is picked only if its load is at most this multiple of the load left to shed. At 2, a
+ * move could simply swap the two threads' loads.
  */
 const OVERSHOOT = 1.5;
 
 export type ShedOrder = {
   readonly to: number;
   /**
-   * The fraction of the thread's load to shed. 1 means all sessions, including idle ones. Serial
-   * sessions leave only with a share of 1, or all together with "serial".
+   * The fraction of the thread's load to shed. 1 moves all sessions, even idle ones. A smaller
+   * fraction skips serial sessions (`serial-load.ts`), and "serial" moves exactly those.
    */
   readonly share: number | "serial";
 };
@@ -34,7 +34,7 @@ export type ShedOrder = {
 export type SheddingHost = {
   readonly clock: Pick<Clock, "monotonicMs">;
   sessions(): Iterable<ClientSession>;
-  /** See `serial-load.ts`. */
+  /** Whether the session's load is mostly scripts under one lock: see `serial-load.ts`. */
   isSerial(session: ClientSession): boolean;
   /** `isTiming` may have changed. */
   activityChanged(): void;
@@ -64,13 +64,13 @@ export function pickShare<Item>(
 }
 
 export class Shedding {
-  /** `turnBegins` and `turnEnded` must be called. */
+  /** While true, the caller must call `turnBegins` and `turnEnded` around each turn. */
   isTiming = false;
   private readonly host: SheddingHost;
   private readonly times: Map<ClientSession, number> = new Map();
   private current: ClientSession | null = null;
   private turnBeganMs = 0;
-  /** Only the latest order counts. */
+  /** The latest move order. Sessions that carry an older one do not move. */
   private order: MoveOrder = { to: 0, untilMs: 0 };
   /** Chosen sessions that are between two requests, and since when. */
   private readonly ready: Map<ClientSession, number> = new Map();

@@ -1,4 +1,7 @@
-/** Tracks how long clients that hold memory have been stalled through their own inaction. */
+/**
+ * Tracks how long each client has held memory without reading its replies or sending more of its
+ * request.
+ */
 import type { Clock, Link } from "../../env/env.ts";
 import type { ClientTotals } from "../../observe/client-table.ts";
 import type { WaitsFor } from "./phase.ts";
@@ -19,7 +22,7 @@ type Stall = { readonly progress: number; readonly sinceMs: number };
 const GAP_MS_MAX = 1000;
 
 export class Stalls {
-  /** The time that has passed while this thread served its clients. */
+  /** A clock that advances only while this thread is responsive: see GAP_MS_MAX. */
   nowMs = 0;
   private updatedMs = 0;
   private readonly clock: Clock;

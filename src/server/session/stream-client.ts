@@ -15,9 +15,9 @@ export type StreamClient = Lendable & {
   readonly remote: string;
   /** Bytes that the link has not sent yet. */
   readonly outputBytes: number;
-  /** See `Link.inTransit`. */
+  /** Pending bytes still passing through TLS or another thread: see `Link.inTransit`. */
   readonly transitBytes: number;
-  /** True if `bytes` may be changed afterwards. */
+  /** Sends replication data. Returns true if the caller may reuse `bytes` at once. */
   stream(bytes: Uint8Array, start: number, end: number): boolean;
   /** Counts bytes that other threads have written to its descriptor. */
   countStreamed(bytes: number): void;
@@ -41,7 +41,7 @@ export type StreamClient = Lendable & {
 export type StreamEvents = {
   /** The output buffer has drained. */
   drained(): void;
-  /** A request has arrived, even if only the empty line of a replica that is loading. */
+  /** Called for each request from the replica, even the empty lines that it sends while loading. */
   heard?(): void;
   closed(): void;
 };

@@ -12,7 +12,7 @@ import type { WaitsFor } from "./phase.ts";
 import type { Pushes } from "./pushes.ts";
 
 const BLOCKED = statIndex("blocked_clients");
-/** `hasLeft` stops looking for the end of the input once it has read this many bytes. */
+/** The buffer that `hasLeft` reads into. It stops looking for EOF after this many bytes. */
 const lookAhead = new Uint8Array(16 << 10);
 
 type WaitingSession = EndingSession &
@@ -53,7 +53,7 @@ export class SessionWaits {
         write(session.server.reply);
         return;
       }
-      // Do not hold this reply for the thread's changes during the wait: other clients made them.
+      // This reply needs no commit: any writes during the wait came from other clients.
       session.server.store.needsCommit = false;
       this.answer(write);
     };
@@ -138,7 +138,7 @@ export class SessionWaits {
   hasLeft(): boolean {
     const { session } = this;
     if (session.phase !== "open") return true;
-    // Input read here runs when the block ends. Without a block, nothing would run it.
+    // Read ahead only while blocked: the end of the block is what runs the buffered input.
     if (!session.isBlocked || session.isRunning || session.input.isPaused) return false;
     for (let room = lookAhead.length; room > 0; ) {
       const length = session.link.readNow?.(lookAhead) ?? 0;
@@ -192,7 +192,8 @@ export class SessionWaits {
   }
 
   /**
-   * Call this before counting the session as blocked, so its command is visible when the count is.
+   * Publishes the waiting command for CLIENT LIST. Call it before raising `blocked_clients`, so
+   * that a client that sees the new count also sees the command.
    */
   private showHeldUp(): void {
     const { session } = this;

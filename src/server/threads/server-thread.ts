@@ -323,8 +323,8 @@ export class ServerThread {
   }
 
   /**
-   * Assembles the services for commands. `parts` holds the services that the thread itself does not
-   * need.
+   * Assembles the services that command handlers use. `parts` supplies those that are not fields of
+   * this class.
    */
   private services(
     parts: Pick<
@@ -437,7 +437,8 @@ export class ServerThread {
     }
     this.settings.apply({ kind: "reason", reason: LOADING, on: true, text: "" });
     if (this.context.thread !== JOURNAL_THREAD) return;
-    // No thread may take a write before the server has its role, and a journal for its replicas.
+    // Start replication while still -LOADING: writes need the server's role, and a journal for its
+    // replicas.
     this.host.soon(() => this.persistence.load(loaded, () => this.replication.begin()));
   }
 
@@ -468,7 +469,10 @@ export class ServerThread {
     return true;
   }
 
-  /** One tick a second is enough until a command runs. Replication always needs frequent ticks. */
+  /**
+   * Whether the thread may slow to one tick a second until a command runs. Never true with
+   * replication, which needs frequent ticks.
+   */
   get mayDoze(): boolean {
     const { cluster, gate, groups, replication } = this.context;
     const isAlone = cluster === null && groups === null && replication.primary === null;
@@ -520,8 +524,8 @@ export class ServerThread {
     this.registry.moves.settle();
     this.settings.lookAtScript();
     this.replication.woken();
-    // Help with a replay batch first, so that parked sessions wait for the batch's locks only once
-    // all its work is claimed.
+    // Help with a replay batch before resuming parked sessions. They need the batch's locks, and
+    // should wait for those only once no work is left to help with.
     this.persistence.woken();
     this.registry.held.woken();
     this.registry.resumeParked();
@@ -550,10 +554,10 @@ export class ServerThread {
     const began = clock.monotonicMs();
     this.enterTick();
     if (controlLog.isBehind()) controlLog.take();
-    // Releasing a lock can miss the mark of a session that parked at the same moment.
+    // Retry parked sessions: one that parked just as its lock was released may miss its wake-up.
     registry.resumeParked();
     registry.pause.endIfOver();
-    // A command that waits for a held slot may have to be refused or redirected by now.
+    // Retry commands that wait for a slot hand-over: they may need an error or a redirect by now.
     if (this.context.cluster?.isHeld) registry.pause.release();
     this.settings.endHotKeysIfOver();
     this.takeMail();
@@ -587,14 +591,15 @@ export class ServerThread {
     return this.expireDue() || hasGarbage || hasGaps || isIndexing;
   }
 
-  /** Housekeeping leaves keys alone while the dataset is loading. */
+  /** Whether housekeeping may run: not during loading or DEBUG PAUSE-CRON. */
   private get keepsHouse(): boolean {
     return !this.settings.isCronPaused && (this.context.gate.reasons & LOADING) === 0;
   }
 
   /**
-   * Whether this thread looks after the files. In an embedded store, any handle may run
-   * housekeeping and save, but the journal stays on one thread.
+   * Whether this thread runs `persistence.tick`. If there is a journal, its thread does. Otherwise
+   * the thread that does server-wide housekeeping does, which in an embedded store can be any
+   * handle.
    */
   private get keepsFiles(): boolean {
     const { config, thread } = this.context;

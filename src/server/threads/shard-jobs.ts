@@ -13,11 +13,11 @@ import type { Barrier } from "../dispatch/barrier.ts";
 import { LOADING } from "../dispatch/gate.ts";
 import { type DropHost, dropKeys } from "../drop-keys.ts";
 
-/** Neighbouring slots with the same row; `end` is the first slot after them. */
+/** A range of slots with the same entry (`row`) in the slot table. `end` is exclusive. */
 export type RowRun = { readonly first: number; end: number; readonly row: number };
 
 export type ShardJob =
-  /** Gives slots new rows: see `topology/slot-map.ts`. */
+  /** Updates entries of the slot table: see `topology/slot-map.ts`. */
   | { readonly kind: "rows"; readonly rows: readonly RowRun[] }
   /** Deletes the keys of these slots. */
   | { readonly kind: "empty"; readonly slots: readonly number[] }
@@ -104,7 +104,7 @@ export class ShardJobs {
       host.after(LOADING_MS, () => this.empty(choice, done));
       return;
     }
-    // A replica keeps the keys that its primary sends, even in slots that it lost earlier.
+    // Stop deleting if this node becomes a replica: its primary may send keys for these same slots.
     const hasSlot = (slot: number): boolean =>
       context.replication.primary === null && choice.hasSlot(slot);
     dropKeys(context.store, { ...choice, hasSlot }, host, () => {

@@ -95,7 +95,10 @@ export type SharedOptions = {
   /** Overrides for the default sizes of the slow log and of each mailbox's ring. */
   slowLogBytes?: number;
   ringBytes?: number;
-  /** The process may create thousands of shared states, one after another. */
+  /**
+   * Set if the process may create thousands of servers in turn, as tests do. Pads the histograms to
+   * MAPPED_BYTES, so that their memory returns to the system.
+   */
   isShortLived?: true;
 };
 
@@ -176,7 +179,7 @@ export function firstChunk(
 export type ThreadView = {
   store: Store;
   firstCount: number;
-  /** By row; see `observe/rows.ts`. */
+  /** Indexed by statistics row: see `observe/rows.ts`. */
   stats: Stats[];
   commandStats: CommandStats[];
   latencyHistograms: LatencyHistograms;

@@ -27,16 +27,16 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     after(ms: number, run: () => void): () => void;
     /** Defaults to the hosting of a server. */
     readonly hosting?: Hosting;
-    /** See `SettingsHost`. */
+    /** False in an embedded store that has lost the handle that writes the append-only file. */
     canLog?(): boolean;
     /**
-     * No permanent reference to the heap's first chunk exists, so replacing the chunk frees its
-     * memory.
+     * Set if the heap's first chunk may be replaced to free its memory. That works only if the host
+     * keeps no permanent reference to the chunk.
      */
     readonly mayRenewHeap?: true;
-    /** See `MemoryHost`. */
+    /** Records this thread's reserved memory: see `MemoryHost.reservation`. */
     readonly reservation?: Int32Array;
-    /** See `PersistenceParts`. */
+    /** Reports whether this thread has changes that wait for room in the journal. */
     setUnflushed?(isOn: boolean): void;
     readonly startReader?: PersistenceParts["startReader"];
     /** Accepts new connections while the event loop is blocked. */

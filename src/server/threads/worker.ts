@@ -247,7 +247,7 @@ class WorkerThread implements ThreadHost {
     const world = { clock: new SystemClock(), random, pool, host: this };
     const { shared } = this.start;
     const view = viewShared(shared, thread, this.config.databases, world, message.chunks);
-    // Closures keep the message alive, so drop its chunks, which may have to be freed sooner.
+    // Clear the list: closures keep `message` alive, which would keep dropped chunks in memory.
     message.chunks.chunks.length = 0;
     view.store.heap.pool.sync();
     this.config.clientsMax = view.clients.rows;
@@ -330,7 +330,7 @@ class WorkerThread implements ThreadHost {
       return;
     }
     if (kind === PASS_ECHO) {
-      // A thread that has lost its listener must not take over accepting from the main thread.
+      // Returning the handle makes the main thread stop accepting, so do it only while we listen.
       const isListening = this.listeners.length > 0 && !this.hasLostListener;
       if (handle !== null && isListening)
         this.pipe!.send(kind, owner, handle, () => handle.close());
@@ -427,7 +427,10 @@ class WorkerThread implements ThreadHost {
     link.start();
   }
 
-  /** Counts a connection that cannot move, until it closes. It may have no session. */
+  /**
+   * Wraps `handler` to count a TLS or HTTP connection, which cannot move, until it closes. The
+   * count is kept here, since such a connection may have no session.
+   */
   private counted({ context }: ServerThread, handler: LinkHandler): LinkHandler {
     const stats = context.ownRows().stats[0]!;
     stats.add(STAYING, 1);

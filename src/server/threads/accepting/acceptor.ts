@@ -60,8 +60,8 @@ const PIPE_CHECK_MS = 50;
 /** How often a connection that waits for a new thread checks for it. */
 const THREAD_WAIT_MS = 20;
 /**
- * One thread is started per this many immovable (TLS or HTTP) connections, since they may become
- * busy at any time.
+ * The number of TLS or HTTP connections that justifies a thread. They cannot move later and may
+ * become busy at any time, so their threads start before there is load.
  */
 const STAYING_PER_THREAD = 4;
 /** Bounds on the connections in a thread's pipe. The minimum fits in `DESCRIPTORS_PER_THREAD`. */
@@ -108,7 +108,7 @@ export type AcceptorParts = {
 };
 
 export class Acceptor {
-  /** The plain port's current endpoint. The main thread's config sees a change only later. */
+  /** The plain port's current endpoint. Kept here, since the main thread's config lags behind. */
   plain: { port: number; bind: readonly string[] } = { port: 0, bind: [] };
   /** `http-port` as bound; 0 if there is none. */
   httpPort = 0;
@@ -132,7 +132,7 @@ export class Acceptor {
   private readonly early: [Purpose, AcceptedHandle][] = [];
   /** Connections waiting for a script to end, or for a new thread. */
   private delayed = 0;
-  /** The most connections that the descriptors allow, excluding those in the pipes. */
+  /** The most connections that the file descriptor limit allows, excluding those in the pipes. */
   private connectionsMax: number;
   private lastChange: Promise<void> = Promise.resolve();
   /** The number of listener changes that are queued or running. */
@@ -145,7 +145,7 @@ export class Acceptor {
     const { control, owners, stats, threads } = parts.shared;
     this.parts = parts;
     this.status = new ReplicationStatus(parts.shared.replication);
-    // Uses the journal's row, where nothing else counts connections.
+    // Count in the journal's statistics row, whose connection counters have no other writer.
     this.stats = new Stats(stats, allRows(threads, owners), threads);
     const spare = Math.floor(parts.spareDescriptors / threads);
     // A connection in a pipe takes two descriptors.
@@ -184,7 +184,10 @@ export class Acceptor {
     );
   }
 
-  /** Spare threads do not count: they may stay for minutes without getting a connection. */
+  /**
+   * True if only the first thread takes new connections. Spare threads may be running too, since
+   * they can stay for minutes without getting a connection.
+   */
   private get isOnlyFirstOpen(): boolean {
     return (this.parts.placement?.open ?? this.senders.length) === 1;
   }
@@ -197,7 +200,8 @@ export class Acceptor {
     if (!this.isOpen) return;
     if (this.changes === 0 && this.isPlainShared !== this.isOnlyFirstOpen) {
       this.isPlainShared = this.isOnlyFirstOpen;
-      // Beside other open threads, one that accepts by itself would take more than its share.
+      // The first thread gives up its listeners once other threads take connections too. Otherwise
+      // it would get more than its share.
       this.change(() =>
         this.isPlainShared
           ? this.share(this.bound.filter(isPlain))
@@ -263,9 +267,9 @@ export class Acceptor {
   }
 
   /**
-   * Gives each thread a copy of the plain TCP listeners that belong to it alone. A Unix socket is
-   * not shared, because its path is removed when the first handle closes. Resolves once the copies
-   * have arrived, so that a later order to close them cannot overtake them.
+   * Sends a copy of each plain TCP listener to its thread, if only one thread serves it. A Unix
+   * socket is not shared, because its path is removed when the first handle closes. Resolves once
+   * the copies have arrived, so that a later order to close them cannot overtake them.
    */
   private async share(listeners: readonly Bound[]): Promise<void> {
     const { senders } = this;
@@ -307,8 +311,8 @@ export class Acceptor {
   }
 
   /**
-   * Counts the waiting connections toward `maxclients`, so that threads with their own listeners
-   * allow for the descriptors in use here.
+   * Publishes how much of `maxclients` the connections queued here use up. Threads with their own
+   * listeners accept that many fewer, so the process does not run out of descriptors.
    */
   private reservePlaces(): void {
     const spare = Math.max(0, this.connectionsMax - this.parts.config.maxclients);
@@ -414,9 +418,9 @@ export class Acceptor {
   }
 
   /**
-   * The number of threads over which immovable connections are spread before there is load; 0 for
-   * movable ones. TLS leaves one processor to the kernel, V8 and snapshots, since a thread on that
-   * processor costs more than it adds.
+   * How many threads to spread TLS or HTTP connections over, even without load, since they cannot
+   * move later; 0 for other connections. For TLS, one core is left to the kernel, V8 and snapshots:
+   * a thread on that core would cost more than it adds.
    */
   private spreadOf({ isHttp, isTls }: Purpose): number {
     const { config, placement } = this.parts;
@@ -443,7 +447,10 @@ export class Acceptor {
     return choices[loads.indexOf(Math.min(...loads))]!;
   }
 
-  /** True if an immovable connection should wait for a new thread, because `thread` has enough. */
+  /**
+   * Asks for more threads if `thread` has its share of TLS and HTTP connections. Returns true if
+   * the new connection should wait for them.
+   */
   private makeRoom(thread: number, spread: number): boolean {
     if (this.stayingOn(thread) < STAYING_PER_THREAD) return false;
     const all = this.senders.reduce((sum, _, each) => sum + this.stayingOn(each), this.delayed + 1);
@@ -526,7 +533,9 @@ export class Acceptor {
     return this.rebind(isTlsPort, (plan) => bindTls(plan, port));
   }
 
-  /** Rebinds the ports whose numbers cannot change. */
+  /**
+   * Rebinds the HTTP and Sentinel ports to the current `bind` addresses. Their numbers are fixed.
+   */
   private async listenFixed(): Promise<string | null> {
     const error = await this.rebind(
       ({ isHttp }) => isHttp,

@@ -225,7 +225,7 @@ export type BindAll = {
   readonly connected: Connected;
   /** Creates the admin port's server; null if there is no admin port. */
   readonly makeAdmin: (() => Server) | null;
-  /** Listens for the cluster bus, null if there is none. Throws the system's error. */
+  /** The cluster or quorum bus to listen for, or null. Its `listen` throws the system's error. */
   readonly bus: (MemberPlan & Pick<Member, "accept">) | null;
 };
 

@@ -68,9 +68,9 @@ export class RelayedClients {
   }
 
   /**
-   * Ends the connections that are at least `ageMs` old, including those that the thread has not
-   * taken yet. All clients of a Unix socket share one address, so they all stay if one of them
-   * must.
+   * Closes the connections that are at least `ageMs` old and not in `staying`, even if the server
+   * thread has not seen them yet. Clients of a Unix socket share one address, so listing one of
+   * them keeps them all.
    */
   hangUpExcept(staying: readonly Addresses[], ageMs: number): void {
     const keyOf = ({ local, remote }: Addresses): string => `${remote} ${local}`;

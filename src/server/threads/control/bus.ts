@@ -9,7 +9,7 @@ import type { ControlEntry } from "./control-entry.ts";
 export type BusMessage =
   | { to: "chunks"; message: ChunkMessage }
   | { to: "control"; entry: ControlEntry }
-  /** This worker must drop all earlier entries: the main thread sends it the resulting state. */
+  /** Tells a new worker to discard earlier control entries: it gets their result as a snapshot. */
   | { to: "joiner"; worker: number };
 
 /** A broadcast channel that can be read without waiting. */

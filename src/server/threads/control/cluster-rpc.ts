@@ -9,7 +9,7 @@ import type { ShardJob } from "../shard-jobs.ts";
 import type { ControlEntry } from "./control-entry.ts";
 import type { Topic } from "./rpc.ts";
 
-/** A published message, going to or coming from other nodes. */
+/** A Pub/Sub message, going to or coming from other nodes. */
 export type Spread = {
   readonly channel: Uint8Array;
   readonly message: Uint8Array;
@@ -29,7 +29,7 @@ export const JOB: Topic<ShardJob, number> = { name: "job" };
 
 /** To main, before a shutdown: answered when a replica has taken over, or none can. */
 export const HAND_OVER: Topic<null, null> = { name: "hand-over" };
-/** To main: see `ProcessHost.leave`. Null stands for `stay`. */
+/** To main: announces a shutdown to the other members (`ProcessHost.leave`). Null cancels it. */
 export const LEAVE: Topic<Leave | null, null> = { name: "leave" };
 /** To the first thread: whether a shutdown is under way. */
 export const IS_ENDING: Topic<null, boolean> = { name: "is-ending" };
@@ -44,7 +44,7 @@ export type ClusterPort = {
 
 /** The threads, as the node sees them. */
 export type ClusterThreads = {
-  /** Tells every thread before its next command. */
+  /** Appends to the control log. Every thread applies the entry before its next command. */
   publish(entry: ControlEntry): void;
   /** Runs a job after all earlier jobs. */
   run(job: ShardJob, done: (keys: number) => void): void;
@@ -57,7 +57,7 @@ export type ClusterThreads = {
   ): void;
   /** Ends the scripts that are past `busy-reply-threshold` and have written nothing. */
   killLateReads(): void;
-  /** See `nodeLeases`. */
+  /** This node's leases, in shared memory: see `nodeLeases`. */
   readonly leases: Float64Array;
   /** The deadline for acknowledging writes. */
   readonly commitLease: CommitLeaseWriter;

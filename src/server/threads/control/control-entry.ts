@@ -30,7 +30,7 @@ export type ControlEntry =
   | { kind: "replication"; changes: Partial<ReplicationView> }
   /** Sets or clears a reason to refuse commands; see gate.ts. */
   | { kind: "reason"; reason: number; on: boolean; text: string }
-  /** Changes go to this ring, which `thread` reads. Null stops logging. */
+  /** Directs changes to this journal buffer, which `thread` reads. Null stops logging. */
   | { kind: "journal"; ring: SharedArrayBuffer | null; thread: number }
   /** Asks the other threads to help `thread` with a load. */
   | { kind: "load"; load: SharedLoad; thread: number }
@@ -38,7 +38,7 @@ export type ControlEntry =
   | { kind: "replay"; batch: SharedArrayBuffer }
   /** Holds writes because the process is about to exit, or releases them. */
   | { kind: "freeze"; on: boolean }
-  /** See `oom-score.ts`. */
+  /** The kernel's OOM score before any directive changed it: see `oom-score.ts`. */
   | { kind: "oom-score"; before: number | null }
   /** Statistics were set to zero. */
   | { kind: "stats-reset" }
@@ -56,7 +56,7 @@ export type ControlEntry =
   | { kind: "groups"; view: GroupsView }
   /** This member has lost the primary role, so its clients must find the new primary. */
   | { kind: "close-clients" }
-  /** Slots that have moved from this shard to another. */
+  /** Slots that have moved from this node's cluster shard (its primary and replicas) to another. */
   | { kind: "slots-left"; slots: readonly number[] }
   /** The number of sessions running MONITOR on a thread. */
   | { kind: "monitors"; thread: number; sessions: number };

@@ -7,8 +7,8 @@ import { Pause } from "../../session/pause.ts";
 import type { ControlEntry } from "./control-entry.ts";
 
 /**
- * These directives are replayed as changes, because a thread derives its state from them only when
- * they change.
+ * A late thread gets these directives as control log entries rather than as initial configuration,
+ * because the state derived from them is updated only on a change.
  */
 const REPLAYED: readonly string[] = ["port", "requirepass"];
 
@@ -22,12 +22,12 @@ export class ControlHistory {
     ended: () => {},
   });
 
-  /** Changes of the configuration, which a thread applies before it makes its parts. */
+  /** The configuration changes that a late thread applies before it creates its `ServerThread`. */
   config(): Change[] {
     return [...this.changes.values()];
   }
 
-  /** The entries that a thread applies after it has made its parts. */
+  /** The entries that a late thread applies after it has created its `ServerThread`. */
   entries(): ControlEntry[] {
     return [...this.latest.values()];
   }

@@ -26,7 +26,10 @@ export class ControlLog<Entry> {
    * it missed in its channel.
    */
   serial: number;
-  /** Counts the entries applied. `serial` may lag behind it. */
+  /**
+   * The serial of the last applied entry. It may be ahead of `serial`, since an entry is posted
+   * before the shared serial is raised.
+   */
   applied: number;
 
   /** `first` is the serial before any entry. */
@@ -55,7 +58,8 @@ export class ControlLog<Entry> {
   }
 
   isBehind(): boolean {
-    // A plain read suffices: a request that must see an entry arrived after it, via the kernel.
+    // No atomic read is needed. A request that must see an entry was sent after the entry was
+    // published, and its trip through the kernel acts as a memory barrier.
     return this.control[H_CONTROL_SERIAL] !== this.serial;
   }
 

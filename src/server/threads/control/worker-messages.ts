@@ -32,7 +32,7 @@ export type ThreadStart = {
   /** Where connections come from: the ticket of a hub, or the portable I/O path's relay. */
   clients: Ticket | RelayEnds;
   renames: Renames;
-  /** Counts the main thread's questions on their way to the first thread. */
+  /** A shared count of the main thread's RPC calls that the first thread has not handled yet. */
   unseenQuestions: Int32Array;
   /** See `sampledUsage`. */
   mainThreadTicks: Int32Array;
@@ -87,14 +87,14 @@ export type ToSupervisor =
   | { kind: "serving"; users: ControlEntry[] }
   | { kind: "staying" }
   | MovingSession
-  /** The thread has stopped dozing. */
+  /** The thread has left its idle mode (see `Pacer`), so the main thread must poll it again. */
   | { kind: "roused" }
   /** Loading has finished; `problem` says why if it failed. */
   | { kind: "loaded"; problem: string | null }
   | { kind: "shutdown" }
   /** The answer to "prepare-end" if the server must go on. */
   | { kind: "shutdown-refused" }
-  /** The thread has sent its last reply. It may linger while a name lookup is in flight. */
+  /** The thread has sent its last reply. A pending DNS lookup may still delay its exit. */
   | { kind: "ended" }
   | { kind: "question"; question: Question }
   | { kind: "answer"; answer: Answer }

@@ -5,8 +5,8 @@
  */
 const SECOND_MS = 1000;
 /**
- * The pause while a thread is behind on expiry or freeing. That work then gets a quarter of the
- * thread's time.
+ * The delay between catch-up slices while expiry or freeing is behind. With slices of 1 ms, that
+ * work gets a quarter of the thread's time.
  */
 const CATCH_UP_MS = 3;
 

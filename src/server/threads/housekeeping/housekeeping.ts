@@ -25,7 +25,7 @@ import type { Dispatcher } from "../../dispatch/dispatcher.ts";
 const SLICE_RECORDS = 512;
 /** Slices in a row for a shard whose expiry is behind. */
 const OVERDUE_SLICES = 4;
-/** The weight of earlier samples in the share of expired keys. */
+/** The decay factor of the moving estimate of how many keys have expired but are not deleted. */
 const STALE_DECAY = 0.95;
 const STALE_SAMPLES = 4;
 const BUDGET_MS = 1;
@@ -55,7 +55,10 @@ export class Housekeeping {
   private indexTurn = 0;
   private followsThreads = true;
   private readonly sampled = { expiring: 0, stale: 0 };
-  /** The command count when expiry last left a backlog, or -1 if there is no backlog. */
+  /**
+   * `commands_processed` when an expiry cycle last left a backlog; -1 if there is no backlog. If
+   * the count is unchanged at the next cycle, clients are idle.
+   */
   private commandsAtBacklog = -1;
   private peakSpans = 0;
 
@@ -91,7 +94,7 @@ export class Housekeeping {
     this.expiryShard = 0;
   }
 
-  /** False for a thread beyond the last shard, which looks after none. */
+  /** Whether this thread maintains any shards. */
   private get isKeeper(): boolean {
     return this.shareFirst < this.context.shards;
   }
@@ -168,9 +171,9 @@ export class Housekeeping {
   }
 
   /**
-   * Removes a slice of a shard's expired keys, relocking as needed. Returns true if the slice was
-   * full, or if keys were overdue. The second test is needed because, among many keys without an
-   * expiry, a walk runs out of visits after a few removals.
+   * Removes up to SLICE_RECORDS expired keys from a shard, relocking as needed. Returns true if it
+   * reached that limit or found overdue keys. The count alone could miss a backlog: where most keys
+   * have no TTL, a scan reaches its visit limit after only a few removals.
    */
   private expireOf(shard: number): boolean {
     const { dispatcher } = this;
@@ -250,7 +253,7 @@ export class Housekeeping {
     this.peakSpans = spans;
   }
 
-  /** The tracking tables are server-wide, so only one thread's gauges report their sizes. */
+  /** Updates gauges for INFO. The tracking tables are shared, so only one thread reports them. */
   noteGauges(): void {
     const { stats, store } = this.context;
     stats.set(MIGRATE_SOCKETS, this.context.services.peers.idleCount ?? 0);

@@ -1,6 +1,6 @@
 /**
- * A thread's event loop statistics for INFO. Sampled many times a second, so that a sample also
- * approximates a single turn of the loop.
+ * A thread's event loop statistics for INFO. The maximums per loop iteration are estimated from the
+ * averages of short intervals, sampled many times a second.
  */
 import type { LoopUse } from "../../../env/env.ts";
 import { type Stats, statIndex } from "../../../observe/counters.ts";

@@ -7,7 +7,10 @@ import type { SerialShare, ThreadLoads } from "../../../observe/thread-loads.ts"
 import { SAMPLE_MS } from "../scaling/scaler.ts";
 
 const DOZE_MS = 1000;
-/** The idle time before dozing. By then the last write is on disk, and INFO's rates are 0. */
+/**
+ * How long the server must be idle before a thread dozes (ticks once a second). By then the last
+ * write is on disk, and INFO's rates are 0.
+ */
 const DOZE_AFTER_MS = 2500;
 /** A load report may wait this long for the next tick, which saves a wake-up. */
 const SLACK_MS = 20;
@@ -21,7 +24,7 @@ export type PacerHost = {
   turn(): number;
   /** The total time for which the event loop was busy. */
   activeMs(): number;
-  /** The serial share of the load since the last call. */
+  /** The share of the load since the last call that ran under one lock: see `SerialLoad`. */
   serialShare(): SerialShare;
   /** Commands that all threads have run. */
   commands(): number;

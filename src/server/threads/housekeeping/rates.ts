@@ -21,7 +21,7 @@ export class Rates {
 
   constructor(rows: readonly Stats[], nowMs: number) {
     this.#rows = rows;
-    // An earlier thread may have counted in these rows.
+    // Start from the current totals, since an earlier thread may have used these rows.
     this.#before = Float64Array.from(
       rows.flatMap((row) => RATES.map(([total]) => row.of(row.row, total))),
     );

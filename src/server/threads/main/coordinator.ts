@@ -30,7 +30,7 @@ export type Member = {
   accept(link: Link): LinkHandler | null;
   /** Why this member does not yet count as a copy of its data, or null. */
   lacksCopy(): string | null;
-  /** See `ProcessHost`. */
+  /** Announces a shutdown to the other members, and calls back when this one may exit. */
   leave(how: Leave, done: () => void): void;
   stay(): void;
   /** The threads have ended. Calls back once the member's own files are up to date. */
@@ -45,7 +45,7 @@ export type MemberGroup = {
   readonly rpcServer: RpcServer;
 };
 
-/** A member whose files are read and whose ports are not bound yet. */
+/** A member that is ready to start: its files have been read, but its ports are not bound yet. */
 export type MemberPlan = BusPort & {
   readonly network: Network;
   /** Addresses of the bus port, if not those of `bind`. */
@@ -59,8 +59,8 @@ export type CoordinatorHost = {
   /** Passes a question to the first thread, whose answer goes to `Coordinator.first`. */
   askFirst(question: Question): void;
   /**
-   * Tries to run a job on the main thread, which requires that the first thread has seen all
-   * earlier questions. On success, returns true and calls `done` later.
+   * Tries to run a job on the main thread. Returns true on success, and calls `done` later. Fails
+   * if the job would overtake earlier RPC calls to the first thread.
    */
   runDirectly?(job: ShardJob, done: () => void): boolean;
 };

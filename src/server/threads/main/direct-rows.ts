@@ -1,9 +1,9 @@
 /**
- * Lets the main thread change the rows of a few slots by itself, if their shard's lock is free. A
- * reshard does that on every node for each slot, and a round trip to the first thread costs more
- * than all the rest of a CLUSTER SETSLOT.
+ * Lets the main thread update a few slots in the slot table itself, if their shard's lock is free.
+ * Resharding does this on every node for each slot, and a round trip to the first thread would cost
+ * more than all the rest of CLUSTER SETSLOT.
  *
- * The change must not overtake earlier questions to the first thread: see `ShardJobs`.
+ * The update must not overtake earlier RPC calls to the first thread: see `ShardJobs`.
  */
 import { SLOTS } from "../../../limits.ts";
 import { wakeEach } from "../../../memory/doorbell.ts";
@@ -19,8 +19,8 @@ export function setRowsDirectly(
   job: ShardJob,
   wake: (thread: number) => void,
 ): boolean {
-  // A thread that is permanently alone takes its locks with plain writes, so main must not take
-  // them.
+  // A server with only one thread locks without atomics, so the main thread must not take its
+  // locks.
   if (job.kind !== "rows" || job.rows.length !== 1 || shared.threads === 1) return false;
   const control = new Int32Array(shared.control);
   const { end, first, row } = job.rows[0]!;

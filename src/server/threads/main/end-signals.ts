@@ -5,7 +5,7 @@ import type { Config } from "../../../config/config.ts";
 export class EndSignals {
   private readonly config: Config;
   private readonly handOver: (done: () => void) => void;
-  /** The signal that waits for a hand-over. */
+  /** The options of the signal whose shutdown is waiting for a hand-over, or null. */
   private waiting: object | null = null;
 
   constructor(config: Config, handOver: (done: () => void) => void) {

@@ -101,7 +101,7 @@ export type Plan = {
   /** The portable I/O path, which has one thread. */
   isPortable: boolean;
   status(tcpPort: number, ownerPorts: number[], acceptMode: string): ServerStatus;
-  /** Owner nodes by their ports, null without owners. Fills the slots. */
+  /** Creates a shard owner for each port, and fills the slot table. Null without shard owners. */
   nodes(ownerPorts: number[]): TopologyNode[] | null;
   /** There is a dataset to load. */
   hasDataset(): boolean;
@@ -140,7 +140,7 @@ export class Supervisor {
   private readonly loads: ThreadLoads;
   private readonly files: FileStatus;
   private readonly bells: Int32Array;
-  /** See `ThreadStart`. */
+  /** A shared count of the RPC calls that the first thread has not handled yet. */
   private readonly unseenQuestions: Int32Array = new Int32Array(new SharedArrayBuffer(4));
   private isWatching = false;
   private isEnding = false;
@@ -181,7 +181,8 @@ export class Supervisor {
       ports = { bus, clients: { port: clients, relays } };
       channel = ownBus;
       relay = (purpose, handle) => {
-        // The connection must see the TLS settings of every CONFIG SET that has been answered.
+        // Apply pending config changes, so the connection uses the latest acknowledged TLS
+        // settings.
         this.drainChannel();
         relayed!.add(purpose, handle);
       };
@@ -253,15 +254,15 @@ export class Supervisor {
   /** Why no thread may start now, or null. */
   private obstacle(): string | null {
     if (isPackageReplaced()) return PACKAGE_REPLACED;
-    // Any address space limit seen here was set after startup. Start no thread under such a limit,
-    // since V8 ends the process if it finds no room for one.
+    // Start no thread under an address space limit, since V8 aborts the process if the thread does
+    // not fit. A limit seen here was set after startup.
     return Number.isFinite(addressSpaceLeft()) ? "the address space is limited" : null;
   }
 
   /**
-   * Whether new connections should avoid a thread. With a fixed number of threads, that also
-   * requires that some thread is blocked on the disk: sessions never move in that mode, so a short
-   * delay must not skew their distribution.
+   * Whether new connections should avoid an unresponsive thread. With a fixed number of threads,
+   * they avoid it only while some thread is blocked on the disk. Sessions never move in that mode,
+   * so avoiding a briefly delayed thread would unbalance the threads for good.
    */
   private isStuck(thread: number): boolean {
     const { files, loads } = this;
@@ -291,7 +292,7 @@ export class Supervisor {
       port: this.acceptor.plain.port,
       busPort: this.busPort,
     });
-    // Open only now, since the threads learn from the member which node this is.
+    // Admit clients only after `coordinator.open`, which tells the threads which node this is.
     if (!this.plan.holdsClients) this.acceptor.open(this.workers.pipes);
     this.watchThreads();
     const addresses = this.addresses(this.acceptor.ownerPorts());
@@ -405,7 +406,8 @@ export class Supervisor {
   }
 
   private serving(thread: number): ThreadServe {
-    // With version 0, the thread also processes the chunk messages that it has received directly.
+    // Version 0 marks the chunk list as stale, so the thread also reads chunk messages from the
+    // bus.
     return {
       ...this.serveMessage,
       thread,
@@ -498,7 +500,7 @@ export class Supervisor {
     };
   }
 
-  /** Drains the channel first: a chunk may arrive before its event fires. */
+  /** The next chunk message, or null. Drains the channel first, since its event may fire late. */
   private nextChunk(): ChunkMessage | null {
     this.drainChannel();
     return this.chunkMessages.shift() ?? null;

@@ -20,7 +20,9 @@ import type {
   ToSupervisor,
 } from "../control/worker-messages.ts";
 
-/** The pauses after a thread has failed to start, and after one has refused to end. */
+/**
+ * How long to wait before retrying: after a thread fails to start, and after one refuses to end.
+ */
 const GROW_PAUSE_MS = 10_000;
 const SHRINK_PAUSE_MS = 1000;
 /** A thread that has not connected within this time has failed to start. */
@@ -188,7 +190,7 @@ export class Workers {
       stackSizeMb: THREAD_STACK_MB,
     };
     const transferList = ports ? [ports.bus, ports.clients.port, ports.clients.relays.port] : [];
-    // A thread that dies must not close the append-only file, which the others write to.
+    // Turn off `trackUnmanagedFds`, or an exiting thread would close the AOF that others write to.
     const options = { workerData, resourceLimits, transferList, trackUnmanagedFds: false };
     let worker: Worker;
     try {

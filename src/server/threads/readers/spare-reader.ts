@@ -1,6 +1,6 @@
 /**
- * Keeps a snapshot's thread for the next snapshot. A new thread has to load and compile the walk,
- * and V8's compiler threads then compete with clients for the cores.
+ * Keeps a snapshot's thread for the next snapshot. A new thread would have to load and compile the
+ * snapshot code, and V8's compiler threads would compete with clients for the cores.
  */
 import type { SideThread } from "../../../env/side-thread.ts";
 
@@ -11,8 +11,8 @@ import type { SideThread } from "../../../env/side-thread.ts";
 export const KEPT_MS = 360_000;
 export const CHECK_EVERY_MS = 1000;
 /**
- * In a container, the thread is kept only while this much memory is free for the data to grow into
- * before the next check.
+ * The free memory that a container needs for the idle thread to be kept. It leaves room for the
+ * data to grow until the next check.
  */
 const ROOM_BYTES: number = 512 << 20;
 
@@ -20,7 +20,10 @@ type Thread = SideThread<unknown, unknown>;
 
 export type SpareReaderHost = {
   start(): Thread | null;
-  /** Changes with the heap's chunks. An idle thread would keep a dropped chunk in memory. */
+  /**
+   * Changes when the heap adds or drops a chunk. The idle thread is then ended, since it would keep
+   * a dropped chunk in memory.
+   */
   chunkVersion(): number;
   /** The container's free memory. */
   freeBytes(): number;

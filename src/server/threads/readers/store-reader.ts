@@ -68,7 +68,7 @@ export function runStoreReader(start: ReaderStart, makeReader: MakeStoreReader):
   });
   const bus: Bus = new Bus(channel);
   const store = viewStore(start, bus);
-  // This thread changes no key, so it only reads the file and needs no folder.
+  // This thread changes no key, so it never creates the spill file and needs no directory for it.
   store.kept.spillFile = new SpillFile(store.control, waitingDisk.scratch, () => "");
   const read = makeReader({ store, locks: shardLocks(start.shared, store), sleep: block });
   answerRequests(({ chunks, work }: Request) => {

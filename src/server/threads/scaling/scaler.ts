@@ -21,8 +21,8 @@ export const SAMPLE_MS = 100;
 /** The mean load at which threads count as saturated. */
 const SATURATED = 0.85;
 /**
- * A thread above this load sheds some to a thread that has at least `GAP` less. So either a full
- * thread sheds, or all threads are saturated.
+ * A thread with a load above BUSY moves clients to a thread whose load is at least GAP lower. GAP
+ * is 1 - SATURATED, so a fully loaded thread has such a target unless all threads are saturated.
  */
 const BUSY = 0.6;
 const GAP = 0.15;
@@ -39,10 +39,10 @@ const PLANNED = 0.7;
 const RUNNING = 0.8;
 /** If the process uses this much more CPU than its threads, V8's compiler is at work. */
 const COMPILER_CPU = 0.25;
-/** The share of a core that a thread needs in order to get clients, and in order to keep them. */
+/** The fraction of a core that must be available to add a thread, and to keep one active. */
 const CORE_TO_GROW = 0.75;
 const CORE_TO_STAY = 0.5;
-/** A thread is worth starting for this much data to load. */
+/** The dataset bytes per thread, which set how many threads start for loading. */
 const LOAD_BYTES_PER_THREAD: number = 16 << 20;
 
 // The durations below are counted in samples.
@@ -55,8 +55,8 @@ const WINDOW = 4;
 const SHRINK_AFTER = 50;
 const GATHER_EVERY = 10;
 /**
- * The period of `joinSerial`. Not a multiple of the balancing period, since a thread follows only
- * one order at a time.
+ * The period of `joinSerial`. It is not a multiple of the balancing period, so the two do not
+ * always coincide: a thread follows only one shed order at a time.
  */
 const JOIN_EVERY = 4;
 /** After this long at saturation, the spare threads count as in use, and are not retired. */
@@ -80,7 +80,7 @@ export type Sample = {
   readonly idleCores?: number;
   /** The size of the dataset that is being loaded, or 0. */
   readonly loadingBytes: number;
-  /** The first thread reads a log, from a file or a primary, and all threads can help it. */
+  /** The server is loading or is a replica, so all threads can help the first one replay a log. */
   readonly readsLog: boolean;
   /** A snapshot is under way. */
   readonly isSaving?: boolean;
@@ -98,7 +98,7 @@ export type Decision = {
 
 export type ScalingPolicy = { step(sample: Sample): Decision };
 
-/** The threads below the first missing number. Only they get new work. */
+/** The threads numbered consecutively from 0. Threads after a gap get no new work. */
 export function contiguous(threads: readonly ThreadSample[]): ThreadSample[] {
   return threads.filter(({ thread }, index) => thread === index);
 }
@@ -118,7 +118,9 @@ function rivalsOf(one: ThreadSample, threads: readonly ThreadSample[]): ThreadSa
     .sort((a, b) => serialLoad(b) - serialLoad(a));
 }
 
-/** The load that the number of threads must cover: 0 if one thread would handle it all as fast. */
+/**
+ * The threads' total load, or 0 if nearly all of it needs one lock, so more threads cannot help.
+ */
 function demandOf(threads: readonly ThreadSample[]): number {
   const total = totalLoad(threads);
   const serial = threads.map((one) =>
@@ -141,7 +143,7 @@ export class Scaler implements ScalingPolicy {
   private readonly limit: number;
   private active = 1;
   private now = 0;
-  /** The latest samples since `active` changed and all its threads were running. */
+  /** The latest samples, taken since `active` last changed and with all active threads running. */
   private recent: Sample[] = [];
   private resizedAt = 0;
   private balancedAt = 0;
@@ -169,7 +171,7 @@ export class Scaler implements ScalingPolicy {
     return {
       wanted,
       retired: this.longIdle(sample, wanted),
-      // Under saturation, open the spare threads too, since some new clients cannot move later.
+      // Under saturation, send new clients to spare threads too, since some cannot move later.
       open: Math.max(
         active.length,
         this.isSaturated(1) ? Math.min(usable.length, this.affordable) : 0,
@@ -297,7 +299,7 @@ export class Scaler implements ScalingPolicy {
     });
   }
 
-  /** Serial load goes to the thread that has the most of it. */
+  /** Moves the sessions that contend for one lock to the thread with the most load on that lock. */
   private joinSerial(active: readonly ThreadSample[]): Decision["sheds"] {
     if (this.now % JOIN_EVERY !== 0) return [];
     return active.flatMap((one) => {

@@ -9,18 +9,14 @@ export type World = {
   readonly serial?: number;
   /** The cores that the machine has left for the server. */
   readonly cores: number;
-  /**
-   * The work that several threads do, as a fraction of what one thread does in the same CPU time.
-   */
+  /** The throughput per CPU second with several threads, relative to one thread. */
   readonly efficiency?: number;
   readonly clients?: number;
   /** All demand comes from one of the clients. */
   readonly isOneClient?: boolean;
 };
 
-/**
- * The serial work that several threads do, as a fraction of one thread's: they wait for each other.
- */
+/** The throughput of serial load on several threads, relative to one: they contend for the lock. */
 const CONTENDED = 0.7;
 
 /** The work done, in cores, when the demand is spread according to `shares`. */
