@@ -23,11 +23,13 @@ export class DiskWatch {
   }
 
   /**
-   * Runs on the journal's thread. `isAwaited` means that the log cannot advance without the disk.
+   * Publishes how long the log has waited for a background disk call. Runs on the journal's thread.
+   * `isAwaited` means that the log cannot advance without the disk.
    */
   tick(isAwaited: boolean, nowMs: number): void {
     const isWaiting = isAwaited && this.pending > 0;
-    // Count only up to the previous tick, since the event loop is known to have polled after it.
+    // Count only up to the previous tick. The event loop has polled since then, so a call that had
+    // finished by then would have called back.
     const waitedMs =
       isWaiting && this.waitingSinceMs >= 0 ? this.tickedMs - this.waitingSinceMs : 0;
     this.files.set("log_wait_ms", waitedMs);
@@ -112,8 +114,8 @@ export class DiskWatch {
     };
 
   /**
-   * Some disks call back before the call returns. The blocking call counts as ended before `done`
-   * runs, since `done` may take a long time.
+   * Wraps the callback of a background call, and counts the call as pending. Some disks call back
+   * synchronously, so the wrapper also ends the blocking call first: `done` may take a long time.
    */
   private awaiting(done: Done): Done {
     this.pending++;

@@ -37,7 +37,7 @@ export class FilePersistence implements Persistence {
   position: Position | null = null;
   /** The position notes read from a member's files at startup. */
   restored: NoteReader = new NoteReader();
-  /** Set on the thread that keeps the journal. */
+  /** Finds the replication position for a snapshot. Null except on the journal's thread. */
   locate: Locate | null = null;
   readonly journals: JournalOwner;
   readonly parts: JournalDeps;

@@ -27,8 +27,8 @@ import type { ThreadContext } from "../server/context.ts";
 
 export const NOTES_AUX_FIELD = "zerohop-position";
 /**
- * Notes for a node that has never had a log. Any replica must have synced after this snapshot, so
- * the replica's data is at least as recent.
+ * The notes in a snapshot of a node that has never had a log. Offset 0 is safe: any replica must
+ * have synced after this snapshot, so its data is at least as recent.
  */
 export const FIRST_NOTES = "#ZH-LOG 0\r\n";
 export const ALONE_LINE = "#ZH-ALONE\r\n";
@@ -119,13 +119,13 @@ export class NoteReader {
   readonly groups: Map<string, GroupNote> = new Map();
   /** Bytes of the current file up to the end of its last position note. */
   notedBytes = 0;
-  /** The files lack keys that their position implies. */
+  /** A client flushed this replica, so the files lack keys that their position implies. */
   isFlushed = false;
   private countedBytes = 0;
   /** The frozen offset that applies to the next #ZH-LOG. */
   private nextFrozenOffset: number | null = null;
   private isInOwnWrites = false;
-  /** The offset of the first `ALONE_LINE` that no member's note has followed. */
+  /** The offset at which a standalone server began to write (#ZH-ALONE). A #ZH-LOG resets it. */
   private aloneAt: number | null = null;
 
   /** The files end with writes that are part of no member's history. */
@@ -133,7 +133,10 @@ export class NoteReader {
     return this.aloneAt !== null && this.offset! > this.aloneAt;
   }
 
-  /** Foreign writes may only break a tie, so they count as one byte: less than any command. */
+  /**
+   * Counts all writes of a standalone server as one byte. That is less than any command, so in an
+   * election they can only break a tie.
+   */
   discountForeignWrites(): void {
     this.offset = this.aloneAt! + 1;
     if (this.frozenOffset !== null) this.frozenOffset++;

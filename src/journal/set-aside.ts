@@ -78,7 +78,8 @@ export function setKeysAside(
     done();
   };
   const problem = disk.makeFolder(pathOf(FOLDER));
-  // Never cancel: a member that is shutting down may still receive a copy, which drops these keys.
+  // Never cancel this save. Even during a shutdown, a new copy of the scope may arrive and delete
+  // these keys.
   const isWanted = (): boolean => true;
   if (problem !== null) end(problem);
   else saveSnapshot(parts, { path, choice, isWanted, isBase: false, begun: () => {}, done: end });

@@ -174,8 +174,8 @@ export class Shutdown {
   }
 
   /**
-   * With `keepsData`, first waits for a snapshot that is being loaded: it may be the last copy of
-   * the data.
+   * Stops the log and gives the replicas `waitMs` to catch up. With `keepsData`, first lets a
+   * primary's snapshot finish loading, since it may be the last copy of the data.
    */
   private settle(keepsData: boolean, waitMs: number, done: Settled): void {
     const { isFrozen, replicationStatus, services } = this.parts.context;
@@ -213,7 +213,7 @@ export class Shutdown {
     if (this.journals.current === null || files.get("flush_asked") !== ASKED) return;
     files.set("flush_asked", FLUSHING);
     this.journals.sync(() => {
-      // A request that arrived meanwhile has woken this thread, and gets its own flush.
+      // If another flush was requested meanwhile, leave the flag set, so that it runs too.
       if (files.get("flush_asked") === FLUSHING) files.set("flush_asked", FLUSHED);
     });
   }

@@ -34,13 +34,13 @@ export type AppendHost = {
    */
   readonly awaitsReplicas: boolean;
   nowMs(): number;
-  /** `advance` must be called soon. */
+  /** Asks the host to call `advance` soon. */
   wake(): void;
   /** `offset` or `syncedOffset` may have moved. */
   advanced(): void;
   /** Reports why the file cannot be written, or null once it has recovered. */
   failed(error: string | null): void;
-  /** A sync of this file has failed. It may be called within a script. */
+  /** Reports a failed sync of the file at `path`. This callback may run within a script. */
   damaged(path: string): void;
 };
 
@@ -52,7 +52,10 @@ export type Turnover = {
   prepare(done: Done): void;
   /** Whether `replace` may be called. */
   mayReplace(): boolean;
-  /** Replaces `prepare` if this file fails: completes the log up to `offset` without this file. */
+  /**
+   * Called instead of `prepare` if the current file has failed. Installs a base that covers the log
+   * up to `offset`, so that the failed file is not needed.
+   */
   replace(done: Done): void;
   /** Called if `prepare` or `replace` fails. True keeps the current file; false retries. */
   mayGiveUp(): boolean;
@@ -63,7 +66,10 @@ export type Turnover = {
 /** Waits until the log up to `offset` and the first `notes` notes are on disk. */
 type SyncWaiter = { readonly offset: number; readonly notes: number; readonly done: Done };
 
-/** `bytes` is null while the note is only reserved. */
+/**
+ * Bytes that are not part of the log, to be inserted into the file at a log offset. `bytes` is null
+ * while the note is only reserved.
+ */
 type Note = { readonly offset: number; bytes: Uint8Array | null };
 
 export class AppendFile implements LogReader {
@@ -83,7 +89,7 @@ export class AppendFile implements LogReader {
   private file: DiskFile | null = null;
   private state: "idle" | "syncing" | "turningOver" | "closed" = "idle";
   private error: string | null = null;
-  /** The error of a sync of the current file, which may lack anything after `syncedOffset`. */
+  /** Why a sync of the current file failed, or null. Data after `syncedOffset` may be lost. */
   private syncError: string | null = null;
   /** The last error that was reported to the host. */
   private reported: string | null = null;
@@ -167,7 +173,8 @@ export class AppendFile implements LogReader {
     if (this.state === "idle" && file !== null) {
       if (this.isSyncDue()) this.sync(file);
       else if (this.isAtTurnover) this.turnOver(this.turnover!.prepare, () => file.close());
-      // Writes are refused after a failed sync or turnover, so no append would clear the error.
+      // Clear the error of a failed sync or turnover here. Clients cannot write while it is set, so
+      // no later append would clear it.
       else this.error = null;
     }
     this.report();
@@ -289,13 +296,16 @@ export class AppendFile implements LogReader {
     this.advance();
   }
 
-  /** Like `note`, but the bytes wait for the next `take` or `advance`. */
+  /** Queues a note at the log's current end. The next `take` or `advance` writes it. */
   insert(bytes: Uint8Array): void {
     this.log.claim();
     this.notes.push({ offset: this.log.end, bytes });
   }
 
-  /** Like `insert`, but the returned function supplies the bytes. Later writes wait until then. */
+  /**
+   * Reserves a note at the log's current end, and returns the function that supplies its bytes.
+   * Until that is called, nothing after the note is written to the file.
+   */
   reserve(): (bytes: Uint8Array) => void {
     const note: Note = { offset: this.log.end, bytes: null };
     this.notes.push(note);
@@ -406,7 +416,10 @@ export class AppendFile implements LogReader {
     this.advance();
   }
 
-  /** Runs `step`, then calls `leave` if the next file has become the last file of the log. */
+  /**
+   * Switches files. Runs `step` to add the next file to the manifest and, if that succeeds, calls
+   * `leave` to finish with the current file.
+   */
   private turnOver(step: (done: Done) => void, leave: () => void): void {
     const { done, mayGiveUp, path } = this.turnover!;
     let problem: string | null = null;
@@ -460,7 +473,8 @@ export class AppendFile implements LogReader {
   }
 
   close(): void {
-    // A running operation closes the file and ends the turnover: it may be writing a manifest.
+    // If a background operation is running, it may be writing a manifest. In that case its callback
+    // closes the file and ends the turnover.
     const isIdle = this.state === "idle";
     this.letGoOfFile();
     this.state = "closed";

@@ -224,7 +224,8 @@ export class AppendOnly {
     // Treat the filter defaults as unknown: their last note may have been cut off with a torn end.
     if (this.hasDefaultsNote) journal.defaultsNote = null;
     this.countBytes(journal);
-    // Growth counts from the last rewrite, or a server that restarts often would never rewrite.
+    // Measure growth from the size of the base, not from the size at startup. Otherwise a server
+    // that restarts often would never rewrite.
     const { base } = this.files.manifest;
     const baseBytes = base && this.parts.disk.sizeOf(this.files.pathOf(base.name));
     this.parts.context.files.set("log_base_bytes", baseBytes ?? 0);
@@ -356,7 +357,7 @@ export class AppendOnly {
       else end(`${part.name} could not be made`);
     };
     const fallback: Fallback = {
-      // If the base has failed, `replace` ends the rewrite, so that another rewrite can begin.
+      // Also allow `replace` if the base failed: it ends this rewrite, so another can begin.
       mayReplace: () =>
         isHalf && !stopped() && (problem === null || !this.files.mayName(part.name)),
       replace: (ready) =>
@@ -404,8 +405,8 @@ export class AppendOnly {
       offset: journal.log.end,
       path,
       prepare: (ready) => this.files.addPart(part, ready),
-      // Keep the current file only if no manifest may list the new part, since only the last part
-      // in a manifest may have a torn end.
+      // If a manifest on disk may list the new part, writing must not go back to the current file:
+      // only the last part in a manifest may have a torn end.
       mayGiveUp: () => !this.files.mayName(part.name),
       done: (error) => {
         if (error === null) this.earlierBytes += size;

@@ -38,8 +38,8 @@ export function defaultsOfNote(line: string): FilterDefaults | null {
 }
 
 /**
- * Describes signs that a load has guessed a filter's settings wrongly. These are only warnings,
- * since a log written by version 0.5.0 may well be complete.
+ * Returns warnings if a load seems to have guessed a Bloom or Cuckoo filter's settings wrongly.
+ * They are not errors, since a log written by version 0.5.0 may have loaded completely anyway.
  */
 export function guessWarnings(guesses: FilterGuesses, config: Config): string[] {
   const configured = configuredFilterDefaults(config);

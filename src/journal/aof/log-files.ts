@@ -36,8 +36,8 @@ export class LogFiles {
   /** Parts listed by manifests that were renamed into place but could not be synced. */
   private readonly perhapsNamed: Map<string, LogPart> = new Map();
   /**
-   * Files with data that a lost or damaged manifest may have named. These files are left alone.
-   * Null if the folder cannot be listed, in which case any file there may be such a file.
+   * Files that are never overwritten or removed, since a lost or damaged manifest may have listed
+   * them. Null if the folder cannot be listed, in which case any file may be one of them.
    */
   private unknown: readonly string[] | null = [];
   /** The manifest on disk cannot be parsed. A hard link preserves it when it is replaced. */
@@ -245,7 +245,10 @@ export class LogFiles {
     });
   }
 
-  /** Like `addPart` and `rebase` in one step, for a last part that may have a torn end. */
+  /**
+   * Replaces the whole log with `base` and an empty `part`. Unlike `addPart` plus `rebase`, this
+   * never lists the new part after the old last part, which may have a torn end.
+   */
   replaceAll(base: LogPart, part: LogPart, done: Done): void {
     const rebased: Done = (error) => done(this.manifest.base === base ? null : error);
     this.secure(part, 0, (error) =>

@@ -10,7 +10,7 @@ import { LogSyntax } from "./log-syntax.ts";
 
 const PIECE_BYTES = 1 << 18;
 
-/** An error means that the file could not be read. */
+/** Receives the result of `find`. `error` is set if the file could not be read. */
 type Found = (end: TransactionEnd, error: string | null) => void;
 
 export class TransactionEnds {
@@ -27,7 +27,10 @@ export class TransactionEnds {
     this.path = path;
   }
 
-  /** `from` must be the start of a command, and lie past every end that was found earlier. */
+  /**
+   * Finds the end of the transaction at file offset `from`. That offset must be the start of a
+   * command, and lie past every end that was found earlier.
+   */
   find(from: number, found: Found): void {
     if (this.file === null) {
       const opened = this.disk.openInput(this.path);

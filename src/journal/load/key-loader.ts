@@ -45,7 +45,7 @@ export class KeyLoader {
   private readonly longElements: LongElements | null;
   private readonly args: Args = new Args();
   private readonly types: (ValueType | null)[] = [];
-  /** Kept between steps, since the module id appears only at the start of a value. */
+  /** The current value's module type. Cached, since only the start of a value names it. */
   private moduleType: ValueType | null = null;
 
   /** The caller updates `head` for each key. */
@@ -88,7 +88,8 @@ export class KeyLoader {
       else this.problem = `it has a value of type ${rdbType}, which is not known here`;
       return false;
     }
-    // This piece may hold no complete element, and an offset into the last piece is invalid here.
+    // Reset the resume offset, which still points into the previous piece of input. `load` may not
+    // set it if this piece holds no complete element.
     value.next = from.at;
     const outcome =
       this.longElements === null

@@ -68,9 +68,7 @@ export class LoadQueue {
     return Atomics.load(this.words, CLOSED) !== 0;
   }
 
-  /**
-   * Prevents new batches from starting. A running batch has finished once its shard can be locked.
-   */
+  /** Stops threads from starting batches. To wait for a running batch, lock its shard. */
   close(): void {
     Atomics.store(this.words, CLOSED, 1);
   }

@@ -17,7 +17,7 @@ import type { RdbLoader } from "./rdb-loader.ts";
 
 /** Below this size, one thread finishes before V8 has compiled the loader for the others. */
 const SHARED_FROM_BYTES: number = 2 << 20;
-/** Pause while other threads hold the shards of all batches. */
+/** The delay before a retry when other threads have locked the shards of all ready batches. */
 const LOCKED_MS = 1;
 /** Flushed records that are freed in one turn. */
 const GARBAGE_SLICE = 4096;

@@ -41,7 +41,10 @@ export class RdbLoader {
   problem = "";
   /** The last `take` stopped to wait for something other than input. */
   isWaiting = false;
-  /** Pause before the next value, by which point the aux fields about the keys are known. */
+  /**
+   * Makes `take` pause before the next value, so that the caller can call `share`. The aux fields
+   * that affect the keys have been read by then.
+   */
   stopsAtKey = false;
   skippedKeys = 0;
   readonly about: LoadedFile;

@@ -26,7 +26,7 @@ import type { StreamLog } from "./stream-log.ts";
 export type ReplicationLimits = {
   noticedOffset(logEnd: number): number;
   confirmedOffset(logEnd: number): number;
-  /** The next write needs a lag notice, even if every socket accepts the write. */
+  /** True if a lag notice must precede the next commit, even if no socket is full. */
   readonly owesNotice: boolean;
   /** For the assertion: recounts whether `min-sync-replicas` replicas have this offset. */
   isConfirmed(offset: number): boolean;
@@ -38,7 +38,8 @@ export type CommitParts = {
   readonly leaseCheck: LeaseCheck;
   readonly reader: { readonly owesCommit: boolean };
   /**
-   * `hasLogged` is false if only a replica's own writes are waiting. Own writes are not replicated.
+   * `hasLogged` is false if all pending writes come from a writable replica's own clients. Such
+   * writes are not replicated.
    */
   readonly merge: { readonly hasLogged: boolean };
   awaitsBase(needsSync: boolean): boolean;
@@ -81,7 +82,10 @@ export class CommitLimits {
     this.heldBy = "lease";
   }
 
-  /** True if only the sinks and the lease can delay the next writes, unless the settings change. */
+  /**
+   * True if other threads may commit: under the current settings, only the file, the sockets and
+   * the lease can delay the next writes.
+   */
   get areDelegable(): boolean {
     const { awaitsBase, context, leaseCheck } = this.parts;
     if (context.syncGuard.needed > 0 || context.replication.primary !== null) return false;
@@ -94,7 +98,7 @@ export class CommitLimits {
     this.heldBy = limit;
   }
 
-  /** The journal is about to acknowledge the writes up to this offset. */
+  /** Asserts that the writes up to `offset` may be acknowledged. Call just before the commit. */
   assertSafe(offset: number): void {
     const { context, leaseCheck, log, merge } = this.parts;
     assert(offset <= log.end, "a commit past the end of the log");

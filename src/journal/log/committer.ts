@@ -48,15 +48,18 @@ const ADOPTED_FROM: number = 1 << 20;
 /** How long `min-replicas-to-write` may rely on the owner's last count of replicas. */
 const COUNT_VALID_MS = 1000;
 /**
- * The owner counts as alive if it ran within this time. A thread cannot die of a full heap that
- * quickly, since it first stalls to collect all its garbage.
+ * The owner is assumed to be alive if it ran within this time. A thread that runs out of heap takes
+ * longer to die, since V8 first attempts a full garbage collection.
  */
 const OWNER_ALIVE_MS = 20;
-/** If the owner has not run for OWNER_ALIVE_MS, commits read its sockets, at most this often. */
+/**
+ * The minimum interval between this thread's reads of the replicas' sockets. It reads them only if
+ * the owner has not run for OWNER_ALIVE_MS.
+ */
 const READ_EVERY_MS = 5;
 /**
- * If the owner has not run for this long, `tick` reads its sockets, in case no commit does. Even an
- * idle owner runs more often than this.
+ * If the owner has not run for this long, `tick` reads the replicas' sockets, since there may be no
+ * commit to read them. Even an idle owner runs more often than this.
  */
 const OWNER_BUSY_MS = 250;
 
@@ -301,7 +304,8 @@ export class Committer {
       const descriptor = fields[row + DESCRIPTOR]!;
       const sent = fields[row + SENT]!;
       if (sent === fields[END]) continue;
-      // CLIENT KILL takes effect with its reply, even if the owner wakes later.
+      // Send nothing to a killed replica. CLIENT KILL must take effect by the time it replies, even
+      // if the owner has yet to close the socket.
       const isKilled = context.clients.isKilled(
         fields[row + CLIENT_ROW]!,
         fields[row + CLIENT_ID]!,

@@ -62,7 +62,10 @@ export const FOREVER: number = Number.POSITIVE_INFINITY;
 /** How long to wait for the lock if the store is broken: the holder may never release it. */
 const BROKEN_MS = 1000;
 const SLEEP_MS = 10;
-/** After this many commits of other threads, the owner waits for the lock. */
+/**
+ * Once other threads have committed this many times, the owner waits for the lock rather than
+ * skipping its turn.
+ */
 const OVERDUE_COMMITS = 64;
 
 export type DelegationHost = CommitOptions & {
@@ -116,7 +119,10 @@ export class Delegation {
     return this.shared.fields[COMMITS]! >= OVERDUE_COMMITS;
   }
 
-  /** Delegates, unless a sink needs the owner. `losses`: see `LeaseCheck.settledLosses`. */
+  /**
+   * Lets other threads commit, unless the file or a follower's socket cannot be lent to them.
+   * `losses` is `LeaseCheck.settledLosses`.
+   */
   open(file: AppendFile | null, losses: number, nowMs: number): void {
     const { host, shared } = this;
     const { log, merge, reader } = this.parts;
@@ -285,7 +291,8 @@ export class Delegation {
       follower.socket!.countStreamed(follower.offset - this.openedAt);
       if (fields[row + DESCRIPTOR] === fields[IN_DOUBT]) inDoubt = follower;
     }
-    // Only the replica knows how much it has received, and it reports that when it reconnects.
+    // A send was interrupted, so it is unknown how much this replica received. Disconnect the
+    // replica, which reports its offset when it reconnects.
     inDoubt?.socket?.destroy();
   }
 }

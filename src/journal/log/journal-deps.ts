@@ -29,7 +29,7 @@ export function journalDeps(parts: PersistenceParts): JournalDeps {
   };
 }
 
-/** For callers that already hold all locks. */
+/** A `Locked` that takes no locks and runs at once, for callers that already hold them all. */
 export const atOnce: Locked = (run, after) => {
   run();
   after();

@@ -26,7 +26,7 @@ const EXEC: Uint8Array = latin1Bytes("*1\r\n$4\r\nEXEC\r\n");
 /** Room for MULTI in front of the commands, which begin at a multiple of 8. */
 const COMMANDS_AT = 16;
 const NOT_KNOWN = -2;
-/** The first line of a request with up to nine words. */
+/** The length of the RESP array header, such as `*3\r\n`, for up to nine words. */
 const COUNT_BYTES = 4;
 /** The maximum RESP framing overhead of an argument. */
 const WORD_BYTES = 16;
@@ -64,7 +64,7 @@ export class JournalWriter implements Effects {
   isMuted = false;
   /** On a writable replica: log only its own clients' changes, and only to the file. */
   isOwnOnly = false;
-  /** Set on a member with scopes. */
+  /** Logs commands that carry data between scopes. Null unless this member has scopes. */
   across: AcrossScopes | null = null;
   readonly ring: RingWriter;
   private readonly store: Store;
@@ -73,7 +73,10 @@ export class JournalWriter implements Effects {
   private readonly names: readonly Uint8Array[];
   private readonly commandList: readonly Command[];
   private readonly entry: RequestText;
-  /** The entry's earlier commands, if they were long. The first part has the room for MULTI. */
+  /**
+   * The earlier commands of a long transaction, moved out of `entry`. The first part begins with
+   * the room for MULTI.
+   */
   private parts: Uint8Array[] = [];
   private readonly aside: AsideText = new AsideText(() => this.sendAside());
   /** The database and slot of `aside`. */
@@ -104,7 +107,10 @@ export class JournalWriter implements Effects {
     this.clear();
   }
 
-  /** The change comes from the stream, not from a blocked client that the stream woke. */
+  /**
+   * True if a writable replica is running a command of its primary's stream. False while it serves
+   * a blocked client that such a command woke.
+   */
   private get isOfPrimary(): boolean {
     return this.isOwnOnly && this.store.isApplying && !this.store.isServing;
   }
@@ -326,7 +332,7 @@ export class JournalWriter implements Effects {
     this.clear();
   }
 
-  /** Like `send`, for `parts` and `entry`. */
+  /** Sends `parts` and `entry` as one entry. The ring takes their buffers, which saves a copy. */
   private handOver(start: number, flags: number): void {
     const [head, ...rest] = [...this.parts, ...this.entry.take()];
     this.parts = [];

@@ -56,7 +56,8 @@ export type JournalHost = DelegationHost & {
 };
 
 /**
- * Space reserved in the file for own writes up to ring place `end`, with the pieces read so far.
+ * Space reserved in the file for a writable replica's own writes, up to place `end` in the ring.
+ * `pieces` collects the writes that have been read so far.
  */
 type Gap = { readonly end: number; readonly pieces: Uint8Array[]; fill(bytes: Uint8Array): void };
 
@@ -70,7 +71,7 @@ export class Journal implements Interleaving {
   streamDatabase: () => number = () => -1;
   /** Returns extra bytes for replicas after each turn that has read entries, or null. */
   afterWrites: () => Uint8Array | null = () => null;
-  /** Set on a member of a cluster or quorum. */
+  /** Records the data's position in the files. Null outside a cluster or quorum. */
   notes: PositionNotes | null = null;
   /** The defaults of new filters at the end of the file; null if they are not known. */
   defaultsNote: string | null = STANDARD_NOTE;
@@ -94,13 +95,13 @@ export class Journal implements Interleaving {
   private readonly pending = new PendingTurns();
   private ownNotes = 0;
   /**
-   * The ring's tail when a command of the stream last held its locks; null if the ring was read up
-   * to there.
+   * On a writable replica, the ring's tail when the primary's last command ran: own writes before
+   * this place precede that command. Null if they had all been read.
    */
   private appliedAt: number | null = null;
   /**
-   * Until the stream's last command is in the log, the ring is read only up to this place, and
-   * marks wait.
+   * While set, the ring is read only up to this place, and no mark runs. This keeps a replica's
+   * later own writes from reaching the file before the primary's last command.
    */
   private fence: number | null = null;
   private gap: Gap | null = null;
@@ -162,7 +163,10 @@ export class Journal implements Interleaving {
     return true;
   }
 
-  /** Delegates at once, since this thread's next command may be a long one. */
+  /**
+   * Undoes `enter`. Lets other threads commit again right away if possible, since this thread's
+   * next command may take long.
+   */
   private leave(): void {
     const { delegation, leaseCheck, limits, merge, reader } = this;
     if (--this.depth > 0 || delegation === null) return;
@@ -312,7 +316,8 @@ export class Journal implements Interleaving {
   private frameOwn(insert: (file: AppendFile) => void): void {
     const { file, notes } = this;
     if (file === null) return;
-    // Own writes must not raise a member's election rank, even if the file is cut off among them.
+    // Mark where own writes begin, so that they cannot raise a member's election rank even if a
+    // crash cuts the file off in the middle of them.
     if (notes !== null) file.insert(latin1Bytes(OWN_LINE + this.flushedNote));
     insert(file);
     this.selectStream();
@@ -328,7 +333,8 @@ export class Journal implements Interleaving {
 
   catchUp(): boolean {
     if (!this.reader.isEmpty || this.merge.hasMarks) this.turn();
-    // A mark refers to the data at one moment, so the stream must not overtake it.
+    // Make the primary's stream wait for pending marks: each must see the log as it was when the
+    // mark was added.
     return !this.merge.hasMarks && this.gap === null;
   }
 
@@ -433,8 +439,8 @@ export class Journal implements Interleaving {
   }
 
   /**
-   * Like `abandon`, but leaves the commit point alone, since other pending writes may still be
-   * confirmed.
+   * Closes the clients that wait for a commit. Unlike `abandon`, this does not move the commit
+   * point, since other pending writes may still be confirmed.
    */
   closeWaiting(): void {
     this.reader.abandon();
@@ -527,7 +533,8 @@ export class Journal implements Interleaving {
   mark(run: () => void): void {
     this.enter(FOREVER);
     this.merge.whenAt(this.reader.tail, run);
-    // Run the marks at once, since a replica's log also gets changes that bypass the ring.
+    // Run the marks at once if possible. A replica appends its primary's stream directly to the
+    // log, so by the next turn the log could hold later changes.
     if (this.reader.isEmpty && this.fence === null) this.merge.runMarks();
     else this.wake();
     this.leave();

@@ -13,7 +13,10 @@ export class Merge {
   private readonly log: StreamLog;
   private readonly own: OwnWrites;
   readonly pieces: PieceMerge;
-  /** Set when an entry goes into the log, so never for own writes. The journal clears it. */
+  /**
+   * True if an entry has gone into the log since everything was last committed. A replica's own
+   * writes bypass the log, so they do not count.
+   */
   hasLogged = false;
   private readonly marks: Mark[] = [];
   /** Text for replicas, deferred until the current entry is complete. */

@@ -7,7 +7,10 @@ class Turn {
   /** The position in the journal buffer after the turn's entries, and the log's end there. */
   place = 0;
   offset = 0;
-  /** How many notes the file must have. A replica's own writes count as notes. */
+  /**
+   * How many notes the file must have before the turn can commit. A replica's own writes are stored
+   * as notes.
+   */
   notes = 0;
 }
 
@@ -29,8 +32,8 @@ export class PendingTurns {
   }
 
   /**
-   * Removes the turns within these limits, and returns the last of them, which is valid until
-   * `push`.
+   * Removes the turns that `offset` and `notes` cover. Returns the last turn removed, or null. The
+   * result is valid until the next `push`.
    */
   takeUpTo(offset: number, notes: number): Readonly<Turn> | null {
     let last: Turn | null = null;

@@ -37,7 +37,10 @@ export class PieceMerge {
     this.ring.drop();
   }
 
-  /** Selects the entry's database, after its MULTI as in Redis. Returns where the rest begins. */
+  /**
+   * Logs a SELECT for the entry's database. As in Redis, it goes after the entry's MULTI. Returns
+   * the index of the entry's first byte that is not logged yet.
+   */
   private selectFirst(): number {
     const { database, flags, source, start, view } = this.ring;
     const rest = (flags & (GROUP | ASIDE)) === GROUP ? start + MULTI.length : start;

@@ -41,7 +41,7 @@ export class Producer {
     this.connect(this.logsOwnWrites);
   }
 
-  /** The configuration or the role may have changed. */
+  /** Starts or stops logging a replica's own writes. Call after a change of settings or role. */
   update(): void {
     const { logsOwnWrites, writer } = this;
     if (writer !== null && writer.isOwnOnly !== logsOwnWrites) this.connect(logsOwnWrites);

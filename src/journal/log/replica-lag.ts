@@ -8,8 +8,8 @@ import type { RingWriter } from "./ring.ts";
 
 const PATIENCE_MS = 1000;
 /**
- * The most waiting time counted between two commit requests. A longer gap means that this thread
- * was stalled too.
+ * A gap between two commit requests counts as at most this much waiting. A longer gap means that
+ * this thread was stalled too, not just the owner.
  */
 const ROUND_MS_MAX = 200;
 

@@ -14,7 +14,7 @@ export type CommitHost = {
   wakeReader(): void;
   /** Null on the journal's thread, and wherever only that thread can commit. */
   readonly committer: Committer | null;
-  /** Only on the other threads of an embedded store. */
+  /** Lets writes skip a stalled commit. Set only in an embedded store, and not on the owner. */
   readonly lag?: ReplicaLag | null;
 };
 

@@ -207,8 +207,8 @@ export class RingWriter extends RingEnd {
   }
 
   /**
-   * Reads HEAD each time: a cached value would be wrong once other threads have made the places
-   * wrap.
+   * Whether a piece fits at `place`. HEAD is not cached: other threads may advance the ring until
+   * places wrap around, and a stale HEAD would then compare wrongly.
    */
   private hasRoom(place: number, units: number): boolean {
     return ((place + units - Atomics.load(this.words, HEAD)) | 0) <= this.units;
@@ -241,8 +241,8 @@ export class RingWriter extends RingEnd {
       done++;
     }
     if (done > 0) waiting.splice(0, done);
-    // Reclaim the memory of the flushed pieces: the log may need it for the bytes that a replica
-    // lacks.
+    // Reclaim the memory of the flushed pieces, since the log may need it to buffer for a lagging
+    // replica.
     if (done > 0 && waiting.length > 0) this.budget.tend();
     return waiting.length === 0;
   }

@@ -31,7 +31,7 @@ export const OPENED_AT_MS = 7;
 // The holder of the lock changes these.
 export const BASE = 8;
 export const END = 9;
-/** The state of the `Merge` at END. */
+/** `PieceMerge.database` and `PieceMerge.isWithin`, as of END. */
 export const DATABASE = 10;
 export const IS_WITHIN = 11;
 /** The file holds the log up to this offset. The next field counts the bytes added to it. */
@@ -46,12 +46,12 @@ export const SYNCED = 14;
 export const SYNCED_AT_MS = 15;
 export const SYNC_TOOK_MS = 16;
 /**
- * The descriptor of a call that is running, has failed, or was cut off by its thread's death; else
- * -1.
+ * The descriptor whose write or sync has not succeeded: the call is still running, it failed, or
+ * its thread died. -1 for none.
  */
 export const IN_DOUBT = 17;
 export const COMMITS = 18;
-/** The number of asides, none of which ends before FILED. */
+/** The number of asides: ranges of the log that are only for replicas. None ends before FILED. */
 export const ASIDES = 19;
 /** 1 if the call that has failed was a sync. */
 export const SYNC_FAILED = 20;
@@ -88,7 +88,7 @@ export function socketRow(socket: number): number {
   return SOCKETS_AT + SOCKET_FIELDS * socket;
 }
 
-/** The index in `fields` of an aside's first offset. Its end follows. */
+/** The index in `fields` of an aside's start offset. The next field holds its end offset. */
 export function asideRow(aside: number): number {
   return ASIDES_AT + 2 * aside;
 }

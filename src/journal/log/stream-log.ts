@@ -21,16 +21,17 @@ const PIECE_BYTES = 1 << 20;
 /** Enough spare pieces for the bytes that one turn reads from the ring. */
 const SPARES_MAX = 5;
 /**
- * glibc may keep freed allocations of up to 32 MiB, and the heap cannot use that memory. So in a
- * container, a log that is longer than its backlog by LAG_BYTES cuts its pieces from larger slabs.
+ * glibc may not return freed allocations of up to 32 MiB to the system, so the heap cannot use that
+ * memory. In a container, the log therefore allocates slabs above that size, and cuts its pieces
+ * from them, once it exceeds the backlog by LAG_BYTES.
  */
 const SLAB_BYTES: number = 33 * PIECE_BYTES;
 const LAG_BYTES: number = 8 * PIECE_BYTES;
 /** Spilling begins when a lag exceeds this share of the container's free memory. */
 const LAG_SHARE: number = 1 / 8;
 /**
- * This much beyond the backlog is never spilled, since one turn may append it before any of it is
- * read.
+ * The bytes beyond the backlog that always stay in memory. One turn may append this much before it
+ * feeds any reader, so this much does not indicate a lag.
  */
 const UNSPILLED_BYTES: number = 4 * PIECE_BYTES;
 
@@ -48,8 +49,8 @@ export type LogReader = {
   /** The reader has kept no reference to the bytes of its last `take`. */
   readonly hasCopied?: boolean;
   /**
-   * The first offset that the reader could send without waiting for its peer, but has not yet
-   * handed to the kernel. Replies to writes from there on are held.
+   * The first offset not yet handed to the kernel; replies to later writes are held. Bytes that
+   * wait for a slow peer do not count.
    */
   unsentFrom?(): number;
   /**
@@ -64,20 +65,21 @@ export type LogReader = {
 
 /** Interleaves a replica's own writes with its primary's stream in the append-only file. */
 export type Interleaving = {
-  /** Takes the clients' changes before the stream runs. False if the stream must wait for them. */
+  /** Writes pending own writes to the file. False if the primary's stream must wait for them. */
   catchUp(): boolean;
-  /** Own writes came before the command that has just run, and are not taken yet. */
+  /** True if own writes ran before the primary's last command, and are still unread in the ring. */
   readonly isOvertaken: boolean;
   /**
-   * Takes those earlier own writes. The log must hold all earlier commands. Returns false if some
-   * of the writes are not in the ring yet.
+   * Moves the own writes that precede the primary's last command to the file. The log must hold the
+   * primary's earlier commands. Returns false if some of the writes are not in the ring yet.
    */
   takeEarlier(): boolean;
   /**
-   * Reserves space in the file for the remaining own writes, when the command cannot wait for them.
+   * Reserves space in the file for the own writes that `takeEarlier` could not take, so that the
+   * primary's command can be logged without waiting for them.
    */
   reserveEarlier(): void;
-  /** The command goes into the log now, so later own writes may be taken again. */
+  /** Resumes reading own writes from the ring. Call when the primary's command is logged. */
   takeLater(): void;
   /** The stream's next commands create filters with the defaults in this annotation. */
   noteDefaults(note: string): void;
@@ -110,7 +112,7 @@ export class StreamLog {
   backlogBytes = 0;
   /** If set, files also get the replica-only bytes, so that a file's length gives the offset. */
   isFiledWhole = false;
-  /** Set by the journal. */
+  /** Orders a replica's own writes against its primary's stream. Set by the journal. */
   interleaving: Interleaving | null = null;
   /**
    * Set by the journal: adopts other threads' commits, and stops those threads from committing
@@ -249,7 +251,7 @@ export class StreamLog {
     this.spilled ??= new SpilledLog(host, PIECE_BYTES);
   }
 
-  /** Lagging replicas take little memory, and will not take more than the container can spare. */
+  /** True if the lag held in memory is small, and any further lag can be spilled to the file. */
   get isLagBounded(): boolean {
     return this.spilled?.isFailing === false && this.lagBytes <= LAG_BYTES;
   }

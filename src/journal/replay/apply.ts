@@ -30,7 +30,7 @@ const SHOWN_BYTES = 128;
 /** The length limit for an annotation. It fits the longest one, from aof/defaults-note.ts. */
 const NOTE_BYTES_MAX = 1024;
 
-/** A transaction in a file is queued only up to this size. */
+/** A transaction in a file is queued up to this size. A longer one runs in pieces: see `split`. */
 const QUEUED_BYTES_MAX: number = 16 << 10;
 const EXEC_BYTES: Uint8Array = latin1Bytes("*1\r\n$4\r\nEXEC\r\n");
 
@@ -56,7 +56,10 @@ export type ApplyParts = {
   mayDiffer(): boolean;
   /** A command that succeeded when it was logged has failed on replay. */
   failed(command: string, error: string, offset: number): void;
-  /** Why the replay must stop before it counts the request that has just run, or "". */
+  /**
+   * Called after a request has run. Returns a reason to stop the replay without counting that
+   * request as applied, or "".
+   */
   objection?(): string;
   /** While this returns true, the next request waits, just as it would for a lock. */
   mustWait?(): boolean;
@@ -75,7 +78,10 @@ export class LogApplier {
   isGarbled = false;
   /** The last annotation, unless a command has followed it. */
   lastNote = "";
-  /** The end of the current transaction, if it is long; the caller replaces "sought". */
+  /**
+   * Where the current long transaction ends, or null. The applier sets it to "sought" to ask the
+   * caller, which reads ahead and stores the answer here.
+   */
   transactionEnd: TransactionEnd | "sought" | null = null;
   private readonly parts: ApplyParts;
   private readonly args: Args = new Args();
@@ -122,7 +128,8 @@ export class LogApplier {
    */
   take(chunk: Uint8Array, view: DataView, start: number, end: number): number {
     const { dispatcher, session } = this.parts;
-    // Clients run between two calls, while a transaction of the log may be open.
+    // Restore the dispatcher's state for this session. Clients may have run since the last call,
+    // and the log may be in the middle of a transaction.
     session.updateSlowPath();
     const at = this.takeSome(chunk, view, start, end);
     dispatcher.setSlowPath(false);
@@ -130,7 +137,10 @@ export class LogApplier {
     return at;
   }
 
-  /** Like `take`, as one turn of a thread that serves clients too. */
+  /**
+   * Runs `take` as one turn of a thread that also serves clients: refreshes the clock, suspends
+   * expiry, and counts the commands in the statistics.
+   */
   takeLive(chunk: Uint8Array, view: DataView, start: number, end: number): number {
     const { dispatcher, session } = this.parts;
     const { store } = session.server;
@@ -226,8 +236,8 @@ export class LogApplier {
       this.fail(request, error);
       if (this.problem !== "") parts.overran?.();
     });
-    // The next request ended the run, so it runs serially. After a run that was too short, skip
-    // further, or a log of short runs would be scanned twice throughout.
+    // The next request could not join the batch, so it runs serially. If no batch ran, stay serial
+    // for longer. Otherwise a log with only short runs of writes would all be scanned twice.
     this.serialEnd = offset + bytes + (hasRun ? 1 : RUN_BYTES_MIN);
     if (!hasRun) return at;
     parts.ran?.(hasFailed);
@@ -272,8 +282,8 @@ export class LogApplier {
   }
 
   /**
-   * Ends a long transaction early once its EXEC is known to follow, so that the rest runs without
-   * a queue. False if the request that ends at `end` must wait.
+   * Runs a long transaction's queued commands early, once its EXEC is known to be in the file. The
+   * remaining commands then run one by one. False if the request that ends at `end` must wait.
    */
   private split(end: number): boolean {
     if (end - this.applied <= QUEUED_BYTES_MAX || this.transactionEnd === "discarded") return true;
@@ -318,7 +328,10 @@ export class LogApplier {
     this.errors.length = 0;
   }
 
-  /** Logs each distinct error only once, since a full counter refuses every further increment. */
+  /**
+   * Logs an error about a single item, such as a counter at its maximum. Each distinct error is
+   * logged once, since such a counter refuses every further increment.
+   */
   private passItemError(request: Args, text: string): void {
     if (this.namedItemErrors.has(text)) return;
     this.namedItemErrors.add(text);

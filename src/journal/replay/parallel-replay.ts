@@ -46,8 +46,8 @@ const PARALLEL_USEC = statIndex("replay_parallel_usec");
 /** A shorter run is not worth splitting into a batch. */
 export const RUN_BYTES_MIN = 4096;
 /**
- * The number of short requests that justifies waking a thread, and the number of bytes that count
- * as one more request.
+ * A batch uses one thread for every REQUESTS_PER_THREAD requests. Every BYTES_PER_REQUEST bytes
+ * count as one extra request.
  */
 const REQUESTS_PER_THREAD = 128;
 const BYTES_PER_REQUEST = 256;
@@ -70,7 +70,7 @@ export type BatchFailed = (request: Args, error: string, offset: number) => void
 function batchedWordsMax(command: Command): number {
   if ((command.flagBits & FLAG_WRITE) === 0 || mayFailOnCopy(command)) return 0;
   if (command.isDirect) return SCANNED_ARGS_MAX;
-  // DEL of one key, which is how an expiry is logged.
+  // Allow a multi-key command with a single key, since an expiry is logged as `DEL key`.
   return command.locks === LOCKS_KEYS && command.keyFirst === 1 ? 2 : 0;
 }
 
@@ -92,7 +92,7 @@ export class ParallelReplay {
     this.written = new Uint8Array(parts.context.shards);
   }
 
-  /** Every thread gets the batch's memory through the control log. */
+  /** Attaches this thread to the batch's shared memory, which arrives through the control log. */
   attach(buffer: SharedArrayBuffer): void {
     const { context, locks } = this.parts;
     this.runner = new BatchRunner(this.parts, buffer);
@@ -180,7 +180,8 @@ export class ParallelReplay {
       control[shardRow(0) + S_TRACKED] !== 0 ||
       (listener !== null && control[H_LISTENERS] !== 0);
     const mayWait = control[H_SNAPSHOT] !== 0 || control[H_HELD] !== 0;
-    // While a script is over its time limit, a reader that finds any lock taken gets -BUSY.
+    // Run no batch while a script is over its time limit: a reader that met one of the batch's
+    // locks would get -BUSY.
     return !isOrderSeen && !mayWait && control[H_LATE_SCRIPTS] === 0;
   }
 

@@ -199,7 +199,10 @@ export class WriteCalls {
   private rare = 0;
   private readonly rareCalls: readonly string[];
 
-  /** The simulator leaves out modules and newer commands, which would change its seeds' calls. */
+  /**
+   * The simulator passes `hasModules` false, which omits module commands and newer commands. They
+   * would change the calls that its seeds generate.
+   */
   constructor(random: Random, hasModules = true) {
     this.random = random;
     this.rareCalls = hasModules ? [...NEWER_RARE, ...RARE] : RARE;

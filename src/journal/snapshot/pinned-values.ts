@@ -38,8 +38,8 @@ export class PinnedValues {
   }
 
   /**
-   * The record's shard must be locked. `database` is the number that `db` had when the snapshot
-   * began.
+   * Pins the value of record `p` and queues it for writing. The record's shard must be locked.
+   * `database` is the number that `db` had when the snapshot began.
    */
   add(db: Database, database: number, p: number, key: Uint8Array): void {
     const block = db.blockOf(p);
@@ -80,7 +80,8 @@ export class PinnedValues {
 
   private releaseFirst(): void {
     const { block } = this.queue.shift()!;
-    // Unpin first: a writer that waits for the hold would copy the block if it were still pinned.
+    // Unpin before releasing. Otherwise a writer that waits for the release would find the block
+    // still pinned, and copy it.
     unpin(this.heap, block);
     this.heap.held.release(block);
   }

@@ -24,7 +24,7 @@ import { RdbWriter } from "../../rdb/writer.ts";
 import { RECORD_VERSION, redisRecordOf } from "../../search/definitions/redis-record.ts";
 import type { ThreadContext } from "../../server/context.ts";
 
-/** See `snapshot-origin.ts`. */
+/** The aux field that says whether the server had `appendonly` on: see `snapshot-origin.ts`. */
 export const LOGGED_AUX_FIELD = "zerohop-aof";
 export const NO_MEMORY = "Cannot allocate memory";
 

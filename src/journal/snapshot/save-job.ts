@@ -19,14 +19,13 @@ export type SavePlan = {
   /** Names the temporary file; random unless it is given. */
   readonly id?: number;
   readonly choice?: KeyChoice;
-  /** See `SnapshotPlan`. It may write more aux fields. */
+  /** Called at the snapshot's point in time, with all shards locked. May write more aux fields. */
   begun(to: RdbWriter): void;
   /** See `SnapshotPlan`. */
   tried?(): void;
   /**
-   * Called at the same moment as `begun`. Once the journal reaches that moment, this function
-   * passes `found` a writer for the trailing aux fields. A small snapshot may finish first, and
-   * then waits for that writer.
+   * Supplies the aux fields that follow the keys. Called at the snapshot's point in time, and calls
+   * `found` once the journal has reached that point. The file is not finished until then.
    */
   findLastAuxFields?(found: (write: AuxFieldWriter) => void): void;
   isWanted(): boolean;

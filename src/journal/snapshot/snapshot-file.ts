@@ -86,7 +86,7 @@ export class SnapshotFile {
     return new RdbConsumer(this.parts, loader, locked);
   }
 
-  /** `rdb-skip-unsupported` applies only if `isStart` is set. */
+  /** Loads a snapshot. `rdb-skip-unsupported` applies only at startup (`isStart`). */
   load(file: InputFile, locked: Locked, done: Done, isStart = false): void {
     const { context, unixSeconds } = this.parts;
     const { files, log, store } = context;
@@ -127,7 +127,10 @@ export class SnapshotFile {
     });
   }
 
-  /** For `started`, see `PersistenceHost.startSave`. */
+  /**
+   * Saves a snapshot, in the background if possible. Calls `started` once its point in time is
+   * fixed, or it has failed, or it must wait for another snapshot.
+   */
   save(done: Done, locate: Locate | null = null, started: () => void = () => {}): void {
     const { context, hosting, locked, soon } = this.parts;
     if (!hosting.savesInBackground) {
@@ -229,9 +232,9 @@ export class SnapshotFile {
   }
 
   /**
-   * Records the start of a snapshot, and returns the callback for its end. `changes` gives the
-   * change count that the snapshot captures. `isBesideOther` leaves `saving_since` to another
-   * running snapshot.
+   * Records the start of a snapshot, and returns the callback for its end. `changes` returns the
+   * `dirty` count that the snapshot covers. With `isBesideOther`, another snapshot is running, so
+   * `saving_since` is not touched.
    */
   private begin(changes: () => number, done: Done, isBesideOther = false): Done {
     const { context, unixSeconds } = this.parts;
@@ -294,8 +297,8 @@ export class SnapshotFile {
    */
   private writeNotes(to: RdbWriter): void {
     const { cluster, replication, replicationStatus } = this.parts.context;
-    // The last changes, such as a flush, may not be in the log yet. Adding 1 makes the offset match
-    // no replica's, since no command is one byte long.
+    // The log may lack the last changes, such as a flush, so the snapshot must not claim the same
+    // offset as any replica. Adding 1 ensures that, since no command is one byte long.
     const offset = replicationStatus.get("log_end") + 1;
     if (replication.notes !== "")
       writeAuxField(
@@ -340,7 +343,7 @@ export class SnapshotFile {
   }
 }
 
-/** A snapshot is due `within` seconds after the last one if there were `most` changes. */
+/** Parses `save`. A snapshot is due after `within` seconds and at least `most` changes. */
 function savePoints(text: string): { within: number; most: number }[] {
   const numbers = text === "" ? [] : text.split(" ").map(Number);
   const points: { within: number; most: number }[] = [];

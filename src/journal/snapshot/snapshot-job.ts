@@ -21,8 +21,8 @@ import { SnapshotThreads, type ThreadsHost } from "./snapshot-threads.ts";
 import { SpareCores } from "./spare-cores.ts";
 
 /**
- * A turn lasts as long as the gap since the last one, within these bounds, so a lone client hardly
- * waits and many clients cannot starve the snapshot.
+ * The bounds on a turn, which otherwise lasts as long as the pause before it. So a lone client
+ * hardly waits, and many clients cannot starve the snapshot.
  */
 const TURN_MIN_MS = 0.1;
 const TURN_MAX_MS = 1;
@@ -32,7 +32,7 @@ const BUSY_MS = 10;
 const LOCKED_MS = 1;
 /** Writers wait about this long for a receiver that has stalled. */
 const STALLED_MS = 500;
-/** Writers wait this long instead if the heap has no room for the old values. */
+/** How long writers wait for a stalled receiver if the heap has no room for more old values. */
 const HUNG_MS = 10_000;
 /** A snapshot of less data than this is written in less time than a thread takes to start. */
 const DATA_BYTES_PER_THREAD: number = 16 << 20;
@@ -51,9 +51,9 @@ export type SnapshotPlan = {
   /** `flush` is called when the writer holds this many bytes. */
   readonly pieceBytes: number;
   /**
-   * Set if the caller can start over with a faster receiver. In that case, a receiver that stalls
-   * at the limit of kept bytes ends the snapshot with `KEEPS_TOO_MUCH`; otherwise the limit is
-   * lifted meanwhile.
+   * Set if the caller can start over with a faster receiver. If the receiver stalls and the old
+   * values reach their limit, the snapshot then fails with `KEEPS_TOO_MUCH`. Without this flag, the
+   * limit is lifted during the stall.
    */
   readonly hasFallback?: boolean;
   /**
@@ -140,7 +140,10 @@ export class SnapshotJob {
     this.awaitThread(START_MS);
   }
 
-  /** Waits for the snapshot thread, since starting the walk here would make V8 compile it twice. */
+  /**
+   * Waits for the snapshot thread to start. If the walk began on this thread, V8 would have to
+   * compile its code on both.
+   */
   private awaitThread(leftMs: number): void {
     const { after, context } = this.parts;
     const isUrgent = context.store.control[H_KEPT_WAITING] !== 0 || !this.plan.isWanted();

@@ -11,8 +11,8 @@ import { LOGGED_AUX_FIELD } from "./rdb-file.ts";
 /** The aux fields that identify the snapshot's server lie within this many bytes. */
 export const HEAD_BYTES = 512;
 /**
- * Releases before 0.7.0 lack our field. They are recognized by a Redis version that does not match
- * their RDB version.
+ * Matches a snapshot from a ZeroHop release before 0.7.0, which lacks LOGGED_AUX_FIELD. Those
+ * releases claim a Redis version that does not match their RDB version.
  */
 const EARLIER_RELEASE = /^REDIS00(?:09|10|11).{1,2}redis-ver.7\.4\.2/s;
 

@@ -61,7 +61,7 @@ export class SnapshotThreads {
     return this.walkers[0]!.thread?.isReady === false;
   }
 
-  /** While this is false, the job advances the snapshot itself. */
+  /** True while the snapshot threads do the walk. Otherwise the job's own thread does it. */
   get isInCharge(): boolean {
     if (!this.isWalked) return this.walkers[0]!.thread?.isReady === true;
     return this.walkers.some(({ state }) => state !== "new" && state !== "idle");

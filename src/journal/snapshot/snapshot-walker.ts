@@ -17,18 +17,21 @@ const AWAITED_TURN_MS = 1;
 /** Pause when every shard that is left is locked. */
 const LOCKED_MS = 1;
 /**
- * At this interval the walk sleeps as briefly as possible, while it holds no lock. A thread that
- * shares its core then runs at once, rather than preempting the walk later, inside a lock.
+ * How often the walker yields its core with a minimal sleep, while it holds no lock. Otherwise
+ * another thread on that core might preempt the walker while it holds one.
  */
 const YIELD_EVERY_MS = 0.3;
 const YIELD_MS = 0.001;
-/** A file can be loaded in parallel only if it interleaves keys from several shards. */
+/**
+ * The walker moves to the next shard after this many bytes. A file can be loaded in parallel only
+ * if it interleaves keys from several shards.
+ */
 const BYTES_PER_SHARD = 16384;
 
 export type PieceRequest = {
   /** Shared memory for the piece. */
   readonly piece: Uint8Array;
-  /** In the first request of each snapshot. */
+  /** Where to continue the walk. Null except in a thread's first request of each snapshot. */
   readonly progress: Progress | null;
   readonly format: RdbFormat;
 };

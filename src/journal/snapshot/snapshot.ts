@@ -65,8 +65,8 @@ const ROWS_PER_LOCK = 512;
 const KEPT_UNITS_HIGH: number = 1 << 20;
 
 /**
- * A large value that is written step by step. `database` is the number at the start of the
- * snapshot.
+ * A large value that is written step by step. `database` is the number that its database had when
+ * the snapshot began.
  */
 type Part = { readonly database: number; readonly slot: number; readonly key: ViewedRange };
 
@@ -90,7 +90,7 @@ export class Snapshot {
   private parts: Part[] = [];
   private readonly pinned: PinnedValues;
   private readonly borrowed: BorrowedStrings;
-  /** There is no room for a copy of a long string. Such a snapshot is never handed over. */
+  /** True if there is no room to copy a long string. The walk then stays on this thread. */
   isShortOfMemory = false;
   /** The first of `parts` is partly written. */
   isPartBegun = false;
@@ -212,7 +212,8 @@ export class Snapshot {
     this.locks.tryShard(shard, () => {
       if (control[row + S_SAVED_CLAIM] !== 0 && !this.hasParts) return;
       hasStepped = true;
-      // A writer may have failed the snapshot under a lock; no old values are kept after that.
+      // Check for failure under the lock: once a writer has failed the snapshot, writers stop
+      // keeping old values.
       const isFinished = this.problem === "" && this.stepLocked(shard, to);
       control[row + S_SAVED_CLAIM] = this.hasParts ? 1 : 0;
       if (isFinished) this.leaveShard();
@@ -241,7 +242,10 @@ export class Snapshot {
     return this.left.findIndex((shard) => this.store.control[shardRow(shard) + word] !== 0);
   }
 
-  /** Call when the first shard is finished and still locked. */
+  /**
+   * Removes the current shard from `left`, and ends the snapshot after the last one. Call while the
+   * finished shard is still locked.
+   */
   private leaveShard(): void {
     this.left.shift();
     if (!this.isDone || this.isHelping) return;
@@ -306,8 +310,8 @@ export class Snapshot {
     control[row + S_SAVED_SLOT] = slot;
     control[row + S_SAVED_DATABASE] = index;
     control[row + S_SAVED_HASH] = hash | 0;
-    // Pending large values keep the walk open, so that writers still preserve their unwritten
-    // parts.
+    // The shard is not done while large values are pending, since writers must go on preserving
+    // their unwritten parts.
     return slot === end && this.parts.length === 0;
   }
 
