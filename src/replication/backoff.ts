@@ -18,7 +18,7 @@ export class Backoff {
     this.config = config;
   }
 
-  /** The link works, or its source has changed. */
+  /** Clears the wait. Call when the link works, or its source has changed. */
   reset(): void {
     this.waitMs = 0;
     this.refusedMs = 0;
@@ -34,7 +34,9 @@ export class Backoff {
     this.waitMs = this.config.number("repl-reconnect-max-ms");
   }
 
-  /** The source has unsupported data, so every copy fails until an operator removes it. */
+  /**
+   * Waits much longer: every copy fails until an operator removes the source's unsupported data.
+   */
   refusedCopy(): void {
     this.refusedMs = doubled(this.refusedMs, REFUSED_MS_MIN, REFUSED_MS_MAX);
     this.waitMs = this.refusedMs;

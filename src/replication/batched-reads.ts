@@ -33,7 +33,7 @@ export class BatchedReads {
   private heldTicks = 0;
   /** Bytes that must arrive after those ticks before batching begins. */
   private leadBytes: number = LEAD_BYTES;
-  /** Set while this object keeps the link paused. */
+  /** The timer's pending read, which is set while batching keeps the link paused. */
   private nextRead: (() => void) | null = null;
   /** Received since the last tick. */
   private bytes = 0;
@@ -63,16 +63,16 @@ export class BatchedReads {
   }
 
   /**
-   * Leaves the next read to the event loop. Call it before resuming the link for any other reason:
-   * a paused in-process node queues the bytes that the loop reads, and the timer's read would
-   * overtake the queued bytes.
+   * Cancels the timer's read and unpauses the link. Call this before resuming the link for any
+   * other reason. Otherwise bytes could be reordered: a paused in-process node queues the event
+   * loop's reads, and the timer's read would overtake them.
    */
   resume(): void {
     if (this.nextRead !== null) this.link.pause(false);
     this.nextRead = null;
   }
 
-  /** Lets the event loop empty the socket. */
+  /** Stops batching until another LEAD_BYTES have arrived, so the event loop empties the socket. */
   restart(): void {
     this.resume();
     this.leadBytes = LEAD_BYTES;
@@ -84,7 +84,10 @@ export class BatchedReads {
     this.heldTicks = 2;
   }
 
-  /** `clientReads` changes whenever a client sends a request. */
+  /**
+   * Stops batching if the stream has slowed down or a client is active. `clientReads` is a counter
+   * that changes whenever a client sends a request.
+   */
   tick(nowMs: number, clientReads: number): void {
     const isDense = this.bytes > DENSE_BYTES_PER_MS * (nowMs - this.tickMs);
     if (!isDense) this.restart();

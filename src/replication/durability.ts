@@ -51,7 +51,7 @@ export class Durability {
   /** Calls back with null once all finished writes are safe, or with the reason why they are not. */
   secure(done: Done): void {
     const { host } = this;
-    // On a replica, wait for no replicas, since it cannot ask its own for their offsets.
+    // A replica does not wait for its own replicas, since it cannot send them a GETACK.
     const replicas = this.context.replication.primary === null ? host.primary.onlineReplicas : [];
     host.findOffset((offset) =>
       host.syncLog((error) => {

@@ -48,7 +48,10 @@ const NEXT_STATES: Readonly<Record<UpstreamState, readonly UpstreamState[]>> = {
 export type FollowerTerms = {
   /** The ID under which this replica sends unsolicited acknowledgements; null if it sends none. */
   readonly id: string | null;
-  /** A link may acknowledge only if this key has not changed since the link opened. */
+  /**
+   * Identifies the term that this node has promised. If it changes, a link that was opened earlier
+   * must stop acknowledging.
+   */
   readonly promiseKey: string;
   accepts(offer: SyncOffer | null): boolean;
   /** From now on, the local log continues the primary's log. */
@@ -58,7 +61,10 @@ export type FollowerTerms = {
 export type FollowerHost = {
   readonly terms: FollowerTerms;
   readonly clients: StreamClients;
-  /** A replica of this server wants heartbeats, which only the primary atop the chain can send. */
+  /**
+   * True if a replica of this server wants heartbeats. Only the top primary can send them, so this
+   * server passes the request on.
+   */
   passesHeartbeats(): boolean;
   /** See `Journal.stamp`. */
   stamp(): void;
@@ -78,7 +84,7 @@ export type FollowerHost = {
   refilled(): void;
   /** More of the stream has run. */
   advanced(): void;
-  /** The loaded snapshot becomes this server's own. Returns the error, or null. */
+  /** Installs the received file as this server's own snapshot file. Returns the error, or null. */
   keep(file: ReceivedFile): string | null;
   /** A primary's stream begins. With null, the data has stopped being a copy of any primary. */
   sourceChanged(source: Source | null): void;
@@ -93,7 +99,7 @@ export class Follower implements UpstreamHost {
   private endpoint: PrimaryEndpoint | null = null;
   private state: UpstreamState = "connect";
   private upstream: Upstream | null = null;
-  /** Null until the stream runs, and on links that cannot be read by a timer. */
+  /** Batches reads of the stream. Null before it starts, or if the link cannot be polled. */
   private batches: BatchedReads | null = null;
   private readonly dialer: PeerDialer;
   private giveUp: () => void = () => {};
@@ -113,8 +119,8 @@ export class Follower implements UpstreamHost {
   private saidMs = 0;
   private heardMs = 0;
   /**
-   * When the primary began to answer connection attempts without the link ever coming up. Null if
-   * the link is up or the primary is unavailable.
+   * The start of the period in which the primary has answered, but the link has never come up. Null
+   * if the link is up or the primary is unavailable.
    */
   private shutOutSinceMs: number | null = null;
   /**
@@ -128,7 +134,10 @@ export class Follower implements UpstreamHost {
    * snapshot of the current history proves that they do.
    */
   private guesses: FilterGuesses = new FilterGuesses("unknown");
-  /** Null unless this link's primary accepts unsolicited acknowledgements. */
+  /**
+   * The primary's reply to `REPLCONF zerohop-sync`. Null unless the primary accepts unsolicited
+   * acknowledgements.
+   */
   private offer: SyncOffer | null = null;
   private promiseKey = "";
   private acknowledgedOffset = -1;
@@ -189,7 +198,7 @@ export class Follower implements UpstreamHost {
     return this.loader?.isReceived === true;
   }
 
-  /** Keeps the link open under the current promise. Returns false if the link is not streaming. */
+  /** Lets the open link acknowledge in the newly promised term. False if it is not streaming. */
   keepLink(): boolean {
     if (this.endpoint === null || this.state !== "connected") return false;
     this.promiseKey = this.host.terms.promiseKey;
@@ -345,7 +354,8 @@ export class Follower implements UpstreamHost {
 
   lost(reason: string): void {
     const { applier } = this;
-    // Clients were told that the received writes succeeded, so the link stays up until they run.
+    // Apply the received writes before disconnecting, since the primary has already acknowledged
+    // them to its clients.
     this.whenApplied(() => {
       if (this.applier === applier) this.disconnect(reason);
     });
@@ -477,7 +487,8 @@ export class Follower implements UpstreamHost {
       this.reconnect();
       return;
     }
-    // Direct calls to an embedded store do not count as requests, so they could not stop batching.
+    // Batching must stop when a client is active, but direct calls to an embedded store are not
+    // counted as requests. So such a store never batches.
     if (upstream.link.readNow !== undefined && !this.parts.hosting.hasDirectCalls)
       this.batches = new BatchedReads(upstream, this.parts.after);
     this.applier!.begin(database, this.guesses);
@@ -510,7 +521,7 @@ export class Follower implements UpstreamHost {
     const upstream = this.upstream!;
     const isContained =
       (id === this.source?.id || id === this.containedIn) && offset >= this.host.log().end;
-    // Outside a cluster or quorum, an operator chose the primary.
+    // Old data is set aside only in a cluster or quorum. Elsewhere an operator chose the primary.
     const isElected = cluster !== null || groups !== null;
     const mayLose = isElected && !isContained && hasKeys(this.parts);
     return new SnapshotLoader(this.parts, id, {
@@ -561,8 +572,8 @@ export class Follower implements UpstreamHost {
   }
 
   /**
-   * Defers the answer while there may be a backlog: see `SocketDrain`. With TLS a short read proves
-   * nothing, since a backlog also arrives in short records.
+   * Answers REPLCONF GETACK once the socket is empty: see `SocketDrain`. A short read shows that it
+   * is empty, except with TLS, where a full socket also yields short records.
    */
   answerGetAck(): void {
     this.batches?.interrupt();

@@ -77,7 +77,7 @@ export class FullSync {
   private get isDue(): boolean {
     const { config, isFrozen, groups } = this.parts.context;
     if (this.waiting.size === 0 || this.saving.length > 0 || this.isGivenUp) return false;
-    // A quorum does not wait: until its members have synced, their primary has the only copy.
+    // Skip the delay in a quorum: until the members have synced, the primary has the only copy.
     if (groups !== null || isFrozen || !this.isDiskless([...this.waiting])) return true;
     const most = config.number("repl-diskless-sync-max-replicas");
     if (most > 0 && this.waiting.size >= most) return true;
@@ -113,8 +113,8 @@ export class FullSync {
   }
 
   /**
-   * Runs with all shards locked. Sends the replicas their offset once it is known, then calls
-   * `told`.
+   * Finds the snapshot's log offset, sends it to the replicas in +FULLRESYNC, then calls `told`.
+   * Call with all shards locked.
    */
   private split(to: RdbWriter, told: () => void): void {
     const { context, soon } = this.parts;

@@ -32,9 +32,9 @@ export type ShardStatus = {
 };
 
 /**
- * How a node continues after recovery. A primary is "alone" if its shard has no other node.
- * Otherwise it begins a "new" generation if its data may differ from its peers', or else keeps the
- * "same" generation.
+ * How a node continues after recovery: as a "replica", or as a primary in one of three ways.
+ * "alone": its shard has no other node. "new": its data may differ from its peers', so it begins a
+ * generation. "same": it keeps its generation.
  */
 export type Recovered = "replica" | "alone" | "new" | "same";
 
@@ -45,7 +45,7 @@ export function numberOf(id: string): number {
   return Number.parseInt(id.slice(0, 12), 16) + 1;
 }
 
-/** Clamps `n` to the largest number that fits in `digits` digits. */
+/** Formats `n` as exactly `digits` hex digits, clamped to the largest number that fits. */
 function hex(n: number, digits: number): string {
   return Math.min(n, 16 ** digits - 1)
     .toString(16)
@@ -75,7 +75,9 @@ export class Generations {
   /** Null outside of a cluster. */
   private status: ShardStatus | null = null;
   private current: Generation | null = null;
-  /** The primary's generation. A replica's data joins it on reaching `start`. */
+  /**
+   * On a replica, the primary's generation, which becomes `current` once the log reaches `start`.
+   */
   private next: (Generation & { readonly start: number }) | null = null;
   private readonly rankWatch: RankWatch = new RankWatch();
 

@@ -19,7 +19,10 @@ export type Introduction = {
   /** In a cluster: this server's node ID, and the ID of the primary expected at this address. */
   readonly nodeId?: string | undefined;
   readonly primaryId?: string | undefined;
-  /** For `min-sync-replicas`: this server's ID, and a check of the offer (null if refused). */
+  /**
+   * For `min-sync-replicas`: this server's ID, and a callback that accepts or rejects the primary's
+   * offer. The callback gets null if the primary made no offer.
+   */
   readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): boolean } | null;
   /** The history and offset that this server already has. */
   readonly has: WantedPart;
@@ -74,14 +77,14 @@ function stepsOf(about: Introduction): Step[] {
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   if (name !== "") steps.push({ words: ["REPLCONF", "zerohop-name", name], check: anything });
-  // An older primary accepts the first option before it rejects the second.
+  // Keep this order: an older primary rejects `zerohop-primary`, but applies `zerohop-node` first.
   const ids = [
     ...(nodeId ? ["zerohop-node", nodeId] : []),
     ...(primaryId ? ["zerohop-primary", primaryId] : []),
   ];
   if (ids.length > 0) steps.push({ words: ["REPLCONF", ...ids], check: anything });
   steps.push({ words: ["REPLCONF", "capa", "eof", "capa", "psync2"], check: anything });
-  // Valkey sends hash fields with an expiry only to a replica that can read its format 80.
+  // Claim version 9. Valkey sends hash fields with an expiry only to replicas that read RDB 80.
   steps.push({ words: ["REPLCONF", "version", "9.0.0"], check: anything });
   if (owners !== null) {
     const check: Check = (line) => {

@@ -8,8 +8,8 @@ import type { Topic } from "../server/threads/control/rpc.ts";
 import type { Replica } from "./replica.ts";
 
 /**
- * Answered when writes are waiting for `announced_offset` to advance. The next request signals that
- * the offset has been announced.
+ * A long poll by the main thread, answered when writes are waiting for a lag notice. The main
+ * thread then announces the offset, which advances `announced_offset`, and asks again.
  */
 export const LAG_NOTICE: Topic<null, null> = { name: "lag-notice" };
 

@@ -29,7 +29,7 @@ export class LagWatch<Rank> {
     this.heardMs = nowMs;
     if (compare(own, primary) >= 0) this.reset();
     else if (goal === null || compare(own, goal) >= 0) {
-      // A lag ends only when a goal is reached in time; otherwise the replica is still behind.
+      // Clear `isLagging` only if the replica reached its goal within the time limit.
       this.isLagging &&= this.behindMs >= limitMs;
       this.goal = primary;
       this.behindMs = 0;

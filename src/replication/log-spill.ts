@@ -8,7 +8,10 @@ import type { SpillHost } from "../journal/log/spilled-log.ts";
 import { usedBytes } from "../keyspace/tables/roots.ts";
 import type { ThreadContext } from "../server/context.ts";
 
-/** Room for the append-only file to grow until the space of a dropped temporary file is free. */
+/**
+ * Disk space reserved for the append-only file, which keeps growing while the space of a dropped
+ * spill file is being freed.
+ */
 const APPEND_RESERVE_BYTES: number = 16 << 20;
 
 function mebibytes(bytes: number): string {

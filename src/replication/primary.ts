@@ -27,7 +27,8 @@ import { SyncReplicas } from "./sync/sync-replicas.ts";
 import type { SyncSet } from "./sync/topics.ts";
 
 /**
- * In a container, the free memory required for the log to keep growing until the next lag check.
+ * In a container, the free memory that the log needs to grow until the next check. With less,
+ * lagging replicas are disconnected.
  */
 const LAG_BYTES_PER_TURN: number = 24 << 20;
 const SYNC_FULL = statIndex("sync_full");
@@ -158,7 +159,8 @@ export class Primary implements ReplicationLimits {
     if (failover !== "no-failover" && groups === null)
       return "NOMASTERLINK Can't SYNC while failing over";
     if (primary !== null) return primary.state === "connected" ? null : NO_LINK;
-    // A primary that has restarted empty must not empty the members that still follow it.
+    // Refuse syncs until elected. This member may have restarted empty, and a full sync would wipe
+    // the members that still follow it.
     return this.isUnelected ? NO_LINK : null;
   }
 
@@ -356,8 +358,8 @@ export class Primary implements ReplicationLimits {
     const { progress } = this;
     const replica = this.replicas.get(client);
     if (replica === undefined) return;
-    // After the lease has ended the replica may have voted, so its new offsets must not satisfy
-    // WAIT.
+    // Without a lease, ignore the offsets, so that they cannot satisfy WAIT: the replica may
+    // already have voted for another primary.
     if (this.isUnelected) this.hear(replica, -1, -1);
     else this.hear(replica, progress.plausible(offset), progress.plausible(synced));
     if (replica.state === "online" && !replica.isStreaming) {
@@ -401,7 +403,10 @@ export class Primary implements ReplicationLimits {
     this.countGood();
   }
 
-  /** Counts the replicas for `min-replicas-to-write`: as in Redis, any message is enough. */
+  /**
+   * Counts the good replicas for `min-replicas-to-write`. As in Redis, any message within
+   * `min-replicas-max-lag` makes an online replica good.
+   */
   private countGood(): void {
     const { config, replicationStatus: status, store } = this.parts.context;
     const oldest = store.clock.unixMs - config.number("min-replicas-max-lag") * 1000;
@@ -431,8 +436,8 @@ export class Primary implements ReplicationLimits {
   }
 
   /**
-   * True while the stream must not grow, since a replica that got ahead of the successor would need
-   * a full sync.
+   * True while this primary is handing over, or has no lease. The stream must not grow then, since
+   * a replica that got ahead of the successor would need a full sync.
    */
   get isLeaving(): boolean {
     const { failover } = this.parts.context.replication;
@@ -532,7 +537,7 @@ export class Primary implements ReplicationLimits {
     }
   }
 
-  /** In bytes. As in Redis, a lag within the backlog does not count. */
+  /** A replica's lag in bytes. As in Redis, a lag that fits in the backlog counts as 0. */
   private lagOf({ client, isStreaming, offset }: Replica): number {
     const lacking = this.journal!.log.end - offset + (isStreaming ? client.outputBytes : 0);
     return lacking > this.parts.context.config.number("repl-backlog-size") ? lacking : 0;

@@ -121,7 +121,7 @@ export class Progress {
     return isMet() || (endMs !== NO_LIMIT && this.nowMs >= endMs);
   }
 
-  /** A condition may have become true. */
+  /** Ends the waits that are met or have timed out. Call when a condition may have become true. */
   poll(): void {
     for (const wait of this.waits) {
       if (this.isOver(wait) && this.waits.delete(wait)) wait.done();

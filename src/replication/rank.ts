@@ -2,9 +2,9 @@
 import { assert } from "../base/assert.ts";
 
 /**
- * The kinds of copy that have no offset, and their numbers on the wire. Earlier releases compare
- * these numbers as offsets, so the numbers also fix the order: any logged command outranks all
- * these kinds.
+ * Stand-in offsets for copies that have no real one, as sent on the wire. Earlier releases compare
+ * them like real offsets, so the values also fix the order. All are smaller than one command, so a
+ * copy with any logged command outranks them.
  */
 const UNMEASURED = {
   /** A follower's or the owner's files from an earlier release, which record no offset. */
@@ -52,7 +52,7 @@ type FallReason = "files loaded" | "data dropped" | "history changed" | "positio
 /** Asserts that the rank of this node's copy falls only for a named reason. */
 export class RankWatch {
   private last: Rank | null = null;
-  /** Null while the files are being loaded, when no rank is final. */
+  /** The reason for the last allowed fall. Null while the files load, when nothing is checked. */
   private lastReason: FallReason | null = null;
 
   /** The next rank may be lower than the last. */

@@ -18,8 +18,9 @@ export function keepsSyncFiles({ context, disk, hosting, pathOf }: JournalDeps):
   if (name === "") return false;
   if (config.text("save") !== "") return true;
   if (config.flag("rdb-del-sync-files")) return false;
-  // An embedded store creates no file unless asked. Members of a cluster or quorum that restart
-  // without data wait for the others, whereas with an old snapshot they would elect each other.
+  // Two kinds of server keep the file only if they already have a snapshot. An embedded store
+  // creates no file unless asked. Members of a cluster or quorum that restart with old snapshots
+  // would elect each other, whereas without data they wait for the other members.
   return (hosting.mayLeaveFiles && (cluster ?? groups) === null) || disk.sizeOf(pathOf(name)) !== 0;
 }
 

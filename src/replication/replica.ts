@@ -27,7 +27,7 @@ export type Transfer = {
 
 export class Replica implements LogReader, Downstream {
   readonly kind = "replica";
-  /** -1 until its snapshot has begun. */
+  /** The log offset to send next; -1 until the replica's snapshot has begun. */
   offset = -1;
   readonly mustHaveAll = true;
   readonly maySpill = true;
@@ -35,7 +35,10 @@ export class Replica implements LogReader, Downstream {
   isLost = false;
   hasCopied = true;
   state: ReplicaState = "wait_bgsave";
-  /** The replica is sent changes. After a snapshot of unknown length, it must acknowledge first. */
+  /**
+   * True once the log is being sent to the replica. After a snapshot of unknown length, that starts
+   * only with the replica's first acknowledgement.
+   */
   isStreaming = false;
   readonly client: StreamClient;
   readonly options: ReplicaOptions;

@@ -86,7 +86,10 @@ export const START_SAVE: Topic<null, null> = { name: "start-save" };
 export const RESTORED: Topic<null, Restored> = {
   name: "restored",
 };
-/** See `ReplicationHost.settle`. Null undoes the settling after an aborted shutdown. */
+/**
+ * Before a shutdown, stops the log and gives replicas this many milliseconds to catch up. Null
+ * undoes that after an aborted shutdown. See `ReplicationHost.settle`.
+ */
 export const SETTLE: Topic<number | null, Position | null> = { name: "settle" };
 
 export class ReplicationManager {
@@ -301,11 +304,12 @@ export class ReplicationManager {
     if (this.generations.isLeading) {
       if (as === "new" && this.journal !== null) this.renameHistory(this.generations.newId());
     } else if (as !== "replica" && replication.primary === null) {
-      // Without a log, the offset would not advance, so new writes would not outrank the data of a
-      // disconnected replica.
+      // Start a log, so that new writes advance the offset. Otherwise they would not outrank the
+      // data of a disconnected replica.
       if (as === "new") this.primary.keepBacklog();
       this.generations.isLeading = true;
-      // No replica knows the current ID, so the previous one stays valid for a partial resync.
+      // Replace only the current ID, which no replica knows. The previous ID is kept, so that
+      // replicas can use it for a partial resync.
       if (this.journal !== null) this.changeHistory({ id: this.generations.newId(as !== "same") });
       this.thawRank();
     }
@@ -368,7 +372,8 @@ export class ReplicationManager {
     const { random, replication, replicationStatus } = this.parts.context;
     journal?.merge.forgetDatabase();
     return {
-      // Data with a gap belongs to no history: resuming would repeat the writes after the gap.
+      // If a replicated write failed and later ones ran, record a random ID to force a full sync. A
+      // partial resync would repeat the later writes.
       id: replicationStatus.get("has_gap") === 0 ? replication.id : newHistoryId(random),
       offset: this.logEnd(),
       database: follower.database < 0 ? follower.lastDatabase : follower.database,
@@ -495,15 +500,15 @@ export class ReplicationManager {
   }
 
   /**
-   * Unfreezes the rank, which follows the end of the log again: the log now holds this server's
-   * history as a primary, or the history of its source.
+   * Lets the election rank advance with the log again, after it was frozen at startup. Call once
+   * this server writes the log as a primary, or receives it from one.
    */
   private thawRank(): void {
     this.parts.context.replicationStatus.set("frozen_offset", -1);
     this.persistence.journals.current?.notes?.noteSource(this.follower.source);
   }
 
-  /** Like `lead`, but the history gets a new ID even if this server was not a replica. */
+  /** Makes this server a primary under a new replication ID, even if it is a primary already. */
   beginHistory(): void {
     const { context } = this.parts;
     this.primary.keepBacklog();
@@ -561,7 +566,8 @@ export class ReplicationManager {
     this.terms.begin(0, 0);
     this.copies.closeAll();
     this.changeHistory({ primary: { ...endpoint, state: "connect" }, primaryOwners: null });
-    // CONFIG REWRITE must not write a directive that a member of a quorum refuses to start with.
+    // Do not set `replicaof` on a member. CONFIG REWRITE would save it, and a member of a quorum
+    // refuses to start with that directive.
     if (context.groups === null && context.cluster === null)
       settings.publishConfig([{ name: "replicaof", text: `${endpoint.host} ${endpoint.port}` }]);
     context.log("notice", `REPLICAOF ${endpoint.host}:${endpoint.port} enabled`);
@@ -601,8 +607,8 @@ export class ReplicationManager {
     this.renameHistory(this.generations.newId());
     const hasGap = context.replicationStatus.get("has_gap") !== 0;
     if (hasGap) context.log("warning", GAP);
-    // Refuse partial resyncs under the old ID. The log lacks the flush, or the writes after the
-    // gap, so a node that resumed would end up with different data.
+    // Refuse partial resyncs under the old ID if the data differs from the log, which lacks a local
+    // flush and any writes that ran after a failed one. A node that resumed would diverge.
     if (hasGap || (context.cluster !== null && isFlushedReplica(context)))
       this.changeHistory({ previousId: NO_ID, previousEnd: -1 });
     this.follower.setSource(null);

@@ -58,8 +58,8 @@ export class SnapshotLoader {
     const isDiskless = isBeside || way === "flushdb" || (way === "on-empty-db" && this.isEmpty);
     this.file = isDiskless ? null : new ReceivedFile(parts);
     this.staged = isBeside ? store.databases.map((db) => db.staged()) : [];
-    // Redis serves reads during the load only if the old data has the same history. A member of a
-    // quorum must stay able to change its role, however slowly the snapshot comes.
+    // As in Redis, serve reads during the load if the old data has the same history. A quorum
+    // member does so with any history, since LOADING would block role changes during a slow sync.
     this.reason = isBeside && (id === replication.id || groups !== null) ? ASYNC_LOADING : LOADING;
     this.loader = new RdbLoader(store, {
       auxField: (name, value) => {

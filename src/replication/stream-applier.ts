@@ -19,13 +19,16 @@ const FED_BYTES = 4 << 20;
 const RETRY_MS = 1;
 const DISK_RETRY_MS = 100;
 
-/** Bytes up to `end`. `run` and `logged` index the first unapplied and the first unlogged byte. */
+/**
+ * A received chunk of the stream, valid up to `end`. `run` is the index of its first unapplied
+ * byte, and `logged` that of its first unlogged byte.
+ */
 type Piece = { bytes: Uint8Array; view: DataView; end: number; run: number; logged: number };
 
 export class StreamApplier {
   /** Received and not run yet. */
   waitingBytes = 0;
-  /** The last turn stopped because a lock was not available. */
+  /** The last turn stopped early to wait, for example for a lock or for local writes. */
   isStuck = false;
   /** Called when more commands have been applied and passed to the file. */
   advanced: () => void = () => {};
@@ -44,7 +47,7 @@ export class StreamApplier {
    * for local writes to be filed.
    */
   private appliedDatabase: number;
-  /** The last command has run, but stays out of the log until earlier local writes are filed. */
+  /** The last command has run, but cannot be logged until the file has the earlier local writes. */
   private awaitsOwnWrites = false;
   private receivedBytes = 0;
   /** The configuration version that the session's filter defaults come from, and their AOF note. */
@@ -71,7 +74,8 @@ export class StreamApplier {
       session: this.session,
       // A replicated write may fail only if this replica's own clients can change the data.
       mayDiffer: () => !context.config.flag("replica-read-only"),
-      // Writes of the replica's own clients could make a batch fail halfway.
+      // Replay serially if this replica has been writable: local writes could make a batch fail
+      // halfway.
       parallel: () => (context.replicationStatus.get("was_writable") === 0 ? parts.replay : null),
       overran: () => {
         context.replicationStatus.set("has_gap", 1);
@@ -255,9 +259,9 @@ export class StreamApplier {
   }
 
   /**
-   * An open transaction is held twice, as received and as queued, and its data needs room too. A
-   * script that produced the transaction on the primary needed less memory. If the transaction does
-   * not fit in the container, the replica falls back on a full sync.
+   * Whether the container has room for `bytes` more of an open transaction. If not, the replica
+   * falls back on a full sync. The transaction may need more memory than the script that produced
+   * it on the primary: it is held twice, as received and as queued, and its data needs room too.
    */
   private hasRoomFor(bytes: number): boolean {
     const { queueSize } = this.session.transaction;

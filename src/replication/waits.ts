@@ -25,7 +25,7 @@ type Waiter = {
   readonly demand: Demand;
   /** The log offset to wait for; -1 until it is known. */
   offset: number;
-  /** The number of this waiter's request for the offset. Unused on the journal's thread. */
+  /** The sequence number of the request for `offset`. Unused on the journal's thread. */
   request: number;
   readonly reached: () => void;
 };
@@ -104,7 +104,9 @@ export class Waits {
     return waiter.offset >= 0;
   }
 
-  /** This thread was woken. */
+  /**
+   * Ends the waits that are met. On the journal's thread, answers other threads' requests instead.
+   */
   woken(): void {
     const { asking, context } = this;
     this.waiters?.answerRequests();

@@ -260,7 +260,8 @@ export class Feed implements LogReader, Downstream {
   }
 
   /**
-   * Frames do not map to log offsets, so everything counts as unsent until it is known to be sent.
+   * See `LogReader`. Bytes of frames do not map to log offsets, so while any are in transit,
+   * everything after `sentOffset` counts as unsent.
    */
   unsentFrom(): number {
     if (this.state !== "streaming") return Number.POSITIVE_INFINITY;

@@ -47,8 +47,8 @@ export type FollowPlan = Subscription & {
   /** Called before the old keys are deleted to make room for a copy. */
   beforeDrop?(goOn: () => void): void;
   /**
-   * `position` has changed; if `hasChanged`, so have the keys. The position is not acknowledged
-   * yet.
+   * Called when `position` has changed, before it is acknowledged. `hasChanged` is true if the keys
+   * have changed too.
    */
   advanced?(hasChanged: boolean): void;
   /**
@@ -90,7 +90,10 @@ export class FilteredReplica {
   private ranBytes = 0;
   /** Tracks the last FLUSHALL until it has been reported through `plan.replaced`. */
   private flush: "none" | "in this frame" | "before position" = "none";
-  /** For each flush or copy that is not saved yet, the offset before it; -1 for a copy. */
+  /**
+   * For each flush or copy that is not saved yet, the highest offset that may be acknowledged: the
+   * offset before the flush, or -1 for a copy.
+   */
   private readonly unsaved: number[] = [];
   /** The last turn had to stop for a lock or a rendezvous. */
   private isStuck = false;
@@ -281,8 +284,8 @@ export class FilteredReplica {
   }
 
   /**
-   * True if a new copy would replace keys worth keeping. A copy that is still being applied counts
-   * as such keys, since it completes before the next copy begins.
+   * True if a new copy would replace keys worth keeping. That includes an earlier copy that is
+   * still being applied, since it will be complete before the new one begins.
    */
   private get hasOldCopy(): boolean {
     const { frames, plan } = this;
@@ -292,8 +295,8 @@ export class FilteredReplica {
 
   private received(frame: Frame): void {
     if (frame.kind === "at") {
-      // A copy names its history only in its last frame. That is early enough for this check, since
-      // no old keys are replaced until then.
+      // A copy carries its replication ID only in its last frame. Checking the ID that late is
+      // safe, since the old keys are not replaced until then.
       if (isOtherHistory(this.plan.endpoint, frame.position.id)) {
         this.lost(NOT_ELECTED);
         return;
@@ -322,7 +325,7 @@ export class FilteredReplica {
     this.bytes += commands.length;
   }
 
-  /** A turn is always scheduled while the queue is not empty. */
+  /** Queues a frame. If the queue was not empty, a turn is already scheduled. */
   private enqueue(frame: Frame): void {
     this.waitingBytes += frame.commands.length;
     this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);

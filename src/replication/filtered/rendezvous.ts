@@ -42,7 +42,10 @@ export class Rendezvous {
     this.stop = { offset, sinceMs: this.stream.nowMs(), hasRun: false };
   }
 
-  /** Call before each attempt to run a command. Also sets `choice`. */
+  /**
+   * Whether the next command must wait for other streams to reach it. Call before each attempt to
+   * run a command, since this also sets `choice`.
+   */
   mustWait(): boolean {
     const { stop, stream } = this;
     if (stop === null) return false;
@@ -84,7 +87,9 @@ export class Rendezvous {
     this.choice = this.own;
   }
 
-  /** The stream needs a new copy, after which offsets may be those of another log. */
+  /**
+   * Forgets all offsets. Call when the stream needs a new copy, which may come from another log.
+   */
   reset(): void {
     this.stop = null;
     this.choice = this.own;

@@ -20,7 +20,7 @@ export class Sieve {
   /** The offset up to which the log is sifted. It never lies within a transaction. */
   offset: number;
   database: number;
-  /** A command after `offset` that a filtered replica cannot run; "" while there is none. */
+  /** Why sifting stopped at `offset`, such as a command that the replica cannot run; else "". */
   obstacle = "";
   private readonly commands: CommandTable;
   private readonly choice: KeyChoice;

@@ -45,7 +45,7 @@ export const IMPORT: Topic<
 > = {
   name: "import",
 };
-/** Sent to the source: see `Copies.here`. */
+/** Asks the source for its log position after every write that has begun: see `Copies.here`. */
 export const HERE: Topic<null, Position> = { name: "here" };
 
 const NO_ROOM: ImportError = {

@@ -44,7 +44,7 @@ export class CopyFile {
   private readonly files: JournalDeps;
   private readonly journal: () => Journal;
   private readonly name: string;
-  /** Incremented for each new file and each `release`, which cancels any pending removal. */
+  /** Counts new files and calls of `release`. A pending removal is cancelled if this changes. */
   private uses = 0;
 
   /** `key` names the group, as it does in the position notes of the data files. */

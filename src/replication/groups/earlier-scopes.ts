@@ -1,7 +1,7 @@
 /**
- * The parts of a member's data that belong to the groups from before a change of `scopes`. The keys
- * of a new group, and the keys outside all scopes, have no history yet, so elections rank them by
- * these parts until the group has a note of its own (see quorum/scope-change.ts).
+ * Tracks a member's data after a change of `scopes`. The data of each earlier election group is
+ * called a part. A new group has no history yet, and neither do the keys outside all scopes. So
+ * elections rank them by these parts until they have a position note (see quorum/scope-change.ts).
  */
 import type { Done } from "../../env/files/disk.ts";
 import type { Endpoint } from "../../env/network.ts";
@@ -17,12 +17,13 @@ import { CopyFile } from "./copy-file.ts";
 import type { ScopeSnapshots } from "./scope-snapshots.ts";
 
 /**
- * `isRetired` means that a new group may have changed the part's keys, so the part is neither
- * served nor replaced.
+ * The position of an earlier group's data. A part is retired once a new group may have changed its
+ * keys. It is then neither served to other members nor replaced by their copies.
  */
 export type Part = Position & { readonly isRetired: boolean };
 /**
- * Keyed by `OUTSIDE` or by an earlier scope's key, even if this member has no copy of that scope.
+ * A member's parts, keyed by `OUTSIDE` or by an earlier scope's key. A scope is listed even if this
+ * member has no copy of it.
  */
 export type Parts = Readonly<Record<string, Part>>;
 
@@ -47,7 +48,10 @@ export type EarlierHost = {
  * `scopes`.
  */
 export const OUTSIDE = "outside";
-/** The key of the note of an undivided dataset: `keyOf("")`, without loading `node:crypto`. */
+/**
+ * The note key for a dataset without scopes: `keyOf("")`, precomputed to avoid loading
+ * `node:crypto`.
+ */
 export const WHOLE_KEY: string = "e3b0c44298fc1c14";
 /** Key prefix for retired notes, so that a scope that is added again does not reuse its note. */
 const RETIRED = "old";
@@ -64,7 +68,10 @@ export function scopeKey(prefix: string): string {
   return keyOf(`${prefix}*`);
 }
 
-/** The note key for data outside all scopes. It depends on the prefixes, as that data does. */
+/**
+ * The note key for the data outside all scopes. It includes a hash of the prefixes, since they
+ * determine which keys are outside.
+ */
 export function outsideKey(prefixes: readonly string[]): string {
   return scopeKey("") + keyOf(prefixes.join());
 }
@@ -108,7 +115,8 @@ export class EarlierScopes {
       // Store a fixed offset, since other groups advance the end of the log.
       this.restorePart(key, offset === "torn" ? null : { generation: latest, offset });
     }
-    // Keys that were copied or written under later prefixes have replaced the retired parts.
+    // If the outside keys have a note that is not retired, they were copied or written under a
+    // later set of prefixes. That data has replaced the retired parts, so forget them.
     const isLater = (key: string): boolean => /^[0-9a-f]+$/.test(key) && partOf(key) === OUTSIDE;
     const earlier = [...this.earlier.keys()];
     if (earlier.some(isLater)) for (const key of earlier.filter(isRetired)) this.forget(key);
@@ -121,7 +129,10 @@ export class EarlierScopes {
     this.noted("");
   }
 
-  /** A null position means a partial copy. */
+  /**
+   * Restores a part at startup. A null `position` means a partial copy, which is finished from its
+   * file if that exists.
+   */
   private restorePart(key: string, position: Position | null): void {
     const file = this.copyFileOf(key);
     file.removeUnfinished();
@@ -178,7 +189,7 @@ export class EarlierScopes {
     return parts;
   }
 
-  /** True if `name` is a fetching member and the earlier scopes are unchanged here. */
+  /** Whether the follower `name` may fetch an earlier scope. Retired scopes are not served. */
   admits(name: string): boolean {
     return name.startsWith(FETCHER) && this.isUnchanged && !this.isRecovering;
   }
@@ -243,7 +254,7 @@ export class EarlierScopes {
     });
   }
 
-  /** A group has a history of its own now. */
+  /** Records that a group has its own note. Once all groups have one, forgets the earlier parts. */
   noted(groupKey: string): void {
     this.unnoted.delete(groupKey);
     if (this.unnoted.size === 0) for (const key of [...this.earlier.keys()]) this.forget(key);

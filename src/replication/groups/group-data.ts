@@ -27,7 +27,7 @@ export type Origin = {
 };
 
 export type DataOrder =
-  /** `final`: the last write of an owner that has resigned. */
+  /** Makes this member the owner. `final` is the previous owner's last position, if it resigned. */
   | { readonly kind: "lead"; readonly epoch: number; readonly final: Position | null }
   | { readonly kind: "follow"; readonly endpoint: PrimaryEndpoint; readonly origin: Origin }
   /** This member has stopped being the owner. */
@@ -65,7 +65,7 @@ export type Holding = Position & {
   readonly isUnsafe?: boolean;
 };
 
-/** The position is not a valid rank while a dataset is being loaded or a stream is held up. */
+/** The answer to an order. The position is a valid rank only if `state` is "ready". */
 export type Report = Holding & {
   readonly state: "loading" | "held up" | "ready";
   /** The member has keys, of any group. */
@@ -136,7 +136,8 @@ export function serveGroups(
   rpcServer.on(GROUP_DATA, ({ group, order }, answer) => {
     const stream = streams[group]!;
     const done = (holding: Holding): void => {
-      // Report a partial copy as loading if the rest has arrived: it may yet rank highest.
+      // If the rest of a partial copy has arrived, report "loading" rather than a low rank. Once
+      // applied, this copy may be the best one.
       const isFinishing = earlier.isRecovering || (holding.isTorn && stream.isHeldUp);
       const isLoading = parts.context.gate.isLoading || isFinishing;
       const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";

@@ -58,7 +58,8 @@ export class ScopeSnapshots {
     const { context, locked, soon } = this.files;
     const { config, replication } = context;
     if (config.text("save") === "" || config.text("dbfilename") === "") this.isDue = false;
-    // A copy stays partial while its scope has no owner, and other scopes must not wait for it.
+    // If any scope has a partial copy, call back without saving. That copy stays partial while its
+    // scope has no owner, and other scopes must not wait that long.
     if (!this.isDue || replication.tornGroups.length > 0) {
       this.release(changes);
       return;

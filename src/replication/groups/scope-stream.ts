@@ -47,8 +47,8 @@ export type ScopeParts = {
 };
 
 /**
- * `at` is null while a copy has replaced only some of the keys. After a restart `at` has no ID, and
- * the keys may be slightly ahead of its offset.
+ * The generation and log position of the local keys. `at` is null during a partial copy. After a
+ * restart, `at` has no ID, and the keys may be slightly ahead of its offset.
  */
 type Kept = { readonly generation: number; readonly at: LogPosition | null };
 
@@ -71,7 +71,7 @@ export class ScopeStream implements GroupStream {
   private unranked: Holding["unranked"] = "none";
   private notedGeneration = 0;
   private readonly copyFile: CopyFile;
-  /** Callbacks waiting for the previous process's copy to be finished; null if not recovering. */
+  /** Callbacks that wait while a copy interrupted by a restart is being finished; else null. */
   private afterRecovery: (() => void)[] | null = null;
   private readonly rankWatch: RankWatch = new RankWatch();
 
@@ -238,9 +238,9 @@ export class ScopeStream implements GroupStream {
   }
 
   /**
-   * Stops leading after LINGER_MS, unless the role has changed by then. Until that happens, writes
-   * to other scopes advance this scope's offset, here and on its followers. If that went on with no
-   * successor, every voter would find the candidate's offset out of date.
+   * Stops leading after LINGER_MS, unless the role has changed by then. While this member leads,
+   * writes to other scopes keep advancing this scope's offset, here and on its followers. No
+   * successor could be elected then, since every voter would find the candidate's offset stale.
    */
   private restLater(): void {
     const { changed, copies, files } = this.parts;
@@ -254,8 +254,8 @@ export class ScopeStream implements GroupStream {
   }
 
   /**
-   * The order matters: stop reads, close the waiting clients, and only then release the commit
-   * point.
+   * Ends the `min-sync-replicas` term. The order matters: stop reads, close the waiting clients,
+   * and only then let the commit point advance.
    */
   private endTerm(): void {
     if (this.term === null) return;
@@ -302,7 +302,9 @@ export class ScopeStream implements GroupStream {
     else progress.when(isLevel, LINGER_MS, () => files.soon(done));
   }
 
-  /** Ends the role; `before` is final when `done` runs. */
+  /**
+   * Stops leading or following, stores the data's final position in `before`, then calls `done`.
+   */
   private rest(done: () => void): void {
     const rested = (): void => {
       const wasLeading = this.isLeading;
@@ -319,8 +321,8 @@ export class ScopeStream implements GroupStream {
   private lead(epoch: number, final: Position | null, done: () => void): void {
     const own = this.position;
     verify(() => epoch >= own.generation, "a member leads a scope in an epoch before its data's");
-    // After a restart the offset is inexact, so no follower may match it. Adding 1 ensures that,
-    // since no command is one byte long.
+    // After a restart the offset is inexact, so no follower may resume from it without a copy. Add
+    // 1 so that no follower's offset equals it: no command is one byte long.
     const base = this.before.at?.id === "" ? { ...own, offset: own.offset + 1 } : own;
     const isFinal =
       final !== null && final.generation === own.generation && own.offset >= final.offset;

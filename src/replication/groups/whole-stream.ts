@@ -118,7 +118,10 @@ export class WholeStream implements GroupStream {
     done();
   }
 
-  /** Called when the data may have joined the origin's history. */
+  /**
+   * Notes the primary's generation once this member shares its replication ID. Call whenever that
+   * ID or `origin` may have changed.
+   */
   linked(): void {
     this.rankWatch.allowFall("history changed");
     const { origin } = this;

@@ -39,7 +39,7 @@ export class ScopeTerm {
     return this.confirmed >= this.start;
   }
 
-  /** `feedOf` finds the link of a member that follows this term. */
+  /** Updates `good` and `confirmed`. `feedOf` finds the link of a member that follows this term. */
   count(feedOf: (id: string) => Feed | undefined): void {
     const { files, group, progress } = this.parts;
     const { syncGuard } = files.context;
@@ -48,7 +48,8 @@ export class ScopeTerm {
     if (groups.leaseLeftMs(group) === 0) return;
     const ids = groups.roster.members
       .map(({ id }) => id)
-      // A member that may have voted could acknowledge a write that its vote did not account for.
+      // Count only members that have promised not to vote. Any other member may have voted for a
+      // candidate that lacks the write.
       .filter((id) => groups.hasPromiseOf(id, group));
     this.good = ids.filter((id) => progress.keepsUp(feedOf(id))).length;
     this.confirmed = Math.max(this.confirmed, progress.reachedBy(ids, syncGuard.needed, feedOf));

@@ -67,7 +67,8 @@ export class SyncReplicas {
   /** Begins a term at offset `start`. Term 0 ends the current term. */
   setTerm(term: number, start: number): void {
     const { replicationStatus: status } = this.parts.context;
-    // Other threads read the term before its start, so clear the term while the start changes.
+    // Other threads read `sync_term`, then `sync_term_start`. So keep the term at 0 while its start
+    // changes.
     status.set("sync_term", 0);
     status.set("sync_term_start", start);
     status.set("sync_term", term);

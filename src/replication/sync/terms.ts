@@ -82,7 +82,8 @@ export class Terms implements FollowerTerms {
     const { syncReplicas } = primary;
     const { members, self } = groups.roster;
     const others = members.filter((member) => member !== self).map(({ id }) => id);
-    // A member that may have voted could acknowledge a write that its vote did not account for.
+    // Count only members that have promised not to vote. Any other member may have voted for a
+    // candidate that lacks the write.
     syncReplicas.isPromised = (id) =>
       groups.leaseLeftMs(PRIMARY_GROUP) > 0 && groups.hasPromiseOf(id, PRIMARY_GROUP);
     syncReplicas.onProgress = () => {
@@ -143,7 +144,7 @@ export class Terms implements FollowerTerms {
     this.data.leave();
   }
 
-  /** In a quorum, the term is the epoch in which the primary was elected, perhaps this member. */
+  /** Records a quorum's election, whose epoch is the term. Begins the term if this member won. */
   elected(term: number, start: number, isSelf: boolean): void {
     if (this.parts.context.syncGuard.needed === 0) return;
     this.promised = term;

@@ -45,8 +45,9 @@ export const SYNC_PROMISE: Topic<TermPromise, DataReport | null> = { name: "sync
  */
 export const SYNC_BEGIN: Topic<number, boolean> = { name: "sync-begin" };
 /**
- * Answered with a better set, once its members have every committed write. From then on writes must
- * satisfy both the old and the new set, until the next question. Null if the question is outdated.
+ * Asks for the next set of synchronous replicas. Answered once there is a better set whose members
+ * have every committed write, or with null if the request is outdated. Until the next request,
+ * writes must then satisfy both the old and the new set.
  */
 export const SYNC_NEXT_SET: Topic<SetQuestion, SyncSet | null> = { name: "sync-next-set" };
 /** The node is about to delete its data. */
