@@ -2,9 +2,10 @@
  * Moves blocks out of sparse spans, so that the spans can return to the pool. Blocks have no type,
  * so their owners offer them one by one, and update the pointers.
  *
- * A block goes to a gap in a dense span, or to a new span. A sparse span is free only after its
- * last block has left, so new spans are rationed. When no new span is allowed, a sparse span is
- * filled instead. The first span of a wide slab stands for all of its spans.
+ * A block goes to a gap in a dense span, or to a new span. New spans are limited, because they take
+ * memory at once, while a sparse span is freed only after its last block has left. When no new span
+ * is allowed, a sparse span is filled instead. The first span of a wide slab stands for all of its
+ * spans.
  */
 import { SPAN_BYTES, UNIT_BYTES } from "../limits.ts";
 import type { Heap } from "./heap.ts";
@@ -80,7 +81,7 @@ export class ClosableGaps {
   private readonly blocks = new Map<number, number>();
   private spans = 0;
 
-  /** The span must have slabs. */
+  /** Adds a span to the estimate. The span must have slabs. */
   add(heap: Heap, span: number): void {
     const { blocks } = this;
     this.spans++;
@@ -162,7 +163,7 @@ export class BlockMover {
     return q;
   }
 
-  /** Moves the block, if any, that a word of another block points to. Returns the pointer. */
+  /** Like `move`, for the pointer in word `word` of `block`. Stores and returns the result. */
   moveAt(block: number, word: number): number {
     const words = this.heap.i32[block >>> CHUNK_SHIFT]!;
     const at = ((block & UNIT_MASK) << 1) + word;

@@ -24,7 +24,7 @@ export type CheckedHeap = {
 
 export class BlockMap {
   private readonly heap: CheckedHeap;
-  /** By chunk. The pool creates and shares them with the chunk. */
+  /** The bitmap of block starts for each chunk. The pool creates and shares it with the chunk. */
   private readonly bits: Int32Array[];
 
   constructor(heap: CheckedHeap) {
@@ -49,7 +49,7 @@ export class BlockMap {
     m.fill(POISON, unit << 1, (unit + units) << 1);
   }
 
-  /** Throws if a freed block was written to. Its first word is a link. */
+  /** Throws if a freed block was written to. Skips the first word, which links free blocks. */
   checkPoison(p: number): void {
     const m = this.heap.i32[p >>> CHUNK_SHIFT]!;
     const unit = p & UNIT_MASK;

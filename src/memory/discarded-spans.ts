@@ -52,7 +52,7 @@ export function discardSpans(
   let end = control[CHUNK_ROWS_AT + chunk * CHUNK_ROW_WORDS + CHUNK_TOP]!;
   while (end > 0 && done < limit) {
     let first = end;
-    // The loop stops above span 0, which holds the page table and is never free.
+    // No bounds check is needed: span 0 holds the page table, so it is never idle.
     while (done + end - first < limit && isIdle(first - 1)) first--;
     if (first === end) {
       end = idleAround(end - 1) === 0 ? (end - 1) & ~31 : end - 1;

@@ -21,7 +21,7 @@ export function wakeEach(mask: number, threads: number, wake: (thread: number) =
     if ((mask & (1 << (thread & 31))) !== 0) wake(thread);
 }
 
-/** Call before the thread looks for work, so that any later sender wakes it again. */
+/** Clears the doorbell. Call before looking for work, so that any later sender wakes the thread. */
 export function takeBellBack(bells: Int32Array, thread: number): void {
   Atomics.store(bells, thread * BELL_WORDS, 0);
 }

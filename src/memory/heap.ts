@@ -93,7 +93,10 @@ export class Heap {
   readonly held: HeldBlocks = new HeldBlocks(this);
   readonly staged: StagedStrings = new StagedStrings(this);
   readonly work: Work = new Work();
-  /** The blocks that this thread has pinned. Null if threads can only end together. */
+  /**
+   * This thread's pinned blocks, which another thread unpins if this thread dies. Null if threads
+   * can only end together.
+   */
   pinned: Int32Array | null = null;
   /** Units that this thread has ever allocated, as an int32 that wraps: only differences count. */
   allocatedUnits = 0;
@@ -103,8 +106,8 @@ export class Heap {
    */
   balance = 0;
   /**
-   * The size of the last large block that did not fit (or 0), and the spans in use at that time.
-   * The memory gate clears the size.
+   * The size of the last large allocation that failed (or 0), and the spans in use at that time.
+   * `MemoryGate.afterMiss` uses them to make room for a retry, and resets the size.
    */
   missedBytes = 0;
   missedAtSpans = 0;
@@ -366,7 +369,7 @@ export class Heap {
     this.pages.linkSlab(this.listOf(row, m[at], cls), slab);
   }
 
-  /** The control word of the list that holds this slab while it has free blocks. */
+  /** The index in `control` of a slab's list, old or current. `usedWord` is the slab's P_USED. */
   private listOf(row: number, usedWord: number, cls: number): number {
     const isOld = usedWord >> USED_SHIFT !== this.control[row + S_FLUSHES];
     return row + (isOld ? S_OLD_LISTS : S_CLASS_LISTS) + cls;
@@ -380,7 +383,7 @@ export class Heap {
     else this.freeLater(shard, p);
   }
 
-  /** Frees a block whose units are already subtracted. */
+  /** Returns a block to its slab. The caller has already subtracted it from S_UNITS_USED. */
   private freeBlock(shard: number, slab: number, p: number): void {
     const m = this.i32[p >>> CHUNK_SHIFT]!;
     const at = pageRow(slab);

@@ -20,7 +20,7 @@ import {
 import type { ChunkPool } from "./pool.ts";
 import { GROUPED_PAGES } from "./size-classes.ts";
 
-/** Flags of P_HOLDS, above the count. */
+/** Flags in the high bits of P_HOLDS. The low bits count the holds. */
 const FREED = 1 << 30;
 const CHANGED = 1 << 29;
 const COUNT = CHANGED - 1;
@@ -65,7 +65,7 @@ export class HeldBlocks {
     return words[row + P_KIND] === KIND_LARGE && Atomics.load(words, row + P_HOLDS) !== 0;
   }
 
-  /** The block must be pinned, or its value's shard must be locked. */
+  /** Adds a hold. The block must be pinned, or its value's shard must be locked. */
   hold(block: number): void {
     Atomics.add(this.heap.control, H_HELD_BLOCKS, 1);
     this.update(block, (holds) => holds + 1);
@@ -103,7 +103,7 @@ export class HeldBlocks {
     if (this.has(block)) this.update(block, (holds) => holds && holds | CHANGED);
   }
 
-  /** Returns the old value of P_HOLDS. */
+  /** Applies `change` to the block's P_HOLDS under the pool's lock. Returns the old value. */
   private update(block: number, change: (holds: number) => number): number {
     const { pool } = this.heap;
     const at = pageRow(block >>> PAGE_UNIT_SHIFT) + P_HOLDS;

@@ -1,5 +1,6 @@
 /**
- * Returns the RAM of spans that have stayed free for a while, so a short dip costs no page faults.
+ * Returns the RAM of free spans to the system, but only once they have stayed free for a while. So
+ * a brief drop in memory use causes no page faults afterwards.
  */
 import type { ChunkPool } from "./pool.ts";
 

@@ -62,8 +62,8 @@ export class LargeBlocks {
   }
 
   /**
-   * Allocates and marks a block under one hold of the pool's lock, since the thread may end at any
-   * moment. See `Heap.allocLarge`.
+   * Implements `Heap.allocLarge`. Writes `mark` before it releases the pool's lock, so that the
+   * block can be found and freed if this thread is terminated.
    */
   take(units: number, mark: number): number {
     const { control, pool } = this;
@@ -91,7 +91,7 @@ export class LargeBlocks {
     return p;
   }
 
-  /** Returns the group's second page, or 0. */
+  /** Allocates a group. Returns its second page, which identifies it, or 0 without memory. */
   private newGroup(cls: number): number {
     const pages = GROUPED_PAGES[cls]!;
     const spans = spansOf(groupBlocks(pages) * pages);

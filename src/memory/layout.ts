@@ -65,17 +65,17 @@ export const H_HASH_KEY_1 = 9;
 export const H_HAS_LINKS = 11;
 /** Serial of the control log's newest entry. */
 export const H_CONTROL_SERIAL = 12;
-/** Head of the list of detached roots that wait to be freed. */
+/** Head of the garbage list: flushed databases that wait to be freed. See keyspace/flush.ts. */
 export const H_GARBAGE = 16;
-/** The number of keys under those roots. */
+/** The number of keys in the garbage list. */
 export const H_GARBAGE_COUNT = 17;
-/** Shards with S_INDEX_GARBAGE. */
+/** The number of shards whose S_INDEX_GARBAGE is set. */
 export const H_INDEX_GARBAGE = 18;
-/** Units of all blocks of roots, which `maxmemory` does not count. */
+/** Units of the databases' root blocks (keyspace/tables/roots.ts). `maxmemory` excludes them. */
 export const H_ROOT_UNITS = 20;
 /** Units reserved for large requests in progress. */
 export const H_RESERVED_UNITS = 21;
-/** See `base/memory-budget.ts`. */
+/** MiB that threads have reserved and may not have written yet: see `base/memory-budget.ts`. */
 export const H_PROMISED_MIB = 24;
 /** Holds on large blocks: see `held-blocks.ts`. */
 export const H_HELD_BLOCKS = 29;
@@ -101,8 +101,8 @@ export const H_WANTED = 130;
 /** Whether the last handle was closed. */
 export const H_CLOSED = 131;
 /**
- * The row, plus 1, of the handle that does the housekeeping, and the time of its last turn (the low
- * 32 bits of the Unix milliseconds).
+ * The handle that does the housekeeping (its row + 1), and when it last did so (the low 32 bits of
+ * the Unix milliseconds).
  */
 export const H_LEASE = 132;
 export const H_LEASE_TIME = 133;
@@ -112,17 +112,21 @@ export const H_CLOSING = 139;
 /** The leases, as six doubles: see `topology/lease.ts`. */
 export const H_LEASES = 192;
 /**
- * See `topology/commit-lease.ts`. Every commit writes to this cache line, so little else is in it.
+ * The number of lost leases, and the suspension state: see `topology/commit-lease.ts`. Every commit
+ * writes to this cache line, so little else is in it.
  */
 export const H_LOST_LEASES = 224;
 export const H_LEASE_SUSPENSION = 226;
 /** See `journal/log/journal-lock.ts`. */
 export const H_JOURNAL_LOCK = 225;
-/** Four words: see `server/dispatch/exceeded-time.ts`. */
+/**
+ * Two int64 times that track how long `maxmemory` has been exceeded: see
+ * `server/dispatch/exceeded-time.ts`.
+ */
 export const H_EXCEEDED = 212;
 /** Counts the writes that search indexes have seen. It takes two words, the low one first. */
 export const H_INDEXED_WRITES = 252;
-/** Incremented after every change of the slot rows. */
+/** Incremented after every change of the cluster's slot map: see `topology/cluster-map.ts`. */
 export const H_SLOT_ROWS = 142;
 /** The number of subscribed clients, across threads. */
 export const H_LISTENERS = 146;
@@ -174,9 +178,9 @@ export const DB_ROOTS = 0;
 /** Like DB_ROOTS, for the keys that a replica loads while it serves the old ones. */
 export const DB_STAGED = 1;
 /**
- * For the running snapshot: the block of roots with its flushed tables; this database's number when
- * the snapshot began; and the current number of the database that had this number then. SWAPDB
- * changes the last two.
+ * For the running snapshot. DB_RETAINED: the block of roots with the flushed tables that it still
+ * needs. DB_ORIGIN maps a database's current number to its number when the snapshot began, and
+ * DB_CURRENT is the inverse. SWAPDB updates both mappings.
  */
 export const DB_RETAINED = 2;
 export const DB_ORIGIN = 3;
@@ -207,8 +211,8 @@ export const LOCK_OWNER = 2;
 export const LOCK_PARKED = 3;
 
 /**
- * The words that every command writes share the lock's cache line, the first 16 words. So the next
- * thread to take the lock loads them all at once.
+ * The size of a shard's row. The words that every command writes are among the first 16, in the
+ * lock's cache line, so taking the lock loads them too.
  */
 export const SHARD_ROW_WORDS = 384;
 /** Units that this shard allocated minus those it freed. Only the sum over shards is meaningful. */
@@ -220,7 +224,7 @@ export const S_REMOTE_FREE = 6;
 export const S_EXPIRY_CURSOR = 7;
 /** The time of this shard's latest command, in Unix milliseconds: a double in two words. */
 export const S_TIME_LOW = 8;
-/** The number of commands recorded by the flight recorder. Its ring holds the latest. */
+/** The number of commands that the flight recorder has seen. S_RECORDER holds the last few. */
 export const S_RECORDER_AT = 10;
 /**
  * The flight recorder's ring, with one word per command: the command + 1 (10 bits), the thread (7
@@ -284,8 +288,8 @@ export const S_QUARANTINE_FIRST = 57;
 export const S_QUARANTINE_LAST = 58;
 export const S_QUARANTINE_COUNT = 59;
 /**
- * When the expiry walk began its last finished round, and when it began its current round, in Unix
- * milliseconds. Only rounds that see every due key count.
+ * The start times of the expiry walk's last finished round and of its current round, as the low 32
+ * bits of the Unix milliseconds. Only exact rounds, which visit every due key, update them.
  */
 export const S_ROUND_ENDED = 60;
 export const S_ROUND_BEGAN = 61;
@@ -308,7 +312,10 @@ export const P_KIND = 0;
 export const P_FREE_HEAD = 1;
 /** For a large block: the second page of its group, or 0. */
 export const P_GROUP = 1;
-/** A slab's blocks in use. The bits from USED_SHIFT hold S_FLUSHES at the slab's creation. */
+/**
+ * The low 16 bits count a slab's used blocks. The high bits equal the shard's S_FLUSHES if the slab
+ * is current, and differ if it is old.
+ */
 export const P_USED = 2;
 export const USED_MASK = 0xffff;
 export const USED_SHIFT = 16;

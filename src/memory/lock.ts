@@ -23,7 +23,7 @@ export const GRANTED = 3;
 const SPIN_LOADS = 200;
 const STARVING_MS = 0.3;
 
-/** How a thread waits. The inline host and the step machine supply their own. */
+/** How a thread waits for a lock. Simulated threads supply their own implementation. */
 export type Waiting = {
   /** Returns after a wake-up, after `timeoutMs`, or at once if the word is not `value`. */
   wait(words: Int32Array, index: number, value: number, timeoutMs: number): void;
@@ -170,7 +170,7 @@ export function release(words: Int32Array, line: number): number {
   return Atomics.exchange(words, line + LOCK_PARKED, 0);
 }
 
-/** For the holder: whether another thread sleeps on the lock, or has a session parked there. */
+/** Tells the lock's holder whether another thread, or a parked session, waits for the lock. */
 export function isAwaited(words: Int32Array, line: number): boolean {
   return words[line + LOCK_WORD] === HELD_SLEEPERS || words[line + LOCK_PARKED] !== 0;
 }

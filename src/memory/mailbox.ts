@@ -73,7 +73,7 @@ export class Mailboxes {
   private readonly queues: Map<number, Queue> = new Map();
   /** The pieces of incomplete messages, by sender. */
   private readonly partial: Map<number, Uint8Array[]> = new Map();
-  /** By kind. */
+  /** The receiver for each kind of mail. */
   private readonly receivers: (MailReceiver | undefined)[] = new Array(MAIL_KINDS).fill(undefined);
 
   constructor(parts: MailboxParts) {
@@ -141,8 +141,8 @@ export class Mailboxes {
   }
 
   /**
-   * Writes bytes `start..end` in pieces, with `about` in their headers. Returns -1, or the index of
-   * the first byte that did not fit.
+   * Writes bytes `start..end` in pieces. `about` is the kind, shifted to its place in the header.
+   * Returns -1 if everything fit, else the index of the first unwritten byte.
    */
   private write(to: number, about: number, bytes: Uint8Array, start: number, end: number): number {
     const { thread, waiting, counters } = this.parts;

@@ -36,8 +36,8 @@ for (let mask = 0; mask < 256; mask++) {
 }
 
 /**
- * The number of pages in a slab. A wide slab starts at a span boundary, and continues where a
- * normal slab would end.
+ * The number of pages in a slab. A slab is wide if it starts at a span boundary and also owns the
+ * page just past a normal slab's end.
  */
 export function pagesOfSlab(m: Int32Array, slab: number, cls: number): number {
   const pages = SLAB_PAGES[cls]!;

@@ -50,12 +50,9 @@ const KEEP_FREE_SPANS = 1024;
 /** `renew` costs a garbage collection, so it runs only once this many spans have been used. */
 const RENEWED_FROM_SPANS = 256;
 const DISCARDED_PER_LOCK = 64;
-/** See `mayOverdraw`. */
+/** The number of spans by which a thread with `mayOverdraw` may exceed the limit. */
 const OVERDRAFT_SPANS = 128;
-/**
- * If the system refuses a chunk, the size is halved repeatedly, down to the usual size divided by
- * this.
- */
+/** If the system refuses a chunk, smaller sizes are tried, down to the usual size / SMALLER_BY. */
 const SMALLER_BY = 8;
 
 /** A chunk's memory. WebAssembly kernels can work on it in place only if it is a `WasmMemory`. */
@@ -76,7 +73,7 @@ export type PoolHost = {
   counters: LockCounters;
   /** Sends a new or dropped chunk to all other threads, before it returns. */
   publish(message: ChunkMessage): void;
-  /** A chunk was dropped. Its memory returns once every thread has collected its views. */
+  /** Called after a chunk is dropped. Its RAM is freed once all its views are garbage collected. */
   dropped?(): void;
   /** Next chunk message from another thread, or null. */
   receive(): ChunkMessage | null;
@@ -96,8 +93,8 @@ export class ChunkPool {
   readonly view: DataView[] = [];
   readonly bits: Int32Array[] = [];
   /**
-   * This thread may take no spans: the remaining ones are for other threads, or for commands that
-   * free memory.
+   * While true, this thread may not take spans. The remaining spans are reserved for other threads,
+   * or for commands that free memory.
    */
   isSealed = false;
   /** This thread may exceed the limit a little, for work that must go on in a full heap. */
@@ -107,7 +104,7 @@ export class ChunkPool {
   private readonly host: PoolHost;
   private readonly checked: boolean;
   private version = 0;
-  /** The lock is reentrant, since `renew` allocates under it. */
+  /** How many times this thread holds the lock. It is reentrant: `renew` allocates under it. */
   private lockDepth = 0;
   /** By chunk: the serial of the last message received. */
   private readonly serials: Int32Array = new Int32Array(CHUNKS_MAX);
@@ -141,7 +138,7 @@ export class ChunkPool {
     return { version, chunks };
   }
 
-  /** Adopts a snapshot. Messages that it already includes may arrive again, harmlessly. */
+  /** Installs the result of `snapshot()`. A message that repeats one of its chunks is ignored. */
   adopt(snapshot: { version: number; chunks: ChunkMessage[] }): void {
     for (const message of snapshot.chunks) this.receive(message);
     this.version = snapshot.version;
@@ -181,11 +178,11 @@ export class ChunkPool {
     if (this.control[H_SPANS_LIMIT] === 0 || this.mayOverdraw || !this.isAllowed(spans))
       return true;
     const missing = spans - this.idleSpans();
-    // Claiming may discard the idle spans, so count on them only if they cannot be discarded.
+    // Claim the full amount if idle spans can be discarded, since the claim may discard them.
     return missing <= 0 || tryClaim((this.canDiscard ? spans : missing) * SPAN_BYTES);
   }
 
-  /** Like `take`, within `frozen` and after `claims`. */
+  /** Like `take`, but the caller must have called `claims`, and must hold the pool's lock. */
   takeLocked(spans: number): number {
     // Update this thread's views, since `find` may choose a chunk that another thread created.
     this.sync();
@@ -241,7 +238,7 @@ export class ChunkPool {
     return enough;
   }
 
-  /** False if the limit leaves no run for a block of this size. Needs no lock. */
+  /** Whether a block of this size fits in adjacent spans within the limit. Needs no lock. */
   allows(bytes: number): boolean {
     const spans = Math.ceil(bytes / SPAN_BYTES);
     if (!this.isAllowed(spans)) return false;
@@ -361,7 +358,7 @@ export class ChunkPool {
     return done;
   }
 
-  /** True if the chunks hold much RAM, and at most `spans` spans are in use. Needs no lock. */
+  /** Whether `renew` would free enough RAM, and at most `spans` are in use. Needs no lock. */
   isRenewable(spans: number): boolean {
     const { control } = this;
     if (control[H_SPANS_USED]! > spans) return false;

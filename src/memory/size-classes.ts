@@ -5,8 +5,9 @@
  * 1 to 8 pages with little waste. Short slabs are preferred, since each shard may have a partly
  * filled one per class. The largest classes have one block per slab.
  *
- * A slab of 3, 5, 6 or 7 pages leaves a part of its span to shorter slabs. If the data has too few
- * shorter slabs, the class switches to wide slabs, which consist of whole spans.
+ * Slabs of 3, 5, 6 or 7 pages do not fill a span, and only shorter slabs can use the leftover
+ * pages. If too many such pages stay unused, the class switches to wide slabs, which consist of
+ * whole spans.
  */
 import { PAGE_UNITS, PAGES_PER_SPAN } from "./layout.ts";
 
@@ -70,7 +71,7 @@ for (let cls = 1; cls < CLASS_COUNT; cls++) {
   CLASS_OF_UNITS.fill(cls, CLASS_UNITS[cls - 1]! + 1, CLASS_UNITS[cls]! + 1);
 }
 
-/** The fewest whole spans that blocks of this size fill to at least 15/16, in pages. */
+/** The pages of a wide slab: the fewest whole spans in which these blocks waste at most 1/16. */
 function widePages(units: number): number {
   let slab = SPAN_UNITS;
   while (slab % units > slab / 16) slab += SPAN_UNITS;

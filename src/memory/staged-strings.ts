@@ -9,7 +9,7 @@ import type { LargeBlocks } from "./large-blocks.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "./layout.ts";
 import type { ChunkPool } from "./pool.ts";
 
-/** `block` is 0 once it is taken or freed. */
+/** A decoded string and its block. `block` is 0 once the string is taken or freed. */
 export type StagedString = ByteRange & { block: number };
 
 type StagedHeap = {
@@ -39,7 +39,7 @@ export class StagedStrings {
     return undefined;
   }
 
-  /** Releases the bytes of a string that lie outside `start..end`. */
+  /** Trims a string to `start..end`, and shrinks its block to match the new end. */
   narrow(string: StagedString, start: number, end: number): void {
     Object.assign(string, { start, end });
     this.shrink(string.block, end - (string.block & UNIT_MASK) * UNIT_BYTES);
@@ -71,7 +71,7 @@ export class StagedStrings {
     return block;
   }
 
-  /** Does nothing if the block was taken. */
+  /** Forgets a string and frees its block, unless a value has taken the block over. */
   free(string: StagedString): void {
     if (string.block !== 0) this.heap.freeLarge(string.block);
     this.remove(string);

@@ -67,7 +67,8 @@ function wake(words: Int32Array, lock: number, mask: number): void {
 }
 
 /**
- * Parks behind a lock, unless the previous park is still unanswered. Only this thread sets its bit.
+ * Sets this thread's parked bit on a lock, unless no release has reported the previous park yet. No
+ * other thread sets that bit.
  */
 function parkOnce(words: Int32Array, lock: number, thread: number): void {
   const at = lock * THREADS + thread;

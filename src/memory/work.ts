@@ -1,7 +1,7 @@
 /**
  * Counts a thread's work under locks: bytes copied, table entries moved, elements visited. The
- * maxima under one lock show that the work stays within 64 KiB, 512 entries and 4,096 elements.
- * Commands whose documented cost grows with their input are exempt.
+ * recorded maxima show whether the work per lock acquisition stays within 64 KiB, 512 entries and
+ * 4,096 elements. Commands whose documented cost grows with their input are exempt.
  *
  * The code that does the work counts it, except for a few short copies. The code that releases the
  * locks calls `settle`.
@@ -21,7 +21,7 @@ export class Work {
   visitedTotal = 0;
   /** Set when expiry has done work that was due a while ago. Housekeeping clears it. */
   wasOverdue = false;
-  /** The maxima under one lock. */
+  /** The highest counts seen during a single hold of a lock. */
   bytesCopiedMax = 0;
   entriesMovedMax = 0;
   elementsVisitedMax = 0;
@@ -47,7 +47,7 @@ export class Work {
     this.isUsed = true;
   }
 
-  /** Called when the locks are released. Only bounded work updates the maxima. */
+  /** Resets the counts when the locks are released. If `isBounded`, first updates the maxima. */
   settle(isBounded: boolean): void {
     if (isBounded) {
       this.bytesCopiedMax = Math.max(this.bytesCopiedMax, this.bytesCopied);
