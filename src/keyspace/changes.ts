@@ -66,14 +66,14 @@ export class Changes {
   secondKey(event: string, args: Args, i: number, also = ""): void {
     const { store } = this;
     store.changes++;
-    // Track a client's write to a replica. PFCOUNT, which has no event, is exempt: it only
-    // refreshes a cache, so the key still belongs to the primary.
+    // On a replica, remember the keys that clients write, since the primary will not expire them.
+    // Skip PFCOUNT (no event): it only refreshes a cache, so the key stays the primary's.
     if (store.ownKeys !== null && !store.isApplying && event !== "")
       store.ownKeys.written(this.index, args, i);
     this.notify(event, args, i, also);
   }
 
-  /** Counts `elements` extra changes for the key just passed to `key`, such as one per member. */
+  /** Adds `elements` to the dirty counter after a call to `key`, such as one for each member. */
   addCount(elements: number): void {
     this.store.stats.add(DIRTY, elements);
   }
@@ -145,7 +145,7 @@ export class Changes {
     if (p !== 0 && this.db.typeOf(p).name !== writtenType) this.notifyOf("type_changed", args, i);
   }
 
-  /** Sends a key event that is not a change. */
+  /** Only sends a key event, such as "keymiss". Does not count a change or affect WATCH. */
   notifyOf(event: string, args: Args, i: number): void {
     const { listener } = this.store;
     if (listener === null) return;
@@ -170,8 +170,8 @@ export class Changes {
       if (this.index === 0) outdateIndexes(store.control, shard);
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;
       store.interest.eachKey(shard, this.index, (row, key) => {
-        // A watched key that has since expired counts as changed. A key that is swapped in already
-        // expired does not.
+        // A key counts as changed if it is stored here, even if expired, or if the swap brings in
+        // an unexpired key of that name.
         if (!this.has(key, true) && other?.changes.has(key, false) !== true) return;
         if (store.interest.raise(row)) this.ready(key);
       });
@@ -207,7 +207,7 @@ export class Changes {
     return p !== 0 && (expiry === 0 || expiry >= this.store.now);
   }
 
-  /** Reports a key that expires or is evicted. As in Redis, that does not count toward a save. */
+  /** Reports a key about to expire or be evicted. As in Redis, the dirty counter is unchanged. */
   removing(event: string, p: number, slot: number): void {
     const { store, range: key } = this;
     store.kept.keepRecord(this.index, slot, p);

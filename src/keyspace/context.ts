@@ -70,14 +70,17 @@ export class StoreContext {
   readonly shardTimes: ShardTimes;
   readonly expirySchedule: ExpirySchedule;
   readonly access: AccessValues = new AccessValues();
-  /** While there is a listener: the argument last looked up for a write, and the type it had. */
+  /**
+   * The index of the key argument last looked up for a write, and the key's type at that time (""
+   * if it did not exist). Set only while there is a listener, for "overwritten" events.
+   */
   writtenArgument = 0;
   writtenType = "";
-  /** The running session's commands update access values: CLIENT NO-TOUCH is off. */
+  /** Whether the running command updates LRU or LFU values. False under CLIENT NO-TOUCH. */
   touches = true;
-  /** Clients are paused: see `hidesExpired`. */
+  /** Expired keys are hidden, not removed, as on a replica or while clients are paused. */
   isHiding = false;
-  /** True for a key that another server writes. Once expired, it is hidden here but not removed. */
+  /** Tests whether another server is a key's primary. If so, expiry here only hides the key. */
   isForeign: ((slot: number, source: Uint8Array, start: number, end: number) => boolean) | null =
     null;
   /**
@@ -108,7 +111,7 @@ export class StoreContext {
   tracker: ChangeTracker | null = null;
   indexes: IndexHooks | null = null;
   readonly interest: Interest;
-  /** Set once the databases are made. */
+  /** Preserves old values for a running snapshot. `Store` sets it after creating the databases. */
   kept!: Keeping;
   readonly waiters: Waiters;
   /** The keys that the running command has changed and that clients are blocked on. */
@@ -117,9 +120,9 @@ export class StoreContext {
   changes = 0;
   /** The reply under way confirms a write, and must wait for the journal. */
   needsCommit = false;
-  /** Null without a journal. */
+  /** Propagates changes to the journal; null if there is no journal. */
   effects: Effects | null = null;
-  /** Arguments for work on a key that no request names. */
+  /** Reusable arguments that name a key for background work, such as active expiry. */
   readonly keyArgs: KeyArgs = new KeyArgs();
 
   constructor(options: StoreOptions) {
@@ -160,7 +163,7 @@ export class StoreContext {
     return this.isHiding || this.hasStaleSettings;
   }
 
-  /** Nothing expires while a log is applied, since the log has the removals. */
+  /** Starts or stops applying a log. Meanwhile `now` is 0, so keys expire only through the log. */
   setApplying(isApplying: boolean): void {
     this.isApplying = isApplying;
     this.setTime(this.clock.unixMs);

@@ -5,7 +5,7 @@
  */
 import type { Args } from "../base/args.ts";
 
-/** For `commit`: the change is always propagated by explicit commands, never as a request. */
+/** A `command` for `commit`, when the handler has written the commands to propagate itself. */
 export const NO_COMMAND = -1;
 
 export type CommandWriter = {

@@ -44,7 +44,10 @@ import { keysOfShard, seesAllKeys } from "./tables/walk.ts";
 const FREED = statIndex("lazyfreed_objects");
 const NEXT_AT: number = ROOT_COUNTERS_AT + C_NEXT_GARBAGE;
 const SLOT_AT: number = ROOT_COUNTERS_AT + C_GARBAGE_SLOT;
-/** Marks a claimed block. The word at SLOT_AT has this bit, the thread and the slot. */
+/**
+ * Set in a block's SLOT_AT word while a thread has claimed the block. The bits from BUSY_SHIFT hold
+ * that thread, and the low 16 bits hold the next slot to free.
+ */
 const BUSY: number = 1 << 30;
 const BUSY_SHIFT = 16;
 const SLOT_MASK = 0xffff;
@@ -174,7 +177,7 @@ export function hasGarbage({ control }: StoreContext): boolean {
   return control[H_REMOVED] !== 0 || control[H_GARBAGE] !== 0 || control[H_INDEX_GARBAGE] !== 0;
 }
 
-/** For a caller that holds all shards. */
+/** `ShardLocks` that lock nothing, for a caller that already holds every shard's lock. */
 export const HELD_LOCKS: ShardLocks = {
   tryShard(_shard, run) {
     run();
@@ -199,7 +202,10 @@ export function freeGarbageSlice(store: Store, locks: ShardLocks, limit: number)
   return done + freeIndexes(store, locks, limit - done);
 }
 
-/** Each visit to a shard counts as its full budget, even if the shard had less to free. */
+/**
+ * Frees discarded search indexes. Returns how much of `limit` it used, counting a full slice for
+ * each shard visited, even if the shard had less to free.
+ */
 function freeIndexes(store: Store, locks: ShardLocks, limit: number): number {
   const { control, indexes, shards } = store;
   if (indexes === null || control[H_INDEX_GARBAGE] === 0) return 0;

@@ -12,7 +12,7 @@ export type ChangeListener = {
     end: number,
     also: string,
   ): void;
-  /** Names a field of the next hash change. */
+  /** Reports a hash field that the next `changed` call affects, for subkey events. */
   field?(source: Uint8Array, start: number, end: number): void;
 };
 
@@ -26,7 +26,7 @@ export type Keeping = {
   keepAll(database: number, first: number, last: number): void;
   /** Whether a write to the key in argument `i` must wait until the snapshot has made room. */
   mustWait(database: number, args: Args, i: number): boolean;
-  /** Like `mustWait`, for a record that would expire or be evicted. */
+  /** Whether a record's expiry or eviction must wait until the snapshot has made room. */
   postpones(database: number, slot: number, p: number): boolean;
   readonly tables: {
     /** Two databases are about to be swapped. */
@@ -34,7 +34,7 @@ export type Keeping = {
     /** Blocks of roots with flushed tables that the snapshot still needs. */
     retainedBlocks(): number[];
   };
-  /** First block of a row, 0 if it has none. */
+  /** The first block of the old value in a kept key's row; 0 if it has none. */
   blockOf(row: number): number;
   /** In checked mode: throws if a changed key should have been kept, and was not. */
   check(database: number, args: Args, i: number): void;
@@ -49,7 +49,7 @@ export type ChangeTracker = {
   forgetViews(): void;
 };
 
-/** See own-keys.ts. */
+/** Tracks and expires the keys that clients write to a replica: see own-keys.ts. */
 export type OwnWrites = {
   readonly count: number;
   written(database: number, args: Args, i: number): void;

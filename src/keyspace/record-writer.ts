@@ -391,7 +391,7 @@ export class RecordWriter {
     else m[word] = (m[word]! & 0xffff) | (length << 16);
   }
 
-  /** Makes the big string of a record that was just written point to a block. */
+  /** Gives `block` to record `p`, which `write` has just created for a big string. */
   adoptBig(args: Args, i: number, p: number, block: number): void {
     const m = this.heap.i32[block >>> CHUNK_SHIFT]!;
     m[((block & UNIT_MASK) << 1) + BIG_BLOCK_LOOSE] = 0;
@@ -435,8 +435,8 @@ export class RecordWriter {
   }
 
   /**
-   * Detaches the block or large value of the record that `find` just returned, for another record.
-   * The old record becomes a short string, and the caller must remove it.
+   * Detaches and returns the block or large value of the record that `find` just returned, so that
+   * another record can own it. The old record becomes a short string, which the caller must remove.
    */
   takeBlock(args: Args, i: number, p: number): number {
     const block = this.db.blockOf(p);

@@ -45,7 +45,10 @@ export class ShardTimes {
     }
   }
 
-  /** Like `enter`, with one time for the first `count` shards of a list. */
+  /**
+   * Like `enter`, for a command that holds the first `count` shards of `list`. All of them get the
+   * same time.
+   */
   enterAll(list: Int32Array, count: number): void {
     const { clock, store } = this;
     let time = clock.unixMs;
@@ -57,14 +60,14 @@ export class ShardTimes {
     if (store.now !== time) store.setTime(time);
   }
 
-  /** Like `enter`, but adds a shard to a running script, whose time stays fixed. */
+  /** Advances a shard's time to that of the running script, which has just locked the shard. */
   join(shard: number): void {
     const { store } = this;
     const at = (shardRow(shard) + S_TIME_LOW) >> 1;
     if (this.times[at]! < store.now) this.times[at] = store.now;
   }
 
-  /** True if a thread has seen a time well ahead of the system clock. */
+  /** Whether the system clock is more than `setBackMs` behind `seenMs`, a time read earlier. */
   private isSetBack(seenMs: number): boolean {
     const { clock } = this;
     if (seenMs - clock.unixMs <= this.setBackMs) return false;

@@ -65,7 +65,7 @@ export type HeapCheck = {
   readonly findings: Findings;
   /** Blocks that something points to. */
   readonly reached: Marks;
-  /** Blocks on a stack of remote frees. */
+  /** Blocks that are freed but not yet back in their slabs: remote frees, and the quarantine. */
   readonly freed: Marks;
   /** Units of the blocks reached. */
   reachedUnits: number;

@@ -71,7 +71,7 @@ type Totals = {
   spansUsed: number;
   spansFree: number;
   largeUnits: number;
-  /** Units of the blocks in shards' slabs, except those on remote stacks. */
+  /** Units of the used blocks in slabs, including remote frees and quarantined blocks. */
   shardUnits: number;
   spansOf: Int32Array;
   /** Spans and slabs, by their first page, that must be in a list. */
@@ -208,7 +208,7 @@ function checkChunk(check: HeapCheck, chunk: number, totals: Totals): void {
   expect(check, `free spans of chunk ${chunk}`, control[row + CHUNK_FREE]!, free);
 }
 
-/** Returns the number of spans of the block or page group that starts here. */
+/** Checks the span at `p`, or the run of spans that starts there. Returns the number of spans. */
 function checkSpan(check: HeapCheck, p: number, totals: Totals): number {
   const first = p >>> PAGE_UNIT_SHIFT;
   const m = viewOf(check, first);
@@ -219,7 +219,7 @@ function checkSpan(check: HeapCheck, p: number, totals: Totals): number {
   return Math.max(1, Math.ceil(checkLarge(check, first, 0, totals) / PAGES_PER_SPAN));
 }
 
-/** Returns the pages of the block. */
+/** Checks a large block, and returns its size in pages. */
 function checkLarge(check: HeapCheck, page: number, group: number, totals: Totals): number {
   const m = viewOf(check, page);
   const p = page << PAGE_UNIT_SHIFT;
@@ -266,7 +266,7 @@ function checkLoose(check: HeapCheck, p: number): void {
   check.findings.add(`large block ${hex(p)} is in use and nothing points to it`);
 }
 
-/** Returns 1, or the spans of the wide slab that starts here. */
+/** Checks a span of slabs. Returns the number of spans covered: 1, except for a wide slab. */
 function checkShardSpan(check: HeapCheck, first: number, totals: Totals): number {
   const m = viewOf(check, first);
   const shard = m[pageRow(first) + P_SPAN_OWNER]!;

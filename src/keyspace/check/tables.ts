@@ -53,7 +53,7 @@ type Found = { keys: number; expires: number; units: number };
 /** Thrown to leave a table that cannot be followed further. */
 class Unsound extends Error {}
 
-/** `pointers` are the blocks of roots in the garbage list. */
+/** Checks the flushed databases that are not freed yet. `pointers` are their blocks of roots. */
 export function checkGarbage(check: HeapCheck, db: Database, pointers: readonly number[]): void {
   const { heap } = db.store;
   for (const pointer of pointers) {
@@ -128,7 +128,7 @@ function checkSlot(check: HeapCheck, db: Database, slot: number, what: string): 
   return found;
 }
 
-/** Reaches all blocks of a table. Throws `Unsound` where it cannot go on. */
+/** Checks a table and marks its blocks as reached. Throws `Unsound` if it cannot be walked. */
 function walk(check: HeapCheck, db: Database, root: number, what: string): Found {
   const { heap, table } = db.store;
   const found: Found = { keys: 0, expires: 0, units: 0 };
@@ -160,7 +160,7 @@ function walk(check: HeapCheck, db: Database, root: number, what: string): Found
   return found;
 }
 
-/** Reaches a record and its big block. Returns their units, 0 if the record cannot be read. */
+/** Checks a record and its value's blocks. Returns their units; 0 for an unreadable record. */
 function checkRecord(check: HeapCheck, db: Database, p: number, what: string): number {
   const { heap } = db.store;
   const units = reach(check, p, `${what}: an entry`);
@@ -197,7 +197,7 @@ function checkString(check: HeapCheck, kind: number, length: number, record: str
   }
 }
 
-/** Reaches the large values that wait to be freed. */
+/** Checks the large values that wait to be freed, and marks their blocks as reached. */
 export function checkRemoved(check: HeapCheck, db: Database): void {
   const { heap, shards } = db.store;
   for (let shard = 0; shard < shards; shard++) {
@@ -211,7 +211,10 @@ export function checkRemoved(check: HeapCheck, db: Database): void {
   }
 }
 
-/** Reaches the tables that hold no keys: rows of interest, and those of the side shard. */
+/**
+ * Marks the blocks outside the databases as reached: indexes, tracked and watched keys, blocked
+ * clients, a snapshot's old values, and the side tables.
+ */
 export function checkHidden(check: HeapCheck, db: Database): void {
   const { heap, interest, shards, table, waiters } = db.store;
   const requests = new Set<number>();
@@ -261,7 +264,7 @@ export function checkHidden(check: HeapCheck, db: Database): void {
   }
 }
 
-/** Reaches all blocks of a large value. Returns their units. */
+/** Marks all blocks of a large value as reached. Returns their units. */
 function checkLarge(check: HeapCheck, db: Database, head: number, what: string): number {
   const { heap } = db.store;
   let units = reach(check, head, what);

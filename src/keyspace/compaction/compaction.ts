@@ -25,7 +25,7 @@ export class ShardCompaction {
   private database = 0;
   private slot: number;
   private hash = 0;
-  /** The large values of the last segment. */
+  /** The large values in the table segment just moved, whose own blocks still have to move. */
   private values: Pending[] = [];
 
   constructor(store: Store, mover: BlockMover) {
@@ -77,7 +77,7 @@ export class ShardCompaction {
     });
   }
 
-  /** True once the value is done, or gone. */
+  /** Moves some blocks of a large value. True once the value is finished or has been removed. */
   private moveValue(db: Database, value: Pending): boolean {
     const { mover } = this;
     const { table } = this.store;

@@ -47,7 +47,7 @@ type Pass = {
   readonly reason: number;
   readonly gapsBefore: number;
   readonly sparse: Set<number>;
-  /** The gaps in those spans. */
+  /** The free bytes in the sparse spans. */
   sparseBytes: number;
   readonly closable: ClosableGaps;
   /** Where the search for sparse spans continues. */
@@ -122,7 +122,10 @@ export class Compactor {
     return true;
   }
 
-  /** Searches all shards, since a renamed value keeps its blocks in the shard of its old key. */
+  /**
+   * Scans the next batch of spans for sparse ones. Includes every shard's spans, since a renamed
+   * value keeps its blocks in the shard of its old key.
+   */
   private findSparseSpans(pass: Pass): void {
     const { control, heap } = this.store;
     const top = control[CHUNK_ROWS_AT + pass.chunk * CHUNK_ROW_WORDS + CHUNK_TOP]!;
@@ -142,7 +145,7 @@ export class Compactor {
       pass.sparseBytes = Math.min(pass.sparseBytes, pass.closable.bytes);
   }
 
-  /** False if the shard is busy. */
+  /** Runs one compaction step in the current shard. Returns false if the shard's lock is busy. */
   private moveBlocks(pass: Pass, locks: ShardLocks): boolean {
     const { store } = this;
     const { control, heap } = store;

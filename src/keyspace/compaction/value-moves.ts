@@ -24,7 +24,7 @@ function tableWalk(visit: (() => void) | null): MoveWalk {
   };
 }
 
-/** For elements that only their table points to. */
+/** Moves a value's table and its elements. Nothing except the table may point to the elements. */
 export const MOVE_TABLE_AND_ELEMENTS: MoveWalk = tableWalk(() => {});
 export const MOVE_TABLE: MoveWalk = tableWalk(null);
 
@@ -59,7 +59,7 @@ export function moveLeaf(
   return position;
 }
 
-/** For `moveLeaf`: moves an element that is in the head's table too. */
+/** A `moveItem` for `moveLeaf`: moves an element, and updates its pointer in the value's table. */
 export function moveNamed({ store }: Database, mover: BlockMover, head: number, p: number): number {
   return mover.move(p, (from, to) => {
     store.elements.findAgain(valueWord(store.heap, head, V_TABLE), from);

@@ -9,7 +9,7 @@ export class AccessValues {
   lruClock = 0;
   /** The access value of a new record. */
   newAccess = 0;
-  /** A record that already has this access value needs no update. With LFU, no record has it. */
+  /** `touch` skips a record that already has this access value. With LFU, it never matches. */
   touchedAccess = 0;
   /** Records store a usage counter instead of the time of their last use. */
   isLfu = false;

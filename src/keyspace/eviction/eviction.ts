@@ -32,8 +32,8 @@ const TRIES = 16;
 /** Eviction reports NOTHING_LEFT after drawing this many keys that other servers own. */
 const FOREIGN_KEYS_MAX = 4096;
 /**
- * One draw serves this many evictions, since nearby keys cost little more. The best keys of the
- * whole draw are evicted, so the choice is no worse.
+ * The number of keys evicted per sample. Neighboring keys are cheap to read, so one large sample
+ * costs less than several small ones, and its best keys are as good a choice.
  */
 const EVICTIONS_PER_DRAW = 4;
 /** The most keys that one call of `removeSome` removes, including expired keys. */
@@ -75,14 +75,14 @@ export class Eviction {
   /** How many of the keys drawn in this `removeSome` call belong to other servers. */
   private foreignKeys = 0;
   private samplesLeft = 0;
-  /** The number of evictions that the keys already drawn can serve. */
+  /** How many more keys may be evicted before a new sample must be drawn. */
   private evictionsDrawn = 0;
   private readonly drawAndEvict: () => void;
   private readonly evictCandidates: () => void;
   /** The shard that is locked, and the index in the pool of the best candidate to evict there. */
   private shard = 0;
   private candidate = 0;
-  /** The current time, in the unit of the scores. */
+  /** The current time for scoring: the LRU clock, and the minutes for LFU. */
   private clock = 0;
   private minutes = 0;
 
@@ -112,8 +112,8 @@ export class Eviction {
   }
 
   /**
-   * Removes a few keys, until `bytes` are free, and at least one if any exists. The caller holds no
-   * shard.
+   * Removes a few keys, stopping early once it has freed `bytes`. Returns REMOVED, NOTHING_LEFT or
+   * NOT_NOW. The caller must hold no shard lock.
    */
   removeSome(bytes: number): number {
     this.removed = 0;
@@ -152,7 +152,7 @@ export class Eviction {
   private drawSamples(samples: number): boolean {
     const { weights } = this;
     this.samplesLeft = samples;
-    // A busy shard counts as one sample, so that the loop ends.
+    // Make at most `samples` attempts, so that the loop ends even if every shard is busy.
     for (let n = 0; n < samples && this.samplesLeft > 0; n++) {
       if (!weights.draw()) return false;
       this.shard = weights.shard;
@@ -218,7 +218,7 @@ export class Eviction {
     pool.hashes[entry] = this.hashOf(db, slot, p);
   }
 
-  /** The key's hash. It is computed only if its table needs one. */
+  /** The key's hash, or 0 if the slot's table can remove the key without it. */
   private hashOf(db: Database, slot: number, p: number): number {
     const { table } = this.store;
     return table.needsHash(db.tables.rootOf(slot)) ? table.hashOf(p) : 0;

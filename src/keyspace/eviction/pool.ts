@@ -11,16 +11,16 @@ export const POOL_SIZE = 16;
 export class EvictionPool {
   length = 0;
   /**
-   * The first `length` are the entries in use, with the best last. Reordering moves only these
-   * bytes, and not the entries' fields.
+   * Indexes into the arrays below. The first `length` are in use, sorted with the best candidate
+   * last. Sorting moves only these indexes.
    */
   readonly order: Uint8Array = Uint8Array.from({ length: POOL_SIZE }, (_, i) => i);
   // By entry.
   /** A higher score is evicted sooner. */
   readonly scores: Float64Array = new Float64Array(POOL_SIZE);
   /**
-   * The value that the score is based on. If the record's value differs now, the record has been
-   * used since.
+   * The access value or expiry time that the score was computed from. If the record has a different
+   * value now, the candidate is stale.
    */
   readonly states: Float64Array = new Float64Array(POOL_SIZE);
   readonly records: Int32Array = new Int32Array(POOL_SIZE);

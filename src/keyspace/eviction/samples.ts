@@ -23,7 +23,7 @@ const SHARD_PART_SHIFT = 3;
 /** About half of a slot's keys are drawn at once. */
 const SLOT_PART_SHIFT = 1;
 const SLOT_PART = 10;
-/** The most slots that one draw passes, and the most tables that it reads at once. */
+/** The most slots that one draw scans, and how many slots' key counts it reads together. */
 const SLOTS_MAX = 64;
 const SLOTS_AT_ONCE = 4;
 
@@ -63,10 +63,9 @@ export class EvictionSamples {
   }
 
   /**
-   * Draws up to `limit` neighboring keys, starting at a slot. Keys from one segment are cheaper to
-   * read, and make an equally good sample unless they share a hash tag and are used together. So
-   * only some keys of each slot are taken. Returns the number of keys that it aimed to draw from
-   * this shard.
+   * Draws up to `limit` neighboring keys, starting at a random slot. Neighbors are cheaper to read,
+   * but keys with one hash tag may be used together, which would bias the sample. So only some keys
+   * of each slot are taken. Returns the number of keys that it tried to draw.
    */
   drawRun(db: Database, limit: number): number {
     const { store, weights, found, slots, counts } = this;

@@ -43,7 +43,7 @@ export class KeyWeights {
     this.slotDraws = new Int32Array(store.databases.length * store.shards);
   }
 
-  /** Forgets all sums. From now on all keys count, or only those that expire. */
+  /** Discards the cached sums. With `isExpiring`, later draws count only keys with an expiry. */
   reset(isExpiring: boolean): void {
     this.isExpiring = isExpiring;
     this.forget();
@@ -133,7 +133,7 @@ export class KeyWeights {
   }
 }
 
-/** The first of `count` running sums that is more than `n`. */
+/** Binary search: the index of the first sum above `n`, among the first `count` sums. */
 function search(sums: Float64Array, count: number, n: number): number {
   let low = 0;
   let high = count - 1;

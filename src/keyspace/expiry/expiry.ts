@@ -54,8 +54,8 @@ const VISITS_MAX = 4096;
 /** The longest time that a shard is skipped. */
 const PAUSE_MS = 1000;
 /**
- * A key that is removed this late shows that the walk is behind. Elements get one more second,
- * since their expiry is tracked in seconds.
+ * Removing a key this long after its expiry means that the walk has fallen behind. Elements get one
+ * more second, since their expiry is tracked in seconds.
  */
 const LATE_KEY_MS = 250;
 const LATE_ELEMENT_MS: number = 1000 + LATE_KEY_MS;
@@ -83,13 +83,13 @@ type Walk = {
   visits: number;
   slot: number;
   hash: number;
-  /** Visits the current second too, however many keys expire. */
+  /** Always visit the segments due in the current second, even with many expiring keys. */
   isExact: boolean;
-  /** In the current database, the walk skips the current second. */
+  /** The current database has many expiring keys, so segments due in this second are skipped. */
   waits: boolean;
   /** The earliest expiry among the keys that the walk has passed and kept, in Unix milliseconds. */
   dueMs: number;
-  /** The slot drawn for the sample, weighted by its expiring keys; -1 for none. */
+  /** The slot to sample for the average TTL, or -1. Slots are weighted by their expiring keys. */
   sampleSlot: number;
   sampleOf: number;
 };
@@ -153,7 +153,7 @@ function isAtStart(store: StoreContext, shard: number): boolean {
   return isFirst && place >>> DATABASE_SHIFT === 0;
 }
 
-/** False if the walk would find nothing. Needs no lock: the next call sees a concurrent change. */
+/** Whether the shard's walk may have work. Needs no lock: the next call sees any missed change. */
 export function isExpiryDue(store: StoreContext, shard: number): boolean {
   return !isAtStart(store, shard) || store.clock.unixMs >= store.expirySchedule.due(shard);
 }
@@ -178,7 +178,7 @@ function roundTime(unixMs: number): number {
   return (Math.floor(unixMs) % 2 ** 32) | 0;
 }
 
-/** True if an exact walk has removed all of the shard's keys that expired `ms` ago. */
+/** True if an exact round of the shard began less than `ms` ago, and has finished. */
 export function isSwept(store: StoreContext, shard: number, ms: number): boolean {
   const ended = store.control[shardRow(shard) + S_ROUND_ENDED]!;
   // If the clock stepped back a little, the shard's time stands still and nothing new expires.
@@ -187,7 +187,7 @@ export function isSwept(store: StoreContext, shard: number, ms: number): boolean
   return age >= 0 && age < ms;
 }
 
-/** Continues to the shard's last slot. False if the budget ran out first. */
+/** Walks a database from the cursor to the shard's last slot. False if the budget ran out first. */
 function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
   const { store } = db;
   const { table } = store;
@@ -242,7 +242,7 @@ function walkDatabase(db: Database, shard: number, walk: Walk): boolean {
   return isDone;
 }
 
-/** False if the budget ran out before the end of the slot. */
+/** Removes the expired keys and elements of `walk.slot`. False if the budget ran out first. */
 function walkSlot(
   db: Database,
   seconds: number,
@@ -301,11 +301,11 @@ export function dueTime(db: Database, p: number): number {
   return own === 0 || (elements !== 0 && elements < own) ? elements : own;
 }
 
-/** Records `earliest`, the earliest expiry among the records that the walk has just passed. */
+/** Lowers `walk.dueMs` for records left in place. `earliest` is their first expiry, in seconds. */
 function leave(db: Database, slot: number, earliest: number, walk: Walk): void {
   if (earliest === NO_EXPIRY) return;
   noteElements(db, slot);
-  // A walk that skips the current second is due at the end of that second; any other at its start.
+  // Come back at the start of that second, or at its end if the walk waits for whole seconds.
   const end = secondAfter(earliest);
   walk.dueMs = Math.min(walk.dueMs, walk.waits ? end : end - 1000);
 }

@@ -16,11 +16,11 @@ type OwnKey = { readonly database: number; readonly args: Args };
 export class OwnKeys implements OwnWrites {
   private readonly store: Store;
   private readonly locks: ShardLocks;
-  /** In the order in which they are checked. */
+  /** The tracked keys, in the order in which they will be checked. */
   private readonly keys: Map<string, OwnKey> = new Map();
   /**
-   * The number of checks that are due. Two checks per new key keep the list from filling with keys
-   * that will never expire.
+   * The backlog of checks. Each new key adds two, so that keys without an expiry leave `keys`
+   * faster than clients add them.
    */
   private owedLooks = 0;
 
@@ -60,12 +60,11 @@ export class OwnKeys implements OwnWrites {
     return this.owedLooks > 0;
   }
 
-  /** True if the key or one of its elements may still expire. */
+  /** Removes the key or its elements if expired. Returns true if the key must be checked again. */
   private poll({ args, database }: OwnKey): boolean {
     const db = this.store.databases[database]!;
     const p = db.find(args, 1);
-    // A thread with stale settings hides an expired key without removing it, so must check it
-    // again.
+    // With stale settings, `find` hides an expired key without removing it, so keep tracking it.
     if (p === 0) return this.store.hidesExpired;
     if (dueTime(db, p) === 0) return false;
     db.expireElements(p, args.slot[1]!, SLICE);

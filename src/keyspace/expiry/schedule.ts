@@ -16,7 +16,7 @@ export class ExpirySchedule {
     this.times = new Float64Array(control.buffer);
   }
 
-  /** See S_EXPIRY_DUE. */
+  /** When the shard's walk is next due, in Unix milliseconds: see S_EXPIRY_DUE. */
   due(shard: number): number {
     return this.times[(shardRow(shard) + S_EXPIRY_DUE) >> 1]!;
   }

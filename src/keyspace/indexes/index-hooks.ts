@@ -13,8 +13,8 @@ import {
 export const INDEXED: number = 1 << 4;
 
 /**
- * A removal is reported before it happens. "expiry" changes only the expiry times of a key or its
- * fields.
+ * How a key changed. "expiry" means that only the TTL of the key or of its fields changed.
+ * "removal" is reported while the key still exists.
  */
 export type KeyChange = "write" | "expiry" | "removal";
 
@@ -27,7 +27,7 @@ export function changeOf(event: string, also: string): KeyChange {
 
 export type IndexHooks = {
   changed(shard: number, key: ByteRange, change: KeyChange): void;
-  /** All shards are locked. False if there was no index. */
+  /** Drops all indexes, with all shards locked. Returns false if there were none. */
   dropAll(): boolean;
   /** Frees about `limit` blocks of discarded indexes. True if none is left in the shard. */
   freeDiscarded(shard: number, limit: number): boolean;

@@ -7,7 +7,7 @@ import { copyLong } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import type { StoreContext } from "../context.ts";
 
-/** A linked key is this argument of its own `Args`. */
+/** Each linked key has an `Args` of its own, and is the argument at this index. */
 export const LINKED = 1;
 
 /** The most keys, and the largest buffer, that `clear` keeps for reuse. */
@@ -16,7 +16,7 @@ const KEPT_BYTES = 256;
 
 export class LinkedKeys {
   count = 0;
-  /** The argument with the key whose links are being added. */
+  /** The index, in the request, of the key whose links are being added. */
   origin = 1;
   readonly #store: StoreContext;
   readonly #keys: Args[] = [];
@@ -40,7 +40,7 @@ export class LinkedKeys {
     return this.#origins[n]!;
   }
 
-  /** Copies a name. The result is valid until `clear`. */
+  /** Adds a linked key, copying its name. The returned `Args` are valid until `clear`. */
   add(source: Uint8Array, start: number, end: number, isNew = false): Args {
     const length = end - start;
     const key = (this.#keys[this.count] ??= new Args(LINKED + 1));

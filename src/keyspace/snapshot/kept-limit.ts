@@ -14,7 +14,7 @@ import {
 } from "../../memory/layout.ts";
 
 const FREE_SHARE = 4;
-/** With less free memory than this, there is no room even for the rows of new keys. */
+/** With less free memory than this, even a write that only creates a key waits for the snapshot. */
 const FREE_UNITS_MIN: number = (1 << 20) / UNIT_BYTES;
 
 export function keptUnits(control: Int32Array): number {
@@ -33,7 +33,10 @@ export function keptHeapLimit(control: Int32Array): number {
   return free < FREE_UNITS_MIN ? -1 : (free + keptUnits(control)) / FREE_SHARE;
 }
 
-/** Whether the copies made by writes that could not wait have taken half of the free memory. */
+/**
+ * Whether further copies should go to the spill file: true once the copies take over half of the
+ * memory that the data leaves free. Only writes that cannot wait get that far.
+ */
 export function shouldSpill(control: Int32Array): boolean {
   return keptUnits(control) > 2 * keptHeapLimit(control);
 }

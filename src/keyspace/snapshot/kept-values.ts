@@ -67,7 +67,7 @@ export const SNAPSHOT_RUNS = 1;
 export const SNAPSHOT_NO_MEMORY = 2;
 export const SNAPSHOT_REPLACED = 3;
 
-/** Nothing of a large value is written yet. */
+/** The cursor of a large value that the snapshot has not started to write. */
 export const NOT_BEGUN = -2;
 
 /** Returned instead of a row if the snapshot does not need the key. Never a valid row pointer. */
@@ -91,7 +91,7 @@ export class KeptValues implements Keeping {
   spillFile: SpillFile | null = null;
   private readonly store: StoreContext;
   private readonly control: Int32Array;
-  /** The units needed to copy the current request's keys that have already passed `mustWait`. */
+  /** Units needed to copy the keys of the current request that `mustWait` has admitted so far. */
   private expectedUnits = 0;
   private writer: RdbWriter | null = null;
   private name: Uint8Array = new Uint8Array(256);
@@ -156,7 +156,10 @@ export class KeptValues implements Keeping {
     return false;
   }
 
-  /** Like `mustWait`, for a script, which may also change keys that it has not declared. */
+  /**
+   * Whether a script must wait for the snapshot. A script may change undeclared keys, so this
+   * checks the total size of the copies instead of any one key.
+   */
   mustScriptWait(): boolean {
     const { control } = this;
     this.forgetExpected();
@@ -191,8 +194,8 @@ export class KeptValues implements Keeping {
   }
 
   /**
-   * Asks the snapshot to write `key` next. A write to a single small value just waits until the
-   * snapshot frees memory.
+   * Makes the write wait, and asks the snapshot to save `this.key` next. If `units` is 0 (a single
+   * small value), the write only waits for the snapshot to free memory.
    */
   private waitFor(slot: number, row: number, units: number): true {
     const shard = this.store.shardOf(slot);
@@ -256,8 +259,8 @@ export class KeptValues implements Keeping {
   }
 
   /**
-   * Returns NOT_NEEDED unless the snapshot needs the live value of `key`. Otherwise returns the
-   * key's row, or 0 if it has none.
+   * If the snapshot still needs the live value of `this.key`, returns the key's row, or 0 if it has
+   * no row. Otherwise returns NOT_NEEDED.
    */
   private unsavedRow(database: number, slot: number, hash: number): number {
     if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return NOT_NEEDED;
@@ -295,8 +298,8 @@ export class KeptValues implements Keeping {
     const { budget, heap } = this.store;
     this.writer ??= Object.assign(new RdbWriter(), { isCompressing: false, budget });
     const { writer } = this;
-    // When its disk hangs, a snapshot stops holding writes. Those writes must not block on the
-    // spill file either.
+    // If the disk hangs, the snapshot stops making writes wait. Skip the spill file then, or the
+    // writes would block on the disk anyway.
     const spillFile = isHeldForSnapshot(this.store) ? this.spillFile : null;
     const blocks = new KeptBlocks(heap, budget, shard, spillFile);
     const flush = (): void => {
@@ -323,7 +326,7 @@ export class KeptValues implements Keeping {
     this.control[first] = row;
   }
 
-  /** Pops a row from the list of those with a block; 0 if the list is empty. */
+  /** Pops a row whose old value still has to be written to the snapshot; 0 if there is none. */
   takeUnwritten(shard: number): number {
     const first = shardRow(shard) + S_KEPT_UNWRITTEN;
     const row = this.control[first]!;
@@ -432,7 +435,7 @@ export class KeptValues implements Keeping {
     let before = heap.balance;
     const root = shardRow(shard) + S_KEPT;
     const freed = dismantle(this.rows.table, shard, control, root, limit, (row) => {
-      // Exclude the blocks, which are counted separately.
+      // Leave the row's blocks out of the balance: they count toward H_KEPT_UNITS instead.
       before -= heap.balance;
       this.dropBlocks(shard, row);
       before += heap.balance;

@@ -4,7 +4,10 @@ import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 import { type Database, SAVED } from "../database.ts";
 
 const STEP_ELEMENTS = 512;
-/** Each step hashes all names in a segment, and spreads that cost over at least this many. */
+/**
+ * A step hashes every name in a segment, which is costly for long names. So even beyond STEP_BYTES,
+ * a step continues until it has written about this many names' worth of bytes.
+ */
 const STEP_NAMES_MIN = 32;
 
 /** Calls `save` for the next elements of a table. See `ValueAsRdb.save`. */

@@ -110,8 +110,8 @@ export class SnapshotTables {
   }
 
   /**
-   * Call when the snapshot needs no more shards. One shard must be locked, so that no flush is
-   * running.
+   * Passes the retained tables to `discard`, once the snapshot is done with all shards. The caller
+   * must hold any one shard's lock, so that no flush can run.
    */
   end(discard: (block: number, keys: number) => void): void {
     const { control, heap } = this.store;

@@ -28,7 +28,7 @@ export class SpillFile {
       if (opened === 0) return NOT_SPILLED;
       if (Atomics.compareExchange(control, H_SPILL_FILE, 0, opened) !== 0) files.close(opened);
     }
-    // The file ends at 16 GiB, long before the counter could wrap to a position in use.
+    // The counter turns negative at 16 GiB. Stop there, long before it wraps to a position in use.
     if (Atomics.load(control, H_SPILL_UNITS) < 0) return NOT_SPILLED;
     const position = Atomics.add(control, H_SPILL_UNITS, Math.ceil(bytes.length / UNIT_BYTES));
     const file = Atomics.load(control, H_SPILL_FILE);

@@ -48,7 +48,7 @@ export class Prefetch {
     return kind === HASH || kind === SET || kind === ZSET ? kind : 0;
   }
 
-  /** Notes an element of the collection of key `k`, for `elements`. */
+  /** Queues an element of key `k`, given by its hash, for `elements` to prefetch. */
   addElement(db: Database, k: number, hash: number): void {
     const p = this.records[k]!;
     const word = db.head(p);

@@ -39,8 +39,8 @@ export const C_TTL_HIGH = 3;
 export const C_ELEMENTS = 4;
 export const C_UNITS = 5;
 /**
- * States of C_ELEMENTS: no element expires; the walk has found no expiring element since it last
- * started; some elements may expire.
+ * States of C_ELEMENTS. NONE_EXPIRE: no element has an expiry. SOME_EXPIRE: some elements may have
+ * one. NONE_MET: the expiry walk has found none so far in its current round.
  */
 export const NONE_EXPIRE = 0;
 export const NONE_MET = 1;
@@ -65,8 +65,8 @@ export function nextMarked(cells: Int32Array, base: number, first: number, last:
 /** A block of empty roots, 0 when memory is out. */
 export function makeRoots(heap: Heap, shards: number): number {
   const words = ROOT_COUNTERS_AT + shards * COUNTER_WORDS;
-  // Round up to whole spans: most servers have one database, so a shared group of blocks would stay
-  // half empty.
+  // Round up to whole spans. Otherwise the block would be allocated in a group (large-blocks.ts),
+  // and the rest of the group would stay empty, since most servers use one database.
   const block = heap.allocLarge((Math.ceil((words * 4) / SPAN_BYTES) * SPAN_BYTES) / UNIT_BYTES);
   if (block === 0) return 0;
   Atomics.add(heap.control, H_ROOT_UNITS, heap.blockUnits(block));

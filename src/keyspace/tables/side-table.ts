@@ -18,7 +18,7 @@ import type { StoreContext } from "../context.ts";
 /** Scripts of SCRIPT LOAD. */
 export const SIDE_SCRIPTS = 3;
 export const SIDE_LIBRARIES = 4;
-/** One row for each thread whose function is over its time limit: its name and its call. */
+/** The name and call of each function that is over its time limit, in one row per thread. */
 export const SIDE_RUNNING = 5;
 /** Scripts that were only sent with EVAL, and may be evicted. */
 export const SIDE_EVAL_SCRIPTS = 6;
@@ -29,7 +29,7 @@ export const SIDE_CURSORS = 8;
 export const SIDE_TABLES = 9;
 
 const PATIENCE_MS = 1000;
-/** The number that precedes a text. */
+/** The size of the number that precedes the text in a row. */
 const NUMBER_BYTES = 4;
 
 type RowCopy = { readonly table: number; readonly name: ViewedRange; readonly value: Uint8Array };
@@ -124,7 +124,7 @@ export class SideTables {
     return true;
   }
 
-  /** Gives the row that was found last another text. False when memory is out. */
+  /** Replaces the text of `p`, the row that was found last. False when memory runs out. */
   changeText(p: number, text: Uint8Array): boolean {
     const { rows } = this;
     const q = rows.change(this.shard, p, MEMBER, NUMBER_BYTES + text.length, 0);

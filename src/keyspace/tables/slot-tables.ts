@@ -30,7 +30,7 @@ const NO_CELLS = new Int32Array(0);
 export class SlotTables {
   private readonly store: StoreContext;
   private readonly i32: Int32Array[];
-  /** The word of the control memory that points to the roots. */
+  /** The index of the control word that points to this database's block of roots. */
   row: number;
   private rootsPointer = 0;
   /** View and first word of the roots block; meaningless while the pointer is 0. */
@@ -43,7 +43,10 @@ export class SlotTables {
     this.row = DATABASES_AT + index * DATABASE_ROW_WORDS + DB_ROOTS;
   }
 
-  /** True if the database has had a key since its last flush. Updates `cells` and `base`. */
+  /**
+   * Points `cells` and `base` at the current block of roots. Returns false if there is no such
+   * block, because the database has had no key since its last flush.
+   */
   attach(): boolean {
     const pointer = this.store.control[this.row]!;
     // Compare the view too: new roots may have the same pointer in a chunk that was replaced.
@@ -132,7 +135,7 @@ export class SlotTables {
     }
   }
 
-  /** Like `rootOf` for several slots; a slot of -1 has no root. */
+  /** Fills `roots` with the table root of each slot in `slots`, or with 0 for a slot of -1. */
   rootsOf(slots: Int32Array, roots: Int32Array, count: number): void {
     const isMade = this.attach();
     const { base, cells } = this;

@@ -1,8 +1,8 @@
 /**
- * An entry longer than 64 KiB points to a block of its own (see structures/entry.ts). The request
- * owns the block until `takeArgument`, and the entry owns it afterwards. From `linkEntry` until
- * `unlinkBlock`, a value owns it. These last two functions update `heap.balance`, which does not
- * count such blocks by itself.
+ * An entry longer than 64 KiB points to a block of its own (see structures/entry.ts). Ownership of
+ * the block passes from the request to the entry (`takeArgument`), and then to a value
+ * (`linkEntry`). Allocating and freeing such a block do not update `heap.balance`, so `linkEntry`
+ * and `unlinkBlock` do.
  */
 import type { Args } from "../../base/args.ts";
 import { assert } from "../../base/assert.ts";
@@ -126,8 +126,8 @@ export function unlinkBlock(heap: Heap, block: number): void {
 }
 
 /**
- * Releases the entry at `at`, whose block another value has taken over. An integer entry of the
- * same length fills its place until the entry is removed.
+ * Detaches the block of the entry at `at` without freeing it, since another value has taken it
+ * over. Overwrites the entry with an integer of the same size, as a placeholder until its removal.
  */
 export function passEntry(heap: Heap, u8: Uint8Array, at: number): void {
   const block = referencePointer(u8, at);

@@ -67,12 +67,12 @@ export class BlockCopy {
     return this.total >= filledTo && bigCapacity(this.heap, this.to) >= total;
   }
 
-  /** The copy that `fits` has confirmed. This object owns it until `take`. */
+  /** The copy's block, valid once `fits` returns true. This object owns it until `take`. */
   get block(): number {
     return this.to;
   }
 
-  /** The caller takes over the copy, for a record. */
+  /** Transfers ownership of the copy to the caller, which stores it in a record. */
   take(): void {
     this.to = 0;
     this.vain = 0;

@@ -9,8 +9,8 @@ import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { BIG_HEADER_BYTES } from "../../structures/record.ts";
 
 /**
- * The word after the pins: the thread that owns the block while no record does, else 0. The heap
- * check uses this word, and so does the cleanup after that thread ends.
+ * The index of a block's second word. While the block is *loose* (in no record), this word names
+ * the owning thread; otherwise it is 0. Used by the heap check, and to free a dead thread's blocks.
  */
 export const BIG_BLOCK_LOOSE = 1;
 /**
@@ -19,7 +19,7 @@ export const BIG_BLOCK_LOOSE = 1;
  */
 const LOOSE = 0x4c5b0000;
 
-/** Just over one span, since a smaller block would need a shard's lock. */
+/** The smallest block: just over one span, since a smaller allocation would need a shard's lock. */
 const UNITS_MIN = SPAN_BYTES / UNIT_BYTES + 1;
 
 export const BIG_BLOCK_ORPHAN: number = 1 << 30;
@@ -43,7 +43,7 @@ export function isLoose(m: Int32Array, at: number): boolean {
   return m[at] === 0 && (m[at + BIG_BLOCK_LOOSE]! & 0xffff0000) === LOOSE;
 }
 
-/** Frees the blocks without a record that an ended thread owned. Returns how many. */
+/** Frees the loose blocks of a thread that has ended. Returns how many. */
 export function freeLooseOf(heap: Heap, thread: number): number {
   const loose: number[] = [];
   heap.pool.frozen(() => {

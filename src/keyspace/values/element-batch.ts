@@ -12,7 +12,7 @@ export class ElementBatch {
   private step = 0;
   private taken = 0;
 
-  /** The names are in every `step`-th argument from `first` on. */
+  /** Starts a batch whose element names are the arguments `first`, `first + step`, and so on. */
   begin(first: number, step: number): void {
     this.at = first;
     this.step = step;

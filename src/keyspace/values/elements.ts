@@ -22,7 +22,7 @@ export function beginElements(
   return store.elements.table.begin(shard, cells, headAt(head) + V_TABLE, count);
 }
 
-/** Like `beginElements`, for a value that gets exactly `count` elements or is dropped. */
+/** Like `beginElements`, but `count` must be exact: an overestimate leaves the table sparse. */
 export function beginExactElements(
   store: StoreContext,
   shard: number,

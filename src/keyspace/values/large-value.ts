@@ -60,7 +60,7 @@ export function makeValue(
   return head;
 }
 
-/** Adds a value's growth since `heap.balance` was `before` to its size, and returns the growth. */
+/** Adds a value's growth, `heap.balance - before`, to its recorded size. Returns the growth. */
 export function settleValue(heap: Heap, head: number, before: number): number {
   const units = (heap.balance - before) | 0;
   if (units !== 0) setValueWord(heap, head, V_UNITS, unitsOfValue(heap, head) + units);

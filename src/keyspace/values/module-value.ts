@@ -27,7 +27,7 @@ type Records<Type extends KnownModule = KnownModule> = {
 
 export const TAG_BYTES = 1;
 export const OWN_BIT = 1;
-/** In `Database.types`, the module types follow the kinds. */
+/** The index of the first module type in `Database.types`, just past the last record kind. */
 export const MODULE_TYPES_FIRST: number = TYPE_MASK + 1;
 
 export function tagOf(db: Records, p: number): number {
@@ -48,7 +48,7 @@ export function tagNamed({ types }: Records, name: string): number {
   return -1;
 }
 
-/** The bytes in front of the tag, in the block of a record whose value length is `length`. */
+/** A big module value's bytes, without its tag. `length` is the record's value length. */
 export function blockBytes(heap: Heap, block: number, length: number): ViewedRange {
   const chunk = block >>> CHUNK_SHIFT;
   const start = bigStart(block);

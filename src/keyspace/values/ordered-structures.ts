@@ -10,12 +10,15 @@ export class OrderedStructures {
   /** For lists: their end blocks, and the trees of the blocks in between. */
   readonly endBlocks: EndBlocks;
   readonly blockTree: OrderTree;
-  /** Members of sorted sets by score, then by name. PROBE is the name that `elements` was given. */
+  /** Orders sorted set members by score, then name. A PROBE search uses the name in `elements`. */
   readonly scoreTree: OrderTree;
-  /** Blocks and pending entries of streams by their IDs. PROBE is `soughtId`. */
+  /** Orders a stream's blocks and pending entries by ID. A PROBE search uses `soughtId`. */
   readonly idTree: OrderTree;
   readonly soughtId: StreamId = new StreamId();
-  /** Elements of arrays by index, then by their first two bytes. PROBE is `soughtRest`. */
+  /**
+   * Orders array elements by index. An element's first two bytes hold the low bits of an index that
+   * is too large for a double. A PROBE search takes those bits from `soughtRest`.
+   */
   readonly indexTree: OrderTree;
   soughtRest = 0;
 

@@ -25,7 +25,7 @@ export function isHeldForSnapshot({ control }: StoreContext): boolean {
   return (control[H_HELD]! & BY_SNAPSHOT) !== 0;
 }
 
-/** Holds the key in argument `i`, whose shard is locked. Returns its version, -1 without memory. */
+/** Makes key `i` read-only, under its shard's lock. Returns its version, or -1 without memory. */
 export function holdKey(db: Database, args: Args, i: number): number {
   const { control, interest } = db.store;
   const row = interest.need(db.store.shardOf(args.slot[i]!), db.index, args.range(i));

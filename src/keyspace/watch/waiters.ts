@@ -36,7 +36,7 @@ const REFERENCES = 0;
 const COUNT = 1;
 const ENDS = 2;
 
-/** A blocked client, and the ticket of its wait. */
+/** A blocked client. `ticket` tells this wait apart from the client's other waits. */
 export type WaitingClient = {
   readonly id: number;
   readonly row: number;

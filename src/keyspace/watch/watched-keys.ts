@@ -22,7 +22,7 @@ import { INTEREST } from "../../structures/record.ts";
 import type { Segments } from "../../structures/segment.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 
-/** Bits of S_INTEREST. */
+/** Bit of S_INTEREST: the shard's table has at least one row. */
 export const INTEREST_KEYS = 1;
 
 export const I_WATCHERS = 0;
@@ -100,7 +100,7 @@ export class Interest {
     this.heap.control[shardRow(shard) + counter]! += by;
   }
 
-  /** Sum of such a counter over all shards; needs no lock. */
+  /** Sums S_WATCHED_KEYS or S_AWAITED_KEYS over all shards. Needs no lock. */
   total(counter: number): number {
     const { control } = this.heap;
     let sum = 0;
@@ -115,7 +115,7 @@ export class Interest {
     return p !== 0 && this.raise(p);
   }
 
-  /** Like `changed`, for the key of a row. */
+  /** Increments a row's version. Returns true if a client is blocked on its key. */
   raise(p: number): boolean {
     this.rows.viewOf(p).setFloat64(this.rows.valueAt(p) + VERSION_AT, this.versionOf(p) + 1, true);
     return this.word(p, I_FIRST) !== 0;
