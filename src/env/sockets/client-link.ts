@@ -50,7 +50,7 @@ function choose(): Choice {
   return { path: { name: "portable", reason, bufferBytes: 0 }, loop: null };
 }
 
-/** The first call opens this thread's ring, if it can have one. */
+/** This thread's I/O path. The first call chooses it, and opens the ring if the path has one. */
 export function clientPath(): IoPath {
   if (chosen !== null) return chosen;
   const { loop, path } = choose();
@@ -70,7 +70,7 @@ export function forcedPathError(): string | null {
   return name === setting ? null : `environment ZEROHOP_IO: cannot use ${setting}: ${reason}`;
 }
 
-/** `path` is the path of the Unix socket, or null for TCP. */
+/** Creates an accepted client's link. `path` is the path of the Unix socket, or null for TCP. */
 export function clientLink(
   handle: AcceptedHandle,
   path: string | null,
@@ -103,7 +103,7 @@ export function flushClients(): void {
   ring?.flush();
 }
 
-/** Like `loopUse`, with the turns and waits of the ring. */
+/** The event loop's utilization, including the ring's turns and waits, which Node misses. */
 export function clientLoopUse(): LoopUse {
   const use = loopUse();
   if (ring === null) return use;

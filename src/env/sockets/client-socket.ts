@@ -52,7 +52,7 @@ function wrap(socket: Socket): ClientSocket {
   };
 }
 
-/** Rejects with a short reason. */
+/** Connects to a server. On failure, rejects with a short message such as "Connection refused". */
 export function openSocket(
   endpoint: Endpoint,
   tls: TlsOptions | undefined,

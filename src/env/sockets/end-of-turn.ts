@@ -25,7 +25,7 @@ export function beginTurn(): void {
 }
 
 export function endTurn(): void {
-  // A callback may read a socket, which re-enters this function.
+  // Clear each entry before running it: a callback may read a socket and re-enter this function.
   for (let n = 0; n < count; n++) {
     const run = due[n];
     due[n] = null;

@@ -39,7 +39,7 @@ function hasDescriptors(): boolean {
     binding("pipe_wrap");
     const { TCP, constants } = binding("tcp_wrap") as TcpBinding;
     const probe = new TCP(constants.SERVER);
-    // A failed bind leaves no descriptor on any system, so it does not rule out the fast path.
+    // Only a successful bind shows whether handles expose descriptors. If it fails, assume they do.
     const lacksOne = probe.bind("127.0.0.1", 0, 0) === 0 && !(probe.fd >= 0);
     probe.close();
     return !lacksOne;

@@ -7,9 +7,8 @@ const SPARE_BYTES = 16384;
 let spare: Uint8Array | null = null;
 
 /**
- * Passes a copy of the input to a handler. The input is bytes, or text with one character per byte.
- * Handlers expect a plain array that starts at the beginning of its buffer, and they cache their
- * views of the last array.
+ * Passes a copy of the input (bytes, or Latin-1 text) to a handler, which needs a plain array at
+ * offset 0 of its buffer. Short input reuses one array, since handlers cache their views of it.
  */
 export function feedInput(handler: Pick<LinkHandler, "onData">, input: Uint8Array | string): void {
   const { length } = input;

@@ -3,7 +3,7 @@
  * are not copied. Short writes are copied into shared blocks, since each would otherwise keep its
  * caller's whole buffer alive. So the queue's memory stays close to `bytes`.
  *
- * Links that must copy, such as TLS, take a window at a time.
+ * Links that must copy their output, such as TLS links, dequeue a limited amount at a time.
  */
 
 /** Up to this length a write is copied. Also the size of the blocks that gather such writes. */
@@ -24,7 +24,7 @@ export class OutputQueue {
   bytes = 0;
   private first: Entry | null = null;
   private last: Entry | null = null;
-  /** The last entry, if it is a block of copies. */
+  /** The last entry, if more short writes may be copied into it; otherwise null. */
   private block: Entry | null = null;
 
   /** See `Link.write`. */

@@ -21,8 +21,8 @@ export function viewToWrite(source: Uint8Array, start: number, end: number): Uin
   const kept = views[length & (VIEWS - 1)];
   if (kept?.length === length) return kept;
   const view = buffer.subarray(0, length);
-  // Replace a cached view only when a length misses twice in a row, or the old generation would
-  // fill with garbage.
+  // Replace a cached view only when the same length misses twice in a row. Cached views reach V8's
+  // old generation, so replacing them on every miss would fill it with garbage.
   if (kept === null || length === missedLength) views[length & (VIEWS - 1)] = view;
   missedLength = length;
   return view;

@@ -21,10 +21,10 @@ export type HttpConnection = {
   closed(): void;
 };
 
-/** `open` may end or destroy the stream at any time. */
+/** Serves HTTP on a link. `open` receives the stream, and may end or destroy it at any time. */
 export type ServeHttp = (link: Link, open: (stream: HttpStream) => HttpConnection) => LinkHandler;
 
-/** `node:http` is loaded only here, since most servers never need it. */
+/** Creates the server. Loads `node:http` on demand, since most servers never need it. */
 export function httpOnLinks(options: ServerOptions): ServeHttp {
   const connections = new Map<Duplex, HttpConnection>();
   const server = process.getBuiltinModule("node:http").createServer(options);
@@ -32,7 +32,7 @@ export function httpOnLinks(options: ServerOptions): ServeHttp {
   return (link, open) => {
     const { handler, stream } = streamOf(link);
     const connection = open(stream);
-    // Node runs its timer for slow requests only between "listening" and `close`.
+    // Emit "listening" by hand, since Node checks request timeouts only from then until `close`.
     if (connections.size === 0) server.emit("listening");
     connections.set(stream, connection);
     stream.on("finish", () => link.end());

@@ -20,7 +20,7 @@ export type DialOptions = {
 
 let dials = 0;
 
-/** The socket keeps no process alive. Its owner must call `connected` or `refuse`. */
+/** The creator must call `connected` or `refuse`. The socket does not keep the process alive. */
 export class DialedSocket extends MemorySocket {
   connecting = true;
   readonly localAddress: string = LOOPBACK;
@@ -58,7 +58,7 @@ export class DialedSocket extends MemorySocket {
     return this.writable ? "writeOnly" : "closed";
   }
 
-  /** Must precede the server's first write. */
+  /** Schedules the "connect" event. Call it before the server's first write. */
   connected(): void {
     this.defer(() => {
       if (this.destroyed) return;

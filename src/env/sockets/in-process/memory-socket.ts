@@ -12,7 +12,10 @@ import type { StartableLink } from "../portable/net-link.ts";
 
 const { setImmediate } = process.getBuiltinModule("node:timers");
 const { nextTick } = process;
-/** Counts as loopback, for protected mode and the directives that say "local". */
+/**
+ * The default address of both ends. It is a loopback address, so that protected mode and directives
+ * set to "local" accept the client.
+ */
 const ADDRESS = "127.0.0.1:0";
 
 export type MemorySocketOptions = {
@@ -56,7 +59,7 @@ export class MemorySocket extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.link.destroy();
     done(error);
-    // Unlike other streams, a socket says whether it has failed.
+    // Emit "close" by hand, since a socket's "close" event has a `hadError` argument.
     nextTick(() => this.emit("close", error !== null));
   }
 
@@ -137,8 +140,8 @@ class MemoryLink implements StartableLink {
     if (this.phase === "closed") return;
     const isClosing = this.phase === "closing";
     const hasOutput = output.length > 0;
-    // Close the session first: once the client has its last reply, such as that to QUIT, the server
-    // must have dropped it.
+    // Close the session first, so that it is gone by the time the client sees its last reply, such
+    // as the reply to QUIT.
     if (isClosing) this.tellClosed();
     if (hasOutput && (isClosing || !this.isClientFull)) {
       this.output = [];
@@ -173,8 +176,8 @@ class MemoryLink implements StartableLink {
   readToEnd(): void {}
 
   /**
-   * Reports only whether the client has disconnected, since its input never waits for the event
-   * loop.
+   * Returns -1 if the client has disconnected, else 0. There is never anything to read, since the
+   * client's writes reach the server without the event loop.
    */
   readNow(): number {
     return this.socket.writableEnded || !this.isOpen ? -1 : 0;

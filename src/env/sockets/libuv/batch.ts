@@ -14,7 +14,10 @@ import { beginTurn, endTurn } from "../end-of-turn.ts";
 
 const READS_MAX = 128;
 const WRITES_MAX = 256;
-/** Longer writes bypass the batch, and longer reads do not start one: the copy costs too much. */
+/**
+ * The size limit for batching, above which copying costs too much. A longer write bypasses the
+ * batch, and a longer read does not start a batch.
+ */
 const COPIED_BYTES_MAX = 16384;
 const OUTPUT_BYTES: number = 4 * COPIED_BYTES_MAX;
 /** Finished replies are written after this long, even if more requests wait. */
@@ -82,7 +85,7 @@ export class Batch {
     return hasWaited;
   }
 
-  /** Ends the read phase. It overwrites `readBuffer`. */
+  /** Runs the requests read so far, and writes their replies. Overwrites `readBuffer`. */
   readonly run = (): void => {
     if (this.phase !== "reading") return;
     const { readers, readOffsets } = this;

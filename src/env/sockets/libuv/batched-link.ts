@@ -1,7 +1,8 @@
 /**
  * A client's link on libuv, plain or with TLS, that takes part in its thread's `Batch`.
  *
- * A write in the batch counts as written. It is flushed before any other use of the socket.
+ * `pending` does not count writes that wait in the batch. They are flushed before any other use of
+ * the socket.
  */
 import type { Link, LinkHandler } from "../../env.ts";
 import { type InputHost, InputQueue } from "../buffers/input-queue.ts";
@@ -9,7 +10,7 @@ import type { StartableLink } from "../portable/net-link.ts";
 import type { Batch, BatchMember } from "./batch.ts";
 import type { AcceptedHandle, SocketLink } from "./socket-link.ts";
 
-/** The creator must make this link the handler of the link below. */
+/** Wraps the link `below`. The creator must install this object as the handler of `below`. */
 export class BatchedLink<Below extends Link> implements Link, LinkHandler, BatchMember, InputHost {
   readonly remote: string;
   readonly local: string;
@@ -166,7 +167,10 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
   }
 }
 
-/** Without TLS, a link can also be read outside the event loop, lend its descriptor, and move. */
+/**
+ * A batched link without TLS. It can also be read outside the event loop, lend its descriptor, and
+ * move to another thread.
+ */
 export class BatchedSocketLink extends BatchedLink<SocketLink> implements StartableLink {
   constructor(below: SocketLink, batch: Batch) {
     super(below, batch);

@@ -27,7 +27,7 @@ export const PASS_LISTENER = 3;
 export const PASS_TLS_CONNECTION = 4;
 export const PASS_HTTP_CONNECTION = 5;
 export const PASS_HTTPS_CONNECTION = 6;
-/** The tag is the ticket of a move: see `observe/client-moves.ts`. */
+/** A session that moves to another thread. The tag is its ticket: see `observe/client-moves.ts`. */
 export const PASS_SESSION = 7;
 /** The receiver sends the handle back, which gives the sender a copy. */
 export const PASS_ECHO = 8;
@@ -68,10 +68,10 @@ export type Ticket = {
   readonly claims?: Int32Array;
 };
 
-/** Returns the handle to the sender, which must close it unless it was recalled. */
+/** Called when a send is over. The sender must then close its handle, unless `wasRecalled`. */
 export type Returned = (wasRecalled: boolean) => void;
 
-/** `handle` is null if the system had no descriptor for it. */
+/** Called for each received handle. `handle` is null if the process had no free descriptor. */
 export type Received = (kind: number, tag: number, handle: AcceptedHandle | null) => void;
 
 type Send = {
@@ -102,7 +102,10 @@ export class HandlePipe {
   onEnd: () => void = () => {};
   private queue: Send[] = [];
   private pipe: PipeHandle | null;
-  /** How many of the sent, and of the received, messages either end has claimed. */
+  /**
+   * The counts of claimed messages, outgoing and incoming. The receiver claims a message to take
+   * its handle, and the sender claims it to recall the handle. The first claim wins.
+   */
   private readonly claims: Int32Array;
   private readonly peerClaims: Int32Array;
   /** Sends that wait for their receipts, oldest first; null for one that was recalled. */
@@ -232,8 +235,9 @@ export class HandlePipe {
  * namespace, where any local user can connect, so a peer must first send a token that never leaves
  * the process.
  *
- * The hub's thread must last as long as the process. Its end has two handles on one descriptor,
- * because an accepted handle cannot pass other handles. A thread that ended would close both.
+ * The hub's thread must last as long as the process. An accepted handle cannot pass other handles,
+ * so the hub opens a second handle on the same descriptor. If the thread ended, it would close that
+ * descriptor twice.
  */
 export class HandleHub {
   readonly path: string;
@@ -242,7 +246,7 @@ export class HandleHub {
   /** Peers that have not sent a whole token yet. */
   private readonly strangers = new Set<PipeHandle>();
 
-  /** Calls `connected` once. Throws the system's error. */
+  /** Listens, or throws. Calls `connected` for the first peer that sends the token. */
   constructor(connected: (pipe: HandlePipe) => void) {
     const token = randomHex(TOKEN_BYTES);
     this.path = hubPath(`zerohop-${process.pid}-${randomHex(6)}`);

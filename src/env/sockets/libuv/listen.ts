@@ -106,7 +106,7 @@ export function listenAt(endpoint: TcpEndpoint, accepted: Accepted): Listener {
   return listener;
 }
 
-/** Returns null if the system rejects `address` as not numeric. */
+/** Binds and listens. Returns null if `address` is not an IP address, and throws other errors. */
 function listenOn(address: string, endpoint: TcpEndpoint, accepted: Accepted): Listener | null {
   const { TCP, constants } = binding("tcp_wrap") as TcpBinding;
   const handle = new TCP(constants.SERVER);
@@ -145,7 +145,8 @@ export async function listenUnix(endpoint: UnixEndpoint, accepted: Accepted): Pr
 }
 
 /**
- * Throws the system's error. A path that starts with a zero byte is an abstract name, not a file.
+ * Listens on a Unix socket, or throws the system's error. A path that starts with a zero byte is an
+ * abstract name, not a file.
  */
 export function listenPath(path: string, backlog: number, accepted: Accepted): ListeningHandle {
   const { Pipe, constants } = binding("pipe_wrap") as PipeBinding;
@@ -156,7 +157,7 @@ export function listenPath(path: string, backlog: number, accepted: Accepted): L
   return handle;
 }
 
-/** Throws the error that `status` stands for, in the shape of Node's own. */
+/** If `status` is an error code, closes the handle and throws a Node-style system error. */
 function demand(handle: ListeningHandle, status: number): void {
   if (status === 0) return;
   handle.close();

@@ -1,7 +1,7 @@
 /**
- * A connection that was recalled from a stuck thread leaves a descriptor in that thread's pipe.
- * Until the thread reads that descriptor, closing the connection's other descriptors does not end
- * the connection.
+ * A connection that was taken back from a stuck thread (`HandlePipe.recall`) still has a duplicate
+ * descriptor in that thread's pipe. The duplicate keeps the connection open after a plain close, so
+ * such a connection is shut down first.
  */
 import { newShutdownRequest, type WriteRequest } from "./stream-binding.ts";
 
@@ -16,7 +16,7 @@ export function closeConnection(handle: Handle, closed?: () => void): void {
   shutDownIfRecalled(handle, () => handle.close(closed));
 }
 
-/** Like `closeConnection`, but the caller's `close` closes the handle. */
+/** Shuts down a recalled connection. In any case calls `close`, which must close the handle. */
 export function shutDownIfRecalled(handle: Handle, close: () => void): void {
   if (recalled.has(handle)) {
     const stream = handle as Stream;

@@ -27,7 +27,7 @@ import {
   type WriteRequest,
 } from "./stream-binding.ts";
 
-/** For `deliverNow`, which may be called while another link's chunk is in use. */
+/** The read buffer of `deliverNow`, which may run while another link's input is in `readBuffer`. */
 let secondBuffer: Uint8Array | null = null;
 
 const discarded = new Uint8Array(1);
@@ -69,7 +69,7 @@ export class SocketLink implements Link {
   readonly descriptor: number;
   /** Set right after construction, before anything can be read. */
   handler: LinkHandler | null = null;
-  /** Called while the descriptor is still open. */
+  /** Called by `destroy`, just before the descriptor is closed. */
   beforeClose: (() => void) | null = null;
   private readsToEnd = false;
   private hasShortReads = false;
@@ -79,7 +79,7 @@ export class SocketLink implements Link {
   private writingBytes = 0;
   private isEnding = false;
   private isShutDown = false;
-  /** The connection may go on in another thread. */
+  /** Another thread may have taken over the connection, so closing must not shut it down. */
   private isGivenAway = false;
   private state: "open" | "closing" | "closed" = "open";
   private input: "paused" | "reading" | "ended" = "paused";
@@ -206,8 +206,8 @@ export class SocketLink implements Link {
   }
 
   /**
-   * The limit cannot be turned off, since a handle keeps a little memory for every buffer that it
-   * was ever given.
+   * Switches to short reads for good, and ignores `isOn = false`. Switching back and forth would
+   * leak, since a handle keeps a little memory for every buffer that it is given.
    */
   limitReads(isOn: boolean): void {
     if (!isOn || this.hasShortReads || this.state !== "open") return;
@@ -286,9 +286,9 @@ export class SocketLink implements Link {
   }
 
   /**
-   * Closes at once if all input is read: a shutdown waits for the event loop, and meanwhile a pool
-   * may treat the connection as live. With unread input, shuts down first, since closing would
-   * reset the connection.
+   * Ends the connection. With unread input, shuts it down first, since a plain close would reset
+   * it. Otherwise closes at once: a shutdown waits for the event loop, and meanwhile the client's
+   * connection pool could still treat the connection as live.
    */
   private finish(): void {
     if (this.state !== "open" || this.isShutDown) return;
@@ -333,7 +333,7 @@ export class SocketLink implements Link {
 
 /** See `Link.readNow`. */
 export function readDescriptor(descriptor: number, into: Uint8Array): number {
-  // Check first: a read without input throws, which takes as long as a round trip.
+  // Check first: `readSync` throws if there is no input, and that costs as much as a round trip.
   if (systemCalls()?.isQuiet(descriptor)) return 0;
   try {
     return readSync(descriptor, into) || -1;

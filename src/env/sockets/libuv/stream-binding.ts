@@ -1,7 +1,7 @@
 /**
- * Node's internal stream requests, which have no public API. A write that the system takes at once
- * leaves its request untouched. The binding's state array tells whether that happened, and how the
- * last read ended.
+ * Node's internal stream requests, which have no public API. If a write completes synchronously,
+ * its request can be reused. The binding's state array tells whether the last write did, and holds
+ * the result of the last read.
  */
 import { isNode, throwsAtPendingDeprecations } from "../../runtime.ts";
 

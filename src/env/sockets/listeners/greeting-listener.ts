@@ -4,8 +4,8 @@ import { linkOf, listenNet, type StartableLink } from "../portable/net-link.ts";
 
 const GREETING_BYTES_MAX = 65_536;
 /**
- * Large, since a Unix socket refuses connections at once when its queue is full. The system may
- * grant less.
+ * The backlog is large, since a Unix socket refuses connections at once when its queue is full. The
+ * system may cap it.
  */
 const BACKLOG = 65_535;
 

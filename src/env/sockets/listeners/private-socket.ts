@@ -3,7 +3,10 @@ import { lstatSync, mkdtempSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isWindows } from "../../runtime.ts";
 
-/** The limit on a socket's path on macOS, which is the strictest, minus the part that we append. */
+/**
+ * The longest usable temporary folder path. It leaves room for our suffix within the strictest
+ * limit on socket paths, which is that of macOS.
+ */
 const FOLDER_BYTES_MAX = 80;
 
 export type PrivatePath = { readonly path: string; remove(): void };
@@ -22,7 +25,8 @@ export function makePrivatePath(): PrivatePath {
 }
 
 /**
- * False once the socket's folder is gone, even if another user has created one with the same name.
+ * Whether the socket's folder still exists and belongs to this user. Another user could recreate a
+ * removed folder under the same name.
  */
 export function isOwnPath(path: string): boolean {
   if (isWindows) return true;

@@ -8,7 +8,10 @@ export type ReservedPort = {
   close(): void;
 };
 
-/** Until `accepted` is replaced, a new connection calls `wanted`, which must replace it. */
+/**
+ * Binds a free port. If a client connects before the caller has set the port's `accepted`, calls
+ * `wanted`, which must set it.
+ */
 export function reservePort(host: string, wanted: () => void): Promise<ReservedPort> {
   const { createServer } = process.getBuiltinModule("node:net");
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }).unref();

@@ -59,7 +59,7 @@ export class Multiplexer {
   private readonly due: Set<Mailbox> = new Set();
   /** Messages that were taken off the port and are not handled yet. */
   private readonly overflow: Overflow[] = [];
-  /** The highest urgency among the messages that the reader has not been woken for. */
+  /** The highest urgency among the messages sent since the other thread was last woken. */
   private unannounced: "none" | "lazy" | "urgent" = "none";
   private isTurnDue = false;
   private isTimerSet = false;
@@ -175,7 +175,7 @@ export class Multiplexer {
     if (mailbox.receive !== null) this.markDue(mailbox);
   };
 
-  /** Undefined if the channel has been closed. */
+  /** A channel's mailbox, created on first use. Undefined if the channel has been closed. */
   private mailboxOf(id: number): Mailbox | undefined {
     if (id > this.lastId && !this.mailboxes.has(id))
       this.mailboxes.set(id, { receive: null, messages: [] });

@@ -9,13 +9,14 @@ import { PacedOutput, WINDOW_BYTES } from "../buffers/paced-output.ts";
 import type { RelayMessage } from "./relay-ring.ts";
 
 /**
- * A number is the count of input bytes consumed since the last report. "lazy" and "eager" select
- * how soon sent bytes are reported.
+ * Messages to the thread that owns the link. A number is the count of input bytes consumed since
+ * the last report. "lazy" and "eager" select how soon that thread reports sent bytes.
  */
 type ToLink = Uint8Array | number | "pause" | "resume" | "end" | "destroy" | "lazy" | "eager";
 /**
- * A number is the count of output bytes sent since the last report. "full": the remaining output
- * waits for the peer. "peer": the next bytes are the name in the peer's certificate, not input.
+ * Messages from the thread that owns the link. A number is the count of output bytes sent since the
+ * last report. "full": the socket is full. "peer": the next bytes are the name in the peer's
+ * certificate, not input.
  */
 type FromLink = Uint8Array | number | "full" | "end" | "close" | "peer";
 
@@ -27,13 +28,16 @@ const UNREAD_MAX = 1 << 20;
  */
 const LAZY_BYTES_MAX = WINDOW_BYTES / 8;
 
-/** Posting copies the bytes. */
+/** A channel between the two ends of a relay. `post` copies any bytes. */
 export type RelayChannel = ThreadChannel<RelayMessage> & {
   /** Like `post`, but the message may wait a moment for another message to wake the receiver. */
   postLazily(message: RelayMessage): void;
 };
 
-/** Borrowed bytes are valid only until the receiver returns or takes a message from any channel. */
+/**
+ * Handles a message. If `isBorrowed`, its bytes are valid only until this function returns or takes
+ * a message from any channel.
+ */
 export type RelayReceiver = (message: RelayMessage, isBorrowed: boolean) => void;
 
 /** The name of a channel, or a function that opens one. */
@@ -186,7 +190,10 @@ export class RelayedLink implements Link {
     return this.peer ?? undefined;
   }
 
-  /** Saves a wake-up for each short reply, but `onDrain` may come a moment late. */
+  /**
+   * Lets the other thread report sent bytes lazily. This saves a wake-up for each short reply, but
+   * `onDrain` may come a moment late.
+   */
   allowLateDrains(): void {
     this.report("lazy");
   }

@@ -3,7 +3,8 @@
  * turn together. Everything else stays with the `SocketLink` below: long writes, the rest of a
  * write that the socket did not take, and closing. So the kernel never keeps a caller's buffer.
  *
- * A queued send counts as written. It is submitted before any other use of the descriptor.
+ * `pending` does not count a send that is queued on the ring. The send is submitted before any
+ * other use of the descriptor.
  */
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
@@ -127,7 +128,7 @@ export class RingLink implements StartableLink {
     else this.below.endInput();
   }
 
-  /** Resumes receiving only after all kept input is delivered, which bounds the kept input. */
+  /** Schedules the delivery of `kept`, or receives again if it is empty. This bounds its size. */
   private readOn(): void {
     const { socket } = this;
     if (this.input !== "reading") return;
@@ -205,7 +206,7 @@ export class RingLink implements StartableLink {
 
   limitReads(isOn: boolean): void {
     if (this.socket !== null) this.sockets.limitReads(this.socket, isOn);
-    // The link below reads once this one has left the ring.
+    // Limit `below` too, since it takes over reading if this link leaves the ring.
     this.below.limitReads(isOn);
   }
 

@@ -18,7 +18,7 @@ import { type RingSocket, RingSockets, type SocketOwner } from "./ring-sockets.t
 
 export class RingLoop {
   readonly sockets: RingSockets;
-  /** Counted here, since Node's metrics include neither the ring's turns nor its waits. */
+  /** The number of turns run. Node's own metrics include neither the ring's turns nor its waits. */
   turns = 0;
   private readonly ring: Ring;
   private readonly loop: EventLoop;

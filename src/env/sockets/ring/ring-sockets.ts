@@ -1,8 +1,9 @@
 /**
  * Tracks the sockets on one thread's ring, with their queued sends and received input.
  *
- * `submit` only sorts the completions by socket, and `deliver` calls the handlers. So a handler may
- * submit too, and the kernel never holds input that a direct read could overtake.
+ * `submit` collects all completions and files them by socket, so the kernel never holds received
+ * input that a direct read could overtake. Only `deliver` calls handlers, so a handler may safely
+ * call `submit`.
  */
 import { assert } from "../../../base/assert.ts";
 import { copyLong } from "../../../base/bytes.ts";
@@ -34,14 +35,14 @@ const NONE = -1;
 export type SocketOwner = {
   /** The socket has input, or its input has ended. */
   readable(): void;
-  /** Returns the bytes of a send that the kernel did not take. Must not call any handler. */
+  /** Receives the bytes of a send that the kernel did not accept. Must not call any handler. */
   unsent(bytes: Uint8Array): void;
 };
 
 /**
- * `due`: the socket is queued for a receive. `full`: its receive ended while it held buffers, so it
- * is queued again after its turn, behind the sockets that got no buffer. `ended` and `failed` are
- * reported only after the held buffers are delivered.
+ * A socket's receive state. `due`: waiting for a receive to start. `full`: the receive ended while
+ * the socket held buffers; it becomes `due` after its turn, behind the sockets that got no buffer.
+ * `ended` and `failed` are reported only after the held buffers are delivered.
  */
 type Input = "stopped" | "due" | "receiving" | "full" | "stopping" | "ended" | "failed";
 
@@ -59,7 +60,7 @@ export class RingSocket {
   takenBytes = 0;
   /** The socket is in the `readable` queue. */
   isListed = false;
-  /** The kernel may still report a receive, so the socket's tag is never reused. */
+  /** Its receive could not be canceled and may still complete, so its tag is never reused. */
   isAbandoned = false;
   sendAt = 0;
   sendLength = 0;
@@ -133,7 +134,7 @@ export class RingSockets {
     return socket;
   }
 
-  /** The socket must be settled, and hold no buffer. */
+  /** Removes a socket from the ring. First call `settle`, and take all of the socket's input. */
   remove(socket: RingSocket): void {
     assert(socket.firstBuffer === NONE && socket.sendLength === 0, "a socket leaves with its data");
     assert(socket.input !== "receiving" && socket.input !== "due", "a socket leaves too early");
@@ -162,8 +163,8 @@ export class RingSockets {
   }
 
   /**
-   * Queues receives for the `submit` that must follow. Sockets that found the pool empty take
-   * turns, so that each call queues no more receives than there are free buffers.
+   * Queues at most one receive per free buffer. The other sockets keep their place in line for the
+   * next call. The caller must `submit` afterwards.
    */
   startReceives(): void {
     const { due, ring } = this;
@@ -251,7 +252,7 @@ export class RingSockets {
     this.takeCompletions(this.ring.enter(mayWait));
   }
 
-  /** Like `submit(false)`, for a caller that needs no input. */
+  /** Submits the queued operations without waiting. Unlike `submit`, it need not collect input. */
   flush(): void {
     this.queueSends();
     this.takeCompletions(this.ring.flush());

@@ -62,7 +62,7 @@ export function loadTls(settings: TlsSettings): TlsContexts | string {
   }
 }
 
-/** May throw OpenSSL's error, unless the options come from contexts that were already opened. */
+/** Creates the contexts. May throw OpenSSL's error the first time that these options are used. */
 export function openTls(options: TlsOptions): TlsContexts {
   const { createSecureContext } = process.getBuiltinModule("node:tls");
   return {

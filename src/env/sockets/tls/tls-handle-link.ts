@@ -53,7 +53,10 @@ export class TlsHandleLink implements Link, InputHost {
   readonly local: string;
   readonly descriptor: number;
   readonly isSecure: true = true;
-  /** Events pass through the handler of the link below, since its owner may guard or count them. */
+  /**
+   * The handler for `below`. This link routes its own events through `below.handler`, since the
+   * owner of `below` may wrap this handler to guard or count them.
+   */
   readonly wireHandler: LinkHandler = {
     onData: (chunk, length) => this.handler?.onData(chunk, length),
     onDrain: () => this.handler?.onDrain(),
@@ -63,7 +66,7 @@ export class TlsHandleLink implements Link, InputHost {
   handler: LinkHandler | null = null;
   private readonly below: SocketLink;
   private readonly role: TlsRole;
-  /** Like `handle`, this is unset in the state `accepted`. */
+  /** `socket` and `handle` are unset until the handshake begins. */
   private socket!: TLSSocket;
   /** The handle for encrypted bytes, and the handle for the application's bytes. */
   private readonly wire: StreamHandle;
@@ -112,7 +115,7 @@ export class TlsHandleLink implements Link, InputHost {
     if (this.wire.readStart() !== 0) this.close();
   }
 
-  /** Passes on encrypted bytes that Node has not read itself. */
+  /** Feeds Node's TLS the encrypted bytes that this link read. Starts the handshake if needed. */
   private receive(encrypted: Buffer): void {
     if (this.state === "accepted") {
       this.stopTimer!();
@@ -183,7 +186,7 @@ export class TlsHandleLink implements Link, InputHost {
   /**
    * Closes the link if its output stalls after the input has ended. When one of OpenSSL's own
    * writes fails, such as a session ticket, Node reports nothing and never completes another write.
-   * The input then ends as if the peer could still read.
+   * The failure then looks like a half-close by the peer.
    */
   private watchForStall(): void {
     let stalledAt = -1;

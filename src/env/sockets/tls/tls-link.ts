@@ -16,8 +16,8 @@ export function withTls(
   role: TlsRole,
   offer: (link: Link) => LinkHandler | null,
 ): LinkHandler {
-  // TLS cannot take over the handle of a link that is already reading, as a paused node's links
-  // are.
+  // TLS can take over a handle only before its link starts reading. The links of a paused node have
+  // already started, so they use a stream.
   const link =
     below instanceof SocketLink && below.handler === null
       ? new TlsHandleLink(below, role)
