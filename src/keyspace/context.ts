@@ -203,6 +203,6 @@ export class StoreContext {
   /** Chooses between LRU and LFU access values. */
   setAccessMode(isLfu: boolean, logFactor: number, decayMinutes: number): void {
     this.access.setMode(isLfu, logFactor, decayMinutes);
-    this.setTime(this.now);
+    this.setTime(this.stampMs);
   }
 }

@@ -43,6 +43,16 @@ describe("OBJECT FREQ", () => {
     assert.equal(frequency(t, "a"), 255);
   });
 
+  test("keeps the counters that a log has raised or restored", () => {
+    const t = countingStore(1);
+    t.store.setApplying(true);
+    t.calls("INCR used", "INCR used", "INCR used");
+    const dump = t.call("DUMP", "used");
+    t.call("RESTORE", "restored", "0", dump.slice(dump.indexOf("\n") + 1, -2), "FREQ", "100");
+    t.store.setApplying(false);
+    assert.deepEqual([frequency(t, "used"), frequency(t, "restored")], [8, 100]);
+  });
+
   test("a key that is overwritten keeps its counter, whatever its record becomes", () => {
     const t = countingStore();
     t.call("SET", "a", "v");

@@ -7,6 +7,8 @@ const NEVER_TOUCHED = -1;
 export class AccessValues {
   /** The low 24 bits of the current Unix time in seconds. */
   lruClock = 0;
+  /** The low 16 bits of the current Unix time in minutes. Kept up to date only with LFU. */
+  lfuClock = 0;
   /** The access value of a new record. */
   newAccess = 0;
   /** `touch` skips a record that already has this access value. With LFU, it never matches. */
@@ -19,7 +21,8 @@ export class AccessValues {
 
   setTime(unixMs: number): void {
     this.lruClock = lruClock(unixMs);
-    this.newAccess = this.isLfu ? lfuAccess(lfuMinutes(unixMs), LFU_INITIAL) : this.lruClock;
+    if (this.isLfu) this.lfuClock = lfuMinutes(unixMs);
+    this.newAccess = this.isLfu ? lfuAccess(this.lfuClock, LFU_INITIAL) : this.lruClock;
     this.touchedAccess = this.isLfu ? NEVER_TOUCHED : this.lruClock;
   }
 

@@ -15,7 +15,7 @@ import { FLAG_EXPIRY } from "../../structures/record.ts";
 import type { Database } from "../database.ts";
 import type { ShardLocks } from "../flush.ts";
 import type { Store } from "../store.ts";
-import { frequencyAt, idleSeconds, LFU_MAX, lfuMinutes } from "./last-use.ts";
+import { frequencyAt, idleSeconds, LFU_MAX } from "./last-use.ts";
 import { EvictionPool } from "./pool.ts";
 import { EvictionSamples } from "./samples.ts";
 import { KeyWeights } from "./weights.ts";
@@ -183,7 +183,7 @@ export class Eviction {
     const { count, found, accesses, heads } = drawn;
     const isTtl = this.policy.by === "ttl";
     this.clock = this.store.access.lruClock;
-    this.minutes = lfuMinutes(this.store.now);
+    this.minutes = this.store.access.lfuClock;
     // A step that is smaller than the count and coprime with it visits each key once.
     const step = count < STEP || count % STEP === 0 ? 1 : STEP;
     for (let left = count, n = 0; left > 0; left--) {
