@@ -473,8 +473,8 @@ export class AppendFile implements LogReader {
   }
 
   close(): void {
-    // If a background operation is running, it may be writing a manifest. In that case its callback
-    // closes the file and ends the turnover.
+    // A running background operation might be writing the manifest, so leave it to that
+    // operation's callback to end the turnover.
     const isIdle = this.state === "idle";
     this.letGoOfFile();
     this.state = "closed";

@@ -23,7 +23,7 @@ export class AcrossScopes {
   }
 
   /**
-   * Whether a request may carry data between scopes, so that `tell` must log it. `id` is the
+   * True if a request could carry data between scopes. `tell` must then log it. `id` is the
    * command id, or negative for the request of a blocked client.
    */
   concerns(id: number, args: Args): boolean {

@@ -104,7 +104,7 @@ class SnapshotWalker {
     // Return as soon as a partly written value is complete, since it holds up other threads'
     // pieces.
     const enough = snapshot.isPartBegun ? 0 : request.piece.length / 2;
-    // Leave a tenth of the piece for the last step, which usually fits in that space.
+    // Stop at 90%, so that the output of the last step rarely overflows the piece.
     const most = request.piece.length * 0.9;
     const began = store.clock.monotonicMs();
     let yieldAtMs = began + YIELD_EVERY_MS;

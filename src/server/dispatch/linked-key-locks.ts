@@ -111,9 +111,11 @@ export class LinkedKeyLocks {
   /**
    * The error for a write that cannot follow the links from the last `find`, or null.
    *
-   * A link must stay within its slot and scope, since each is replicated and moved separately. Data
-   * that predates the cluster or the scopes may break this rule. A linked key that is missing from
-   * a migrating slot gives -TRYAGAIN: it may be on the other node, rather than deleted.
+   * Slots and scopes are replicated and moved separately, so a write cannot follow a link out of
+   * its own. Such links can exist in data that predates the cluster or the scopes.
+   *
+   * A linked key that is missing from a migrating slot gives -TRYAGAIN: it may be on the other
+   * node, rather than deleted.
    */
   refusal(session: Session, command: Command, db: Database, args: Args): string | null {
     if (!writesLinks(command) || session.isApplying) return null;

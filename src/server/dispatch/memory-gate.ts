@@ -406,8 +406,8 @@ export class MemoryGate {
       this.release();
       return REFUSED;
     }
-    // Allow for `excess` only if the last round evicted a key. Otherwise there may be nothing to
-    // evict, and the request may still have to be refused.
+    // Count `excess` as free room only while eviction makes progress. If the last round evicted
+    // nothing, those bytes might never be freed.
     const excess = this.reclaimer.removed > 0 ? this.excess : 0;
     if (room + this.band + excess >= 0) {
       // One round of eviction for each turn, not for each command of a pipeline.

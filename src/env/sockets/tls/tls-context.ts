@@ -18,7 +18,7 @@ export type TlsSettings = {
   readonly caFile: string;
   readonly caFolder: string;
   readonly dhFile: string;
-  /** Names separated by spaces; empty for TLS 1.2 and 1.3. */
+  /** Names separated by spaces. An empty string selects TLS 1.2 and 1.3. */
   readonly protocols: string;
   readonly ciphers: string;
   readonly suites: string;

@@ -120,7 +120,7 @@ export class Acceptor {
   private bound: Bound[] = [];
   private isOpen = false;
   private senders: readonly HandlePipe[] = [];
-  /** The most connections in each pipe, in both directions. */
+  /** The limit on connections in transit, for each direction of a pipe. */
   readonly window: number;
   /** Connections passed to each thread. */
   private readonly passed: number[];
@@ -184,10 +184,7 @@ export class Acceptor {
     );
   }
 
-  /**
-   * True if only the first thread takes new connections. Spare threads may be running too, since
-   * they can stay for minutes without getting a connection.
-   */
+  /** True if all new connections go to the first thread, even if spare threads are running. */
   private get isOnlyFirstOpen(): boolean {
     return (this.parts.placement?.open ?? this.senders.length) === 1;
   }

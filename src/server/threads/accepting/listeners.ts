@@ -223,7 +223,7 @@ export async function bindSentinel(plan: BindPlan): Promise<Bound[]> {
 export type BindAll = {
   readonly config: Config;
   readonly connected: Connected;
-  /** Creates the admin port's server; null if there is no admin port. */
+  /** A factory for the admin port's server, if that port is configured. */
   readonly makeAdmin: (() => Server) | null;
   /** The cluster or quorum bus to listen for, or null. Its `listen` throws the system's error. */
   readonly bus: (MemberPlan & Pick<Member, "accept">) | null;

@@ -39,8 +39,8 @@ export class StrandedClients {
   private readonly loads: ThreadLoads;
   private readonly status: ReplicationStatus;
   /**
-   * The time from which each client may be closed if its thread is stuck. Null unless the role or
-   * lease is lost.
+   * The time from which each client may be closed if its thread is stuck. Set once this node has
+   * lost its role or its lease.
    */
   private dueMs: Map<number, number> | null = null;
 

@@ -171,7 +171,7 @@ export class Scaler implements ScalingPolicy {
     return {
       wanted,
       retired: this.longIdle(sample, wanted),
-      // Under saturation, send new clients to spare threads too, since some cannot move later.
+      // Under saturation, spare threads take new clients too, since not every client can move.
       open: Math.max(
         active.length,
         this.isSaturated(1) ? Math.min(usable.length, this.affordable) : 0,
