@@ -122,7 +122,7 @@ export class Survival {
     this.poll();
     for (const { client, takeovers } of this.watched) {
       const { writer } = takeovers.at(-1)!;
-      const { numbers } = this.read(client, writer)!;
+      const numbers = client.writesOn(writer);
       for (const [number, write] of client.acknowledged) {
         this.stage.count("judged writes");
         if (numbers.has(number)) continue;
