@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { UNLIMITED } from "../../src/lua/budget.ts";
 import { isLong, needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
+import type { RespClient } from "../support/resp.ts";
 import { startReference } from "../support/servers.ts";
 import { ProgramMaker } from "./random-program.ts";
 import { readCases, scriptFiles } from "./script-file.ts";
@@ -18,6 +19,33 @@ function withoutAddresses(answer: string): string {
   return answer.replace(/0x[0-9a-f]+/g, "0x");
 }
 
+/**
+ * Lua 5.1 keeps one constant for 0 and -0 in each function, so after a folded `0 * -1`, even `1/0`
+ * is -inf. We do not copy that bug. In this equivalent program, Lua can fold nothing.
+ */
+function withoutFolding(program: string): string {
+  return program.replace(/'[^']*'|\b(\d[\w.]*)/g, (token, number) =>
+    number === undefined ? token : `(${number} or nil)`,
+  );
+}
+
+/** Redis's answer. If that is not `ours`, its answer without constant folding. */
+async function expectedOf(client: RespClient, program: string, ours: string): Promise<string> {
+  const theirs = withoutAddresses(await showByRedis(client, program));
+  if (theirs === ours) return theirs;
+  return withoutAddresses(await showByRedis(client, withoutFolding(program)));
+}
+
+test("a constant zero keeps its sign, unlike in Redis 8.8", needs("redis-8"), async () => {
+  const program = "return 0 * -1, 1 / 0";
+  const server = await startReference();
+  const client = await server.connect();
+  assert.equal(await showByRedis(client, program), "-0, -inf");
+  assert.equal(await showByRedis(client, withoutFolding(program)), "-0, inf");
+  assert.equal(new Shower().show(program), "-0, inf");
+  await server.stop();
+});
+
 test("random programs do what they do in Redis 8.8", needs("redis-8"), async () => {
   const seed = testSeed(2024);
   const maker = new ProgramMaker(new Random(seed));
@@ -26,9 +54,9 @@ test("random programs do what they do in Redis 8.8", needs("redis-8"), async () 
   const client = await server.connect();
   for (let i = 0; i < PROGRAMS; i++) {
     const program = maker.make();
-    const theirs = await showByRedis(client, program);
+    const ours = withoutAddresses(shower.show(program));
     const message = `${seedText(seed)}, program ${i}:\n${program}`;
-    assert.equal(withoutAddresses(shower.show(program)), withoutAddresses(theirs), message);
+    assert.equal(ours, await expectedOf(client, program, ours), message);
   }
   await server.stop();
 });
@@ -67,7 +95,8 @@ test("arithmetic in loops gives what it gives in Redis 8.8", needs("redis-8"), a
         return all
       end)()`;
     const message = `${seedText(seed)}, program ${i}:\n${program}`;
-    assert.equal(shower.show(program), await showByRedis(client, program), message);
+    const ours = shower.show(program);
+    assert.equal(ours, await expectedOf(client, program, ours), message);
   }
   await server.stop();
 });
