@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { seeded } from "../../../test/support/random.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { STRING_COMMANDS } from "../string/all.ts";
+import { RecordedStore } from "../test-recorder.ts";
 import { bulk, integer, TestStore } from "../test-store.ts";
 import { BITMAP_COMMANDS } from "./all.ts";
 
@@ -39,6 +40,35 @@ test("BITOP agrees with its definition for sources of unequal lengths, across bl
       }
     }
     t.check();
+  });
+});
+
+test("a long result of a newer operation is propagated as older operations", () => {
+  seeded(9, (random) => {
+    const [primary, replica] = [new RecordedStore(), new TestStore({ commands: COMMANDS })];
+    const values = [3, 140_001, 140_002].map((length) =>
+      Uint8Array.from({ length }, () => random.below(256)),
+    );
+    const keys = ["a", "b", "c", "missing"];
+    for (let round = 0; round < 200; round++) {
+      const name = random.pick(["DIFF", "DIFF1", "ANDOR", "ONE"]);
+      const to = random.pick(keys);
+      const sources = Array.from({ length: random.between(2, 4) }, () => random.pick(keys));
+      const call = ["BITOP", name, to, ...sources];
+      for (const t of [primary, replica]) {
+        t.call("MSET", "a", values[0]!, "b", values[1]!, "c", values[2]!);
+        t.call("GETDEL", "missing");
+      }
+      primary.takeTold();
+      if (primary.call(...call) === integer(0)) continue;
+      const told = primary.takeTold();
+      for (const words of told) {
+        assert.match(words.slice(0, 2).join(" "), /^(SET |BITOP (AND|OR|XOR)$)/);
+        replica.call(...words);
+      }
+      assert.ok(primary.call("MGET", ...keys) === replica.call("MGET", ...keys), call.join(" "));
+      if (name !== "ONE" && to !== sources[0]) assert.ok(told.join().length < 200, call.join(" "));
+    }
   });
 });
 

@@ -10,13 +10,13 @@ import { OOM, SYNTAX_ERROR, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { STRING_RAW } from "../../structures/record.ts";
 import { available, key, multiple, oneOf, token } from "../core/grammar.ts";
-import { propagateBytes, propagateDeletion } from "../core/propagate.ts";
+import { propagateBytes, propagateDeletion, put } from "../core/propagate.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { found, isString, readString, setBytes } from "../string/value.ts";
 
 /** These compare the first source with the union of the others. */
 const OF_FIRST = ["DIFF", "DIFF1", "ANDOR"] as const;
-/** These propagate as their result, since older replicas do not support them. */
+/** Older replicas do not support these, so other commands are propagated instead. */
 const NEWER: readonly string[] = [...OF_FIRST, "ONE"];
 const OPERATIONS = ["AND", "OR", "XOR", "NOT", ...OF_FIRST, "ONE"] as const;
 type Operation = (typeof OPERATIONS)[number];
@@ -117,6 +117,30 @@ function resultOrReply(
   return result;
 }
 
+/**
+ * Propagates a short result as a SET. A long one could fill a replica's output buffer, so older
+ * operations compute it again, unless they would need a temporary key.
+ */
+function propagateNewer(db: Database, args: Args, operation: Operation, result: Uint8Array): void {
+  const { effects } = db.store;
+  if (effects === null) return;
+  if (result.length <= PIECE_BYTES || !isOfFirst(operation) || args.isSame(2, FIRST_SOURCE)) {
+    propagateBytes(db, args, 2, result);
+    return;
+  }
+  const step = (older: Operation, start: number, end: number): void => {
+    const words = effects.command("BITOP", FIRST_SOURCE + end - start);
+    words.text(older);
+    put(words, args, 2);
+    for (let i = start; i < end; i++) put(words, args, i);
+  };
+  // For a first source x and the union u of the others, ANDOR is u & x, DIFF is (u & x) ^ x, and
+  // DIFF1 is (u | x) ^ x.
+  step("OR", operation === "DIFF1" ? FIRST_SOURCE : FIRST_SOURCE + 1, args.count);
+  if (operation !== "DIFF1") step("AND", 2, FIRST_SOURCE + 1);
+  if (operation !== "ANDOR") step("XOR", 2, FIRST_SOURCE + 1);
+}
+
 export const BITOP: CommandSpec = {
   name: "BITOP",
   since: "2.6.0",
@@ -156,7 +180,7 @@ export const BITOP: CommandSpec = {
         reply.error(OOM);
         return;
       }
-      if (NEWER.includes(operation)) propagateBytes(db, args, 2, result);
+      if (NEWER.includes(operation)) propagateNewer(db, args, operation, result);
       db.changes.key("set", args, 2);
     } else if (old !== 0) {
       db.remove(args, 2, old);

@@ -6,7 +6,8 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { CommandWriter } from "../../keyspace/effects.ts";
 
-function put(words: CommandWriter, args: Args, i: number): void {
+/** Writes argument `i` as the next word. */
+export function put(words: CommandWriter, args: Args, i: number): void {
   words.word(args.source(i), args.start[i]!, args.end[i]!);
 }
 
