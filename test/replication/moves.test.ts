@@ -28,6 +28,9 @@ const REFERENCES = [
   },
 ] as const;
 
+/** One such call makes a bitmap of 256 MiB, which thousands of later calls would copy. */
+const HUGE_BITMAP = /\b(SETBIT|BITFIELD) .* 2147483647 /is;
+
 class Writer {
   private readonly noise: Noise;
   private readonly lacks: RegExp;
@@ -42,9 +45,10 @@ class Writer {
   async during(server: Server, step: () => Promise<void>): Promise<void> {
     const client = await server.connect();
     let left = Number.POSITIVE_INFINITY;
-    const isKnown = (words: Argument[]): boolean => !this.lacks.test(words.join(" "));
+    const isWanted = (words: Argument[]): boolean =>
+      ![this.lacks, HUGE_BITMAP].some((pattern) => pattern.test(words.join(" ")));
     const write = async (): Promise<void> => {
-      while (left-- > 0) await client.pipeline(this.noise.batch("{a}").filter(isKnown));
+      while (left-- > 0) await client.pipeline(this.noise.batch("{a}").filter(isWanted));
     };
     await Promise.all([write(), step().finally(() => (left = BATCHES))]);
     client.close();
@@ -180,6 +184,28 @@ for (const { tool, format, lacks } of REFERENCES) {
     });
   });
 }
+
+test("Valkey follows score bounds that only Redis can parse", needs("valkey-9"), async () => {
+  const [ours, valkey] = await Promise.all([
+    startZeroHop({ ...OPTIONS, threads: 1 }),
+    startRedis(OPTIONS, requireTool("valkey-9")),
+  ]);
+  const [primary, replica] = [await ours.connect(), await valkey.connect()];
+  await follow(replica, ours);
+  for (const min of ["1", " 1", "(\t1", "0x1.8", " -inf"]) {
+    for (const max of ["3", "( 3", "(0X4", " inf"]) {
+      const key = `${min}:${max}`;
+      await primary.pipeline([
+        ["ZADD", key, 0, "a", 1, "b", 2, "c", 3, "d", 4, "e"],
+        ["ZRANGESTORE", `${key}:up`, key, min, max, "BYSCORE"],
+        ["ZRANGESTORE", `${key}:down`, key, max, min, "BYSCORE", "REV", "LIMIT", 0, 2],
+        ["ZREMRANGEBYSCORE", key, min, max],
+      ]);
+    }
+  }
+  await assertEqual(ours, valkey, 1);
+  await Promise.all([ours.stop(), valkey.stop()]);
+});
 
 describe("a primary with what is not supported", needs("redis-8"), () => {
   for (const [call, name, isInSnapshot] of [

@@ -1,7 +1,9 @@
 /** Range bounds and their syntax. Members are ordered by score, then by name. */
 import type { Args } from "../../base/args.ts";
-import { parseAnyDouble } from "../../base/double.ts";
+import { formatDouble, parseAnyDouble } from "../../base/double.ts";
+import type { Database } from "../../keyspace/database.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { put } from "../core/propagate.ts";
 import { Member } from "../set/member.ts";
 
 const NOT_SCORES = "ERR min or max is not a float";
@@ -11,6 +13,7 @@ const PARENTHESIS = 40;
 const PLUS = 43;
 const MINUS = 45;
 const BRACKET = 91;
+const LOWER_X = 120;
 
 /** A point between two members in sort order. */
 export class Bound {
@@ -62,6 +65,35 @@ function readScore(args: Args, i: number, bound: Bound, isHigh: boolean): boolea
 
 function isBlank(byte: number): boolean {
   return byte === 32 || (byte >= 9 && byte <= 13);
+}
+
+/**
+ * Valkey rejects a score bound with leading blanks or in hexadecimal. If the request has one, this
+ * propagates it with decimal bounds. Call it after `scoresOrReply`, with the same `min` and `max`.
+ */
+export function propagateBounds(
+  db: Database,
+  args: Args,
+  name: string,
+  min: number,
+  max: number,
+): void {
+  const { effects } = db.store;
+  if (effects === null || (isDecimal(args, min) && isDecimal(args, max))) return;
+  const words = effects.command(name, args.count);
+  for (let i = 1; i < args.count; i++) {
+    if (i === min) words.text(`${low.isAfter ? "(" : ""}${formatDouble(low.score)}`);
+    else if (i === max) words.text(`${high.isAfter ? "" : "("}${formatDouble(high.score)}`);
+    else put(words, args, i);
+  }
+}
+
+function isDecimal(args: Args, i: number): boolean {
+  const source = args.source(i);
+  for (let at = args.start[i]!; at < args.end[i]!; at++) {
+    if (isBlank(source[at]!) || (source[at]! | 0x20) === LOWER_X) return false;
+  }
+  return true;
 }
 
 /** Parses lexicographic bounds from arguments `min` and `max`; false after an error reply. */

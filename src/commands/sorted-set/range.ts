@@ -8,7 +8,7 @@ import { block, double, int, key, oneOf, opt, since, str, token } from "../core/
 import { rangeOrReply } from "../core/index-range.ts";
 import { int64OrReply } from "../core/integer-arguments.ts";
 import type { CommandSpec } from "../core/spec.ts";
-import { namesOrReply, scoresOrReply } from "./bound.ts";
+import { namesOrReply, propagateBounds, scoresOrReply } from "./bound.ts";
 import { formOf } from "./member-reply.ts";
 import { limitPart, locateBounds, locateIndices, rankPart, replyPart } from "./part.ts";
 import { Ranking, storeOrReply } from "./ranking.ts";
@@ -180,6 +180,11 @@ export const ZRANGEBYSCORE: CommandSpec = {
   },
 };
 
+function propagateStore(db: Database, args: Args): void {
+  const { by, isDown } = query;
+  if (by === "score") propagateBounds(db, args, "ZRANGESTORE", isDown ? 4 : 3, isDown ? 3 : 4);
+}
+
 export const ZRANGESTORE: CommandSpec = {
   name: "ZRANGESTORE",
   since: "6.2.0",
@@ -208,6 +213,7 @@ export const ZRANGESTORE: CommandSpec = {
       rankPart(db, p, ranking);
     }
     storeOrReply(db, args, 1, ranking, "zrangestore", reply);
+    propagateStore(db, args);
   },
 };
 

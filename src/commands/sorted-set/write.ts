@@ -23,7 +23,7 @@ import {
 import { rangeOrReply } from "../core/index-range.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { Member } from "../set/member.ts";
-import { namesOrReply, scoresOrReply } from "./bound.ts";
+import { namesOrReply, propagateBounds, scoresOrReply } from "./bound.ts";
 import { locateBounds, locateIndices, removePart } from "./part.ts";
 import { scoreOrReply } from "./score.ts";
 import {
@@ -300,5 +300,6 @@ export const ZREMRANGEBYSCORE: CommandSpec = {
     if (!isSortedSetOrReply(db, p, reply)) return;
     if (p !== 0) locateBounds(db, p);
     reply.integer(p === 0 ? 0 : removePart(db, args, 1, p, "zremrangebyscore"));
+    propagateBounds(db, args, "ZREMRANGEBYSCORE", 2, 3);
   },
 };
