@@ -5,6 +5,7 @@ import { seeded } from "../../../test/support/random.ts";
 import { parseReply, textsOf } from "../../../test/support/resp-parser.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { COMMANDS } from "../all.ts";
+import { RecordedStore } from "../test-recorder.ts";
 import { error, integer, TestStore } from "../test-store.ts";
 
 function store(): TestStore {
@@ -95,4 +96,19 @@ test("on an owner's port patterns may only name keys of the sorted key's slot", 
   }
   assert.deepEqual(texts(t, "SORT", "{k}l", "GET", "#", "GET", "{k}*"), ["1", "one", "2", "two"]);
   assert.deepEqual(texts(t, "SORT", "{k}l", "BY", "nosort"), ["2", "1"]);
+});
+
+test("in a cluster, STORE with a constant GET is propagated as its result", () => {
+  const t = new RecordedStore();
+  t.call("RPUSH", "{k}l", "2", "1");
+  t.store.isInCluster = true;
+  t.call("SORT", "{k}l", "GET", "#", "STORE", "{k}to");
+  assert.deepEqual(t.takeTold(), []);
+  t.call("SORT", "{k}l", "GET", "#", "GET", "constant", "STORE", "{k}to");
+  assert.deepEqual(t.takeTold(), [
+    ["DEL", "{k}to"],
+    ["RPUSH", "{k}to", "1", "", "2", ""],
+  ]);
+  t.call("SORT", "{k}none", "GET", "constant", "STORE", "{k}to");
+  assert.deepEqual(t.takeTold(), [["DEL", "{k}to"]]);
 });

@@ -26,6 +26,7 @@ import {
 } from "../core/grammar.ts";
 import type { KeyList } from "../core/key-specs.ts";
 import { KEY_ACCESS, KEY_OW, KEY_RO, KEY_UPDATE } from "../core/key-specs.ts";
+import { propagateDeletion, put } from "../core/propagate.ts";
 import type { Session } from "../core/session.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { appendText, beginList, finishList } from "../list/rdb-value.ts";
@@ -136,7 +137,21 @@ function store(
     reply.error(OOM);
     return;
   }
+  // A Redis replica in a cluster would refuse such a pattern, although it names no key.
+  if (db.store.isInCluster && gets.some((get) => get.isConstant && !get.isElement))
+    propagateList(db, args, destination, length);
   reply.integer(length);
+}
+
+/** Propagates the stored result in place of the request. */
+function propagateList(db: Database, args: Args, destination: number, length: number): void {
+  const { effects } = db.store;
+  propagateDeletion(db, args, destination);
+  if (effects === null || length === 0) return;
+  const p = db.find(args, destination);
+  const words = effects.command("RPUSH", 2 + length);
+  put(words, args, destination);
+  db.typeOf(p).eachElement!(db, p, 0, length, words.word.bind(words));
 }
 
 /** Fills `list`; false if out of memory. */
