@@ -15,6 +15,7 @@ import { makeConversation, makeNoise } from "./mutate.ts";
 import { connectedClients, memoryField, residentBytes, startWitness } from "./witness.ts";
 
 const REQUESTS = isLong ? 1_000_000 : 20_000;
+const EXTRA_REQUESTS = 10_000;
 const NOISE = isLong ? 100_000 : 3000;
 const FLAT_BYTES = 48 * 2 ** 20;
 
@@ -56,15 +57,18 @@ describe("bad input", needs("redis-8"), () => {
     const witness = await startWitness(subject);
     for (let i = 0; i < 200; i++) await assertSame(makeConversation(random).bytes, seedText(seed));
     const residentBefore = residentBytes(subject);
-    for (let sent = 0; sent < REQUESTS; ) {
+    // Just before V8 shrinks its heaps, the process is 16 MiB larger for about a second. The load
+    // continues past such a peak, which only makes a leak larger.
+    let grown = Number.POSITIVE_INFINITY;
+    for (let sent = 0; grown >= FLAT_BYTES && sent < REQUESTS + EXTRA_REQUESTS; ) {
       const { bytes, requests } = makeConversation(random);
       sent += requests;
       await assertSame(bytes, seedText(seed));
+      if (sent >= REQUESTS) grown = residentBytes(subject) - residentBefore;
     }
     const seen = await witness.stop();
     t.diagnostic(JSON.stringify(seen));
     assert.ok(seen.rounds > 100, `the witness only got ${seen.rounds} turns`);
-    const grown = residentBytes(subject) - residentBefore;
     assert.ok(grown < FLAT_BYTES, `resident memory grew by ${grown} bytes`);
   });
 
