@@ -249,19 +249,22 @@ test("the first search uses the stemmers that the server started with", needsOur
 });
 
 test("a thread that has no descriptors costs no client anything", needs("prlimit"), async () => {
-  const server = await start();
-  const limit = (files: number) =>
-    runProgram(toolPath("prlimit")!, ["--pid", String(server.pid), `--nofile=${files}:`]);
-  // On a busy machine, the first connection can start a second thread.
-  await limit(readdirSync(`/proc/${server.pid}/fd`).length + 4);
-  const [other, busy] = [await server.connect(), await server.connect()];
-  await Promise.all([other.call("PING"), busy.call("PING")]);
-  const kill = await occupy(busy);
-  await until("a warning", async () => /no more can start/.test(server.output()));
-  await kill(other);
-  await limit(1024);
-  assert.equal(await say(await server.connect(), "SET", "k", "v"), "+OK");
-  await server.stop();
+  // On a busy machine, the first connection can start a second thread before the limit is set.
+  await until("a server whose second thread fails", async () => {
+    const server = await start({ loglevel: "verbose" });
+    const limit = (files: number) =>
+      runProgram(toolPath("prlimit")!, ["--pid", String(server.pid), `--nofile=${files}:`]);
+    const [other, busy] = [await server.connect(), await server.connect()];
+    await Promise.all([other.call("PING"), busy.call("PING")]);
+    await limit(readdirSync(`/proc/${server.pid}/fd`).length + 2);
+    const kill = await occupy(busy);
+    await until("an outcome", async () => /no more can start|1 has started/.test(server.output()));
+    await kill(other);
+    await limit(1024);
+    assert.equal(await say(await server.connect(), "SET", "k", "v"), "+OK");
+    await server.stop();
+    return /no more can start/.test(server.output());
+  });
 });
 
 test("no thread starts once the address space is limited", needs("prlimit"), async () => {
