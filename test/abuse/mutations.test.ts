@@ -40,10 +40,8 @@ describe("bad input", needs("redis-8"), () => {
 
   async function assertSame(bytes: string, hint: string): Promise<void> {
     await Promise.all(controls.map((control) => control.call("DEL", "a", "b", "c", "", "\x00")));
-    const [redis, ours] = await Promise.all([
-      converse(oracle.address, bytes),
-      converse(subject.address, bytes),
-    ]);
+    const ours = await converse(subject.address, bytes);
+    const redis = await converse(oracle.address, bytes, ours.length);
     assert.equal(
       ours.toString("latin1"),
       redis.toString("latin1"),
@@ -55,6 +53,7 @@ describe("bad input", needs("redis-8"), () => {
     const seed = testSeed(90_210);
     const random = new Random(seed);
     const witness = await startWitness(subject);
+    t.after(() => witness.stop());
     for (let i = 0; i < 200; i++) await assertSame(makeConversation(random).bytes, seedText(seed));
     const residentBefore = residentBytes(subject);
     // Just before V8 shrinks its heaps, the process is 16 MiB larger for about a second. The load
@@ -76,6 +75,7 @@ describe("bad input", needs("redis-8"), () => {
     const seed = testSeed(90_211);
     const random = new Random(seed);
     const witness = await startWitness(subject);
+    t.after(() => witness.stop());
     for (let i = 0; i < NOISE; i++) await assertSame(makeNoise(random), seedText(seed));
     t.diagnostic(JSON.stringify(await witness.stop()));
   });
@@ -84,6 +84,7 @@ describe("bad input", needs("redis-8"), () => {
     const seed = testSeed(90_212);
     const random = new Random(seed);
     const witness = await startWitness(subject);
+    t.after(() => witness.stop());
     for (let i = 0; i < (isLong ? 200 : 12); i++) {
       const { bytes } = makeConversation(random);
       for (let end = 1; end < bytes.length; end++) {

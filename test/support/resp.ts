@@ -201,10 +201,15 @@ export class RespClient {
 
 /**
  * Sends bytes, half-closes and returns everything the server sent until it closed. The half-close
- * makes the end of the conversation a fact and not a guess about silence.
+ * makes the end of the conversation a fact and not a guess about silence. Redis discards its unsent
+ * replies at a half-close, so that waits until `expectedBytes` have arrived.
  */
-export function converse(address: Address, bytes: Buffer | string): Promise<Buffer> {
-  return converseInParts(address, [bytes], async () => {});
+export function converse(
+  address: Address,
+  bytes: Buffer | string,
+  expectedBytes = 0,
+): Promise<Buffer> {
+  return converseInParts(address, [bytes], async () => {}, expectedBytes);
 }
 
 /** As `converse`, with `between` awaited after every part but the last. */
@@ -212,6 +217,7 @@ export async function converseInParts(
   address: Address,
   parts: readonly (Buffer | string)[],
   between: () => Promise<void>,
+  expectedBytes = 0,
 ): Promise<Buffer> {
   const socket = net.connect("path" in address ? { path: address.path } : { ...address });
   socket.setNoDelay(true);
@@ -231,7 +237,11 @@ export async function converseInParts(
     socket.write(typeof part === "string" ? Buffer.from(part, "latin1") : part);
     if (index < parts.length - 1) await between();
   }
-  socket.end();
+  const endWhenAnswered = (): void => {
+    if (socket.bytesRead >= expectedBytes && !socket.writableEnded) socket.end();
+  };
+  socket.on("data", endWhenAnswered);
+  endWhenAnswered();
   if (!(await within(closed, TIMEOUT_MS))) {
     socket.destroy();
     const sent = parts.map((part) => part.toString("latin1")).join("");
