@@ -15,6 +15,8 @@ import { makeConversation, makeNoise } from "./mutate.ts";
 import { connectedClients, memoryField, residentBytes, startWitness } from "./witness.ts";
 
 const REQUESTS = isLong ? 1_000_000 : 20_000;
+/** Conversations before the baseline. The first 10,000 add 50 MiB to malloc's arenas, once. */
+const WARM_UP = isLong ? 10_000 : 200;
 const EXTRA_REQUESTS = 10_000;
 const NOISE = isLong ? 100_000 : 3000;
 const FLAT_BYTES = 48 * 2 ** 20;
@@ -54,7 +56,8 @@ describe("bad input", needs("redis-8"), () => {
     const random = new Random(seed);
     const witness = await startWitness(subject);
     t.after(() => witness.stop());
-    for (let i = 0; i < 200; i++) await assertSame(makeConversation(random).bytes, seedText(seed));
+    for (let i = 0; i < WARM_UP; i++)
+      await assertSame(makeConversation(random).bytes, seedText(seed));
     const residentBefore = residentBytes(subject);
     // Just before V8 shrinks its heaps, the process is 16 MiB larger for about a second. The load
     // continues past such a peak, which only makes a leak larger.
