@@ -62,7 +62,7 @@ export async function readDataset(node: ChaosNode, lanes: readonly string[]): Pr
     }
     const libraries = (await client.call("FUNCTION", "LIST", "WITHCODE")).raw.toString("latin1");
     dataset.keys.set("functions", (libraries.match(/redis\.register.*/g) ?? []).sort().join());
-    dataset.keys.set("indexes", await checkedIndexes(client));
+    dataset.keys.set("indexes", await checkedIndexes(client, [...dataset.elements.keys()]));
     for (const [, index] of (await node.ask("INFO", "keyspace")).matchAll(/^db(\d+):/gm)) {
       await readDatabase(client, Number(index), lanes, dataset);
     }

@@ -15,12 +15,19 @@ export function indexCall(random: Random, lane: string): string[] {
 }
 
 /** Throws if an index differs from the scan. Returns what all copies must agree on. */
-export async function checkedIndexes(client: RespClient): Promise<string> {
+export async function checkedIndexes(
+  client: RespClient,
+  ownLanes: readonly string[],
+): Promise<string> {
   const answers = [show((await client.call("FT._DUMP")).reply)];
   for (const name of textsOf((await client.call("FT._LIST")).reply)) {
     // This also completes the index, so that the check covers every shard.
     const options = "NOCONTENT WITHSCORES LIMIT 0 999".split(" ");
-    const [, ...hits] = itemsOf((await client.call("FT.SEARCH", name, "~red", ...options)).reply);
+    const { reply } = await client.call("FT.SEARCH", name, "~red", ...options);
+    // The former owner of a slot keeps the definition, and redirects its queries.
+    const isOwn = ownLanes.some((lane) => name.startsWith(lane));
+    if (!isOwn && show(reply).startsWith("-MOVED")) continue;
+    const [, ...hits] = itemsOf(reply);
     // Ties are in the order in which a node indexed its keys.
     const scored = hits.flatMap((hit, i) => (i % 2 === 0 ? show(hit) + show(hits[i + 1]!) : []));
     answers.push(...scored.sort());
