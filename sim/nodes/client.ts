@@ -82,6 +82,7 @@ export class SimClient {
   private expected = 0;
   private cancelTimer: () => void = () => {};
   private giveUp: () => void = () => {};
+  private isLeftBehind: (number: number) => boolean = () => false;
 
   constructor(stage: Stage, plan: ClientPlan) {
     this.stage = stage;
@@ -232,9 +233,15 @@ export class SimClient {
     return new Set(Array.isArray(list) ? list.map(Number) : []);
   }
 
-  /** Only these of the writes so far have a copy left. */
-  keepOnly(numbers: ReadonlySet<number>): void {
-    for (const number of this.kept.keys()) if (!numbers.has(number)) this.kept.delete(number);
+  /**
+   * Of the writes that were sent to other servers by `atMs`, the promoted one has only `numbers`.
+   * The others may be lost, even if a slow disk delays their replies until later.
+   */
+  forgivePromotion(promoted: SimServer, atMs: number, numbers: ReadonlySet<number>): void {
+    this.isLeftBehind = (number) => {
+      const { sentMs, server } = this.acknowledged.get(number)!;
+      return server !== promoted && sentMs <= atMs && !numbers.has(number);
+    };
   }
 
   /** No write is lost, doubled or half done, and none that was refused has happened. */
@@ -251,7 +258,7 @@ export class SimClient {
     assert(numbers.size === list.length, `a write of ${prefix} is doubled`);
     for (const [number, atMs] of this.kept) {
       assert(
-        numbers.has(number) || this.isForgiven(atMs),
+        numbers.has(number) || this.isLeftBehind(number) || this.isForgiven(atMs),
         `write ${number} of ${prefix} is lost, acknowledged at ${(atMs % 1e6).toFixed(1)}`,
       );
     }

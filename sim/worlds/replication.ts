@@ -143,10 +143,13 @@ function promote(
   const wasWhole = first.replication("master_sync_in_progress") !== "1";
   arrange(stage, servers, first);
   if (!isPromoted) return first;
+  const atMs = stage.time.nowMs;
   // The old primary's last replies are still on their way.
   stage.time.run(REPLY_MS);
-  for (const [i, client] of clients.entries())
-    client.keepOnly(new Set([...(wasWhole ? copies[i]! : []), ...client.writesOn(first)]));
+  for (const [i, client] of clients.entries()) {
+    const numbers = new Set([...(wasWhole ? copies[i]! : []), ...client.writesOn(first)]);
+    client.forgivePromotion(first, atMs, numbers);
+  }
   // What a replica has applied is safe in its own file only after this.
   if (first.directives["appendonly"] === "yes")
     stage.until(() => (String(first.ask("WAITAOF", 1, 0, 100)).startsWith("1") ? null : "no file"));
