@@ -10,6 +10,7 @@ import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { runVerb } from "../nodes/tool.ts";
 import { discord, found } from "../worlds/cluster.ts";
+import { expectMark } from "./expect-mark.ts";
 import { figure } from "./pair.ts";
 
 const FOREVER = Number.POSITIVE_INFINITY;
@@ -322,6 +323,23 @@ test("rejoin waits for the failover of a crashed primary, and can be repeated", 
     stage.until(() => unlinked(servers) ?? discord(servers));
   }
   assert.equal(empty.ask("DBSIZE"), "1");
+});
+
+test("rejoin works through a node that heard the lost replica before its primary", async (t) => {
+  const pods = cluster();
+  const { servers, stage } = pods;
+  const [primary, lost] = [servers[0]!, servers[3]!];
+  const seed = new SimServer(stage, 99, { "cluster-enabled": "yes" });
+  const heal = stage.cut((...ends) => ends.includes(seed) && ends.includes(primary));
+  stage.until(() => (seed.ask("PING") === "PONG" ? null : "it has not started"));
+  seed.ask("CLUSTER", "MEET", lost.host, PORT);
+  stage.time.run(3000);
+  renew(pods, lost);
+  expectMark(t, "a replica gets the shard that its primary announces");
+  heal();
+  stage.time.run(20_000);
+  const addresses = [seed, lost].map(({ host }) => `${host}:${PORT}`);
+  assert.equal(await runVerb(stage, ["rejoin", ...addresses]), "");
 });
 
 test("rejoin names the way back for a node whose whole shard was given up", async () => {

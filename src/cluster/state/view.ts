@@ -4,6 +4,7 @@
  * updated at the end of the step.
  */
 import { assert } from "../../base/assert.ts";
+import { mark } from "../../base/mark.ts";
 import type { SlotRange } from "../../base/slot-ranges.ts";
 import { SleepWatch } from "../../topology/lease.ts";
 import { NODE_MIGRATE_TO, NODE_PRIMARY, NODE_REPLICA } from "../bus/packet.ts";
@@ -225,6 +226,11 @@ export class View {
     if (node.shardId === shardId) return;
     node.shardId = shardId;
     if (this.myself.primary === node) this.myself.shardId = shardId;
+    // A primary known only from gossip has a provisional shard ID, which its replicas have copied.
+    for (const replica of node.isPrimary ? node.replicas : []) {
+      mark("a replica gets the shard that its primary announces");
+      replica.shardId = shardId;
+    }
     this.changed();
   }
 
