@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writersOf } from "../nodes/checks.ts";
+import { PORT } from "../nodes/server.ts";
+import { expectMark } from "./expect-mark.ts";
 import { quorum } from "./members.ts";
 import { cluster } from "./shard.ts";
 
@@ -32,6 +34,31 @@ for (const [mode, start] of Object.entries(MODES)) {
     }
   });
 }
+
+test("cluster: a ping from before the failure gives a woken primary no lease", (t) => {
+  expectMark(t, "only an answer lifts the denial of a lease");
+  // Voters would keep a primary whose stream has grown past its replica.
+  const { primary, replica, stage } = cluster(4, { ...QUICK, "repl-ping-replica-period": 50 }, 1);
+  const { network, time } = stage;
+  const deliverPings = network.addFault({
+    effect: "silence",
+    strikes: ({ remote }) => remote === `${primary.host}:${PORT + 10_000}`,
+  });
+  const wake = primary.sleep();
+  while (!stage.events.some((event) => event.includes("has failed"))) time.run(0.1);
+  // The replica could win at any moment from now on.
+  replica.pause();
+  time.run(100);
+  wake();
+  // The voters answer on the primary's own links, and only then do their old pings arrive.
+  time.run(150);
+  network.delayMs = () => 5 * stage.random.float();
+  deliverPings();
+  for (let step = 0; step < 500; step++) {
+    assert.equal(primary.takesWrite("{b}x"), false, `after ${step / 10} ms`);
+    time.run(0.1);
+  }
+});
 
 test("cluster: a wall clock that is set ahead by less than the lease stops no write", () => {
   const { primary, stage } = cluster(6, {}, 1);

@@ -110,8 +110,7 @@ export class Ballot {
     if (!hasFailed && primary.crashedMs === 0) {
       const kept = { ...header, slots: header.slots.slice() };
       this.#unproven.set(candidate, { header: kept, atMs: nowMs });
-      const { outbound, pingSentMs } = primary;
-      if (outbound !== null && pingSentMs === 0) this.#busSender.ping(outbound, "ping");
+      this.#busSender.ask(primary);
       return "this node has no proof yet that its primary has crashed";
     }
     const record = this.#view.syncRecordOf(primary);

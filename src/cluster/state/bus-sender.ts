@@ -69,6 +69,11 @@ export class BusSender {
     this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) }, { messageFlags });
   }
 
+  /** Pings a connected node now, unless an earlier ping is unanswered. */
+  ask({ outbound, pingSentMs }: ClusterNode): void {
+    if (outbound !== null && pingSentMs === 0) this.ping(outbound, "ping");
+  }
+
   /** Announces the claim immediately, with an unsolicited PONG. */
   announce(to: readonly ClusterNode[] = this.#view.nodes.all): void {
     for (const { outbound, flags } of to) {

@@ -348,10 +348,11 @@ export class ClusterState {
   }
 
   #heardPing(link: BusLink, sender: ClusterNode | null, header: Header, body: PingBody): void {
+    const isAnswer = body.kind === "pong" && !link.isInbound;
     if (sender !== null) {
       sender.knowsExtensions = (header.messageFlags & MESSAGE_EXTENSIONS) !== 0;
       sender.flags = (sender.flags & ~NODE_NOFAILOVER) | (header.flags & NODE_NOFAILOVER);
-      this.#health.heard(sender, header);
+      if (this.#health.heard(sender, header, isAnswer)) this.busSender.ask(sender);
     }
     if (body.kind !== "pong") {
       this.#learnOwnAddress(link, body.kind);
@@ -360,7 +361,7 @@ export class ClusterState {
     }
     if (sender === null) return;
     if (body.kind === "ping" && link.isInbound) this.#noteAddress(sender, link.remoteIp, header);
-    if (body.kind === "pong" && !link.isInbound) this.failures.answered(sender);
+    if (isAnswer) this.failures.answered(sender);
     this.#claims.heard(sender, header);
     this.#gossip.heard(sender, body.gossip);
     this.#gossip.heardExtensions(sender, body.extensions);

@@ -314,8 +314,7 @@ export class Election {
     const { nowMs } = this.#view;
     if (nowMs - this.#askedMs < ASK_AGAIN_MS) return;
     this.#askedMs = nowMs;
-    for (const { outbound, pingSentMs } of siblings)
-      if (outbound !== null && pingSentMs === 0) this.#busSender.ping(outbound, "ping");
+    for (const sibling of siblings) this.#busSender.ask(sibling);
   }
 
   /** Without a majority, a silent primary is never even marked as failed. */

@@ -14,6 +14,7 @@
  * trip if a majority answers in the same epoch as before, since any election would have raised the
  * epoch on at least one of them.
  */
+import { mark } from "../../base/mark.ts";
 import {
   CLUSTER_REJOIN_MS_MAX,
   CLUSTER_REJOIN_MS_MIN,
@@ -46,13 +47,21 @@ export class Health {
     this.#restartedMs = isNew ? Number.NEGATIVE_INFINITY : view.nowMs;
   }
 
-  /** Handles a ping or a pong. */
-  heard(sender: ClusterNode, { messageFlags, replicaOf }: Header): void {
-    const deniesLease = (messageFlags & MESSAGE_NO_LEASE) !== 0;
-    const hasOpenVote = replicaOf === "" && (messageFlags & MESSAGE_OPEN_VOTE) !== 0;
+  /**
+   * Handles a ping or a pong. Any message can deny the lease, but only an answer to a ping
+   * lifts a denial: other messages use another connection, and may be older than the last answer.
+   * Returns true if the sender seems to have lifted its denial, and should be asked.
+   */
+  heard(sender: ClusterNode, { messageFlags, replicaOf }: Header, isAnswer: boolean): boolean {
+    const saysNoLease = (messageFlags & MESSAGE_NO_LEASE) !== 0;
+    const saysOpenVote = replicaOf === "" && (messageFlags & MESSAGE_OPEN_VOTE) !== 0;
+    const deniesLease = saysNoLease || (!isAnswer && sender.deniesLease);
+    const hasOpenVote = saysOpenVote || (!isAnswer && sender.hasOpenVote);
+    if (deniesLease !== saysNoLease) mark("only an answer lifts the denial of a lease");
     const hasChanged = deniesLease !== sender.deniesLease || hasOpenVote !== sender.hasOpenVote;
     if (hasChanged || this.#epochBeforeSleep !== null) this.#view.changed();
     Object.assign(sender, { deniesLease, hasOpenVote });
+    return deniesLease !== saysNoLease || hasOpenVote !== saysOpenVote;
   }
 
   /** Detects that the machine has slept, after which all voters must be pinged. */

@@ -69,9 +69,9 @@ export class ClusterNode {
   pongMs = 0;
   /** When the last answered ping was sent. It has heard from this node since then. */
   confirmedMs = 0;
-  /** Its last ping or pong has said that it may vote for a replica of this node. */
+  /** In or after its last answer, it said that it may vote for a replica of this node. */
   deniesLease = false;
-  /** Its last ping or pong said that it voted for such a replica, and does not know the outcome. */
+  /** Likewise, it said that it voted for such a replica, and does not know the outcome. */
   hasOpenVote = false;
   /** When its last message of any kind arrived. */
   heardMs = 0;

@@ -62,16 +62,12 @@ export class OpenVotes {
       primary.openVotes.delete(candidate);
       this.#view.changed();
     } else if (nowMs > heardFromMs) {
-      this.#ask(candidate);
+      this.#busSender.ask(candidate);
       if (nowMs > heardFromMs + TRANSIT_MS) vote.isOverdue = true;
     }
     if (mayBeReplaced === primary.mayBeReplaced || primary === myself) return;
     if (candidate.isVoter) this.#busSender.correct(primary, candidate);
     else this.#busSender.announce([primary]);
-  }
-
-  #ask({ outbound, pingSentMs }: ClusterNode): void {
-    if (outbound !== null && pingSentMs === 0) this.#busSender.ping(outbound, "ping");
   }
 
   #outbid(): void {
@@ -80,7 +76,7 @@ export class OpenVotes {
     if (!myself.isVoter || !this.#view.isDoubted) this.#trustedMs = nowMs;
     const dueMs = this.#trustedMs + settings.nodeTimeoutMs;
     const isDue = nowMs > dueMs && recovery === "done" && !this.#manual.isPausing;
-    if (isDue) for (const node of others) this.#ask(node);
+    if (isDue) for (const node of others) this.#busSender.ask(node);
     const vouches = (node: ClusterNode): boolean =>
       !node.deniesLease && node.confirmedMs > Math.max(dueMs, nowMs - settings.nodeTimeoutMs / 2);
     if (!isDue || others.filter(vouches).length < Math.min(quorum, others.length))
