@@ -88,6 +88,11 @@ function hasOneReply(call: readonly string[]): boolean {
   return !/^SET (?=.* IFD(EQ|NE) )(?=.* GET\b)/is.test(call.join(" "));
 }
 
+/** Redis 8.8 keeps only 32 bits of LSET's index, and overwrites the element that those name. */
+function hasWholeIndex(call: readonly string[]): boolean {
+  return call[0]?.toUpperCase() !== "LSET" || !(Math.abs(Number(call[2])) > 2 ** 31);
+}
+
 async function playRound(
   pairs: readonly Pair[],
   protocol: number,
@@ -103,9 +108,9 @@ async function playRound(
   const history: string[][] = [["HELLO", String(protocol)]];
   let turn = 0;
   while (history.length < COMMANDS_PER_ROUND) {
-    const batch = Array.from({ length: random.between(1, 100) }, () => maker.next()).filter(
-      hasOneReply,
-    );
+    const batch = Array.from({ length: random.between(1, 100) }, () => maker.next())
+      .filter(hasOneReply)
+      .filter(hasWholeIndex);
     history.push(...batch);
     const difference = await runBatch(pairs[turn++ % pairs.length]!, batch);
     if (difference !== undefined) {

@@ -110,6 +110,7 @@ export const LSET: CommandSpec = {
   since: "1.0.0",
   complexity: "O(N) at worst for a list of N elements; O(1) at either end.",
   summary: "Replaces the list element at a position.",
+  differs: "An index beyond 32 bits is out of range; Redis 8.8 truncates it.",
   flags: ["write", "denyoom"],
   args: [key(["RW", "update"]), int("index"), str("element")],
   locks: "keys",
