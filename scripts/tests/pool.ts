@@ -16,9 +16,11 @@ function isSimulation({ file }: Job): boolean {
   return file.startsWith("sim/");
 }
 
-/** It judges latencies, so it needs the machine to itself. */
+/** Their long forms judge latencies, so they need the machine to themselves. */
+const TIMED = ["test/threads/latency.test.ts", "test/quorum/figures.test.ts"];
+
 function runsAlone({ file, setting }: Job): boolean {
-  return setting === "long" && file === "test/threads/latency.test.ts";
+  return setting === "long" && TIMED.includes(file);
 }
 
 /** Starts a job whenever the cores that the running ones are known to use leave room for it. */
