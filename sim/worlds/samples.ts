@@ -110,7 +110,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excusedMax: 0.3,
     excuses: STORMY,
   },
-  "cluster-pods": { fixed: 5, fresh: 4, least: PODS },
+  "cluster-pods": { fixed: 8, fresh: 4, least: PODS },
   "quorum-pods": { fixed: 10, fresh: 10, least: PODS },
   "cluster-stops": { fixed: 4, fresh: 10, least: STOPS },
   "quorum-stops": { fixed: 6, fresh: 15, least: STOPS },
@@ -126,7 +126,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excuses: { "holder away": 0.2, "holder crashed": 0.05 },
   },
   "outage-storm": {
-    fixed: 12,
+    fixed: 22,
     fresh: 10,
     least: { writes: 20, "hung disk": 0.1, "failing disk": 0.1, "broken streams": 0.1 },
     excusedMax: 0.1,
