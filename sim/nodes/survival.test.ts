@@ -4,7 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { slotOf } from "../../src/testing/dataset.ts";
 import { expectMark } from "../stories/expect-mark.ts";
+import { discord, found } from "../worlds/cluster.ts";
 import { DIRECTIVES } from "../worlds/quorum.ts";
 import { unlinked } from "./checks.ts";
 import { SimClient } from "./client.ts";
@@ -12,15 +14,15 @@ import { excusedBy, POLL_MS, RETURN_MS } from "./excuses.ts";
 import { nothing } from "./faults.ts";
 import { PORT, SimServer } from "./server.ts";
 import { Stage } from "./stage.ts";
-import { quorumRules, Survival } from "./survival.ts";
+import { clusterRules, quorumRules, Survival } from "./survival.ts";
 
 const TIMEOUT_MS = 1000;
 const DELAY_MS = 10;
 const FILES = { appendonly: "yes", appendfsync: "always", "repl-timeout": 60 };
 
 /** A client that writes only when the story says so. */
-function idleClient(stage: Stage, servers: readonly SimServer[]): SimClient {
-  const client = new SimClient(stage, { servers, prefix: "x:", db: 0, replicas: 0, pauseMs: 1 });
+function idleClient(stage: Stage, servers: readonly SimServer[], prefix = "x:"): SimClient {
+  const client = new SimClient(stage, { servers, prefix, db: 0, replicas: 0, pauseMs: 1 });
   client.stop();
   return client;
 }
@@ -201,4 +203,44 @@ test("a member whose log is cut within its copy of a scope has no copy", (t) => 
   time.run(10_000);
   survival.check();
   assert.equal(stage.counts.get(excusedBy("holder away")), 1);
+});
+
+/** A slot with one write goes to another primary, which then loses its files. */
+function afterMove(move: (dest: SimServer, slot: number) => void): Stage {
+  const stage = new Stage("survival");
+  const all = { ...FILES, "cluster-enabled": "yes", "cluster-node-timeout": TIMEOUT_MS };
+  const servers = [1, 2, 3].map((n) => new SimServer(stage, n, all));
+  const [source, dest] = servers as [SimServer, SimServer];
+  const { time } = stage;
+  found(stage, servers);
+  stage.until(() => discord(servers));
+  const client = idleClient(stage, servers, "{b}");
+  const survival = new Survival(stage, [client], clusterRules(TIMEOUT_MS));
+  time.run(TIMEOUT_MS);
+  client.writeSlowly(source, nothing);
+  time.run(4 * POLL_MS);
+  survival.readCopies();
+  move(dest, slotOf("{b}"));
+  time.run(TIMEOUT_MS);
+  survival.readCopies();
+  dest.kill();
+  dest.disk.erase((path) => /\.(rdb|aof|manifest)$/.test(path));
+  time.run(2 * POLL_MS);
+  dest.start();
+  time.run(5 * TIMEOUT_MS);
+  survival.check();
+  return stage;
+}
+
+test("the source of a slot migration holds only the writes that it failed to pass on", (t) => {
+  const withoutKeys = (dest: SimServer, slot: number): void => {
+    dest.ask("CLUSTER", "SETSLOT", slot, "NODE", String(dest.ask("CLUSTER", "MYID")));
+    dest.ask("CLUSTER", "BUMPEPOCH");
+  };
+  assert.throws(() => afterMove(withoutKeys), /n2 won at .*, n1 had it/);
+  expectMark(t, "a copy has moved with its slot");
+  const { counts } = afterMove((dest, slot) =>
+    dest.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot),
+  );
+  assert.equal(counts.get(excusedBy("no copy left")), 1);
 });

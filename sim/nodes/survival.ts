@@ -55,6 +55,8 @@ type Copy = {
   readonly numbers: ReadonlySet<number>;
   /** For a number that has arrived between two reads: the time of the first of them. */
   readonly lackedMs?: ReadonlyMap<number, number>;
+  /** The host that the server redirected to, if its shard does not have the slot. */
+  readonly movedTo?: string | undefined;
 };
 
 /** The faults in force at one moment. */
@@ -191,7 +193,7 @@ export class Survival {
     return found.length > 0 ? found : [none];
   }
 
-  private readAll({ client, copies }: Watched): void {
+  private readAll({ client, copies, takeovers }: Watched): void {
     for (const server of this.servers) {
       const { disk, phase, starts } = server;
       const hasFiles = [...disk.files.keys()].some((path) => /\.(rdb|aof)$/.test(path));
@@ -206,8 +208,7 @@ export class Survival {
         before !== undefined && before.starts <= server.logCutAfterStart,
       );
       if (copy === null) continue;
-      // Only a fault destroys a copy. What a running server drops, it was told to drop.
-      const dropped = before?.starts === copy.starts ? before.numbers : [];
+      const dropped = stillOwed(before, copy, takeovers.at(-1));
       const lackedMs = new Map(before?.lackedMs);
       for (const number of copy.numbers)
         if (before?.starts === copy.starts && !before.numbers.has(number))
@@ -224,10 +225,11 @@ export class Survival {
     server.askWithin(0, ["READWRITE"]);
     const isTorn = wasLogCut && String(reply).startsWith("-LOADING This member is copying");
     if (isTorn) mark("a cut log has destroyed the copy of a scope");
-    const list = isTorn || String(reply).startsWith("-MOVED") ? [] : reply;
+    const movedTo = /^-MOVED \d+ (.*):/.exec(String(reply))?.[1];
+    const list = isTorn || movedTo !== undefined ? [] : reply;
     if (!Array.isArray(list)) return null;
     const { starts } = server;
-    return { atMs: this.stage.time.nowMs, starts, numbers: new Set(list.map(Number)) };
+    return { atMs: this.stage.time.nowMs, starts, movedTo, numbers: new Set(list.map(Number)) };
   }
 
   /** Throws if nothing excuses the loss. */
@@ -329,6 +331,18 @@ export class Survival {
     if (wonMs < own.atMs - RETURN_MS) mark("an election is dated by its votes");
     return excuseOf(history, { askedMs, wonMs, timeoutMs: rules.timeoutMs, skipsDead });
   }
+}
+
+/**
+ * The writes of an earlier read for which a server still counts as a holder. Dropping a write while
+ * it runs does not release it, unless its slot has moved to a shard that received the write.
+ */
+function stillOwed(before: Copy | undefined, now: Copy, last: Takeover | undefined): number[] {
+  const held = before?.starts === now.starts ? [...before.numbers] : [];
+  if (last === undefined || now.movedTo !== last.writer.host) return held;
+  const owed = held.filter((number) => !last.own.numbers.has(number));
+  if (owed.length < held.length) mark("a copy has moved with its slot");
+  return owed;
 }
 
 function loses({ own, writer }: Takeover, number: number, write: Acknowledged): boolean {
