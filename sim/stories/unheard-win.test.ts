@@ -7,6 +7,7 @@ import { Role } from "../../src/cluster/state/role.ts";
 import { SharedCommitLease } from "../../src/topology/commit-lease.ts";
 import { unlinked, writersOf } from "../nodes/checks.ts";
 import type { SimServer } from "../nodes/server.ts";
+import { expectMark } from "./expect-mark.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 type Shard = ReturnType<typeof cluster>;
@@ -163,6 +164,65 @@ test("a winner whose disk is slow does not pass for a loser", (t) => {
   stage.time.run(TIMEOUT_MS);
   rest();
   assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+/** Runs until the old primary takes a new epoch, and stalls its saves. Returns the repair. */
+function stallOutbid(t: TestContext, { stage }: Shard): () => void {
+  const { flush } = ConfigFile.prototype;
+  const claims = t.mock.method(ConfigFile.prototype, "persistClaim").mock;
+  const held = t.mock.method(
+    ConfigFile.prototype,
+    "flush",
+    function (this: ConfigFile, isNew: boolean) {
+      if (this !== claims.calls[0]?.this) flush.call(this, isNew);
+    },
+  );
+  stage.until(() => (claims.callCount() === 0 ? "no new epoch" : null));
+  return () => held.mock.restore();
+}
+
+for (const [name, cause] of Object.entries(CAUSES)) {
+  for (const delay of ["a disk", "a partition", "both"]) {
+    const isCutOff = delay !== "a disk";
+    test(`after ${name}, a winner keeps its writes if a new epoch is delayed by ${delay}`, (t) => {
+      if (isCutOff) expectMark(t, "an isolated primary compares copies before it outranks one");
+      else expectMark(t, "an unsaved epoch does not outbid a winner");
+      const shard = cluster(6);
+      const { primary, replica, rest, stage, writer } = shard;
+      const comeBack = cause(shard);
+      const heal = cutAtWin(t, shard, [replica]);
+      comeBack();
+      const save = stallOutbid(t, shard);
+      const rejoin = stage.cut((from, to) => isCutOff && (from === primary) !== (to === primary));
+      if (delay === "a partition") save();
+      heal();
+      stage.time.run(3 * TIMEOUT_MS);
+      assert.equal(replica.ask("SET", "{b}", "new"), "OK");
+      assert.equal(primary.takesWrite("{b}probe"), false);
+      save();
+      stage.time.run(TIMEOUT_MS);
+      rejoin();
+      stage.time.run(TIMEOUT_MS);
+      rest();
+      assert.equal(writer().ask("GET", "{b}"), "new");
+    });
+  }
+}
+
+test("a primary that voted for the winner takes no writes before its new epoch is saved", (t) => {
+  const shard = cluster(6);
+  const { primary, replica, servers, stage } = shard;
+  // This voter has no open vote, so it would give the primary a majority.
+  const mend = stage.cut((from, to) => from === replica && to === servers[1]);
+  replica.ask("CLUSTER", "FAILOVER");
+  const heal = cutAtWin(t, shard, [replica]);
+  replica.kill();
+  const save = stallOutbid(t, shard);
+  stage.time.run(2 * TIMEOUT_MS);
+  assert.equal(primary.takesWrite("{b}probe"), false);
+  save();
+  mend();
+  assertWriteLasts(shard, heal);
 });
 
 test("a lease that is given up just before the next begins costs no writer its connection", (t) => {

@@ -155,7 +155,7 @@ export class Claims {
     let isMove = true;
     for (const slot of wanted) {
       const owner = slots.ownerOf(slot);
-      if (!slots.isFree(slot) && owner!.configEpoch >= configEpoch) continue;
+      if (!slots.isFree(slot) && this.#epochOf(owner!, node) >= configEpoch) continue;
       if (owner === mine && this.#wasMovedFrom(node, slot)) {
         isOutbid = true;
         continue;
@@ -184,6 +184,10 @@ export class Claims {
       this.#moveNotices.lost(lost, node);
       this.#view.host.drop(lost);
     }
+  }
+
+  #epochOf(owner: ClusterNode, rival: ClusterNode): number {
+    return owner === this.#view.myself ? this.#role.epochAgainst(rival) : owner.configEpoch;
   }
 
   /** `node` replaced the source of this slot's keys, without knowing that they had all moved. */

@@ -446,6 +446,7 @@ export class ClusterState {
     view.isChanged = false;
     if (hasChanged || view.unheardEpochMs !== null) this.#health.evaluate();
     this.#recovery.watchEpoch();
+    this.role.finishOutbid();
     file.flush(hasChanged);
     const isHeld = file.unsavedClaims > 0;
     if (hasChanged && !isHeld) this.busSender.refresh();

@@ -7,7 +7,7 @@
  * primary does not vote in other shards. If that lasts a node timeout, the primary outbids the
  * possible winner with a new epoch. First, a majority that excludes the primary must answer and
  * know of no winner. That proves that the winner, which counts itself in the primary's place,
- * cannot have had a majority.
+ * cannot have had a majority. It can still get one until the voters have heard the new epoch.
  *
  * Open votes are in nodes.conf, in the write that each vote waits for anyway.
  */
@@ -58,7 +58,9 @@ export class OpenVotes {
       candidate.heardMs > heardFromMs &&
       candidate.configEpoch < epoch &&
       !candidate.says(MESSAGE_ELECTED);
-    if (hasLost || candidate.primary !== primary || primary.configEpoch >= epoch) {
+    const isOutbid =
+      primary.configEpoch >= epoch && !(primary === myself && this.#role.isOutbidding);
+    if (hasLost || candidate.primary !== primary || isOutbid) {
       primary.openVotes.delete(candidate);
       this.#view.changed();
     } else if (nowMs > heardFromMs) {
@@ -73,10 +75,11 @@ export class OpenVotes {
   #outbid(): void {
     const { host, myself, nodes, nowMs, quorum, recovery, settings } = this.#view;
     const others = nodes.all.filter((node) => node.isVoter && node !== myself);
-    if (!myself.isVoter || !this.#view.isDoubted) this.#trustedMs = nowMs;
+    const { isOutbidding } = this.#role;
+    if (!myself.isVoter || !this.#view.isDoubted || isOutbidding) this.#trustedMs = nowMs;
     const dueMs = this.#trustedMs + settings.nodeTimeoutMs;
     const isDue = nowMs > dueMs && recovery === "done" && !this.#manual.isPausing;
-    if (isDue) for (const node of others) this.#busSender.ask(node);
+    if (isDue || isOutbidding) for (const node of others) this.#busSender.ask(node);
     const vouches = (node: ClusterNode): boolean =>
       !node.deniesLease && node.confirmedMs > Math.max(dueMs, nowMs - settings.nodeTimeoutMs / 2);
     if (!isDue || others.filter(vouches).length < Math.min(quorum, others.length))

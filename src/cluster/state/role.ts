@@ -1,5 +1,6 @@
 /** This node's own changes of role. */
 import { assert } from "../../base/assert.ts";
+import { mark } from "../../base/mark.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { ManualFailover } from "./manual-failover.ts";
@@ -13,6 +14,8 @@ export class Role {
   readonly #file: ConfigFile;
   readonly #manual: ManualFailover;
   readonly #moveNotices: SlotMoveNotices;
+  /** The epoch that `outbidReplicas` replaced, until the new one takes effect; else null. */
+  #epochBeforeOutbid: number | null = null;
 
   constructor(
     view: View,
@@ -69,7 +72,8 @@ export class Role {
   claim(takesEpoch: boolean): void {
     const view = this.#view;
     if (takesEpoch) {
-      this.#takeEpoch();
+      view.currentEpoch = view.greatestEpoch + 1;
+      view.myself.configEpoch = view.currentEpoch;
       view.unheardEpochMs = Number.POSITIVE_INFINITY;
     }
     this.#announceOnceDurable(() => {
@@ -77,17 +81,46 @@ export class Role {
     });
   }
 
-  /** Takes an epoch, and a generation, beyond those of any replica that may have been elected. */
+  /** Takes an epoch beyond that of any replica that may have been elected. */
   outbidReplicas(): void {
     assert(this.#view.myself.isVoter, "a node without slots outbids replicas");
-    this.#takeEpoch();
-    this.#announceOnceDurable(() => this.#view.host.beginGeneration?.());
+    this.#epochBeforeOutbid = this.#view.myself.configEpoch;
+    this.claim(true);
   }
 
-  #takeEpoch(): void {
-    const view = this.#view;
-    view.currentEpoch = view.greatestEpoch + 1;
-    view.myself.configEpoch = view.currentEpoch;
+  get isOutbidding(): boolean {
+    return this.#epochBeforeOutbid !== null;
+  }
+
+  /**
+   * The epoch that `rival` must exceed to take this node's slots. The voters accept an elected
+   * replica until they hear that it is outbid, so this node must accept it while that is unsaved.
+   */
+  epochAgainst(rival: ClusterNode): number {
+    const { myself } = this.#view;
+    const before = this.#epochBeforeOutbid;
+    if (before === null || this.#isEpochSaved || rival.shardId !== myself.shardId)
+      return myself.configEpoch;
+    mark("an unsaved epoch does not outbid a winner");
+    return before;
+  }
+
+  /**
+   * Begins a generation once the voters have accepted the new epoch, and before clients write. Any
+   * earlier, this node's copy could outrank that of a winner that has taken writes meanwhile.
+   */
+  finishOutbid(): void {
+    if (!this.isOutbidding) return;
+    const { host, isOk, myself, recovery, unheardEpochMs } = this.#view;
+    if (myself.isVoter && !(this.#isEpochSaved && (isOk || unheardEpochMs === null))) return;
+    this.#epochBeforeOutbid = null;
+    if (recovery !== "done") mark("an isolated primary compares copies before it outranks one");
+    // A recovery begins its own generation, if this node's copy is the best.
+    if (myself.isVoter && recovery === "done") host.beginGeneration?.();
+  }
+
+  get #isEpochSaved(): boolean {
+    return this.#file.unsavedClaims === 0;
   }
 
   #announceOnceDurable(then: () => void): void {
