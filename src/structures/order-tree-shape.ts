@@ -368,24 +368,24 @@ export class TreeNodes {
 
   /**
    * Removes up to `limit` leaf entries from the end of a subtree and frees emptied nodes. Leaves the
-   * totals stale. Returns the number removed.
+   * totals stale. Returns the number removed. `limit` may be Infinity.
    */
   drop(shard: number, node: number, limit: number, release: (item: number) => void): number {
-    let left = limit;
+    let done = 0;
     const isLeaf = this.isLeaf(node);
-    for (let last = this.count(node) - 1; last >= 0 && left > 0; last--) {
+    for (let last = this.count(node) - 1; last >= 0 && done < limit; last--) {
       if (isLeaf) {
         release(this.item(node, last));
-        left--;
+        done++;
       } else {
         const child = this.child(node, last);
-        left -= this.drop(shard, child, left, release);
+        done += this.drop(shard, child, limit - done, release);
         if (this.count(child) > 0) break;
         this.heap.free(shard, child);
       }
       this.add(node, 0, -1);
     }
-    return limit - left;
+    return done;
   }
 
   free(shard: number, node: number): void {

@@ -291,6 +291,18 @@ test("a tree is taken apart in steps", () => {
   });
 });
 
+test("a tree of any depth is freed whole when there is no limit", () => {
+  for (const items of [1, 40, 100, 9000]) {
+    const heap = newHeap();
+    const tree = new OrderTree(heap, (item, other) => item - other);
+    let root = 0;
+    for (let item = 1; item <= items; item++) root = tree.insert(0, root, 0, item);
+    let released = 0;
+    root = tree.free(0, root, Number.POSITIVE_INFINITY, () => released++);
+    assert.deepEqual([root, released, unitsUsed(heap)], [0, items, 0]);
+  }
+});
+
 /** Bytes of the tree for each of so many items that come in the order of `keyOf`. */
 function bytesPerItem(count: number, keyOf: (i: number) => number): number {
   const heap = newHeap();

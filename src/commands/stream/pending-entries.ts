@@ -93,7 +93,7 @@ function addToIndex(db: Database, shard: number, group: number, pending: number)
   const { idTree } = db.store.ordered;
   const old = valueWord(heap, group, V_BY_TIME);
   const root = idTree.insert(shard, old, timeOrRank(heap, pending), pending);
-  if (root === 0) idTree.free(shard, old, Number.MAX_SAFE_INTEGER, () => {});
+  if (root === 0) idTree.free(shard, old, Number.POSITIVE_INFINITY, () => {});
   setValueWord(heap, group, V_BY_TIME, root);
   return root !== 0;
 }
