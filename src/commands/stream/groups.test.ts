@@ -14,16 +14,19 @@ import { freeGarbage } from "../generic/test-keys.ts";
 import { error, integer, OK, TestStore } from "../test-store.ts";
 
 const OUT_OF_MEMORY = error(OOM);
+const ALL = String(2 ** 31);
 const GROUPS = ["g", "h"];
 const CONSUMERS = ["c", "d", "e"];
 
 /** Pending entries by ID: whose they are and how often they were delivered. */
 type Pending = Map<string, { consumer: string; deliveries: number }>;
 
+const timeOf = (id: string): number => Number.parseInt(id, 10);
+
 class Run {
   readonly t: TestStore = new TestStore({ commands: COMMANDS, shards: 4 });
   /** IDs of the entries of the stream s. */
-  private entries: string[] = [];
+  private readonly entries: Set<string> = new Set();
   private added = 0;
   private readonly groups: Map<string, { next: number; pending: Pending }> = new Map();
   private readonly random: Random;
@@ -60,17 +63,17 @@ class Run {
   check(): void {
     const { t } = this;
     for (const [group, { pending }] of this.groups) {
-      const found = this.items("XPENDING", "s", group, "-", "+", "99999").map((item) => {
+      const found = this.items("XPENDING", "s", group, "-", "+", ALL).map((item) => {
         const [id, consumer, , deliveries] = itemsOf(item).map(textOf);
         return [id, consumer, Number(deliveries)];
       });
       const expected = [...pending].map(([id, { consumer, deliveries }]) => {
         return [id, consumer, deliveries] as const;
       });
-      expected.sort(([a], [b]) => Number(a.split("-")[0]) - Number(b.split("-")[0]));
+      expected.sort(([a], [b]) => timeOf(a) - timeOf(b));
       assert.deepEqual(found, expected, group);
       for (const consumer of CONSUMERS) {
-        const own = this.items("XPENDING", "s", group, "-", "+", "99999", consumer);
+        const own = this.items("XPENDING", "s", group, "-", "+", ALL, consumer);
         assert.equal(own.length, expected.filter(([, owner]) => owner === consumer).length);
       }
     }
@@ -106,16 +109,16 @@ class Run {
     for (let n = this.random.below(40); n > 0; n--) {
       const id = `${this.added + 1}-0`;
       if (this.t.call("XADD", "s", id, "f", "v") === OUT_OF_MEMORY) return;
-      this.entries.push(id);
+      this.entries.add(id);
       this.added++;
     }
   }
 
   private delete(): void {
-    if (this.entries.length === 0) return;
-    const ids = this.some(this.entries);
+    if (this.entries.size === 0) return;
+    const ids = this.some([...this.entries]);
     assert.equal(this.t.call("XDEL", "s", ...ids), integer(ids.length));
-    this.entries = this.entries.filter((id) => !ids.includes(id));
+    for (const id of ids) this.entries.delete(id);
   }
 
   private pick(): { group: string; consumer: string; next: number; pending: Pending } {
@@ -126,15 +129,15 @@ class Run {
   private read(): void {
     const { group, consumer, next, pending } = this.pick();
     const count = this.random.below(60);
-    const isNew = (id: string): boolean => Number(id.split("-")[0]) >= next;
-    const expected = this.entries.filter(isNew).slice(0, count || this.entries.length);
+    const isNew = (id: string): boolean => timeOf(id) >= next;
+    const expected = [...this.entries].filter(isNew).slice(0, count || this.entries.size);
     const words = ["GROUP", group, consumer, "COUNT", String(count), "STREAMS", "s", ">"];
     const ids = this.ids("XREADGROUP", ...words) ?? [];
     if (ids.length < expected.length) assert.ok(this.t.heap.refusals > 0);
     assert.deepEqual(ids, expected.slice(0, ids.length));
     for (const id of ids) pending.set(id, { consumer, deliveries: 1 });
     const last = ids.at(-1);
-    if (last !== undefined) this.groups.get(group)!.next = Number(last.split("-")[0]) + 1;
+    if (last !== undefined) this.groups.get(group)!.next = timeOf(last) + 1;
   }
 
   private readAgain(): void {
@@ -143,7 +146,7 @@ class Run {
     if (ids === null) return;
     const own = [...pending].filter(([, one]) => one.consumer === consumer).map(([id]) => id);
     assert.deepEqual(new Set(ids), new Set(own));
-    for (const id of ids) if (this.entries.includes(id)) pending.get(id)!.deliveries++;
+    for (const id of ids) if (this.entries.has(id)) pending.get(id)!.deliveries++;
   }
 
   private acknowledge(): void {
@@ -159,7 +162,7 @@ class Run {
     for (const id of got) {
       pending.set(id, { consumer, deliveries: pending.get(id)!.deliveries + 1 });
     }
-    for (const id of tried) if (!this.entries.includes(id)) pending.delete(id);
+    for (const id of tried) if (!this.entries.has(id)) pending.delete(id);
   }
 
   private claim(): void {
@@ -167,7 +170,7 @@ class Run {
     if (pending.size === 0) return;
     const ids = this.some([...pending.keys()]);
     const got = this.ids("XCLAIM", "s", group, consumer, "0", ...ids);
-    const there = ids.filter((id) => this.entries.includes(id));
+    const there = ids.filter((id) => this.entries.has(id));
     if (got !== null && got.length === there.length) {
       assert.deepEqual(got, there);
       this.take(pending, ids, got, consumer);
@@ -195,7 +198,7 @@ class Run {
     );
     for (const id of got) pending.set(id, { ...pending.get(id)!, consumer });
     for (const id of gone) {
-      assert.ok(!this.entries.includes(id));
+      assert.ok(!this.entries.has(id));
       assert.ok(pending.delete(id));
     }
   }
