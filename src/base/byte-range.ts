@@ -48,3 +48,8 @@ export function forgetScratchRanges(): void {
     range.view = NO_VIEW;
   }
 }
+
+/** Nothing is ever unregistered, so a count that grows after the modules have loaded is a leak. */
+export function scratchCount(): number {
+  return ranges.length + viewedRanges.length + resets.length;
+}

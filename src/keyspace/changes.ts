@@ -29,11 +29,12 @@ type Database = Records & {
   typeOf(p: number): { readonly name: string };
 };
 
+const changedKey = scratchViewedRange();
+
 export class Changes {
   private readonly db: Database;
   private readonly store: StoreContext;
   private readonly index: number;
-  private readonly range: ViewedRange = scratchViewedRange();
 
   constructor(db: Database) {
     this.db = db;
@@ -111,7 +112,7 @@ export class Changes {
     if (store.heap.isChecked) store.kept.check(this.index, args, i);
     const interest = store.control[shardRow(shard) + S_INTEREST]!;
     if ((interest & (INTEREST_KEYS | INDEXED)) !== 0) {
-      const key = this.range;
+      const key = changedKey;
       key.source = args.source(i);
       key.view = args.viewOf(i);
       key.start = args.start[i]!;
@@ -209,7 +210,7 @@ export class Changes {
 
   /** Reports a key about to expire or be evicted. As in Redis, the dirty counter is unchanged. */
   removing(event: string, p: number, slot: number): void {
-    const { store, range: key } = this;
+    const { store } = this;
     store.kept.keepRecord(this.index, slot, p);
     const shard = store.shardOf(slot);
     const interest = store.control[shardRow(shard) + S_INTEREST]!;
@@ -217,6 +218,7 @@ export class Changes {
     const tracked = store.control[shardRow(shard) + S_TRACKED]!;
     const isSilent = store.listener === null && store.effects === null && tracked === 0;
     if (!hasInterest && isSilent) return;
+    const key = changedKey;
     key.source = this.db.bytesOf(p);
     key.view = this.db.viewOf(p);
     key.start = this.db.keyAt(p);

@@ -56,6 +56,8 @@ const EMPTY_COUNTS = 8;
 
 type Parsing<T = void> = Generator<void, T, void>;
 
+const entry = new EntryText();
+
 export class Rebuilder {
   /** The commands so far; the caller takes them and clears it. */
   readonly commands: RequestText;
@@ -75,7 +77,6 @@ export class Rebuilder {
   private key: Uint8Array = new Uint8Array(0);
   /** The words of the piece under way, without command and key. */
   private readonly piece: RequestText;
-  private readonly entry: EntryText = new EntryText();
   private readonly payload: RdbWriter = new RdbWriter();
 
   constructor(beforeCommand: () => void = () => {}, budget: MemoryBudget = UNLIMITED_MEMORY) {
@@ -208,7 +209,7 @@ export class Rebuilder {
   }
 
   private *listNodes(): Parsing {
-    const { entry, piece, reader } = this;
+    const { piece, reader } = this;
     for (let left = yield* this.read(count); left > 0; left--) {
       if ((yield* this.read(count)) === PLAIN_NODE) {
         const element = yield* this.read(text);

@@ -99,6 +99,7 @@ const STEP_PARTS = 512;
 const BLOCK_WEIGHT = 32;
 export const ID_BYTES = 16;
 
+const text = new EntryText();
 const id = new StreamId();
 const idBytes = new Uint8Array(ID_BYTES);
 const idView = new DataView(idBytes.buffer);
@@ -231,9 +232,8 @@ function partsOf(heap: Heap, block: number): ListpackPart[] {
     const isApart =
       isReference(u8, at) || (!isIntegerEntry(u8, at) && isDisputedText(textLength(u8, at)));
     if (!isApart) continue;
-    const text = new EntryText();
     readEntry(heap, u8, view, at, text);
-    parts.push(u8.subarray(first, at), text);
+    parts.push(u8.subarray(first, at), { source: text.source, start: text.start, end: text.end });
     first = entryEnd(u8, at);
   }
   return [...parts, u8.subarray(first, end)];
