@@ -244,3 +244,38 @@ test("the source of a slot migration holds only the writes that it failed to pas
   );
   assert.equal(counts.get(excusedBy("no copy left")), 1);
 });
+
+/** A primary with snapshots dies, then its replica without files, and an empty server takes over. */
+function afterTwoCrashes(savesWrite: boolean, promotesReplica: boolean): Stage {
+  const stage = new Stage("survival");
+  const noLog = { appendonly: "no", save: "" };
+  const primary = new SimServer(stage, 1, noLog, 1);
+  const replica = new SimServer(stage, 2, { ...noLog, replicaof: `${primary.host} ${PORT}` }, 1);
+  const winner = new SimServer(stage, 3, { ...noLog, replicaof: `10.0.0.9 ${PORT}` }, 1);
+  stage.until(() => unlinked([primary, replica]));
+  const client = idleClient(stage, [primary, replica, winner]);
+  const survival = new Survival(stage, [client], clusterRules(10 * TIMEOUT_MS));
+  for (const step of [
+    () => primary.ask("SAVE"),
+    () => client.writeSlowly(primary, nothing),
+    () => savesWrite && primary.ask("SAVE"),
+    () => primary.kill(),
+    () => promotesReplica && replica.ask("REPLICAOF", "NO", "ONE"),
+    () => replica.kill(),
+    () => replica.disk.erase((path) => path.endsWith(".rdb")),
+    () => winner.ask("REPLICAOF", "NO", "ONE"),
+  ]) {
+    step();
+    stage.time.run(8 * POLL_MS);
+    survival.readCopies();
+  }
+  survival.check();
+  return stage;
+}
+
+test("a dead primary that passed a write on holds it only if it has saved it", (t) => {
+  assert.throws(() => afterTwoCrashes(true, true), /n3 won at .*, n1 had it/);
+  assert.throws(() => afterTwoCrashes(false, false), /n3 won at .*, n1 had it/);
+  expectMark(t, "a holder has died with an older snapshot");
+  assert.equal(afterTwoCrashes(false, true).counts.get(excusedBy("no copy left")), 1);
+});

@@ -64,6 +64,8 @@ type Moment = {
   readonly atMs: number;
   readonly dead: readonly SimServer[];
   readonly starts: ReadonlyMap<SimServer, number>;
+  /** The snapshot of each server that has no AOF. A save replaces the object. */
+  readonly snapshots: ReadonlyMap<SimServer, object | undefined>;
   /** Not running. */
   readonly away: readonly SimServer[];
   /** Unable to write a vote. */
@@ -132,7 +134,10 @@ export class Survival {
         assert(!this.rules.isLossless, `${what}, though processes only ended, one at a time`);
         const takeover = takeovers.find((one) => loses(one, number, write));
         assert(takeover !== undefined, `${what} without a change of the writer`);
-        this.stage.count(excusedBy(this.judge(takeover, client, number, write)));
+        const wasPassedOn = takeovers.some(
+          (one) => one.writer !== write.server && one.own.numbers.has(number),
+        );
+        this.stage.count(excusedBy(this.judge(takeover, client, number, write, wasPassedOn)));
         client.kept.delete(number);
         this.stage.count("excused losses");
       }
@@ -149,6 +154,7 @@ export class Survival {
       atMs: stage.time.nowMs,
       dead: servers.filter(({ phase }) => phase === "down"),
       starts: new Map(servers.map((one) => [one, one.starts])),
+      snapshots: new Map(servers.map((one) => [one, onlySnapshotOf(one)])),
       away: servers.filter(({ phase }) => phase !== "running"),
       broken: servers.filter(({ disk, isBlocked }) => isBlocked || !/sound|slow/.test(disk.state)),
       cut,
@@ -232,12 +238,13 @@ export class Survival {
     return { atMs: this.stage.time.nowMs, starts, movedTo, numbers: new Set(list.map(Number)) };
   }
 
-  /** Throws if nothing excuses the loss. */
+  /** Throws if nothing excuses the loss. A write `wasPassedOn` if another writer began with it. */
   private judge(
     takeover: Takeover,
     { plan, kept }: SimClient,
     number: number,
     write: Acknowledged,
+    wasPassedOn: boolean,
   ): Excuse {
     const { copies, elections, own, previous, writer } = takeover;
     const { rules, servers, stage } = this;
@@ -269,6 +276,10 @@ export class Survival {
         );
         if (excuses.length > 0 && excuses.length < elections.length)
           mark("a loss is judged by each election");
+        if (excuses.length === 0 && wasPassedOn && diedUnsaved(holder, since)) {
+          mark("a holder has died with an older snapshot");
+          return "no copy left";
+        }
         return (
           EXCUSES.find((one) => excuses.includes(one)) ??
           assert.fail(`${what}, ${holder.name} had it`)
@@ -343,6 +354,19 @@ function stillOwed(before: Copy | undefined, now: Copy, last: Takeover | undefin
   const owed = held.filter((number) => !last.own.numbers.has(number));
   if (owed.length < held.length) mark("a copy has moved with its slot");
   return owed;
+}
+
+function onlySnapshotOf({ disk: { files } }: SimServer): object | undefined {
+  const paths = [...files.keys()].filter((path) => /\.(rdb|aof)$/.test(path));
+  return paths.length === 1 && paths[0]!.endsWith(".rdb") ? files.get(paths[0]!) : undefined;
+}
+
+/** The server is dead at the last of these moments, and has saved nothing since the first. */
+function diedUnsaved(server: SimServer, moments: readonly Moment[]): boolean {
+  const [first, last] = [moments[0]!, moments.at(-1)!];
+  const snapshot = last.snapshots.get(server);
+  if (snapshot === undefined || !last.dead.includes(server)) return false;
+  return snapshot === first.snapshots.get(server);
 }
 
 function loses({ own, writer }: Takeover, number: number, write: Acknowledged): boolean {
