@@ -245,7 +245,7 @@ test("the source of a slot migration holds only the writes that it failed to pas
   assert.equal(counts.get(excusedBy("no copy left")), 1);
 });
 
-/** A primary with snapshots dies, then its replica without files, and an empty server takes over. */
+/** A primary with snapshots dies, then its replica without files, and an empty server wins. */
 function afterTwoCrashes(savesWrite: boolean, promotesReplica: boolean): Stage {
   const stage = new Stage("survival");
   const noLog = { appendonly: "no", save: "" };
