@@ -66,15 +66,17 @@ export type ParserLimits = {
   queryMax: number;
   /** A session that has to authenticate may only send short requests. */
   unauthenticated: boolean;
-  /** Whether a long argument may have a block: ADMITTED, REFUSED or LATER. */
-  admitLong(bytes: number): number;
+  /** Whether a long argument may have a block. */
+  admitLong(bytes: number): MemoryVerdict;
 };
 
-/** What `admitLong` and the server's gate for memory say. */
-export const ADMITTED = 0;
-export const REFUSED = 1;
+/** What `admitLong` and the server's gate for memory say. Only the type checker sees the tag. */
+export type MemoryVerdict = number & { readonly tag: "MemoryVerdict" };
+
+export const ADMITTED = 0 as MemoryVerdict;
+export const REFUSED = 1 as MemoryVerdict;
 /** The session is to be parked, and resumed when it should try again. */
-export const LATER = 2;
+export const LATER = 2 as MemoryVerdict;
 
 export class Parser {
   readonly args: Args;

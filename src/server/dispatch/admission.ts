@@ -33,7 +33,7 @@ import { JOURNAL_FULL } from "./gate.ts";
 import { areFollowed, groupRefusal } from "./group-check.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import type { NestedCalls } from "./nested-calls.ts";
-import { DONE, PARKED, POSTPONED } from "./outcome.ts";
+import { DONE, type Outcome, PARKED, POSTPONED } from "./outcome.ts";
 import { refusalFor } from "./permissions.ts";
 import { redirectOfKeys, routingOf } from "./routing.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
@@ -43,6 +43,7 @@ import type { TargetCheck } from "./target-check.ts";
 
 /** The command may run, and has no outcome yet. */
 export const PASSED = -1;
+type Decision = Outcome | typeof PASSED;
 
 /** Commands of the keyspace, which a session that monitors or replicates may not use. */
 const FLAGS_KEYSPACE: number = FLAG_WRITE | FLAG_READONLY | FLAG_MAY_REPLICATE;
@@ -70,7 +71,7 @@ export class Admission {
   }
 
   /** Returns `PASSED`, or the outcome of a command that does not run now. */
-  decide(session: Session, command: Command, args: Args, reply: Reply): number {
+  decide(session: Session, command: Command, args: Args, reply: Reply): Decision {
     const { counts } = this.parts;
     const targetCheck = this.parts.targetCheck();
     if (targetCheck === null || session.progress !== null)
@@ -89,7 +90,7 @@ export class Admission {
     return DONE;
   }
 
-  private admit(session: Session, command: Command, args: Args, reply: Reply): number {
+  private admit(session: Session, command: Command, args: Args, reply: Reply): Decision {
     const { context, counts, exec, pause } = this.parts;
     if (session.isSentinel === true && !isSentinelCommand((command.container ?? command).name)) {
       counts.refuseNested(command, reply, unknownCommand(args));
@@ -162,7 +163,7 @@ export class Admission {
    * Parks or refuses a command while memory for clients is short. Administrative commands and
    * health checks are exempt, unless their replies may be long.
    */
-  private admitData(session: Session, command: Command, args: Args, reply: Reply): number {
+  private admitData(session: Session, command: Command, args: Args, reply: Reply): Decision {
     if (command.traits.hasLongReply) return session.mustWaitForMemory?.() ? PARKED : PASSED;
     if (!usesData(command) && (command.flagBits & FLAG_MAY_REPLICATE) === 0) return PASSED;
     if (isSentinelHello(command, args)) return PASSED;
@@ -215,7 +216,7 @@ export class Admission {
   }
 
   /** Postpones a command, as CLIENT PAUSE does, while its slot is being handed to another node. */
-  private afterHandOver(session: Session, command: Command, args: Args, reply: Reply): number {
+  private afterHandOver(session: Session, command: Command, args: Args, reply: Reply): Decision {
     const { cluster, commands } = this.parts.context;
     if (cluster === null || cluster.isHeld === null) return PASSED;
     const { transaction } = session;
@@ -315,7 +316,7 @@ export class Admission {
   }
 
   /** Queues a command after MULTI. If it is refused instead, EXEC will abort. */
-  enqueue(session: Session, command: Command, args: Args, reply: Reply): number {
+  enqueue(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const { context, counts, memory, nested } = this.parts;
     const { transaction } = session;
     const isRouted = command.hasKeys && context.router !== null;

@@ -4,7 +4,7 @@ import type { ShardLocks } from "../../keyspace/flush.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { LATER } from "../../protocol/parser.ts";
 import type { MemoryGate } from "./memory-gate.ts";
-import { DONE, PARKED } from "./outcome.ts";
+import { DONE, type Outcome, PARKED } from "./outcome.ts";
 
 /**
  * Makes each copy that a command requests, then reruns the command through `again`. The handler has
@@ -15,8 +15,8 @@ export function runWithCopies(
   { blockCopy: copy, heap }: Store,
   memory: MemoryGate,
   held: ShardLocks | null,
-  again: () => number,
-): number {
+  again: () => Outcome,
+): Outcome {
   let outcome = DONE;
   while (copy.isWanted) {
     if (memory.makeRoomForBlock(copy.wantedBytes, held) === LATER) {

@@ -40,7 +40,7 @@ import { LinkedKeyLocks } from "./linked-key-locks.ts";
 import { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, NestedCalls } from "./nested-calls.ts";
-import { DONE, PARKED } from "./outcome.ts";
+import { DONE, type Outcome, PARKED } from "./outcome.ts";
 import { refusalInExec } from "./permissions.ts";
 import { Naming } from "./resolve-command.ts";
 import type { RunningScript } from "./running-script.ts";
@@ -185,7 +185,7 @@ export class Dispatcher implements ShardsHost {
   }
 
   /** Runs the request in `args` and writes its reply. Long requests are always timed. */
-  execute(session: Session, args: Args, reply: Reply, isLong = false): number {
+  execute(session: Session, args: Args, reply: Reply, isLong = false): Outcome {
     const { context } = this;
     const { controlLog } = context;
     if (controlLog.isBehind()) controlLog.take();
@@ -235,7 +235,7 @@ export class Dispatcher implements ShardsHost {
     return isLong || command.isAlwaysTimed ? 1 : this.times.sampleEvery;
   }
 
-  private runUntimed(session: Session, command: Command, args: Args, reply: Reply): number {
+  private runUntimed(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const before = reply.errors;
     const outcome = this.run(session, command, args, reply);
     if (outcome === DONE) this.counts.ran(command, reply.errors - before);
@@ -249,7 +249,7 @@ export class Dispatcher implements ShardsHost {
     args: Args,
     reply: Reply,
     weight: number,
-  ): number {
+  ): Outcome {
     const before = reply.errors;
     const bigHeads = headsOfBigs(args);
     const sent = reply.length + reply.sharedBytes;
@@ -325,7 +325,7 @@ export class Dispatcher implements ShardsHost {
     args: Args,
     reply: Reply,
     isLong: boolean,
-  ): number {
+  ): Outcome {
     const decided = this.admission.decide(session, command, args, reply);
     if (decided !== PASSED) return decided;
     const { context, monitors } = this;
@@ -380,7 +380,7 @@ export class Dispatcher implements ShardsHost {
     command: Command,
     args: Args,
     reply: Reply,
-  ): number {
+  ): Outcome {
     if ((command.flagBits & FLAG_DENYOOM) !== 0 && session.isSentinel !== true) {
       const verdict = this.memory.admit(args.plainBytes());
       if (verdict === LATER) return PARKED;
@@ -506,7 +506,7 @@ export class Dispatcher implements ShardsHost {
     this.context.store.clock.refresh();
   }
 
-  private run(session: Session, command: Command, args: Args, reply: Reply): number {
+  private run(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const locks = command.locks;
     if (locks === LOCKS_NONE) {
       if (command.changesSubscriptions)

@@ -30,7 +30,7 @@ import {
 } from "../../commands/transactions/watch.ts";
 import { PREFETCHED_MAX, Prefetch } from "../../keyspace/tables/prefetch.ts";
 import { H_HELD } from "../../memory/layout.ts";
-import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
+import { ADMITTED, LATER, type MemoryVerdict, REFUSED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
@@ -43,7 +43,7 @@ import {
   mayVisitShards,
   type NestedCalls,
 } from "./nested-calls.ts";
-import { AGAIN, DONE, PARKED } from "./outcome.ts";
+import { AGAIN, DONE, type Outcome, PARKED } from "./outcome.ts";
 import { elementOf } from "./read-ahead.ts";
 import { beginsWrites, Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serve-blocked.ts";
@@ -70,7 +70,7 @@ export type ExecParts = {
   readonly engine: ScriptEngine;
   readonly locked: {
     /** Handles an unavailable lock, and returns the outcome. */
-    wait(session: Session, command: Command, reply: Reply, shard: number): number;
+    wait(session: Session, command: Command, reply: Reply, shard: number): Outcome;
   };
   readonly host: ExecHost;
 };
@@ -115,7 +115,7 @@ export class Exec {
     return bits;
   }
 
-  run(session: Session, command: Command, reply: Reply): number {
+  run(session: Session, command: Command, reply: Reply): Outcome {
     const { transaction } = session;
     this.parts.counts.hasRunQueue = false;
     if (!transaction.isOpen) {
@@ -260,7 +260,7 @@ export class Exec {
     return this.parts.context.commands.list[transaction.commands[index]!]!;
   }
 
-  private admit(transaction: Transaction): number {
+  private admit(transaction: Transaction): MemoryVerdict {
     let bytes = 0;
     let needs = false;
     for (let index = 0; index < transaction.count; index++) {

@@ -42,7 +42,7 @@ import type { CallCounts } from "./call-counts.ts";
 import { type EachShard, setScope } from "./each-shard.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { isForKeys, locksLibraries, type NestedCalls } from "./nested-calls.ts";
-import { AGAIN, DONE, PARKED } from "./outcome.ts";
+import { AGAIN, DONE, type Outcome, PARKED } from "./outcome.ts";
 import { lockedRedirectOfKey, routingOf } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
 import type { Serving } from "./serve-blocked.ts";
@@ -102,7 +102,7 @@ export class LockedCalls {
     this.copy = parts.context.store.blockCopy;
   }
 
-  runOneKey(session: Session, command: Command, args: Args, reply: Reply): number {
+  runOneKey(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const { context, control, locks } = this;
     if (!args.isPlaced) {
       const start = args.start[1]!;
@@ -173,7 +173,7 @@ export class LockedCalls {
   }
 
   /** Handles a failed allocation of a large block: reruns the command if room can be made. */
-  private afterMiss(reply: Reply, mark: number, changes: number): number {
+  private afterMiss(reply: Reply, mark: number, changes: number): Outcome {
     const verdict = this.memory.afterMiss(reply, mark, changes);
     return verdict === ADMITTED ? AGAIN : verdict === LATER ? PARKED : DONE;
   }
@@ -210,7 +210,7 @@ export class LockedCalls {
    * Runs a single-key command when no memory can be reserved. It may use the holes that deleted
    * keys left in partly used spans, and changes nothing if those are not enough.
    */
-  private runInHoles(session: Session, command: Command, args: Args, reply: Reply): number {
+  private runInHoles(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const { memory } = this;
     const { store } = this.context;
     const { pool } = store.heap;
@@ -228,7 +228,7 @@ export class LockedCalls {
    * Handles a command that needs, or has just used, a copy of a big string. The copy is made here,
    * with no lock held. The command then starts over, except that it is not admitted or timed again.
    */
-  private runWithCopy(session: Session, command: Command, args: Args, reply: Reply): number {
+  private runWithCopy(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const { context, copy, locks } = this;
     const db = context.store.databases[session.db]!;
     const forgetRunIfPutOff = (): void => {
@@ -252,7 +252,7 @@ export class LockedCalls {
    * Handles a lock that another command holds. Parks the session, or replies -BUSY if a script is
    * overdue, since that script may be the holder.
    */
-  wait(session: Session, command: Command, reply: Reply, shard: number): number {
+  wait(session: Session, command: Command, reply: Reply, shard: number): Outcome {
     // Never refuse a replicated write: the primary would not send it again.
     const mayBeBusy = !session.isApplying && (command.flagBits & FLAG_ALLOW_BUSY) === 0;
     const busy = mayBeBusy ? this.running.refusal() : null;
@@ -274,7 +274,7 @@ export class LockedCalls {
     args: Args,
     reply: Reply,
     lockSet: number,
-  ): number {
+  ): Outcome {
     const { context, locks } = this;
     if (lockSet === LOCKS_NONE) {
       command.runSession(session, args, reply);
@@ -345,7 +345,7 @@ export class LockedCalls {
     args: Args,
     reply: Reply,
     lockSet: number,
-  ): number {
+  ): Outcome {
     const { context, locks } = this;
     const failed = locks.acquire();
     if (failed >= 0) return this.wait(session, command, reply, failed);

@@ -25,11 +25,11 @@ import { usedBytes } from "../../keyspace/tables/roots.ts";
 import { BIG_ARGUMENT_BYTES, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import { H_RESERVED_UNITS, H_SPANS_USED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
-import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
+import { ADMITTED, LATER, type MemoryVerdict, REFUSED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ExceededTime } from "./exceeded-time.ts";
 import { MemoryLimit } from "./memory-limit.ts";
-import { ENOUGH, NOTHING_TO_FREE, Reclaimer, TIME_IS_UP } from "./reclaimer.ts";
+import { ENOUGH, NOTHING_TO_FREE, Reclaimer, type RoundOutcome, TIME_IS_UP } from "./reclaimer.ts";
 
 /** Span bytes that a command may need in addition to its request. */
 const RESERVE_BYTES = 1 << 20;
@@ -190,11 +190,11 @@ export class MemoryGate {
   }
 
   /** Admits a command; `bytes` is the size of its arguments that are not in the heap yet. */
-  admit(bytes: number): number {
+  admit(bytes: number): MemoryVerdict {
     return this.isImporting ? this.admitImport(bytes, false) : this.admitCommand(bytes);
   }
 
-  private admitCommand(bytes: number): number {
+  private admitCommand(bytes: number): MemoryVerdict {
     this.release();
     if (this.store.budget.isLimited && !this.mayGrow(bytes)) return REFUSED;
     const most = mostOf(bytes);
@@ -228,11 +228,11 @@ export class MemoryGate {
    * Admits a block for a long argument before its command is known. The block is admitted even if
    * there is nothing to evict, since the command may need no memory.
    */
-  admitArgument(bytes: number): number {
+  admitArgument(bytes: number): MemoryVerdict {
     return this.isImporting ? this.admitImport(bytes, true) : this.admitBlock(bytes);
   }
 
-  private admitBlock(bytes: number): number {
+  private admitBlock(bytes: number): MemoryVerdict {
     if (bytes > this.limit.maxmemory && !(this.exemptsApplied && this.store.isApplying))
       return REFUSED;
     this.release();
@@ -249,7 +249,7 @@ export class MemoryGate {
    * A script or transaction passes its locks as `withinCommand`. It cannot wait or lose keys while
    * it runs, so it only compacts. If that fails, `admitScript` makes room before the next script.
    */
-  makeRoomForBlock(bytes: number, withinCommand: ShardLocks | null = null): number {
+  makeRoomForBlock(bytes: number, withinCommand: ShardLocks | null = null): MemoryVerdict {
     const { pool } = this.store.heap;
     const most = bytes + SPAN_BYTES;
     const isThere = (): boolean => pool.allows(most);
@@ -265,7 +265,7 @@ export class MemoryGate {
   }
 
   /** Evicts keys, if the policy allows, until the heap has `bytes` in contiguous free spans. */
-  private evictForRun(bytes: number): number {
+  private evictForRun(bytes: number): MemoryVerdict {
     const { heap, isApplying } = this.store;
     if (!this.limit.evicts || this.isPaused || isApplying || bytes >= this.limit.heapBytes / 2)
       return REFUSED;
@@ -280,7 +280,7 @@ export class MemoryGate {
    * Like `admit`, but first makes room for a copy of the script's longest argument. The script may
    * store such a copy, and cannot evict once it runs.
    */
-  admitScript(args: Args): number {
+  admitScript(args: Args): MemoryVerdict {
     let bytes = this.nestedBlockBytes;
     for (let i = 0; args.bigs !== null && i < args.count; i++)
       if (args.length(i) > BIG_ARGUMENT_BYTES) bytes = Math.max(bytes, args.length(i));
@@ -300,7 +300,7 @@ export class MemoryGate {
     mark: number,
     changes: number,
     withinCommand: ShardLocks | null = null,
-  ): number {
+  ): MemoryVerdict {
     const { control, heap } = this.store;
     // The handler has freed the blocks that it allocated before the miss, and will need them again.
     const freed = Math.max(0, heap.missedAtSpans - control[H_SPANS_USED]!);
@@ -318,7 +318,7 @@ export class MemoryGate {
   }
 
   /** Admits data of a slot being imported. An import must not evict this node's own keys. */
-  private admitImport(bytes: number, isArgument: boolean): number {
+  private admitImport(bytes: number, isArgument: boolean): MemoryVerdict {
     this.release();
     const need = isArgument ? bytes + 2 * SPAN_BYTES : bytes * 2 + GROWTH_BYTES;
     const fits = (): boolean => this.limit.room() >= need;
@@ -354,7 +354,7 @@ export class MemoryGate {
   }
 
   /** Frees spans when the heap has too few. If the time runs out, the session waits. */
-  private reclaimSpans(bytes: number, isThere: () => boolean): number {
+  private reclaimSpans(bytes: number, isThere: () => boolean): MemoryVerdict {
     const { kept } = this.store;
     const outcome = this.reclaimer.freeSpans(bytes, isThere);
     if (outcome === ENOUGH) return ADMITTED;
@@ -378,7 +378,7 @@ export class MemoryGate {
     return mustWait;
   }
 
-  private admitSlowly(need: number): number {
+  private admitSlowly(need: number): MemoryVerdict {
     if (this.isPaused || (this.admitsApplied && this.store.isApplying)) return ADMITTED;
     this.lowerExcess();
     const units = Math.ceil(need / UNIT_BYTES);
@@ -449,7 +449,7 @@ export class MemoryGate {
     this.reserve(-units);
   }
 
-  private makeRoom(wanted: number): number {
+  private makeRoom(wanted: number): RoundOutcome {
     const outcome = this.reclaimer.makeRoom(wanted);
     if (outcome === NOTHING_TO_FREE) this.excess = 0;
     return outcome;

@@ -46,9 +46,10 @@ const COMPACTION_VISITS = 1024;
 const LOCK_WAITS_MAX = 100;
 
 /** Outcomes of a round. */
-export const ENOUGH = 0;
-export const TIME_IS_UP = 1;
-export const NOTHING_TO_FREE = 2;
+export type RoundOutcome = number & { readonly tag: "RoundOutcome" };
+export const ENOUGH = 0 as RoundOutcome;
+export const TIME_IS_UP = 1 as RoundOutcome;
+export const NOTHING_TO_FREE = 2 as RoundOutcome;
 
 const SLICE_MAX = statIndex("eviction_slice_max_usec");
 const SLICE_KEYS = statIndex("eviction_slice_max_keys");
@@ -123,7 +124,7 @@ export class Reclaimer {
   }
 
   /** Frees flushed data and compacts until `isThere`, regardless of maxmemory. Evicts nothing. */
-  freeSpans(bytes: number, isThere: () => boolean): number {
+  freeSpans(bytes: number, isThere: () => boolean): RoundOutcome {
     const began = this.clock.monotonicMs();
     while (hasGarbage(this.store)) {
       if (this.isLate(began) || !this.freesGarbage()) return TIME_IS_UP;
@@ -141,7 +142,7 @@ export class Reclaimer {
     return pool.allows(bytes) && pool.reserve(bytes);
   }
 
-  compactUntil(isThere: () => boolean, began: number = this.clock.monotonicMs()): number {
+  compactUntil(isThere: () => boolean, began: number = this.clock.monotonicMs()): RoundOutcome {
     for (;;) {
       const outcome = this.compactor.step(BEFORE_REFUSAL);
       if (isThere()) return ENOUGH;
@@ -161,7 +162,7 @@ export class Reclaimer {
   }
 
   /** Makes room for `wanted` bytes on top of the reservations, within a command's time limit. */
-  makeRoom(wanted: number): number {
+  makeRoom(wanted: number): RoundOutcome {
     this.roomLeft = this.limit.room();
     if (this.isSpent) return TIME_IS_UP;
     if (this.roomLeft >= wanted) {
@@ -184,7 +185,7 @@ export class Reclaimer {
     return outcome;
   }
 
-  private freeSome(wanted: number, began: number): number {
+  private freeSome(wanted: number, began: number): RoundOutcome {
     this.hasFreed = false;
     const goal = wanted + this.slack;
     let missing = goal - this.roomLeft;
@@ -267,7 +268,7 @@ export class Reclaimer {
     return true;
   }
 
-  private outcomeOfNothing(wanted: number): number {
+  private outcomeOfNothing(wanted: number): RoundOutcome {
     if (this.poll() >= wanted) return ENOUGH;
     const hasSwept = this.sweepsBeforeRefusal && !this.store.isApplying && this.sweep.force();
     if (hasSwept && this.poll() >= wanted) return ENOUGH;

@@ -38,7 +38,7 @@ import { groupRefusal } from "./group-check.ts";
 import type { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
-import { AGAIN, DONE, PARKED } from "./outcome.ts";
+import { AGAIN, DONE, type Outcome, PARKED } from "./outcome.ts";
 import { refusalInScript } from "./permissions.ts";
 import { beginsWrites } from "./routing.ts";
 import type { RunningScript } from "./running-script.ts";
@@ -105,7 +105,7 @@ export class ScriptCalls implements ScriptCaller {
     this.written = new WriteSize(parts.context);
   }
 
-  run(session: Session, command: Command, args: Args, reply: Reply): number {
+  run(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const { context, counts, engine, locked, locks, memory, nested, running, serving } = this.parts;
     nested.findSlots(command, args);
     const redirect = nested.redirect(session, command, args);
@@ -178,7 +178,7 @@ export class ScriptCalls implements ScriptCaller {
     reply: Reply,
     error: string,
     libraries: number,
-  ): number {
+  ): Outcome {
     const { context, host, locked } = this.parts;
     // Wait for library changes, and retry if there were any: a transaction may have deleted the
     // library and be about to load it again.

@@ -23,10 +23,11 @@ import type { DispatchLocks } from "./shard-locks.ts";
 import type { PauseGate } from "./slow-path.ts";
 
 /** The outcomes of serving one waiter. */
-const SERVED = 0;
-const PASSED_OVER = 1;
+type Served = number & { readonly tag: "Served" };
+const SERVED = 0 as Served;
+const PASSED_OVER = 1 as Served;
 /** A needed shard is locked, or another thread has claimed the client. */
-const LATER = 2;
+const LATER = 2 as Served;
 
 /** Used in place of a slot when serving a waiter may change several slots. */
 const NO_SLOT = -1;
@@ -155,7 +156,7 @@ export class Serving {
     return groups.mayWrite(group) ? syncGuard.scopeRefusal(group) : groups.refusal(group);
   }
 
-  private serve(db: Database, key: ReadyKey, p: number, held: number): number {
+  private serve(db: Database, key: ReadyKey, p: number, held: number): Served {
     const { args, context, reply } = this;
     const { clients, services, store } = context;
     const { waiters } = store;

@@ -25,6 +25,7 @@ import {
   type ClientTotals,
 } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
+import type { MemoryVerdict } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import { mustLogIn } from "../dispatch/permissions.ts";
@@ -421,7 +422,7 @@ export class ClientSession
     return this.host.pressure.limitsOf(this);
   }
 
-  admitData(): number {
+  admitData(): MemoryVerdict {
     return this.host.pressure.admit(this);
   }
 

@@ -18,7 +18,7 @@ import { SERVER_BYTES, SPAN_BYTES } from "../../limits.ts";
 import { H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
-import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
+import { ADMITTED, LATER, type MemoryVerdict, REFUSED } from "../../protocol/parser.ts";
 import type { ThreadContext } from "../context.ts";
 import { usesData } from "../dispatch/sync-guard.ts";
 import { type ClientMemory, fixedBytes, type MemoryClient } from "./client-memory.ts";
@@ -321,7 +321,7 @@ export class MemoryPressure {
   }
 
   /** Admits a command on data: ADMITTED, LATER, or REFUSED for a reserved connection. */
-  admit(session: PressedClient): number {
+  admit(session: PressedClient): MemoryVerdict {
     if (session.isReserved && session.isPausable) {
       if (!this.hasRoomForConnection()) {
         this.context.stats.add(REJECTED, 1);

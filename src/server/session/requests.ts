@@ -17,7 +17,7 @@ import { FAST_ARGS_MAX, ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.
 import type { ThreadContext } from "../context.ts";
 import { breakTransaction, endAsking } from "../dispatch/admission.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { AGAIN, DONE, PARKED } from "../dispatch/outcome.ts";
+import { AGAIN, DONE, type Outcome, PARKED } from "../dispatch/outcome.ts";
 import type { Ahead } from "../dispatch/read-ahead.ts";
 import { admitsRequest } from "../dispatch/write-size.ts";
 import type { SessionInput } from "./input.ts";
@@ -42,7 +42,7 @@ export type RequestSession = Session & {
   requestDone(reply: Reply, mark: number): boolean;
   readonly waits: {
     /** Suspends the session, since its current request was PARKED or POSTPONED. */
-    stopHere(outcome: number): void;
+    stopHere(outcome: Outcome): void;
   };
   /** Writes the replies so far. True if the session must stop until they have drained. */
   flush(): boolean;

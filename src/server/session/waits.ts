@@ -4,7 +4,7 @@ import type { Block } from "../../commands/core/session.ts";
 import type { ClientTotals } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { PARKED } from "../dispatch/outcome.ts";
+import { type Outcome, PARKED } from "../dispatch/outcome.ts";
 import type { BlockEntry, BlockedClient } from "./blocked.ts";
 import type { ConnectionState } from "./connection-state.ts";
 import { type EndingSession, giveUp, turnDone } from "./lifecycle.ts";
@@ -157,7 +157,7 @@ export class SessionWaits {
     session.host.blocked.remove(session);
   }
 
-  stopHere(outcome: number): void {
+  stopHere(outcome: Outcome): void {
     const { session } = this;
     if (session.phase === "closed") return;
     if (outcome === PARKED) {
