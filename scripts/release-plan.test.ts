@@ -9,6 +9,7 @@ const ready: ReleaseState = {
   tags: ["v1.0.0"],
   changelog: "# Changelog\n\n## 1.1.0\n\n## 1.0.0\n",
   isClean: true,
+  findings: 0,
 };
 const kindOf = (change: Partial<ReleaseState>) => releaseStep({ ...ready, ...change }).kind;
 
@@ -23,6 +24,11 @@ test("a release needs the same version, a changelog and a clean checkout", () =>
   assert.equal(kindOf({ listed: { version: "1.2.0" } }), "refuse");
   assert.equal(kindOf({ changelog: "## 1.1.0-rc\n" }), "refuse");
   assert.equal(kindOf({ isClean: false }), "refuse");
+});
+
+test("an open finding of a search blocks a release, and its dry run", () => {
+  assert.equal(kindOf({ findings: 1 }), "refuse");
+  assert.equal(kindOf({ findings: 1, isDryRun: true }), "refuse");
 });
 
 test("a dry run tries a version that is not listed yet", () => {

@@ -1,5 +1,6 @@
 /** Decides whether a checkout is to be released. */
 import type { Release } from "../test/support/releases.ts";
+import { FINDINGS_PATH } from "./tests/findings.ts";
 
 export type ReleaseState = {
   readonly isDryRun: boolean;
@@ -10,12 +11,14 @@ export type ReleaseState = {
   readonly tags: readonly string[];
   readonly changelog: string;
   readonly isClean: boolean;
+  /** Failing seeds of a search that nobody has explained. */
+  readonly findings: number;
 };
 
 export type ReleaseStep = { readonly kind: "release" | "skip" | "refuse"; readonly text: string };
 
 export function releaseStep(state: ReleaseState): ReleaseStep {
-  const { changelog, isClean, isDryRun, listed, tags, version } = state;
+  const { changelog, findings, isClean, isDryRun, listed, tags, version } = state;
   const refuse = (text: string): ReleaseStep => ({ kind: "refuse", text });
   if (!isDryRun) {
     if (listed.commit !== undefined || tags.includes(`v${listed.version}`))
@@ -24,6 +27,7 @@ export function releaseStep(state: ReleaseState): ReleaseStep {
       return refuse(`releases.json ends with ${listed.version}, but package.json has ${version}.`);
     if (!isClean) return refuse("The checkout has changes that are not committed.");
   }
+  if (findings > 0) return refuse(`Open findings in ${FINDINGS_PATH}: ${findings}.`);
   if (!changelog.split(/\r?\n/).includes(`## ${version}`))
     return refuse(`CHANGELOG.md has no section for ${version}.`);
   const text = isDryRun ? `${version} is ready to release.` : `${version} is published and tagged.`;

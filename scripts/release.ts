@@ -16,6 +16,7 @@ import { repositoryRoot } from "../test/support/environment.ts";
 import { README_OUTPUTS, readmePrograms } from "../test/support/readme.ts";
 import { LISTED_RELEASES } from "../test/support/releases.ts";
 import { type ReleaseState, releaseStep } from "./release-plan.ts";
+import { readFindings } from "./tests/findings.ts";
 
 const read = (path: string): string => readFileSync(join(repositoryRoot, path), "utf8");
 
@@ -78,6 +79,7 @@ const state: ReleaseState = {
   listed: LISTED_RELEASES.at(-1)!,
   tags: run(repositoryRoot, "git", "tag").split("\n"),
   changelog: read("CHANGELOG.md"),
+  findings: readFindings().length,
   isClean: run(repositoryRoot, "git", "status", "--porcelain") === "",
 };
 const step = releaseStep(state);

@@ -1,4 +1,4 @@
-# Adding a version to releases.json releases it, once the full run has passed.
+# Adding a version to releases.json releases it, once the full run and the release run have passed.
 name: release
 
 on:
@@ -13,16 +13,17 @@ permissions:
 concurrency: release
 
 jobs:
-  full:
+  checks:
     strategy:
       matrix:
+        tier: [full, release]
         shard: [1, 2, 3, 4]
     uses: ./.github/workflows/run.yml
     with:
-      options: --full --shard ${{ matrix.shard }}/4
+      options: --${{ matrix.tier }} --shard ${{ matrix.shard }}/4
 
   publish:
-    needs: full
+    needs: checks
     if: github.ref == 'refs/heads/main'
     runs-on: ubuntu-24.04
     timeout-minutes: 30

@@ -37,3 +37,6 @@ jobs:
         env:
           OPTIONS: ${{ inputs.options }}
           CHANGED_SINCE: ${{ github.event.pull_request.base.sha || github.event.before }}
+      # A maintainer commits what a search has added.
+      - if: failure()
+        run: git diff -- test/open-findings.json

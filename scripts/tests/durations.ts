@@ -1,4 +1,4 @@
-/** How long each job took on two cores. The order of a run and the selection go by it. */
+/** How long each job took on two cores. The order of a run, its shards and a search go by it. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { repositoryRoot } from "../../test/support/environment.ts";

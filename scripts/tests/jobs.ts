@@ -7,26 +7,25 @@ import { distinctReleasedPages } from "../../test/docs/released-pages.ts";
 import { repositoryRoot } from "../../test/support/environment.ts";
 import { RELEASES_WITH_CLUSTERS } from "../../test/support/releases.ts";
 import { filesBelow } from "../files.ts";
-import { SETTINGS, type SettingName } from "./settings.ts";
+import type { SettingName } from "./settings.ts";
 
 export type Job = {
   /** Unique, and the key of its recorded duration. */
   readonly name: string;
-  /** For several files, their folder. */
+  /** For several files, the name of their group, which starts with their folder. */
   readonly file: string;
   readonly files: readonly string[];
   /** Empty for the whole file. The test reads it through `ownParts`. */
   readonly part: string;
   readonly setting: SettingName;
-  /** Whether the file is among those of a bare `npm test`. */
-  readonly isQuick: boolean;
 };
 
 const FOLDERS: readonly string[] = ["test", "src", "sim", "bench", "scripts"];
 
+export const WORLDS_FILE = "sim/worlds/worlds.test.ts";
+
 const PARTS: Readonly<Record<string, () => readonly string[]>> = {
-  "sim/worlds/fresh-seeds.test.ts": () => Object.keys(SAMPLES),
-  "sim/worlds/worlds.test.ts": () => Object.keys(SAMPLES),
+  [WORLDS_FILE]: () => Object.keys(SAMPLES),
   "test/docs/blocks.test.ts": pagesWithCode,
   "test/docs/busy-thread.test.ts": pagesOfKit,
   "test/docs/releases.test.ts": distinctReleasedPages,
@@ -39,39 +38,60 @@ export function testFiles(): string[] {
   return files.filter((file) => file.endsWith(".test.ts"));
 }
 
-function sourceOf(file: string): string {
+export function sourceOf(file: string): string {
   return readFileSync(join(repositoryRoot, file), "utf8");
+}
+
+function startsServers(file: string): boolean {
+  return /support\/servers\.ts"/.test(sourceOf(file));
 }
 
 /** Smoke tests, and the unit tests that neither start a server nor run on random input. */
 export function isQuick(file: string): boolean {
   if (file.endsWith("/smoke.test.ts")) return true;
-  if (!file.startsWith("src/")) return false;
-  return !/support\/(?:servers|random)\.ts"|"fast-check"/.test(sourceOf(file));
+  if (!file.startsWith("src/") || startsServers(file)) return false;
+  return !/support\/random\.ts"/.test(sourceOf(file));
 }
 
-/** Tests that watch a module being loaded. */
-function needsOwnProcess(file: string): boolean {
-  return /await import\(|moduleLoadList/.test(sourceOf(file));
+/** Whether `ZEROHOP_TEST_SEED` changes what the file tries. */
+export function isRandom(file: string): boolean {
+  return /\b(?:testSeeds?|seeded|withSeed)\(/.test(sourceOf(file));
+}
+
+/** Whether `ZEROHOP_LONG` changes what the file runs. */
+export function hasLongForm(file: string): boolean {
+  return /^import \{[^}]*\b(?:isLong|needsLong)\b[^}]*\} from ".*\/environment\.ts"/m.test(
+    sourceOf(file),
+  );
 }
 
 export function startsWithAny(path: string, prefixes: readonly string[]): boolean {
   return prefixes.some((prefix) => path.startsWith(prefix));
 }
 
+/**
+ * Loading and compiling the engine is most of the time of a unit test or a story, so those of a
+ * folder share a process. A test that starts servers, or watches a module load, has its own.
+ */
+function groupOf(file: string): string {
+  const folder = /^(?:src\/[^/]+|sim\/(?:stories|nodes|step)|scripts)\//.exec(file)?.[0];
+  if (folder === undefined || startsServers(file)) return file;
+  if (/await import\(|moduleLoadList/.test(sourceOf(file))) return file;
+  return file.startsWith("src/") && !isQuick(file) ? `${folder} seeded` : folder;
+}
+
 function jobOf(file: string, files: readonly string[], part: string, setting: SettingName): Job {
   const name = [file, part && `[${part}]`, setting !== "default" && `(${setting})`]
     .filter(Boolean)
     .join(" ");
-  return { name, file, files, part, setting, isQuick: files.every(isQuick) };
+  return { name, file, files, part, setting };
 }
 
-/** The quick tests of a layer share a process, since loading the engine is most of their time. */
 export function jobsOf(files: readonly string[], setting: SettingName): Job[] {
   const groups = new Map<string, string[]>();
   for (const file of files) {
-    const layer = /^src\/[^/]+\//.exec(file)?.[0];
-    const key = layer !== undefined && isQuick(file) && !needsOwnProcess(file) ? layer : file;
+    // Long forms take gigabytes, which a shared process would keep.
+    const key = setting === "long" ? file : groupOf(file);
     groups.set(key, [...(groups.get(key) ?? []), file]);
   }
   return [...groups].flatMap(([key, own]) =>
@@ -79,19 +99,4 @@ export function jobsOf(files: readonly string[], setting: SettingName): Job[] {
       jobOf(own.length > 1 ? key : own[0]!, own, part, setting),
     ),
   );
-}
-
-/** Every file in every setting that names it. */
-export function allJobs(isNightly: boolean = false): Job[] {
-  const files = testFiles();
-  return (Object.keys(SETTINGS) as SettingName[]).flatMap((setting) => {
-    const { paths, except = [], hasQuickSet = false, isOnlyNightly = false } = SETTINGS[setting];
-    if (isOnlyNightly && !isNightly) return [];
-    for (const path of [...paths, ...except])
-      if (!files.some((file) => file.startsWith(path))) throw new Error(`no test is at ${path}`);
-    const own = files
-      .filter((file) => startsWithAny(file, paths) || (hasQuickSet && isQuick(file)))
-      .filter((file) => !startsWithAny(file, except));
-    return jobsOf(own, setting);
-  });
 }

@@ -9,18 +9,11 @@ import type { Job } from "./jobs.ts";
 import { SETTINGS } from "./settings.ts";
 
 export const JOBS_PER_CORE = 2;
-/** More would compete for memory and ports. */
-const CORES_MAX = 4;
+/** More than four would compete for memory and ports. */
+export const CORES: number = Math.min(availableParallelism(), 4);
 
 function isSimulation({ file }: Job): boolean {
   return file.startsWith("sim/");
-}
-
-/** Their long forms judge latencies, so they need the machine to themselves. */
-const TIMED = ["test/threads/latency.test.ts", "test/quorum/figures.test.ts"];
-
-function runsAlone({ file, setting }: Job): boolean {
-  return setting === "long" && TIMED.includes(file);
 }
 
 /** Starts a job whenever the cores that the running ones are known to use leave room for it. */
@@ -30,14 +23,13 @@ async function runLane(
   coresOf: (job: Job) => number,
   run: (job: Job) => Promise<void>,
 ): Promise<void> {
-  const cores = Math.min(availableParallelism(), CORES_MAX);
   const waiting = [...jobs];
   const running = new Map<Job, Promise<unknown>>();
   while (waiting.length > 0) {
     const used = [...running.keys()].reduce((sum, job) => sum + coresOf(job), 0);
     const next =
       running.size < places
-        ? waiting.findIndex((job) => used === 0 || used + coresOf(job) <= cores)
+        ? waiting.findIndex((job) => used === 0 || used + coresOf(job) <= CORES)
         : -1;
     if (next < 0) {
       await Promise.race(running.values());
@@ -64,12 +56,11 @@ export async function runAll(
     return SETTINGS[job.setting].cores ?? (cpuSeconds >= seconds ? 1 : cpuSeconds / seconds);
   };
   // Long forms take gigabytes, so `ZEROHOP_LONG=1` runs them one after another.
-  const places = isLong ? 1 : JOBS_PER_CORE * Math.min(availableParallelism(), CORES_MAX);
-  const ordered = jobs.filter((job) => !runsAlone(job)).sort((a, b) => secondsOf(b) - secondsOf(a));
+  const places = isLong ? 1 : JOBS_PER_CORE * CORES;
+  const ordered = jobs.toSorted((a, b) => secondsOf(b) - secondsOf(a));
   const lane = (isBackground: boolean): Promise<void> => {
     const own = ordered.filter((job) => (hasBackground && isSimulation(job)) === isBackground);
     return runLane(own, places, coresOf, (job) => run(job, isBackground));
   };
   await Promise.all([lane(false), lane(true)]);
-  for (const job of jobs.filter(runsAlone)) await run(job, false);
 }

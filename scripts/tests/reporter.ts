@@ -5,8 +5,8 @@ import { inspect } from "node:util";
 import { withSourcePositions } from "../source-positions.ts";
 
 export type Report = {
-  readonly passed: number;
   /** Titles of tests. */
+  readonly passed: readonly string[];
   readonly failed: readonly string[];
   /** Titles with their reasons. */
   readonly skipped: readonly string[];
@@ -76,7 +76,7 @@ class FileRun {
   readonly #names: string[] = [];
   readonly #failed: string[] = [];
   readonly #skipped: string[] = [];
-  #passed = 0;
+  readonly #passed: string[] = [];
   #errors = "";
   #output = "";
   /** Why the process of the file failed, if it did. */
@@ -99,7 +99,7 @@ class FileRun {
     }
     const title = [...this.#names.slice(0, nesting), name].join(" > ");
     if (skip !== false) this.#skipped.push(`${title}: ${skip === true ? "no reason given" : skip}`);
-    else if (!hasFailed && details?.type !== "suite") this.#passed++;
+    else if (!hasFailed && details?.type !== "suite") this.#passed.push(title);
     if (!hasFailed || details.error?.failureType === "subtestsFailed") return;
     this.#failed.push(title);
     this.#errors += `  ✖ ${title}\n${indent(describeError(details.error))}`;

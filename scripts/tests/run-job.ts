@@ -27,7 +27,7 @@ function preloadsOf({ file }: Job): string[] {
 }
 
 const NO_REPORT: Report = {
-  passed: 0,
+  passed: [],
   failed: [],
   skipped: [],
   notes: [],
@@ -35,9 +35,16 @@ const NO_REPORT: Report = {
   cpuSeconds: 0,
 };
 
+export type RunOptions = {
+  /** Replaces variables of the job's setting. */
+  readonly environment: NodeJS.ProcessEnv;
+  readonly isBackground: boolean;
+  readonly isVerbose: boolean;
+};
+
 export async function runJob(
   job: Job,
-  { isBackground, isVerbose }: { isBackground: boolean; isVerbose: boolean },
+  { environment, isBackground, isVerbose }: RunOptions,
 ): Promise<Result> {
   const { env, node } = launchOf(job.setting, job.file);
   const ownLimitMs = isBackground ? BACKGROUND_LIMIT_MS : LIMIT_MS;
@@ -65,6 +72,7 @@ export async function runJob(
     cwd: repositoryRoot,
     env: {
       ...env,
+      ...environment,
       ...(job.part !== "" && { ZEROHOP_TEST_PART: job.part }),
       ...(job.files.length > 1 && { ZEROHOP_TEST_FILES: job.files.join(",") }),
       ZEROHOP_TEST_LIFETIME_MS: String(limitMs + GRACE_MS),

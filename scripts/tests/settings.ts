@@ -8,19 +8,16 @@ export type SettingName =
   | "node-20"
   | "node-22"
   | "node-24"
-  | "aio"
+  | "libuv"
   | "io_uring"
   | "portable"
   | "16-processors"
   | "long";
 
 export type Setting = {
-  /** The tests that run in it, by the start of their paths. */
-  readonly paths: readonly string[];
-  /** Tests among those that the setting cannot affect. */
-  readonly except?: readonly string[];
+  /** The tests that a tier repeats in it, by the start of their paths. */
+  readonly paths?: readonly string[];
   readonly hasQuickSet?: boolean;
-  readonly isOnlyNightly?: boolean;
   /** Another Node than the runner's own. */
   readonly node?: Tool;
   /** Cores that its jobs count as using, whatever they were recorded to get. */
@@ -47,22 +44,14 @@ const DEPEND_ON_SOCKETS: readonly string[] = [
 ];
 
 export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
-  default: { paths: [""] },
+  default: {},
   "node-20": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-20.19" },
-  "node-22": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-22", isOnlyNightly: true },
+  "node-22": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-22" },
   "node-24": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-24" },
-  // The two rings differ only below their sockets, so the one that containers get runs more.
-  aio: {
-    paths: [
-      ...DEPEND_ON_SOCKETS,
-      ...["test/abuse", "test/chaos/chaos", "test/persistence", "test/threads"],
-      ...["test/clients/", "test/http", "test/security", "test/cluster/failover"],
-    ],
-    except: [
-      "test/abuse/collisions",
-      ...["test/threads/lock.", "test/threads/work-bounds", "test/threads/workers"],
-    ],
-    environment: { ZEROHOP_IO: "aio" },
+  // Users of macOS and of Node before 26 get this path, so it runs more than io_uring does.
+  libuv: {
+    paths: [...DEPEND_ON_SOCKETS, "test/clients/", "test/http", "test/security"],
+    environment: { ZEROHOP_IO: "libuv" },
   },
   io_uring: { paths: DEPEND_ON_SOCKETS, environment: { ZEROHOP_IO: "io_uring" } },
   portable: {
@@ -84,25 +73,7 @@ export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
     },
     cores: 2,
   },
-  // The long forms that guard a promise of durability, and those that install other versions. The
-  // nightly run has all others, among them the full products, such as every stall on every path.
-  long: {
-    paths: [
-      "test/chaos/bullmq",
-      "test/chaos/linearizable",
-      "test/cluster/kills",
-      "test/testing/versions",
-      ...["test/testing/target-keyv", "test/differential/targets"],
-      ...["test/folder/deployed", "test/folder/churn", "test/process/install"],
-      ...["test/cluster/spanning", "test/search/spanning-answers"],
-      "test/deploy/pods",
-      "test/soak",
-      "test/upgrade",
-      "test/abuse/capped-crowd",
-    ],
-    environment: { ZEROHOP_LONG: "1" },
-    cores: 1,
-  },
+  long: { environment: { ZEROHOP_LONG: "1" }, cores: 1 },
 };
 
 /** These test the choice of an I/O path, or run where libuv's handles cannot be had. */
@@ -112,10 +83,10 @@ const CHOOSE_THEIR_PATH: readonly string[] = [
   ...["test/process/runtimes", "test/process/start-errors", "test/embed/permission", "bench/"],
 ];
 
-/** Most users get libuv, so CI's tests do too, although its machine would choose io_uring. */
+/** A container denies io_uring, so CI's tests take `aio`, although its machine would allow both. */
 function defaultPath(file: string): NodeJS.ProcessEnv {
   const chooses = CHOOSE_THEIR_PATH.some((path) => file.startsWith(path));
-  return expectsRing && !chooses ? { ZEROHOP_IO: "libuv" } : {};
+  return expectsRing && !chooses ? { ZEROHOP_IO: "aio" } : {};
 }
 
 /** What to start a test with. Programs that the test starts by name get the same Node. */

@@ -1,37 +1,84 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { repositoryRoot } from "../../test/support/environment.ts";
+import { needsHistory, RELEASES } from "../../test/support/releases.ts";
+import { filesBelow } from "../files.ts";
+import { marksOf } from "../marks.ts";
 import { readDurations } from "./durations.ts";
-import { isQuick, type Job, testFiles } from "./jobs.ts";
-import { costOf } from "./selection.ts";
-import { jobsOfShard, parseShard } from "./shards.ts";
-import { fullJobs, neverRun, nightlyJobs } from "./tiers.ts";
+import { hasLongForm, isQuick, type Job, sourceOf, testFiles } from "./jobs.ts";
+import { costOf, jobsOfShard, parseShard } from "./shards.ts";
+import { ciJobs, fullJobs, neverRun, releaseJobs, searchJobs } from "./tiers.ts";
 
-const nightly = nightlyJobs();
-const filesOf = (jobs: readonly Job[]) => new Set(jobs.flatMap(({ files }) => files));
+const [full, release, search] = [fullJobs(), releaseJobs(), searchJobs()];
+const quick = testFiles().filter(isQuick);
+const always = [...quick, ...ciJobs().flatMap(({ files }) => files)];
 
-test("every file is in the quick set or the full run, and runs nightly in its long form", () => {
-  const full = filesOf(fullJobs().filter(({ setting }) => ["default", "long"].includes(setting)));
-  const long = filesOf(nightly.filter(({ setting }) => setting === "long"));
-  const missing = testFiles().filter(
-    (file) => !(isQuick(file) || full.has(file)) || !long.has(file),
-  );
-  assert.deepEqual(missing, []);
-  assert.ok(nightly.some(({ setting }) => setting === "node-22"));
+function filesIn(jobs: readonly Job[], ...settings: string[]): string[] {
+  return jobs.filter(({ setting }) => settings.includes(setting)).flatMap(({ files }) => files);
+}
+
+test("the quick set and the full run have every file, and no job twice", () => {
+  const covered = new Set([...quick, ...filesIn(full, "default", "long")]);
+  assert.deepEqual([...covered].sort(), testFiles().sort());
+  const names = [...full, ...release].map(({ name }) => name);
+  assert.equal(new Set(names).size, names.length);
 });
 
-test("the nightly run accepts a skip only if another step runs that test", () => {
-  const lacking = "bun > its store: needs ZEROHOP_LONG=1 and bun";
+test("every long form is in a tier, and no test finds its own way to one", () => {
+  const long = filesIn([...full, ...release, ...search], "long");
+  const missing = testFiles().filter((file) => hasLongForm(file) && !long.includes(file));
+  assert.deepEqual(missing, []);
+  const variable = /env\["ZEROHOP_(LONG|TEST_SEED)"\]/;
+  assert.deepEqual(
+    testFiles().filter((file) => variable.test(sourceOf(file))),
+    [],
+  );
+});
+
+test("every run of CI expects each coverage mark of the product", () => {
+  const sources = filesBelow(repositoryRoot, "src").filter((file) => file.endsWith(".ts"));
+  const marks = marksOf(new Map(sources.map((file) => [file, sourceOf(file)])));
+  const stories = always.filter((file) => file.startsWith("sim/")).map(sourceOf);
+  assert.ok(marks.length > 0);
+  assert.deepEqual(
+    marks.filter(([name]) => !stories.some((story) => story.includes(`expectMark(t, "${name}")`))),
+    [],
+  );
+});
+
+test("no test takes its seed from the clock or leaves it to a library", () => {
+  const isUnseeded = (source: string): boolean =>
+    /Seeds?\([^)]*(Date\.now|Math\.random)/.test(source) ||
+    (/^import .* "fast-check"/m.test(source) && !source.includes("seed: testSeed"));
+  assert.deepEqual(
+    testFiles().filter((file) => isUnseeded(sourceOf(file))),
+    [],
+  );
+});
+
+test("the full run upgrades from the last two releases", needsHistory(), () => {
+  const upgrades = (jobs: readonly Job[]) =>
+    jobs.filter(({ file }) => file.startsWith("test/upgrade/rolling")).map(({ part }) => part);
+  assert.deepEqual(upgrades(full), RELEASES.slice(-2));
+  assert.deepEqual(upgrades(release), RELEASES.slice(1, -2));
+});
+
+test("a skip is accepted only if another job or step runs that test", () => {
+  const lacking = "bun > its store: needs bun";
   const skipped = ["the images: run .ci/image", lacking, "pipes: only on Windows"];
-  const jobIn = (name: string) => nightly.find(({ setting }) => setting === name)!;
-  assert.deepEqual(neverRun(jobIn("long"), skipped), [lacking]);
-  assert.deepEqual(neverRun(jobIn("node-20"), skipped), []);
+  const judged = (name: string) =>
+    neverRun([...full, ...release].find((job) => job.name === name)!, skipped);
+  assert.deepEqual(judged("test/process/runtimes.test.ts"), []);
+  assert.deepEqual(judged("test/process/runtimes.test.ts (long)"), [lacking]);
+  assert.deepEqual(judged("test/process/crash.test.ts"), [lacking]);
+  assert.deepEqual(judged("test/process/crash.test.ts (node-20)"), []);
 });
 
 test("shards have each job once, and about the same work", () => {
   const durations = readDurations();
-  const shards = [1, 2, 3, 4].map((index) => jobsOfShard(nightly, { index, count: 4 }, durations));
+  const shards = [1, 2, 3, 4].map((index) => jobsOfShard(full, { index, count: 4 }, durations));
   const names = (jobs: readonly Job[]) => jobs.map(({ name }) => name).sort();
-  assert.deepEqual(names(shards.flat()), names(nightly));
+  assert.deepEqual(names(shards.flat()), names(full));
   const seconds = shards.map((jobs) => jobs.reduce((sum, job) => sum + costOf(durations, job), 0));
   assert.ok(Math.max(...seconds) < 1.05 * Math.min(...seconds), `${seconds}`);
   assert.deepEqual(parseShard("2/3"), { index: 2, count: 3 });

@@ -1,22 +1,134 @@
-/** What `.ci/run --full` and `--nightly` run after the quick set. Together they omit no test. */
-import { allJobs, type Job, jobsOf, testFiles } from "./jobs.ts";
+/**
+ * What each form of `.ci/run` runs. The lists follow from the files alone, never from what has
+ * changed, and together they omit no test.
+ */
+import { RELEASES } from "../../test/support/releases.ts";
+import {
+  hasLongForm,
+  isQuick,
+  isRandom,
+  type Job,
+  jobsOf,
+  sourceOf,
+  startsWithAny,
+  testFiles,
+} from "./jobs.ts";
+import { SETTINGS, type SettingName } from "./settings.ts";
 
-/** Every file in each of its settings. A long form does all that its short form does. */
-export function fullJobs(): Job[] {
-  const jobs = allJobs();
-  const long = new Set(jobs.filter(({ setting }) => setting === "long").map(({ file }) => file));
-  return jobs.filter(
-    ({ file, isQuick, setting }) => setting !== "default" || !(isQuick || long.has(file)),
+/** Unit tests and stories are in these folders, except for `NO_UNITS`. */
+const UNITS: readonly string[] = ["src/", "sim/", "scripts/", "bench/", "test/support/"];
+const NO_UNITS: readonly string[] = [
+  ...["sim/worlds/worlds.", "sim/worlds/planted.", "sim/quorum/faults."],
+  ...["bench/gate.", "bench/rows."],
+];
+
+const WITH_REDIS: readonly string[] = [
+  "test/differential/commands.",
+  "test/conformance/",
+  "test/compat/",
+];
+
+/** One or two files for each area, on real processes. */
+const MAIN: readonly string[] = [
+  ...["persistence/append-only", "replication/primary", "cluster/failover", "quorum/elections"],
+  ...["owners/routing", "threads/threads", "threads/moves", "links/contract", "process/package"],
+  ...["lua/scripts", "differential/protocol", "differential/array", "differential/vector-set"],
+  ...["search/small-answers", "clients/search", "probabilistic/properties"],
+  ...["values/values-by-paths", "values/json-pieces"],
+  ...["testing/kit", "folder/life", "deploy/command-lines"],
+].map((name) => `test/${name}.`);
+
+/** The full run takes these in their long forms, which have cases of their own. */
+const LONG_IN_FULL: readonly string[] = [
+  ...["test/cluster/kills.", "test/cluster/spanning.", "test/process/admin."],
+  ...["test/soak/", "test/upgrade/"],
+];
+
+/** Random tests whose long forms reach larger sizes, and not only more seeds or rounds. */
+const LARGEST: readonly string[] = [
+  ...["src/structures/table.", "src/commands/list/pop.", "test/values/values-by-paths."],
+  ...["test/abuse/collisions.", "test/abuse/memory.", "test/abuse/refusals."],
+  ...["test/embed/huge-strings.", "test/threads/work-bounds.", "test/eviction/hit-ratio."],
+  "test/folder/churn.",
+];
+
+const REPEATS_IN_FULL: readonly SettingName[] = [
+  "libuv",
+  "io_uring",
+  "portable",
+  "16-processors",
+  "node-20",
+];
+const REPEATS_IN_RELEASE: readonly SettingName[] = ["node-22", "node-24"];
+
+/** The full run upgrades from the last two releases. */
+const OLD_RELEASES: readonly string[] = RELEASES.slice(0, -2);
+
+function filesAt(paths: readonly string[]): string[] {
+  const files = testFiles();
+  for (const path of paths)
+    if (!files.some((file) => file.startsWith(path))) throw new Error(`no test is at ${path}`);
+  return files.filter((file) => startsWithAny(file, paths));
+}
+
+function repeatsIn(setting: SettingName): Job[] {
+  const { paths = [], hasQuickSet = false } = SETTINGS[setting];
+  const quick = hasQuickSet ? testFiles().filter(isQuick) : [];
+  return jobsOf([...new Set([...filesAt(paths), ...quick])], setting);
+}
+
+/** What `.ci/run` runs after the quick set. */
+export function ciJobs(): Job[] {
+  const excluded = filesAt(NO_UNITS);
+  const files = filesAt([...UNITS, ...WITH_REDIS, ...MAIN]);
+  return jobsOf(
+    files.filter((file) => !isQuick(file) && !excluded.includes(file)),
+    "default",
   );
 }
 
-/** Every file in its long form, so that no list can forget one, and in its other settings. */
-export function nightlyJobs(): Job[] {
-  const others = allJobs(true).filter(({ setting }) => setting !== "default" && setting !== "long");
-  return [...jobsOf(testFiles(), "long"), ...others];
+/** Every file once, except for the quick set. A long form does all that its short form does. */
+function everyFile(): Job[] {
+  const long = filesAt(LONG_IN_FULL);
+  const short = testFiles().filter((file) => !isQuick(file) && !long.includes(file));
+  return [...jobsOf(short, "default"), ...jobsOf(long, "long")];
 }
 
-/** Reasons for a skip that the nightly run accepts, each with the step that runs such a test. */
+function isOfOldRelease({ part }: Job): boolean {
+  return startsWithAny(part, OLD_RELEASES);
+}
+
+/** What `.ci/run --full` runs after the quick set. */
+export function fullJobs(): Job[] {
+  const once = everyFile().filter((job) => !isOfOldRelease(job));
+  return [...once, ...REPEATS_IN_FULL.flatMap(repeatsIn)];
+}
+
+/** The long form of a random test is left to the search if it only tries more of the same. */
+function isLongInRelease(file: string): boolean {
+  if (!hasLongForm(file) || startsWithAny(file, LONG_IN_FULL)) return false;
+  return !isRandom(file) || startsWithAny(file, LARGEST) || sourceOf(file).includes("needsLong(");
+}
+
+export function releaseJobs(): Job[] {
+  return [
+    ...everyFile().filter(isOfOldRelease),
+    ...jobsOf([...new Set([...filesAt(LARGEST), ...testFiles().filter(isLongInRelease)])], "long"),
+    ...REPEATS_IN_RELEASE.flatMap(repeatsIn),
+  ];
+}
+
+/** Each random test in a process of its own, so that a finding names one file. */
+export function searchJobs(): Job[] {
+  return testFiles()
+    .filter(isRandom)
+    .flatMap((file) => [
+      ...jobsOf([file], "default"),
+      ...(hasLongForm(file) ? jobsOf([file], "long") : []),
+    ]);
+}
+
+/** Reasons for a skip that a tier accepts, each with the step that runs such a test. */
 const RUN_ELSEWHERE: readonly RegExp[] = [
   // .ci/wine
   /: only on Windows$/,
@@ -28,10 +140,11 @@ const RUN_ELSEWHERE: readonly RegExp[] = [
 ];
 
 /**
- * Of a job's skipped tests, those that no tier runs. Other settings only repeat tests, so they may
- * skip what does not apply to them.
+ * Of a job's skipped tests, those that no tier runs. A short form may leave tests to its long form,
+ * and a repeat in another setting may skip what does not apply there.
  */
-export function neverRun({ setting }: Job, skipped: readonly string[]): string[] {
-  if (setting !== "long") return [];
+export function neverRun({ files, setting }: Job, skipped: readonly string[]): string[] {
+  const isLast = setting === "long" || (setting === "default" && !files.some(isLongInRelease));
+  if (!isLast) return [];
   return skipped.filter((title) => !RUN_ELSEWHERE.some((reason) => reason.test(title)));
 }

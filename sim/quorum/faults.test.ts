@@ -1,11 +1,14 @@
-/** Elections and hand-overs under faults that a seed draws. QUORUM_SEED=n runs one seed alone. */
+/** Elections and hand-overs under faults that a seed draws. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Lease } from "../../src/quorum/lease.ts";
+import { isLong } from "../../test/support/environment.ts";
+import { testSeeds } from "../../test/support/random.ts";
 import { type Box, type Directives, DOWN_AFTER_MS, Group } from "./group.ts";
 import { Traffic } from "./traffic.ts";
 
-const SEEDS = process.env["ZEROHOP_LONG"] === "1" ? 400 : 12;
+const SEEDS = isLong ? 400 : 12;
 const FAULTS = ["kill", "restart", "stopped", "asleep", "deaf", "mute", "apart", "full"] as const;
 
 type Run = (group: Group, traffic: Traffic) => void;
@@ -25,16 +28,15 @@ function withGroup(seed: number, size: number, directives: Directives, run: Run)
 }
 
 function forSeeds(run: Run): void {
-  const only = Number(process.env["QUORUM_SEED"] ?? 0);
   let changes = 0;
-  for (let seed = only || 1; seed <= (only || SEEDS); seed++) {
+  for (const seed of testSeeds(SEEDS)) {
     const directives = {
       ...(seed % 2 === 0 && { scopes: "x:=a|b, y:=b|c" }),
       ...(seed % 3 === 0 && { appendonly: "yes" }),
     };
     changes += withGroup(seed, seed % 10 === 4 ? 5 : 3, directives, run).changesOfWriter;
   }
-  assert.ok(only > 0 || changes > 2 * SEEDS, `only ${changes} changes of a writer`);
+  assert.ok(changes > 2 * SEEDS, `only ${changes} changes of a writer`);
 }
 
 function strike(group: Group, traffic: Traffic): void {

@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
-import { codeHash } from "../../test/support/code-hash.ts";
 import { isLong } from "../../test/support/environment.ts";
 import { type Random, seeded } from "../../test/support/random.ts";
 import { checkHeaps, unlinked } from "../nodes/checks.ts";
@@ -62,7 +61,7 @@ function everythingOf(server: SimServer): string[] {
 }
 
 function rounds(run: (random: Random) => void): void {
-  for (let round = 0; round < ROUNDS; round++) seeded((codeHash() + round) % 2 ** 31, run);
+  for (let round = 1; round <= ROUNDS; round++) seeded(round, run);
 }
 
 test("every write, with a bad argument in any place, replays on a replica and from the file", () => {

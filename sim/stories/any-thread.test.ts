@@ -1,8 +1,10 @@
 /** Threads commit by themselves while the first one is busy, and keep every promise of a commit. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Request } from "../../src/testing/exchange.ts";
 import { isLong } from "../../test/support/environment.ts";
+import { testSeeds } from "../../test/support/random.ts";
 import { difference } from "../nodes/checks.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
@@ -134,7 +136,7 @@ function changesOf({ random }: Stage, id: string): Request[] {
   ]);
 }
 
-for (let seed = 0; seed < (isLong ? 200 : 8); seed++) {
+for (const seed of testSeeds(isLong ? 200 : 8, 0)) {
   test(`random writes and faults leave equal copies with every acknowledged write: seed ${seed}`, () => {
     const isAlways = seed % 2 === 1;
     const pair = linked({ appendfsync: isAlways ? "always" : "everysec" }, `any thread ${seed}`);

@@ -1,8 +1,10 @@
 /** Stories of members that restart with other prefixes in `scopes`. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryFile } from "../../src/env/files/memory-disk.ts";
 import { isLong } from "../../test/support/environment.ts";
+import { testSeeds } from "../../test/support/random.ts";
 import { writersOf } from "../nodes/checks.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
@@ -163,7 +165,7 @@ test("a scope returns to its writer when the member that it was moved to is take
 
 for (const [name, more] of Object.entries({ "": {}, "sync, ": { "min-sync-replicas": 1 } })) {
   test(`${name}no write is lost through any changes of the prefixes, with lag and crashes`, () => {
-    for (let seed = 1; seed <= (isLong ? 100 : 4); seed++) {
+    for (const seed of testSeeds(isLong ? 100 : 4)) {
       const { count, restart, servers, stage } = quorum(`prefixes ${seed}`, X, {
         ...more,
         "scope-follow": seed % 2 === 0 && name === "" ? "none" : "all",

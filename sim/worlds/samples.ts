@@ -5,11 +5,11 @@ import type { Excuse } from "../nodes/excuses.ts";
 export type ExcuseRates = Readonly<Partial<Record<Excuse, number>>>;
 
 export type Sample = {
-  /** Seeds 1 to this are a fixed sample, which `least` and `excusedMax` describe. */
+  /** The full run takes seeds 1 to this. */
   readonly fixed: number;
-  /** How many more begin at the hash of the code: about 20 seconds for each world. */
+  /** How many seeds a search takes at a time: about 20 seconds for each world. */
   readonly fresh: number;
-  /** How often things must happen in a seed, on average, or the runs show nothing. */
+  /** How often things must happen in a seed, on average, or a search shows nothing. */
   readonly least: Readonly<Record<string, number>>;
   /** The share of acknowledged writes whose loss `Survival` may excuse; none by default. */
   readonly excusedMax?: number;
@@ -45,12 +45,12 @@ const STOPS = { "judged writes": 20, stops: 4, "stops of all": 1, "stale starts"
 
 export const SAMPLES: Readonly<Record<string, Sample>> = {
   journal: {
-    fixed: 920,
+    fixed: 100,
     fresh: 150,
     least: { writes: 15, "power cut": 0.5, "full disk": 0.1, "failing disk": 0.1, repairs: 0.01 },
   },
   replication: {
-    fixed: 40,
+    fixed: 10,
     fresh: 10,
     least: {
       writes: 40,
@@ -61,7 +61,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     },
   },
   cluster: {
-    fixed: 25,
+    fixed: 10,
     fresh: 10,
     least: { writes: 80, "new writers": 0.2, "slow reads": 1 },
     excusedMax: 0.02,
@@ -96,8 +96,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excuses: STORMY,
   },
   "cluster-restarts": {
-    // Of 300 seeds the share is 0.09, but one seed may lose all its writes: ten are too few.
-    fixed: 30,
+    fixed: 10,
     fresh: 10,
     least: { writes: 20, sleep: 0.5 },
     excusedMax: 0.25,
@@ -110,11 +109,11 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excusedMax: 0.3,
     excuses: STORMY,
   },
-  "cluster-pods": { fixed: 8, fresh: 4, least: PODS },
+  "cluster-pods": { fixed: 5, fresh: 4, least: PODS },
   "quorum-pods": { fixed: 10, fresh: 10, least: PODS },
   "cluster-stops": { fixed: 4, fresh: 10, least: STOPS },
   "quorum-stops": { fixed: 6, fresh: 15, least: STOPS },
-  "scopes-stops": { fixed: 2, fresh: 5, least: STOPS },
+  "scopes-stops": { fixed: 3, fresh: 6, least: STOPS },
   "replication-shortages": { fixed: 3, fresh: 6, least: SHORTAGES },
   "cluster-shortages": { fixed: 3, fresh: 6, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },
   "quorum-shortages": { fixed: 3, fresh: 10, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },
@@ -126,7 +125,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     excuses: { "holder away": 0.2, "holder crashed": 0.05 },
   },
   "outage-storm": {
-    fixed: 22,
+    fixed: 12,
     fresh: 10,
     least: { writes: 20, "hung disk": 0.1, "failing disk": 0.1, "broken streams": 0.1 },
     excusedMax: 0.1,

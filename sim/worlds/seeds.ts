@@ -4,9 +4,9 @@ import type { TestContext } from "node:test";
 import { EXCUSES, excusedBy } from "../nodes/excuses.ts";
 import { runWorld } from "./all.ts";
 import { SAMPLES } from "./samples.ts";
+import { reportTally } from "./tally.ts";
 
 export type Totals = {
-  readonly excusedShare: number;
   count(what: string): number;
   /** The number of seeds in which it has happened. */
   seedsWith(what: string): number;
@@ -15,11 +15,11 @@ export type Totals = {
 /** A sample of fresh seeds exceeds a bound that holds for all of them at most this often. */
 const BY_CHANCE = 1e-4;
 
-export function seedsFrom(first: number, count: number): number[] {
+function seedsFrom(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => first + i);
 }
 
-/** Fails at the first violation, and prints how many lost writes the rule has excused. */
+/** Runs each seed as a subtest, and prints how many lost writes the rule has excused. */
 export async function runSeeds(
   t: TestContext,
   world: string,
@@ -29,7 +29,7 @@ export async function runSeeds(
   const count = (what: string): number => sums.get(what) ?? 0;
   const hits = new Map<string, number>();
   const seedsWith = (what: string): number => hits.get(what) ?? 0;
-  for (const seed of seeds) {
+  const runSeed = async (seed: number): Promise<void> => {
     const { counts, events, failure } = await runWorld(world, seed);
     if (failure !== null) {
       const command = `npm run sim -- --world ${world} --seed ${seed}`;
@@ -39,13 +39,15 @@ export async function runSeeds(
       sums.set(what, count(what) + more);
       hits.set(what, seedsWith(what) + 1);
     }
-  }
+  };
+  for (const seed of seeds) await t.test(`seed ${seed}`, () => runSeed(seed));
+  reportTally(t, { world, seeds: seeds.length, sums: Object.fromEntries(sums) });
   const [excused, judged] = [count("excused losses"), count("judged writes")];
   const range = `${world}: ${seeds.length} seeds from ${seeds[0]}`;
   t.diagnostic(judged === 0 ? range : `${range}; ${excused} of ${judged} writes lost and excused`);
   for (const key of EXCUSES.map(excusedBy).filter(seedsWith))
     t.diagnostic(`${key}: ${count(key)} writes in ${seedsWith(key)} seeds`);
-  return { count, seedsWith, excusedShare: judged === 0 ? 0 : excused / judged };
+  return { count, seedsWith };
 }
 
 /** Fails if more of so many seeds have needed an excuse than its rate explains. */

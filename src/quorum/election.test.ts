@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isLong } from "../../test/support/environment.ts";
+import { testSeeds } from "../../test/support/random.ts";
 import type { ElectionMessage } from "./message.ts";
 import { type Member, type Times, World } from "./test-world.ts";
 
@@ -15,7 +17,7 @@ function elected(seed: number, size: number, times: Times): World {
 }
 
 function forSeeds(count: number, run: (seed: number) => void): void {
-  for (let seed = 1; seed <= count; seed++) {
+  for (const seed of testSeeds(count)) {
     try {
       run(seed);
     } catch (error) {
@@ -199,7 +201,7 @@ function disturb(world: World, kinds: readonly number[]): void {
 }
 
 test("whatever fails, there are never two writers, and soon one when all is well again", () => {
-  const seeds = process.env["ZEROHOP_LONG"] === "1" ? 20_000 : 300;
+  const seeds = isLong ? 20_000 : 300;
   let elections = 0;
   forSeeds(seeds, (seed) => {
     const times = seed % 2 === 0 ? SLOW : FAST;

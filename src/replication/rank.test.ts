@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { testSeed } from "../../test/support/random.ts";
 import { messageWords, parseMessage } from "../quorum/wire.ts";
 import { compareRanks, NOTHING, type Rank, RankWatch } from "./rank.ts";
 
@@ -29,7 +30,7 @@ test("ranks are in a total order, in which the generation comes first", () => {
     if (compareRanks(a, b) >= 0 && compareRanks(b, c) >= 0) assert.ok(compareRanks(a, c) >= 0);
     if (a.generation > b.generation) assert.ok(compareRanks(a, b) > 0);
   });
-  fc.assert(isLawful, { numRuns: 2000 });
+  fc.assert(isLawful, { numRuns: 2000, seed: testSeed(1) });
 });
 
 test("the kinds of copy within one generation have a fixed order", () => {
@@ -42,7 +43,7 @@ test("a rank that has crossed the wire ties with the original", () => {
     const { message } = parseMessage(messageWords(0, { verb: "OFFER", epoch: 1, rank }))!;
     assert.ok(message.verb === "OFFER" && compareRanks(message.rank, rank) === 0);
   });
-  fc.assert(ties);
+  fc.assert(ties, { seed: testSeed(1) });
 });
 
 test("once the files are loaded, a reason allows one fall", () => {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { isLong, needs, needsLong } from "../support/environment.ts";
+import { isLong, needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { Deployment } from "./deployment.ts";
 import { ownerTerm, Registers } from "./registers.ts";
@@ -10,6 +10,8 @@ import { newRound, PARTITION, syncFaults, syncMode } from "./sync-modes.ts";
 
 const seed = testSeed(1);
 const ROUNDS = Number(process.env["ZEROHOP_ROUNDS"] ?? (isLong ? 20 : 2));
+/** A run without `min-sync-replicas` ends at its first violation. */
+const ROUNDS_TO_FIND = 20;
 const CLIENTS = 4;
 const CALM_MS = 700;
 const GROUPS = {
@@ -82,7 +84,7 @@ async function verdicts(
   let found: string[] = [];
   try {
     await deployment.start(random);
-    for (let number = 1; number <= ROUNDS; number++) {
+    for (let number = 1; number <= (needed === 0 ? ROUNDS_TO_FIND : ROUNDS); number++) {
       await round(deployment, registers, number, random, say);
       found = registers.verdicts(pairsOf(deployment, number));
       assert.ok(found.length > 0, `round ${number} has no history`);
@@ -102,7 +104,7 @@ for (const mode of ["cluster", "quorum", "scopes"] as const) {
       assert.deepEqual(await verdicts(t, mode, 1), []);
     });
 
-    test(`${mode} without it: the same run finds a violation`, needsLong(), async (t) => {
+    test(`${mode} without it: the same run finds a violation`, async (t) => {
       assert.match(String(await verdicts(t, mode, 0)), /Illegal/);
     });
   });

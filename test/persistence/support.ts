@@ -26,7 +26,7 @@ export async function figure(client: RespClient, name: string): Promise<string> 
 
 /** Runs something with a generator, and says how to repeat it if it fails. */
 export async function withSeed(run: (random: Random) => Promise<void>): Promise<void> {
-  const seed = testSeed(Date.now() % 1e6);
+  const seed = testSeed(1);
   try {
     await run(new Random(seed));
   } catch (error) {

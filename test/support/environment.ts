@@ -4,6 +4,7 @@
  *   CI=true               a missing redis-server, redis-cli or redis-benchmark is a failure
  *   ZEROHOP_LONG=1        also the cases that take minutes or gigabytes
  *   ZEROHOP_TEST_MAIN     an executable bundle to test instead of building dist/main.js
+ *   ZEROHOP_TEST_CONTROL  set by `npm test -- --on`, if that bundle is an earlier release
  *   ZEROHOP_TEST_SUBJECT  a redis-server binary in our place: the suites judge themselves
  *   ZEROHOP_TEST_ORACLE   an older redis-server for interop, default the one on PATH
  *   REDIS8, VALKEY9       the folders with the programs of the references, Redis 8.8 and Valkey 9.1
@@ -23,6 +24,8 @@ export const repositoryRoot: string = findRoot(path.dirname(fileURLToPath(import
 export const isLong: boolean = process.env["ZEROHOP_LONG"] === "1";
 
 export const isCi: boolean = process.env["CI"] === "true";
+
+export const isOnRelease: boolean = process.env["ZEROHOP_TEST_CONTROL"] !== undefined;
 
 export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJECT"];
 

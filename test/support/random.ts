@@ -29,6 +29,11 @@ export function testSeed(fallback: number): number {
   return asked === undefined ? fallback : Number(asked);
 }
 
+/** Consecutive seeds, from the one asked for or else from `first`. */
+export function testSeeds(count: number, first: number = 1): number[] {
+  return Array.from({ length: count }, (_, i) => testSeed(first) + i);
+}
+
 export function seedText(seed: number): string {
   return `repeat with ZEROHOP_TEST_SEED=${seed}`;
 }

@@ -19,7 +19,7 @@ export function revisionOf(version: string): string {
   return release.commit ?? `v${version}`;
 }
 
-const RELEASES: readonly string[] = LISTED_RELEASES.filter(
+export const RELEASES: readonly string[] = LISTED_RELEASES.filter(
   ({ version }) => version !== VERSION,
 ).map(({ version }) => revisionOf(version));
 /** The first release had no clusters. */

@@ -7,7 +7,6 @@
 
 import type { ChildProcess } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import path from "node:path";
 import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -15,7 +14,7 @@ import spawn from "cross-spawn";
 import { endsWithInput, launch as launchServer } from "../../src/env/process/launch.ts";
 import { isWindows } from "../../src/env/runtime.ts";
 import { executable } from "./build.ts";
-import { expectsRing, requireTool, subjectRedis } from "./environment.ts";
+import { expectsRing, isOnRelease, requireTool, subjectRedis } from "./environment.ts";
 import { threading } from "./machine.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";
 import { type Address, deferred, RespClient, within } from "./resp.ts";
@@ -193,24 +192,24 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
   const [program, ...before] = launch.through ?? [];
   const node = launch.node ?? process.execPath;
   const command = program === undefined ? [] : [...before, node];
-  // With `auto`, a small machine may serve all of a test's clients on one thread.
-  const { threads, environment } = threading(options["threads"] ?? availableParallelism());
+  // With `auto`, a light load stays on one thread. A test that is about several asks for them.
+  const { threads, environment } = threading(options["threads"] ?? "auto");
   // Another entry may be an earlier release, which refuses variables that it does not know.
   const testVariables =
-    launch.entry === undefined
+    launch.entry === undefined && !isOnRelease
       ? {
           ZEROHOP_CHECK: process.env["ZEROHOP_CHECK"] ?? "roles",
-          // A warm-up costs more CPU than most tests.
-          ZEROHOP_DEFAULT_WARM_UP: "no",
+          // A warm-up costs more CPU than most tests, so only a search turns it on.
+          ZEROHOP_DEFAULT_WARM_UP: process.env["ZEROHOP_DEFAULT_WARM_UP"] ?? "no",
         }
-      : { ZEROHOP_IO: undefined };
+      : { ZEROHOP_IO: undefined, ZEROHOP_DEFAULT_WARM_UP: undefined };
   const started = await startProcess(
     program ?? node,
     [...command, main, ...(launch.configFile === undefined ? [] : [launch.configFile])],
     launch.configFile === undefined ? { ...withPort, threads } : withPort,
     { ...testVariables, ...environment, ...launch.environment },
   );
-  if (Object.keys(launch).length === 0) assertIoPath(started);
+  if (Object.keys(launch).length === 0 && !isOnRelease) assertIoPath(started);
   return new Server(started, addressOf(started, options));
 }
 

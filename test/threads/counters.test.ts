@@ -1,7 +1,8 @@
 /** No cumulative field of INFO and no counter among the metrics falls between two readings. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { needsOurs } from "../support/environment.ts";
+import { isLong, needsOurs } from "../support/environment.ts";
 import { parseExposition } from "../support/exposition.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
@@ -9,7 +10,7 @@ import { startZeroHop } from "../support/servers.ts";
 import { firstCall, newRun, nextCalls } from "./calls.ts";
 import { text } from "./support.ts";
 
-const READINGS = process.env["ZEROHOP_LONG"] === "1" ? 5000 : 100;
+const READINGS = isLong ? 5000 : 100;
 const SECTIONS = ["stats", "cpu", "commandstats", "errorstats", "threads"];
 /** Every other number in those sections must be cumulative, also one that is added later. */
 const GAUGES =

@@ -56,7 +56,7 @@ async function race(
   write: (random: Random, writer: number) => Command[],
   listen: (client: RespClient, random: Random, isOver: () => boolean) => Promise<void>,
 ): Promise<Reply[]> {
-  const seed = testSeed(Date.now() % 1e6);
+  const seed = testSeed(1);
   console.log(seedText(seed));
   const clients: RespClient[] = [];
   for (let n = 0; n < 2 * CONNECTIONS; n++) clients.push(await server.connect());

@@ -5,10 +5,11 @@ import { bulk, error, integer, NIL, OK, TestStore } from "../../src/commands/tes
 import { startServer } from "../../src/entries/testing.ts";
 import { BIG_STRING_BYTES, JSON_WHOLE_BYTES_MAX } from "../../src/limits.ts";
 import { OOM } from "../../src/protocol/errors.ts";
+import { isLong } from "../support/environment.ts";
 import { type Random, seeded } from "../support/random.ts";
 import { JsonModel } from "./json-model.ts";
 
-const STEPS = process.env["ZEROHOP_LONG"] === "1" ? 20_000 : 400;
+const STEPS = isLong ? 20_000 : 400;
 const READS = ["GET", "GET", "TYPE", "ARRLEN", "OBJLEN", "OBJKEYS"];
 
 const many = <T>(count: number, make: (i: number) => T): T[] =>

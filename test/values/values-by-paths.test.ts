@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { VALUE_TYPES } from "../../src/commands/value-types.ts";
-import { codeHash } from "../support/code-hash.ts";
 import { isLong, needsOurs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { type Cell, Dataset } from "./dataset.ts";
@@ -16,7 +15,7 @@ import { NAME_BYTES, TYPES } from "./values.ts";
 const ORDINARY_PER_SERVER = 450;
 const HUGE_PER_SERVER = 7;
 
-const seed = testSeed(codeHash());
+const seed = testSeed(1);
 
 /** For each value, all of its cells. Index builds must pass over the types without an index. */
 const TABLE: readonly Cell[][] = Object.entries(TYPES).flatMap(([type, { index, values }]) =>

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isLong } from "../../../test/support/environment.ts";
-import { Random, seedText, testSeed } from "../../../test/support/random.ts";
+import { Random, seedText, testSeeds } from "../../../test/support/random.ts";
 import { checkAlways, isAtRest } from "./test-checks.ts";
 import { createCluster, type SimNode, World } from "./test-world.ts";
 
@@ -54,8 +54,7 @@ function takeovers(nodes: readonly SimNode[]): number {
 
 test("no slot has two writers, and all agree once everything works again", () => {
   let count = 0;
-  for (let i = 0; i < SEEDS; i++) {
-    const seed = testSeed(1000 + i);
+  for (const seed of testSeeds(SEEDS, 1000)) {
     const random = new Random(seed);
     const world = new World(seed);
     try {

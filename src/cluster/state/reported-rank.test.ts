@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { testSeed } from "../../../test/support/random.ts";
 import { type ReportedRank, rankOrder } from "./reported-rank.ts";
 
 const ours = (epoch: number, offset: number): ReportedRank => ({
@@ -32,7 +33,7 @@ test("the copies of any shard are in a total order", () => {
         }
       }
     }),
-    { numRuns: 2000 },
+    { numRuns: 2000, seed: testSeed(1) },
   );
 });
 

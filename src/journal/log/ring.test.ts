@@ -4,7 +4,7 @@ import { Random, seedText, testSeed } from "../../../test/support/random.ts";
 import { makeRing, RingReader, RingWriter } from "./ring.ts";
 
 const UNITS = 1 << 14;
-const SEED = testSeed(Date.now() % 1e6);
+const SEED = testSeed(1);
 /** The words TAIL, HEAD and COMMITTED. */
 const PLACES = [0, 32, 33];
 

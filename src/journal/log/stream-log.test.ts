@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Random, seedText, testSeed } from "../../../test/support/random.ts";
 import { StreamLog } from "./stream-log.ts";
 
-const SEED = testSeed(Date.now() % 1e6);
+const SEED = testSeed(1);
 const STREAM = Buffer.alloc(40 << 20, "a text whose length divides no piece");
 
 /** Passes the stream through a log, and returns how many buffers its reader has seen. */

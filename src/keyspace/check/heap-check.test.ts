@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
+import { testSeed } from "../../../test/support/random.ts";
 import { Random } from "../../base/random.ts";
 import { COMMANDS } from "../../commands/all.ts";
 import { TestStore } from "../../commands/test-store.ts";
@@ -28,7 +29,7 @@ import { C_UNITS, ROOT_COUNTERS_AT, ROOT_MARKS_AT } from "../tables/roots.ts";
 import { BIG_BLOCK_LOOSE, makeBigBlock } from "../values/big-string.ts";
 import { checkHeap } from "./heap-check.ts";
 
-const SEED = Number(process.env["ZEROHOP_TEST_SEED"] ?? 20261130);
+const SEED = testSeed(20261130);
 const SLOTS = 16384;
 
 function newStore(checked = true): TestStore {

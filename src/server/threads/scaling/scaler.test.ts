@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isLong } from "../../../../test/support/environment.ts";
+import { testSeeds } from "../../../../test/support/random.ts";
 import { Random } from "../../../base/random.ts";
 import { NO_SERIAL_LOAD } from "../../../observe/thread-loads.ts";
 import { Scaler } from "./scaler.ts";
 import { bestWork, LoadModel, type World } from "./test-load-model.ts";
 
 const serial = NO_SERIAL_LOAD;
-const SEEDS = process.env["ZEROHOP_LONG"] === "1" ? 3000 : 8;
+const SEEDS = isLong ? 3000 : 8;
 
 function randomWorld(random: Random, limit: number): World {
   const between = (low: number, high: number): number =>
@@ -22,7 +24,7 @@ function randomWorld(random: Random, limit: number): World {
 
 for (const most of [2, 4, 8, 16]) {
   test(`after any load, the next gets its share of ${most} cores in 3 s, and keeps it`, () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of testSeeds(SEEDS)) {
       const random = new Random(seed);
       const model = new LoadModel(most);
       for (let phase = 0; phase < 3; phase++)
@@ -33,7 +35,8 @@ for (const most of [2, 4, 8, 16]) {
       model.run(3, world);
       if (world.cores === most) assert.ok(model.run(0.1, world) >= 0.85 * best, `late; ${about}`);
       else model.run(3, world);
-      // Up to three quarters of a core are left unused.
+      // A thread starts only on three quarters of an idle core: on less, two threads mostly wait
+      // for each other's locks, which the model does not show. So that much may stay unused.
       const isPartial = world.cores > 1 && world.cores < 1.75;
       assert.ok(model.run(11, world) >= (isPartial ? 1 / 1.75 : 0.85) * best, about);
     }
