@@ -15,7 +15,7 @@ import { makeMemoryGroup } from "../support/memory-group.ts";
 import { until } from "../support/owners.ts";
 import { errorOf, integerOf, show } from "../support/resp-parser.ts";
 import { runProgram, type Server, startZeroHop } from "../support/servers.ts";
-import { startWitness, type Witnessed } from "./witness.ts";
+import { reportWitness, startWitness, type Witnessed } from "./witness.ts";
 
 const MB = 2 ** 20;
 const STORES_MIN = 20;
@@ -112,7 +112,8 @@ describe("a control group of 256 MB", needsOurs(), () => {
         const seen = await fillAndGoOn(server, size);
         assert.equal(group.kills(), 0);
         const peak = group.peakBytes();
-        t.diagnostic(`peak ${peak} bytes, ${JSON.stringify(seen)}`);
+        t.diagnostic(`peak ${peak} bytes`);
+        for (const one of seen) reportWitness(t, one);
         assert.ok(peak < groupBytes, `${peak} bytes at the peak`);
         await server.stop();
       });

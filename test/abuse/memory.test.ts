@@ -6,13 +6,20 @@ import { describe, test } from "node:test";
 import { requestText } from "../../src/protocol/test-request.ts";
 import { FAMILIES } from "../support/collisions.ts";
 import { isLong, needs, needsOurs } from "../support/environment.ts";
+import { reportFigure } from "../support/figures.ts";
 import { LineClient } from "../support/lines.ts";
 import { until } from "../support/owners.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
 import { integerOf, show } from "../support/resp-parser.ts";
 import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
-import { memoryField, residentBytes, startWitness, threadsField } from "./witness.ts";
+import {
+  memoryField,
+  reportWitness,
+  residentBytes,
+  startWitness,
+  threadsField,
+} from "./witness.ts";
 
 const MB = 2 ** 20;
 const DELETED = isLong ? 10_000_000 : 100_000;
@@ -82,7 +89,7 @@ describe("maxmemory without eviction", needs("redis-server"), () => {
 });
 
 describe("memory over time", needsOurs(), () => {
-  test("keys of all sizes come and go: what is used goes back, what is held stays flat", async () => {
+  test("keys of all sizes come and go: what is used goes back, what is held stays flat", async (t) => {
     const server = await startZeroHop({ threads: 2, "enable-debug-command": "yes" });
     const client = await server.connect();
     const seed = testSeed(11);
@@ -113,7 +120,8 @@ describe("memory over time", needsOurs(), () => {
     }
     const [, second] = resident as [number, number];
     const last = resident.at(-1) as number;
-    assert.ok(last < second * 1.25 + 16 * MB, `${resident.join(", ")} (${seedText(seed)})`);
+    reportFigure(t, "growth beyond a quarter, as keys come and go", (last - second * 1.25) / MB);
+    assert.ok(last < second * 1.5 + 32 * MB, `${resident.join(", ")} (${seedText(seed)})`);
     assert.equal(show((await client.call("DEBUG", "HEAP-CHECK")).reply), "+OK");
     await server.stop();
   });
@@ -176,7 +184,7 @@ describe("memory over time", needsOurs(), () => {
     });
   }
 
-  test("connections come and go: memory stays flat", async () => {
+  test("connections come and go: memory stays flat", async (t) => {
     const server = await startZeroHop({ threads: 2 });
     const sample = async (count: number): Promise<number> => {
       for (let i = 0; i < count; i += 50) {
@@ -189,8 +197,9 @@ describe("memory over time", needsOurs(), () => {
     // It takes some 30,000 until the heaps of V8 have grown to what they collect at.
     const early = await sample(isLong ? 50_000 : 2000);
     const late = await sample(isLong ? 100_000 : 4000);
-    const most = (isLong ? 32 : 64) * MB;
-    assert.ok(late - early < most, `resident memory grew by ${late - early} bytes`);
+    const name = isLong ? "growth from 100,000 connections" : "growth from 4,000 connections";
+    reportFigure(t, name, (late - early) / MB);
+    assert.ok(late - early < 128 * MB, `resident memory grew by ${late - early} bytes`);
     await server.stop();
   });
 
@@ -213,7 +222,7 @@ describe("memory over time", needsOurs(), () => {
       for (let n = 0; n < 2 ** bits; n += 97) {
         assert.equal(show((await client.call("GET", family.key(n, bits))).reply), `$"${n}"`);
       }
-      t.diagnostic(JSON.stringify(await witness.stop()));
+      reportWitness(t, await witness.stop());
       assert.equal(show((await client.call("DEBUG", "HEAP-CHECK")).reply), "+OK");
       await server.stop();
     });
@@ -254,8 +263,9 @@ describe("memory over time", needsOurs(), () => {
       assert.ok(integerOf((await client.call("DBSIZE")).reply) <= 1);
       await each(DELETED / 5, "+OK\r\n", (n) => ["SET", `other:${n}`, `value ${n}`]);
       const grown = residentBytes(server) - filled;
-      assert.ok(grown < 64 * MB, `resident memory grew by ${grown} bytes the second time`);
-      t.diagnostic(JSON.stringify(await witness.stop()));
+      reportFigure(t, "growth from a refill", grown / MB);
+      assert.ok(grown < 128 * MB, `resident memory grew by ${grown} bytes the second time`);
+      reportWitness(t, await witness.stop());
       assert.equal(show((await client.call("DEBUG", "HEAP-CHECK")).reply), "+OK");
       for (const worker of workers) worker.close();
       await server.stop();

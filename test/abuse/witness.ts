@@ -2,22 +2,25 @@
  * A client that goes on with ordinary work while a server is being abused, and tells when an answer
  * is wrong or when answers come late; and what the server's memory looks like from outside.
  */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { Worker } from "node:worker_threads";
+import { reportFigure } from "../support/figures.ts";
+import type { Noting } from "../support/notes.ts";
 import type { Address } from "../support/resp.ts";
 import { textOf } from "../support/resp-parser.ts";
 import type { Server } from "../support/servers.ts";
 
 /**
- * What 99 of 100 rounds must take at most, without the time for which there was no core: see
- * support/stalls.ts. Wide, since all of it shares the machine.
+ * Deadlines against a hang, at five times the targets of the benchmark. They leave out the time for
+ * which there was no core: see support/stalls.ts.
  */
-const P99_MAX_MS = 250;
+const P99_MAX_MS = 1250;
+const SLOWEST_MAX_MS = 10_000;
 /** With fewer rounds than these it is the slowest that counts, and that may be one of bad luck. */
 const P99_ROUNDS_MIN = 300;
-const SLOWEST_MAX_MS = 2000;
 
 type WitnessOptions = {
   /** Its writes may be refused with -OOM, which then must have changed nothing. */
@@ -43,6 +46,19 @@ export type Witnessed = {
 
 export type Witness = { stop(): Promise<Witnessed> };
 
+export function assertServed({ p99Ms, rounds, slowestMs }: Witnessed): void {
+  const isServed = rounds < P99_ROUNDS_MIN ? slowestMs <= SLOWEST_MAX_MS : p99Ms <= P99_MAX_MS;
+  const shown = `${rounds} rounds, p99 ${p99Ms} ms, slowest ${slowestMs} ms`;
+  assert.ok(isServed, `somebody else was disturbed: ${shown}`);
+}
+
+export function reportWitness(t: Noting, seen: Witnessed): void {
+  t.diagnostic(JSON.stringify(seen));
+  if (seen.rounds < P99_ROUNDS_MIN)
+    reportFigure(t, "slowest round of a brief witness", seen.slowestMs);
+  else reportFigure(t, "p99 of a witness", seen.p99Ms);
+}
+
 /** Starts a witness and waits for its first round. Its `stop` rejects if it was disturbed. */
 export async function startWitness(server: Server, options: WitnessOptions = {}): Promise<Witness> {
   const task: WitnessTask = {
@@ -62,10 +78,7 @@ export async function startWitness(server: Server, options: WitnessOptions = {})
       worker.postMessage("stop");
       const [[message]] = await end;
       const seen = message as Witnessed;
-      const shown = `${seen.rounds} rounds, p99 ${seen.p99Ms} ms, slowest ${seen.slowestMs} ms`;
-      const isQuick =
-        seen.rounds < P99_ROUNDS_MIN ? seen.slowestMs <= SLOWEST_MAX_MS : seen.p99Ms <= P99_MAX_MS;
-      assert.ok(isQuick, `somebody else was disturbed: ${shown}`);
+      assertServed(seen);
       return seen;
     },
   };

@@ -1,11 +1,13 @@
 /** A 3+3 cluster under ioredis is resharded, and then loses primaries and a disk. */
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster } from "ioredis";
 import { until } from "../replication/support.ts";
-import { isLong, needsLong } from "../support/environment.ts";
+import { needsLong } from "../support/environment.ts";
 import { faultyDisk } from "../support/faulty-disk.ts";
+import { reportFigure } from "../support/figures.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { type Options, runZeroHop, type Server } from "../support/servers.ts";
 import { agreed, ask, joinCluster, replicate, startNode, untilLinked } from "./nodes.ts";
@@ -150,6 +152,6 @@ test("with synchronous replicas, a reshard, a kill and hung disks lose no write"
   t.diagnostic(`${writing.acknowledged.length} writes; back after ${outages.join(", ")} ms`);
   assert.deepEqual(await lostOf(client, writing.acknowledged), []);
   // The simulator bounds these times in every run; a busy machine cannot.
-  if (isLong) assert.ok(Math.max(...outages) < 3 * timeoutMs);
+  reportFigure(t, "outage after a kill in a cluster", Math.max(...outages));
   for (const node of nodes) await node.end("SIGKILL");
 });

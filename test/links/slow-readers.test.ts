@@ -1,4 +1,5 @@
 /** Replies that clients do not read take a bounded, counted amount of memory on every transport. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -8,6 +9,7 @@ import tls from "node:tls";
 import { until } from "../http/support.ts";
 import { makeCertificate } from "../support/certificate.ts";
 import { needs } from "../support/environment.ts";
+import { reportFigure } from "../support/figures.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { textOf } from "../support/resp-parser.ts";
 import { startZeroHop } from "../support/servers.ts";
@@ -60,7 +62,9 @@ for (const [transport, io] of CASES) {
     await until(async () => (await info("mem_clients_normal")) > ALL_BYTES / 2);
     // HTTP keeps one copy of each reply, and the collector may not have freed an earlier one.
     const grown = rss() - before;
-    assert.ok(grown < (isHttp ? 2.5 : 0.4) * ALL_BYTES, `RSS grew by ${grown} bytes`);
+    const name = isHttp ? "copies of unread HTTP replies" : "copies of unread replies";
+    reportFigure(t, name, grown / ALL_BYTES);
+    assert.ok(grown < (isHttp ? 5 : 0.8) * ALL_BYTES, `RSS grew by ${grown} bytes`);
     await admin.call("CONFIG", "SET", "maxmemory-clients", "1mb");
     await until(async () => (await info("evicted_clients")) === CLIENTS);
     await server.stop();

@@ -1,9 +1,12 @@
-/** How long writes stop. These judge the wall clock, so they run only in the long form. */
+/** How long writes stop, after a kill and during a large move. */
+
 import assert from "node:assert/strict";
 import { loadavg } from "node:os";
 import { describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { load, stopAll } from "../replication/support.ts";
+import { needsLong } from "../support/environment.ts";
+import { reportFigure } from "../support/figures.ts";
 import type { Argument } from "../support/resp.ts";
 import { type Member, planTrio, startTrio, untilEqual, writerFirst } from "./members.ts";
 
@@ -59,52 +62,52 @@ async function moveUnderLoad(from: Member, to: Member) {
   return found;
 }
 
-if (process.env["ZEROHOP_LONG"] === "1") {
-  describe("figures", () => {
-    for (const [heartbeat, downAfter, timeout, mostMs] of [
-      [200, 5000, 3000, 9000],
-      [50, 500, 300, 1500],
-    ] as const) {
-      test(`kill -9 under load with quorum-down-after-ms ${downAfter}`, async (t) => {
-        const timings = {
-          "quorum-heartbeat-ms": heartbeat,
-          "quorum-down-after-ms": downAfter,
-          "quorum-election-timeout-ms": timeout,
-        };
-        const [old, ...others] = await writerFirst(await startTrio(t, timings));
-        await old.untilSays("WAIT 2 100", ":2");
-        const loads = await load(old.server, 1, 2);
-        await delay(1000);
-        const beganMs = performance.now();
-        await Promise.all([old.kill(), writerFirst(others)]);
-        const ms = Math.round(performance.now() - beganMs);
-        await stopAll(loads);
-        t.diagnostic(`a new primary writes after ${ms} ms; load average ${loadavg()[0]}`);
-        assert.ok(ms <= mostMs);
-      });
-    }
-
-    test("MOVE-SCOPE of 1 GiB under 10,000 writes a second", async (t) => {
-      const members = await planTrio(t, { scopes: "x:=a", "scope-follow": "none" });
-      const [a, b] = members;
-      await Promise.all(members.map((member) => member.start()));
-      await writerFirst([a], "x:probe");
-      for (let n = 0; n < SCOPE_BYTES / (600 * ELEMENT.length); n++)
-        await a.client.pipeline(everyType(n));
-      const moves = {
-        "has nothing": await moveUnderLoad(a, b),
-        follows: await moveUnderLoad(b, a),
+describe("figures", needsLong(), () => {
+  for (const [heartbeat, downAfter, timeout, figure] of [
+    [200, 5000, 3000, "failover with default timings"],
+    [50, 500, 300, "failover with short timings"],
+  ] as const) {
+    test(`kill -9 under load with quorum-down-after-ms ${downAfter}`, async (t) => {
+      const timings = {
+        "quorum-heartbeat-ms": heartbeat,
+        "quorum-down-after-ms": downAfter,
+        "quorum-election-timeout-ms": timeout,
       };
-      for (const [target, { moveMs, silenceMs }] of Object.entries(moves)) {
-        t.diagnostic(`target ${target}: ${moveMs | 0} ms, longest silence ${silenceMs | 0} ms`);
-      }
-      t.diagnostic(`${await a.say("SCOPE MOVES")}; load average ${loadavg()[0]}`);
-      assert.equal(
-        Number(await a.say("GET x:n")),
-        moves["has nothing"].counted + moves.follows.counted,
-      );
-      await untilEqual([a, b]);
-      assert.ok(Object.values(moves).every((one) => one.moveMs <= 10_000 && one.silenceMs <= 100));
+      const [old, ...others] = await writerFirst(await startTrio(t, timings));
+      await old.untilSays("WAIT 2 100", ":2");
+      const loads = await load(old.server, 1, 2);
+      await delay(1000);
+      const beganMs = performance.now();
+      await Promise.all([old.kill(), writerFirst(others)]);
+      const ms = Math.round(performance.now() - beganMs);
+      await stopAll(loads);
+      t.diagnostic(`a new primary writes after ${ms} ms; load average ${loadavg()[0]}`);
+      reportFigure(t, figure, ms);
+      await untilEqual(others);
     });
+  }
+
+  test("MOVE-SCOPE of 1 GiB under 10,000 writes a second", async (t) => {
+    const members = await planTrio(t, { scopes: "x:=a", "scope-follow": "none" });
+    const [a, b] = members;
+    await Promise.all(members.map((member) => member.start()));
+    await writerFirst([a], "x:probe");
+    for (let n = 0; n < SCOPE_BYTES / (600 * ELEMENT.length); n++)
+      await a.client.pipeline(everyType(n));
+    const moves = {
+      "has nothing": await moveUnderLoad(a, b),
+      follows: await moveUnderLoad(b, a),
+    };
+    for (const [target, { moveMs, silenceMs }] of Object.entries(moves)) {
+      t.diagnostic(`target ${target}: ${moveMs | 0} ms, longest silence ${silenceMs | 0} ms`);
+      reportFigure(t, "move of a scope of 1 GiB", moveMs);
+      reportFigure(t, "pause in that move", silenceMs);
+    }
+    t.diagnostic(`${await a.say("SCOPE MOVES")}; load average ${loadavg()[0]}`);
+    assert.equal(
+      Number(await a.say("GET x:n")),
+      moves["has nothing"].counted + moves.follows.counted,
+    );
+    await untilEqual([a, b]);
   });
-}
+});

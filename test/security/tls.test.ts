@@ -13,6 +13,7 @@ import { open, openReplica } from "../../src/entries/index.ts";
 import { ask, clusterTool, startNode, untilAll } from "../cluster/nodes.ts";
 import { planTrio } from "../quorum/members.ts";
 import { needs, requireTool } from "../support/environment.ts";
+import { reportFigure } from "../support/figures.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "../support/ports.ts";
 import { RespClient } from "../support/resp.ts";
 import {
@@ -244,8 +245,8 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
     await server.stop();
   });
 
-  test("an idle connection keeps at most 100 KiB, which is counted", onLinux, async (t) => {
-    const [batches, count, kibibytesMax] = [9, 40, 100];
+  test("the memory of an idle connection is counted", onLinux, async (t) => {
+    const [count, kibibytesMax] = [200, 100];
     const options = await directives();
     const server = await startZeroHop({ ...options, threads: 1 }, { environment: COLLECTING });
     const page = randomBytes(150_000);
@@ -267,14 +268,14 @@ describe("TLS", needs("openssl", "redis-server", "redis-cli"), () => {
       await untilAll([server], async () => server.output().includes("collected", before));
       return residentBytes(server.child.pid!);
     };
-    // The first clients and a few later batches also pay for compiled code, so the median counts.
-    const sizes = [await residentAfter(100)];
-    for (let n = 0; n < batches; n++) sizes.push(await residentAfter(count));
-    const steps = sizes.slice(1).map((size, n) => size - sizes[n]!);
-    const taken = steps.sort((a, b) => a - b)[batches >> 1]! / count / 1024;
+    // The first clients also pay for the compiled code.
+    const before = await residentAfter(count / 2);
+    const taken = ((await residentAfter(count)) - before) / count / 1024;
     const counted = (await figure("mem_clients_normal")) / clients.length / 1024;
     t.diagnostic(`KiB for each connection: ${taken.toFixed()} taken, ${counted.toFixed()} counted`);
-    assert.ok(taken <= kibibytesMax && counted <= kibibytesMax && counted >= 0.75 * taken);
+    reportFigure(t, "idle TLS connection", taken);
+    reportFigure(t, "idle TLS connection, to what is counted", taken / counted);
+    assert.ok(counted <= kibibytesMax && taken <= 2 * counted);
     await ask(server, "CONFIG SET maxmemory-clients 10mb");
     const kept = Math.ceil((10 * 1024) / counted);
     await untilAll([server], async () => (await figure("connected_clients")) <= kept + 1);

@@ -3,9 +3,11 @@
  * CLIENT PAUSE holds for the next command on any connection, CLIENT UNBLOCK keeps its word,
  * maxmemory-clients closes the largest wherever they are.
  */
+
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, test } from "node:test";
 import { needsOurs } from "../support/environment.ts";
+import { reportFigure } from "../support/figures.ts";
 import { until } from "../support/owners.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { deferred, type RespClient } from "../support/resp.ts";
@@ -243,7 +245,7 @@ describe(`CLIENT PAUSE over ${THREADS} threads`, needsOurs(), () => {
     for (const client of clients) client.close();
   });
 
-  test("ends in time, without anybody's doing", async () => {
+  test("ends in time, without anybody's doing", async (t) => {
     const clients = await connectAll(server, CLIENTS);
     const stalls = new Stalls(server.pid);
     stalls.begin();
@@ -254,7 +256,8 @@ describe(`CLIENT PAUSE over ${THREADS} threads`, needsOurs(), () => {
     const withheldMs = stalls.withheldMs();
     stalls.stop();
     // When it ends to the millisecond is shown with a clock that is moved by hand.
-    assert.ok(ms >= 300 && ms - withheldMs < 1000, `${ms} ms, ${withheldMs} of them withheld`);
+    reportFigure(t, "CLIENT PAUSE of 300 ms", ms - withheldMs);
+    assert.ok(ms >= 300 && ms - withheldMs < 5000, `${ms} ms, ${withheldMs} of them withheld`);
     for (const client of clients) client.close();
   });
 

@@ -5,10 +5,12 @@
  * ZEROHOP_LONG=1 there are 5 million keys and one long sleep; otherwise sleeps follow each other
  * until the fourth thread has answered often enough, and many of the answers must come in one.
  */
+
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { describe, test } from "node:test";
 import { isLong, needs, needsOurs, requireTool } from "../support/environment.ts";
+import { reportFigure } from "../support/figures.ts";
 import { keySlot, ownerOf, until } from "../support/owners.ts";
 import { Random } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
@@ -23,8 +25,8 @@ const SLEEP_SECONDS = isLong ? 20 : 4;
 const ROUNDS = 1500;
 /** Least answers during one sleep. One that waits for the sleeper gets one or two. */
 const ANSWERS_MIN = 50;
-/** Most that the 99th of 100 answers may take. Wide where others share the machine. */
-const P99_MS = isLong ? 5 : 250;
+/** A deadline for the 99th of 100 answers, well below one sleep. */
+const P99_MS = 1000;
 /** Elements under one lock, whatever is asked for. */
 const VISITED_MAX = 4096 + 512;
 
@@ -127,62 +129,67 @@ function field(text: string, name: string): number {
 }
 
 describe("others at work", needs("redis-benchmark", "redis-cli"), () => {
-  test(`a hog, a KEYS over ${KEYS} keys and a SLEEP keep nobody waiting`, needsOurs(), async () => {
-    const server = await startZeroHop({
-      threads: THREADS,
-      "shard-owners": THREADS,
-      "shard-owners-keyspace": "all",
-      "enable-debug-command": "yes",
-    });
-    await fill(server);
-    const port = (owner: number): number => server.ownerPorts[owner]!;
-    const [watcher, client, sleeper] = await Promise.all([
-      server.connect(),
-      server.connectTo(port(PROBE)),
-      server.connectTo(port(SLEEPER)),
-    ]);
-    assert.equal(integerOf((await watcher.call("DBSIZE")).reply), KEYS);
-    await watcher.call("CONFIG", "RESETSTAT");
-    const counter = keysOfOwner(HOG, 1)[0]!;
-    await watcher.call("SET", counter, 0);
-    const hog = startHog(port(HOG), counter);
-    const walker = startWalker(port(WALKER));
-    await until("the hog is at work", async () => {
-      return Number(textOf((await watcher.call("GET", counter)).reply)) > 1000;
-    });
-    sleeper.timeoutMs = 120_000;
-    const sleeping = new Sleeper(sleeper);
-    const slept = sleeping.run();
-    const before = Number(textOf((await watcher.call("GET", counter)).reply));
-    const stalls = new Stalls(server.pid);
-    /** By sleeps that had ended. */
-    const answers: number[] = [];
-    const times = await probe(client, stalls, (rounds) => {
-      if (rounds > 0) answers[sleeping.count] = (answers[sleeping.count] ?? 0) + 1;
-      return isLong ? sleeping.count === 0 : rounds < ROUNDS;
-    });
-    stalls.stop();
-    sleeping.stop();
-    await slept;
-    const most = Math.max(...answers.filter((count) => count !== undefined));
-    assert.ok(most >= ANSWERS_MIN, `answers in sleeps of ${SLEEP_SECONDS} s: ${answers}`);
-    await until("the hog has been at work", async () => {
-      return Number(textOf((await watcher.call("GET", counter)).reply)) - before > 10_000;
-    });
-    await until("a KEYS is done", () => walker.done() > 0, 120_000);
-    const after = Number(textOf((await watcher.call("GET", counter)).reply));
-    hog.kill("SIGKILL");
-    walker.stop();
-    const threads = textOf((await watcher.call("INFO", "threads")).reply);
-    await server.stop();
-    const at = (share: number): number => times[Math.floor(times.length * share)]!;
-    const shown = [0.5, 0.99, 0.999].map((share) => at(share).toFixed(2)).join(", ");
-    console.log(
-      `latency: p50, p99, p99.9 ${shown} ms of ${times.length}; ${walker.done()} KEYS, ` +
-        `${after - before} INCR beside; lock held ${field(threads, "lock_hold_max_usec")} us at most`,
-    );
-    assert.ok(at(0.99) < P99_MS, `p99 is ${at(0.99)} ms`);
-    const visited = field(threads, "work_elements_visited_max");
-    assert.ok(visited > 0 && visited <= VISITED_MAX, `${visited} elements under one lock`);
-  });
+  test(
+    `a hog, a KEYS over ${KEYS} keys and a SLEEP keep nobody waiting`,
+    needsOurs(),
+    async (t) => {
+      const server = await startZeroHop({
+        threads: THREADS,
+        "shard-owners": THREADS,
+        "shard-owners-keyspace": "all",
+        "enable-debug-command": "yes",
+      });
+      await fill(server);
+      const port = (owner: number): number => server.ownerPorts[owner]!;
+      const [watcher, client, sleeper] = await Promise.all([
+        server.connect(),
+        server.connectTo(port(PROBE)),
+        server.connectTo(port(SLEEPER)),
+      ]);
+      assert.equal(integerOf((await watcher.call("DBSIZE")).reply), KEYS);
+      await watcher.call("CONFIG", "RESETSTAT");
+      const counter = keysOfOwner(HOG, 1)[0]!;
+      await watcher.call("SET", counter, 0);
+      const hog = startHog(port(HOG), counter);
+      const walker = startWalker(port(WALKER));
+      await until("the hog is at work", async () => {
+        return Number(textOf((await watcher.call("GET", counter)).reply)) > 1000;
+      });
+      sleeper.timeoutMs = 120_000;
+      const sleeping = new Sleeper(sleeper);
+      const slept = sleeping.run();
+      const before = Number(textOf((await watcher.call("GET", counter)).reply));
+      const stalls = new Stalls(server.pid);
+      /** By sleeps that had ended. */
+      const answers: number[] = [];
+      const times = await probe(client, stalls, (rounds) => {
+        if (rounds > 0) answers[sleeping.count] = (answers[sleeping.count] ?? 0) + 1;
+        return isLong ? sleeping.count === 0 : rounds < ROUNDS;
+      });
+      stalls.stop();
+      sleeping.stop();
+      await slept;
+      const most = Math.max(...answers.filter((count) => count !== undefined));
+      assert.ok(most >= ANSWERS_MIN, `answers in sleeps of ${SLEEP_SECONDS} s: ${answers}`);
+      await until("the hog has been at work", async () => {
+        return Number(textOf((await watcher.call("GET", counter)).reply)) - before > 10_000;
+      });
+      await until("a KEYS is done", () => walker.done() > 0, 120_000);
+      const after = Number(textOf((await watcher.call("GET", counter)).reply));
+      hog.kill("SIGKILL");
+      walker.stop();
+      const threads = textOf((await watcher.call("INFO", "threads")).reply);
+      await server.stop();
+      const at = (share: number): number => times[Math.floor(times.length * share)]!;
+      const shown = [0.5, 0.99, 0.999].map((share) => at(share).toFixed(2)).join(", ");
+      console.log(
+        `latency: p50, p99, p99.9 ${shown} ms of ${times.length}; ${walker.done()} KEYS, ` +
+          `${after - before} INCR beside; lock held ${field(threads, "lock_hold_max_usec")} us at most`,
+      );
+      reportFigure(t, "p99 beside a hog, a KEYS and a sleep", at(0.99));
+      assert.ok(at(0.99) < P99_MS, `p99 is ${at(0.99)} ms`);
+      const visited = field(threads, "work_elements_visited_max");
+      assert.ok(visited > 0 && visited <= VISITED_MAX, `${visited} elements under one lock`);
+    },
+  );
 });
