@@ -18,7 +18,7 @@ import { Random, seedText, testSeed } from "../support/random.ts";
 import { RespClient } from "../support/resp.ts";
 
 const nodeFolder = process.env["WINDOWS_NODE"];
-const skip = nodeFolder === undefined && "needs Wine and WINDOWS_NODE, as in .ci/run --full";
+const skip = nodeFolder === undefined && "needs Wine and WINDOWS_NODE, as in .ci/wine";
 const ROUNDS = 8;
 /** On a busy machine, a round trip can take as long as a rewrite. */
 const PIPELINE = 20;
