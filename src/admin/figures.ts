@@ -7,6 +7,7 @@
  * thrown away and read again.
  */
 
+import { isStill } from "../env/memory-order.ts";
 import type { Config } from "../config/config.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
 import { openFiles, systemUsage, type Usage } from "../env/process/usage.ts";
@@ -143,7 +144,7 @@ export class Figures {
       const roots = Atomics.load(this.control, at);
       if (roots === 0) break;
       const found = readParts(db, nodes);
-      if (Atomics.load(this.control, at) === roots) return found;
+      if (isStill(this.control, at, roots)) return found;
     }
     return { shards: [], owners: [], averageMs: 0 };
   }

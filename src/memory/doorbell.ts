@@ -23,5 +23,6 @@ export function wakeEach(mask: number, threads: number, wake: (thread: number) =
 
 /** Clears the doorbell. Call before looking for work, so that any later sender wakes the thread. */
 export function takeBellBack(bells: Int32Array, thread: number): void {
-  Atomics.store(bells, thread * BELL_WORDS, 0);
+  // Later plain reads could pass a store. They cannot pass the read of an exchange.
+  Atomics.exchange(bells, thread * BELL_WORDS, 0);
 }

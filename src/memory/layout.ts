@@ -65,6 +65,8 @@ export const H_HASH_KEY_1 = 9;
 export const H_HAS_LINKS = 11;
 /** Serial of the control log's newest entry. */
 export const H_CONTROL_SERIAL = 12;
+/** Incremented whenever a database gives up its block of roots, whose address may then return. */
+export const H_DETACHED_ROOTS = 13;
 /** Head of the garbage list: flushed databases that wait to be freed. See keyspace/flush.ts. */
 export const H_GARBAGE = 16;
 /** The number of keys in the garbage list. */

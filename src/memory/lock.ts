@@ -12,7 +12,7 @@
  * A starving thread that gives up decrements the count, then checks for a grant. A releasing thread
  * grants, then checks the count. So one of them always revokes a grant that no thread wants.
  */
-import { KEEPS_ORDER } from "../env/processor.ts";
+import { KEEPS_ORDER } from "../env/memory-order.ts";
 import { LOCK_OWNER, LOCK_PARKED, LOCK_STARVING, LOCK_WORD } from "./layout.ts";
 
 export const FREE = 0;

@@ -20,6 +20,7 @@
  * A reader may see a row in the middle of a change; it checks the id before and after.
  */
 
+import { fence } from "../env/memory-order.ts";
 import { cString, latin1, writeLatin1 } from "../base/bytes.ts";
 import {
   FLAG_BLOCKED,
@@ -282,6 +283,8 @@ export class ClientTable {
     this.setState(client);
     this.setUse(client.row, client.createdMs, client.command, 0, 0, 0, 0);
     Atomics.store(this.i32, (base >> 2) + 1, ~client.id);
+    // The ID publishes the row.
+    fence();
     this.f64[(base + 8) >> 3] = client.id;
   }
 
@@ -415,6 +418,7 @@ export class ClientTable {
     const at = base >> 2;
     const id = this.f64[(base + 8) >> 3]!;
     if (this.i32[at] === 0 || id === 0) return null;
+    fence();
     const client: ClientRow = {
       row,
       thread: this.threadOf(row),
@@ -439,6 +443,7 @@ export class ClientTable {
       libVersion: this.textAt(base + VERSION_AT),
       user: this.textAt(base + USER_AT),
     };
+    fence();
     return this.f64[(base + 8) >> 3] === id ? client : null;
   }
 

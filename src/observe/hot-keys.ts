@@ -9,6 +9,7 @@
  *   cell   0 i32 version (odd while it changes), 4 i32 hash, 8 i32 length, 16 f64 sum,
  *          24 f64 strength, 32 the key
  */
+import { beginRead, beginWrite, endWrite, isIntact } from "../env/memory-order.ts";
 import { latin1 } from "../base/bytes.ts";
 
 export const HOT_KEY_BYTES = 224;
@@ -140,14 +141,14 @@ export class HotKeys {
     }
     doubles[weakest / 8 + 3]! -= amount;
     if (doubles[weakest / 8 + 3]! > 0) return;
-    Atomics.add(words, weakest / 4, 1);
+    beginWrite(words, weakest / 4);
     words[weakest / 4 + 1] = hash;
     words[weakest / 4 + 2] = end - start;
     doubles[weakest / 8 + 2] = amount;
     doubles[weakest / 8 + 3] = amount;
     const length = Math.min(end - start, HOT_KEY_BYTES);
     for (let i = 0; i < length; i++) this.#bytes[weakest + KEY_AT + i] = source[start + i]!;
-    Atomics.add(words, weakest / 4, 1);
+    endWrite(words, weakest / 4);
   }
 
   /** Sums a metric over all threads, by key. */
@@ -156,12 +157,12 @@ export class HotKeys {
     for (let part = HEAD_BYTES; part < this.#bytes.length; part += PART_BYTES) {
       const table = part + TOTALS_BYTES + metric * TABLE_BYTES;
       for (let at = table; at < table + TABLE_BYTES; at += CELL_BYTES) {
-        const version = Atomics.load(this.#words, at / 4);
-        if (version === 0 || version % 2 !== 0) continue;
+        const version = beginRead(this.#words, at / 4);
+        if (version === 0) continue;
         const length = Math.min(this.#words[at / 4 + 2]!, HOT_KEY_BYTES);
         const key = latin1(this.#bytes, at + KEY_AT, at + KEY_AT + length);
         const sum = this.#doubles[at / 8 + 2]!;
-        if (Atomics.load(this.#words, at / 4) === version)
+        if (isIntact(this.#words, at / 4, version))
           sums.set(key, (sums.get(key) ?? 0) + sum);
       }
     }

@@ -8,6 +8,7 @@
  * A writer clears a cell's serial, fills the cell, then sets the serial. A reader skips a cell
  * whose serial is not the expected one both before and after it reads.
  */
+import { fence, isStill } from "../env/memory-order.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Clock } from "../env/env.ts";
 
@@ -63,6 +64,7 @@ export class NoteRing {
     const at = this.#cellOf(serial);
     const length = Math.min(end - start, this.#shape.textBytes);
     Atomics.store(this.#words, at >> 2, 0);
+    fence();
     this.#words[(at >> 2) + 1] = length;
     this.#doubles[(at >> 3) + 1] = unixMs;
     this.#doubles[(at >> 3) + 2] = value;
@@ -85,7 +87,7 @@ export class NoteRing {
         value: this.#doubles[(at >> 3) + 2]!,
         text,
       };
-      if (Atomics.load(this.#words, at >> 2) === serial) notes.push(note);
+      if (isStill(this.#words, at >> 2, serial)) notes.push(note);
     }
     return notes;
   }

@@ -2,6 +2,7 @@
  * The commands between servers: REPLCONF, PSYNC, SYNC; and REPLICAOF, which makes one follow
  * another.
  */
+import { fence } from "../../env/memory-order.ts";
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
 import { PORT_MAX } from "../../limits.ts";
@@ -125,6 +126,8 @@ export const REPLCONF: CommandSpec = {
     const { replicationStatus: status, topology } = session.server;
     if (args.count > 1 && args.is(1, "ZEROHOP-SYNC")) {
       const { syncTerm } = session.replica;
+      // The start must be no older than the term.
+      fence();
       reply.simple(`OK ${syncTerm} ${status.get("sync_term_start")} ${status.get("log_end")}`);
       return;
     }

@@ -5,6 +5,7 @@
  * new part. Until the base is written, the log consists of the old files and the new part.
  */
 
+import { fence } from "../../env/memory-order.ts";
 import { FilterGuesses } from "../../commands/core/filter-guesses.ts";
 import type { Position } from "../../commands/core/hosts/replication.ts";
 import type { Done } from "../../env/files/disk.ts";
@@ -205,6 +206,7 @@ export class AppendOnly {
   private begin(journal: Journal, done: Done): void {
     // INFO on another thread must never see the log enabled with neither a base nor a rewrite.
     if (!this.isComplete) this.parts.context.files.set("rewrite_asked", 1);
+    fence();
     this.parts.context.files.set("log_on", 1);
     const last = this.files.manifest.increments.at(-1);
     if (!this.isComplete) {

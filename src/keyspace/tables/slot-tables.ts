@@ -2,11 +2,13 @@
  * One database's hash tables, one for each slot, and their counts of keys and bytes. The layout is
  * in roots.ts. The caller holds the lock of the shard.
  */
+import { KEEPS_ORDER } from "../../env/memory-order.ts";
 import {
   CHUNK_SHIFT,
   DATABASE_ROW_WORDS,
   DATABASES_AT,
   DB_ROOTS,
+  H_DETACHED_ROOTS,
   UNIT_MASK,
 } from "../../memory/layout.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
@@ -33,6 +35,8 @@ export class SlotTables {
   /** The index of the control word that points to this database's block of roots. */
   row: number;
   private rootsPointer = 0;
+  /** `H_DETACHED_ROOTS` when that pointer was read. */
+  private detached = 0;
   /** View and first word of the roots block; meaningless while the pointer is 0. */
   cells: Int32Array = NO_CELLS;
   base = 0;
@@ -48,20 +52,27 @@ export class SlotTables {
    * block, because the database has had no key since its last flush.
    */
   attach(): boolean {
-    const pointer = this.store.control[this.row]!;
+    const { control } = this.store;
+    const pointer = control[this.row]!;
     // Compare the view too: new roots may have the same pointer in a chunk that was replaced.
     const cells = this.i32[pointer >>> CHUNK_SHIFT]!;
-    if (pointer !== this.rootsPointer || cells !== this.cells) this.attachTo(pointer);
+    if (pointer !== this.rootsPointer || cells !== this.cells) return this.attachAnew();
+    // Arm may read through `base` before it reads the pointer, and so see new roots at the old
+    // address before another thread has zeroed them.
+    if (!KEEPS_ORDER && control[H_DETACHED_ROOTS] !== this.detached) return this.attachAnew();
     return pointer !== 0;
   }
 
-  private attachTo(pointer: number): void {
-    const { heap } = this.store;
+  private attachAnew(): boolean {
+    const { control, heap } = this.store;
+    this.detached = Atomics.load(control, H_DETACHED_ROOTS);
+    const pointer = Atomics.load(control, this.row);
     // Another thread may have created the roots, and their chunk, since this thread took its lock.
     heap.pool.sync();
     this.rootsPointer = pointer;
     this.cells = heap.i32[pointer >>> CHUNK_SHIFT]!;
     this.base = (pointer & UNIT_MASK) << 1;
+    return pointer !== 0;
   }
 
   /** Drops the view of the roots until it is needed again. */
@@ -223,7 +234,10 @@ export class SlotTables {
 
   /** Takes all keys out of the database. All shards are locked. Returns the block of roots. */
   detachRoots(): number {
-    return Atomics.exchange(this.store.control, this.row, 0);
+    const { control } = this.store;
+    const roots = Atomics.exchange(control, this.row, 0);
+    Atomics.add(control, H_DETACHED_ROOTS, 1);
+    return roots;
   }
 
   /** Exchanges the keys of two databases. All shards are locked. */

@@ -7,6 +7,7 @@
  * replica counts, only members (`scope-sync.ts`).
  */
 
+import { fence } from "../../env/memory-order.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { Progress } from "../progress.ts";
 import type { Replica } from "../replica.ts";
@@ -70,7 +71,9 @@ export class SyncReplicas {
     // Other threads read `sync_term`, then `sync_term_start`. So keep the term at 0 while its start
     // changes.
     status.set("sync_term", 0);
+    fence();
     status.set("sync_term_start", start);
+    fence();
     status.set("sync_term", term);
     this.committed = start;
     this.sets = [];

@@ -1,4 +1,5 @@
 /** Adds documents to one shard's index, removes them, and takes a whole index apart. */
+import { fence, KEEPS_ORDER } from "../../env/memory-order.ts";
 import { assert } from "../../base/assert.ts";
 import { S_INDEX_STAMP, shardRow } from "../../memory/layout.ts";
 import { MEMBER } from "../../structures/record.ts";
@@ -167,7 +168,9 @@ export class IndexWriter {
    * lock, for as long as the stamp stays. Returns an odd number.
    */
   private countChange(): number {
-    return Atomics.add(this.memory.heap.control, shardRow(this.shard) + S_INDEX_STAMP, 2) | 1;
+    const stamp = Atomics.add(this.memory.heap.control, shardRow(this.shard) + S_INDEX_STAMP, 2);
+    if (!KEEPS_ORDER) fence();
+    return stamp | 1;
   }
 
   private addToSum(word: number, change: number): void {

@@ -6,6 +6,7 @@
  * changes the stamp before anything else. So if the stamp is still the same after a lookup, that
  * lookup has met no write. Otherwise it may have read anything, and its result is dropped.
  */
+import { fence } from "../../env/memory-order.ts";
 import { S_INDEX_EPOCH, S_INDEX_STAMP, shardRow } from "../../memory/layout.ts";
 import { segmentOf } from "../../structures/directory.ts";
 import { FLAG_LONG, isLong } from "../../structures/record.ts";
@@ -33,7 +34,6 @@ export class ShardSurvey {
   private readonly epochs: Int32Array;
   private readonly roots: Int32Array;
   private readonly segments: Int32Array;
-  private readonly fence: Int32Array = new Int32Array(1);
 
   constructor(memory: IndexMemory, shards: number) {
     this.memory = memory;
@@ -69,7 +69,7 @@ export class ShardSurvey {
   }
 
   run(terms: readonly Term[], names: TermNames): void {
-    const { fence, memory, present, roots, segments } = this;
+    const { memory, present, roots, segments } = this;
     const { i32 } = memory.heap;
     present.fill(terms.some(({ name }) => isLong(name.length, 0)) ? -1 : 0);
     for (const { name, number } of terms) {
@@ -93,9 +93,8 @@ export class ShardSurvey {
         }
       }
     }
-    // A fence: the loads above must not pass those of the stamps.
-    Atomics.store(fence, 0, Atomics.load(memory.heap.control, shardRow(0) + S_INDEX_STAMP));
-    Atomics.load(fence, 0);
+    // The loads above must not pass those of the stamps.
+    fence();
     for (let shard = 0; shard < roots.length; shard++)
       if (!this.isCurrent(shard)) present[shard] = -1;
   }

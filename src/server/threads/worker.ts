@@ -6,6 +6,7 @@
  * So the flight recorder is written to standard error and the process ends with SIGABRT.
  */
 
+import { fence } from "../../env/memory-order.ts";
 import { writeSync } from "node:fs";
 import {
   type MessagePort,
@@ -382,6 +383,7 @@ class WorkerThread implements ThreadHost {
   ): void {
     // Read in this order, or a connection that leaves the acceptor in between would count twice.
     const current = context.stats.sum("connections_current");
+    fence();
     const reserved = context.stats.sum("connections_reserved");
     if (reserved === 0 || current + reserved < this.config.maxclients) {
       this.connected(handle, owner, PASS_CONNECTION);

@@ -1,5 +1,6 @@
 /** INFO's Persistence section: snapshots, plus Redis fields that do not apply here. */
 
+import { fence } from "../../../env/memory-order.ts";
 import { keptUnits } from "../../../keyspace/snapshot/kept-limit.ts";
 import { SNAPSHOT_NONE } from "../../../keyspace/snapshot/kept-values.ts";
 import { UNIT_BYTES } from "../../../limits.ts";
@@ -148,6 +149,8 @@ export const PERSISTENCE: Section = {
       ({ server }) => {
         const { config, files } = server;
         const isDue = files.get("log_restarts") !== 0 || files.get("log_on") === 0;
+        // A rewrite is asked for before the log is on.
+        fence();
         const isStarting = config.appendOnly && isDue;
         return isStarting || files.get("rewrite_asked") + files.get("rewriting_since") > 0 ? 1 : 0;
       },

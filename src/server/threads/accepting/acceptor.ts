@@ -11,6 +11,7 @@
  * each other.
  */
 
+import { fence } from "../../../env/memory-order.ts";
 import { latin1Bytes } from "../../../base/bytes.ts";
 import type { ListenEndpoint, ListenError } from "../../../commands/core/hosts/server.ts";
 import type { Config } from "../../../config/config.ts";
@@ -314,6 +315,7 @@ export class Acceptor {
   private reservePlaces(): void {
     const spare = Math.max(0, this.connectionsMax - this.parts.config.maxclients);
     this.stats.set(RESERVED, Math.max(0, this.waiting - spare));
+    fence();
   }
 
   private pass(purpose: Purpose, handle: AcceptedHandle, lastRun = 0, waits = 0): void {
