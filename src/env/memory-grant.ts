@@ -4,11 +4,12 @@
  * and the main thread throw a RangeError. Only growing a resizable buffer still throws.
  *
  * Such a probe must be detached to free it. But once a thread has detached any buffer, V8 checks
- * for that at every access to a typed array, for good. So the probe is an `mmap` where possible.
+ * for that at every access to a typed array, for good. So the probe is an `mmap` where possible,
+ * and is left out where the system refuses nothing.
  */
 import { isMainThread } from "node:worker_threads";
 import { systemCalls } from "./linux/native.ts";
-import { addressSpaceLeft, largestAddressGap } from "./process/process-limits.ts";
+import { addressSpaceLeft, largestAddressGap, mayRefuseMemory } from "./process/process-limits.ts";
 import { isNode } from "./runtime.ts";
 
 type Resizable = { resize(bytes: number): void; transfer(bytes: number): unknown };
@@ -31,7 +32,7 @@ export function isSafeToAllocate(bytes: number, addresses: number = bytes): bool
   if (!isRefusalFatal) return true;
   if (!hasAddresses(addresses) || addresses + COLLECTOR_BYTES > largestAddressGap()) return false;
   const most = bytes + COLLECTOR_BYTES;
-  return systemCalls()?.mayMap(most) ?? mayResizeTo(most);
+  return systemCalls()?.mayMap(most) ?? (!mayRefuseMemory(most) || mayResizeTo(most));
 }
 
 function mayResizeTo(limit: number): boolean {

@@ -1,6 +1,6 @@
 /** For `node --import`: a seccomp filter that refuses io_uring, as a container's profile does. */
 
-import { KERNEL } from "../../src/env/linux/layouts.ts";
+import { HAS_LAYOUTS, KERNEL } from "../../src/env/linux/layouts.ts";
 import { withoutWarnings } from "../../src/env/runtime.ts";
 
 type Ffi = {
@@ -31,4 +31,4 @@ function deny(ffi: Ffi, call: number): void {
 // Without `node:ffi`, a server has no io_uring anyway.
 const ffi = withoutWarnings(() => process.getBuiltinModule("node:ffi")) as Ffi | undefined;
 const denied = process.env["ZEROHOP_TEST_DENIED_CALL"] ?? KERNEL.__NR_io_uring_setup;
-if (ffi !== undefined && process.arch === "x64") deny(ffi, Number(denied));
+if (ffi !== undefined && HAS_LAYOUTS) deny(ffi, Number(denied));

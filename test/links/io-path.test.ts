@@ -58,7 +58,7 @@ for (const path of ["libuv", "portable"]) {
 }
 
 test("an older Node gets libuv", needs("node-24"), () =>
-  assertPath({ node: requireTool("node-24") }, "libuv", /no node:ffi|need Node on Linux x64/),
+  assertPath({ node: requireTool("node-24") }, "libuv", /no node:ffi|need Node on Linux/),
 );
 
 describe("where a ring can run", needsOf({ base: "io_uring" }), () => {

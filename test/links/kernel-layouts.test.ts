@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/linux/layouts.ts";
+import { HAS_LAYOUTS, KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/linux/layouts.ts";
 import { needs, requireTool } from "../support/environment.ts";
 
 const HEADERS = ["errno", "poll", "stddef", "sys/epoll", "sys/mman", "sys/socket", "sys/syscall"];
-const onX64 = process.platform === "linux" && process.arch === "x64";
+const options = HAS_LAYOUTS ? needs("cc") : { skip: "only on Linux x64 and arm64" };
 
 function compile(facts: readonly [string, number][]): string {
   const lines = [
@@ -26,7 +26,7 @@ function compile(facts: readonly [string, number][]): string {
   return spawnSync(requireTool("cc"), words, { input: lines.join("\n"), encoding: "utf8" }).stderr;
 }
 
-test("the layouts are those of the headers", onX64 ? needs("cc") : { skip: "x64 only" }, () => {
+test("the layouts are those of the headers", options, () => {
   const facts: [string, number][] = Object.entries({ ...KERNEL, ...NEWER_KERNEL });
   for (const [name, members] of Object.entries(STRUCTS)) {
     for (const [member, value] of Object.entries(members)) {

@@ -5,10 +5,11 @@ import os from "node:os";
 import { isMainThread } from "node:worker_threads";
 import type { Machine } from "./machine.ts";
 
-const { files, platform, processors, stallMs } = JSON.parse(
+const { arch, files, platform, processors, stallMs } = JSON.parse(
   process.env["ZEROHOP_TEST_MACHINE"]!,
 ) as Machine;
 
+if (arch !== undefined) Object.defineProperty(process, "arch", { value: arch });
 if (platform !== undefined) Object.defineProperty(process, "platform", { value: platform });
 
 if (processors !== undefined) {

@@ -7,6 +7,8 @@ export type Machine = {
   readonly processors?: number;
   /** With "darwin", the code takes its paths for macOS, on this machine's kernel. */
   readonly platform?: NodeJS.Platform;
+  /** With "arm64", the code takes its paths for Arm. The rings would make the wrong system calls. */
+  readonly arch?: NodeJS.Architecture;
   /** The files of control groups, by path. They replace all of this machine's. */
   readonly files?: Readonly<Record<string, string>>;
   /** Each turn of the main thread's event loop takes this long, as beside a heavy test. */

@@ -1,12 +1,19 @@
 /**
- * The numbers and structures of Linux's interface, as on x64. Each is keyed by the C expression
- * that gives it, and `test/links/kernel-layouts.test.ts` compiles those against the headers.
+ * The numbers and structures of Linux's interface on x64 and arm64. Each is keyed by the C
+ * expression that gives it, and `test/links/kernel-layouts.test.ts` compiles those against the
+ * headers.
  */
 
+/** Elsewhere the same numbers name other system calls. */
+export const HAS_LAYOUTS: boolean =
+  process.platform === "linux" && (process.arch === "x64" || process.arch === "arm64");
+
+const isArm: boolean = process.arch === "arm64";
+
 export const KERNEL = {
-  __NR_io_setup: 206,
-  __NR_io_destroy: 207,
-  __NR_io_submit: 209,
+  __NR_io_setup: (isArm ? 0 : 206) as number,
+  __NR_io_destroy: (isArm ? 1 : 207) as number,
+  __NR_io_submit: (isArm ? 2 : 209) as number,
   __NR_io_uring_setup: 425,
   __NR_io_uring_enter: 426,
   __NR_io_uring_register: 427,
@@ -124,7 +131,8 @@ export const STRUCTS = {
     aio_nbytes: 32,
   },
   io_event: { sizeof: 32, data: 0, res: 16 },
-  epoll_event: { sizeof: 12, events: 0, data: 4 },
+  // Only x64 packs it.
+  epoll_event: { sizeof: (isArm ? 16 : 12) as number, events: 0, data: (isArm ? 8 : 4) as number },
   iovec: { sizeof: 16, iov_base: 0, iov_len: 8 },
   msghdr: { sizeof: 56, msg_iov: 16, msg_iovlen: 24 },
   __kernel_timespec: { sizeof: 16, tv_sec: 0, tv_nsec: 8 },

@@ -1,7 +1,7 @@
 /** The functions of the C library and of libuv that the server needs, through `node:ffi`. */
 import { getSystemErrorName } from "node:util";
 import { withoutWarnings } from "../runtime.ts";
-import { KERNEL } from "./layouts.ts";
+import { HAS_LAYOUTS, KERNEL } from "./layouts.ts";
 
 type Pointer = bigint | ArrayBufferView;
 export type Signature = { return: string; arguments: string[] };
@@ -18,6 +18,7 @@ type Functions = {
   mmap(at: bigint, bytes: bigint, access: number, flags: number, fd: number, from: bigint): bigint;
   munmap(at: bigint, bytes: bigint): number;
   madvise(at: bigint, bytes: bigint, advice: number): number;
+  getpagesize(): number;
   close(fd: number): number;
   poll(fds: Pointer, count: bigint, timeoutMs: number): number;
   shutdown(fd: number, how: number): number;
@@ -53,6 +54,7 @@ const SIGNATURES: Record<keyof Functions, Signature> = {
   mmap: signature(LONG, LONG, LONG, INT, INT, INT, LONG),
   munmap: signature(INT, LONG, LONG),
   madvise: signature(INT, LONG, LONG, INT),
+  getpagesize: signature(INT),
   close: signature(INT, INT),
   poll: signature(INT, POINTER, POINTER, INT),
   shutdown: signature(INT, INT, INT),
@@ -180,7 +182,7 @@ let available: Native | null | undefined;
 
 function tryToLoad(): Native | null {
   try {
-    return process.platform === "linux" && process.arch === "x64" ? Native.load() : null;
+    return HAS_LAYOUTS ? Native.load() : null;
   } catch {
     // `node:ffi` is denied, or has changed.
     return null;

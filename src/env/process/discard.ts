@@ -4,15 +4,22 @@ import { KERNEL } from "../linux/layouts.ts";
 import { systemCalls } from "../linux/native.ts";
 import { collectAllGarbage } from "../system.ts";
 
-const PAGE_MASK = 4095n;
+/** The whole pages within a range. Arm kernels may have pages of 16 or 64 KiB. */
+export function wholePages(
+  address: bigint,
+  bytes: number,
+  pageBytes: number,
+): { start: bigint; end: bigint } {
+  const mask = BigInt(pageBytes - 1);
+  return { start: (address + mask) & ~mask, end: (address + BigInt(bytes)) & ~mask };
+}
 
 /** The whole pages within `bytes` then read as zeros. False where that is not possible. */
 export function discardPages(bytes: Uint8Array): boolean {
   const native = systemCalls();
   if (native === null || bytes.length === 0) return native !== null;
-  const address = native.addressOf(bytes);
-  const start = (address + PAGE_MASK) & ~PAGE_MASK;
-  const end = (address + BigInt(bytes.length)) & ~PAGE_MASK;
+  // The kernel rounds a length up to its pages, which would reach into live data.
+  const { start, end } = wholePages(native.addressOf(bytes), bytes.length, native.c.getpagesize());
   return end <= start || native.c.madvise(start, end - start, KERNEL.MADV_DONTNEED) === 0;
 }
 

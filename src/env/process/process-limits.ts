@@ -2,8 +2,6 @@
 import { isMac } from "../runtime.ts";
 import { readKernelFile } from "./kernel-file.ts";
 
-const PAGE_BYTES = 4096;
-
 /** A soft limit by its name in /proc. */
 function softLimit(name: string): number {
   const limits = readKernelFile("/proc/self/limits") ?? "";
@@ -37,8 +35,20 @@ export function openFilesMax(): number {
 export function addressSpaceLeft(): number {
   const most = softLimit("Max address space");
   if (most === Number.POSITIVE_INFINITY) return most;
-  const pages = Number(readKernelFile("/proc/self/statm")?.split(" ", 1)[0] ?? 0);
-  return most - pages * PAGE_BYTES;
+  const kibibytes = /^VmSize:\s*(\d+)/m.exec(readKernelFile("/proc/self/status") ?? "")?.[1];
+  return most - 1024 * Number(kibibytes ?? 0);
+}
+
+/**
+ * False if the system is known to grant this much memory that is not touched yet. macOS always
+ * does. Linux does unless it has a limit on data, accounts strictly, or the size is beyond its RAM.
+ */
+export function mayRefuseMemory(bytes: number): boolean {
+  if (isMac) return false;
+  const overcommit = readKernelFile("/proc/sys/vm/overcommit_memory")?.trim();
+  if (overcommit !== "0" && overcommit !== "1") return true;
+  const { totalmem } = process.getBuiltinModule("node:os");
+  return Number.isFinite(softLimit("Max data size")) || bytes >= totalmem();
 }
 
 /** The longest range of free addresses below the main thread's stack. */

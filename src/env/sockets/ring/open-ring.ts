@@ -1,6 +1,6 @@
 /** Opens a ring and runs its self-test, or reports why this thread cannot use a ring. */
 import { AioRing } from "../../linux/aio-ring.ts";
-import { KERNEL } from "../../linux/layouts.ts";
+import { HAS_LAYOUTS, KERNEL } from "../../linux/layouts.ts";
 import { Native, SystemCallError } from "../../linux/native.ts";
 import type { Ring } from "../../linux/ring.ts";
 import { testTransfers } from "../../linux/self-test.ts";
@@ -40,8 +40,7 @@ function openAio(native: Native): Ring {
 }
 
 export function openRing(name: RingName, isForced: boolean): RingLoop | string {
-  if (process.platform !== "linux" || process.arch !== "x64" || !isNode)
-    return "io_uring and aio need Node on Linux x64";
+  if (!HAS_LAYOUTS || !isNode) return "io_uring and aio need Node on Linux x64 or arm64";
   try {
     const native = Native.load();
     if (native === null) return "this version of Node has no node:ffi";
