@@ -11,6 +11,7 @@ import {
   listenUnix,
 } from "../env/sockets/libuv/listen.ts";
 import type { AcceptedHandle } from "../env/sockets/libuv/socket-link.ts";
+import { takenPortHint } from "../env/sockets/listeners/shared-port.ts";
 import { linkOf } from "../env/sockets/portable/net-link.ts";
 import { Connections } from "./connections.ts";
 import { hearBell } from "./sessions/bell.ts";
@@ -66,7 +67,9 @@ export class Listener extends Connections {
 
   private failure(name: string, error: unknown): StoreError {
     const isTaken = this.endpoint.path === "" && (error as { code?: string }).code === "EADDRINUSE";
-    const hint = isTaken ? "; without port the system chooses one" : "";
+    const hint = isTaken
+      ? `${takenPortHint(this.endpoint.port)}; without port the system chooses one`
+      : "";
     return new StoreError(`LISTEN ${name}: ${errorText(error)}${hint}`, { cause: error });
   }
 

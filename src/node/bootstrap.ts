@@ -10,7 +10,7 @@
 import type { ServerStatus } from "../commands/core/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
-import { toPath } from "../env/config-host.ts";
+import { fromPath, toPath } from "../env/config-host.ts";
 import { hasAddress } from "../env/files/folder-address.ts";
 import { type FolderLock, lockFolder, lockPlace } from "../env/files/folder-lock.ts";
 import { lockFolderSync } from "../env/files/folder-lock-sync.ts";
@@ -30,9 +30,12 @@ import { StartError } from "./start-error.ts";
 /** Another node uses the same files. */
 export class LockedError extends StartError {
   readonly processId: string;
+  /** Empty, or a further sentence, if an error has kept the holder out of reach. */
+  readonly doubt: string;
 
-  constructor(message: string, processId: string) {
-    super(message);
+  constructor(message: string, { processId, doubt }: Extract<FolderLock, { kind: "used" }>) {
+    super(doubt === undefined ? message : `${message} ${fromPath(doubt)}`);
+    this.doubt = doubt ?? "";
     this.processId = processId;
   }
 }
@@ -151,17 +154,22 @@ function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
 
 /** The locks that a node holds until it ends. */
 export class FileLocks {
-  /** One for each lock that the system cannot provide. */
+  /** One for each lock that the system cannot provide, or cannot check. */
   readonly warnings: string[] = [];
   private readonly releases: (() => void)[] = [];
 
   /** Throws a LockedError, with nothing left held, if another node has the lock. */
   add(wanted: WantedLock, lock: FolderLock): void {
-    if (lock.kind === "held") this.releases.push(lock.release);
-    else if (lock.kind === "impossible") this.warnings.push(wanted.warning(lock.error));
+    if (lock.kind === "held") {
+      this.releases.push(lock.release);
+      for (const path of lock.ignored ?? [])
+        this.warnings.push(
+          `Ignoring the lock ${fromPath(path)}, which its file system cannot open.`,
+        );
+    } else if (lock.kind === "impossible") this.warnings.push(wanted.warning(lock.error));
     else {
       this.release();
-      throw new LockedError(wanted.refusal(lock.processId), lock.processId);
+      throw new LockedError(wanted.refusal(lock.processId), lock);
     }
   }
 

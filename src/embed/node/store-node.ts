@@ -145,6 +145,8 @@ export class StoreNode {
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       if (!(error instanceof LockedError)) throw new StoreError(`DATA ${toPath(error.message)}`);
+      if (error.doubt !== "")
+        throw new StoreError(`DATA ${toPath(config.dir)} is in use. ${error.doubt}`);
       if (hasAddress(toPath(config.dir))) {
         const way = "call ensureServer here too, or stop that process";
         throw new StoreError(

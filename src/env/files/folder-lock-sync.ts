@@ -19,12 +19,15 @@ import {
   processIdOf,
   removeEntry,
   socketAddress,
+  UNUSABLE,
+  unreachable,
+  unusableEntries,
 } from "./lock-socket.ts";
 
 /** Includes the start of a thread on a busy machine. */
 const PROBE_MS = 4 * FOLDER_LOCK_ANSWER_MS;
 /** The probe reports an error by its place in this list plus 1, and anything else as -1. */
-const CODES = ["ECONNREFUSED", "ENOENT"];
+const CODES = ["ECONNREFUSED", "ENOENT", UNUSABLE, "EACCES", "EPERM", "EIO"];
 
 /** Connecting needs an event loop, so a short-lived thread does it while the caller waits. */
 const PROBE = `
@@ -44,7 +47,8 @@ export function lockFolderSync(path: string, what: string, joins: boolean): Fold
   const own = newLockName(what);
   const { close, server } = lockServer(folder, own, (peer) => peer.end(`${HOLDING}\n`));
   const isIntact = (): boolean => hasEntry(folder, own);
-  let holder: string | undefined;
+  let holder: Holder | undefined;
+  let ignored: string[];
   try {
     const address = socketAddress(folder, own);
     server.listen({ path: address.path, exclusive: true });
@@ -52,19 +56,23 @@ export function lockFolderSync(path: string, what: string, joins: boolean): Fold
     if (!server.listening) throw new Error("No socket can be made there");
     addEntry(folder, own);
     holder = joins ? undefined : holderOf(folder, what, own);
+    ignored = unusableEntries(folder, what, own);
   } catch (error) {
     close();
     return { kind: "impossible", error: errorText(error) };
   }
-  if (holder === undefined && isIntact()) return { kind: "held", release: close, isIntact };
+  if (holder === undefined && isIntact())
+    return { kind: "held", release: close, isIntact, ignored };
   close();
   // A rival that connected between bind and listen has taken the entry for a leftover.
   if (holder === undefined) return lockFolderSync(folder, what, joins);
-  return { kind: "used", processId: processIdOf(holder) };
+  return { kind: "used", processId: processIdOf(holder.name), doubt: holder.doubt };
 }
 
-/** The name of another lock that somebody listens on. Removes those of ended processes. */
-function holderOf(folder: string, what: string, own: string): string | undefined {
+type Holder = { name: string; doubt: string | undefined };
+
+/** Another lock that somebody listens on. Removes those of ended processes. */
+function holderOf(folder: string, what: string, own: string): Holder | undefined {
   const names = lockNames(folder, what).filter((name) => name !== own);
   if (names.length === 0) return undefined;
   const addresses = names.map((name) => socketAddress(folder, name));
@@ -77,7 +85,9 @@ function holderOf(folder: string, what: string, own: string): string | undefined
       .unref();
     for (const [i, name] of names.entries()) {
       Atomics.wait(states, i, 0, PROBE_MS);
-      if (!isGone(folder, name, CODES[Atomics.load(states, i) - 1])) return name;
+      const code = CODES[Atomics.load(states, i) - 1];
+      if (!isGone(folder, name, code))
+        return { name, doubt: code && unreachable(folder, name, code) };
       removeEntry(folder, name);
     }
     return undefined;

@@ -27,6 +27,8 @@ import {
   processIdOf,
   removeEntry,
   socketAddress,
+  unreachable,
+  unusableEntries,
 } from "./lock-socket.ts";
 
 export type HeldLock = {
@@ -34,11 +36,14 @@ export type HeldLock = {
   release(): void;
   /** False once the lock's entry has been removed, as with its folder. Then it excludes nobody. */
   isIntact(): boolean;
+  /** The paths of leftover entries that the system can neither check nor remove. */
+  ignored?: readonly string[];
 };
 
 export type FolderLock =
   | HeldLock
-  | { kind: "used"; processId: string }
+  /** `doubt` is set if an error has kept the holder out of reach. */
+  | { kind: "used"; processId: string; doubt?: string | undefined }
   /** No socket can be made there. */
   | { kind: "impossible"; error: string };
 
@@ -62,6 +67,7 @@ export async function lockFolder(
   const own = newLockName(what);
   let isHeld = false;
   let lock: HeldLock | undefined;
+  let ignored: string[];
   try {
     lock = await listen(folder, own, (peer) => {
       peer.send(isHeld ? HOLDING : LOOKING);
@@ -75,11 +81,16 @@ export async function lockFolder(
         lock.release();
         const holder = other.isHolding ? other.name : await awaitWinner(folder, what);
         if (holder === null) return await lockFolder(folder, what, serve);
-        return { kind: "used", processId: processIdOf(holder) };
+        return {
+          kind: "used",
+          processId: processIdOf(holder),
+          ...(other.doubt && { doubt: other.doubt }),
+        };
       }
       // It sees this one and gives up, or has looked before and holds.
       await realTime.sleep(FOLDER_LOCK_POLL_MS);
     }
+    ignored = unusableEntries(folder, what, own);
   } catch (error) {
     lock?.release();
     return { kind: "impossible", error: errorText(error) };
@@ -90,7 +101,7 @@ export async function lockFolder(
     return lockFolder(folder, what, serve);
   }
   isHeld = true;
-  return lock;
+  return { ...lock, ignored };
 }
 
 /** A lock that any number of processes hold at once. Rejects with the system's error. */
@@ -192,12 +203,13 @@ async function strongest(
   folder: string,
   what: string,
   own?: string,
-): Promise<{ name: string; isHolding: boolean } | null> {
+): Promise<{ name: string; isHolding: boolean; doubt?: string | undefined } | null> {
   let least: string | null = null;
   for (const name of lockNames(folder, what)) {
     if (name === own) continue;
-    const state = await stateOf(folder, name);
-    if (state === "holding") return { name, isHolding: true };
+    const { state, code } = await stateOf(folder, name);
+    if (state === "holding")
+      return { name, isHolding: true, doubt: code && unreachable(folder, name, code) };
     if (state === "looking") least ??= name;
     else removeEntry(folder, name);
   }
@@ -205,10 +217,13 @@ async function strongest(
 }
 
 /** A process that does not answer is busy, and must not be passed. */
-async function stateOf(folder: string, name: string): Promise<Other> {
+async function stateOf(
+  folder: string,
+  name: string,
+): Promise<{ state: Other; code?: string | undefined }> {
   const peer = connect(folder, name);
   const line = await peer.next(FOLDER_LOCK_ANSWER_MS);
   peer.close();
-  if (line !== CLOSED) return line === LOOKING ? "looking" : "holding";
-  return afterClose(folder, name, peer);
+  if (line !== CLOSED) return { state: line === LOOKING ? "looking" : "holding" };
+  return { state: afterClose(folder, name, peer), code: peer.errorCode };
 }

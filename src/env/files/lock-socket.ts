@@ -69,8 +69,36 @@ export function removeEntry(folder: string, name: string): void {
   }
 }
 
+/**
+ * A folder that Docker shares with a Mac can keep listing a socket of an ended machine, while every
+ * use of its path fails with this code.
+ */
+export const UNUSABLE = "ENOTSUP";
+
+function isUnusable(folder: string, name: string): boolean {
+  try {
+    lstatSync(join(folder, name));
+    return false;
+  } catch (error) {
+    return (error as { code: string }).code === UNUSABLE;
+  }
+}
+
+/** The paths of the other entries that could be neither reached nor removed. */
+export function unusableEntries(folder: string, what: string, own: string): string[] {
+  const names = lockNames(folder, what).filter((name) => name !== own && isUnusable(folder, name));
+  return names.map((name) => join(folder, name));
+}
+
+/** What to tell the user about an entry that counts as held only because of an error. */
+export function unreachable(folder: string, name: string, code: string): string {
+  const advice = "If its process has ended, delete that file.";
+  return `The lock ${join(folder, name)} cannot be checked (${code}). ${advice}`;
+}
+
 /** Whether this error of a connection proves that nobody listens. */
 export function isGone(folder: string, name: string, code: string | undefined): boolean {
+  if ((code === UNUSABLE || code === "ECONNREFUSED") && isUnusable(folder, name)) return true;
   // A pipe that is being closed can give any error, but its entry is removed first.
   if (code !== "ECONNREFUSED")
     return code === "ENOENT" || (code !== undefined && !hasEntry(folder, name));

@@ -6,7 +6,6 @@
  * So the flight recorder is written to standard error and the process ends with SIGABRT.
  */
 
-import { fence } from "../../env/memory-order.ts";
 import { writeSync } from "node:fs";
 import {
   type MessagePort,
@@ -27,6 +26,7 @@ import { openChannel, type ThreadChannel } from "../../env/channel.ts";
 import { errorText, systemConfigHost } from "../../env/config-host.ts";
 import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import { writeLog } from "../../env/log.ts";
+import { fence } from "../../env/memory-order.ts";
 import { abortProcess } from "../../env/process/abort.ts";
 import { systemContainer } from "../../env/process/container.ts";
 import { discardPages } from "../../env/process/discard.ts";

@@ -11,11 +11,11 @@
  * each other.
  */
 
-import { fence } from "../../../env/memory-order.ts";
 import { latin1Bytes } from "../../../base/bytes.ts";
 import type { ListenEndpoint, ListenError } from "../../../commands/core/hosts/server.ts";
 import type { Config } from "../../../config/config.ts";
 import { writeLog } from "../../../env/log.ts";
+import { fence } from "../../../env/memory-order.ts";
 import {
   type HandlePipe,
   PASS_CONNECTION,

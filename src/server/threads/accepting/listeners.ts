@@ -8,6 +8,7 @@ import { entropy } from "../../../env/entropy.ts";
 import { UNIX_PATH_BYTES_MAX } from "../../../env/runtime.ts";
 import { type Listener, listenTcp, listenUnix } from "../../../env/sockets/libuv/listen.ts";
 import type { AcceptedHandle } from "../../../env/sockets/libuv/socket-link.ts";
+import { sharedPortWarning, takenPortHint } from "../../../env/sockets/listeners/shared-port.ts";
 import { OWNER_PORT_TRIES, OWNER_PORTS_FROM, OWNER_PORTS_TO } from "../../../limits.ts";
 import type { Member, MemberPlan } from "../main/coordinator.ts";
 
@@ -90,7 +91,8 @@ async function bindPort<T extends Opened>(
       const { code } = error as { code?: string };
       const isPort = code === "EADDRINUSE" || code === "EACCES";
       const what = isPort ? `${directive} ${chosen}` : `${list} ${host}`;
-      const hint = code === "EADDRINUSE" ? "; set another, or auto for any free one" : "";
+      const advice = `${takenPortHint(chosen)}; set another, or auto for any free one`;
+      const hint = code === "EADDRINUSE" ? advice : "";
       throw new BindError(`${what}: ${lowerFirst(errorText(error))}${hint}`);
     }
   }
@@ -103,6 +105,7 @@ export type BindPlan = {
   config: Config;
   bind: readonly string[];
   connected: Connected;
+  warn?(text: string): void;
 };
 
 /** A port for clients; `owner` is -1 for the plain one. */
@@ -122,10 +125,12 @@ async function bindClientPort(
   };
   const { connected } = plan;
   const backlog = plan.config.tcpBacklog;
+  const warning = plan.warn === undefined ? null : await sharedPortWarning(port);
   const listeners = await bindPort(directive, port, plan.bind, (host, chosen) => {
     const endpoint = { host, port: chosen, backlog, ipv6Only: host.includes(":") };
     return listenTcp(endpoint, (handle) => connected(purpose, handle));
   });
+  if (warning !== null) plan.warn?.(warning);
   return listeners.map((listener) => ({ ...purpose, listener }));
 }
 
@@ -223,6 +228,7 @@ export async function bindSentinel(plan: BindPlan): Promise<Bound[]> {
 export type BindAll = {
   readonly config: Config;
   readonly connected: Connected;
+  readonly warn: (text: string) => void;
   /** A factory for the admin port's server, if that port is configured. */
   readonly makeAdmin: (() => Server) | null;
   /** The cluster or quorum bus to listen for, or null. Its `listen` throws the system's error. */
@@ -231,9 +237,9 @@ export type BindAll = {
 
 /** Binds all configured client listeners. */
 async function bindClients(wanted: BindAll, bound: Bound[]): Promise<void> {
-  const { config, connected } = wanted;
+  const { config, connected, warn } = wanted;
   const { bind } = config;
-  const plan = { config, bind, connected };
+  const plan = { config, bind, connected, warn };
   const ownersTakePort = config.owners > 0 && config.port === config.ownersPort && config.port > 0;
   if (config.port !== 0 && !ownersTakePort) {
     const port = config.port === AUTO_PORT ? 0 : config.port;

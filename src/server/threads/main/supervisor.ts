@@ -332,6 +332,7 @@ export class Supervisor {
     const bound = await bindAll({
       config,
       connected: acceptor.connected,
+      warn: (text) => this.log("warning", text),
       makeAdmin: this.admin?.makeServer ?? null,
       bus: plan.member && { ...plan.member, accept: (link) => this.coordinator.accept(link) },
     });
