@@ -1,9 +1,12 @@
 /** Members of a sorted set that a search has found. */
+
 import type { Args } from "../../base/args.ts";
+import { formatDouble } from "../../base/double.ts";
 import { claimObjects, SORTED_ITEM_BYTES } from "../../base/working-memory.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { replyWhole } from "../core/integer-arguments.ts";
+import { propagateDeletion, put } from "../core/propagate.ts";
 import { Member } from "../set/member.ts";
 import { loadMember } from "../set/members.ts";
 import { RankedMembers } from "../sorted-set/ranked-members.ts";
@@ -15,6 +18,8 @@ import { cellsOf, distanceWithin } from "./shape.ts";
 
 /** Four numbers, in arrays that grow by copying. */
 const MATCH_BYTES = 128;
+
+const ZADD_MEMBERS_MAX = 512;
 
 const members = new RankedMembers();
 const member = new Member();
@@ -109,8 +114,29 @@ export class Matches {
       ranking.add(member, score);
     }
     ranking.sort();
-    if (storeOrReply(this.db, args, to, ranking, event, reply)) {
-      this.db.changes.addCount(ranking.count - 1);
+    const { db } = this;
+    const { changes } = db.store;
+    if (storeOrReply(db, args, to, ranking, event, reply)) db.changes.addCount(ranking.count - 1);
+    // Sines differ in their last bit between processors, so a replay could store other distances.
+    if (storesDistance && db.store.changes !== changes)
+      propagateSortedSet(db, args, to, ranking.count);
+  }
+}
+
+/** Propagates the `count` members that the key in argument `i` now has, as DEL and ZADD. */
+function propagateSortedSet(db: Database, args: Args, i: number, count: number): void {
+  const { effects } = db.store;
+  if (effects === null) return;
+  propagateDeletion(db, args, i);
+  if (count > 0) members.begin(db, db.find(args, i));
+  for (let left = count; left > 0; left -= ZADD_MEMBERS_MAX) {
+    const batch = Math.min(left, ZADD_MEMBERS_MAX);
+    const words = effects.command("ZADD", 2 + 2 * batch);
+    put(words, args, i);
+    for (let n = 0; n < batch && members.next(member); n++) {
+      words.text(formatDouble(members.score()));
+      member.toText();
+      words.word(member.source, member.start, member.end);
     }
   }
 }

@@ -1,7 +1,9 @@
 /** Commands that change each match of one type: numbers, strings, booleans and arrays. */
+
 import type { Args } from "../../base/args.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { orRefuse, refuse } from "../../base/refuse.ts";
+import { claim, using } from "../../base/working-memory.ts";
 import {
   type Arithmetic,
   appendString,
@@ -23,10 +25,12 @@ import { PieceTable } from "../../json/pieces/piece-table.ts";
 import { NO_PATH } from "../../json/print.ts";
 import { select } from "../../json/select.ts";
 import { WorkBudget } from "../../json/work-budget.ts";
+import type { Database } from "../../keyspace/database.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { type Argument, block, double, int, key, multiple, opt, str } from "../core/grammar.ts";
+import { put } from "../core/propagate.ts";
 import type { CommandMeta, CommandSpec } from "../core/spec.ts";
 import {
   BAD_INTEGER,
@@ -38,12 +42,20 @@ import {
   pathOf,
   replyNumber,
 } from "./operands.ts";
-import { editableDocument, isJson } from "./value.ts";
+import { documentOf, editableDocument, isJson, textLength } from "./value.ts";
 
 type Answer<Result> = (
   reply: Reply,
   results: readonly (Result | undefined)[],
   isLegacy: boolean,
+) => void;
+
+type Commit<Result> = (
+  db: Database,
+  args: Args,
+  p: number,
+  results: readonly (Result | undefined)[],
+  store: () => void,
 ) => void;
 
 type Update<Result> = Pick<CommandMeta, "name" | "since" | "summary" | "flags"> & {
@@ -52,6 +64,8 @@ type Update<Result> = Pick<CommandMeta, "name" | "since" | "summary" | "flags"> 
   path?(args: Args): Path | string;
   operation(args: Args): Operation<Result> | string;
   answer: Answer<Result>;
+  /** Calls `store`, and propagates a change whose request could replay to another result. */
+  commit?: Commit<Result>;
 };
 
 function operateOnText<Result>(
@@ -85,7 +99,12 @@ function updateCommand<Result>(update: Update<Result>): CommandSpec {
           ? operateOnPieces(new Outline(doc, budget), path, operation)
           : operateOnText(doc, path, operation, budget),
       );
-      if (outcome.doc !== null) commit(db, args, 1, p, outcome.doc, event);
+      const change = outcome.doc;
+      if (change !== null) {
+        const store = (): void => commit(db, args, 1, p, change, event);
+        if (update.commit === undefined) store();
+        else update.commit(db, args, p, outcome.results, store);
+      }
       update.answer(reply, outcome.results, path.isLegacy);
     },
   });
@@ -94,20 +113,20 @@ function updateCommand<Result>(update: Update<Result>): CommandSpec {
 /** An array of all results; for a legacy path the last one, or an error that ends in `lack`. */
 function each<Result>(
   lack: string,
-  put: (reply: Reply, result: Result, isLegacy: boolean) => void,
+  write: (reply: Reply, result: Result, isLegacy: boolean) => void,
 ): Answer<Result> {
   const noMatch = dataError(`${NO_PATH} or ${lack}`);
   return (reply, results, isLegacy) => {
     if (isLegacy) {
       const last = results.findLast((result) => result !== undefined);
       if (last === undefined) refuse(noMatch);
-      put(reply, last, true);
+      write(reply, last, true);
       return;
     }
     reply.array(results.length);
     for (const result of results) {
       if (result === undefined) reply.nil();
-      else put(reply, result, false);
+      else write(reply, result, false);
     }
   };
 }
@@ -117,6 +136,32 @@ const NUMBERS = each<string>("does not contains a number", (reply, text, isLegac
   isLegacy ? reply.text(text) : replyNumber(reply, exactNumber(text)),
 );
 
+/**
+ * A power of floats differs in its last bit between versions of Node, so it is propagated as
+ * JSON.SET: of the same path if all its matches got one value, and else of the whole document.
+ */
+const commitPower: Commit<string> = (db, args, p, results, store) => {
+  const { effects } = db.store;
+  const isFloat = (text?: string): boolean =>
+    text !== undefined && typeof exactNumber(text) === "number";
+  const isAsRequested = effects === null || !results.some(isFloat);
+  const isOneValue = results.every((text) => text === results[0]);
+  // Once the document has changed, its copy must not be refused.
+  if (!isAsRequested && !isOneValue) claim(textLength(db, p));
+  store();
+  if (isAsRequested) return;
+  const whole = isOneValue ? null : using(null, () => documentOf(db, db.find(args, 1)));
+  const words = effects.command("JSON.SET", 4);
+  put(words, args, 1);
+  if (whole === null) {
+    put(words, args, 2);
+    words.text(results[0]!);
+  } else {
+    words.text("$");
+    words.word(whole.source, whole.start, whole.end);
+  }
+};
+
 function arithmetic(name: string, kind: Arithmetic, summary: string): CommandSpec {
   return updateCommand({
     name,
@@ -125,6 +170,7 @@ function arithmetic(name: string, kind: Arithmetic, summary: string): CommandSpe
     flags: ["write"],
     rest: [str("path"), double("value")],
     operation: (args) => calculate(kind, jsonOf(args, 3)),
+    ...(kind === "power" && { commit: commitPower }),
     answer(reply, results, isLegacy) {
       if (reply.proto === 3) NUMBERS(reply, results, false);
       else if (isLegacy) NUMBERS(reply, results, true);
