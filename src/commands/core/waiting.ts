@@ -44,6 +44,8 @@ export type WaitingSpec = {
   take(db: Database, args: Args, firstKey: number, keys: number, reply: Reply): boolean;
   /** True if the record, 0 for none, may have data for a blocked client. */
   isReady(db: Database, p: number): boolean;
+  /** False if `take` is sure to find nothing for this request. It defaults to `isReady`. */
+  mayTake?(db: Database, p: number, args: Args, reply: Reply): boolean;
   /** Where it cannot block, as in a transaction, the reply is nil instead of a nil array. */
   readonly isNilThere?: true;
   /** Another key that `take` changes: the destination of BLMOVE. */

@@ -8,7 +8,7 @@ import { hasToken, type UsedArguments } from "../core/availability.ts";
 import { available, block, int, key, multiple, opt, str, token } from "../core/grammar.ts";
 import type { CommandMeta, CommandSpec } from "../core/spec.ts";
 import { type Wait, waitingCommand } from "../core/waiting.ts";
-import { firstIdleAt } from "./deliver.ts";
+import { firstIdleAt, mayHaveNew } from "./deliver.ts";
 import { findGroup, V_BY_TIME } from "./groups.ts";
 import { INVALID_ID } from "./id-argument.ts";
 import { findReadKeys, newReadRequest, readRequestOrReply } from "./read-request.ts";
@@ -77,6 +77,13 @@ function readingCommand(meta: CommandMeta, isGroup: boolean): CommandSpec {
       readOrReply(db, args, request, firstKey, keys, reply),
     // A consumer whose group was deleted must wake up to get the error.
     isReady: (db, p) => isGroup || (p !== 0 && db.kindOf(p) === STREAM),
+    mayTake(db, p, args, reply) {
+      if (p === 0 || db.kindOf(p) !== STREAM) return true;
+      if (!readRequestOrReply(args, isGroup, db.store.now, reply, request)) return true;
+      if (request.group === 0 || request.claimMs >= 0) return true;
+      const group = findGroup(db, db.blockOf(p), args, request.group);
+      return group === 0 || mayHaveNew(db, db.blockOf(p), group);
+    },
   });
   return {
     ...blocking,

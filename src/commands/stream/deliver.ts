@@ -37,10 +37,11 @@ import {
   setDelivery,
 } from "./pending-entries.ts";
 import { readWith } from "./progress.ts";
-import { readId, writeId } from "./value.ts";
+import { readId, V_LAST_ID, writeId } from "./value.ts";
 
 const entries = new StreamEntries();
 const from = new StreamId();
+const newest = new StreamId();
 const last = new StreamId();
 last.toLast();
 const ids = new IdList();
@@ -135,10 +136,18 @@ export function deliver(
   return outcome;
 }
 
+/** False if the group has been given the stream's last ID. */
+export function mayHaveNew(db: Database, head: number, group: number): boolean {
+  readId(db.store.heap, group, V_DELIVERED, from);
+  readId(db.store.heap, head, V_LAST_ID, newest);
+  return from.compare(newest) < 0;
+}
+
 /** Moves to the group's first undelivered entry; false if there is none. */
 function toNew(db: Database, head: number, group: number): boolean {
+  if (!mayHaveNew(db, head, group)) return false;
   readId(db.store.heap, group, V_DELIVERED, from);
-  if (!from.increment()) return false;
+  from.increment();
   entries.begin(db, head, from, last);
   return entries.next();
 }

@@ -55,6 +55,15 @@ export class References {
     return listed;
   }
 
+  /** Lowers `id` to the last entry that all groups have read. */
+  limitToRead(id: StreamId): void {
+    const { elements, heap } = this.#db.store;
+    for (const element of this.#groups) {
+      readId(heap, elements.pointerOf(element), V_DELIVERED, known);
+      if (known.compare(id) < 0) id.copy(known);
+    }
+  }
+
   /** Applies a policy to an entry. False if the entry must stay. */
   release(policy: Policy, id: StreamId): boolean {
     if (policy === "ACKED") return !this.#groups.some((element) => this.#needs(element, id));

@@ -210,7 +210,9 @@ function trimReferenced(db: Database, args: Args, head: number, options: TrimOpt
   let block = 0;
   from.toFirst();
   last.toLast();
-  for (entries.begin(db, head, from, last); entries.next(); entries.begin(db, head, from, last)) {
+  if (options.policy === "ACKED") references.limitToRead(last);
+  entries.begin(db, head, from, last);
+  while (entries.next()) {
     if (strategy === "id" ? entries.id.compare(minId) >= 0 : left <= length) break;
     if (block === 0 || entries.id.compare(blockEnd) > 0) {
       block = entries.block;
@@ -220,11 +222,15 @@ function trimReferenced(db: Database, args: Args, head: number, options: TrimOpt
       isLastBlock = strategy === "id" ? blockEnd.compare(minId) >= 0 : left - live < length;
     }
     from.copy(entries.id);
-    if (!references.release(options.policy!, from)) hasKept = true;
-    else if (hasKept) references.delete(from);
+    if (!references.release(options.policy!, from)) {
+      hasKept = true;
+      continue;
+    }
+    if (hasKept) references.delete(from);
     else deleteEntry(db, db.store.shardOf(args.slot[1]!), head, entries);
     left = streamLength(heap, head);
     if (!from.increment()) break;
+    entries.begin(db, head, from, last);
   }
   if (left === before) return 0;
   renewFirstId(db, head);

@@ -160,14 +160,19 @@ export class Serving {
     const { args, context, reply } = this;
     const { clients, services, store } = context;
     const { waiters } = store;
-    const { destination, isReady, isWrite, putBack, take } = WAITING[waiters.commandOf(p)]!;
-    if (!isReady(db, db.find(key.args, 1))) return PASSED_OVER;
+    const { destination, isReady, isWrite, mayTake, putBack, take } =
+      WAITING[waiters.commandOf(p)]!;
+    const record = db.find(key.args, 1);
+    if (!isReady(db, record)) return PASSED_OVER;
+    waiters.load(p, args);
     const id = waiters.idOf(p);
     const thread = waiters.threadOf(p);
     // Skip a client of this thread that has disconnected. We cannot tell for clients of other
     // threads, so their threads put the popped data back if needed.
-    if (isWrite && thread === context.thread && services.clients.hasLeft(id)) return PASSED_OVER;
-    waiters.load(p, args);
+    // That takes a system call, so only a client that would get something is checked.
+    const isChecked =
+      isWrite && thread === context.thread && mayTake?.(db, record, args, reply) !== false;
+    if (isChecked && services.clients.hasLeft(id)) return PASSED_OVER;
     const at = waiters.keyOf(p);
     args.slot[at] = key.args.slot[1]!;
     args.hash[at] = key.args.hash[1]!;
