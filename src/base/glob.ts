@@ -15,6 +15,7 @@
  */
 
 import { GLOB_STARS_MAX } from "../limits.ts";
+import type { ByteRange } from "./byte-range.ts";
 import { compareBytes, LOWER, latin1Bytes } from "./bytes.ts";
 import { keySlot } from "./crc16.ts";
 
@@ -35,7 +36,13 @@ export function globMatch(
   isNoCase: boolean,
 ): boolean {
   if (start === end) return pattern.length === 0;
-  return matchFrom(pattern, 0, text, start, end, isNoCase);
+  return matchFrom(pattern, 0, pattern.length, text, start, end, isNoCase);
+}
+
+/** Like `globMatch`, for a pattern that is a part of other bytes. */
+export function globMatchRange(pattern: ByteRange, { source, start, end }: ByteRange): boolean {
+  if (start === end) return pattern.start === pattern.end;
+  return matchFrom(pattern.source, pattern.start, pattern.end, source, start, end, false);
 }
 
 /** The same for binary text. */
@@ -46,12 +53,12 @@ export function globMatchText(pattern: string, text: string, isNoCase: boolean):
 function matchFrom(
   pattern: Uint8Array,
   patternAt: number,
+  patternEnd: number,
   text: Uint8Array,
   start: number,
   end: number,
   isNoCase: boolean,
 ): boolean {
-  const patternEnd = pattern.length;
   let p = patternAt;
   let t = start;
   // Where the pattern goes on after the last star, and where the text it has taken ends.
@@ -60,13 +67,13 @@ function matchFrom(
   let stars = 0;
   while (t < end) {
     if (p < patternEnd && pattern[p] === STAR) {
-      p = skipStars(pattern, p);
+      p = skipStars(pattern, p, patternEnd);
       if (p === patternEnd) return true;
       if (++stars > GLOB_STARS_MAX) return false;
       starP = p;
       starT = t;
     }
-    const next = p < patternEnd ? matchOne(pattern, p, text[t]!, isNoCase) : -1;
+    const next = p < patternEnd ? matchOne(pattern, p, patternEnd, text[t]!, isNoCase) : -1;
     if (next >= 0) {
       p = next;
       t++;
@@ -76,27 +83,38 @@ function matchFrom(
       t = ++starT;
     }
   }
-  return skipStars(pattern, p) === patternEnd;
+  return skipStars(pattern, p, patternEnd) === patternEnd;
 }
 
-function skipStars(pattern: Uint8Array, at: number): number {
+function skipStars(pattern: Uint8Array, at: number, end: number): number {
   let p = at;
-  while (p < pattern.length && pattern[p] === STAR) p++;
+  while (p < end && pattern[p] === STAR) p++;
   return p;
 }
 
 /** Where the pattern goes on after the element at `p` if that matches `byte`, else -1. */
-function matchOne(pattern: Uint8Array, p: number, byte: number, isNoCase: boolean): number {
+function matchOne(
+  pattern: Uint8Array,
+  p: number,
+  end: number,
+  byte: number,
+  isNoCase: boolean,
+): number {
   const symbol = pattern[p]!;
   if (symbol === QUESTION) return p + 1;
-  if (symbol === OPEN) return matchClass(pattern, p + 1, byte, isNoCase);
-  const at = symbol === BACKSLASH && p + 1 < pattern.length ? p + 1 : p;
+  if (symbol === OPEN) return matchClass(pattern, p + 1, end, byte, isNoCase);
+  const at = symbol === BACKSLASH && p + 1 < end ? p + 1 : p;
   return isSame(pattern[at]!, byte, isNoCase) ? at + 1 : -1;
 }
 
 /** As `matchOne`, for the class whose `[` is before `start`. */
-function matchClass(pattern: Uint8Array, start: number, byte: number, isNoCase: boolean): number {
-  const end = pattern.length;
+function matchClass(
+  pattern: Uint8Array,
+  start: number,
+  end: number,
+  byte: number,
+  isNoCase: boolean,
+): number {
   const isNegated = start < end && pattern[start] === CARET;
   let p = isNegated ? start + 1 : start;
   let isFound = false;
@@ -171,7 +189,8 @@ export class Glob {
     this.isLiteral = !isNoCase && rest === pattern.length;
     this.slot = isNoCase ? -1 : prefixSlot(this.literalPrefix, this.isLiteral);
     this.#rest = rest;
-    this.#isPrefixOnly = rest < pattern.length && skipStars(pattern, rest) === pattern.length;
+    this.#isPrefixOnly =
+      rest < pattern.length && skipStars(pattern, rest, pattern.length) === pattern.length;
   }
 
   matches(text: Uint8Array, start: number, end: number): boolean {
@@ -180,7 +199,15 @@ export class Glob {
     if (middle > end || start === end) return start === end && this.pattern.length === 0;
     if (compareBytes(prefix, 0, prefix.length, text, start, middle) !== 0) return false;
     if (this.#isPrefixOnly) return true;
-    return matchFrom(this.pattern, this.#rest, text, middle, end, this.isNoCase);
+    return matchFrom(
+      this.pattern,
+      this.#rest,
+      this.pattern.length,
+      text,
+      middle,
+      end,
+      this.isNoCase,
+    );
   }
 }
 

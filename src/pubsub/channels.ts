@@ -11,7 +11,7 @@ import type { Args } from "../base/args.ts";
 import type { ByteRange, ViewedRange } from "../base/byte-range.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
-import { globMatch } from "../base/glob.ts";
+import { globMatch, globMatchRange } from "../base/glob.ts";
 import {
   CHANNEL,
   type ChannelKind,
@@ -35,6 +35,12 @@ export type ChannelParts = {
   readonly events: ClientEvents;
 };
 
+type Pattern = {
+  readonly name: string;
+  readonly glob: Uint8Array;
+  readonly clients: ReadonlySet<Subscriber>;
+};
+
 export class Channels implements ChannelsHost {
   private readonly parts: ChannelParts;
   /** Clients of this thread, by kind and name. */
@@ -43,6 +49,8 @@ export class Channels implements ChannelsHost {
     new Map(),
     new Map(),
   ];
+  /** The patterns of this thread's clients, encoded once. */
+  private readonly patterns = new Map<string, Pattern>();
   private readonly receivers: Int32Array;
 
   constructor(parts: ChannelParts) {
@@ -60,8 +68,13 @@ export class Channels implements ChannelsHost {
     if (!isAdded) return false;
     const map = this.clients[kind]!;
     const there = map.get(name);
-    if (there === undefined) map.set(name, new Set([client]));
-    else there.add(client);
+    if (there === undefined) {
+      const clients = new Set([client]);
+      map.set(name, clients);
+      if (kind === PATTERN) this.patterns.set(name, { name, glob: latin1Bytes(name), clients });
+    } else {
+      there.add(client);
+    }
     client.subscriptions.names[kind].add(name);
     client.subscriptions.bytes += listeningBytes(name);
     return true;
@@ -80,6 +93,7 @@ export class Channels implements ChannelsHost {
     const there = map.get(name)!;
     there.delete(client);
     if (there.size === 0) map.delete(name);
+    if (there.size === 0 && kind === PATTERN) this.patterns.delete(name);
     if (client.subscriptions.isEmpty) Atomics.sub(control, H_LISTENERS, 1);
   }
 
@@ -129,9 +143,8 @@ export class Channels implements ChannelsHost {
     const p = tables.find(kind, channel);
     if (p !== 0) count(p);
     if (kind === CHANNEL) {
-      tables.each(PATTERN, (row, { source, start, end }) => {
-        const pattern = source.subarray(start, end);
-        if (globMatch(pattern, channel.source, channel.start, channel.end, false)) count(row);
+      tables.each(PATTERN, (row, pattern) => {
+        if (globMatchRange(pattern, channel)) count(row);
       });
     }
     if (total > 0) {
@@ -149,9 +162,9 @@ export class Channels implements ChannelsHost {
     const clients = this.clients[kind]!.get(name);
     if (clients !== undefined) push(clients, name, slot, bytes, null);
     if (kind !== CHANNEL) return;
-    for (const [pattern, matching] of this.clients[PATTERN]!) {
-      if (globMatch(latin1Bytes(pattern), bytes, start, end, false))
-        push(matching, name, slot, bytes, pattern);
+    for (const pattern of this.patterns.values()) {
+      if (globMatch(pattern.glob, bytes, start, end, false))
+        push(pattern.clients, name, slot, bytes, pattern.name);
     }
   }
 
