@@ -7,9 +7,9 @@
  * thrown away and read again.
  */
 
-import { isStill } from "../env/memory-order.ts";
 import type { Config } from "../config/config.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
+import { isStill } from "../env/memory-order.ts";
 import { openFiles, systemUsage, type Usage } from "../env/process/usage.ts";
 import type { Database } from "../keyspace/database.ts";
 import { averageTimeToLive } from "../keyspace/expiry/expiry.ts";

@@ -20,8 +20,8 @@
  * A reader may see a row in the middle of a change; it checks the id before and after.
  */
 
-import { fence } from "../env/memory-order.ts";
 import { cString, latin1, writeLatin1 } from "../base/bytes.ts";
+import { fence } from "../env/memory-order.ts";
 import {
   FLAG_BLOCKED,
   FLAG_CLOSING,
@@ -460,13 +460,14 @@ export class ClientTable {
     return (block & BLOCK_BITS) > BLOCKED ? (flags & ~FLAG_BLOCKED) | FLAG_UNBLOCKED : flags;
   }
 
-  /** All clients, or those with these ids, by ascending id. */
-  list(ids: readonly number[] | null = null): ClientRow[] {
+  /** All clients, or those with these ids and of this kind, by ascending id. */
+  list(ids: readonly number[] | null = null, kind: number | null = null): ClientRow[] {
     const clients: ClientRow[] = [];
     const wanted = ids && new Set(ids);
     for (let row = 0, end = this.usedRows; row < end; row++) {
       if (this.i32[(HEADER_BYTES + row * ROW_BYTES) >> 2] === 0) continue;
-      // Filter by ID first, since reading a row allocates six strings.
+      // Filter first, since reading a row allocates six strings.
+      if (kind !== null && this.i32[this.word(row) + (CLASS_AT >> 2)] !== kind) continue;
       if (wanted?.has(this.f64[(this.word(row) >> 1) + 1]!) === false) continue;
       const client = this.read(row);
       if (client !== null) clients.push(client);

@@ -9,8 +9,9 @@
  *   cell   0 i32 version (odd while it changes), 4 i32 hash, 8 i32 length, 16 f64 sum,
  *          24 f64 strength, 32 the key
  */
-import { beginRead, beginWrite, endWrite, isIntact } from "../env/memory-order.ts";
+
 import { latin1 } from "../base/bytes.ts";
+import { beginRead, beginWrite, endWrite, isIntact } from "../env/memory-order.ts";
 
 export const HOT_KEY_BYTES = 224;
 const KEY_AT = 32;
@@ -162,8 +163,7 @@ export class HotKeys {
         const length = Math.min(this.#words[at / 4 + 2]!, HOT_KEY_BYTES);
         const key = latin1(this.#bytes, at + KEY_AT, at + KEY_AT + length);
         const sum = this.#doubles[at / 8 + 2]!;
-        if (isIntact(this.#words, at / 4, version))
-          sums.set(key, (sums.get(key) ?? 0) + sum);
+        if (isIntact(this.#words, at / 4, version)) sums.set(key, (sums.get(key) ?? 0) + sum);
       }
     }
     return sums;

@@ -8,9 +8,10 @@
  * A writer clears a cell's serial, fills the cell, then sets the serial. A reader skips a cell
  * whose serial is not the expected one both before and after it reads.
  */
-import { fence, isStill } from "../env/memory-order.ts";
+
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Clock } from "../env/env.ts";
+import { fence, isStill } from "../env/memory-order.ts";
 
 /** `cells` is a power of two, `textBytes` a multiple of 8. A longer text is cut. */
 export type RingShape = { readonly cells: number; readonly textBytes: number };

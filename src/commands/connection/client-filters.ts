@@ -37,6 +37,8 @@ export type ClientFilter = {
   skipsCaller: boolean;
   /** The IDs given to the ID filter, in order. */
   ids: number[] | null;
+  /** The class given to the TYPE filter. */
+  kind: number | null;
 };
 
 /** Filters that compare a text field of the client. */
@@ -128,7 +130,7 @@ function idsFrom(args: Args, i: number): number[] {
 
 /** The filter of CLIENT KILL or CLIENT LIST, or the error. */
 export function filterOf(server: Server, args: Args, isKill: boolean): ClientFilter | string {
-  const filter: ClientFilter = { tests: new Map(), skipsCaller: isKill, ids: null };
+  const filter: ClientFilter = { tests: new Map(), skipsCaller: isKill, ids: null, kind: null };
   if (isKill && args.count === REST + 1) {
     // The old form takes one address, which may be the caller's own.
     filter.tests.set("ADDR", testOf(server, "ADDR", args, REST) as Test);
@@ -155,6 +157,7 @@ export function filterOf(server: Server, args: Args, isKill: boolean): ClientFil
       i += ids.length - 1;
     } else {
       test = testOf(server, word, args, i + 1);
+      if (word === "TYPE") filter.kind = kindOf(args, i + 1);
     }
     if (typeof test === "string") return test;
     const passes = test;

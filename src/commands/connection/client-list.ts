@@ -28,9 +28,9 @@ import { clientLine } from "./client-line.ts";
 const REST = 2;
 
 /** Connected clients that have not been killed, by ascending ID. */
-function livingClients(session: Session, { ids }: ClientFilter): ClientRow[] {
+function livingClients(session: Session, { ids, kind }: ClientFilter): ClientRow[] {
   const { clients } = session.server;
-  return clients.list(ids).filter(({ row, id }) => !clients.isKilled(row, id));
+  return clients.list(ids, kind).filter(({ row, id }) => !clients.isKilled(row, id));
 }
 
 /** Rows are updated only at the end of a turn, so the caller's line uses its live state. */

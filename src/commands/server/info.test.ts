@@ -181,6 +181,18 @@ describe("the keyspace", () => {
     assert.ok(Math.abs(timed() - 4000) < 500, `${timed()} hashes`);
   });
 
+  test("keeps an estimate of those only while few keys change", () => {
+    const server = new TestServer({ settings: { shards: "4" } });
+    const client = server.connect();
+    const timed = (): number => Number(client.info("keyspace").get("db0")!.split("=").at(-1));
+    for (let n = 0; n < 2000; n++) client.say(`HSETEX h${n} ${n % 2 ? "EX 100 " : ""}FIELDS 1 f v`);
+    assert.equal(new Set(Array.from({ length: 10 }, timed)).size, 1);
+    for (let n = 0; n < 2000; n++) client.say(`HEXPIRE h${n} 100 FIELDS 1 f`);
+    assert.ok(timed() > 1980, `${timed()} hashes`);
+    for (let n = 0; n < 2000; n++) client.say(`HPERSIST h${n} FIELDS 1 f`);
+    assert.equal(timed(), 0);
+  });
+
   test("has a line for each database with keys", () => {
     const server = new TestServer();
     const client = server.connect();

@@ -2,9 +2,10 @@
  * The commands between servers: REPLCONF, PSYNC, SYNC; and REPLICAOF, which makes one follow
  * another.
  */
-import { fence } from "../../env/memory-order.ts";
+
 import type { Args } from "../../base/args.ts";
 import { int64, int64ToNumber } from "../../base/int64.ts";
+import { fence } from "../../env/memory-order.ts";
 import { PORT_MAX } from "../../limits.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";

@@ -5,10 +5,10 @@
  * new part. Until the base is written, the log consists of the old files and the new part.
  */
 
-import { fence } from "../../env/memory-order.ts";
 import { FilterGuesses } from "../../commands/core/filter-guesses.ts";
 import type { Position } from "../../commands/core/hosts/replication.ts";
 import type { Done } from "../../env/files/disk.ts";
+import { fence } from "../../env/memory-order.ts";
 import { writeAuxField } from "../../rdb/file.ts";
 import { LOG_FAILS } from "../../server/dispatch/gate.ts";
 import { setEndAside } from "../kept-files.ts";

@@ -1,6 +1,7 @@
 /** Adds documents to one shard's index, removes them, and takes a whole index apart. */
-import { fence, KEEPS_ORDER } from "../../env/memory-order.ts";
+
 import { assert } from "../../base/assert.ts";
+import { fence, KEEPS_ORDER } from "../../env/memory-order.ts";
 import { S_INDEX_STAMP, shardRow } from "../../memory/layout.ts";
 import { MEMBER } from "../../structures/record.ts";
 import {

@@ -12,8 +12,7 @@
 import type { Usage } from "../../../env/process/usage.ts";
 import type { Database } from "../../../keyspace/database.ts";
 import { averageTimeToLive } from "../../../keyspace/expiry/expiry.ts";
-import { countTimedValues } from "../../../keyspace/expiry/timed-values.ts";
-import { NONE_EXPIRE } from "../../../keyspace/tables/roots.ts";
+import { timedValuesOf } from "../../../keyspace/expiry/timed-values.ts";
 import { firstSlotOf, keysOfSlot, lastSlotOf } from "../../../keyspace/tables/walk.ts";
 import { SLOTS, UNIT_BYTES } from "../../../limits.ts";
 import type { CommandUse } from "../../../observe/command-stats.ts";
@@ -147,13 +146,10 @@ export class InfoView {
     const found: Keyspace = { index: db.index, keys: 0, expires: 0, averageMs: 0, timedHashes: 0 };
     const last = db.store.shardOf(this.lastSlot);
     let shard = db.tables.nextShard(db.store.shardOf(this.firstSlot), last);
-    for (; shard <= last; shard = db.tables.nextShard(shard + 1, last)) {
+    for (; shard <= last; shard = db.tables.nextShard(shard + 1, last))
       this.#addShard(db, shard, found);
-      if (db.tables.elementExpiry(shard) === NONE_EXPIRE) continue;
-      this.server.services.shards.withShard(shard, () => {
-        found.timedHashes += countTimedValues(db, shard);
-      });
-    }
+    const { shards } = this.server.services;
+    found.timedHashes = timedValuesOf(db, found.keys, (one, run) => shards.withShard(one, run));
     if (found.expires > 0) found.averageMs = averageTimeToLive(db);
     return found;
   }
