@@ -133,8 +133,8 @@ const RUN_ELSEWHERE: readonly RegExp[] = [
   // .ci/wine
   /: only on Windows$/,
   /: needs Wine and WINDOWS_NODE\b/,
-  // .ci/image
-  /: run \.ci\/image$/,
+  // .ci/image and .ci/arm
+  /: run \.ci\/(image|arm)$/,
   // A block of the manual that is marked as no program.
   /: not run: /,
 ];

@@ -1,0 +1,103 @@
+/** A server on arm64: its rings and threads, its freed pages, and a cap under cgroup v2. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { describe, test } from "node:test";
+import { outcomeOf } from "../abuse/capped-server.ts";
+import { anyWrite, figure, say } from "../replication/support.ts";
+import { makeMemoryGroup } from "../support/memory-group.ts";
+import { until } from "../support/owners.ts";
+import { Random, seedText, testSeed } from "../support/random.ts";
+import { encodeCommand, type RespClient } from "../support/resp.ts";
+import { type Server, startZeroHop } from "../support/servers.ts";
+import { needsArm, patient } from "./guest.ts";
+
+const MIB = 2 ** 20;
+const LIMIT_MS = 600_000;
+const OPTIONS = { "enable-debug-command": "yes", "repl-diskless-sync-delay": 0, save: "" };
+const seed = testSeed(1);
+
+async function connect(server: Server, count: number): Promise<RespClient[]> {
+  const clients: RespClient[] = [];
+  while (clients.length < count) clients.push(patient(await server.connect()));
+  return clients;
+}
+
+/** Writes values of half a MiB, each filled with a letter that follows from its number. */
+async function fill(client: RespClient, count: number): Promise<void> {
+  for (let n = 0; n < count; n++) assert.match(await say(client, "SET", `k${n}`, pageOf(n)), /OK/);
+}
+
+function pageOf(n: number): Buffer {
+  return Buffer.alloc(MIB / 2, 97 + (n % 26));
+}
+
+describe(`on arm64 (${seedText(seed)})`, needsArm(), () => {
+  for (const io of ["aio", "io_uring", "libuv"]) {
+    test(`two threads on ${io} serve, log and replicate`, async () => {
+      assert.equal(process.arch, "arm64");
+      const launch = { environment: { ZEROHOP_IO: io } };
+      const primary = await startZeroHop({ ...OPTIONS, threads: 2, appendonly: "yes" }, launch);
+      const replicaof = `127.0.0.1 ${primary.port}`;
+      const replica = await startZeroHop({ ...OPTIONS, replicaof }, launch);
+      const [[admin, ...writers], [copy]] = [await connect(primary, 9), await connect(replica, 1)];
+      assert.equal(await figure(admin!, "io_path"), io);
+      await Promise.all(
+        writers.map(async (client, n) => {
+          const random = new Random(seed + n);
+          for (let round = 0; round < 25; round++)
+            await client.pipeline([
+              ["INCR", "n"],
+              ...Array.from({ length: 19 }, () => anyWrite(random)),
+            ]);
+        }),
+      );
+      await fill(admin!, 4);
+      assert.match(await say(admin!, "GET", "n"), /\b200\b/);
+      const digestOf = (client: RespClient) => say(client, "DEBUG", "DIGEST");
+      await until(
+        "equal copies",
+        async () => (await digestOf(admin!)) === (await digestOf(copy!)),
+        LIMIT_MS,
+      );
+      await replica.stop();
+      await primary.stop();
+    });
+  }
+
+  test("freed pages go back to the system, and the values between them stay", async () => {
+    const server = await startZeroHop(OPTIONS);
+    const [client] = (await connect(server, 1)) as [RespClient];
+    const resident = (): number =>
+      1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${server.pid}/status`, "utf8"))![1]);
+    await fill(client, 200);
+    const full = resident();
+    for (let n = 0; n < 200; n++) if (n % 20 !== 0) await client.call("DEL", `k${n}`);
+    await client.call("MEMORY", "PURGE");
+    assert.ok(resident() < full - 50 * MIB, `${resident()} bytes after ${full}`);
+    for (let n = 0; n < 200; n += 20)
+      assert.ok((await client.call("GET", `k${n}`)).raw.includes(pageOf(n)), `k${n}`);
+    await server.stop();
+  });
+
+  test("frozen readers do not get a server killed under cgroup v2", async () => {
+    assert.match(readFileSync("/proc/self/cgroup", "utf8"), /^0::/);
+    const group = makeMemoryGroup(300 * MIB);
+    if (typeof group === "string") assert.fail(group);
+    const launch = { through: group.through, environment: { ZEROHOP_IO: "aio" } };
+    const server = await startZeroHop({ ...OPTIONS, maxmemory: "100mb" }, launch);
+    const [admin, ...readers] = (await connect(server, 201)) as [RespClient, ...RespClient[]];
+    await fill(admin, 100);
+    const requests = Array.from({ length: 12 }, (_, n) => encodeCommand(["MGET", `k${n}`]));
+    for (const reader of readers) {
+      reader.socket.pause();
+      reader.sendRaw(Buffer.concat(requests));
+    }
+    await until("pressure", async () => Number(await figure(admin, "buffer_waits")) > 0, LIMIT_MS);
+    assert.equal(await outcomeOf(admin.call("DBSIZE")), ":100");
+    for (const reader of readers) reader.close();
+    for (let n = 0; n < 100; n += 9)
+      assert.ok((await admin.call("GET", `k${n}`)).raw.includes(pageOf(n)), `k${n}`);
+    assert.equal(group.kills(), 0);
+    await server.stop();
+  });
+});
