@@ -98,6 +98,23 @@ test("a destination that is short of memory evicts no key that is arriving", () 
   served();
 });
 
+test("a full cache evicts its own keys for an import, and so does its replica", () => {
+  const { first, replicate, second, served, spare, stage } = cluster();
+  replicate(second);
+  stage.time.run(1000);
+  const bytes = Number(figure(first, "used_memory"));
+  for (let n = 0; n < bytes / 500; n++) second.ask("SET", `{c}${n}`, "x".repeat(1000));
+  const maxmemory = figure(second, "used_memory");
+  second.ask("CONFIG", "SET", "maxmemory", maxmemory, "maxmemory-policy", "allkeys-lru");
+  const evicted = Number(figure(second, "evicted_keys"));
+  second.ask("CLUSTER", "MIGRATION", "IMPORT", SLOT, SLOT);
+  stage.time.run(3000);
+  assert.equal(first.ask("DBSIZE"), "0");
+  assert.ok(Number(figure(second, "evicted_keys")) > evicted);
+  assert.equal(spare.ask("DBSIZE"), second.ask("DBSIZE"));
+  served();
+});
+
 test("a replica that is promoted early in an import keeps no key of it", () => {
   const { first, replicate, second, served, spare, stage } = cluster();
   replicate(second);

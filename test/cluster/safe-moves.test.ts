@@ -116,11 +116,12 @@ describe("a slot move", needsOurs(), () => {
     assert.doesNotMatch(await statusOf(dest), /completed/);
   });
 
-  test("into a full node is cancelled, and evicts nothing", async (t) => {
+  test("into a full node that is no cache is cancelled, and evicts nothing", async (t) => {
     const [source, dest] = (await cluster(t, {}, {})) as [Server, Server];
     await ask(source, `DEBUG POPULATE ${4 * KEYS} {b} 1000`);
     await ask(dest, `DEBUG POPULATE ${KEYS} {a} 1000`);
-    for (const policy of ["allkeys-lru", "noeviction"]) {
+    await ask(dest, "EXPIRE {a}:0 1000");
+    for (const policy of ["volatile-lru", "noeviction"]) {
       await ask(dest, `CONFIG SET maxmemory 6mb maxmemory-policy ${policy}`);
       const id = await ask(dest, IMPORT);
       await untilStatus(dest, new RegExp(`${id}[^\\]]*"(canceled|completed)"`));

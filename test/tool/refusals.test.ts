@@ -250,3 +250,23 @@ test("check does not advise removing a replica that has just returned", async (t
   assert.match(text, /cache-2 answers here, but its peers say that it has failed/);
   assert.doesNotMatch(text, /remove/);
 });
+
+test("a full cache is rebalanced with a note, and takes other moves only with --evict", async (t) => {
+  const plan = (policy: string, line: string): Promise<string> => {
+    const INFO = `used_memory:${1.6 * GB}\r\nmaxmemory:${4 * GB}\r\nmaxmemory_policy:${policy}`;
+    const stats = { "CLUSTER SLOT-STATS": [[16383, ["memory-bytes", 3 * GB]]] };
+    const fakes = [
+      { slots: "1-16383", says: stats },
+      { slots: "0", says: { INFO } },
+    ];
+    return run(t, fakes, `${line} --dry-run`);
+  };
+  const evicts =
+    /^0 .*cache-2 would hold 4.6 GB .* will evict about \d+ MB, by its policy allkeys-lru/s;
+  assert.match(await plan("allkeys-lru", "rebalance @1"), evicts);
+  for (const line of ["reshard @1 --to cache-2 --slots 16383", "remove @1 cache-1"]) {
+    assert.match(await plan("allkeys-lru", line), /^2 Refused: .*With --evict/s);
+    assert.match(await plan("allkeys-lru", `${line} --evict`), evicts);
+    assert.match(await plan("volatile-lru", `${line} --evict`), /^2 Refused: (?!.*--evict)/s);
+  }
+});

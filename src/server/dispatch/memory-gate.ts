@@ -267,8 +267,8 @@ export class MemoryGate {
   /** Evicts keys, if the policy allows, until the heap has `bytes` in contiguous free spans. */
   private evictForRun(bytes: number): MemoryVerdict {
     const { heap, isApplying } = this.store;
-    if (!this.limit.evicts || this.isPaused || isApplying || bytes >= this.limit.heapBytes / 2)
-      return REFUSED;
+    const mayEvict = isApplying ? this.isImporting && this.limit.evictsAnyKey : this.limit.evicts;
+    if (!mayEvict || this.isPaused || bytes >= this.limit.heapBytes / 2) return REFUSED;
     const outcome = this.makeRoom(this.limit.room() + bytes);
     if (heap.pool.allows(bytes)) return ADMITTED;
     if (outcome === NOTHING_TO_FREE) return REFUSED;
@@ -317,12 +317,12 @@ export class MemoryGate {
     return this.store.isArriving !== null && this.store.isApplying;
   }
 
-  /** Admits data of a slot being imported. An import must not evict this node's own keys. */
+  /** Admits data of a slot being imported. Only in a cache may it evict this node's keys. */
   private admitImport(bytes: number, isArgument: boolean): MemoryVerdict {
     this.release();
     const need = isArgument ? bytes + 2 * SPAN_BYTES : bytes * 2 + GROWTH_BYTES;
     const fits = (): boolean => this.limit.room() >= need;
-    let verdict = fits() ? ADMITTED : this.reclaimSpans(need, fits);
+    let verdict = this.limit.evictsAnyKey || fits() ? ADMITTED : this.reclaimSpans(need, fits);
     if (verdict === ADMITTED)
       verdict = isArgument ? this.admitBlock(bytes) : this.admitCommand(bytes);
     if (verdict === REFUSED) this.importsRefused++;

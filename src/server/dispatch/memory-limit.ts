@@ -20,6 +20,8 @@ export class MemoryLimit {
    */
   maxmemory: number = Number.POSITIVE_INFINITY;
   evicts = false;
+  /** The policy may evict any key, so the data is a cache. */
+  evictsAnyKey = false;
   /** The heap's maximum size; infinite if keys may not be evicted to stay within it. */
   heapBytes: number = Number.POSITIVE_INFINITY;
   private readonly store: Store;
@@ -37,6 +39,7 @@ export class MemoryLimit {
     const heapBytes = Math.min(this.control[H_SPANS_LIMIT]! * SPAN_BYTES || ofChunks, ofChunks);
     this.maxmemory = config.maxmemory || Number.POSITIVE_INFINITY;
     this.evicts = config.maxmemory > 0 && config.maxmemoryPolicy !== "noeviction";
+    this.evictsAnyKey = this.evicts && config.maxmemoryPolicy.startsWith("allkeys-");
     this.heapBytes = this.evicts ? heapBytes : Number.POSITIVE_INFINITY;
   }
 

@@ -23,6 +23,8 @@ export type Move = {
 const KEY_BATCH = { slots: 64, bytes: 256 * 1024 };
 /** An atomic move costs the source a snapshot, so its batches are large. */
 const ATOMIC_BATCH = { slots: 1024, bytes: 256 * 1024 * 1024 };
+/** Arriving keys cannot be evicted, so a batch is at most this share of a cache's `maxmemory`. */
+const CACHE_SHARE = 0.25;
 /** For the time left: a slot costs about as much as copying this many bytes. */
 const SLOT_BYTES = 4096;
 
@@ -91,7 +93,9 @@ class Run {
     const mover = new KeyMover(context, from, to, (slot, count, pauseMs) =>
       this.#count(count, (count * memory[slot]!) / Math.max(1, keys[slot]!), pauseMs),
     );
-    for (const batch of this.#batches(slots, way === "MIGRATE" ? KEY_BATCH : ATOMIC_BATCH)) {
+    const limit = way === "MIGRATE" ? KEY_BATCH : ATOMIC_BATCH;
+    const room = isCache(to) ? CACHE_SHARE * figure(to, "maxmemory") : limit.bytes;
+    for (const batch of this.#batches(slots, { ...limit, bytes: Math.min(limit.bytes, room) })) {
       const pausedMs = nowMs();
       while (context.isPaused && !context.isStopping) await sleep(100);
       this.#beganMs += nowMs() - pausedMs;
@@ -130,20 +134,31 @@ export function gain(
   return sum(own, ({ to, slots }) => (to === node ? 1 : -1) * sum(slots, value));
 }
 
-function refuseOverfull(
-  moves: readonly Move[],
-  loads: Loads,
-  advice: (node: Member) => string,
-): void {
-  for (const node of new Set(moves.map(({ to }) => to))) {
+/** What to do about a target that has no room. */
+export type Overfull = {
+  /** Whether a target with an `allkeys` policy may evict keys instead. */
+  readonly mayEvict: boolean;
+  advice(node: Member): string;
+};
+
+function isCache(node: Member): boolean {
+  return (
+    figure(node, "maxmemory") > 0 && node.info["maxmemory_policy"]?.startsWith("allkeys-") === true
+  );
+}
+
+/** Refuses moves that do not fit. Returns a note for each target that will evict instead. */
+function checkRoom(moves: readonly Move[], loads: Loads, { advice, mayEvict }: Overfull): string[] {
+  return [...new Set(moves.map(({ to }) => to))].flatMap((node) => {
     const more = gain(node, moves, (slot) => loads.memory[slot]!);
     const [after, most] = [figure(node, "used_memory") + more, figure(node, "maxmemory")];
-    if (more <= 0 || most === 0 || after <= most) continue;
-    throw new Refusal(
-      `${node.name} would hold ${size(after)} and has maxmemory ${size(most)}.`,
-      advice(node),
-    );
-  }
+    if (more <= 0 || most === 0 || after <= most) return [];
+    const problem = `${node.name} would hold ${size(after)} and has maxmemory ${size(most)}.`;
+    if (!isCache(node)) throw new Refusal(problem, advice(node));
+    if (!mayEvict)
+      throw new Refusal(problem, `${advice(node)} With --evict, it evicts keys instead.`);
+    return `${problem} It will evict about ${size(after - most)}, by its policy ${node.info["maxmemory_policy"]}.`;
+  });
 }
 
 /**
@@ -173,16 +188,15 @@ async function refuseLeftovers(
     );
 }
 
-/** `advice` says what to do about a target that has no room. */
 export async function planMoves(
   context: Context,
   view: View,
   moves: readonly Move[],
   loads: Loads,
-  advice: (node: Member) => string,
-): Promise<{ steps: Step[]; moves: PlannedMove[] }> {
+  overfull: Overfull,
+): Promise<{ steps: Step[]; moves: PlannedMove[]; notes: string[] }> {
   const { peers } = context;
-  refuseOverfull(moves, loads, advice);
+  const notes = checkRoom(moves, loads, overfull);
   for (const { from } of moves) {
     const other = Object.keys(from.info).find((name) => /^db[1-9]/.test(name));
     if (other === undefined) continue;
@@ -200,6 +214,7 @@ export async function planMoves(
     for (const [i, move] of moves.entries()) await running.move(move, ways[i]!);
   };
   return {
+    notes,
     steps: all.length === 0 ? [] : [{ text: `Move ${counted(all.length, "slot")}`, run }],
     moves: moves.map(({ from, to, slots }, i) => ({
       from: from.name,

@@ -22,10 +22,14 @@ export const VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["create", { words: [1, Infinity], flags: ["replicas="], plan: create }],
   ["add", { words: [2, Infinity], flags: ["replica-of="], plan: add }],
   ["rejoin", { words: [2, 2], flags: [], plan: rejoin }],
-  ["remove", { words: [2, Infinity], flags: ["limit="], plan: remove }],
+  ["remove", { words: [2, Infinity], flags: ["limit=", "evict"], plan: remove }],
   [
     "reshard",
-    { words: [1, 1], flags: ["to=", "slots=", "count=", "from=", "limit="], plan: reshard },
+    {
+      words: [1, 1],
+      flags: ["to=", "slots=", "count=", "from=", "limit=", "evict"],
+      plan: reshard,
+    },
   ],
   ["rebalance", { words: [1, 1], flags: ["by=", "weight=", "limit="], plan: rebalance }],
   ["failover", { words: [1, 2], flags: ["away-from="], plan: failover }],
@@ -62,6 +66,7 @@ Look after one. ADDRESS is any node of it, NODE a name, an address or the beginn
 
   --dry-run   show the plan and stop    --json         one object a line
   --yes       do not ask                --limit 40mb   copy at most this much a second
+  --evict     let remove and reshard make room in a node with an allkeys policy
   --map FROM=TO   an address or host as seen from here
   --user NAME, --tls, --ca FILE, --cert FILE, --key FILE
   The password comes from ZEROHOP_PASSWORD or is asked for.

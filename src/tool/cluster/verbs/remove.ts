@@ -91,13 +91,11 @@ export async function remove(context: Context, flags: Flags): Promise<Job> {
     () => 1,
   );
   const loads = await readLoads(context.peers, [...leaving]);
-  const planned = await planMoves(
-    context,
-    view,
-    moves,
-    loads,
-    () => "Add a node first, or raise its maxmemory.",
-  );
+  const planned = await planMoves(context, view, moves, loads, {
+    mayEvict: flags.has("evict"),
+    advice: () => "Add a node first, or raise its maxmemory.",
+  });
+  notes.push(...planned.notes);
   steps.push(
     ...planned.steps,
     ...adoptionSteps(context, view, targets, leaving),

@@ -104,14 +104,11 @@ export async function reshard(context: Context, flags: Flags): Promise<Job> {
     context.peers,
     moves.map(({ from }) => from),
   );
-  const planned = await planMoves(
-    context,
-    view,
-    moves,
-    loads,
-    () => "Move fewer slots, or raise its maxmemory.",
-  );
-  const notes = emptiedNotes(moves);
+  const planned = await planMoves(context, view, moves, loads, {
+    mayEvict: flags.has("evict"),
+    advice: () => "Move fewer slots, or raise its maxmemory.",
+  });
+  const notes = [...planned.notes, ...emptiedNotes(moves)];
   if (listed === null && wanted.size > 0) {
     notes.push(
       `--count moves more slots each time. To resume this run: zerohop cluster reshard ${view.seed} --to ${to.name} --slots ${slotsText([...wanted])}`,
@@ -193,18 +190,20 @@ export async function rebalance(context: Context, flags: Flags): Promise<Job> {
     (node) => weightOf(node) > 0 && Math.abs(gain(node, moves, loadOf)) < mean * WORTHWHILE,
   );
   if (by !== "slots" && isSlight) moves = [];
-  const planned = await planMoves(
-    context,
-    view,
-    moves,
-    loads,
-    (node) => `Add a node, or: --weight ${node.name}=${weightOf(node) / 2}`,
-  );
+  const planned = await planMoves(context, view, moves, loads, {
+    mayEvict: true,
+    advice: (node) => `Add a node, or: --weight ${node.name}=${weightOf(node) / 2}`,
+  });
   return {
     title: `Rebalance by ${by}`,
     steps: [...steps, ...planned.steps],
     moves: planned.moves,
     balance: balanceOf(by, nodes, moves, loadOf),
-    notes: [...notes, ...emptiedNotes(moves), ...(await heavyNotes(context, nodes, by, loadOf))],
+    notes: [
+      ...notes,
+      ...planned.notes,
+      ...emptiedNotes(moves),
+      ...(await heavyNotes(context, nodes, by, loadOf)),
+    ],
   };
 }
