@@ -254,8 +254,6 @@ export const S_TRACKED = 20;
  * 1 while a snapshot thread writes large values of this shard. The other threads skip the shard.
  */
 export const S_SAVED_CLAIM = 21;
-/** Root of the table of keys that tracking clients have read. */
-export const S_READERS = 31;
 /** The first of the shard's search indexes; see search/index/index-memory.ts. */
 export const S_INDEXES = 32;
 /** Incremented to turn all of the shard's search indexes into garbage. */
@@ -269,6 +267,8 @@ export const S_INDEX_GARBAGE = 36;
 export const S_INDEXES_FREED = 37;
 /** Root of the table of labels: see keyspace/indexes/label-index.ts. */
 export const S_LABELS = 38;
+/** Root of the table of keys that tracking clients have read. */
+export const S_READERS = 39;
 /** The running snapshot's position in this shard: slot, database and hash. */
 export const S_SAVED_SLOT = 40;
 export const S_SAVED_DATABASE = 41;

@@ -24,6 +24,7 @@ import {
 import { isSentinelChannel } from "../commands/quorum/sentinel-port.ts";
 import { rangeOf, type SideTables } from "../keyspace/tables/side-table.ts";
 import { H_LISTENERS } from "../memory/layout.ts";
+import { rowNode, type Topology } from "../topology/slot-map.ts";
 import { type ClientEvents, EVENT_MESSAGE } from "./client-events.ts";
 import { messageOf, packMessage, pushOf, splitMessage, unpackMessage } from "./messages.ts";
 
@@ -33,6 +34,8 @@ export type ChannelParts = {
   readonly control: Int32Array;
   readonly tables: SideTables;
   readonly events: ClientEvents;
+  /** Null without shard owners. */
+  topology(): Topology | null;
 };
 
 type Pattern = {
@@ -60,9 +63,11 @@ export class Channels implements ChannelsHost {
 
   subscribe(client: Subscriber, kind: ChannelKind, name: string): boolean {
     const { control, events, tables, thread } = this.parts;
+    const range = named(name);
+    const owners = this.parts.topology()?.nodes.length ?? 0;
     tables.lock();
     events.take();
-    const isAdded = tables.add(kind, named(name), thread);
+    const isAdded = tables.add(kind, range, thread, this.ownerOf(client, range), owners);
     if (isAdded && client.subscriptions.isEmpty) Atomics.add(control, H_LISTENERS, 1);
     tables.unlock();
     if (!isAdded) return false;
@@ -83,9 +88,10 @@ export class Channels implements ChannelsHost {
   unsubscribe(client: Subscriber, kind: ChannelKind, name: string): void {
     if (!client.subscriptions.names[kind].has(name)) return;
     const { control, events, tables, thread } = this.parts;
+    const range = named(name);
     tables.lock();
     events.take();
-    tables.subtract(kind, named(name), thread);
+    tables.subtract(kind, range, thread, this.ownerOf(client, range));
     tables.unlock();
     client.subscriptions.names[kind].delete(name);
     client.subscriptions.bytes -= listeningBytes(name);
@@ -95,6 +101,16 @@ export class Channels implements ChannelsHost {
     if (there.size === 0) map.delete(name);
     if (there.size === 0 && kind === PATTERN) this.patterns.delete(name);
     if (client.subscriptions.isEmpty) Atomics.sub(control, H_LISTENERS, 1);
+  }
+
+  /**
+   * The one shard owner that counts a subscription, since cluster clients add up the owners' counts:
+   * that of the client's port, or else that of the name's slot.
+   */
+  private ownerOf({ ownerPort = -1 }: Subscriber, { source, start, end }: ByteRange): number {
+    const topology = this.parts.topology();
+    if (topology === null || ownerPort >= 0) return ownerPort;
+    return rowNode(topology.slots[keySlot(source, start, end)]!);
   }
 
   leave(client: Subscriber): void {
@@ -191,30 +207,34 @@ export class Channels implements ChannelsHost {
     for (const client of all) client.closeForLoss();
   }
 
-  subscribers(kind: ChannelKind, name: string): number {
+  subscribers(kind: ChannelKind, name: string, owner: number): number {
     const { tables, threads } = this.parts;
     let total = 0;
     tables.lock();
     const p = tables.find(kind, named(name));
-    if (p !== 0)
+    if (p !== 0 && owner >= 0) total = tables.ownerCountOf(p, owner);
+    else if (p !== 0)
       for (let thread = 0; thread < threads; thread++) total += tables.countOf(p, thread);
     tables.unlock();
     return total;
   }
 
-  active(kind: ChannelKind): string[] {
+  active(kind: ChannelKind, owner: number): string[] {
     const { tables } = this.parts;
     const names: string[] = [];
     tables.lock();
-    tables.each(kind, (_, { source, start, end }) => names.push(latin1(source, start, end)));
+    tables.each(kind, (p, { source, start, end }) => {
+      if (owner < 0 || tables.ownerCountOf(p, owner) > 0) names.push(latin1(source, start, end));
+    });
     tables.unlock();
     return names;
   }
 
-  count(kind: ChannelKind): number {
+  count(kind: ChannelKind, owner: number): number {
     const { tables } = this.parts;
     tables.lock();
-    const count = tables.count(kind);
+    let count = owner < 0 ? tables.count(kind) : 0;
+    if (owner >= 0) tables.each(kind, (p) => (count += Number(tables.ownerCountOf(p, owner) > 0)));
     tables.unlock();
     return count;
   }

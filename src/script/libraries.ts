@@ -7,7 +7,12 @@
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { countSince } from "../base/wrapping.ts";
 import type { FunctionsHost } from "../commands/core/hosts/scripting.ts";
-import { rangeOf, SIDE_LIBRARIES, type SideTables } from "../keyspace/tables/side-table.ts";
+import {
+  rangeOf,
+  SIDE_DELETED_LIBRARIES,
+  SIDE_LIBRARIES,
+  type SideTables,
+} from "../keyspace/tables/side-table.ts";
 import { H_LIBRARIES } from "../memory/layout.ts";
 import { dataErrorAbout } from "../protocol/data-errors.ts";
 import { OOM } from "../protocol/errors.ts";
@@ -17,6 +22,10 @@ import { KEY_LOCKING } from "./shebang.ts";
 
 const libraryExists = dataErrorAbout("ERR Library ", " already exists");
 const functionExists = dataErrorAbout("ERR Function ", " already exists");
+
+/** Bounds the names that are kept for clients that send a deletion to one shard owner only. */
+const DELETED_MAX = 1024;
+const NO_TEXT = new Uint8Array(0);
 
 /** Null, or an error with its code. */
 type Outcome = string | null;
@@ -200,10 +209,27 @@ export class Libraries implements FunctionsHost {
     return p !== 0;
   }
 
+  deleteAsOwner(name: string, owners: number): "deleted" | "repeated" | "missing" {
+    const { tables } = this;
+    const key = rangeOf(latin1Bytes(name));
+    const isDeleted = this.delete(name);
+    tables.lock();
+    if (isDeleted && tables.count(SIDE_DELETED_LIBRARIES) >= DELETED_MAX)
+      tables.clear(SIDE_DELETED_LIBRARIES);
+    const p = tables.find(SIDE_DELETED_LIBRARIES, key);
+    const left = (isDeleted ? owners : p && tables.numberOf(p)) - 1;
+    if (p !== 0 && left > 0) tables.setNumber(p, left);
+    else if (p !== 0) tables.remove(SIDE_DELETED_LIBRARIES, p);
+    else if (left > 0) tables.addText(SIDE_DELETED_LIBRARIES, key, left, NO_TEXT);
+    tables.unlock();
+    return isDeleted ? "deleted" : p !== 0 ? "repeated" : "missing";
+  }
+
   flush(): void {
     const { tables } = this;
     tables.lock();
     tables.clear(SIDE_LIBRARIES);
+    tables.clear(SIDE_DELETED_LIBRARIES);
     this.changed(false);
     tables.unlock();
   }

@@ -77,7 +77,7 @@ export const PUBSUB: CommandSpec = {
 
 function replyActive(session: Session, args: Args, reply: Reply, kind: ChannelKind): void {
   const wanted = args.count > 2 ? args.take(2) : null;
-  const names = session.server.services.channels.active(kind).filter((name) => {
+  const names = session.server.services.channels.active(kind, session.ownerPort).filter((name) => {
     return wanted === null || globMatch(wanted, latin1Bytes(name), 0, name.length, false);
   });
   reply.array(names.length);
@@ -89,7 +89,7 @@ function replyCounts(session: Session, args: Args, reply: Reply, kind: ChannelKi
   for (let i = 2; i < args.count; i++) {
     const name = args.text(i);
     reply.text(name);
-    reply.integer(session.server.services.channels.subscribers(kind, name));
+    reply.integer(session.server.services.channels.subscribers(kind, name, session.ownerPort));
   }
 }
 
@@ -144,7 +144,8 @@ export const PUBSUB_NUMPAT: CommandSpec = {
   summary: "Counts the distinct patterns that have subscribers.",
   flags: FLAGS,
   locks: "none",
-  run: (session, _args, reply) => reply.integer(session.server.services.channels.count(PATTERN)),
+  run: ({ ownerPort, server }, _args, reply) =>
+    reply.integer(server.services.channels.count(PATTERN, ownerPort)),
 };
 
 export const PUBSUB_HELP: CommandSpec = helpCommand("PUBSUB", { since: "6.2.0" }, [

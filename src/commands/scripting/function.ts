@@ -11,6 +11,7 @@ import type { Tip } from "../core/flags.ts";
 import { oneOf, opt, str, token } from "../core/grammar.ts";
 import { helpCommand } from "../core/help.ts";
 import type { LibraryInfo } from "../core/hosts/scripting.ts";
+import type { Session } from "../core/session.ts";
 import type { CommandSpec } from "../core/spec.ts";
 
 const NO_LIBRARY: string = dataError("ERR Library not found");
@@ -43,6 +44,15 @@ const LIBRARY = 245;
 const EARLY_LIBRARY = 246;
 const FOOTER_BYTES = 10;
 
+/**
+ * On a shard owner's port, the library that has this very text. Cluster clients send a library to
+ * every owner, and the owners share theirs.
+ */
+function loadedByOwners({ ownerPort, server }: Session, text: string): LibraryInfo | undefined {
+  if (ownerPort < 0) return undefined;
+  return server.services.functions.libraries().find((library) => library.text === text);
+}
+
 const FUNCTION_LOAD: CommandSpec = {
   name: "FUNCTION LOAD",
   since: "7.0.0",
@@ -58,6 +68,11 @@ const FUNCTION_LOAD: CommandSpec = {
     for (let i = 2; i < last; i++) {
       if (args.is(i, "REPLACE")) continue;
       reply.error(`ERR Unknown option given: ${args.text(i)}`);
+      return;
+    }
+    const same = last > 2 ? undefined : loadedByOwners(session, args.text(last));
+    if (same !== undefined) {
+      reply.text(same.name);
       return;
     }
     const isRedisOnly = !session.isHttp && !session.isApplying;
@@ -83,10 +98,15 @@ const FUNCTION_DELETE: CommandSpec = {
   args: [str("library-name")],
   locks: "all",
   run(db, args, reply, session) {
-    if (session.server.services.functions.delete(args.text(2))) {
-      db.changes.withoutKey();
-      reply.ok();
-    } else reply.error(NO_LIBRARY);
+    const { services, topology } = session.server;
+    const owners = session.ownerPort < 0 ? 0 : topology!.nodes.length;
+    const name = args.text(2);
+    let outcome: "deleted" | "repeated" | "missing" = "missing";
+    if (owners > 0) outcome = services.functions.deleteAsOwner(name, owners);
+    else if (services.functions.delete(name)) outcome = "deleted";
+    if (outcome === "deleted") db.changes.withoutKey();
+    if (outcome === "missing") reply.error(NO_LIBRARY);
+    else reply.ok();
   },
 };
 
@@ -142,6 +162,17 @@ const FUNCTION_RESTORE: CommandSpec = {
       return;
     }
     const texts = librariesIn(args.take(2));
+    const isRepeat = (text: string): boolean => loadedByOwners(session, text) !== undefined;
+    if (
+      !flushes &&
+      !replaces &&
+      typeof texts !== "string" &&
+      texts.length > 0 &&
+      texts.every(isRepeat)
+    ) {
+      reply.ok();
+      return;
+    }
     const problem =
       typeof texts === "string"
         ? texts

@@ -3,8 +3,8 @@
  * They are in the side shard, which has a lock and an allocator like any other, but no keys. Its
  * lock is held for microseconds, and its holder takes no shard's lock.
  *
- * A row is a named element. The value of a channel or pattern is one counter per thread; that of a
- * script or library is a number followed by a text.
+ * A row is a named element. The value of a channel or pattern is one counter per thread, and then
+ * one per shard owner; that of a script or library is a number followed by a text.
  */
 import { assert } from "../../base/assert.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
@@ -24,9 +24,11 @@ export const SIDE_RUNNING = 5;
 export const SIDE_EVAL_SCRIPTS = 6;
 export const SIDE_INDEXES = 7;
 export const SIDE_CURSORS = 8;
+/** Libraries that one shard owner has deleted, each with how many owners may still be asked to. */
+export const SIDE_DELETED_LIBRARIES = 9;
 
 /** How many tables there are. */
-export const SIDE_TABLES = 9;
+export const SIDE_TABLES = 10;
 
 const PATIENCE_MS = 1000;
 /** The size of the number that precedes the text in a row. */
@@ -84,30 +86,43 @@ export class SideTables {
     return this.rows.viewOf(p).getInt32(this.rows.valueAt(p) + 4 * thread, true);
   }
 
-  /** Adds one to a thread's counter. False when memory is out. */
-  add(table: number, name: ViewedRange, thread: number): boolean {
+  /** Counter of a shard owner in a row. */
+  ownerCountOf(p: number, owner: number): number {
+    return this.countOf(p, this.threads + owner);
+  }
+
+  /** Adds one to the counters of a thread and of an owner. False when memory is out. */
+  add(table: number, name: ViewedRange, thread: number, owner: number, owners: number): boolean {
     const { rows } = this;
+    const bytes = 4 * (this.threads + owners);
     let p = this.find(table, name);
     if (p === 0) {
       const cell = this.line + S_SIDE_TABLES + table;
-      p = rows.add(this.shard, this.store.control, cell, MEMBER, 4 * this.threads);
+      p = rows.add(this.shard, this.store.control, cell, MEMBER, bytes);
       if (p === 0) return false;
       const at = rows.valueAt(p);
-      rows.bytesOf(p).fill(0, at, at + 4 * this.threads);
+      rows.bytesOf(p).fill(0, at, at + bytes);
     }
-    this.setCount(p, thread, this.countOf(p, thread) + 1);
+    this.change(p, thread, owner, 1);
     return true;
   }
 
-  private setCount(p: number, thread: number, count: number): void {
-    this.rows.viewOf(p).setInt32(this.rows.valueAt(p) + 4 * thread, count, true);
+  /** `owner` is -1 on a server without shard owners. */
+  private change(p: number, thread: number, owner: number, by: number): void {
+    this.addTo(p, thread, by);
+    if (owner >= 0) this.addTo(p, this.threads + owner, by);
   }
 
-  /** Subtracts `count` from a thread's counter, and removes the row once all are 0. */
-  subtract(table: number, name: ViewedRange, thread: number, count = 1): void {
+  private addTo(p: number, counter: number, by: number): void {
+    const at = this.rows.valueAt(p) + 4 * counter;
+    this.rows.viewOf(p).setInt32(at, this.countOf(p, counter) + by, true);
+  }
+
+  /** Undoes `add`, and removes the row once all counters are 0. */
+  subtract(table: number, name: ViewedRange, thread: number, owner: number): void {
     const p = this.find(table, name);
     if (p === 0) return;
-    this.setCount(p, thread, this.countOf(p, thread) - count);
+    this.change(p, thread, owner, -1);
     for (let t = 0; t < this.threads; t++) if (this.countOf(p, t) !== 0) return;
     this.remove(table, p);
   }

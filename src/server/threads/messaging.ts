@@ -19,7 +19,9 @@ export function openChannels(
   tables: SideTables,
 ): Channels {
   const { store, thread, threads } = context;
-  const channels = new Channels({ thread, threads, control: store.control, tables, events });
+  const { control } = store;
+  const topology = () => context.topology;
+  const channels = new Channels({ thread, threads, control, tables, events, topology });
   events.register(EVENT_MESSAGE, {
     receive: (bytes) => channels.receive(bytes),
     lost: () => channels.lost(),

@@ -36,6 +36,8 @@ export class Subscriptions {
 export type Subscriber = {
   readonly proto: number;
   readonly subscriptions: Subscriptions;
+  /** The shard owner whose port it came by; -1 or absent for any other. */
+  readonly ownerPort?: number;
   /** It gets only Sentinel's events. */
   readonly isSentinel?: boolean;
   /** Sends bytes that answer no request. They must stay as they are. */
@@ -60,10 +62,13 @@ export type ChannelsHost = {
    * leaves when its transaction or script ends.
    */
   publish(kind: ChannelKind, args: Args, isNested: boolean): number;
-  /** Clients that subscribe to one. */
-  subscribers(kind: ChannelKind, name: string): number;
+  /**
+   * Clients that subscribe to one. With an `owner` other than -1, this and the next two count only
+   * that shard owner's subscribers.
+   */
+  subscribers(kind: ChannelKind, name: string, owner: number): number;
   /** Those with subscribers, of channels and shard channels. */
-  active(kind: ChannelKind): string[];
+  active(kind: ChannelKind, owner: number): string[];
   /** How many of a kind have subscribers. */
-  count(kind: ChannelKind): number;
+  count(kind: ChannelKind, owner: number): number;
 };

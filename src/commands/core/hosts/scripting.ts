@@ -44,6 +44,11 @@ export type FunctionsHost = {
   restore(texts: readonly string[], replaces: boolean, isOnly: boolean): string | null;
   /** False if there is none. */
   delete(name: string): boolean;
+  /**
+   * Like `delete`, through one of so many shard owners. They share their libraries, so the same
+   * request then succeeds once for each of the others.
+   */
+  deleteAsOwner(name: string, owners: number): "deleted" | "repeated" | "missing";
   flush(): void;
 };
 
