@@ -14,7 +14,7 @@ import spawn from "cross-spawn";
 import { endsWithInput, launch as launchServer } from "../../src/env/process/launch.ts";
 import { isWindows } from "../../src/env/runtime.ts";
 import { executable } from "./build.ts";
-import { expectsRing, isOnRelease, requireTool, subjectRedis } from "./environment.ts";
+import { expectsRing, isOnRelease, requireTool, slowness, subjectRedis } from "./environment.ts";
 import { threading } from "./machine.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";
 import { type Address, deferred, RespClient, within } from "./resp.ts";
@@ -27,8 +27,8 @@ export type Exit = { code: number | null; signal: NodeJS.Signals | null };
 export type RunResult = Exit & { stdout: string; stderr: string };
 
 /** Who takes longer hangs. */
-const START_LIMIT_MS = 60_000;
-const STOP_LIMIT_MS = 60_000;
+const START_LIMIT_MS: number = 60_000 * slowness;
+const STOP_LIMIT_MS: number = 60_000 * slowness;
 const RUN_LIMIT_MS = 180_000;
 
 /** Directives of ours that a redis-server in our place would not know. */
