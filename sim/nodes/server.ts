@@ -204,7 +204,7 @@ export class SimServer {
   }
 
   start(): void {
-    const { host, name, stage, threads } = this;
+    const { host, stage, threads } = this;
     const resolvePath = (base: string, path: string): string =>
       path.startsWith("/") ? path : `${base}/${path}`;
     const config = new Config({ ...testConfigHost(threads), resolvePath });
@@ -225,7 +225,7 @@ export class SimServer {
       hasMainThread: true,
       checked: this.machine?.checked ?? true,
       isOld: true,
-      log: (_level, text) => (text === STALL ? this.onStall() : stage.note(`${name}: ${text}`)),
+      log: (_level, text) => this.log(text),
       elected: (event) => stage.elections.push({ ...event, server: this, atMs: stage.time.nowMs }),
       sleep: (ms) => this.duringSleep(ms),
       ready: (problem) => this.loaded(problem),
@@ -241,6 +241,13 @@ export class SimServer {
         node.servers[thread]!.connect(link, -1, false),
       );
     }
+  }
+
+  private log(text: string): void {
+    const { name, node, stage } = this;
+    stage.votes.logged(node?.coordinator.member, text);
+    if (text === STALL) this.onStall();
+    else stage.note(`${name}: ${text}`);
   }
 
   /** Only a hole may stop a start. The operator then cuts the file at the offset that is named. */
@@ -260,10 +267,8 @@ export class SimServer {
     this.start();
   }
 
-  /** Does what the supervisor of a real server does on SIGTERM. */
   terminate(): void {
-    if (this.phase === "loading") this.node!.exit();
-    else this.open(0).send([["SHUTDOWN", "FAILOVER"]]);
+    this.node!.signal("SIGTERM");
   }
 
   kill(isPowerCut = false): void {

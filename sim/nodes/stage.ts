@@ -4,6 +4,7 @@ import { type Machine, MemoryNetwork } from "../../src/testing/machine/memory-ne
 import { Scheduler } from "../../src/testing/machine/scheduler.ts";
 import type { ElectionEvent } from "../../src/topology/election-event.ts";
 import { SimDns } from "./dns.ts";
+import { Votes } from "./votes.ts";
 
 const POLL_MS = 100;
 const GIVE_UP_MS = 120_000;
@@ -17,6 +18,7 @@ export class Stage {
   readonly dns: SimDns = new SimDns(this.time);
   readonly events: string[] = [];
   readonly elections: Election[] = [];
+  readonly votes: Votes = new Votes();
   /** The world draws `OF_CALLS` beside its own faults. */
   hasFaultyCalls = false;
   /** Servers run in containers, and `OF_SHORTAGES` strike them beside the faults of the world. */

@@ -7,21 +7,10 @@ import { PORT, type SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { quorum } from "./members.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
+import { exited, stop } from "./stopping.ts";
 
 const FENCED = "-NOREPLICAS primary lost quorum; writes fenced";
 const AT_RISK = /leaving although (.*)\. If a majority is stopped now, an election may lose/;
-
-/** Returns how long the server took to exit. */
-function exited(stage: Stage, server: SimServer): number {
-  const sinceMs = stage.time.nowMs;
-  stage.until(() => (server.hasExited ? null : `${server.name} still runs`));
-  return stage.time.nowMs - sinceMs;
-}
-
-function stop(stage: Stage, server: SimServer, ...words: string[]): number {
-  server.open(0).send([["SHUTDOWN", ...words]]);
-  return exited(stage, server);
-}
 
 function risksIn({ events }: Stage): string[] {
   return events.flatMap((event) => AT_RISK.exec(event)?.[1] ?? []);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Directives, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
+import { expectMark } from "./expect-mark.ts";
 import { figure } from "./pair.ts";
 
 const MIN_SIZE = 50_000;
@@ -72,4 +73,23 @@ test("a start removes the temporary files of its own log's rewrites, and no othe
   killDuring("BGSAVE");
   killDuring("BGREWRITEAOF", { appendfilename: "other.aof" });
   assert.equal(temporaries().length, 2);
+});
+
+test("a rewrite that keeps failing backs off, unless a client asks for it", (t) => {
+  expectMark(t, "a rewrite that keeps failing backs off");
+  const stage = new Stage("failing rewrites");
+  const all = { appendonly: "yes", save: "", "auto-aof-rewrite-min-size": MIN_SIZE };
+  const server = new SimServer(stage, 1, all, 1);
+  const failures = (): number => stage.events.filter((line) => /rewrite failed/.test(line)).length;
+  stage.time.run(100);
+  server.disk.refuses = (call, path) => call === "open" && path.endsWith(".rdb");
+  assert.equal(server.ask("SET", "k", "v".repeat(2 * MIN_SIZE)), "OK");
+  stage.time.run(60_000);
+  assert.equal(failures(), 3);
+  stage.time.run(60_000);
+  assert.equal(failures(), 4);
+  server.disk.refuses = () => false;
+  server.ask("BGREWRITEAOF");
+  stage.time.run(1000);
+  assert.equal(figure(server, "aof_last_bgrewrite_status"), "ok");
 });

@@ -249,3 +249,46 @@ test("a lease that is given up just before the next begins costs no writer its c
   });
   assert.equal(line.isDestroyed, false);
 });
+
+/** With this timeout, a winner that returns serves before its old primary misses a majority. */
+const DEFAULT_TIMEOUT = { "cluster-node-timeout": 15_000 };
+
+test("a winner keeps its writes if a new epoch is unheard for less than a timeout", (t) => {
+  expectMark(t, "a late outbid compares copies");
+  const shard = cluster(4, DEFAULT_TIMEOUT, 1);
+  const { primary, replica, rest, stage, writer } = shard;
+  replica.ask("CLUSTER", "FAILOVER");
+  const heal = cutAtWin(t, shard, [replica]);
+  const save = stallOutbid(t, shard);
+  const rejoin = stage.cut((from, to) => (from === primary) !== (to === primary));
+  save();
+  heal();
+  stage.until(() =>
+    replica.ask("SET", "{b}", "new") === "OK" ? null : "the winner takes no write",
+  );
+  rejoin();
+  stage.time.run(2000);
+  rest();
+  assert.equal(writer().ask("GET", "{b}"), "new");
+});
+
+test("a winner that only the voters reach hears from them that it is outbid", (t) => {
+  expectMark(t, "an outbid winner is told at once");
+  const shard = cluster(4, DEFAULT_TIMEOUT, 1);
+  const { primary, replica, stage } = shard;
+  replica.ask("CLUSTER", "FAILOVER");
+  const heal = cutAtWin(t, shard, [replica]);
+  stage.cut((...ends) => ends.includes(primary) && ends.includes(replica));
+  const save = stallOutbid(t, shard);
+  const rejoin = stage.cut((from, to) => (from === primary) !== (to === primary));
+  save();
+  heal();
+  stage.time.run(1200);
+  rejoin();
+  stage.time.run(20);
+  assert.equal(replica.replication("role"), "slave");
+  for (let ms = 0; ms < 10_000; ms += 100) {
+    stage.time.run(100);
+    assert.equal(replica.takesWrite("{b}probe"), false, `after ${ms} ms`);
+  }
+});

@@ -78,6 +78,7 @@ export async function runWorld(name: string, seed: number): Promise<Outcome> {
   const { counts, events } = stage;
   try {
     await WORLDS[name]!(stage);
+    if (stage.votes.problem !== null) throw new Error(stage.votes.problem);
     return { counts, events, failure: null };
   } catch (error) {
     stage.note("failed");

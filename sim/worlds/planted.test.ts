@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { ClusterMember } from "../../src/cluster/member.ts";
+import { ConfigFile } from "../../src/cluster/state/config-file.ts";
 import { Command } from "../../src/commands/core/command.ts";
 import { KEY_RO } from "../../src/commands/core/key-specs.ts";
 import { AppendFile } from "../../src/journal/aof/append-file.ts";
@@ -19,6 +20,7 @@ import { Departure } from "../../src/quorum/departure.ts";
 import { ElectionGroup } from "../../src/quorum/election-group.ts";
 import { PrimaryTrail } from "../../src/quorum/primary-trail.ts";
 import { WriteFence } from "../../src/quorum/write-fence.ts";
+import { LastWrite } from "../../src/replication/last-write.ts";
 import { Primary } from "../../src/replication/primary.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
@@ -173,7 +175,7 @@ test("planted: an empty member that is ready", async (t) => {
 
 test("planted: a primary that lets the last member of its majority go, and writes on", async (t) => {
   plant(t, WriteFence.prototype, "update", () => {});
-  plant(t, Departure.prototype, "begin", (_takesWrites: boolean, done: () => void) => done());
+  plant(t, Departure.prototype, "begin", (...args: Parameters<Departure["begin"]>) => args[2]());
   await assertFound(t, "quorum-stops", 1, /is lost/);
 });
 
@@ -189,8 +191,8 @@ test("planted: a scope's owner that lets the last member of its majority go", as
     t,
     Departure.prototype,
     "begin",
-    function (this: Departure, ...args: [boolean, () => void]) {
-      if (isOfScope(this)) args[1]();
+    function (this: Departure, ...args: Parameters<Departure["begin"]>) {
+      if (isOfScope(this)) args[2]();
       else begin.apply(this, args);
     },
   );
@@ -198,8 +200,29 @@ test("planted: a scope's owner that lets the last member of its majority go", as
 });
 
 test("planted: a cluster's primary that shuts down without its final rank", async (t) => {
-  plant(t, ClusterMember.prototype, "leave", (_how: unknown, done: () => void) => done());
+  const { end } = ClusterMember.prototype;
+  plant(
+    t,
+    ClusterMember.prototype,
+    "end",
+    function (this: ClusterMember, _: boolean, then: () => void) {
+      end.call(this, false, then);
+    },
+  );
   await assertFound(t, "cluster-stops", 1, /is lost/);
+});
+
+test("planted: a stop that bars copies which lack no write", async (t) => {
+  plant(t, LastWrite.prototype, "find", (generation: readonly number[]) => ({
+    generation,
+    offset: 2 ** 40,
+  }));
+  await assertFound(t, "cluster-stops", 1, /nobody serves/);
+});
+
+test("planted: a vote that is sent before it is saved", async (t) => {
+  plant(t, ConfigFile.prototype, "persist", (written: (error: null) => void) => written(null));
+  await assertFound(t, "cluster-stops", 1, /is sent before it is saved/);
 });
 
 test("planted: expiry that cannot count from before the start", async (t) => {

@@ -41,7 +41,15 @@ const PODS = {
 
 const SHORTAGES = { writes: 10, "full buffers": 1, "disk nearly full": 1 };
 
-const STOPS = { "judged writes": 20, stops: 4, "stops of all": 1, "stale starts": 1 };
+const STOPS = {
+  "judged writes": 20,
+  stops: 4,
+  "stops of all": 1,
+  "stale starts": 0.5,
+  "repeated signals": 1,
+  "slow clients": 0.3,
+  "never returns": 0.5,
+};
 
 export const SAMPLES: Readonly<Record<string, Sample>> = {
   journal: {
@@ -111,8 +119,8 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   },
   "cluster-pods": { fixed: 5, fresh: 4, least: PODS },
   "quorum-pods": { fixed: 10, fresh: 10, least: PODS },
-  "cluster-stops": { fixed: 4, fresh: 10, least: STOPS },
-  "quorum-stops": { fixed: 6, fresh: 15, least: STOPS },
+  "cluster-stops": { fixed: 4, fresh: 8, least: STOPS },
+  "quorum-stops": { fixed: 6, fresh: 11, least: STOPS },
   "scopes-stops": { fixed: 3, fresh: 6, least: STOPS },
   "replication-shortages": { fixed: 3, fresh: 6, least: SHORTAGES },
   "cluster-shortages": { fixed: 3, fresh: 6, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },

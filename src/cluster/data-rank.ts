@@ -2,6 +2,7 @@
 import type { ReplicationStatus } from "../observe/replication-status.ts";
 import { numberOf } from "../replication/generation.ts";
 import type { Restored } from "../replication/replication-manager.ts";
+import type { Ending } from "./state/host.ts";
 import type { ReportedRank } from "./state/reported-rank.ts";
 import type { View } from "./state/view.ts";
 
@@ -17,10 +18,13 @@ export class DataRank {
   /** What the files held at startup; null while they are loading. */
   restored: Restored | null = null;
   /**
-   * The offset at which this node shut down: the previous process's, until `ended` is called.
+   * The offset at which this node shut down: the previous process's, until `end` is called.
    */
   private endOffset: number | undefined;
-  private hasEnded = false;
+  /** Null until `end` is called. */
+  ending: Ending | null = null;
+  /** The rank of the final files, which no later byte or role may change. */
+  private endRank: ReportedRank | null = null;
   private readonly view: View;
   private readonly status: ReplicationStatus;
 
@@ -33,6 +37,7 @@ export class DataRank {
   get rank(): ReportedRank {
     const { status } = this;
     const { myself } = this.view;
+    if (this.endRank !== null) return this.endRank;
     const offset = this.restored === null ? 0 : Math.min(status.rankedOffset(), this.offsetMax);
     const shard = status.get("generation_shard");
     // A replica's data may belong to its previous shard.
@@ -62,7 +67,7 @@ export class DataRank {
   get finalOffset(): number | undefined {
     const { myself, shardPeers } = this.view;
     const isShared = myself.isReplica || shardPeers.length > 0;
-    return this.hasEnded && isShared ? this.endOffset : undefined;
+    return this.ending !== null && isShared ? this.endOffset : undefined;
   }
 
   get isBackFromStop(): boolean {
@@ -72,9 +77,19 @@ export class DataRank {
   }
 
   /** Called at shutdown, after the last write. */
-  ended(): void {
-    this.hasEnded = true;
-    if (!this.isRecovering) this.endOffset = this.status.get("log_end");
+  end(keepsData: boolean): void {
+    const { rank, status } = this;
+    const generation = [
+      status.get("last_write_epoch"),
+      status.get("last_write_ms"),
+      status.get("last_write_history"),
+    ] as const;
+    const offset = Math.min(status.get("last_write_offset"), rank.offset);
+    const isLast = status.get("log_changed") <= status.get("last_write_offset");
+    const isKnown = generation[1] !== 0 && isLast && this.restored !== null;
+    this.ending = { keepsData, lastWrite: isKnown ? { generation, offset } : null };
+    this.endRank = rank;
+    if (!this.isRecovering) this.endOffset = status.get("log_end");
   }
 
   private get isRecovering(): boolean {

@@ -22,6 +22,7 @@
  *    it returns.
  */
 
+import { mark } from "../base/mark.ts";
 import type { ClusterAnswer, ClusterOrder } from "../commands/core/hosts/cluster.ts";
 import type { Leave } from "../commands/core/hosts/server.ts";
 import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
@@ -62,7 +63,7 @@ import { ShardLeader } from "./shard-leader.ts";
 import { SlotRows } from "./slot-rows.ts";
 import { findSlotsWithKeys } from "./slots-with-keys.ts";
 import { ClusterState } from "./state/cluster-state.ts";
-import { announceFinalRank } from "./state/final-rank.ts";
+import { announceEnd } from "./state/final-rank.ts";
 import type { ClusterHost, ClusterSettings, Save } from "./state/host.ts";
 import type { ClusterNode } from "./state/node.ts";
 import type { SavedCluster } from "./state/nodes-conf.ts";
@@ -139,8 +140,6 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private streamWaits = 0;
   /** The shard status last sent to the journal's thread. */
   private toldShard = "";
-  /** A shutdown is under way, after which the files will have all the data. */
-  private isStoppingCleanly = false;
 
   constructor(parts: MemberParts) {
     this.parts = parts;
@@ -173,6 +172,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     });
     const isNew = this.view.nodes.all.length === 1 && this.view.myself.slotCount === 0;
     parts.threads.ask(RESTORED, null, (restored) => {
+      // An ended node could not announce the rank as final in time, so it reports none.
+      if (this.data.ending !== null) mark("a load that outlasts the stop reports no rank");
+      if (this.data.ending !== null) return;
       this.data.restored = restored;
       if (isNew && !restored.isEmpty)
         findSlotsWithKeys(parts.threads, (slots) => this.claimLoaded(slots));
@@ -206,19 +208,23 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   }
 
   /** The replicas of a shard do not vote, so nothing waits for this node. */
-  leave({ keepsData }: Leave, done: () => void): void {
-    this.isStoppingCleanly = keepsData;
+  leave(_how: Leave, done: () => void): void {
     done();
   }
 
-  stay(): void {
-    this.isStoppingCleanly = false;
-  }
+  stay(): void {}
 
-  whenSaved(then: () => void): void {
-    this.data.ended();
-    if (this.isStoppingCleanly) announceFinalRank(this.view, this.state.busSender);
-    this.state.whenSaved(then);
+  end(keepsData: boolean, then: () => void): void {
+    this.data.end(keepsData);
+    const { state, view } = this;
+    const isClaimed = view.myself.isPrimary && state.file.unsavedClaims === 0;
+    announceEnd(view, state.busSender);
+    state.whenSaved(() => {
+      // Until the claim of a winner is saved, its messages are those of a replica.
+      if (!isClaimed && view.myself.isVoter) mark("a winner that stops announces its end");
+      if (!isClaimed) announceEnd(view, state.busSender);
+      then();
+    });
   }
 
   /** The files may have keys of slots that this node lost before it ended. */
@@ -329,8 +335,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   dataState(): "loading" | "unranked" | "ready" {
     const isChanging = this.data.roleChanges > 0 || this.parts.status.get("is_replacing") !== 0;
-    const { restored } = this.data;
-    if (isChanging || this.streamWaits > 0 || restored === null) return "loading";
+    const { ending, restored } = this.data;
+    const mayRise = ending === null && (isChanging || this.streamWaits > 0);
+    if (mayRise || restored === null) return "loading";
     return restored.isRanked ? "ready" : "unranked";
   }
 

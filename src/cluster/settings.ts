@@ -1,3 +1,4 @@
+import { isPersistent } from "../commands/server/shutdown.ts";
 import type { Config } from "../config/config.ts";
 import type { ClusterEndpoint } from "../server/threads/control/cluster-rpc.ts";
 import type { ClusterSettings } from "./state/host.ts";
@@ -13,6 +14,12 @@ export function settingsOf(config: Config, endpoint: ClusterEndpoint): ClusterSe
     },
     get replicaValidityFactor() {
       return config.number("cluster-replica-validity-factor");
+    },
+    get waitsForLastWrites() {
+      return config.flag("cluster-wait-for-last-writes");
+    },
+    get isPersistent() {
+      return isPersistent(config);
     },
     get replicaPingPeriodMs() {
       return config.number("repl-ping-replica-period") * 1000;

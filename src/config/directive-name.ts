@@ -88,6 +88,7 @@ export type DirectiveName =
   | "cluster-slot-migration-sync-buffer-drain-timeout"
   | "cluster-slot-migration-write-pause-timeout"
   | "cluster-slot-stats-enabled"
+  | "cluster-wait-for-last-writes"
   | "commandlog-large-reply-max-len"
   | "commandlog-large-request-max-len"
   | "commandlog-reply-larger-than"

@@ -15,6 +15,8 @@
  *   #ZH-OWN                               up to the next #ZH-LOG, commands are not part of the log
  *   #ZH-FLUSHED                           a client has flushed this replica; it holds until a
  *                                           #ZH-LOG without an id, as after a promotion
+ *   #ZH-WRITE <end> <offset> <generation>  at a shutdown: while the log ends at <end>, its last
+ *                                           write has this rank (`replication/last-write.ts`)
  *   #ZH-ALONE                             a standalone server wrote the commands that follow
  *
  * A member's file has every byte of its log, so the loader finds the end offset by counting bytes.
@@ -46,6 +48,10 @@ export type Generation = {
   readonly history: number;
 };
 
+/** A quorum's generation is one number; a cluster's is its epoch, time and history. */
+export type WriteRank = { readonly generation: readonly number[]; readonly offset: number };
+export type SavedWrite = WriteRank & { readonly end: number };
+
 export type GroupNote = {
   readonly generation: number;
   readonly extent: number | "log" | "torn";
@@ -64,6 +70,7 @@ type Journal = {
 const LOG_LINE = /^#ZH-LOG (\d+)(?: (\w+) (\w+))?\r\n$/;
 const FROZEN_LINE = /^#ZH-FROZEN (\d+)\r\n$/;
 const GENERATION_LINE = /^#ZH-GEN(?: (\d+) (\d+) (\d+) (\d+))?\r\n$/;
+const WRITE_LINE = /^#ZH-WRITE (\d+) (\d+) ([\d ]+)\r\n$/;
 const GROUP_LINE = /^#ZH-SEAT (\w+) (\d+) (\d+|log|torn|gone)(?: (\d+) (\d+))?\r\n$/;
 
 /** Hashes a prefix or address, which may exceed Redis's length limit for annotations. */
@@ -85,6 +92,20 @@ function groupLine(key: string, note: GroupNote | null): string {
   const { extent, generation, next } = note;
   const more = next === undefined ? "" : ` ${next.generation} ${next.offset}`;
   return `#ZH-SEAT ${key} ${generation} ${extent}${more}\r\n`;
+}
+
+export function writeLine({ end, generation, offset }: SavedWrite): string {
+  return `#ZH-WRITE ${end} ${offset} ${generation.join(" ")}\r\n`;
+}
+
+function parseWrite(line: string): SavedWrite | null {
+  const [, end, offset, generation] = WRITE_LINE.exec(line) ?? [];
+  if (generation === undefined) return null;
+  return {
+    end: Number(end),
+    offset: Number(offset),
+    generation: generation.split(" ").map(Number),
+  };
 }
 
 /** This server is a replica that one of its own clients has flushed. */
@@ -116,6 +137,7 @@ export class NoteReader {
   frozenOffset: number | null = null;
   source: Source | null = null;
   generation: Generation | null = null;
+  lastWrite: SavedWrite | null = null;
   readonly groups: Map<string, GroupNote> = new Map();
   /** Bytes of the current file up to the end of its last position note. */
   notedBytes = 0;
@@ -197,6 +219,7 @@ export class NoteReader {
       this.generation = parts[1] === undefined ? null : { shard, epoch, ms, history };
       return true;
     }
+    this.lastWrite = parseWrite(line) ?? this.lastWrite;
     if (line === FLUSHED_LINE) this.isFlushed = true;
     if (line === OWN_LINE || line === ALONE_LINE) this.isInOwnWrites = line === OWN_LINE;
     if (line === ALONE_LINE) this.aloneAt ??= this.offset;

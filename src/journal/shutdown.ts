@@ -1,7 +1,14 @@
-/** Finalizes the files before the process exits, or refuses the shutdown. */
+/**
+ * One attempt at a shutdown: finalizes the files before the process exits, or refuses.
+ *
+ * A later attempt may replace it, on any thread (`server/threads/main/shutdown-sequence.ts`). The
+ * earlier one then neither lets writes resume nor removes files, and its snapshot serves both.
+ */
 
+import { mark } from "../base/mark.ts";
 import type { Position } from "../commands/core/hosts/replication.ts";
 import type { EndOptions } from "../commands/core/hosts/server.ts";
+import { keepsData } from "../commands/server/shutdown.ts";
 import type { Done } from "../env/files/disk.ts";
 import { isAnyMigrating } from "../keyspace/watch/migrating-keys.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
@@ -18,6 +25,7 @@ import type { SnapshotFile } from "./snapshot/snapshot-file.ts";
  */
 const POLL_MS = 2;
 const LOG_FAILED = "the append-only file cannot be written";
+const ABORTED = "the shutdown was aborted";
 /** Values of `flush_asked`. */
 const FLUSHED = 0;
 const ASKED = 1;
@@ -58,17 +66,25 @@ export class Shutdown {
       else done(null);
       return;
     }
+    if (this.isReplaced(options)) {
+      done(ABORTED);
+      return;
+    }
+    context.controlLog.take();
+    if (!context.isFrozen) context.files.set("frozen_by", options.attempt ?? 0);
+    this.parts.settings.freeze(true);
     let isOver = false;
-    const end: Done = (error) => {
+    const end: Done = (problem) => {
       if (isOver) return;
       isOver = true;
+      const error = this.isOn(options) ? problem : (problem ?? ABORTED);
       if (error === null) this.removeTemporaryFiles();
       done(error);
     };
     // A runaway script never passes the barrier. If nothing is left to save, exit without waiting
     // for it.
     const watchScript = (): void => {
-      if (isOver || !context.isFrozen) return;
+      if (isOver || !this.isOn(options)) return;
       const hasBase = this.appendOnly.isComplete || !config.appendOnly;
       const mayLeave = !isWanted && (options.saves === "nosave" || hasBase);
       if (isScriptLate(store.control) && !this.killLateRead() && mayLeave) this.journals.sync(end);
@@ -76,6 +92,15 @@ export class Shutdown {
     };
     this.save(options, isWanted, end);
     if (hosting.savesInBackground) watchScript();
+  }
+
+  private isReplaced({ attempt }: EndOptions): boolean {
+    return attempt !== undefined && attempt !== this.parts.context.files.get("shutdown_attempt");
+  }
+
+  /** False once the attempt is aborted or replaced. */
+  private isOn(options: EndOptions): boolean {
+    return this.parts.context.isFrozen && !this.isReplaced(options);
   }
 
   /** False while the dataset is incomplete. A partial dataset must not replace the files. */
@@ -114,10 +139,9 @@ export class Shutdown {
       else context.services.process.stay();
       done(error);
     };
-    settings.freeze(true);
     const end: Done = (error) => {
-      if (!context.isFrozen) {
-        done("the shutdown was aborted");
+      if (!this.isOn(options)) {
+        done(ABORTED);
         return;
       }
       const lacksBase = config.appendOnly && files.needsLogBase && this.hasData;
@@ -128,7 +152,7 @@ export class Shutdown {
         return;
       }
       this.finishLog(() => {
-        if (files.get("log_failed") === 0 || forces) done(null);
+        if (files.get("log_failed") === 0 || forces || !this.isOn(options)) done(null);
         else refuse(LOG_FAILED, "Error writing the AOF file, can't exit without SHUTDOWN FORCE.");
       });
     };
@@ -136,19 +160,12 @@ export class Shutdown {
       // The log has all the data. This snapshot is for a server that will not read the log.
       const isExtra =
         saves === "as-configured" && config.appendOnly && config.flag("snapshot-on-shutdown");
-      if (!(isWanted || isExtra) || !context.isFrozen || !this.hasData) {
-        end(null);
-        return;
-      }
-      context.log("notice", "Saving the final RDB snapshot before exiting.");
-      this.snapshot.save(
-        isWanted ? end : () => end(null),
-        position && ((found) => found(position)),
-      );
+      if (!(isWanted || isExtra) || !this.hasData) end(null);
+      else this.saveSnapshot(options, position, isWanted ? end : () => end(null));
     };
     const begin = (): void => {
       // Wait for running MIGRATEs: a key that was delivered must not reappear here after a restart.
-      const awaitsKeys = !isNow && context.isFrozen && isAnyMigrating(context.store);
+      const awaitsKeys = !isNow && this.isOn(options) && isAnyMigrating(context.store);
       if (awaitsKeys && hosting.retryAfter(POLL_MS, begin)) return;
       if (hosting.savesInBackground) this.leave(options, isWanted || config.appendOnly, save);
       else save(null);
@@ -156,32 +173,59 @@ export class Shutdown {
     begin();
   }
 
+  /** Writes the final snapshot, unless an earlier attempt has begun it since writes stopped. */
+  private saveSnapshot(options: EndOptions, position: Position | null, done: Done): void {
+    const { after, context } = this.parts;
+    const { files } = context;
+    const { attempt = 0 } = options;
+    const begunBy = files.get("final_save_begun");
+    if (!this.isOn(options)) done(ABORTED);
+    else if (attempt > 0 && begunBy > 0 && begunBy >= files.get("frozen_by")) {
+      mark("a later attempt takes over the final snapshot");
+      if (files.get("final_save_done") === begunBy) done(null);
+      else after(POLL_MS, () => this.saveSnapshot(options, position, done));
+    } else {
+      context.log("notice", "Saving the final RDB snapshot before exiting.");
+      files.set("final_save_begun", attempt);
+      const saved: Done = (error) => {
+        if (files.get("final_save_begun") === attempt) {
+          if (error === null) files.set("final_save_done", attempt);
+          else files.set("final_save_begun", 0);
+        }
+        done(error);
+      };
+      this.snapshot.save(saved, position && ((found) => found(position)));
+    }
+  }
+
   /** Waits for the other members, then for the replicas, within a single `shutdown-timeout`. */
-  private leave({ forces, isNow, saves }: EndOptions, persists: boolean, done: Settled): void {
+  private leave(options: EndOptions, persists: boolean, done: Settled): void {
+    const { isNow } = options;
     const { context } = this.parts;
     const { cluster, config, groups, services, store } = context;
     const limitMs = isNow ? 0 : config.number("shutdown-timeout") * 1000;
     const startMs = store.clock.monotonicMs();
     const settle = (): void => {
       const waitMs = Math.max(0, limitMs - (store.clock.monotonicMs() - startMs));
-      if (!context.replication.hasBacklog) done(null);
+      if (!context.replication.hasBacklog || !this.isOn(options)) done(null);
       else if (isNow) services.replication.settle(0, done);
       else this.settle(persists, waitMs, done);
     };
-    const keepsData = persists && !isNow && !forces && saves !== "nosave" && this.hasData;
-    if ((cluster === null && groups === null) || !context.isFrozen) settle();
-    else services.process.leave({ limitMs, keepsData }, settle);
+    // A load under way leaves the files as they are.
+    const isKept = keepsData(options, config) && context.files.get("emptied") === 0;
+    if ((cluster === null && groups === null) || !this.isOn(options)) settle();
+    else services.process.leave({ limitMs, keepsData: isKept }, settle);
   }
 
   /**
-   * Stops the log and gives the replicas `waitMs` to catch up. With `keepsData`, first lets a
+   * Stops the log and gives the replicas `waitMs` to catch up. With `persists`, first lets a
    * primary's snapshot finish loading, since it may be the last copy of the data.
    */
-  private settle(keepsData: boolean, waitMs: number, done: Settled): void {
+  private settle(persists: boolean, waitMs: number, done: Settled): void {
     const { isFrozen, replicationStatus, services } = this.parts.context;
     if (!isFrozen) done(null);
-    else if (keepsData && replicationStatus.get("loads_snapshot") !== 0)
-      this.parts.after(POLL_MS, () => this.settle(keepsData, waitMs, done));
+    else if (persists && replicationStatus.get("loads_snapshot") !== 0)
+      this.parts.after(POLL_MS, () => this.settle(persists, waitMs, done));
     else services.replication.settle(waitMs, done);
   }
 

@@ -18,6 +18,7 @@ import { newHistoryId } from "../replication/history.ts";
 import type { ClusterEndpoint } from "../server/threads/control/cluster-rpc.ts";
 import { LISTEN } from "../server/threads/control/rpc.ts";
 import type { MemberPlan } from "../server/threads/main/coordinator.ts";
+import { ShutdownSequence } from "../server/threads/main/shutdown-sequence.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { SharedState } from "../server/threads/shared-state.ts";
 import { ThreadGroup } from "../server/threads/thread-group.ts";
@@ -29,6 +30,9 @@ import { bootstrap } from "./bootstrap.ts";
 import { busOf, planMember } from "./member.ts";
 import { OwnedWorld } from "./owned-world.ts";
 import { SUBSYSTEMS } from "./subsystems.ts";
+
+/** How often an ending node looks for unsent replies. */
+const DRAIN_POLL_MS = 10;
 
 export type NodeOptions = {
   readonly commands: CommandTable;
@@ -55,7 +59,10 @@ export type NodeOptions = {
   ready(problem: string | null): void;
   /** SHUTDOWN has ended the node. */
   ended(): void;
-  /** As in a real server, elections go on while the first thread is paused. */
+  /**
+   * As in a real server, elections go on while the first thread is paused, and the exit waits for
+   * clients that have not read their replies.
+   */
   readonly hasMainThread?: boolean;
 };
 
@@ -71,6 +78,8 @@ export class InlineNode {
   readonly lives: readonly OwnedWorld[];
   private readonly options: NodeOptions;
   readonly coordinator: ThreadGroup["coordinator"];
+  private readonly shutdown: ShutdownSequence;
+  private isReady = false;
 
   /** Throws, with nothing left open, if a port is taken or the member's file is damaged. */
   constructor(options: NodeOptions) {
@@ -99,6 +108,7 @@ export class InlineNode {
     const { coordinator, servers } = this.makeThreads(node, random);
     this.servers = servers;
     this.coordinator = coordinator;
+    this.shutdown = this.openShutdown();
     coordinator.rpcServer.on(LISTEN, ({ bind }, done) => {
       const reason = "A server without a process of its own stays where it listens.";
       // A stepped node has no port to move.
@@ -108,6 +118,7 @@ export class InlineNode {
       const { timers } = this.lives[thread]!.world;
       server.begin(true, (problem) => {
         if (problem !== null) this.life.close();
+        this.isReady = true;
         options.ready(problem);
       });
       const turn = (): void => void timers.after(server.housekeeper.turn(), turn);
@@ -184,20 +195,38 @@ export class InlineNode {
           after: own.timers.after,
         })),
         soonOnMain: world.soon,
-        shutdown: () => this.exit(),
+        shutdown: () => world.soon(() => this.shutdown.end("User requested shutdown...")),
       },
     );
   }
 
-  /** Ends the node without saving its data. */
-  exit(): void {
-    this.life.world.soon(() => this.coordinator.whenSaved(() => this.end()));
+  /** Does what a process does at SIGTERM or SIGINT. */
+  signal(name: "SIGTERM" | "SIGINT"): void {
+    this.life.world.soon(() => this.shutdown.signaled(name));
   }
 
-  private end(): void {
-    for (const server of this.servers) server.end();
-    this.life.close();
-    this.options.ended();
+  private openShutdown(): ShutdownSequence {
+    const { config, ended, hasMainThread, log } = this.options;
+    const { soon, timers } = this.life.world;
+    return new ShutdownSequence({
+      ...{ config, log, timers, shared: this.shared, coordinator: this.coordinator },
+      isReady: () => this.isReady,
+      endThreads: (done) =>
+        soon(() => {
+          const links = hasMainThread ? this.lives.flatMap((life) => [...life.links]) : [];
+          for (const server of this.servers) server.end();
+          this.whenDrained(links, done);
+        }),
+      exit: () => {
+        this.life.close();
+        ended();
+      },
+    });
+  }
+
+  private whenDrained(links: readonly Link[], done: () => void): void {
+    if (links.every((link) => link.pending() === 0)) done();
+    else this.life.world.timers.after(DRAIN_POLL_MS, () => this.whenDrained(links, done));
   }
 }
 

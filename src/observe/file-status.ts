@@ -54,6 +54,12 @@ const NAMES = [
   "log_wait_ms",
   /** Not 0 while a thread waits until all that was logged is on the disk. */
   "flush_asked",
+  /** The attempt at a shutdown that counts, and the one that stopped the writes. */
+  "shutdown_attempt",
+  "frozen_by",
+  /** The last attempt to begin a final snapshot (0 if that has failed), and to finish one. */
+  "final_save_begun",
+  "final_save_done",
   /** The AOF's size now, and after the last rewrite or at startup. */
   "log_bytes",
   /** Bytes waiting to be written to the AOF, and 1 during a background fsync. */

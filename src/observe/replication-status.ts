@@ -49,6 +49,11 @@ const NAMES = [
   "generation_epoch",
   "generation_ms",
   "generation_history",
+  /** A cluster node's last write, noted by a shutdown. The time is 0 while there is none. */
+  "last_write_epoch",
+  "last_write_ms",
+  "last_write_history",
+  "last_write_offset",
   /** 1 once a restarted cluster node knows that no replica has newer data. */
   "may_serve_syncs",
   /** The last offset that the main thread has announced to the replicas on the cluster bus. */

@@ -1,4 +1,5 @@
 /** Whether an election must wait, because some member may have a better copy than the candidate. */
+import { mark } from "../base/mark.ts";
 import { compareRanks, type Rank } from "../replication/rank.ts";
 
 export type Candidacy = {
@@ -13,6 +14,8 @@ export type Candidacy = {
   readonly farAhead?: string | undefined;
   /** Its majority would need a voter that has lost its files, and so cannot know who is ahead. */
   readonly lacksWitness?: boolean;
+  /** The last write may be on just one of the members that are left. */
+  readonly hasShorterList?: boolean;
   /** The group has had an owner, so some member may have data. */
   readonly wasOwned: boolean;
   /** With `min-sync-replicas`, the voters vouch for the data themselves. */
@@ -31,6 +34,10 @@ export function awaitedMembers(candidacy: Candidacy): AwaitedMembers | null {
   const { acceptsLoss, farAhead, isSync, loading, missing, rank, rivals, wasOwned } = candidacy;
   if (!acceptsLoss) {
     if (!isSync && loading.length > 0) return { reason: "loading", ids: loading };
+    if (candidacy.hasShorterList === true && missing.length > 0) {
+      mark("the first election of a shorter list waits for all members");
+      return { reason: "missing", ids: missing };
+    }
     // A member that never had a copy does not replace an owner that may return with the data.
     const lacksCopy = wasOwned && rank.generation <= 0;
     if (lacksCopy && missing.length > 0) return { reason: "missing", ids: missing };

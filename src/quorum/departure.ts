@@ -28,7 +28,7 @@ export type DepartingGroup = {
     warn(text: string): void;
   };
   rank(): Rank;
-  order(order: { kind: "look" }, done: () => void): void;
+  order(order: { kind: "note" }, done: () => void): void;
   send(to: string, message: GroupMessage): void;
 };
 
@@ -44,6 +44,8 @@ const AT_RISK = "an election may lose the last writes, so start all members toge
 
 export class Departure {
   phase: "staying" | "leaving" | "left" = "staying";
+  /** See `Leave`. Valid unless this member is staying. */
+  keepsData = false;
   private readonly group: DepartingGroup;
   /** Null while no owner counts on this member. */
   private promise: LastPromise | null = null;
@@ -78,21 +80,21 @@ export class Departure {
     if (this.promise?.owner === from) this.promise = null;
   }
 
-  heardFinal(from: string, position: Position): void {
+  heardStopped(from: string, position: Position, floor: Position): void {
     const { group, promise } = this;
     if (from !== group.election.primary) return;
     if (promise?.owner === from) promise.isFinal = true;
-    group.election.trail.noteFinal({ id: from, rank: position });
+    group.election.trail.noteFinal(floor.generation > 0 ? { id: from, rank: floor } : null);
     const report = (): void => {
       const hasIt = compareRanks(group.rank(), position) >= 0;
-      if (hasIt || (!this.canCatchUp && group.floor.isSavedUpTo(position)))
-        group.send(from, { verb: "KEPT", position });
+      const isBound = compareRanks(group.rank(), floor) >= 0 || group.floor.isSavedUpTo(floor);
+      if (hasIt || (!this.canCatchUp && isBound)) group.send(from, { verb: "KEPT", position });
       else if (!this.canCatchUp) group.floor.save(() => {});
     };
     if (!this.canCatchUp) report();
     else if (!this.isLooking) {
       this.isLooking = true;
-      group.order({ kind: "look" }, () => {
+      group.order({ kind: "note" }, () => {
         this.isLooking = false;
         report();
       });
@@ -104,13 +106,18 @@ export class Departure {
   }
 
   /** Calls `done` once this member may exit, or after `giveUp` or `cancel`. */
-  begin(takesWrites: boolean, done: () => void): void {
-    const { election } = this.group;
+  begin(takesWrites: boolean, keepsData: boolean, done: () => void): void {
+    const { election, fence } = this.group;
+    const { phase } = this;
     this.takesWrites = takesWrites;
+    this.keepsData = keepsData;
     this.waiting.push(done);
-    if (this.phase === "left") this.end(null);
-    if (this.phase !== "staying") return;
-    this.phase = "leaving";
+    if (phase === "staying") this.phase = "leaving";
+    // Withdraws any floor that this owner has announced.
+    if (!keepsData) fence.announce();
+    if (phase === "left") this.end(null);
+    if (phase !== "staying") return;
+    if (takesWrites) this.group.order({ kind: "note" }, () => {});
     if (!this.isPromised) this.promise = null;
     else if (this.promise!.owner !== "") {
       const about = { epoch: election.epoch, answers: NO_ANSWER, rank: this.group.rank() };

@@ -46,6 +46,8 @@ export type SavedGroup = Vote & {
   readonly lineage?: SavedLineage;
   /** See `Lineage.staysOut`. */
   readonly staysOut?: boolean;
+  /** The IDs in the member list when this member last knew an owner. Missing before 0.10.0. */
+  readonly members?: readonly string[];
 };
 
 export type GroupParts = {
@@ -67,6 +69,8 @@ export type GroupParts = {
   newId(): string;
   /** False with `replica-priority 0`. */
   mayBePrimary(): boolean;
+  /** A restart after a shutdown finds this member's data. */
+  isPersistent(): boolean;
   /** The generation of this member's keys outside all scopes. */
   primaryGeneration(): number;
   /** The members that are loading and cannot say so. */
@@ -184,6 +188,7 @@ export class ElectionGroup implements ElectionHost {
     );
     this.loading = new LoadingMembers(parts.clock, parts.settings.downAfterMs);
     this.election = new Election(parts.settings, this, this.saved, this.saved.floor);
+    this.election.hasShorterList = (saved.members?.length ?? 0) > parts.roster.members.length;
     const { trail } = this.election;
     this.floor = new SavedFloor(
       {
@@ -198,6 +203,10 @@ export class ElectionGroup implements ElectionHost {
 
   get isLeaving(): boolean {
     return this.departure.phase !== "staying";
+  }
+
+  get keepsData(): boolean {
+    return this.isLeaving ? this.departure.keepsData : this.parts.isPersistent();
   }
 
   get needsNoCopy(): boolean {
@@ -351,7 +360,8 @@ export class ElectionGroup implements ElectionHost {
     if (election.awaited()?.reason === "loading")
       return `waiting for ${this.loadingIds.join(", ")} to finish loading or a slow command`;
     const needed = election.neededMembers.join(", ");
-    return needed && `waiting for members that may have more data: ${needed}. ${remedy}`;
+    const cause = election.hasShorterList ? "the member list has become shorter; " : "";
+    return needed && `${cause}waiting for members that may have more data: ${needed}. ${remedy}`;
   }
 
   private logWait(): void {
@@ -399,8 +409,11 @@ export class ElectionGroup implements ElectionHost {
       case "RELEASE":
         this.departure.heardRelease(from);
         return;
+      case "STOPPED":
+        this.departure.heardStopped(from, message.position, message.floor);
+        return;
       case "FINAL":
-        this.departure.heardFinal(from, message.position);
+        this.departure.heardStopped(from, message.position, message.position);
         return;
       case "KEPT":
         this.fence.heardKept(from, message.position);
@@ -554,6 +567,7 @@ export class ElectionGroup implements ElectionHost {
       (this.wasOwned && this.known.generation === 0) ||
       this.loadingIds.length > 0 ||
       this.election.lacksWitness ||
+      this.election.hasShorterList ||
       this.election.trail.isBelowFloor(this.known);
     const isWaiting = (mayLackData && !this.acceptsLoss) || isSync || this.isGathering;
     if (!isWaiting || this.election.hasPrimary) return false;
@@ -690,8 +704,11 @@ export class ElectionGroup implements ElectionHost {
   }
 
   private noteOwner(): void {
+    const members = this.parts.roster.members.map(({ id }) => id).sort();
     this.acceptsLoss = false;
-    if (!this.saved.wasOwned) this.keep({ wasOwned: true }, () => {});
+    this.election.hasShorterList = false;
+    if (!this.saved.wasOwned || String(this.saved.members) !== String(members))
+      this.keep({ wasOwned: true, members }, () => {});
   }
 
   private spreadOrigin(): void {

@@ -13,6 +13,8 @@
  * primary, it is elected as a stand-in, which takes no writes and hands its data over.
  * A member that has long been unable to save its vote cannot be elected, so it is not awaited.
  * A missing primary is not replaced by a member that has long been behind it (`primary-trail.ts`).
+ * A majority of a shorter member list need not meet one of the old list, so its first election
+ * waits for all members.
  *
  * With `min-sync-replicas` N, an acknowledged write is on N + 1 members. So a candidate also needs
  * votes from intact members, at least the member count minus N, or else from every member.
@@ -111,6 +113,8 @@ export class Election {
   /** The duration of the last election, from standing to winning. */
   lastElectionMs = 0;
   lastReason = "";
+  /** The member list has become shorter since this member last knew a primary. */
+  hasShorterList = false;
   /** With `min-sync-replicas`: the last attempt had a majority, but needed these members too. */
   private missingWitnesses: readonly string[] = [];
   readonly peers: Map<string, Peer> = new Map();
@@ -279,7 +283,10 @@ export class Election {
       isEligible,
       mayStand: isEligible || answers === WOULD_STAND_IN,
     });
-    if (answers === LOSS_ACCEPTED && !this.hasPrimary) this.trail.clear();
+    if (answers === LOSS_ACCEPTED && !this.hasPrimary) {
+      this.trail.clear();
+      this.hasShorterList = false;
+    }
     if (this.phase !== "leader") return;
     if (epoch > this.epoch) {
       if (!this.lease.holds()) this.yieldTo(null);
@@ -394,14 +401,20 @@ export class Election {
     const { others, syncReplicas } = this.settings;
     const ignored = this.host.ignoredIds ?? [];
     const live = this.livePeers(clock.monotonicMs()).filter(([id]) => !ignored.includes(id));
+    const farAhead = this.trail.isBelowFloor(rank) ? this.trail.floor!.id : undefined;
+    const missing = others.filter(
+      (id) => !ignored.includes(id) && !live.some(([one]) => one === id),
+    );
+    const isRemoved = ![undefined, this.settings.id, ...others].includes(farAhead);
     return awaitedMembers({
       rank,
       rivals: live
         .filter(([id, peer]) => id !== candidate && peer.mayStand)
         .map(([id, peer]) => ({ id, rank: peer.rank })),
       loading: loadingIds,
-      missing: others.filter((id) => !ignored.includes(id) && !live.some(([one]) => one === id)),
-      farAhead: this.trail.isBelowFloor(rank) ? this.trail.floor!.id : undefined,
+      missing: this.hasShorterList && isRemoved ? [...missing, farAhead!] : missing,
+      farAhead,
+      hasShorterList: this.hasShorterList,
       lacksWitness: candidate === this.settings.id && this.lacksWitness,
       wasOwned,
       isSync: Boolean(syncReplicas),

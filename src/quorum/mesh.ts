@@ -24,12 +24,14 @@ import { messageWords, parseMessage, WordReader } from "./wire.ts";
 /** 0.8.0 looks for this one at the very end. */
 const KNOWS_LINEAGE = "+lineage";
 const KNOWS_LEAVE = "+leave";
+const KNOWS_FLOOR = "+floor";
 /** A member closes the link at a verb that it does not know. */
 const NEEDS: Partial<Record<GroupMessage["verb"], string>> = {
   LINEAGE: KNOWS_LINEAGE,
   OUTSIDE: KNOWS_LEAVE,
   LEAVE: KNOWS_LEAVE,
   RELEASE: KNOWS_LEAVE,
+  STOPPED: KNOWS_FLOOR,
   FINAL: KNOWS_LEAVE,
   KEPT: KNOWS_LEAVE,
 };
@@ -110,6 +112,8 @@ export class Mesh {
     const wire = this.open.get(to);
     if (wire?.peerNonce.includes(NEEDS[message.verb] ?? ""))
       this.write(wire, messageWords(group, message));
+    else if (message.verb === "STOPPED" && message.floor.generation > 0)
+      this.send(to, group, { verb: "FINAL", position: message.position });
   }
 
   accept(link: Link): LinkHandler {
@@ -162,7 +166,7 @@ export class Mesh {
     const wire: Wire = {
       link,
       isDialled: peer !== "",
-      nonce: newId() + KNOWS_LEAVE + KNOWS_LINEAGE,
+      nonce: newId() + KNOWS_FLOOR + KNOWS_LEAVE + KNOWS_LINEAGE,
       stage: "hello",
       peer,
       peerNonce: "",

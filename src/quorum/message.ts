@@ -85,7 +85,12 @@ export type GroupMessage =
     }
   /** Your answers to the heartbeats before this message do not count for my lease. */
   | { readonly verb: "RELEASE" }
-  /** From an owner whose writes have stopped at this position: answer with KEPT when you can. */
+  /**
+   * From an owner whose writes have stopped: answer with KEPT once you have reached `position`. A
+   * copy below `floor` must not replace it; that is `NOTHING` if its data will not come back.
+   */
+  | { readonly verb: "STOPPED"; readonly position: Position; readonly floor: Position }
+  /** The form of STOPPED in 0.9.0, whose floor is the position. */
   | { readonly verb: "FINAL"; readonly position: Position }
   /** I have the writes up to there, or will not vote for a copy that lacks them. */
   | { readonly verb: "KEPT"; readonly position: Position }

@@ -45,8 +45,11 @@ export class PrimaryTrail {
     return oldest === null || isBelow(oldest.rank, final) ? final : oldest;
   }
 
-  noteFinal(final: Landmark): void {
+  /** Null if the primary's data will not come back. */
+  noteFinal(final: Landmark | null): void {
     this.final = final;
+    // The primary has logged no write since.
+    if (final !== null && isBelow(final.rank, this.oldest)) this.oldest = final;
   }
 
   /** The primary, which may be this member, has this rank now. */

@@ -5,6 +5,7 @@
 
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/core/hosts/quorum.ts";
 import type { Leave } from "../commands/core/hosts/server.ts";
+import { isPersistent } from "../commands/server/shutdown.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config/roster.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
@@ -216,8 +217,8 @@ export class QuorumMember {
   }
 
   /** Calls back once this member may exit without putting a write at risk, or at the limit. */
-  leave({ limitMs }: Leave, done: () => void): void {
-    this.depart(limitMs, true, done);
+  leave(how: Leave, done: () => void): void {
+    this.depart(how, true, done);
   }
 
   stay(): void {
@@ -228,11 +229,12 @@ export class QuorumMember {
   }
 
   /** A member that is stopped while it loads gets here without `leave`. */
-  whenSaved(then: () => void): void {
-    this.depart(this.parts.config.number("shutdown-timeout") * 1000, false, then);
+  end(keepsData: boolean, then: () => void): void {
+    const limitMs = this.parts.config.number("shutdown-timeout") * 1000;
+    this.depart({ limitMs, keepsData }, false, then);
   }
 
-  private depart(limitMs: number, takesWrites: boolean, done: () => void): void {
+  private depart({ keepsData, limitMs }: Leave, takesWrites: boolean, done: () => void): void {
     const { groups } = this;
     const why = limitMs === 0 ? "this shutdown does not wait" : "shutdown-timeout has passed";
     let left = groups.length;
@@ -247,7 +249,7 @@ export class QuorumMember {
       if (left > 0) this.parts.timers.after(FLOOR_SAVE_MS, () => left > 0 && end());
     });
     for (const group of groups) {
-      group.departure.begin(takesWrites, () => --left === 0 && end());
+      group.departure.begin(takesWrites, keepsData, () => --left === 0 && end());
       group.advanceDepartures();
     }
   }
@@ -310,6 +312,7 @@ export class QuorumMember {
       random,
       timers: this.parts.timers,
       mayBePrimary: () => config.number("replica-priority") > 0,
+      isPersistent: () => isPersistent(config),
       silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
       delayLimitMs: () => config.number("repl-timeout") * 1000,
       killLateReads: () => threads.killLateReads(),

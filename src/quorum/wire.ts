@@ -29,6 +29,7 @@ const FIELDS: Fields = {
   OUTSIDE: {},
   LEAVE: { epoch: "number", answers: "number", rank: "position" },
   RELEASE: {},
+  STOPPED: { position: "position", floor: "position" },
   FINAL: { position: "position" },
   KEPT: { position: "position" },
   COPY: {},

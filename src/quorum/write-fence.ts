@@ -5,12 +5,15 @@
  * neither it nor a member that leaves goes before a majority keeps the last write. Every later
  * election then has a voter that refuses a candidate without that write.
  *
+ * The members wait for a missing owner only if its data comes back: see `keepsData`.
+ *
  * A member that is leaving still answers heartbeats. Those answers admit no writes, but they keep
  * the lease, which the owner needs to serve a sync.
  */
+import { mark } from "../base/mark.ts";
 import type { Clock, Timers } from "../env/env.ts";
 import type { Holding } from "../replication/groups/group-data.ts";
-import { compareRanks } from "../replication/rank.ts";
+import { compareRanks, NOTHING } from "../replication/rank.ts";
 import type { LeaseEnd } from "../topology/lease.ts";
 import type { Election, ElectionSettings } from "./election.ts";
 import type { GroupMessage, Position } from "./message.ts";
@@ -24,6 +27,8 @@ export type FencedGroup = {
   readonly transfer: Transfer | null;
   /** This member is shutting down, and its threads take no writes. */
   readonly isLeaving: boolean;
+  /** It has persistence, and is not stopping with NOSAVE, NOW or FORCE. */
+  readonly keepsData: boolean;
   readonly parts: {
     readonly settings: ElectionSettings;
     readonly links: { isLinked(id: string): boolean };
@@ -38,8 +43,13 @@ export type FencedGroup = {
   advanceDepartures(): void;
 };
 
-/** `position` is null until the writes under way are in the log. */
-type LastWrite = { position: Position | null; readonly keptBy: Set<string> };
+type LastWrite = {
+  /** What a majority must reach. Null until the writes under way are in the log. */
+  position: Position | null;
+  /** The least rank that has the write. In a generation without writes, it is below `position`. */
+  floor: Position;
+  readonly keptBy: Set<string>;
+};
 
 export class WriteFence {
   /** Too few members stay, so the group takes no writes. */
@@ -149,10 +159,15 @@ export class WriteFence {
   }
 
   private findLastWrite(): void {
-    const last: LastWrite = { position: null, keptBy: new Set() };
+    const last: LastWrite = { position: null, floor: NOTHING, keptBy: new Set() };
     this.last = last;
-    this.group.order({ kind: "settle" }, ({ generation, offset }) => {
-      last.position = { generation, offset };
+    this.group.order({ kind: "settle" }, ({ generation, lastWrite, offset, origin }) => {
+      const floor = lastWrite ?? { generation, offset };
+      const start = origin?.start ?? { generation, offset };
+      if (floor.generation < generation) mark("a generation without writes bars no member");
+      last.floor = floor;
+      // As in Raft, a majority with entries of an earlier epoch does not bind the next election.
+      last.position = compareRanks(floor, start) > 0 ? floor : start;
       this.announce();
       this.group.advanceDepartures();
     });
@@ -177,10 +192,12 @@ export class WriteFence {
 
   /** Tells the others where writes have stopped, if they have. Follows each heartbeat. */
   announce(): void {
-    const position = this.last?.position;
-    if (!position) return;
-    for (const id of this.group.parts.settings.others)
-      this.group.send(id, { verb: "FINAL", position });
+    const { group, last } = this;
+    if (!last?.position) return;
+    if (!group.keepsData) mark("an owner that keeps no data bars no member");
+    const floor = group.keepsData ? last.floor : NOTHING;
+    for (const id of group.parts.settings.others)
+      group.send(id, { verb: "STOPPED", position: last.position, floor });
   }
 
   /** A shutdown is waiting, so the members are asked more often than by heartbeats. */

@@ -1,6 +1,8 @@
 /** Makes a shutdown wait for the replicas, and for the followers of this member's scopes. */
 
+import { mark } from "../base/mark.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
+import type { ThreadContext } from "../server/context.ts";
 import type { Topic } from "../server/threads/control/rpc.ts";
 import type { Primary } from "./primary.ts";
 
@@ -34,4 +36,31 @@ export function drain(parts: JournalDeps, host: DrainHost, waitMs: number, done:
     if (isOver()) progress.pollSoon();
     else if (!primary.isLeaving) primary.askAll();
   });
+}
+
+/** Logs the replicas that have not confirmed the last write, which ends at `offset`. */
+export function warnOfLaggards(context: ThreadContext, primary: Primary, offset: number): void {
+  const replicas = [...primary.replicas.values()];
+  const warn = (name: string, lack: string): void => {
+    mark("a shutdown names a replica that it leaves behind");
+    context.log("warning", `Shutdown: leaving although the replica ${name} ${lack}`);
+  };
+  for (const replica of replicas) {
+    const confirmed = primary.progress.offsetOf(replica);
+    if (confirmed < 0) warn(replica.name, "has not confirmed a complete copy");
+    else if (confirmed < offset)
+      warn(replica.name, `has not confirmed the last ${offset - confirmed} bytes`);
+  }
+  for (const follower of primary.progress.followers)
+    if (follower.kind === "scope" && primary.progress.offsetOf(follower) < offset)
+      warn("of a scope", "has not confirmed the last writes");
+  const nodes = context.replication.primary === null ? context.cluster?.nodes : undefined;
+  for (const { id, ip, primary: index, tcpPort, tlsPort } of nodes ?? []) {
+    // Redis does not name its node.
+    const isLinked = replicas.some(({ options: { nodeId, port } }) =>
+      nodeId === "" ? port === tcpPort || port === tlsPort : nodeId === id,
+    );
+    if (index === 0 && !isLinked)
+      warn(`${ip}:${tcpPort || tlsPort}`, "has no link, and may lack the last writes");
+  }
 }

@@ -13,9 +13,10 @@
 
 import { verify } from "../base/assert.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
-import type { Generation, PositionNotes } from "../journal/position-notes.ts";
+import type { Generation, PositionNotes, WriteRank } from "../journal/position-notes.ts";
 import type { Topic } from "../server/threads/control/rpc.ts";
 import { newHistoryId } from "./history.ts";
+import type { LastWrite } from "./last-write.ts";
 import { RankWatch } from "./rank.ts";
 
 const MARK = "2e7040";
@@ -60,7 +61,12 @@ function parse(id: string): { epoch: number; ms: number; start: number } | null 
   return start === undefined ? null : { epoch: epoch!, ms: ms!, start };
 }
 
+function partsOf({ epoch, history, ms }: Generation): number[] {
+  return [epoch, ms, history];
+}
+
 export type GenerationHost = {
+  readonly lastWrite: LastWrite;
   notes(): PositionNotes | null;
   logEnd(): number;
   /** Gives a primary's history a new ID, if the primary has a log. */
@@ -161,9 +167,16 @@ export class Generations {
   /** More of the primary's stream has run. */
   advanced(): void {
     if (this.next === null || this.host.logEnd() < this.next.start) return;
-    const { start: _, ...generation } = this.next;
+    const { start, ...generation } = this.next;
+    const { current } = this;
     this.next = null;
+    this.host.lastWrite.begin(current?.shard === generation.shard ? partsOf(current) : null, start);
     this.set(generation);
+  }
+
+  /** Null if the data has no generation. */
+  lastWrite(): WriteRank | null {
+    return this.current && this.host.lastWrite.find(partsOf(this.current));
   }
 
   emptied(): void {

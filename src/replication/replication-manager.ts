@@ -14,14 +14,14 @@ import type { AcceptedHandle } from "../env/sockets/libuv/socket-link.ts";
 import type { Journal } from "../journal/log/journal.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
-import { type GroupNote, isFlushedReplica } from "../journal/position-notes.ts";
+import { type GroupNote, isFlushedReplica, writeLine } from "../journal/position-notes.ts";
 import { type FiledPosition, noteOf } from "../journal/saved-position.ts";
 import { hasKeys } from "../journal/set-aside.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
 import type { Topic } from "../server/threads/control/rpc.ts";
-import { DRAIN, drain } from "./drain.ts";
+import { DRAIN, drain, warnOfLaggards } from "./drain.ts";
 import { Durability } from "./durability.ts";
 import { Copies } from "./filtered/copies.ts";
 import { SlotImport } from "./filtered/slot-import.ts";
@@ -34,6 +34,7 @@ import { openScopeStreams } from "./groups/scope-streams.ts";
 import { WholeStream } from "./groups/whole-stream.ts";
 import { newHistoryId } from "./history.ts";
 import { LAG_NOTICE } from "./lag-notice.ts";
+import { changedEndOf, LastWrite } from "./last-write.ts";
 import { Primary } from "./primary.ts";
 import type { PrimaryEndpoint } from "./primary-endpoint.ts";
 import { FOLLOWED } from "./progress.ts";
@@ -97,6 +98,7 @@ export class ReplicationManager {
   readonly copies: Copies;
   readonly snapshots: ScopeSnapshots;
   readonly earlier: EarlierScopes;
+  readonly lastWrite: LastWrite = new LastWrite(() => this.journal);
   abortedShutdowns = 0;
   private readonly parts: ReplicationParts;
   private readonly files: JournalDeps;
@@ -127,6 +129,7 @@ export class ReplicationManager {
     this.files = files;
     this.persistence = persistence;
     this.generations = new Generations(files, {
+      lastWrite: this.lastWrite,
       notes: () => this.journal?.notes ?? null,
       logEnd: () => this.logEnd(),
       rename: () => this.journal && this.renameHistory(this.generations.newId()),
@@ -195,6 +198,7 @@ export class ReplicationManager {
         this.wholeStream?.emptied();
         this.terms.emptied();
         this.generations.emptied();
+        this.lastWrite.forget();
         this.changeHistory({
           id: newHistoryId(context.random),
           previousId: NO_ID,
@@ -352,6 +356,7 @@ export class ReplicationManager {
       this.primary.keepBacklog();
     this.follower.source = restored.source;
     this.generations.restore(restored.generation);
+    this.lastWrite.restore(restored.lastWrite);
     const keys = this.groupStreams.map(({ key }) => key);
     if (groups !== null) this.earlier.restore(restored.groups, keys);
     for (const stream of this.groupStreams) stream.restore(restored.groups);
@@ -386,6 +391,7 @@ export class ReplicationManager {
     const { follower, journal } = this;
     const { primary } = context.replication;
     if (waitMs === null) this.abortedShutdowns++;
+    context.replicationStatus.set("last_write_ms", 0);
     if (waitMs === null && primary !== null) {
       if (follower.isStopped) this.follow(primary);
       else this.changes++;
@@ -395,10 +401,8 @@ export class ReplicationManager {
       return;
     }
     const end = (): void => {
-      const position = this.filePosition();
       context.controlLog.take();
-      if (context.isFrozen) this.primary.giveUpSyncs();
-      if (context.isFrozen) journal.file?.note(noteOf(position));
+      const position = context.isFrozen ? this.endLog() : this.filePosition();
       this.persistence.syncLog(() => done(position));
     };
     // Wait a turn first, since the request for acknowledgements is logged in a turn of its own.
@@ -412,6 +416,29 @@ export class ReplicationManager {
       );
     };
     this.copies.whenApplied(() => follower.whenApplied(stop));
+  }
+
+  /** Records where the log ends, and where its last write does, for a shutdown. */
+  private endLog(): FiledPosition {
+    const { context } = this.parts;
+    const { replicationStatus: status } = context;
+    const position = this.filePosition();
+    const whole = this.wholeStream?.lastWrite();
+    const write = whole
+      ? { ...whole, generation: [whole.generation] }
+      : this.generations.lastWrite();
+    const line = write === null ? "" : writeLine({ ...write, end: position.offset });
+    this.primary.giveUpSyncs();
+    warnOfLaggards(context, this.primary, changedEndOf(this.journal));
+    if (write !== null) this.journal?.file?.note(line);
+    this.journal?.file?.note(noteOf(position));
+    if (write === null) return position;
+    const [epoch = 0, ms = 0, history = 0] = write.generation;
+    status.set("last_write_epoch", epoch);
+    status.set("last_write_history", history);
+    status.set("last_write_offset", write.offset);
+    status.set("last_write_ms", ms);
+    return { ...position, notes: position.notes + line };
   }
 
   /** Makes a client a replica. Returns the error, or null. */

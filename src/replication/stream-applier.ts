@@ -287,7 +287,8 @@ export class StreamApplier {
   /** Appends the applied bytes to the log. */
   logRun(): void {
     const { applier, log, pieces } = this;
-    let fed = this.logged;
+    const before = this.logged;
+    let fed = before;
     while (this.logged < applier.applied && !this.awaitsOwnWrites) {
       if (this.logged - fed >= FED_BYTES) {
         fed = this.logged;
@@ -301,10 +302,12 @@ export class StreamApplier {
       log.append(bytes, view, logged, end);
       this.logged += end - logged;
       piece.logged = end;
-      if (end < piece.end) return;
+      if (end < piece.end) break;
       pieces.shift();
       this.next--;
     }
+    if (this.logged > applier.changed && this.logged > before)
+      log.endsAside(this.logged - applier.changed);
   }
 
   /** Applies and logs the received commands, as far as locks and local writes allow, then stops. */

@@ -29,6 +29,7 @@ export const OTHER_NAMES: readonly string[] = [
 /** Names of our own. */
 export const OURS: readonly string[] = [
   "cluster-readiness-peers",
+  "cluster-wait-for-last-writes",
   "failover-on-crash",
   "admin-bind",
   "rdb-format",

@@ -32,8 +32,12 @@ export const MESSAGE_CRASH: number = 2 << 16;
 export const MESSAGE_LOADING: number = 4 << 16;
 /** The sender is a replica whose link is down, and has applied everything it received. */
 export const MESSAGE_FINAL: number = 8 << 16;
+/** The same bit from a primary: it has made its last write, and its files have all of its data. */
+export const MESSAGE_ENDED: number = 8 << 16;
 /** The sender is a replica whose data is recent enough to stand for election. */
 export const MESSAGE_RECENT: number = 16 << 16;
+/** The same bit from a primary: it has no persistence, or stops with NOSAVE, NOW or FORCE. */
+export const MESSAGE_VOLATILE: number = 16 << 16;
 /** The sender is a primary that has lost data in a restart, and wants to be replaced. */
 export const MESSAGE_YIELDING: number = 32 << 16;
 /** The same bit from a replica: it could not serve as a primary, for a reason of its own. */

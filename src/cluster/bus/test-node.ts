@@ -38,6 +38,8 @@ export class TestNode implements ClusterHost {
       replicaTimeoutMs: 60_000,
       replicaNoFailover: false,
       failsOverOnCrash: false,
+      waitsForLastWrites: true,
+      isPersistent: true,
       migrationBarrier: 1,
       allowReplicaMigration: true,
       requireFullCoverage: true,

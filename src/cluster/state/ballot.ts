@@ -12,6 +12,7 @@ import type { ShardSync } from "../sync/shard-sync.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import { REFUSAL_TEXT, stopObjection } from "./final-rank.ts";
+import { verifyVote } from "./invariants.ts";
 import { type ClusterNode, hasBit } from "./node.ts";
 import type { View } from "./view.ts";
 
@@ -59,6 +60,7 @@ export class Ballot {
     assert(epoch <= header.currentEpoch, "a node votes in an epoch that was not asked for");
     view.lastVoteEpoch = epoch;
     const primary = candidate.primary!;
+    verifyVote(view, primary, header);
     primary.vote = { candidate, epoch, atMs: view.nowMs, isOverdue: false };
     // With a record, a winner's claim counts for nothing until it has a term.
     if (view.syncRecordOf(primary) === null) primary.openVotes.set(candidate, primary.vote);

@@ -11,6 +11,7 @@ import {
   type GossipEntry,
   type Header,
   MESSAGE_ELECTED,
+  MESSAGE_ENDED,
   MESSAGE_EXTENSIONS,
   MESSAGE_FINAL,
   MESSAGE_LOADING,
@@ -19,6 +20,7 @@ import {
   MESSAGE_PAUSED,
   MESSAGE_RECENT,
   MESSAGE_UNFIT,
+  MESSAGE_VOLATILE,
   MESSAGE_YIELDING,
   MESSAGE_ZEROHOP,
   NO_EXTENSIONS,
@@ -28,6 +30,7 @@ import {
   PACKET_KINDS,
   type PingBody,
 } from "../bus/packet.ts";
+import { verifyMessage } from "./invariants.ts";
 import { type BusLink, type ClusterNode, slotsBeyond } from "./node.ts";
 import type { View } from "./view.ts";
 
@@ -92,6 +95,11 @@ export class BusSender {
     if (link !== null) this.#send(link, body, special);
   }
 
+  /** On both links to a node. */
+  tellTwice({ inbound, outbound }: ClusterNode, body: Body): void {
+    for (const link of [outbound, inbound]) if (link !== null) this.#send(link, body);
+  }
+
   /** Tells a node what `owner` claims, unless that is a claim of this node which is not durable. */
   correct(node: ClusterNode, owner: ClusterNode): void {
     const { myself, slots } = this.#view;
@@ -140,6 +148,7 @@ export class BusSender {
     const { tlsCluster, tcpPort, tlsPort } = settings;
     const { flags, configEpoch, slots, replicaOf } = this.#claim;
     const elected = myself.isVoter && replicaOf !== "" ? MESSAGE_ELECTED : 0;
+    const stop = myself.isPrimary && replicaOf === "" ? stopFlagsOf(view) : 0;
     const header: Header = {
       flags,
       configEpoch,
@@ -153,8 +162,9 @@ export class BusSender {
       currentEpoch: special.currentEpoch ?? view.currentEpoch,
       ...view.rank,
       isDown: !view.isOk,
-      messageFlags: messageFlagsOf(view) | elected | (special.messageFlags ?? 0),
+      messageFlags: messageFlagsOf(view) | elected | stop | (special.messageFlags ?? 0),
     };
+    verifyMessage(view, body.kind, header);
     return encode({ header, body });
   }
 
@@ -174,6 +184,14 @@ function messageFlagsOf({ hasRecentData, host, isPaused, myself, recovery }: Vie
   const age = hasRecentData ? MESSAGE_RECENT : 0;
   const fitness = host.service?.isFit === false ? MESSAGE_UNFIT : 0;
   return flags | age | fitness | (host.isReplicating() ? 0 : MESSAGE_FINAL);
+}
+
+/** For a primary: whether the others should wait for its data once it is gone. */
+function stopFlagsOf({ host, settings }: View): number {
+  const ending = host.data?.ending;
+  if (ending) return ending.keepsData ? MESSAGE_ENDED : MESSAGE_VOLATILE;
+  // It may be loading the snapshot of a SHUTDOWN SAVE.
+  return settings.isPersistent || host.dataState() === "loading" ? 0 : MESSAGE_VOLATILE;
 }
 
 /** A replica speaks for its primary. */

@@ -44,6 +44,7 @@ export class Claims {
   /** Applies the sender's role, epoch and slots from a header. */
   heard(sender: ClusterNode, header: Header): void {
     if (this.#isOutdated(sender, header)) return;
+    const deposed = sender.isPrimary ? this.#rivalOf(sender) : undefined;
     this.#noteRole(sender, header);
     const claimant = sender.isPrimary ? sender : sender.primary;
     if (claimant !== null && !sameSlots(claimant.slots, header.slots)) {
@@ -51,8 +52,20 @@ export class Claims {
       else this.#busSender.tellMissedSlots(sender, header);
       this.#correct(sender, header);
     }
+    if (deposed?.slotCount === 0 && sender.isVoter) {
+      // It would hear of that only at its next ping, and may begin to serve before.
+      mark("an outbid winner is told at once");
+      this.#busSender.correct(deposed, sender);
+    }
     this.#leaveChain();
     this.#resolveCollision(sender, header);
+  }
+
+  /** On a voter: the third node that has replaced a primary, unless that has slots itself. */
+  #rivalOf({ shardId, slotCount }: ClusterNode): ClusterNode | undefined {
+    const { myself, nodes } = this.#view;
+    if (slotCount > 0 || !myself.isVoter) return undefined;
+    return nodes.all.find((node) => node !== myself && node.isVoter && node.shardId === shardId);
   }
 
   /** Handles an UPDATE, in which one node reports another's claim. */

@@ -1,7 +1,7 @@
 /**
  * One Redis Cluster node, without sockets, files, timers or a clock: messages, links and ticks come
  * in; messages and orders to the host go out. Every entry point ends in `#settle`, which updates
- * the cluster's health, nodes.conf and the rest of the process.
+ * the cluster's health, nodes.conf and the rest of the process. See `invariants.ts` for what holds.
  */
 import { LagWatch } from "../../replication/lag-watch.ts";
 import { decode, kindOf } from "../bus/codec.ts";
@@ -27,10 +27,11 @@ import { Claims } from "./claims.ts";
 import { ConfigFile } from "./config-file.ts";
 import { Election } from "./election.ts";
 import { FailureDetector } from "./failure.ts";
-import { noteEnding, noteFinalRank, REFUSAL_TEXT } from "./final-rank.ts";
+import { doubtSavedStops, noteEnding, noteVouching, REFUSAL_TEXT, vouch } from "./final-rank.ts";
 import { addressIn, Gossip, hasAddress } from "./gossip.ts";
 import { Health } from "./health.ts";
 import type { ClusterHost } from "./host.ts";
+import { verifyView } from "./invariants.ts";
 import { ManualFailover } from "./manual-failover.ts";
 import type { BusLink, ClusterNode } from "./node.ts";
 import { OpenVotes } from "./open-votes.ts";
@@ -117,6 +118,7 @@ export class ClusterState {
     this.#lastTickMs = nowMs;
     if (this.view.myself.isPrimary) this.lag.reset();
     this.#introduceMyself();
+    doubtSavedStops(this.view);
     this.#health.pollClock();
     this.#pings.tick(silenceMs > settings.nodeTimeoutMs / 2);
     this.#recovery.step();
@@ -126,7 +128,7 @@ export class ClusterState {
     this.#migration.step();
     this.#claims.followSlotlessSuccessor();
     this.sync?.tick();
-    this.#health.evaluate();
+    this.#evaluate();
     this.#settle();
   }
 
@@ -242,6 +244,7 @@ export class ClusterState {
       node.lostMs = this.view.nowMs;
     }
     if (node?.inbound === link) node.inbound = null;
+    if (node !== null) this.manual.lost(node);
   }
 
   /** Handles a complete message. The caller may reuse its bytes afterwards. */
@@ -260,7 +263,7 @@ export class ClusterState {
       return;
     }
     const sender = this.#senderOf(link, header, isPing);
-    if (sender !== null) this.#heardFrom(sender, header);
+    if (sender !== null) this.#heardFrom(sender, header, body.kind === "module" ? body.text : "");
     if (isPing) this.#heardPing(link, sender, header, body);
     else if (sender !== null) this.#heardOther(sender, header, body);
     if (this.manual.isStanding) this.election.step();
@@ -325,14 +328,14 @@ export class ClusterState {
     if (ip !== "" && !hasAddress(node, address)) this.#gossip.moved(node, address);
   }
 
-  #heardFrom(sender: ClusterNode, header: Header): void {
+  #heardFrom(sender: ClusterNode, header: Header, text: string): void {
     const { view } = this;
     this.failures.heard(sender);
     sender.offset = header.offset;
     sender.generation = header.generation;
     if (!sender.says(MESSAGE_LOADING)) sender.loadingMs = view.nowMs;
     sender.messageFlags = header.messageFlags;
-    noteEnding(view, sender, header);
+    noteEnding(view, sender, header, text);
     if (sender === view.myself.primary && !sender.says(MESSAGE_LOADING)) {
       const primary = { generation: header.generation, offset: header.offset };
       const times = { nowMs: view.nowMs, timeoutMs: view.settings.nodeTimeoutMs };
@@ -363,6 +366,7 @@ export class ClusterState {
     if (body.kind === "ping" && link.isInbound) this.#noteAddress(sender, link.remoteIp, header);
     if (isAnswer) this.failures.answered(sender);
     this.#claims.heard(sender, header);
+    vouch(this.view, this.busSender, sender);
     this.#gossip.heard(sender, body.gossip);
     this.#gossip.heardExtensions(sender, body.extensions);
   }
@@ -421,7 +425,7 @@ export class ClusterState {
           this.#claims.heard(sender, header);
         if (message !== null) this.sync?.heard(sender, message);
         else this.moveNotices.heard(sender, body.text);
-        noteFinalRank(this.view, sender, header, body.text);
+        noteVouching(this.view, sender, body.text);
         if (body.text === REFUSAL_TEXT) this.election.gotStopObjection(sender);
         this.#host.heardText?.(sender, body.text);
         break;
@@ -431,6 +435,11 @@ export class ClusterState {
         else if (sender === myself.primary) this.#host.askedToTakeOver?.(sender);
         break;
     }
+  }
+
+  #evaluate(): void {
+    this.#recovery.watchOutbid();
+    this.#health.evaluate();
   }
 
   /** Updates everything that depends on the view. */
@@ -444,9 +453,10 @@ export class ClusterState {
     this.moveNotices.step(file.unsavedClaims > 0);
     const hasChanged = view.isChanged;
     view.isChanged = false;
-    if (hasChanged || view.unheardEpochMs !== null) this.#health.evaluate();
+    if (hasChanged || view.unheardEpochMs !== null) this.#evaluate();
     this.#recovery.watchEpoch();
     this.role.finishOutbid();
+    verifyView(view);
     file.flush(hasChanged);
     const isHeld = file.unsavedClaims > 0;
     if (hasChanged && !isHeld) this.busSender.refresh();

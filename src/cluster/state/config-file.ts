@@ -34,6 +34,7 @@ export class ConfigFile {
   constructor(view: View, afterWrite: () => void) {
     this.#view = view;
     this.#afterWrite = afterWrite;
+    view.savedEpochs = view.epochs;
   }
 
   /** Meanwhile this node can neither vote nor stand. */
@@ -94,10 +95,12 @@ export class ConfigFile {
     this.#isWriting = true;
     this.#mustSync = false;
     this.#orders = "none";
+    const { epochs } = this.#view;
     host.save(formatNodesConf(this.#view), { mustSync, isFrequent }, (error) => {
       this.#isWriting = false;
       this.#retryAtMs = 0;
-      if (error !== null) {
+      if (error === null) this.#view.savedEpochs = epochs;
+      else {
         host.log("warning", `The cluster's configuration file cannot be written: ${error}`);
         this.#isStale = true;
         this.#mustSync ||= mustSync;

@@ -67,7 +67,8 @@ const EXPLANATIONS: Partial<Record<Obstacle, string>> = {
     REMEDY,
   "last-writes":
     "its primary was shut down, and may have writes that it lacks. " +
-    `cluster-replica-validity-factor does not lift this rule. ${REMEDY}`,
+    "cluster-replica-validity-factor does not lift this rule, but cluster-wait-for-last-writes no " +
+    `on all nodes does. ${REMEDY}`,
   witnesses: `other nodes of its shard may have acknowledged writes that it lacks. ${REMEDY}`,
   "no-majority": `half of the primaries or more do not answer. ${REMEDY}`,
   expired: "no majority of the primaries has voted for it in time",

@@ -15,13 +15,9 @@
  * epoch on at least one of them.
  */
 import { mark } from "../../base/mark.ts";
-import {
-  CLUSTER_REJOIN_MS_MAX,
-  CLUSTER_REJOIN_MS_MIN,
-  CLUSTER_START_MS,
-  SLOTS,
-} from "../../limits.ts";
+import { CLUSTER_START_MS, SLOTS } from "../../limits.ts";
 import { type Header, MESSAGE_NO_LEASE, MESSAGE_OPEN_VOTE, NODE_FAIL } from "../bus/packet.ts";
+import { verifyLease } from "./invariants.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
@@ -81,6 +77,7 @@ export class Health {
     const grants = (node: ClusterNode): boolean =>
       node === myself ? !node.mayBeReplaced : !(node.deniesLease || node.hasOpenVote);
     const endMs = this.#leaseEnd(myself.isVoter ? voters.filter(grants) : voters);
+    verifyLease(view, endMs);
     host.leaseUntil(endMs);
     const hasMajority = this.#hasMajority(voters);
     if (nodes.all.length === 1) this.#aloneMs = nowMs;
@@ -123,8 +120,7 @@ export class Health {
 
   #delayRejoin(): void {
     const view = this.#view;
-    const delayMs = Math.max(view.settings.nodeTimeoutMs, CLUSTER_REJOIN_MS_MIN);
-    view.rejoinEndMs = view.nowMs + Math.min(delayMs, CLUSTER_REJOIN_MS_MAX);
+    view.rejoinEndMs = view.nowMs + view.rejoinMs;
   }
 
   #leaseEnd(

@@ -14,6 +14,13 @@ export type Save = {
   readonly isFrequent: boolean;
 };
 
+export type Ending = {
+  /** See `Leave`. */
+  readonly keepsData: boolean;
+  /** The least rank that has the last write; null if it is not known. */
+  readonly lastWrite: ReportedRank | null;
+};
+
 /** The directives; CONFIG SET may change them at any time. */
 export type ClusterSettings = {
   readonly nodeTimeoutMs: number;
@@ -21,6 +28,9 @@ export type ClusterSettings = {
   readonly pingIntervalMs: number;
   /** 0: a replica stands for election however old its data is. */
   readonly replicaValidityFactor: number;
+  readonly waitsForLastWrites: boolean;
+  /** A restart after a shutdown finds this node's data. */
+  readonly isPersistent: boolean;
   readonly replicaPingPeriodMs: number;
   readonly replicaTimeoutMs: number;
   readonly replicaNoFailover: boolean;
@@ -55,6 +65,8 @@ export type ClusterHost = {
     readonly rank: ReportedRank;
     readonly isFlushed: boolean;
     readonly finalOffset: number | undefined;
+    /** Null until this node has made its last write. */
+    readonly ending: Ending | null;
     /** This node was shut down, and has not been linked to a primary since its start. */
     readonly isBackFromStop: boolean;
   };

@@ -3,9 +3,13 @@
  * primary does, and pings the replica with the end of its stream. Once the replica has everything
  * up to there it stands for election, and the voters elect it although its primary is up.
  *
+ * The pause is only in the primary's memory. So the replica stands only while its links to the
+ * primary last, and every message confirms the pause. Otherwise it waits for the next such ping.
+ *
  * The primary's claim must not change meanwhile: a claim under a new epoch would win the shard back
  * after the replica has taken writes. So those pings wait for slots that are changing hands.
  */
+import { mark } from "../../base/mark.ts";
 import { CLUSTER_MANUAL_FAILOVER_MS, CLUSTER_PAUSE_MS } from "../../limits.ts";
 import { type Header, MESSAGE_PAUSED } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
@@ -76,10 +80,19 @@ export class ManualFailover {
   /** On a replica: takes the final offset from its paused primary's header. */
   heard(sender: ClusterNode, header: Header): void {
     const isPaused = (header.messageFlags & MESSAGE_PAUSED) !== 0;
+    if (!isPaused) this.lost(sender);
     if (!this.isCatchingUp || !isPaused || this.#primaryOffset !== -1) return;
     if (sender !== this.#view.myself.primary) return;
     this.#primaryOffset = header.offset;
     this.progress();
+  }
+
+  /** On a replica: if `node` is its primary, the pause may have ended. A forced failover has none. */
+  lost(node: ClusterNode): void {
+    if (node !== this.#view.myself.primary || this.#primaryOffset === -1) return;
+    mark("a hand-over ends with its primary's pause");
+    this.#phase = "catchingUp";
+    this.#primaryOffset = -1;
   }
 
   /** On a replica: the primary's clients are waiting for it to receive all their writes. */

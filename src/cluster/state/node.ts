@@ -35,6 +35,15 @@ export type Vote = {
   isOverdue: boolean;
 };
 
+/** What a primary announced at its shutdown: see `final-rank.ts`. */
+export type Stop = {
+  readonly rank: ReportedRank;
+  /** The least rank that has its last write; null if it did not say. */
+  readonly lastWrite: ReportedRank | null;
+  /** This node has heard no later process of that primary. */
+  readonly isLatest: boolean;
+};
+
 /** Times are milliseconds on the monotonic clock; 0 means never. */
 export class ClusterNode {
   /** Random during the handshake, until the node sends its real ID. */
@@ -88,10 +97,13 @@ export class ClusterNode {
   deferredMs = 0;
   /** For a failed primary: the lowest rank at which a sibling of this node has been eligible. */
   eligibleRank: ReportedRank | null = null;
-  /** The rank that it announced at a shutdown: see `final-rank.ts`. */
-  finalRank: ReportedRank | null = null;
-  /** Until it reports a rank to this process, it may have shut down unheard, past `finalRank`. */
+  stop: Stop | null = null;
+  /** Until it reports a rank to this process, it may have shut down unheard, past `stop`. */
   hasReportedRank = false;
+  /** Its last message had `MESSAGE_VOLATILE`. */
+  isVolatile = false;
+  /** For this node's stopped primary: when each voter said that this node has its last write. */
+  readonly vouchers: Map<ClusterNode, number> = new Map();
   /** This node's last vote for one of its replicas. */
   vote: Vote | null = null;
   /** By candidate: those votes whose outcome this node has not heard. See `open-votes.ts`. */

@@ -8,7 +8,9 @@
  *     [finalOffset <n>] [sync:<entry of a shard, see sync/record.ts> 1]...
  *     [openVote:<id of the primary>:<id of the candidate> <epoch>]...
  *     [expendableFrom <slot> expendableTo <slot>]...
- *     [finalRank:<id of the primary>:<epoch>:<ms>:<history> <offset>]...
+ *     [finalRank:<id of the primary>:<epoch>:<ms>:<history> <offset>
+ *       [lastWrite:<id>:<epoch>:<ms>:<history> <offset>] [latestStop:<id> 1]]...
+ *     [volatile:<id of the primary> 1]...
  *
  * Redis skips the variables that it does not know.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
@@ -29,7 +31,7 @@ import {
   NODE_REPLICA,
 } from "../bus/packet.ts";
 import { formatEntry, parseEntry, type ShardEntry } from "../sync/record.ts";
-import type { ClusterNode } from "./node.ts";
+import type { ClusterNode, Stop } from "./node.ts";
 import type { ReportedRank } from "./reported-rank.ts";
 import type { OwnedRange } from "./slots.ts";
 import type { View } from "./view.ts";
@@ -47,7 +49,7 @@ const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
 ];
 const SYNC_VAR = "sync:";
 const OPEN_VOTE_VAR = /^openvote:(\w+):(\w+)$/;
-const FINAL_RANK_VAR = /^finalrank:(\w+):(\d+):(\d+):(\d+)$/;
+const STOP_VAR = /^(finalrank|lastwrite|lateststop|volatile):(\w+)(?::(\d+):(\d+):(\d+))?$/;
 const NO_FLAGS = "noflags";
 const OPEN_SLOT = /^\[(\d+)-([<>])-([a-z0-9]{40})\]$/;
 const SLOT_RANGE = /^(\d+)(?:-(\d+))?$/;
@@ -85,7 +87,8 @@ export type SavedCluster = {
   shardEntries?: ShardEntry[];
   openVotes?: (readonly [primaryId: string, candidateId: string, epoch: number])[];
   /** See `final-rank.ts`. */
-  finalRanks?: (readonly [primaryId: string, rank: ReportedRank])[];
+  stops?: Map<string, Stop>;
+  volatileIds?: string[];
 };
 
 export function formatNodesConf(view: View): string {
@@ -107,12 +110,32 @@ export function formatNodesConf(view: View): string {
   for (const { id, openVotes } of view.nodes.all)
     for (const { candidate, epoch } of openVotes.values())
       text += ` openVote:${id}:${candidate.id} ${epoch}`;
-  for (const { finalRank, id } of view.nodes.all)
-    if (finalRank !== null)
-      text += ` finalRank:${id}:${finalRank.generation!.join(":")} ${finalRank.offset}`;
+  for (const node of view.nodes.all) text += stopVars(view, node);
   for (const [first, last] of view.myself.isReplica ? view.expendable : [])
     text += ` expendableFrom ${first} expendableTo ${last}`;
   return `${text}\n`;
+}
+
+function stopVars({ host }: View, { id, isVolatile, replicas, stop }: ClusterNode): string {
+  // Only at shutdown, to spare the files of most caches a variable that Redis complains about.
+  if (isVolatile && replicas.length > 0 && host.data?.ending) return ` volatile:${id} 1`;
+  const rankVar = (name: string, rank: ReportedRank | null): string =>
+    rank === null ? "" : ` ${name}:${id}:${rank.generation!.join(":")} ${rank.offset}`;
+  if (stop === null) return "";
+  const latest = stop.isLatest ? ` latestStop:${id} 1` : "";
+  return rankVar("finalRank", stop.rank) + rankVar("lastWrite", stop.lastWrite) + latest;
+}
+
+function parseStopVar(saved: SavedCluster, name: string, offset: number): void {
+  const [, kind, id = "", epoch, ms, history] = STOP_VAR.exec(name) ?? [];
+  const rank = { generation: [Number(epoch), Number(ms), Number(history)] as const, offset };
+  const stop = saved.stops?.get(id);
+  const keep = (one: Stop): void => void (saved.stops ??= new Map()).set(id, one);
+  if (kind === "volatile") saved.volatileIds = [...(saved.volatileIds ?? []), id];
+  else if (kind === "lateststop" && stop) keep({ ...stop, isLatest: true });
+  else if (epoch === undefined) return;
+  else if (kind === "finalrank") keep({ rank, lastWrite: null, isLatest: false });
+  else if (kind === "lastwrite" && stop) keep({ ...stop, lastWrite: rank });
 }
 
 function releasedVars({ released }: View): string {
@@ -220,11 +243,7 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
     const vote = OPEN_VOTE_VAR.exec(name);
     if (vote !== null) saved.openVotes = [...(saved.openVotes ?? []), [vote[1]!, vote[2]!, value]];
-    const final = FINAL_RANK_VAR.exec(name);
-    if (final !== null) {
-      const generation = [Number(final[2]), Number(final[3]), Number(final[4])] as const;
-      saved.finalRanks = [...(saved.finalRanks ?? []), [final[1]!, { generation, offset: value }]];
-    }
+    parseStopVar(saved, name, value);
     if (!name.startsWith(SYNC_VAR)) continue;
     const entry = parseEntry(name.slice(SYNC_VAR.length));
     if (entry === null) return `wrong record "${name}"`;

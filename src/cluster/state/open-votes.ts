@@ -7,7 +7,8 @@
  * primary does not vote in other shards. If that lasts a node timeout, the primary outbids the
  * possible winner with a new epoch. First, a majority that excludes the primary must answer and
  * know of no winner. That proves that the winner, which counts itself in the primary's place,
- * cannot have had a majority. It can still get one until the voters have heard the new epoch.
+ * cannot have had a majority. It can still get one until the voters have heard the new epoch, so
+ * if that takes long, the primary compares copies before it serves (`recovery.ts`).
  *
  * Open votes are in nodes.conf, in the write that each vote waits for anyway.
  */
@@ -82,12 +83,13 @@ export class OpenVotes {
     if (isDue || isOutbidding) for (const node of others) this.#busSender.ask(node);
     const vouches = (node: ClusterNode): boolean =>
       !node.deniesLease && node.confirmedMs > Math.max(dueMs, nowMs - settings.nodeTimeoutMs / 2);
-    if (!isDue || others.filter(vouches).length < Math.min(quorum, others.length))
-      this.#unvouchedMs = nowMs;
+    const needed = Math.min(quorum, others.length);
+    const vouchedMs = others.filter(vouches).map(({ confirmedMs }) => confirmedMs);
+    if (!isDue || vouchedMs.length < needed) this.#unvouchedMs = nowMs;
     // A voter that knows of a winner says so right after its answer.
     if (nowMs - this.#unvouchedMs < CLUSTER_REJOIN_MS_MIN) return;
     this.#trustedMs = nowMs;
     host.log("notice", "A replica that may have been elected is silent: taking a new epoch");
-    this.#role.outbidReplicas();
+    this.#role.outbidReplicas(vouchedMs.sort((a, b) => b - a)[needed - 1] ?? nowMs);
   }
 }

@@ -5,9 +5,11 @@
  *
  * The same holds for a primary that loses its majority while its latest epoch is unheard. That
  * epoch may exceed the one of an election held meanwhile, and so depose a successor with more data.
+ * An epoch that outbids an elected replica does so by design, and must be heard sooner.
  */
 
 import { assert } from "../../base/assert.ts";
+import { mark } from "../../base/mark.ts";
 import { NODE_NOFAILOVER } from "../bus/packet.ts";
 import {
   type Copy,
@@ -63,15 +65,26 @@ export class Recovery {
   watchEpoch(): void {
     const view = this.#view;
     if (view.unheardEpochMs === null) return;
-    if (this.#hasRivals && view.nowMs < view.rejoinEndMs) {
-      if (view.recovery === "done") {
-        this.#cause = "unheard epoch";
-        view.recovery = "waiting";
-        view.host.suspendSyncs?.();
-      }
-      this.#startedMs = view.nowMs;
-    }
+    if (this.#hasRivals && view.nowMs < view.rejoinEndMs) this.#compareCopies();
     if (!this.#hasRivals || this.#majorityMs > view.unheardEpochMs) view.unheardEpochMs = null;
+  }
+
+  /** A winner that returns serves after the rejoin delay. Half of it allows for slow messages. */
+  watchOutbid(): void {
+    const { nowMs, outbidSinceMs, rejoinMs } = this.#view;
+    if (outbidSinceMs === null || nowMs - outbidSinceMs < rejoinMs / 2 || !this.#hasRivals) return;
+    mark("a late outbid compares copies");
+    this.#compareCopies();
+  }
+
+  #compareCopies(): void {
+    const view = this.#view;
+    if (view.recovery === "done") {
+      this.#cause = "unheard epoch";
+      view.recovery = "waiting";
+      view.host.suspendSyncs?.();
+    }
+    this.#startedMs = view.nowMs;
   }
 
   step(): void {

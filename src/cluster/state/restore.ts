@@ -40,9 +40,9 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
     if (candidate !== null)
       primary?.openVotes.set(candidate, { candidate, epoch, atMs: nowMs, isOverdue: true });
   }
-  for (const [id, rank] of saved.finalRanks ?? []) {
-    const primary = view.nodes.find(id);
-    if (primary !== null) primary.finalRank = rank;
+  for (const node of nodes) {
+    node.stop = saved.stops?.get(node.id) ?? null;
+    node.isVolatile = saved.volatileIds?.includes(node.id) === true;
   }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
   view.expendable = saved.expendable ?? [];

@@ -81,10 +81,11 @@ export class Role {
     });
   }
 
-  /** Takes an epoch beyond that of any replica that may have been elected. */
-  outbidReplicas(): void {
+  /** Takes an epoch beyond that of any elected replica. None had a majority at `sinceMs`. */
+  outbidReplicas(sinceMs: number): void {
     assert(this.#view.myself.isVoter, "a node without slots outbids replicas");
     this.#epochBeforeOutbid = this.#view.myself.configEpoch;
+    this.#view.outbidSinceMs = sinceMs;
     this.claim(true);
   }
 
@@ -114,6 +115,7 @@ export class Role {
     const { host, isOk, myself, recovery, unheardEpochMs } = this.#view;
     if (myself.isVoter && !(this.#isEpochSaved && (isOk || unheardEpochMs === null))) return;
     this.#epochBeforeOutbid = null;
+    this.#view.outbidSinceMs = null;
     if (recovery !== "done") mark("an isolated primary compares copies before it outranks one");
     // A recovery begins its own generation, if this node's copy is the best.
     if (myself.isVoter && recovery === "done") host.beginGeneration?.();

@@ -1,4 +1,5 @@
 /** What must hold in a `World` after every event, whatever fails. */
+import { enableVerifying } from "../../base/assert.ts";
 import { decode } from "../bus/codec.ts";
 import type { SimNode, World } from "./test-world.ts";
 
@@ -6,12 +7,15 @@ import type { SimNode, World } from "./test-world.ts";
 export const SAMPLES: readonly number[] = [0, 6000, 12_000];
 
 /**
+ * Turns on the checks of `invariants.ts`, and adds those that take several nodes:
+ *
  * - No two nodes take writes to a slot at the same time.
  * - A voter votes for one candidate in an epoch, and its disk knows before the candidate does.
  * - Nobody hears of a claim that its claimant's disk does not know.
  * - A node's current epoch never falls while it runs.
  */
 export function checkAlways(world: World): void {
+  enableVerifying();
   const votes = new Map<string, string>();
   const epochs = new Map<SimNode, { state: unknown; epoch: number }>();
   world.onMessage = (to, message) => checkMessage(world, to, message, votes);

@@ -414,6 +414,8 @@ function defaults(index: number): ClusterSettings {
     replicaTimeoutMs: 60_000,
     replicaNoFailover: false,
     failsOverOnCrash: true,
+    waitsForLastWrites: true,
+    isPersistent: true,
     migrationBarrier: 1,
     allowReplicaMigration: true,
     requireFullCoverage: true,

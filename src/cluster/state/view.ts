@@ -6,6 +6,7 @@
 import { assert } from "../../base/assert.ts";
 import { mark } from "../../base/mark.ts";
 import type { SlotRange } from "../../base/slot-ranges.ts";
+import { CLUSTER_REJOIN_MS_MAX, CLUSTER_REJOIN_MS_MIN } from "../../limits.ts";
 import { SleepWatch } from "../../topology/lease.ts";
 import { NODE_MIGRATE_TO, NODE_PRIMARY, NODE_REPLICA } from "../bus/packet.ts";
 import type { ShardEntry, ShardRecord } from "../sync/record.ts";
@@ -17,6 +18,8 @@ import { SlotTable } from "./slots.ts";
 
 /** A lease may outlast a sleep by this much. No replica stands so soon after the node timeout. */
 const SLEEP_TOLERANCE_MS = 100;
+
+type Epochs = { readonly current: number; readonly vote: number; readonly claim: number };
 
 export class View {
   readonly host: ClusterHost;
@@ -54,6 +57,10 @@ export class View {
    * saved, and null once a majority has answered since. See `Recovery`.
    */
   unheardEpochMs: number | null = null;
+  /** While this primary outbids a replica: when a majority last knew of no winner. */
+  outbidSinceMs: number | null = null;
+  /** The epochs that nodes.conf is known to have. */
+  savedEpochs: Epochs = { current: 0, vote: 0, claim: 0 };
   /** A change has yet to reach nodes.conf and the health check. */
   isChanged = true;
   #currentEpoch = 0;
@@ -85,6 +92,10 @@ export class View {
     this.#lastVoteEpoch = epoch;
   }
 
+  get epochs(): Epochs {
+    return { current: this.currentEpoch, vote: this.lastVoteEpoch, claim: this.myself.configEpoch };
+  }
+
   /** Only for a node that takes a new identity. */
   resetEpochs(): void {
     this.#currentEpoch = 0;
@@ -108,12 +119,27 @@ export class View {
     return Math.floor(this.voters / 2) + 1;
   }
 
+  /** How long a primary that was in a minority waits before it serves. */
+  get rejoinMs(): number {
+    const delayMs = Math.max(this.settings.nodeTimeoutMs, CLUSTER_REJOIN_MS_MIN);
+    return Math.min(delayMs, CLUSTER_REJOIN_MS_MAX);
+  }
+
   /** On a replica: its link was up as recently as `cluster-replica-validity-factor` requires. */
   get hasRecentData(): boolean {
     // Time spent deferring the election does not count: no replica received data meanwhile.
     const deferredMs = this.myself.primary?.deferredMs ?? 0;
     const ageMs = this.host.dataAgeMs?.() ?? this.host.primarySilenceMs();
-    return this.isRecent(ageMs - deferredMs);
+    return this.isRecent(ageMs - deferredMs) || this.#isVouchedFor;
+  }
+
+  /** A majority has lately said that this node has the last write of its stopped primary. */
+  get #isVouchedFor(): boolean {
+    const sinceMs = this.nowMs - this.settings.nodeTimeoutMs;
+    const vouchers = [...(this.myself.primary?.vouchers ?? [])];
+    const count = vouchers.filter(([voter, atMs]) => voter.isVoter && atMs > sinceMs).length;
+    if (count >= this.quorum) mark("data with the last write is never too old");
+    return count >= this.quorum && this.host.data?.isFlushed === false;
   }
 
   /**

@@ -1,6 +1,7 @@
 /** SHUTDOWN. */
 
 import type { Args } from "../../base/args.ts";
+import type { Config } from "../../config/config.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { hasToken, valkeyOnly } from "../core/availability.ts";
@@ -52,6 +53,17 @@ export function isUnsafe({ cluster, log }: Server, { forces, isSafe }: EndOption
   const outcome = forces ? "FORCE overrides SAFE" : "SAFE refuses the shutdown";
   log("warning", `This primary has slots, so the cluster may go down without it: ${outcome}`);
   return !forces;
+}
+
+/** Whether a restart finds the data, if the server has shut down as configured. */
+export function isPersistent(config: Config): boolean {
+  return config.appendOnly || (config.text("save") !== "" && config.text("dbfilename") !== "");
+}
+
+/** Whether this is a planned stop, after which the other nodes wait rather than lose writes. */
+export function keepsData({ forces, isNow, saves }: EndOptions, config: Config): boolean {
+  if (forces || isNow || saves === "nosave") return false;
+  return saves === "save" || isPersistent(config);
 }
 
 /** A shutdown has no reply: the connection closes. */
@@ -107,18 +119,15 @@ export const SHUTDOWN: CommandSpec = {
       return;
     }
     const answer = session.hold();
-    const end = (): void =>
-      persistence.prepareEnd({ ...shutdown, keepsRunning: settings.isEmbedded }, (error) =>
-        answer((late) => {
-          if (error === null) {
-            session.closeAfterReply();
-            process.shutdown();
-          } else {
-            late.error(FAILED);
-          }
-        }),
-      );
-    if (shutdown.handsOver) process.handOver(end);
-    else end();
+    const end = (isEnding: boolean): void =>
+      answer((late) => {
+        if (isEnding) session.closeAfterReply();
+        else late.error(FAILED);
+        if (isEnding && settings.isEmbedded) process.shutdown();
+      });
+    const { forces, handsOver, isNow = false, saves } = shutdown;
+    if (settings.isEmbedded)
+      persistence.prepareEnd({ saves, forces, keepsRunning: true }, (error) => end(error === null));
+    else process.requestShutdown({ saves, forces, isNow }, handsOver, end);
   },
 };

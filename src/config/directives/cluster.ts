@@ -143,6 +143,14 @@ export const CLUSTER: readonly DirectiveSpec[] = [
       "How stale a replica may be to take over from a primary that has failed; 0 for no limit. After a clean stop, it needs all writes.",
   },
   {
+    name: "cluster-wait-for-last-writes",
+    type: yesNo,
+    default: "yes",
+    summary:
+      "After a primary's planned stop, elect only a replica that is known to have its last write. With no on all nodes, a stop counts as a crash, as in Redis.",
+    differs: "ZeroHop only.",
+  },
+  {
     name: "cluster-migration-barrier",
     type: integer(0, INT_MAX),
     default: "1",

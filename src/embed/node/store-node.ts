@@ -5,6 +5,7 @@
  */
 
 import { StoreError } from "../../api/errors.ts";
+import { isPersistent } from "../../commands/server/shutdown.ts";
 import { busPortOf } from "../../config/bus-port.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/files/disk.ts";
@@ -190,7 +191,8 @@ export class StoreNode {
   leave(): Promise<void> {
     const { handle } = this;
     const { config, groups, services } = handle.server.context;
-    const how = { limitMs: config.number("shutdown-timeout") * 1000, keepsData: true };
+    const limitMs = config.number("shutdown-timeout") * 1000;
+    const how = { limitMs, keepsData: isPersistent(config) };
     return new Promise((resolve) => {
       const ask = (): void => services.process.leave(how, resolve);
       // A synchronous close ends the member meanwhile.

@@ -5,6 +5,7 @@
  * new part. Until the base is written, the log consists of the old files and the new part.
  */
 
+import { mark } from "../../base/mark.ts";
 import { FilterGuesses } from "../../commands/core/filter-guesses.ts";
 import type { Position } from "../../commands/core/hosts/replication.ts";
 import type { Done } from "../../env/files/disk.ts";
@@ -39,6 +40,10 @@ const GARBLED = " (Bad file format reading the append only file)";
 const CUT_SHORT = " (Unexpected end of file reading the append only file)";
 /** Pause after a rewrite that has failed. */
 const RETRY_SECONDS = 5;
+/** As in Redis, automatic rewrites pause longer after this many failures: a minute, doubling. */
+const FAILURES_BEFORE_BACKOFF = 3;
+const BACKOFF_SECONDS_MIN = 60;
+const BACKOFF_SECONDS_MAX = 3600;
 const EARLIER_SYNC = "a sync failed before the restart";
 
 type Fallback = Pick<Turnover, "mayReplace" | "replace">;
@@ -299,8 +304,19 @@ export class AppendOnly {
     const failures = context.isFrozen ? 0 : files.get("rewrite_failures");
     const pause = journal.file?.isDamaged ? Math.min(failures - 1, RETRY_SECONDS) : RETRY_SECONDS;
     if (failures > 0 && unixSeconds() - this.triedAt <= pause) return;
-    if (this.noteIfDue() || files.needsLogBase || files.get("rewrite_asked") !== 0)
+    const isDue = !this.isBackingOff && this.noteIfDue();
+    if (isDue || files.needsLogBase || files.get("rewrite_asked") !== 0)
       this.rewrite(journal, () => {});
+  }
+
+  /** Each failed try adds a file to the log. While writes are refused, a rewrite may be the cure. */
+  private get isBackingOff(): boolean {
+    const { files } = this.parts.context;
+    const excess = files.get("rewrite_failures") - FAILURES_BEFORE_BACKOFF;
+    if (excess < 0 || files.get("log_failed") !== 0) return false;
+    mark("a rewrite that keeps failing backs off");
+    const seconds = Math.min(BACKOFF_SECONDS_MIN * 2 ** excess, BACKOFF_SECONDS_MAX);
+    return this.parts.unixSeconds() - this.triedAt <= seconds;
   }
 
   /**

@@ -222,6 +222,13 @@ export class StreamLog {
     this.setAside(source.length);
   }
 
+  /** Notes that the last bytes, which came from a primary or a file, do not change the data. */
+  endsAside(bytes: number): void {
+    const start = this.end - bytes;
+    if (this.saidEnd < start) this.saidStart = start;
+    this.saidEnd = this.end;
+  }
+
   /** Marks the last bytes of the log as for replicas alone. */
   setAside(bytes: number): void {
     if (this.isFiledWhole) return;

@@ -69,9 +69,20 @@ export type ApplyParts = {
   noted?(line: string, end: number): void;
 };
 
+/** The length of `REPLCONF GETACK *`. */
+const ASIDE_BYTES_MAX = 37;
+
+function isPingOrReplconf(request: Args): boolean {
+  return request.count === 1
+    ? request.is(0, "PING")
+    : request.count === 3 && request.is(0, "REPLCONF");
+}
+
 export class LogApplier {
   /** Bytes up to the last command, or whole transaction, that has run. */
   applied = 0;
+  /** The end of the last of those that was neither a PING nor a REPLCONF. */
+  changed = 0;
   /** Why the replay stopped, or "". */
   problem = "";
   /** The replay stopped because the bytes are not a valid request. */
@@ -243,6 +254,7 @@ export class LogApplier {
     parts.ran?.(hasFailed);
     this.lastNote = "";
     if (this.problem === "") this.applied = offset + bytes;
+    this.changed = this.applied;
     return at + bytes;
   }
 
@@ -273,11 +285,13 @@ export class LogApplier {
     if (this.parts.splitsTransactions && this.isInTransaction && !this.split(end)) return false;
     const isSpentExec = this.transactionEnd !== null && this.transactionEnd === end;
     if (!isSpentExec && !this.execute(request)) return false;
+    const isAside = end - this.applied <= ASIDE_BYTES_MAX && isPingOrReplconf(request);
     if (this.hasRequest) this.parser.finish();
     this.hasRequest = false;
     if (isSpentExec || (this.transactionEnd === "discarded" && !this.isInTransaction))
       this.transactionEnd = null;
     if (!this.isInTransaction && this.problem === "") this.applied = end;
+    if (!isAside) this.changed = this.applied;
     return this.problem === "";
   }
 

@@ -36,6 +36,8 @@ export type DataOrder =
   | { readonly kind: "drop" }
   /** Neither order changes anything. "settle" answers once every write in flight is in the log. */
   | { readonly kind: "look" | "settle" }
+  /** Like "look", and the files record the position, which may have risen without a change. */
+  | { readonly kind: "note" }
   /** Answers once the data is durable here. If that fails, the answer has `isUnsafe` set. */
   | { readonly kind: "secure" }
   /** Answers once another member follows this one, or after `limitMs`. */
@@ -61,6 +63,8 @@ export type Holding = Position & {
   readonly isIntact?: boolean;
   /** For `min-sync-replicas`, while a scope is served here: enough members have this offset. */
   readonly confirmed?: number;
+  /** Only for "settle": the least rank that has the last write. */
+  readonly lastWrite?: Position;
   /** Only for "secure": the data could not be made durable. */
   readonly isUnsafe?: boolean;
 };
@@ -85,6 +89,10 @@ export type GroupStream = {
   /** Called once the files are loaded, with the notes that they held. */
   restore(notes: ReadonlyMap<string, GroupNote>): void;
   holding(): Holding;
+  /** The least rank that is known to have the last write. */
+  lastWrite(): Position;
+  /** Missing if the files always have the position. */
+  noteProgress?(): void;
   /** The stream has received more than `holding` reports, and cannot apply it yet. */
   readonly isHeldUp: boolean;
   /** This member leads, and its next write would go to another member immediately. */
@@ -114,7 +122,10 @@ function work(
   };
   const { order, done } = queue[0]!;
   const end = (): void => {
-    done(stream.holding());
+    done({
+      ...stream.holding(),
+      ...(order.kind === "settle" && { lastWrite: stream.lastWrite() }),
+    });
     queue.shift();
     if (queue.length > 0) work(parts, earlier, stream, queue);
   };
@@ -153,6 +164,11 @@ export function serveGroups(
     if (order.kind === "fetch") earlier.fetch(order);
     if (order.kind === "look" || order.kind === "fetch")
       stream.whenRead(() => done(stream.holding()));
+    else if (order.kind === "note")
+      stream.whenRead(() => {
+        stream.noteProgress?.();
+        done(stream.holding());
+      });
     else if (order.kind === "secure")
       durability.secure((problem) => done({ ...stream.holding(), isUnsafe: problem !== null }));
     else if (order.kind === "link")

@@ -6,6 +6,7 @@
  */
 
 import { verify } from "../../base/assert.ts";
+import { mark } from "../../base/mark.ts";
 import type { ScopeState } from "../../commands/core/hosts/replication.ts";
 import type { Done } from "../../env/files/disk.ts";
 import type { Journal } from "../../journal/log/journal.ts";
@@ -16,6 +17,7 @@ import type { Copies } from "../filtered/copies.ts";
 import type { Feed } from "../filtered/feed.ts";
 import { choiceOf, type Position as LogPosition, type PrefixFilter } from "../filtered/filter.ts";
 import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import { changedEndOf } from "../last-write.ts";
 import type { PrimaryEndpoint } from "../primary-endpoint.ts";
 import type { Progress } from "../progress.ts";
 import { RankWatch } from "../rank.ts";
@@ -69,7 +71,7 @@ export class ScopeStream implements GroupStream {
   /** The data as it was when the role began. */
   private before: Kept = { generation: 0, at: NOWHERE };
   private unranked: Holding["unranked"] = "none";
-  private notedGeneration = 0;
+  private noted: Position = { generation: 0, offset: 0 };
   private readonly copyFile: CopyFile;
   /** Callbacks that wait while a copy interrupted by a restart is being finished; else null. */
   private afterRecovery: (() => void)[] | null = null;
@@ -129,8 +131,18 @@ export class ScopeStream implements GroupStream {
     const { generation, offset } = this.position;
     const extent = this.isLeading ? "log" : offset;
     this.unranked = "none";
-    this.notedGeneration = generation;
+    this.noted = { generation, offset };
     this.parts.noteGroup(this.key, { generation, extent: this.isTorn ? "torn" : extent });
+  }
+
+  /** The owner's log also grows by the writes of other scopes, which leave no trace here. */
+  noteProgress(): void {
+    if (this.role.kind !== "following" || this.position.offset <= this.noted.offset) return;
+    mark("a follower of a scope records how far it has come");
+    this.note();
+    // A store's last snapshot takes the published notes, and may come before the next tick.
+    const journal = this.parts.journal();
+    journal.mark(() => journal.notes?.tick());
   }
 
   get isLeading(): boolean {
@@ -202,6 +214,17 @@ export class ScopeStream implements GroupStream {
     if (role.kind === "following") this.rankWatch.allowFall("position received");
     else this.rankWatch.check(this.position);
     return { ...this.position, ...sync, origin, isTorn, unranked, hasOldFiles: false, keys, bytes };
+  }
+
+  /** The log has the writes of other scopes too, and any of them counts. */
+  lastWrite(): Position {
+    const { before, role } = this;
+    if (role.kind !== "leading") return this.position;
+    const { start } = role.origin;
+    const offset = changedEndOf(this.parts.journal());
+    if (offset > start.offset) return { generation: start.generation, offset };
+    if (before.generation === 0 || before.at === null) return start;
+    return { generation: before.generation, offset: before.at.offset };
   }
 
   settle(done: () => void): void {
@@ -356,7 +379,7 @@ export class ScopeStream implements GroupStream {
         this.copyFile.write({ ...origin.start, offset: position.offset, filter }, pieces, kept),
       beforeDrop: (goOn) => this.setAside(origin, goOn),
       advanced: (hasChanged) => {
-        if (hasChanged || this.position.generation !== this.notedGeneration) this.note();
+        if (hasChanged || this.position.generation !== this.noted.generation) this.note();
         if (this.isTorn) this.isIntact = false;
         this.parts.progress.pollSoon();
       },
@@ -380,7 +403,7 @@ export class ScopeStream implements GroupStream {
    * elections can rank.
    */
   private whenKept(done: Done): void {
-    if (this.position.generation !== this.notedGeneration) this.note();
+    if (this.position.generation !== this.noted.generation) this.note();
     this.parts.journal().whenWritten(done);
   }
 

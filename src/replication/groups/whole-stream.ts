@@ -10,6 +10,7 @@ import { assert, verify } from "../../base/assert.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
+import type { LastWrite } from "../last-write.ts";
 import type { PrimaryEndpoint } from "../primary-endpoint.ts";
 import { RankWatch } from "../rank.ts";
 import { WHOLE_KEY } from "./earlier-scopes.ts";
@@ -22,6 +23,7 @@ export type WholeHost = {
   };
   readonly primary: { readonly isFollowed: boolean };
   readonly isHeldUp: boolean;
+  readonly lastWrite: LastWrite;
   logEnd(): number;
   rankedOffset(): number;
   findOffset(found: () => void): void;
@@ -81,6 +83,12 @@ export class WholeStream implements GroupStream {
     return { ...position, origin, hasOldFiles, unranked, ...rest };
   }
 
+  lastWrite(): Position {
+    const own = this.position();
+    const { generation, offset } = this.host.lastWrite.find([own.generation]);
+    return { generation: generation[0]!, offset: Math.min(offset, own.offset) };
+  }
+
   settle(done: () => void): void {
     const { afterInFlightWrites, soon } = this.parts;
     afterInFlightWrites(() => this.host.findOffset(() => soon(done)));
@@ -127,7 +135,9 @@ export class WholeStream implements GroupStream {
     const { origin } = this;
     if (origin?.id !== this.parts.context.replication.id) return;
     if (this.note.next?.generation === origin.start.generation) return;
-    this.keep({ generation: this.position().generation, extent: "log", next: origin.start });
+    const { generation } = this.position();
+    this.host.lastWrite.begin(generation > 0 ? [generation] : null, origin.start.offset);
+    this.keep({ generation, extent: "log", next: origin.start });
   }
 
   /** A full sync has removed the data. */

@@ -38,7 +38,6 @@ import { Pause } from "../session/pause.ts";
 import { SessionRegistry } from "../session/registry.ts";
 import {
   CLUSTER,
-  HAND_OVER,
   IS_ENDING,
   JOB,
   LEAVE,
@@ -50,6 +49,7 @@ import type { ControlEntry } from "./control/control-entry.ts";
 import { ControlLog } from "./control/control-log.ts";
 import { askByMail, LISTEN, RpcClient, RpcServer } from "./control/rpc.ts";
 import { ThreadSettings } from "./control/settings.ts";
+import { RUN_ATTEMPT, requestShutdown, runAttempt } from "./control/shutdown-rpc.ts";
 import { Housekeeper } from "./housekeeping/housekeeper.ts";
 import { Housekeeping } from "./housekeeping/housekeeping.ts";
 import { LoopMeter } from "./housekeeping/loop-meter.ts";
@@ -280,6 +280,11 @@ export class ServerThread {
       after: (ms, run) => this.host.after(ms, run),
     });
     this.rpcServer.on(IS_ENDING, (_, done) => done(this.context.isFrozen));
+    this.rpcServer.on(RUN_ATTEMPT, (options, done) => {
+      // A hand-over may just have taken this node's slots away.
+      this.context.controlLog.take();
+      runAttempt(this.context, options, done);
+    });
     this.rpcServer.on(JOB, (job, done) => jobs.run(job, done));
     this.rpcServer.on(SPREAD, (messages, done) => {
       for (const { channel, message, isSharded } of messages) {
@@ -353,7 +358,8 @@ export class ServerThread {
       settings: this.settings,
       process: {
         listenOn: (endpoint, done) => main.ask(LISTEN, endpoint, done),
-        handOver: (done) => main.ask(HAND_OVER, null, done),
+        requestShutdown: (options, handsOver, done) =>
+          requestShutdown(this.context, main, { options, handsOver }, done),
         leave: (how, done) => main.ask(LEAVE, how, done),
         stay: () => main.ask(LEAVE, null, () => {}),
         shutdown: () => host.shutdown(),

@@ -14,7 +14,7 @@ import type { ControlChannel } from "./control/control-log.ts";
 import type { Question } from "./control/rpc.ts";
 
 export type ThreadHost = ControlChannel<ControlEntry> &
-  Omit<ProcessHost, "listenOn" | "handOver" | "leave" | "stay" | "ioPath"> & {
+  Omit<ProcessHost, "listenOn" | "requestShutdown" | "leave" | "stay" | "ioPath"> & {
     /** Passes a question to main, whose answer goes to `ServerThread.main`. */
     askMain(question: Question): void;
     /** Makes another thread check its parked sessions, its clients and its mail. */

@@ -16,10 +16,8 @@ import {
 import { BadUsers } from "../../acl/users.ts";
 import { enableVerifying } from "../../base/assert.ts";
 import { forgetScratchRanges } from "../../base/byte-range.ts";
-import type { EndOptions } from "../../commands/core/hosts/server.ts";
 import type { Renames } from "../../commands/core/renames.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
-import { isUnsafe } from "../../commands/server/shutdown.ts";
 import { Config } from "../../config/config.ts";
 import { acceptTls, adoptTls } from "../../config/tls.ts";
 import { openChannel, type ThreadChannel } from "../../env/channel.ts";
@@ -574,9 +572,6 @@ class WorkerThread implements ThreadHost {
         this.received(passed, owner, adoptHandle(descriptor, passed === PASS_UNIX_CONNECTION));
         return;
       }
-      case "prepare-end":
-        this.prepareEnd(order.options, order.reason);
-        return;
       case "question":
         this.server?.rpcServer.asked(-1, order.question, (answer) =>
           this.post({ kind: "answer", answer }),
@@ -638,19 +633,6 @@ class WorkerThread implements ThreadHost {
 
   usage(): Usage {
     return sampledUsage(this.start.mainThreadTicks);
-  }
-
-  private prepareEnd(options: EndOptions, reason: string): void {
-    if (this.server === null) return;
-    const { context, persistence } = this.server;
-    const refuse = (): void => {
-      this.log("warning", `${reason} but errors trying to shut down the server, check the logs`);
-      this.post({ kind: "shutdown-refused" });
-    };
-    // Catch up on the control log first: a hand-over may just have taken this node's slots away.
-    if (context.controlLog.isBehind()) context.controlLog.take();
-    if (isUnsafe(context, options)) refuse();
-    else persistence.prepareEnd(options, (error) => (error === null ? this.shutdown() : refuse()));
   }
 
   private retire(): void {

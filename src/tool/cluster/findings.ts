@@ -195,6 +195,11 @@ export function* nodeFindings(view: View, node: Member): Generator<Finding> {
   const { name, info } = node;
   const lag = isPrimary(node) ? null : trailing(view, node);
   if (lag !== null) yield warning(`${name} ${lag}.`, "It cannot take over without losing writes.");
+  if (info["cluster_failover_obstacle"] === "last-writes")
+    yield problem(
+      `${name} is not elected: its primary was shut down, and may have writes that it lacks.`,
+      "Start that primary. With cluster-wait-for-last-writes no on all nodes, no shard waits for this.",
+    );
   const [used, most] = [figure(node, "used_memory"), figure(node, "maxmemory")];
   if (most > 0 && used > most * NEARLY_FULL && info["maxmemory_policy"] === "noeviction") {
     yield warning(

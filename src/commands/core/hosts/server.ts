@@ -37,6 +37,8 @@ export type EndOptions = {
   readonly saves: "save" | "nosave" | "as-configured";
   /** Ends though the dataset could not be saved. */
   readonly forces: boolean;
+  /** The attempt is given up once `shutdown_attempt` has another number. */
+  readonly attempt?: number;
 };
 
 /** The dataset's files. What takes long calls back with null, or with why it has failed. */
@@ -75,13 +77,16 @@ export type ProcessHost = {
    * before. Calls `done` when that is so; with an error nothing has changed.
    */
   listenOn(place: ListenEndpoint, done: (error: ListenError | null) => void): void;
-  /** In a cluster or a quorum: calls back when a replica has taken over, or none can. */
-  handOver(done: () => void): void;
+  /**
+   * Begins a shutdown, or joins the one under way. With `handsOver`, a replica first takes this
+   * primary's place. Calls back with true if the process is about to end.
+   */
+  requestShutdown(options: EndOptions, handsOver: boolean, done: (isEnding: boolean) => void): void;
   /** Writes are frozen: tells the other members, if any, and calls back when this one may exit. */
   leave(how: Leave, done: () => void): void;
   /** The shutdown is called off. */
   stay(): void;
-  /** Ends the process once what is under way has been answered. */
+  /** Ends the process without saving, once what is under way has been answered. */
   shutdown(): void;
   /** Blocks this thread alone, as DEBUG SLEEP does. */
   sleep(ms: number): void;

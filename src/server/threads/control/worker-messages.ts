@@ -1,6 +1,5 @@
 /** The messages that the main thread and a worker exchange over the worker's port. */
 
-import type { EndOptions } from "../../../commands/core/hosts/server.ts";
 import type { Renames } from "../../../commands/core/renames.ts";
 import type { ServerStatus } from "../../../commands/core/session.ts";
 import type { Change } from "../../../config/config.ts";
@@ -71,8 +70,6 @@ export type ThreadOrder =
   | ({ kind: "shed" } & ShedOrder)
   | MovingSession
   | ({ kind: "adopt" } & Adoption)
-  /** To the first thread: saves if needed, and answers "shutdown". */
-  | { kind: "prepare-end"; options: EndOptions; reason: string }
   | { kind: "question"; question: Question }
   /** The thread closes its listeners on the plain port, and answers "closed". */
   | { kind: "close-plain" }
@@ -91,9 +88,8 @@ export type ToSupervisor =
   | { kind: "roused" }
   /** Loading has finished; `problem` says why if it failed. */
   | { kind: "loaded"; problem: string | null }
+  /** See `ProcessHost.shutdown`. */
   | { kind: "shutdown" }
-  /** The answer to "prepare-end" if the server must go on. */
-  | { kind: "shutdown-refused" }
   /** The thread has sent its last reply. A pending DNS lookup may still delay its exit. */
   | { kind: "ended" }
   | { kind: "question"; question: Question }

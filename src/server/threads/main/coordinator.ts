@@ -33,8 +33,11 @@ export type Member = {
   /** Announces a shutdown to the other members, and calls back when this one may exit. */
   leave(how: Leave, done: () => void): void;
   stay(): void;
-  /** The threads have ended. Calls back once the member's own files are up to date. */
-  whenSaved(then: () => void): void;
+  /**
+   * The threads have made their last write. Tells the other members, and calls back once the
+   * member's own files are up to date. See `Leave` for `keepsData`.
+   */
+  end(keepsData: boolean, then: () => void): void;
 };
 
 export type MemberGroup = {
@@ -69,11 +72,14 @@ export class Coordinator {
   readonly rpcServer: RpcServer = new RpcServer();
   /** Questions to the first thread. */
   readonly first: RpcClient;
+  /** Called when a shutdown is refused or aborted. */
+  onStay: () => void = () => {};
   private readonly shared: SharedState;
   private readonly host: CoordinatorHost;
   /** Jobs whose callbacks are still to come. */
   private jobs = 0;
-  private member: Member | null = null;
+  /** Null for a server on its own, and until `open`. */
+  member: Member | null = null;
   /** Questions from threads that start serving before the member exists; null once it exists. */
   private early: (() => void)[] | null = [];
 
@@ -102,6 +108,7 @@ export class Coordinator {
   /** Called when a shutdown is aborted. */
   stay(): void {
     this.member?.stay();
+    this.onStay();
   }
 
   /** Refuses a connection to the bus until the member exists: the other side tries again. */
@@ -114,9 +121,9 @@ export class Coordinator {
   }
 
   /** Calls back once the member has saved its state, so that the process may exit. */
-  whenSaved(then: () => void): void {
+  end(keepsData: boolean, then: () => void): void {
     if (this.member === null) then();
-    else this.member.whenSaved(then);
+    else this.member.end(keepsData, then);
   }
 
   private run(job: ShardJob, done: (keys: number) => void): void {

@@ -42,7 +42,7 @@ import { FileStatus } from "../../../observe/file-status.ts";
 import { ThreadLoads } from "../../../observe/thread-loads.ts";
 import type { TopologyNode } from "../../../topology/slot-map.ts";
 import { LOADING } from "../../dispatch/gate.ts";
-import { isScriptLate, killLateReads, scriptRunOn } from "../../dispatch/running-script.ts";
+import { killLateReads, scriptRunOn } from "../../dispatch/running-script.ts";
 import { Acceptor } from "../accepting/acceptor.ts";
 import type { Connected } from "../accepting/listeners.ts";
 import { bindAll } from "../accepting/listeners.ts";
@@ -59,14 +59,11 @@ import type { ShardJob } from "../shard-jobs.ts";
 import { type Chunks, newLockCounters, type SharedState } from "../shared-state.ts";
 import { Coordinator, type MemberPlan } from "./coordinator.ts";
 import { setRowsDirectly } from "./direct-rows.ts";
-import { EndSignals } from "./end-signals.ts";
 import { processTitle } from "./process-title.ts";
 import { Standing } from "./role-view.ts";
+import { ShutdownSequence } from "./shutdown-sequence.ts";
 import { WATCH_MS, Watchdog } from "./watchdog.ts";
 import { Workers, type WorkersHost } from "./workers.ts";
-
-/** How long a shutdown waits for replies under way. */
-const DRAIN_MS = 5000;
 
 /** The service behind the admin port. */
 export type AdminPort = {
@@ -132,7 +129,7 @@ export class Supervisor {
   private tls: TlsOptions | undefined;
   private readonly acceptor: Acceptor;
   private readonly channel: ThreadChannel<BusMessage>;
-  private readonly signals: EndSignals;
+  private readonly shutdown: ShutdownSequence;
   private readonly watchdog: Watchdog;
   /** Null for a server on its own. */
   private readonly stranded: StrandedClients | null;
@@ -143,11 +140,9 @@ export class Supervisor {
   /** A shared count of the RPC calls that the first thread has not handled yet. */
   private readonly unseenQuestions: Int32Array = new Int32Array(new SharedArrayBuffer(4));
   private isWatching = false;
-  private isEnding = false;
   private isCollecting = false;
   /** Called with null once the dataset is loaded, or with the reason why it cannot be. */
   private loaded: (problem: string | null) => void = () => {};
-  private shutdownRefused: () => void = () => {};
   private plainClosed: () => void = () => {};
   private admin: AdminPort | null = null;
   private adminPort = 0;
@@ -216,13 +211,29 @@ export class Supervisor {
       },
       runDirectly: (job, done) => this.runDirectly(job, done),
     });
-    this.signals = new EndSignals(this.config, (done) => this.coordinator.handOver(done));
+    this.shutdown = this.openShutdown();
     this.coordinator.rpcServer.on(LISTEN, (endpoint, done) => this.acceptor.move(endpoint, done));
     this.watchdog = new Watchdog(new Int32Array(plan.shared.control), (text) =>
       this.log("warning", text),
     );
     const log = (text: string): void => this.log("warning", text);
     this.stranded = plan.member && new StrandedClients({ ...plan, relayed, nowMs, log });
+  }
+
+  private openShutdown(): ShutdownSequence {
+    return new ShutdownSequence({
+      config: this.config,
+      shared: this.plan.shared,
+      coordinator: this.coordinator,
+      timers: systemTimers,
+      isReady: () => this.isReady,
+      endThreads: (done) => {
+        this.acceptor.close();
+        this.workers.end(done);
+      },
+      exit: () => this.exit(),
+      log: (level, text) => this.log(level, text),
+    });
   }
 
   private openWorkers(channel: string | ThreadPort, ports: WorkersHost["ports"]): Workers {
@@ -277,7 +288,6 @@ export class Supervisor {
     try {
       await this.bindAll();
     } catch (error) {
-      this.isEnding = true;
       this.workers.abandon();
       throw error;
     }
@@ -395,8 +405,7 @@ export class Supervisor {
     if (message.kind === "serving") for (const user of message.users) this.note(user);
     if (message.kind === "refused") this.refuseStart(message.reason);
     if (message.kind === "loaded") this.loaded(message.problem);
-    if (message.kind === "shutdown") this.end("User requested shutdown...");
-    if (message.kind === "shutdown-refused") this.shutdownRefused();
+    if (message.kind === "shutdown") this.shutdown.end("User requested shutdown...");
     if (message.kind === "roused") this.watchThreads();
     if (message.kind === "closed") this.plainClosed();
     if (message.kind === "answer") this.coordinator.first.answered(message.answer);
@@ -493,7 +502,7 @@ export class Supervisor {
 
   private adminView(): AdminView {
     return {
-      notReady: () => (this.isEnding ? "ending" : this.isReady ? null : "starting"),
+      notReady: () => (this.shutdown.isEnding ? "ending" : this.isReady ? null : "starting"),
       lacksCopy: () => this.coordinator.lacksCopy(),
       standing: this.standing,
       nodes: () => this.nodes,
@@ -555,25 +564,16 @@ export class Supervisor {
     process.exit(1);
   }
 
-  /** Handles a shutdown signal: the first thread saves if needed, then requests the shutdown. */
-  prepareEnd(signal: string, reason = `Received ${signal}`): void {
-    this.log("warning", `${reason} scheduling shutdown...`);
-    if (!this.isReady) {
-      this.end(`${reason} before it was ready`);
-      return;
-    }
-    if (this.standing.replication.primary !== null || this.plan.member !== null) this.freeFirst();
-    this.signals.received(signal, (options) =>
-      this.workers.order(0, { kind: "prepare-end", options, reason }),
-    );
+  /** Handles a shutdown signal. Calls `refused` if the server goes on. */
+  prepareEnd(signal: string, reason?: string, refused?: () => void): void {
+    const isFollowing = this.standing.replication.primary !== null || this.plan.member !== null;
+    if (this.isReady && isFollowing) this.freeFirst();
+    this.shutdown.signaled(signal, reason, refused);
   }
 
   /** Shuts down as for SIGTERM. Resolves only if that is refused, as when a save fails. */
   shutDown(reason: string): Promise<void> {
-    return new Promise((resolve) => {
-      this.shutdownRefused = resolve;
-      this.prepareEnd("SIGTERM", reason);
-    });
+    return new Promise((resolve) => this.prepareEnd("SIGTERM", reason, resolve));
   }
 
   /**
@@ -588,18 +588,6 @@ export class Supervisor {
       if (scriptRunOn(control, 0) === run) killLateReads(control, 1);
       else stop();
     });
-  }
-
-  /** Ends the process once the requests in progress have been answered. */
-  end(reason: string): void {
-    if (this.isEnding) return;
-    this.isEnding = true;
-    this.log("warning", reason);
-    this.acceptor.close();
-    this.workers.end(() => this.coordinator.whenSaved(() => this.exit()));
-    // Exit at once if a script is overdue, since a thread that is stuck in it never answers.
-    const isStuck = isScriptLate(new Int32Array(this.plan.shared.control));
-    systemTimers.after(isStuck ? 0 : DRAIN_MS, () => this.exit());
   }
 
   private exit(): void {
