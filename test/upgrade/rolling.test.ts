@@ -12,15 +12,18 @@ import {
   untilAll,
   untilLinked,
 } from "../cluster/nodes.ts";
-import { line, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
+import { line, type Member, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
 import { needsLong, ownParts, repositoryRoot } from "../support/environment.ts";
 import { documents, everyType } from "../support/every-type.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { needsHistory, RELEASES_WITH_CLUSTERS, revisionOf } from "../support/releases.ts";
-import { type Options, startZeroHop } from "../support/servers.ts";
+import { type Launch, type Options, startZeroHop } from "../support/servers.ts";
+
+/** The nodes also return to these releases. */
+const WITH_WAY_BACK: readonly string[] = ["0.8.0", "0.9.0"].map(revisionOf);
 
 /** Replicas first. A primary hands its role over before it stops. */
-async function upgradeCluster(t: TestContext, entry: string): Promise<void> {
+async function upgradeCluster(t: TestContext, entry: string, goesBack: boolean): Promise<void> {
   const plans: Options[] = [];
   for (let i = 0; i < 6; i++) {
     const dir = temporaryFolder();
@@ -36,18 +39,23 @@ async function upgradeCluster(t: TestContext, entry: string): Promise<void> {
   const ports = nodes.map(({ port }) => port);
   const ledgers = ["b", "c", "a"].map((key) => new Ledger(ports, key));
   t.after(() => Promise.all(ledgers.map((ledger) => ledger.stop())));
+  const replace = async (i: number, launch: Launch): Promise<void> => {
+    await nodes[i]!.end("SIGTERM");
+    nodes[i] = await startZeroHop(plans[i], launch);
+    await untilLinked(nodes[i]);
+    await agreed(nodes);
+    for (const ledger of ledgers) await ledger.more();
+  };
   for (const i of [3, 0, 4, 1, 5, 2]) {
     if (i < 3) {
       assert.equal(await ask(nodes[i + 3]!, "CLUSTER FAILOVER"), "OK");
       await untilLinked(nodes[i]!);
     }
-    await nodes[i]!.end("SIGTERM");
-    nodes[i] = await startZeroHop(plans[i]);
-    await untilLinked(nodes[i]);
-    await agreed(nodes);
-    for (const ledger of ledgers) await ledger.more();
+    await replace(i, {});
   }
-  for (const [i, ledger] of ledgers.entries()) await ledger.check(nodes[i + 3]!);
+  // Here SIGTERM makes each primary hand over to a replica of the release.
+  for (const i of goesBack ? [0, 3, 1, 4, 2, 5] : []) await replace(i, { entry });
+  for (const [i, ledger] of ledgers.entries()) await ledger.check(nodes[goesBack ? i : i + 3]!);
   for (const node of nodes) await node.end("SIGKILL");
 }
 
@@ -66,7 +74,12 @@ async function indexWithOldReplica(t: TestContext, entry: string): Promise<void>
 }
 
 /** The writer goes first and hands nothing over, so that old and new members must elect. */
-async function upgradeQuorum(t: TestContext, entry: string, scopes: string): Promise<void> {
+async function upgradeQuorum(
+  t: TestContext,
+  entry: string,
+  scopes: string,
+  goesBack: boolean,
+): Promise<void> {
   const members = await planTrio(t, { appendonly: "yes", scopes });
   await Promise.all(members.map((member) => member.start({ entry })));
   const ledger = new Ledger(
@@ -75,10 +88,10 @@ async function upgradeQuorum(t: TestContext, entry: string, scopes: string): Pro
     1,
   );
   t.after(() => ledger.stop());
-  for (const member of await writerFirst(members, "x:probe")) {
+  const replace = async (member: Member, launch: Launch): Promise<void> => {
     await ledger.more();
     await member.server.end("SIGTERM");
-    await member.start();
+    await member.start(launch);
     await ledger.more();
     const [writer] = await writerFirst(members, "x:probe");
     const length = Number(await ask(writer.server, "LLEN x:ledger"));
@@ -86,7 +99,9 @@ async function upgradeQuorum(t: TestContext, entry: string, scopes: string): Pro
       [member.server],
       async (node) => Number(await ask(node, "LLEN x:ledger")) > length,
     );
-  }
+  };
+  for (const launch of goesBack ? [{}, { entry }] : [{}])
+    for (const member of await writerFirst(members, "x:probe")) await replace(member, launch);
   await ledger.stop();
   await untilEqual(members);
   await ledger.check(members[0].server);
@@ -144,12 +159,13 @@ for (const release of ownParts(RELEASES_WITH_CLUSTERS)) {
     withBase(repositoryRoot, release, async (base) => {
       if (base.kind === "none") assert.fail(base.reason);
       const { entry } = base;
+      const goesBack = WITH_WAY_BACK.includes(release);
       await t.test("of its files", (t) => openFiles(t, entry));
-      await t.test("of a cluster", (t) => upgradeCluster(t, entry));
+      await t.test("of a cluster", (t) => upgradeCluster(t, entry, goesBack));
       if (release === revisionOf("0.6.0"))
         await t.test("with an index and an old replica", (t) => indexWithOldReplica(t, entry));
-      await t.test("of a quorum", (t) => upgradeQuorum(t, entry, ""));
-      await t.test("of scopes", needsLong(), (t) => upgradeQuorum(t, entry, "x:=a|b"));
+      await t.test("of a quorum", (t) => upgradeQuorum(t, entry, "", goesBack));
+      await t.test("of scopes", needsLong(), (t) => upgradeQuorum(t, entry, "x:=a|b", goesBack));
       await t.test("with flushes by an old owner", needsLong(), (t) => flushScopes(t, entry, "a"));
       await t.test("with flushes for an old follower", needsLong(), (t) =>
         flushScopes(t, entry, "b"),
