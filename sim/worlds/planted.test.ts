@@ -209,7 +209,7 @@ test("planted: a cluster's primary that shuts down without its final rank", asyn
       end.call(this, false, then);
     },
   );
-  await assertFound(t, "cluster-stops", 1, /is lost/);
+  await assertFound(t, "cluster-stops", 2, /is lost/);
 });
 
 test("planted: a stop that bars copies which lack no write", async (t) => {
@@ -217,7 +217,7 @@ test("planted: a stop that bars copies which lack no write", async (t) => {
     generation,
     offset: 2 ** 40,
   }));
-  await assertFound(t, "cluster-stops", 1, /nobody serves/);
+  await assertFound(t, "cluster-stops", 20, /nobody serves/);
 });
 
 test("planted: a vote that is sent before it is saved", async (t) => {

@@ -77,6 +77,7 @@ export class Claims {
     if (node === view.myself) {
       // This node's file had an older epoch than others know, so they would reject its claim.
       node.configEpoch = body.configEpoch;
+      view.currentEpoch = view.greatestEpoch;
       this.#role.claim(false);
       return;
     }

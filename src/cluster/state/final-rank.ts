@@ -31,7 +31,7 @@ import type { ReportedRank } from "./reported-rank.ts";
 import type { View } from "./view.ts";
 
 const FINAL_TEXT = "final";
-const LAST_WRITE_TEXT = /^last-write (\d+) (\d+) (\d+) (\d+)$/;
+const LAST_WRITE_TEXT = /^last-write (\d{1,16}) (\d{1,16}) (\d{1,16}) (\d{1,15})$/;
 const VOUCH_TEXT = "has-last-write";
 export const REFUSAL_TEXT = "last-writes";
 
