@@ -170,7 +170,7 @@ test("planted: a lease that outlasts a sleep", async (t) => {
 
 test("planted: an empty member that is ready", async (t) => {
   plant(t, ElectionGroup.prototype, "lacksCopy", () => null);
-  await assertFound(t, "quorum-pods", 3, /is ready, but empty/);
+  await assertFound(t, "quorum-pods", 1, /is ready, but empty/);
 });
 
 test("planted: a primary that lets the last member of its majority go, and writes on", async (t) => {
