@@ -236,8 +236,22 @@ const READABLE_BYTES_MAX = 120_000;
 /** The dead code from which Node's `import` learns the names of a CommonJS module. */
 const EXPORTED_NAMES = /^0 && \(module\.exports = \{[^}]*\}\);$/m;
 
+/** The classes of the objects that users get, and so see in their logs and stacks. */
+const PUBLIC_CLASS = /^(?:ClientSession|ClusterClient|Database|Queue|Sender|Store|Subscription)\d*$/;
+
+/** esbuild writes `var A = class _A`, and then shortens `_A`. A declaration keeps its name. */
+function withClassNames(source: string): string {
+  return source.replace(
+    /^var (\w+) = class (_\w+)( .*?^\});$/gms,
+    (whole, name: string, inner: string, rest: string) =>
+      PUBLIC_CLASS.test(name)
+        ? `class ${name}${rest.replace(new RegExp(`\\b${inner}\\b`, "g"), name)}`
+        : whole,
+  );
+}
+
 function commonJsOf(bundled: string): Buffer {
-  const source = withBuiltins(bundled);
+  const source = withClassNames(withBuiltins(bundled));
   if (source.length <= READABLE_BYTES_MAX) return Buffer.from(source, "utf8");
   const names = EXPORTED_NAMES.exec(source)?.[0] ?? "";
   // Without a format, esbuild shortens only the names within functions.

@@ -30,6 +30,11 @@ export class ConnectionError extends Error {
 brand(ReplyError, "ReplyError");
 brand(ConnectionError, "ConnectionError");
 
+/** @internal */
+export function closedError(): ConnectionError {
+  return new ConnectionError("CLOSED", "The client is closed");
+}
+
 /** EXEC wraps a refusal that came only after the commands were queued. Returns that refusal. */
 export function refusalIn(message: string): string {
   return message.replace(/^EXECABORT Transaction discarded because of: (?=[A-Z]+ )/, "");

@@ -20,8 +20,17 @@ export const STATEFUL: RegExp =
 /** For a server that does not tell. */
 const BLOCKING = /^b(?:[lr]pop|lmove|rpoplpush|[lz]mpop|zpopm(?:in|ax))$/;
 
+const ALWAYS_WRITES = /^(?:p?setex|h?mset|hset|(?:de|h?in)cr(?:by|byfloat)?|[lr]push)$/;
+const COUNTS_CHANGES = /^(?:del|unlink|hdel|[sz](?:add|rem)|h?setnx|p?expire)$/;
+/** Options of SET and XADD: a time in the past, or an entry that the stream has had. */
+const MAY_SKIP_WRITE = /^(?:[ep]xat|idmp|idmpauto)$/i;
+
+function asText(word: Word | undefined): unknown {
+  return typeof word === "object" ? Buffer.from(word) : word;
+}
+
 export function lowerWord(word: Word | undefined): string {
-  return String(typeof word === "object" ? Buffer.from(word) : word).toLowerCase();
+  return String(asText(word)).toLowerCase();
 }
 
 function keysBy(spec: Fields, words: Request): Word[] {
@@ -61,6 +70,43 @@ export function blocks({ name, marks }: Info, words: Request): boolean {
     return hasBlock && (name === "xread" || ids.every((id) => lowerWord(id) === ">"));
   }
   return false;
+}
+
+/** A blocking command's timeout: its place among the words, and the milliseconds of its unit. */
+export type Timeout = { readonly at: number; readonly unitMs: number };
+
+/** For a call that `blocks`. Null for a command of a module, whose syntax is unknown. */
+export function timeoutIn({ name }: Info, words: Request): Timeout | null {
+  if (name.startsWith("xread")) {
+    let at = 0;
+    for (let i = 1; i < words.length && lowerWord(words[i]) !== "streams"; i++) {
+      if (lowerWord(words[i]) === "block") at = i + 1;
+      if (lowerWord(words[i]) === "group") i += 2;
+    }
+    return { at, unitMs: 1 };
+  }
+  if (name === "blmpop" || name === "bzmpop") return { at: 1, unitMs: 1000 };
+  if (name === "blmovem") return { at: 5, unitMs: 1000 };
+  return BLOCKING.test(name) ? { at: words.length - 1, unitMs: 1000 } : null;
+}
+
+export function mayWrite({ name, marks }: Info): boolean {
+  const isHarmless = marks.has("readonly") || marks.has("@connection") || marks.has("@admin");
+  return marks.has("write") || !(isHarmless || name === "info");
+}
+
+/** Whether the reply proves that the server has logged a write. False if it may not have. */
+export function provesWrite(words: Request, reply: ServerReply | undefined): boolean {
+  const name = lowerWord(words[0]);
+  if (reply === undefined || reply.mark === "-" || reply.mark === "nil") return false;
+  if (ALWAYS_WRITES.test(name)) return true;
+  if (COUNTS_CHANGES.test(name)) return reply.mark === ":" && numberOf(reply) > 0;
+  const isPlain = (): boolean => !words.slice(2).some((word) => isOption(word, MAY_SKIP_WRITE));
+  return (name === "xadd" || (name === "set" && reply.mark === "+")) && isPlain();
+}
+
+function isOption(word: Word, names: RegExp): boolean {
+  return (typeof word !== "object" || word.length <= 8) && names.test(String(asText(word)));
 }
 
 export function waitsForWrites({ name }: Info): boolean {

@@ -1,6 +1,6 @@
 /** A connection to a server: requests are pipelined, and replies come back in their order. */
 
-import { repeat } from "../env/client-time.ts";
+import { nowMs, repeat } from "../env/client-time.ts";
 import {
   type ClientSocket,
   type Endpoint,
@@ -15,7 +15,7 @@ export type Word = string | Uint8Array | number | bigint;
 type Waiting = {
   resolve(reply: ServerReply): void;
   reject(error: Error): void;
-  readonly patienceMs: number;
+  patienceMs: number;
   readonly words: readonly Word[] | null;
   next: Waiting | null;
 };
@@ -27,7 +27,14 @@ export class Connection {
   readonly place: Endpoint;
   /** Called with messages that answer no request. */
   onPush: (message: ServerReply) => void = () => {};
+  /** Called as the connection closes, unless `end` or `dismiss` has closed it. */
+  onLoss: (hadRequests: boolean) => void = () => {};
   isOpen = true;
+  /** False once the connection must get no further callers. */
+  isTrusted = true;
+  readonly openedMs: number = nowMs();
+  /** When the server last sent anything. */
+  heardMs: number = this.openedMs;
   /** As the server's HELLO has told it. */
   clientId = "";
   /** For subscribers: the push that confirms a request with one channel is its reply. */
@@ -91,6 +98,12 @@ export class Connection {
     });
   }
 
+  /** Makes the requests so far fail if the server stays silent for `ms` from now on. */
+  limitPatience(ms: number): void {
+    for (let each = this.first; each !== null; each = each.next)
+      each.patienceMs = Math.min(each.patienceMs, this.silentMs + ms);
+  }
+
   /** Resolves when all requests so far have got their replies, or have failed. */
   answered(): Promise<void> {
     const { last } = this;
@@ -146,6 +159,7 @@ export class Connection {
 
   private received(chunk: Buffer): void {
     this.silentMs = 0;
+    this.heardMs = nowMs();
     this.reader.push(chunk);
     try {
       for (let reply = this.reader.next(); reply !== null; reply = this.reader.next()) {
@@ -161,12 +175,22 @@ export class Connection {
   /** Makes the server close the connection, after the replies that it has sent already. */
   end(): void {
     this.isOpen = false;
+    this.isTrusted = false;
     this.socket.end();
+  }
+
+  /** Like `close`, for a connection that has not failed. */
+  dismiss(reason?: Error): void {
+    this.isOpen = false;
+    this.close(reason);
   }
 
   /** Unanswered requests reject with `reason`. */
   close(reason: Error = new Error("Server closed the connection")): void {
+    const { isOpen } = this;
     this.isOpen = false;
+    if (isOpen) this.onLoss(this.first !== null);
+    this.isTrusted = false;
     this.stopTicks?.();
     this.socket.destroy();
     for (let each = this.shift(); each !== null; each = this.shift()) each.reject(reason);

@@ -1,10 +1,14 @@
-/** One logged-in connection for each server, opened on first use and again after it is lost. */
+/**
+ * Logged-in connections: one for each server that calls share, and others that a caller borrows.
+ * After a loss, the address may lead to another server. So all of its connections are *distrusted*:
+ * each serves those who use it already, and later callers get new ones.
+ */
 import { acceptingNames } from "../env/certificate-names.ts";
 import { nowMs } from "../env/client-time.ts";
 import type { TlsOptions } from "../env/sockets/client-socket.ts";
 import { parseAddress } from "./addresses.ts";
-import { ConnectionError, ReplyError } from "./client-errors.ts";
-import { Connection, type Word } from "./connection.ts";
+import { ConnectionError, closedError, ReplyError } from "./client-errors.ts";
+import { Connection, errorOf, type Word } from "./connection.ts";
 import type { ServerReply } from "./reply-reader.ts";
 import { checked, mapOf, stringOf } from "./reply-values.ts";
 import { Witnesses } from "./witnesses.ts";
@@ -31,6 +35,10 @@ const CONNECT_MS_MAX = 5000;
 /** Of witnesses and of other idle connections, any beyond this number close after `IDLE_MS`. */
 const IDLE_KEPT = 8;
 const IDLE_MS = 10_000;
+/** The least idle time after which a server closes a connection. It then gets a PING before use. */
+const QUIET_MS = 1000;
+const REFUSED_LOGIN = /^(?:NOAUTH|WRONGPASS|NOPERM) /;
+const FULL = /^ERR max number of clients/;
 
 /** A server that does not know AUTH repeats its arguments, which are cut off here. */
 function checkLogin(reply: ServerReply): void {
@@ -39,7 +47,7 @@ function checkLogin(reply: ServerReply): void {
 
 export class Peers {
   readonly access: Access;
-  /** Sent on each new connection; error replies are ignored. */
+  /** Sent on each new connection. Error replies are ignored, except that of HELLO. */
   readonly #greeting: readonly Request[];
   readonly #patienceMs: number;
   readonly #shared = new Map<string, Promise<Connection>>();
@@ -50,8 +58,13 @@ export class Peers {
   readonly #handovers = new Map<string, Promise<void>>();
   /** Connections that were given back, and when; the oldest first. */
   readonly #idle = new Map<Connection, number>();
-  /** Borrowed connections whose writes a WAIT must count. */
-  readonly witnesses: Witnesses = new Witnesses();
+  /** Borrowed for a command that blocks. */
+  readonly #blocked = new Set<Connection>();
+  /** How many waits have yet to ask each connection. It stays open, and no call blocks on it. */
+  readonly #holds = new Map<Connection, number>();
+  readonly #witnesses = new Map<string, Witnesses>();
+  /** Whether witnesses stay free for WAIT, which costs each blocking worker a second connection. */
+  sparesWitnesses = false;
   isClosed = false;
 
   constructor(access: Access, patienceMs: number, greeting: readonly Request[] = []) {
@@ -80,6 +93,11 @@ export class Peers {
     return names === undefined ? tls : acceptingNames(tls!, names);
   }
 
+  witnessesAt(address: string): Witnesses {
+    if (!this.#witnesses.has(address)) this.#witnesses.set(address, new Witnesses());
+    return this.#witnesses.get(address)!;
+  }
+
   /** Opens a connection for the caller alone. A refused login rejects with a ReplyError. */
   async open(address: string): Promise<Connection> {
     const { db, username, password } = this.access;
@@ -94,12 +112,13 @@ export class Peers {
       unreachable,
     );
     this.#open.set(connection, address);
-    void connection.ended.then(() => {
-      this.#open.delete(connection);
-      this.#idle.delete(connection);
-      this.witnesses.forget(connection);
-    });
-    const ask = (words: Request) => connection.request(words, limitMs).catch(unreachable);
+    void connection.ended.then(() => this.#forget(connection, address));
+    const ask = async (words: Request): Promise<ServerReply> => {
+      const reply = await connection.request(words, limitMs).catch(unreachable);
+      const error = errorOf(reply);
+      if (error === null || (words[0] !== "HELLO" && !FULL.test(error))) return reply;
+      return REFUSED_LOGIN.test(error) ? checked(reply) : unreachable(new Error(error));
+    };
     try {
       this.#assertOpen();
       const login = username ? [username, password ?? ""] : password ? [password] : null;
@@ -107,26 +126,60 @@ export class Peers {
       if (db) checked(await ask(["SELECT", db]));
       const [hello] = await Promise.all(this.#greeting.map(ask));
       connection.clientId = stringOf(mapOf(hello).get("id"));
-      return connection;
     } catch (error) {
       connection.close();
       throw error;
     }
+    connection.onLoss = (hadRequests) => {
+      this.#witnesses.get(address)?.lose(connection);
+      const wasInUse = hadRequests || this.isShared(connection);
+      if (wasInUse && connection.isTrusted) this.distrust(address);
+    };
+    return connection;
+  }
+
+  #forget(connection: Connection, address: string): void {
+    this.#open.delete(connection);
+    this.#idle.delete(connection);
+    this.#blocked.delete(connection);
+    this.#witnesses.get(address)?.lose(connection);
+  }
+
+  /** Later callers get new connections. Calls in flight, watches and subscriptions keep theirs. */
+  distrust(address: string): void {
+    for (const [connection, to] of this.#open) {
+      if (to !== address || !connection.isTrusted) continue;
+      connection.isTrusted = false;
+      this.#witnesses.get(address)?.lose(connection);
+      if (this.takeIdle(connection)) this.giveBack(connection);
+      else if (connection.isOpen && this.isShared(connection)) {
+        const { release } = this.takeShared(address);
+        void this.answered(address).then(release);
+      }
+    }
   }
 
   /**
-   * Like `open`, but reuses a connection that was given back. A witness must stay able to answer
-   * WAIT, so a call that blocks never gets one. Other calls prefer them, which bounds their number.
+   * Like `open`, but reuses a connection that was given back. A call that blocks avoids witnesses,
+   * which a WAIT must be able to ask. Other calls prefer them, which bounds their number.
    */
   async borrow(address: string, willBlock = false): Promise<Connection> {
-    const { witnesses } = this;
+    const witnesses = this.witnessesAt(address);
     const idle = [...this.#idle.keys()].filter(
-      (each) => each.isOpen && this.#open.get(each) === address,
+      (each) =>
+        each.isTrusted && this.#open.get(each) === address && !(willBlock && this.#holds.has(each)),
     );
-    const connection = willBlock
-      ? idle.findLast((each) => witnesses.mayBlock(each))
-      : (idle.findLast((each) => witnesses.has(each)) ?? idle.at(-1));
-    return connection !== undefined && this.takeIdle(connection) ? connection : this.open(address);
+    const fitting = idle.findLast((each) => witnesses.has(each) !== willBlock);
+    const reused = fitting ?? (willBlock && this.sparesWitnesses ? undefined : idle.at(-1));
+    if (reused !== undefined) this.takeIdle(reused);
+    const connection = reused ?? (await this.open(address));
+    if (willBlock) this.#blocked.add(connection);
+    if (reused === undefined || nowMs() - reused.heardMs < QUIET_MS) return connection;
+    // No caller's request has left yet, so a dead connection costs nobody an error.
+    const pong = await reused
+      .request(["PING"], Math.min(this.#patienceMs, QUIET_MS))
+      .catch(() => null);
+    return pong === null ? this.borrow(address, willBlock) : reused;
   }
 
   /** Like `borrow`, but also waits for the calls that were made before. Later calls do not wait. */
@@ -149,6 +202,15 @@ export class Peers {
     return this.#idle.has(connection);
   }
 
+  isBlocked(connection: Connection): boolean {
+    return this.#blocked.has(connection);
+  }
+
+  isShared(connection: Connection): boolean {
+    const shared = this.#shared.get(this.#open.get(connection) ?? "");
+    return shared !== undefined && this.#opened.get(shared) === connection;
+  }
+
   /** Borrows this very connection. False if it is in use. */
   takeIdle(connection: Connection): boolean {
     return this.#idle.delete(connection);
@@ -156,16 +218,46 @@ export class Peers {
 
   /** Takes back a borrowed connection, which must be in the state of a new one. */
   giveBack(connection: Connection): void {
-    if (connection.isOpen) this.#idle.set(connection, nowMs());
-    else connection.close();
+    this.#blocked.delete(connection);
+    if (connection.isOpen && (connection.isTrusted || this.#holds.has(connection)))
+      this.#idle.set(connection, nowMs());
+    else connection.dismiss();
+  }
+
+  /** Keeps the connection available to a wait, until `unhold`. */
+  hold(connection: Connection): void {
+    this.#holds.set(connection, (this.#holds.get(connection) ?? 0) + 1);
+  }
+
+  unhold(connection: Connection): void {
+    const left = this.#holds.get(connection)! - 1;
+    if (left > 0) return void this.#holds.set(connection, left);
+    this.#holds.delete(connection);
+    if (!connection.isTrusted && this.takeIdle(connection)) this.giveBack(connection);
   }
 
   closeSurplus(): void {
-    for (const isWitness of [true, false]) {
-      const idle = [...this.#idle].filter(([each]) => this.witnesses.has(each) === isWitness);
-      for (const [connection, sinceMs] of idle.slice(0, -IDLE_KEPT))
-        if (nowMs() - sinceMs > IDLE_MS) connection.close();
+    const isWitness = (each: Connection): boolean =>
+      this.sparesWitnesses && this.witnessesAt(this.#open.get(each)!).has(each);
+    for (const kind of [true, false]) {
+      const idle = [...this.#idle].filter(([each]) => isWitness(each) === kind);
+      for (const [connection, sinceMs] of idle.slice(0, -IDLE_KEPT)) {
+        if (nowMs() - sinceMs <= IDLE_MS || this.#holds.has(connection)) continue;
+        this.#forget(connection, this.#open.get(connection)!);
+        connection.dismiss();
+      }
     }
+  }
+
+  /** Whether a connection that was open at `beforeMs` answers, and so the server of that time. */
+  async isAlive(address: string, beforeMs: number): Promise<boolean> {
+    const older = [...this.#open.keys()].filter(
+      (each) =>
+        this.#open.get(each) === address && each.openedMs <= beforeMs && !this.isBlocked(each),
+    );
+    const asked = older.find((each) => this.isShared(each)) ?? older.at(-1);
+    const pong = await asked?.request(["PING"], this.#patienceMs).catch(() => undefined);
+    return pong !== undefined;
   }
 
   /**
@@ -177,19 +269,16 @@ export class Peers {
     const handover = this.answered(address);
     this.#shared.delete(address);
     this.#handovers.set(address, handover);
-    const retire = (each: Connection): void => {
-      this.witnesses.add(each, address);
-      this.giveBack(each);
-    };
     const release = (): void => {
-      if (this.#handovers.get(address) === handover) void this.#share(address, connection);
-      else connection.then(retire).catch(() => {});
+      const isAwaited = this.#handovers.get(address) === handover;
+      if (isAwaited && this.#opened.get(connection)?.isTrusted) this.#share(address, connection);
+      else connection.then((each) => this.giveBack(each)).catch(() => {});
     };
     return { connection, release };
   }
 
   #assertOpen(): void {
-    if (this.isClosed) throw new ConnectionError("CLOSED", "The client is closed");
+    if (this.isClosed) throw closedError();
   }
 
   #connection(address: string): Promise<Connection> {
@@ -203,10 +292,7 @@ export class Peers {
     this.#handovers.delete(address);
     this.#shared.set(address, opening);
     opening.then(
-      (connection) => {
-        this.#opened.set(opening, connection);
-        this.witnesses.forget(connection);
-      },
+      (connection) => this.#opened.set(opening, connection),
       () => this.#unshare(address, opening),
     );
     return opening;
@@ -216,17 +302,25 @@ export class Peers {
     if (this.#shared.get(address) === opening) this.#shared.delete(address);
   }
 
+  /** Calls `use` with the shared connection. Callers get their turns in the order of their calls. */
+  async withShared<Result>(
+    address: string,
+    use: (connection: Connection) => Promise<Result>,
+  ): Promise<Result> {
+    const opening = this.#connection(address);
+    const connection = await opening;
+    if (connection.isOpen) return use(connection);
+    this.#unshare(address, opening);
+    return this.withShared(address, use);
+  }
+
   /** Sends requests with nothing between them. Error replies are returned like any other. */
-  async send(
+  send(
     address: string,
     requests: readonly Request[],
     patienceMs: number = this.#patienceMs,
   ): Promise<ServerReply[]> {
-    const opening = this.#connection(address);
-    const connection = await opening;
-    if (connection.isOpen) return exchange(connection, address, requests, patienceMs);
-    this.#unshare(address, opening);
-    return this.send(address, requests, patienceMs);
+    return this.withShared(address, (shared) => exchange(shared, address, requests, patienceMs));
   }
 
   /** Returns an error reply like any other. */
@@ -246,12 +340,13 @@ export class Peers {
 
   /** Closes every connection to one server. */
   drop(address: string): void {
-    for (const [connection, to] of this.#open) if (to === address) connection.close();
+    for (const [connection, to] of this.#open) if (to === address) connection.dismiss();
   }
 
   close(): void {
     this.isClosed = true;
-    for (const connection of this.#open.keys()) connection.close(new Error("The client is closed"));
+    for (const connection of this.#open.keys())
+      connection.dismiss(new Error("The client is closed"));
   }
 }
 

@@ -1,82 +1,88 @@
 /**
- * WAIT counts only the writes of its own connection. A *witness* is a borrowed connection that may
- * have carried the client's last write to a server, so every WAIT must ask it too.
+ * Redis's WAIT counts only the writes of its own connection. A *witness* is a connection that may
+ * have carried the client's last write to a server, so a wait must ask it.
  *
- * A server's log has one order. So a write that was sent after a witness had got its last reply
- * covers that witness: a worker's blocking calls alternate between two connections.
- * Other commands may or may not write, so after them only the answers to a wait tell which
- * witnesses are the furthest behind.
+ * A server's log has one order. So a request that has certainly written *covers* every request that
+ * was answered before it left: a replica that has the one has the others too.
  */
+import { nowMs } from "../env/client-time.ts";
 import type { Connection } from "./connection.ts";
 
-type Witness = { readonly address: string; readonly answeredAt: number };
+type Writes = { unanswered: number; answeredAt: number };
 
-/** Replicas that have confirmed a connection's writes; null if it has not answered. */
-export type Confirmed = readonly [connection: Connection, count: number | null];
-
-/** How many of the witnesses that a wait has asked are kept. */
-const KEPT = 4;
-
+/** The witnesses of one server. Times that end in "At" are readings of `#clock`. */
 export class Witnesses {
-  readonly #all = new Map<Connection, Witness>();
-  /** How many waits are asking each connection. */
-  readonly #askers = new Map<Connection, number>();
-  /** Counts the calls of `add`. */
-  clock = 0;
+  readonly #writes = new Map<Connection, Writes>();
+  #clock = 0;
+  #coveredAt = 0;
+  /** The last answer on a connection that can no longer be asked. */
+  #lostAt = 0;
+  #lostMs = 0;
+
+  /** The connection is about to send what may be a write. Returns the `sentAt` for `end`. */
+  begin(connection: Connection): number {
+    const writes = this.#writes.get(connection);
+    if (writes !== undefined) writes.unanswered++;
+    else if (connection.isTrusted) this.#writes.set(connection, { unanswered: 1, answeredAt: 0 });
+    return this.#clock;
+  }
+
+  /** The request has got its reply, or has failed. */
+  end(connection: Connection, sentAt: number, hasWritten: boolean): void {
+    const writes = this.#writes.get(connection);
+    if (hasWritten) this.#coveredAt = Math.max(this.#coveredAt, sentAt);
+    if (writes === undefined) this.#noteLost(++this.#clock);
+    else {
+      writes.unanswered--;
+      writes.answeredAt = ++this.#clock;
+    }
+  }
+
+  /** For a blocking command, which is a write only once it has returned an element. */
+  popped(connection: Connection, sentAt: number): void {
+    this.begin(connection);
+    this.end(connection, sentAt, true);
+  }
+
+  get now(): number {
+    return this.#clock;
+  }
 
   has(connection: Connection): boolean {
-    return this.#all.has(connection);
+    const writes = this.#writes.get(connection);
+    return writes !== undefined && (writes.unanswered > 0 || writes.answeredAt > this.#coveredAt);
   }
 
-  mayBlock(connection: Connection): boolean {
-    return !this.#all.has(connection) && !this.#askers.has(connection);
+  all(): Connection[] {
+    return [...this.#writes.keys()].filter((connection) => this.has(connection));
   }
 
-  at(address: string): Connection[] {
-    return [...this.#all].filter(([, each]) => each.address === address).map(([one]) => one);
+  /** The connection has ended, or may lead to another server than new ones do. */
+  lose(connection: Connection): void {
+    const writes = this.#writes.get(connection);
+    this.#writes.delete(connection);
+    if (writes !== undefined)
+      this.#noteLost(writes.unanswered > 0 ? ++this.#clock : writes.answeredAt);
   }
 
-  /** The connection is about to send what may be a write. Nothing covers it until `add`. */
-  expect(connection: Connection, address: string): void {
-    if (connection.isOpen) this.#all.set(connection, { address, answeredAt: Infinity });
+  #noteLost(at: number): void {
+    if (at <= this.#lostAt) return;
+    this.#lostAt = at;
+    this.#lostMs = nowMs();
   }
 
-  /** The connection may have written, and has got its replies. */
-  add(connection: Connection, address: string): void {
-    if (connection.isOpen) this.#all.set(connection, { address, answeredAt: ++this.clock });
+  /** Whether a lost connection had a write that nothing covers. */
+  get hasLost(): boolean {
+    return this.#lostAt > this.#coveredAt;
   }
 
-  /** Like `add`, for a request that has certainly written. `sentAt` is the clock when it left. */
-  replace(connection: Connection, address: string, sentAt: number): void {
-    if (!connection.isOpen) return;
-    for (const [other, witness] of this.#all)
-      if (witness.address === address && witness.answeredAt <= sentAt) this.#all.delete(other);
-    this.add(connection, address);
+  /** When the connection of the very last write was lost; null if it was not. */
+  get lastLostMs(): number | null {
+    return this.hasLost && this.#lostAt === this.#clock ? this.#lostMs : null;
   }
 
-  /** After a wait that began at `askedAt`: keeps the least confirmed, and of those the newest. */
-  thinOut(answers: readonly Confirmed[], askedAt: number): void {
-    const known = answers.flatMap(([connection, count]) => {
-      const at = this.#all.get(connection)?.answeredAt ?? Infinity;
-      return count !== null && at <= askedAt ? [{ connection, count, at }] : [];
-    });
-    known.sort((a, b) => a.count - b.count || b.at - a.at);
-    for (const { connection } of known.slice(KEPT)) this.forget(connection);
-  }
-
-  forget(connection: Connection): void {
-    this.#all.delete(connection);
-  }
-
-  /** Keeps calls that block off the connection until `ask` has ended. */
-  async asking<Result>(connection: Connection, ask: () => Promise<Result>): Promise<Result> {
-    this.#askers.set(connection, (this.#askers.get(connection) ?? 0) + 1);
-    try {
-      return await ask();
-    } finally {
-      const left = this.#askers.get(connection)! - 1;
-      if (left === 0) this.#askers.delete(connection);
-      else this.#askers.set(connection, left);
-    }
+  /** Every replica has all writes that were answered up to `at`. */
+  confirm(at: number): void {
+    if (this.#lostAt <= at) this.#lostAt = 0;
   }
 }

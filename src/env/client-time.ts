@@ -26,6 +26,12 @@ export function jittered(ms: number): number {
   return ms * (0.5 + crypto.getRandomValues(new Uint8Array(1))[0]! / 510);
 }
 
+/** Calls `run` after `ms`, unless the returned function is called. Keeps no process alive. */
+export function later(ms: number, run: () => void): () => void {
+  const timer = ms < 2 ** 31 ? setTimeout(run, ms).unref() : undefined;
+  return () => clearTimeout(timer);
+}
+
 /** Resolves with null if `promise` takes longer than `ms`. Keeps no process alive. */
 export function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
   if (!(ms < 2 ** 31)) return promise;

@@ -9,8 +9,8 @@ export class BackOff {
   readonly #endMs: number;
   #pauseMs = FIRST_MS;
 
-  constructor(timeoutMs: number) {
-    this.#endMs = nowMs() + timeoutMs;
+  constructor(timeoutMs: number, latestMs: number = Infinity) {
+    this.#endMs = Math.min(nowMs() + timeoutMs, latestMs);
   }
 
   /** Waits before the next attempt, or throws `reason` if the time is up. */

@@ -1,59 +1,125 @@
-/** A command that blocks. It borrows a connection, so that it delays no other call. */
-import { sleep } from "../../env/client-time.ts";
+/** Commands that block. Each borrows a connection, so that it delays no other call. */
+import { later, nowMs, sleep } from "../../env/client-time.ts";
+import { closedError } from "../client-errors.ts";
 import type { Connection } from "../connection.ts";
 import { exchange, type Peers, type Request } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
 
-const UNBLOCK_AGAIN_MS = 10;
+export type Blocking = {
+  readonly isRead: boolean;
+  /** The command's own timeout; Infinity if it has none. */
+  readonly blockMs: number;
+  readonly signal: AbortSignal | undefined;
+};
 
-/** Rejects with the reason of `signal`, unless the command has a result: no element is lost. */
-export async function sendBlocking(
-  peers: Peers,
-  address: string,
-  requests: readonly Request[],
-  { isRead, signal }: { readonly isRead: boolean; readonly signal?: AbortSignal | undefined },
-): Promise<ServerReply[]> {
-  const connection = await peers.borrowInTurn(address, true);
-  let isWaiting = true;
-  let unblocking: Promise<void> | null = null;
-  const abort = (): void => {
-    unblocking = unblock(peers, address, connection, () => isWaiting);
-  };
-  try {
-    signal?.throwIfAborted();
-    signal?.addEventListener("abort", abort);
-    const sentAt = peers.witnesses.clock;
-    const replies = await exchange(connection, address, requests, Infinity).catch((error) => {
-      signal?.throwIfAborted();
-      throw error;
-    });
-    // ASKING may precede the command, and a request for a session's token may follow it.
-    const { mark } = replies[requests[0]![0] === "ASKING" ? 1 : 0]!;
-    if (mark === "nil") signal?.throwIfAborted();
-    else if (mark !== "-" && !isRead) peers.witnesses.replace(connection, address, sentAt);
-    return replies;
-  } finally {
-    isWaiting = false;
-    signal?.removeEventListener("abort", abort);
-    // A late CLIENT UNBLOCK must not hit the connection's next caller.
-    if (unblocking === null) peers.giveBack(connection);
-    else void (unblocking as Promise<void>).then(() => peers.giveBack(connection));
+/** The pauses after each CLIENT UNBLOCK, in case the command has yet to arrive. */
+const UNBLOCK_PAUSES_MS = [10, 20, 40, 80, 160];
+
+export class BlockedCalls {
+  readonly #timeoutMs: number;
+  readonly #aborts = new Set<() => void>();
+  #isEnding = false;
+
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
   }
-}
 
-/** Ends the wait like a timeout. Closing the connection could drop a reply that is on its way. */
-async function unblock(
-  peers: Peers,
-  address: string,
-  connection: Connection,
-  isWaiting: () => boolean,
-): Promise<void> {
-  while (isWaiting()) {
-    const words = ["CLIENT", "UNBLOCK", connection.clientId];
-    const reply = await peers.ask(address, ...words).catch(() => null);
-    if (reply === null) return connection.close();
-    if (reply.mark === "-") return connection.end();
-    // The command may have yet to arrive.
-    if (isWaiting()) await sleep(UNBLOCK_AGAIN_MS);
+  /** Aborts every call, also later ones. */
+  end(): void {
+    this.#isEnding = true;
+    for (const abort of this.#aborts) abort();
+  }
+
+  /** Rejects with the reason of an abort, unless the command has a result: no element is lost. */
+  async send(
+    peers: Peers,
+    address: string,
+    requests: readonly Request[],
+    { isRead, blockMs, signal }: Blocking,
+  ): Promise<ServerReply[]> {
+    const throwIfAborted = (): void => {
+      signal?.throwIfAborted();
+      if (this.#isEnding) throw closedError();
+    };
+    throwIfAborted();
+    const connection = await peers.borrowInTurn(address, true);
+    const witnesses = peers.witnessesAt(address);
+    let isWaiting = true;
+    let unblocking: Promise<void> | null = null;
+    const abort = (): void => {
+      unblocking ??= this.#unblock(peers, address, connection, () => isWaiting);
+    };
+    const stopChecks = this.#extendWhileAlive(peers, address, connection, blockMs);
+    try {
+      throwIfAborted();
+      signal?.addEventListener("abort", abort);
+      this.#aborts.add(abort);
+      const sentAt = witnesses.now;
+      const patienceMs = blockMs + this.#timeoutMs;
+      const replies = await exchange(connection, address, requests, patienceMs).catch((error) => {
+        throwIfAborted();
+        throw error;
+      });
+      // ASKING may precede the command, and a request for a session's token may follow it.
+      const { mark } = replies[requests[0]![0] === "ASKING" ? 1 : 0]!;
+      if (mark === "nil") throwIfAborted();
+      else if (mark !== "-" && !isRead) witnesses.popped(connection, sentAt);
+      return replies;
+    } finally {
+      isWaiting = false;
+      stopChecks();
+      signal?.removeEventListener("abort", abort);
+      this.#aborts.delete(abort);
+      // A late CLIENT UNBLOCK must not hit the connection's next caller.
+      if (unblocking === null) peers.giveBack(connection);
+      else void (unblocking as Promise<void>).then(() => peers.giveBack(connection));
+    }
+  }
+
+  /**
+   * A live server may answer late, as during CLIENT PAUSE, and closing the connection could then
+   * lose an element. Only an older connection can tell, since a new one may reach another server.
+   * Returns the function that ends the checks.
+   */
+  #extendWhileAlive(
+    peers: Peers,
+    address: string,
+    connection: Connection,
+    blockMs: number,
+  ): () => void {
+    const sentMs = nowMs();
+    const gapMs = this.#timeoutMs / 4;
+    const check = async (): Promise<void> => {
+      if (!(await peers.isAlive(address, sentMs)) || cancel === null) return;
+      connection.silentMs = Math.min(connection.silentMs, blockMs);
+      cancel = later(gapMs, () => void check());
+    };
+    let cancel: (() => void) | null = later(blockMs + gapMs, () => void check());
+    return () => {
+      cancel?.();
+      cancel = null;
+    };
+  }
+
+  /** Ends the wait like a timeout. Closing the connection could drop a reply that is on its way. */
+  async #unblock(
+    peers: Peers,
+    address: string,
+    connection: Connection,
+    isWaiting: () => boolean,
+  ): Promise<void> {
+    for (const pauseMs of UNBLOCK_PAUSES_MS) {
+      // At another server, the ID would be that of a stranger.
+      if (!connection.isTrusted) break;
+      const words = ["CLIENT", "UNBLOCK", connection.clientId];
+      const reply = await peers.ask(address, ...words).catch(() => null);
+      if (!isWaiting()) return;
+      if (reply === null) return connection.close();
+      if (reply.mark === "-") break;
+      await sleep(pauseMs);
+      if (!isWaiting()) return;
+    }
+    connection.end();
+    connection.limitPatience(this.#timeoutMs);
   }
 }

@@ -82,6 +82,8 @@ function checkNames(options: Given): void {
   }
   for (const name of ignored) {
     if (REFUSED.has(name) || options[name] === undefined || options[name] === null) continue;
+    // The result of `ensureServer` has it.
+    if (name === "close" && typeof options[name] === "function") continue;
     const meant = OUR_NAMES.get(name) ?? nearest(name, KNOWN);
     warnOnce(`zerohop/client ignores the option ${name}${meant ? `; did you mean ${meant}?` : ""}`);
   }
@@ -177,18 +179,38 @@ function seedsOf(given: unknown): string[] {
   return (isList ? [...(given as Iterable<unknown>)] : [given]).filter(Boolean).map(seedOf);
 }
 
+/**
+ * Beside a host and a port, programs pass their whole configuration. Its `prefix`, `path` or web
+ * `url` is then the application's own. `named` is null for the other forms of the arguments.
+ */
+function withoutForeign(options: Given, named: readonly ServerUrl[] | null): Given {
+  if (named === null || named.length === 0) return options;
+  const { path, prefix, url } = options;
+  const foreign = [
+    prefix && "prefix",
+    path && path !== named[0]!.host && "path",
+    url && !/^(?:redis|valkey|unix)/i.test(String(url)) && /^\/|:\/\//.test(String(url)) && "url",
+  ].filter(Boolean);
+  if (foreign.length === 0) return options;
+  for (const name of foreign) warnOnce(`zerohop/client ignores the option ${name}`);
+  const get = (_: Given, name: string): unknown =>
+    foreign.includes(name) ? undefined : options[name];
+  return new Proxy({ ...options }, { get });
+}
+
 /** Takes `(host, port, options?)`, `(url, options?)`, `(port, host?, options?)` or `(options)`. */
 export function settingsOf(args: readonly unknown[]): ClientSettings {
-  const options = args.find(isObject) ?? {};
-  const words = args.filter((arg) => arg !== options && (arg ?? "") !== "" && arg !== 0);
+  const passed = args.find(isObject) ?? {};
+  const words = args.filter((arg) => arg !== passed && (arg ?? "") !== "" && arg !== 0);
   // An unset variable must not lead to whatever listens on this machine.
-  if (words.length === 0 && args[0] !== options) {
+  if (words.length === 0 && args[0] !== passed) {
     const given = args[0] === "" ? "empty" : kindOf(args[0]);
     throw new TypeError(`the address is ${given}: write connect("redis://localhost:6379")`);
   }
   const named = words.map((word) =>
     urlOf("the address", typeof word === "number" ? portOf(word) : word),
   );
+  const options = withoutForeign(passed, args[2] === passed ? named : null);
   const servers = [...named, ...serversIn(options)];
   // As in both libraries, a URL's login wins.
   const sources = [...servers.map((server) => server.options), placeIn(options).options, options];
@@ -198,11 +220,19 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
   const addressMap = first("addressMap") || undefined;
   if (addressMap !== undefined && !isObject(addressMap) && typeof addressMap !== "function")
     refuse("addressMap", `is ${kindOf(addressMap)}: an object or a function`);
+  tlsOf(sources);
+  // Each new connection reads the credentials, which the application may rotate.
   return {
     seeds: [firstAddress(servers, options), ...seedsOf(first("seeds"))],
-    username: (first("username") || undefined)?.toString(),
-    password: (first("password") || undefined)?.toString(),
-    tls: tlsOf(sources),
+    get username() {
+      return (first("username") || undefined)?.toString();
+    },
+    get password() {
+      return (first("password") || undefined)?.toString();
+    },
+    get tls() {
+      return tlsOf(sources);
+    },
     db: databaseOf(sources),
     addressMap: addressMap as Access["addressMap"],
     retries: numberOf("retries", first("retries"), RETRIES),

@@ -15,7 +15,7 @@ import {
 import { checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
 import { withText } from "../../api/text.ts";
 import type { Many, Text, Value, Word } from "../../api/words.ts";
-import { checkWord, listOf, scriptWords } from "../../api/words.ts";
+import { checkWord, isUint8Array, listOf, scriptWords } from "../../api/words.ts";
 import { warnOnce } from "../../env/warn-once.ts";
 import { ReplyError } from "../client-errors.ts";
 import { settingsOf } from "./client-settings.ts";
@@ -38,6 +38,13 @@ function valid(words: Word[]): Word[] {
   if (words.length === 0) throw new TypeError("a call needs the name of a command");
   words.forEach((word, i) => checkWord(word, i));
   return words;
+}
+
+/** Programs pass a Set too. A string or a Buffer is left for `scriptWords` to refuse. */
+function arrayOf(args: readonly Word[]): readonly Word[] {
+  return Symbol.iterator in Object(args) && typeof args === "object" && !isUint8Array(args)
+    ? [...args]
+    : args;
 }
 
 class Queue {
@@ -84,10 +91,12 @@ class Queue {
 
   async exec(): Promise<unknown[] | null> {
     const calls = this.#calls.splice(0);
-    const values = (await this.#sender.send(
-      calls.map(({ words }) => words),
-      { isAtomic: true, watch: this.#watch },
-    )) as unknown[] | null;
+    const commands = calls.map(({ words }) => words);
+    const how = { isAtomic: true, watch: this.#watch };
+    const sender = this.#sender;
+    const values = (await sender.router.admit(() => sender.send(commands, how))) as
+      | unknown[]
+      | null;
     if (values === null) return null;
     const error = values.find((value) => value instanceof ReplyError);
     if (error !== undefined) throw error;
@@ -107,7 +116,7 @@ export class ClientSession {
       async function (this: ClientSession, ...args: unknown[]) {
         const { words, decode } = prepare(name, args);
         checkSurplus(name, args, warnOnce);
-        return decode(await this.#sender.spread(words));
+        return decode(await this.#admit((sender) => sender.spread(words)));
       };
     const iterating = (name: MethodName) =>
       async function* (this: ClientSession, ...args: unknown[]) {
@@ -119,7 +128,7 @@ export class ClientSession {
         } while (cursor !== "0");
       };
     const blocking = blockingMethods<ClientSession>((session, words, signal) =>
-      session.#sender.send([valid(words)], { signal }),
+      session.#admit((sender) => sender.send([valid(words)], { signal })),
     );
     const rejecting = (method: (...args: unknown[]) => unknown) =>
       async function (this: ClientSession, ...args: unknown[]) {
@@ -146,6 +155,10 @@ export class ClientSession {
     this.#sender = sender;
   }
 
+  #admit<Result>(call: (sender: Sender) => Promise<Result>): Promise<Result> {
+    return this.#sender.router.admit(() => call(this.#sender));
+  }
+
   /** Sends any command to the node that serves `key`. */
   async call(key: Text, ...words: Word[]): Promise<unknown> {
     return withText(await this.callBuffer(key, ...words));
@@ -153,17 +166,18 @@ export class ClientSession {
 
   /** Like `call`, with Buffers for strings. */
   async callBuffer(key: Text, ...words: Word[]): Promise<unknown> {
-    return this.#sender.send([valid(words)], { key });
+    return this.#admit((sender) => sender.send([valid(words)], { key }));
   }
 
   /** Sends a command to one node: the one that serves its keys, if it has any. */
   async callAny(...words: Word[]): Promise<unknown> {
-    return withText(await this.#sender.send([valid(words)]));
+    return withText(await this.#admit((sender) => sender.send([valid(words)])));
   }
 
   /** Sends a command to every primary, and returns their replies by address. */
   async callAll(...words: Word[]): Promise<Map<string, unknown>> {
-    return withText(await this.#sender.sendToAll(valid(words))) as Map<string, unknown>;
+    const replies = await this.#admit((sender) => sender.sendToAll(valid(words)));
+    return withText(replies) as Map<string, unknown>;
   }
 
   /** Runs a Lua script by its hash, and sends the source only where it may be missing. */
@@ -172,8 +186,8 @@ export class ClientSession {
     keys: readonly Text[] = [],
     args: readonly Word[] = [],
   ): Promise<unknown> {
-    const rest = valid(scriptWords(source, keys, args)).slice(2);
-    return withText(await this.#sender.runScript(source, rest));
+    const rest = valid(scriptWords(source, keys, arrayOf(args))).slice(2);
+    return withText(await this.#admit((sender) => sender.runScript(source, rest)));
   }
 
   multi(): ClientTransaction {
@@ -186,7 +200,7 @@ export class ClientSession {
     if (keys.length === 0) throw new TypeError("watch needs at least one key");
     valid(["WATCH", ...keys]);
     const sender = this.#sender;
-    const watch = await sender.watch(keys);
+    const watch = await this.#admit(() => sender.watch(keys));
     return {
       multi(...args) {
         checkSurplus("multi", args, warnOnce);
@@ -194,6 +208,11 @@ export class ClientSession {
       },
       unwatch: () => sender.watches.end(watch),
     };
+  }
+
+  /** Asks one node. Resolves with "PONG". */
+  ping(): Promise<string> {
+    return this.callAny("PING") as Promise<string>;
   }
 
   publish(channel: Text, message: Value): Promise<number> {
@@ -242,7 +261,10 @@ export class ClusterClient extends ClientSession {
 
   #listen(kind: Kind, names: string | readonly string[], listener: Listener): Promise<Subscriber> {
     const channels = [names].flat().map((name) => name.toWellFormed());
-    return new Subscription(this.#sender.router, kind, [...new Set(channels)], listener).start();
+    const { router } = this.#sender;
+    return router.admit(() =>
+      new Subscription(router, kind, [...new Set(channels)], listener).start(),
+    );
   }
 
   subscribe(channels: string | readonly string[], listener: Listener): Promise<Subscriber> {
@@ -266,5 +288,19 @@ export class ClusterClient extends ClientSession {
   /** Closes all connections and subscriptions. Pending calls reject. */
   close(): void {
     this.#sender.router.close();
+  }
+
+  /**
+   * Like `close`, but first waits up to `timeoutMs` for earlier calls. Blocking commands are
+   * aborted, so no element is lost. Later calls reject.
+   */
+  async quit(): Promise<"OK"> {
+    await this.#sender.router.quit();
+    return "OK";
+  }
+
+  /** Like `quit`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#sender.router.quit();
   }
 }

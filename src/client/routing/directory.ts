@@ -16,6 +16,7 @@ export type Shard = { readonly primary: string; readonly replicas: readonly stri
 type Scope = { readonly prefix: Buffer; address: string };
 
 const REFRESH_GAP_MS = 100;
+const LOOK_GAP_MS = 900;
 /** A refresh takes this many incomplete answers as the truth. */
 const OPINIONS_MAX = 3;
 const REFUSED_LOGIN = /^(?:NOAUTH|WRONGPASS|NOPERM) |^ERR .*(?:AUTH|password)/;
@@ -56,6 +57,8 @@ export class Directory {
   readonly #seeds: readonly string[];
   #refreshing: Promise<Error | null> | null = null;
   #nextRefreshMs = 0;
+  /** Infinity while `lookForReplicas` asks, and once the server has denied ROLE. */
+  #nextLookMs = 0;
   /** False once a server has not known SCOPE, so that its error counters stay quiet. */
   #hasScopes = true;
 
@@ -105,6 +108,16 @@ export class Directory {
       reply !== null &&
       (this.isCluster ? this.#takeSlots(reply, address) : stringOf(itemsOf(reply)[0]) === "master");
     if (!isSure) await this.refresh();
+  }
+
+  /** Asks a lone server, on a connection of `peers`, whether it has got a replica since. */
+  async lookForReplicas(peers: Peers): Promise<void> {
+    if (nowMs() < this.#nextLookMs) return;
+    this.#nextLookMs = Infinity;
+    const reply = await peers.ask(this.informant, "ROLE").catch(() => null);
+    if (reply?.mark === "-" && !/^(?:LOADING|BUSY) /.test(stringOf(reply))) return;
+    this.#nextLookMs = nowMs() + LOOK_GAP_MS;
+    if (itemsOf(itemsOf(reply ?? undefined)[2]).length > 0) await this.refresh();
   }
 
   /**

@@ -16,8 +16,8 @@ export type Tenant = {
 
 type Topic = {
   readonly name: string;
-  readonly tenants: Set<Tenant>;
-  readonly confirmed: Promise<unknown>;
+  /** Each with whether the server has confirmed it. Until then, messages are older than it. */
+  readonly tenants: Map<Tenant, boolean>;
 };
 
 /** A line that was heard this recently is not pinged. */
@@ -46,17 +46,15 @@ export class PushLine {
   /** Resolves when the server has confirmed the name. */
   async join(verb: Verb, name: string, tenant: Tenant): Promise<void> {
     const key = `${verb} ${name}`;
-    let topic = this.#topics.get(key);
-    if (topic === undefined) {
-      const confirmed = this.#ask(verb, name).catch((error: unknown) => {
-        if (this.#topics.get(key) === topic) this.#topics.delete(key);
-        throw error;
-      });
-      topic = { name, tenants: new Set(), confirmed };
-      this.#topics.set(key, topic);
-    }
-    topic.tenants.add(tenant);
-    await topic.confirmed;
+    const topic = this.#topics.get(key) ?? { name, tenants: new Map() };
+    this.#topics.set(key, topic);
+    topic.tenants.set(tenant, false);
+    await this.#ask(verb, name).catch((error: unknown) => {
+      topic.tenants.delete(tenant);
+      if (topic.tenants.size === 0 && this.#topics.get(key) === topic) this.#topics.delete(key);
+      throw error;
+    });
+    if (topic.tenants.has(tenant)) topic.tenants.set(tenant, true);
   }
 
   leave(verb: Verb, name: string, tenant: Tenant): void {
@@ -86,13 +84,14 @@ export class PushLine {
     if (kind === "sunsubscribe") this.#lose(`ssubscribe ${name}`);
     if (!kind.endsWith("message")) return;
     const topic = this.#topics.get(`${kind.replace("message", "subscribe")} ${name}`);
-    for (const tenant of topic?.tenants ?? []) tenant.heard(rest.at(-1)!, rest.at(-2) ?? name!);
+    for (const [tenant, isConfirmed] of topic?.tenants ?? [])
+      if (isConfirmed) tenant.heard(rest.at(-1)!, rest.at(-2) ?? name!);
   }
 
   #lose(key: string): void {
     const topic = this.#topics.get(key);
     this.#topics.delete(key);
-    for (const tenant of topic?.tenants ?? []) tenant.lost(this, topic!.name);
+    for (const tenant of topic?.tenants.keys() ?? []) tenant.lost(this, topic!.name);
   }
 }
 

@@ -2,18 +2,20 @@
  * Takes one command or transaction to the node that serves it. It tries again only if the command
  * certainly did not run, or only reads: a write whose connection is lost is never sent twice.
  */
-import { nowMs, repeat } from "../../env/client-time.ts";
+import { nowMs, repeat, within } from "../../env/client-time.ts";
 import { normalAddress } from "../addresses.ts";
-import { ConnectionError, ReplyError, refusalIn } from "../client-errors.ts";
-import type { Connection, Word } from "../connection.ts";
+import { ConnectionError, closedError, ReplyError, refusalIn } from "../client-errors.ts";
+import { lowerWord, provesWrite, type Timeout } from "../command-info.ts";
+import { type Connection, errorOf, type Word } from "../connection.ts";
 import { exchange, Peers, type Request } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
-import { checked, stringOf } from "../reply-values.ts";
+import { checked, itemsOf, stringOf } from "../reply-values.ts";
 import { BackOff } from "./back-off.ts";
-import { sendBlocking } from "./blocked-call.ts";
+import { BlockedCalls } from "./blocked-call.ts";
 import type { ClientSettings } from "./client-settings.ts";
 import { Directory, isDialable } from "./directory.ts";
 import { PushLines } from "./push-lines.ts";
+import { SentScripts } from "./sent-scripts.ts";
 import { WriteWaits } from "./write-waits.ts";
 
 /** A session's last write to a slot. Without a token, only the primary is sure to have it. */
@@ -26,8 +28,14 @@ export type Errand = {
   readonly slot: number | null;
   readonly key?: Word | undefined;
   readonly isRead: boolean;
+  /** Whether WAIT must count it. A command such as PING is neither a read nor a write. */
+  readonly mayWrite?: boolean;
   /** For a command that blocks: what it waits for. */
   readonly awaits?: "data" | "writes" | undefined;
+  /** For a wait for data: where its timeout is. */
+  readonly timeout?: Timeout | null | undefined;
+  /** For an EVAL that may go as EVALSHA: the hash of its script. */
+  readonly hash?: string | undefined;
   /** Ends a wait for data. */
   readonly signal?: AbortSignal | undefined;
   /** Told which node has answered. */
@@ -46,6 +54,8 @@ export type Pinned = { readonly connection: Connection; readonly target: Target 
 const PASSING = /^(TRYAGAIN|QUIESCED) /;
 const OUTDATED =
   /^(CLUSTERDOWN|LOADING|MASTERDOWN|STALE|READONLY|MOVED|ASK) |^NOREPLICAS .*fenced|^UNBLOCKED .*state changed/;
+/** The address may lead to the new primary by now. */
+const DEMOTED = /^READONLY |^UNBLOCKED .*state changed/;
 const REDIRECT = /^(?:(MOVED|ASK) (\d+)|MISDIRECTED writer is) (\S*:\d+)$/;
 /** An error from inside a script, which may have written before it. A replica has not. */
 const MID_SCRIPT = /^(?!READONLY).* script: /;
@@ -54,32 +64,62 @@ const CATCH_UP_MS = 100;
 const STALL_MS = 1000;
 const SUSPECT_MS = 5000;
 const REFRESH_PATIENCE_MS = 5000;
+/** While a server keeps answering READONLY, its address is dialed at most this often. */
+const REDIAL_MS = 200;
+
+/** Infinity for a timeout of 0. The server refuses a malformed one at once. */
+function blockMsOf({ requests, timeout }: Errand): number {
+  const ms = timeout ? Number(lowerWord(requests[0]![timeout.at])) * timeout.unitMs : 0;
+  return ms > 0 ? ms : Infinity;
+}
+
+/** The errand of a blocking command, with another timeout. */
+function blockingFor(errand: Errand, ms: number): Errand {
+  const { at, unitMs } = errand.timeout!;
+  return { ...errand, requests: [errand.requests[0]!.with(at, Math.ceil(ms) / unitMs)] };
+}
+
+function hasWritten(requests: readonly Request[], replies: readonly ServerReply[]): boolean {
+  const first = requests.findIndex(([name]) => name === "MULTI") + 1;
+  if (first === 0) return requests.some((words, i) => provesWrite(words, replies[i]));
+  const results = itemsOf(replies[requests.findIndex(([name]) => name === "EXEC")]);
+  return results.some((reply, i) => provesWrite(requests[first + i]!, reply));
+}
 
 export class Router {
   readonly peers: Peers;
   readonly directory: Directory;
   readonly pushLines: PushLines;
   readonly timeoutMs: number;
-  /** The hashes of the scripts whose source has been sent. */
-  readonly scripts: Set<string> = new Set();
+  readonly scripts: SentScripts = new SentScripts();
+  readonly #blockedCalls: BlockedCalls;
   readonly #writeWaits: WriteWaits;
   /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
   readonly #readers: Peers;
   readonly #redirectsMax: number;
   readonly #stopWatching: () => void;
   #turn = 0;
+  #redialedMs = -Infinity;
+  /** The application's calls that have yet to end. */
+  #pending = 0;
+  /** Set by `quit`. */
+  #quitting: Promise<void> | null = null;
+  #drained: () => void = () => {};
 
   constructor(options: ClientSettings) {
     this.timeoutMs = options.timeoutMs;
     this.#redirectsMax = options.retries;
     this.peers = new Peers(options, this.timeoutMs, [["HELLO", 3]]);
     this.#readers = new Peers(options, this.timeoutMs, [["HELLO", 3], ["READONLY"]]);
+    // The copy inherits the getters of the credentials.
+    const access = Object.create(options, { db: { value: 0 } }) as ClientSettings;
     this.directory = new Directory(
-      new Peers({ ...options, db: 0 }, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS)),
+      new Peers(access, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS)),
       options.seeds,
     );
     this.pushLines = new PushLines(this.peers, this.timeoutMs);
-    this.#writeWaits = new WriteWaits(this.peers);
+    this.#writeWaits = new WriteWaits(this.peers, this.timeoutMs);
+    this.#blockedCalls = new BlockedCalls(this.timeoutMs);
     this.#stopWatching = repeat(STALL_MS / 2, () => void this.#dropReplaced());
   }
 
@@ -88,7 +128,11 @@ export class Router {
     for (const peers of [this.peers, this.#readers]) {
       peers.closeSurplus();
       const stalled = peers.stalled(STALL_MS);
-      if (stalled.length === 0 || this.directory.isLone) continue;
+      if (stalled.length === 0) continue;
+      if (this.directory.isLone) {
+        await this.directory.lookForReplicas(peers);
+        continue;
+      }
       for (const address of stalled) this.directory.suspects.set(address, nowMs());
       await this.directory.refresh(true);
       const listed = this.directory.nodes();
@@ -117,7 +161,7 @@ export class Router {
     { address, kind }: Target,
     pinned: Connection | null = null,
   ): Promise<ServerReply> {
-    const { requests, isRead, awaits, written } = errand;
+    const { requests, isRead, awaits, signal, written } = errand;
     if (awaits === "writes") return checked(await this.#writeWaits.send(address, requests[0]!));
     const all = [...requests];
     if (kind === "importer") all.unshift(["ASKING"]);
@@ -126,17 +170,39 @@ export class Router {
     const wantsToken = written !== undefined && !isRead;
     if (wantsToken) all.push(["REPL", "TOKEN"]);
     const peers = kind === "replica" ? this.#readers : this.peers;
+    const send = (connection: Connection) => this.#exchange(connection, address, all, errand);
     const replies = await (awaits === "data"
-      ? sendBlocking(peers, address, all, errand)
+      ? this.#blockedCalls.send(peers, address, all, { isRead, signal, blockMs: blockMsOf(errand) })
       : pinned
-        ? exchange(pinned, address, all, this.timeoutMs)
-        : peers.send(address, all));
+        ? send(pinned)
+        : peers.withShared(address, send));
     const token = wantsToken ? replies.pop() : undefined;
     const error = replies.find(({ mark }) => mark === "-");
     if (error !== undefined) throw new ReplyError(refusalIn(stringOf(error)));
     if (token?.mark === "$") written!.token = stringOf(token);
     errand.answeredBy?.(address);
     return replies.at(-1)!;
+  }
+
+  async #exchange(
+    connection: Connection,
+    address: string,
+    requests: readonly Request[],
+    { hash, mayWrite }: Errand,
+  ): Promise<ServerReply[]> {
+    if (!mayWrite) return exchange(connection, address, requests, this.timeoutMs);
+    const witnesses = this.peers.witnessesAt(address);
+    const sentAt = witnesses.begin(connection);
+    const sent = hash === undefined ? requests : this.scripts.shorten(connection, hash, requests);
+    let replies: ServerReply[] = [];
+    try {
+      replies = await exchange(connection, address, sent, this.timeoutMs);
+      const error = hash === undefined ? null : replies.map(errorOf).find(Boolean);
+      if (error) this.scripts.refused(connection, hash!, error);
+      return replies;
+    } finally {
+      witnesses.end(connection, sentAt, hasWritten(sent, replies));
+    }
   }
 
   /** Notes what a redirect teaches, and returns where it leads. */
@@ -159,7 +225,7 @@ export class Router {
   /** Whether the errand may be sent again. Starts a refresh if the directory may be to blame. */
   #mayRetry(errand: Errand, error: Error, { address, kind }: Target): boolean {
     if (error instanceof ConnectionError) {
-      if (this.peers.isClosed) return false;
+      if (this.peers.isClosed || error.code === "CLOSED") return false;
       this.directory.suspects.set(address, nowMs());
       void this.directory.refresh();
       return errand.isRead || error.code === "UNREACHABLE";
@@ -167,6 +233,10 @@ export class Router {
     if (kind === "replica") return true;
     if (MID_SCRIPT.test(error.message)) return false;
     if (!OUTDATED.test(error.message)) return PASSING.test(error.message);
+    if (DEMOTED.test(error.message) && nowMs() - this.#redialedMs > REDIAL_MS) {
+      this.#redialedMs = nowMs();
+      this.peers.distrust(address);
+    }
     void this.directory.refresh();
     return true;
   }
@@ -184,7 +254,16 @@ export class Router {
   }
 
   run(errand: Errand): Promise<ServerReply> {
-    return this.#retry(errand, (target) => this.#attempt(errand, target));
+    const blockMs = blockMsOf(errand);
+    if (blockMs === Infinity) return this.#retry(errand, (target) => this.#attempt(errand, target));
+    // A retry waits only for the rest of the timeout.
+    const endMs = nowMs() + blockMs;
+    let rest: Errand | null = null;
+    const attempt = (target: Target): Promise<ServerReply> => {
+      rest = rest === null ? errand : blockingFor(errand, Math.max(1, endMs - nowMs()));
+      return this.#attempt(rest, target);
+    };
+    return this.#retry(errand, attempt, endMs + this.timeoutMs);
   }
 
   /** Like `run`, on a connection that the caller keeps: to be closed, or given back to `peers`. */
@@ -220,6 +299,7 @@ export class Router {
   async #retry<Result>(
     errand: Errand,
     attempt: (target: Target) => Promise<Result>,
+    latestMs = Infinity,
   ): Promise<Result> {
     // A blocking command may wait for any time before its first refusal.
     let backOff = errand.awaits ? null : new BackOff(this.timeoutMs);
@@ -231,7 +311,7 @@ export class Router {
       } catch (thrown) {
         if (errand.signal?.aborted && thrown === errand.signal.reason) throw thrown;
         const error = thrown as Error;
-        backOff ??= new BackOff(this.timeoutMs);
+        backOff ??= new BackOff(this.timeoutMs, latestMs);
         const next = this.#redirect(errand, error, target);
         if (
           next === null ? !this.#mayRetry(errand, error, target) : ++redirects > this.#redirectsMax
@@ -244,6 +324,27 @@ export class Router {
         target = next ?? this.#choose(errand, false);
       }
     }
+  }
+
+  /** Runs a call of the application, which `quit` waits for. */
+  async admit<Result>(call: () => Promise<Result>): Promise<Result> {
+    if (this.#quitting !== null) throw closedError();
+    this.#pending++;
+    try {
+      return await call();
+    } finally {
+      if (--this.#pending === 0) this.#drained();
+    }
+  }
+
+  /** Closes once the admitted calls have ended, or after `timeoutMs`. Aborts blocking commands. */
+  quit(): Promise<void> {
+    if (this.#quitting !== null) return this.#quitting;
+    const drained = new Promise<void>((resolve) => (this.#drained = resolve));
+    if (this.#pending === 0) this.#drained();
+    this.#blockedCalls.end();
+    this.#quitting = within(this.timeoutMs, drained).then(() => this.close());
+    return this.#quitting;
   }
 
   close(): void {

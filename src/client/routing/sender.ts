@@ -6,7 +6,9 @@ import {
   CommandInfo,
   type Info,
   keysOf,
+  mayWrite,
   STATEFUL,
+  timeoutIn,
   waitsForWrites,
 } from "../command-info.ts";
 import type { Word } from "../connection.ts";
@@ -14,6 +16,7 @@ import type { Request } from "../peers.ts";
 import { checked, fieldsOf, valueOf } from "../reply-values.ts";
 import { bytesOfWord, slotOf } from "./directory.ts";
 import type { Errand, Router, Written } from "./router.ts";
+import { DENIES_EVAL } from "./sent-scripts.ts";
 import { type OpenWatch, Watches } from "./watches.ts";
 
 /** What the servers said about themselves when the client connected. */
@@ -24,7 +27,7 @@ export type Traits = {
   readonly sharesKeyspace: boolean;
 };
 
-type Sending = Pick<Errand, "answeredBy" | "signal"> & {
+type Sending = Pick<Errand, "answeredBy" | "hash" | "signal"> & {
   readonly slot?: number;
   readonly key?: Word;
   readonly isAtomic?: boolean;
@@ -35,9 +38,6 @@ type Sending = Pick<Errand, "answeredBy" | "signal"> & {
 type Holders = [address: string, slot: number][];
 
 type Merge = (values: unknown[]) => unknown;
-
-/** A server keeps the last 500 scripts of EVAL. */
-const SCRIPTS_MAX = 400;
 
 const total: Merge = (values) => (values as number[]).reduce((a, b) => a + b, 0);
 const SPLIT = new Set(["del", "unlink", "exists", "touch", "mget"]);
@@ -186,18 +186,13 @@ export class Sender {
     return [Buffer.from(isOver ? String(following?.[1] ?? 0) : `${slot}/${next}/${address}`), keys];
   }
 
-  /** Sends the source the first time: waiting for NOSCRIPT would put later calls before this one. */
   runScript(source: string, rest: Request): Promise<unknown> {
-    const { scripts } = this.router;
     const hash = sha1Hex(Buffer.from(source));
-    const bySource = (): Promise<unknown> => this.send([["EVAL", source, ...rest]]);
-    const byHash = (): Promise<unknown> => this.send([["EVALSHA", hash, ...rest]]);
-    const orElse = (refusal: RegExp, send: () => Promise<unknown>) => (error: Error) =>
-      refusal.test(error.message) ? send() : Promise.reject(error);
-    if (scripts.has(hash)) return byHash().catch(orElse(/^NOSCRIPT /, bySource));
-    if (scripts.size === SCRIPTS_MAX) scripts.clear();
-    scripts.add(hash);
-    return bySource().catch(orElse(/^NOPERM .*'eval'/, byHash));
+    return this.send([["EVAL", source, ...rest]], { hash }).catch((error: Error) => {
+      if (error.message.startsWith("NOSCRIPT ")) return this.send([["EVAL", source, ...rest]]);
+      if (DENIES_EVAL.test(error.message)) return this.send([["EVALSHA", hash, ...rest]]);
+      throw error;
+    });
   }
 
   #refuseCrossSlot(keys: readonly Word[], slots: readonly number[]): void {
@@ -276,12 +271,16 @@ export class Sender {
       info.some(({ marks }) => marks.has("write") || marks.has("@scripting"))
     )
       this.#prefersReplica = false;
+    const awaits = how.isAtomic ? undefined : awaitedBy(info[0]!, commands[0]!);
     return {
       requests: how.isAtomic ? [["MULTI"], ...commands, ["EXEC"]] : commands,
       slot: how.slot ?? slots[0] ?? null,
       key: keys[0],
       isRead,
-      awaits: how.isAtomic ? undefined : awaitedBy(info[0]!, commands[0]!),
+      mayWrite: info.some(mayWrite),
+      awaits,
+      timeout: awaits === "data" ? timeoutIn(info[0]!, commands[0]!) : null,
+      hash: how.hash,
       signal: how.signal,
       answeredBy: how.answeredBy,
       prefersReplica:

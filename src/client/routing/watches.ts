@@ -3,7 +3,7 @@
  * transaction is sent on that connection or not at all: on any other it would run unchecked.
  */
 import { nowMs } from "../../env/client-time.ts";
-import { ConnectionError, ReplyError } from "../client-errors.ts";
+import { closedError, ReplyError } from "../client-errors.ts";
 import type { Word } from "../connection.ts";
 import { valueOf } from "../reply-values.ts";
 import { BackOff } from "./back-off.ts";
@@ -48,9 +48,8 @@ export class Watches {
       throw new ReplyError("ERR This watch has ended: call watch() again");
     const { peers } = this.#router;
     const { connection, target } = watch.pinned;
-    if (!errand.isRead) peers.witnesses.expect(connection, target.address);
     await peers.answered(target.address);
-    if (peers.isClosed) throw new ConnectionError("CLOSED", "The client is closed");
+    if (peers.isClosed) throw closedError();
     if (!connection.isOpen) return null;
     const reply = await this.#router.runPinned(errand, watch.pinned).catch((error: unknown) => {
       connection.close();
@@ -63,7 +62,6 @@ export class Watches {
       return null;
     }
     this.#refusals.delete(slot);
-    if (!errand.isRead) peers.witnesses.add(connection, target.address);
     peers.giveBack(connection);
     return valueOf(reply);
   }
