@@ -23,4 +23,5 @@ forgetClosedKitListeners();
 
 const member = new TreeMember(settings, process.env, process.argv);
 member.adaptUrl();
+member.watchBunClient();
 installDivertHooks(member);

@@ -41,3 +41,16 @@ export function withoutWarnings<Result>(run: () => Result): Result {
     process.emitWarning = emitWarning;
   }
 }
+
+/** Calls `used` before each command of Bun's own Redis client. Does nothing elsewhere. */
+export function onBunClientUse(used: () => void): void {
+  const { Bun: bun } = globalThis as { Bun?: { RedisClient?: { prototype: object } } };
+  const prototype = bun?.RedisClient?.prototype ?? {};
+  const apply = (method: () => unknown, self: unknown, values: unknown[]): unknown => {
+    used();
+    return Reflect.apply(method, self, values);
+  };
+  for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype)))
+    if (typeof value === "function" && name !== "constructor" && name !== "close")
+      Reflect.set(prototype, name, new Proxy(value, { apply }));
+}

@@ -17,6 +17,7 @@ export const REDIRECT_HELP = `
 
 Other programs, such as redis-cli, and native clients, such as GLIDE and Bun's own, are not
 redirected: they reach the real server unless they use the REDIS_URL that run sets.
+With --keep-env it sets none, so they always reach the real server.
 `;
 
 export type RedirectFlags = {

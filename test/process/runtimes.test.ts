@@ -5,6 +5,7 @@ import { spawnSync } from "node:child_process";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { startServer } from "../../src/entries/testing.ts";
 import { copyPackage, executable } from "../support/build.ts";
 import { isLong, repositoryRoot } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -81,6 +82,23 @@ test("zerohop/register knows clients by Bun's stack frames", needsRuntime("bun")
   const words = ["--preload", "zerohop/register", "main.js"];
   const { stderr, stdout } = await runProgram("bun", words, { folder });
   assert.equal(stdout + stderr, "2\n");
+});
+
+test("with --keep-env, Bun's own client gets a warning", needsRuntime("bun"), async (t) => {
+  const [folder, server] = [temporaryFolder(), await startServer()];
+  t.after(() => removeFolder(folder));
+  t.after(() => server.stop());
+  writeFileSync(join(folder, ".env"), `REDIS_URL=${server.url}`);
+  writeFileSync(join(folder, "idle.js"), "");
+  writeFileSync(join(folder, "main.js"), `import { redis } from "bun"; await redis.incr("n");`);
+  const run = async (file: string, ...flags: string[]): Promise<string> => {
+    const words = [await executable(), "run", "--redirect", ...flags, "--", "bun", file];
+    return (await runProgram(process.execPath, words, { folder })).stderr;
+  };
+  assert.equal((await run("main.js")) + (await run("idle.js", "--keep-env")), "");
+  assert.equal(server.store!.get("n"), null);
+  assert.match(await run("main.js", "--keep-env"), /Bun's own Redis client.* the real server/);
+  assert.equal(server.store!.get("n"), "1");
 });
 
 for (const [runtime, ...words] of [["bun"], ["deno", "run", "-A"]] as const) {

@@ -6,7 +6,7 @@ import { Project } from "./project.ts";
 const project = new Project();
 const A = "redis://a.invalid:7000";
 const B = "redis://b.invalid:7000";
-const ADVICE = /zerohop run: (.*)\. Add --keep-env, .*\n/;
+const ADVICE = /zerohop run: (.*)\. Add --keep-env, .* reach the real server .*\n/;
 
 /** Each step is `load=FILE`, `child=FOLDER,STEP,...`, `show`, or an address to count at. */
 const STEPS = `const Redis = require("ioredis"), { env } = process;
@@ -73,6 +73,12 @@ test("the file that was loaded counts, also in a child", async () => {
     "1 2 3 1",
     ".env and .env.ci name different servers or databases",
   ]);
+});
+
+test("a file that is read after the URL's first use moves it in no process", async () => {
+  const files = { ".env": `REDIS_URL=${A}`, ".env.production": `REDIS_URL=${B}` };
+  const [shown] = await counts(files, `load=.env url load=.env.production url child=.,url ${A}`);
+  assert.equal(shown, "1 2 3 4");
 });
 
 test("a file that nobody loads does not part the URL from the default address", async () => {

@@ -19,8 +19,10 @@ const VARIABLE = "__ZEROHOP_ENV_FILES";
 
 const inherited: readonly string[] = process.env[VARIABLE]?.split("\n") ?? [];
 const own = new Set<string>();
+let isSettled = false;
 
 function note(path: string): void {
+  if (isSettled) return;
   own.add(resolve(workingDirectory() || "/", path));
   process.env[VARIABLE] = [...new Set([...own, ...inherited])].join("\n");
 }
@@ -50,8 +52,12 @@ export function watchEnvReads(): void {
   watch(process, "loadEnvFile", (path = ".env") => note(path));
 }
 
-/** The files that this process has read, then those of its ancestors; each by priority. */
-export function loadedEnvFiles(): EnvFile[] {
+/**
+ * The files that this process has read, then those of its ancestors; each by priority. Later reads
+ * do not count, for its children either.
+ */
+export function settleEnvFiles(): EnvFile[] {
+  isSettled = true;
   const first = flaggedEnvPaths();
   const usual = usualEnvNames();
   // Loaders read in either order. A file that was chosen by name overrides the usual ones.

@@ -2,20 +2,25 @@
 import type { Caller, Dial } from "../../env/dial-hooks.ts";
 import type { Diversion, DivertHooks } from "../../env/divert-hooks.ts";
 import { envFiles, workingDirectory } from "../../env/files/env-files.ts";
-import { loadedEnvFiles } from "../../env/files/env-reads.ts";
+import { settleEnvFiles } from "../../env/files/env-reads.ts";
 import { folderPorts } from "../../env/folder-ports.ts";
 import { warnApplication } from "../../env/log.ts";
+import { onBunClientUse } from "../../env/runtime.ts";
 import type { WriteGuard } from "../../env/write-guard.ts";
 import { addressOf, databaseOf, endpointOf, type Place, placesInEnvironment } from "./addresses.ts";
 import { judgeFirstBytes } from "./first-bytes.ts";
 import { dialingClient, isCliDialing, isServerDialing } from "./known-clients.ts";
-import { projectServer } from "./project-server.ts";
+import { type ProjectServer, projectServer } from "./project-server.ts";
 import { Routes } from "./routes.ts";
 import type { Header, TreeSettings } from "./tree-protocol.ts";
 
 const GLIDE_WARNING =
   "zerohop run --redirect does not cover GLIDE, which connects from native code. " +
   "It reaches the real server unless it takes its address from the REDIS_URL that run sets";
+
+const BUN_WARNING =
+  "zerohop run --redirect does not cover Bun's own Redis client, which connects from native " +
+  "code. With --keep-env it reaches the real server: leave that flag out, or use ioredis";
 
 function isFolderServer(place: Place): boolean {
   const { host, port } = endpointOf(place);
@@ -30,6 +35,8 @@ export class TreeMember implements DivertHooks {
   private readonly warned: Set<string> = new Set();
   /** The address in the project's `.env`, which the replaced `REDIS_URL` hides. */
   private projectAddress: string | null = null;
+  /** Where `REDIS_URL` leads. Its first use decides. */
+  private url: { readonly own: ProjectServer | undefined } | null = null;
 
   /** Without settings, all Redis clients are refused. */
   constructor(settings: TreeSettings | null, env: NodeJS.ProcessEnv, argv: readonly string[]) {
@@ -73,9 +80,7 @@ export class TreeMember implements DivertHooks {
     }
     const header: Header = {
       place,
-      own: this.isStandIn(place)
-        ? projectServer(envFiles(), loadedEnvFiles(), this.env)
-        : undefined,
+      own: this.isStandIn(place) ? this.serverOfUrl() : undefined,
       takesEither: client === "zerohop",
       project: { folder: workingDirectory(), variable: this.env["ZEROHOP_TARGET"] },
     };
@@ -86,6 +91,11 @@ export class TreeMember implements DivertHooks {
       header: `${JSON.stringify(header)}\n`,
       refusal: `${addressOf(place)}: ${reason}`,
     };
+  }
+
+  private serverOfUrl(): ProjectServer | undefined {
+    this.url ??= { own: projectServer(envFiles(), settleEnvFiles(), this.env) };
+    return this.url.own;
   }
 
   private guardOf(place: Place): WriteGuard {
@@ -103,6 +113,11 @@ export class TreeMember implements DivertHooks {
 
   loadsNative(file: string): void {
     if (/(?:valkey-glide|glide-rs)[^\\/]*\.node$/.test(file)) this.warnOnce(GLIDE_WARNING);
+  }
+
+  /** Without `--keep-env`, Bun's client takes the `REDIS_URL` that `run` has set. */
+  watchBunClient(): void {
+    if (this.settings?.keepsEnv) onBunClientUse(() => this.warnOnce(BUN_WARNING));
   }
 
   private warnOnce(text: string): void {

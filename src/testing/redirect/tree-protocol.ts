@@ -33,6 +33,8 @@ export type TreeSettings = {
   readonly pinsNode: boolean;
   /** The port in `REDIS_URL`, if that was unset before. It stands for each project's own server. */
   readonly standIn: number | null;
+  /** `run` has left `REDIS_URL` alone, so native clients reach the real server. */
+  readonly keepsEnv: boolean;
 };
 
 /** What decides the target of a process: its working directory and its `ZEROHOP_TARGET`. */

@@ -77,6 +77,7 @@ export async function serveTree(engine: LazyEngine, options: TreeOptions): Promi
   const settings = {
     path,
     standIn: guesses ? door!.port : null,
+    keepsEnv,
     passThrough,
     intercept: [...intercepted.filter(isKept), ...(door ? [{ port: door.port }] : [])],
     named: placesInEnvironment(env),

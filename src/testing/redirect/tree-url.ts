@@ -73,7 +73,11 @@ export class TreeUrl {
   }
 
   private advise(reason: string): void {
-    this.say?.(`${reason}. Add --keep-env, so that the application sets REDIS_URL itself.`);
+    this.say?.(
+      `${reason}. Add --keep-env, so that the application sets REDIS_URL itself. But then ` +
+        "redis-cli, other programs and native clients, such as Bun's own and GLIDE, reach the " +
+        "real server at that URL.",
+    );
     this.say = null;
   }
 }
