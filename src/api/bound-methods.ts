@@ -30,6 +30,7 @@ class Binder<Owner extends object> implements ProxyHandler<object> {
   private readonly uncached: Set<Name> = new Set();
   /** Weak, since a cache keeps its object alive, and a database has no `close`. */
   private caches: { deref(): object | undefined }[] = [];
+  private readonly owners: WeakMap<object, Owner> = new WeakMap();
 
   constructor(from: Binding<Owner>) {
     this.from = from;
@@ -74,7 +75,21 @@ class Binder<Owner extends object> implements ProxyHandler<object> {
     Reflect.setPrototypeOf(owner, cache);
     // biome-ignore lint/style/noRestrictedGlobals: nothing depends on when a cache is collected.
     this.caches = [...this.caches.filter((other) => other.deref()), new WeakRef(cache)];
+    this.owners.set(cache, owner);
     return cache;
+  }
+
+  /** A WeakRef keeps its target until the event loop turns, so the caches must be emptied. */
+  release(isClosed: (owner: Owner) => boolean): void {
+    this.caches = this.caches.filter((reference) => {
+      const cache = reference.deref();
+      const owner = cache && this.owners.get(cache);
+      if (owner === undefined || !isClosed(owner)) return owner !== undefined;
+      for (const name of Reflect.ownKeys(cache!)) Reflect.deleteProperty(cache!, name);
+      this.owners.delete(cache!);
+      Object.assign(this.bound.get(owner)!, { reads: 0, cache: null });
+      return false;
+    });
   }
 
   private stopCaching(name: Name): void {
@@ -84,9 +99,17 @@ class Binder<Owner extends object> implements ProxyHandler<object> {
   }
 }
 
+/** Lets the collector free the objects that are closed. Their methods keep working. */
+export type Release<Owner> = (isClosed: (owner: Owner) => boolean) => void;
+
 /** Gives the instances of a class without a superclass these methods. */
-export function inheritBound<Owner extends object>(prototype: Owner, from: Binding<Owner>): void {
+export function inheritBound<Owner extends object>(
+  prototype: Owner,
+  from: Binding<Owner>,
+): Release<Owner> {
   const plain = {};
+  const binder = new Binder(from);
   defineMethods(plain, from.methods);
-  Object.setPrototypeOf(prototype, new Proxy(plain, new Binder(from)));
+  Object.setPrototypeOf(prototype, new Proxy(plain, binder));
+  return (isClosed) => binder.release(isClosed);
 }

@@ -46,6 +46,8 @@ function isCallback(name: string, args: readonly unknown[], arity: number): bool
   const last = args.at(-1);
   // A hook or a listener gets a context or an event. In ioredis, `multi` takes a list of commands.
   if (arity === 0 && typeof last === "object" && name !== "multi") return true;
+  // A stream's `map` passes `{ signal }`.
+  if (args.length === arity + 1 && Object.keys(Object(last)).join() === "signal") return true;
   return endsInCollection(args) || (args.length === arity + 1 && isNextIndex(name, last));
 }
 

@@ -1,4 +1,10 @@
+/**
+ * Gives back the memory of a closed store, or of a test kit's server that has ended. V8 does not
+ * count shared buffers when it plans a collection, so they are counted here.
+ */
+import { forgetScratchRanges } from "../base/byte-range.ts";
 import { collectGarbage, soon } from "../env/system.ts";
+import type { Store } from "../keyspace/store.ts";
 import { SPAN_BYTES } from "../limits.ts";
 import { H_CHUNK_BYTES, H_SPANS_PEAK } from "../memory/layout.ts";
 
@@ -15,11 +21,20 @@ const COLLECT_FROM_BYTES = 128 * 1024 * 1024;
 let uncollectedBytes = 0;
 let isCollectionDue = false;
 
-export function storeClosed(control: Int32Array): void {
+/** Drops this thread's references to the heap, since a caller may keep the closed object. */
+export function releaseHeap(store: Store): void {
+  store.blockCopy.drop();
+  store.heap.pool.forget();
+  store.forgetViews();
+  forgetScratchRanges();
+}
+
+/** No thread uses the store any more. `tableBytes` is its resident memory without its data. */
+export function storeClosed(control: Int32Array, tableBytes: number = TABLE_BYTES): void {
   const chunkBytes = control[H_CHUNK_BYTES]!;
   const peakBytes = control[H_SPANS_PEAK]! * SPAN_BYTES;
   const dataBytes = chunkBytes > MALLOC_BYTES_MAX ? peakBytes : peakBytes + chunkBytes;
-  uncollectedBytes += TABLE_BYTES + dataBytes;
+  uncollectedBytes += tableBytes + dataBytes;
   if (uncollectedBytes < COLLECT_FROM_BYTES) return;
   uncollectedBytes = 0;
   // A loop that opens and closes stores may never let the event loop turn.

@@ -34,7 +34,7 @@ import type { ServerThread } from "../server/threads/server-thread.ts";
 import { newLockCounters } from "../server/threads/shared-state.ts";
 import type { ThreadHost } from "../server/threads/thread-parts.ts";
 import type { CallHost } from "./call-host.ts";
-import { storeClosed } from "./closed-stores.ts";
+import { releaseHeap, storeClosed } from "./closed-stores.ts";
 import { executeDirect } from "./direct-call.ts";
 import { GuestHost } from "./guest-host.ts";
 import { type StoreShared, type StoreState, sharedOf, type WholeHandle } from "./handle.ts";
@@ -398,14 +398,10 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     soon(() => {
       this.isCollecting = false;
       if (!this.isOpen) return;
-      this.forgetViews();
+      this.server.context.store.forgetViews();
+      forgetScratchRanges();
       collectGarbage();
     });
-  }
-
-  private forgetViews(): void {
-    this.server.context.store.forgetViews();
-    forgetScratchRanges();
   }
 
   /** Closes the handle. True if it was the last one. */
@@ -437,11 +433,9 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     // Ends the wait for it.
     wakeThread(this.bells, this.row);
     this.bus.close();
-    server.context.store.blockCopy.drop();
     // The row will be another handle's.
     server.context.store.heap.pinned = null;
-    server.context.store.heap.pool.forget();
-    this.forgetViews();
+    releaseHeap(server.context.store);
     const isLast = leave(control, members, this.row);
     if (isLast) storeClosed(control);
     return isLast;

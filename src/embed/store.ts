@@ -36,6 +36,9 @@ const LISTEN_OPTIONS = optionKinds(["port", "host", "path"], []);
 
 type DataMethods = RecordMethods<number, "OK", boolean, string | null> & Methods & SpreadMethods;
 
+/** Called when a handle has closed. `Database` sets it, since only that class sees a `caller`. */
+let releaseDatabasesOf: (thread: StoreThread) => void;
+
 export interface Database extends DataMethods, BlockingMethods {}
 
 /** One database of a store. */
@@ -47,7 +50,7 @@ export class Database {
     );
     checkOtherMethods(blocking, warnOnce);
     checkOtherMethods(Database.prototype, warnOnce);
-    inheritBound(Database.prototype, {
+    const release = inheritBound(Database.prototype, {
       methods: [...TYPED_METHODS, ...Object.entries(blocking)],
       isInstance: (object) => Object.hasOwn(object, "caller"),
       bind(owner, name) {
@@ -59,6 +62,7 @@ export class Database {
         return Object.defineProperty(bound, "length", { value: waiting.length });
       },
     });
+    releaseDatabasesOf = (thread) => release(({ caller }) => caller.thread === thread);
   }
 
   /** @internal Symbols cannot be cloned, so posting a store fails with this text in the error. */
@@ -276,6 +280,7 @@ export class Store extends Database {
       await Promise.all([...endings].map((ending) => ending.close()));
     }
     thread.close();
+    releaseDatabasesOf(thread);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -286,5 +291,6 @@ export class Store extends Database {
   [Symbol.dispose](): void {
     this.subscriber.close();
     this.thread.close();
+    releaseDatabasesOf(this.thread);
   }
 }

@@ -11,6 +11,7 @@ import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
 import { load } from "../config/load.ts";
 import type { CallHost } from "../embed/call-host.ts";
+import { releaseHeap, storeClosed } from "../embed/closed-stores.ts";
 import { type SystemConfigHost, systemConfigHost } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { type Disk, deferredDisk, waitingDisk } from "../env/files/disk.ts";
@@ -40,6 +41,8 @@ const BACK_DOOR = "kit";
 const EDGE_MS = 5000;
 const LATE_MS = 10;
 const PATIENCE_MS = 5000;
+/** About the resident memory of a server without data. */
+const TABLE_BYTES = 2 * 1024 * 1024;
 /** Directives that need a process, with the value that turns them off. */
 const NEED_A_PROCESS: Partial<Record<DirectiveName, string>> = {
   "admin-port": "0",
@@ -332,13 +335,24 @@ export class LocalRunner implements Runner {
     this.ended();
   }
 
+  /** Falls silent for good, and keeps its connections. Leftover code may still use a `store`. */
+  abandon(): void {
+    this.pause();
+    if (this.calls === null) this.ended();
+    else storeClosed(this.server.context.store.control, TABLE_BYTES);
+  }
+
   private ended(): void {
+    const store = this.node?.servers[0]!.context.store;
     this.node = null;
     this.unlock();
     for (const ending of this.calls?.endings ?? []) ending.halt();
     this.calls = null;
     this.stores.clear();
     this.phase = "down";
+    if (store === undefined) return;
+    releaseHeap(store);
+    storeClosed(store.control, TABLE_BYTES);
   }
 
   async stop(): Promise<void> {

@@ -26,14 +26,6 @@ const POLL_MS = 10;
 /** `Date` has whole milliseconds, so it may seem to run ahead by this much. */
 const JITTER_MS = 2;
 const SNAPSHOT_FILE = "dump.rdb";
-/**
- * V8 does not count shared buffers when it plans a collection, so it would keep those of ended
- * servers. A plain buffer of this size asks for one, and costs no memory while it is untouched.
- */
-const COLLECTION_BYTES = 128 << 20;
-const SWAPS_PER_COLLECTION = 16;
-
-let swaps = 0;
 
 export type MemoryServerOptions = {
   readonly sandbox: Sandbox;
@@ -119,7 +111,6 @@ export class MemoryServer {
     runner.sendNow([["SAVE"]]);
     this.swappedSettings = settingsOf(settings);
     void runner.kill();
-    if (++swaps % SWAPS_PER_COLLECTION === 0) void new ArrayBuffer(COLLECTION_BYTES);
   }
 
   /** True after a SHUTDOWN, unless a test has the server and so can restart it. */
@@ -189,10 +180,10 @@ export class MemoryServer {
     this.isUsed = false;
   }
 
-  /** Falls silent, so that forgotten clients neither wake nor reconnect. It holds no resource. */
+  /** Falls silent, so that forgotten clients neither wake nor reconnect. */
   abandon(): void {
     this.cancelPoll?.();
-    this.started.runner.pause();
+    this.started.runner.abandon();
   }
 
   /**
