@@ -5,7 +5,7 @@
  */
 import type { HsetexOptions } from "./hash.ts";
 import type { XaddOptions } from "./stream.ts";
-import type { MsetexOptions } from "./string.ts";
+import type { MsetexOptions, ValuePairs } from "./string.ts";
 import type { Text, Value } from "./words.ts";
 
 /** An object whose properties are all values. */
@@ -13,11 +13,25 @@ export type Flat<T> = object & { readonly [Name in keyof T]: Value } & {
   readonly [Symbol.iterator]?: never;
 };
 
+/** Pairs, or a value of an interface. */
+export type PairsOf<T> = ValuePairs | (unknown extends T ? never : T & Flat<T>);
+
+/**
+ * In the store and the client, these replace the plain signatures. TypeScript infers no parameters
+ * for a wrapper of a method that has a generic overload beside a plain one.
+ */
+export type RecordName = "hsetex" | "mset" | "msetex" | "msetnx" | "xadd";
+
 export interface RecordMethods<Count, Ok, Flag, Id> {
   hset<T extends Flat<T>>(key: Text, fields: T): Count;
-  hsetex<T extends Flat<T>>(key: Text, fields: T, options?: HsetexOptions): Flag;
-  mset<T extends Flat<T>>(pairs: T): Ok;
-  msetnx<T extends Flat<T>>(pairs: T): Flag;
-  msetex<T extends Flat<T>>(pairs: T, options?: MsetexOptions): Flag;
-  xadd<T extends Flat<T>>(key: Text, fields: T, options?: XaddOptions): Id;
+  /** Sets fields, and their expiry. False if a condition failed. */
+  hsetex<T>(key: Text, fields: PairsOf<T>, options?: HsetexOptions): Flag;
+  /** Sets several keys atomically. */
+  mset<T>(pairs: PairsOf<T>): Ok;
+  /** Like `mset`, but only if none of the keys exists. */
+  msetnx<T>(pairs: PairsOf<T>): Flag;
+  /** Like `mset`, with a condition or an expiry. */
+  msetex<T>(pairs: PairsOf<T>, options?: MsetexOptions): Flag;
+  /** Appends an entry, and returns its ID. */
+  xadd<T>(key: Text, fields: PairsOf<T>, options?: XaddOptions): Id;
 }

@@ -5,8 +5,11 @@ import { kindOf } from "./options.ts";
 export type Text = string | Uint8Array;
 /** A value, element, field or member. A number is stored as its decimal string. */
 export type Value = Text | number | bigint;
-/** The last arguments of a method: any number of items, or one array of them. */
-export type Many<Item> = Item[] | [items: readonly Item[]];
+/**
+ * The last arguments of a method: any number of items, or one array of them. An array beside other
+ * items throws.
+ */
+export type Many<Item> = (Item | readonly Item[])[];
 /** An argument of `call`. Numbers are sent as decimal strings. */
 export type Word = Text | number | bigint;
 

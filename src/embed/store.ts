@@ -7,7 +7,7 @@ import { inheritBound } from "../api/bound-methods.ts";
 import { CLOSED, StoreError } from "../api/errors.ts";
 import type { Methods } from "../api/methods.ts";
 import { checkOptions, kindOf, optionKinds } from "../api/options.ts";
-import type { RecordMethods } from "../api/record-methods.ts";
+import type { RecordMethods, RecordName } from "../api/record-methods.ts";
 import type { SpreadMethods } from "../api/spread-methods.ts";
 import { checkOtherMethods } from "../api/surplus.ts";
 import { withText } from "../api/text.ts";
@@ -34,7 +34,7 @@ const PUBLISH = commandName("PUBLISH");
 const SPUBLISH = commandName("SPUBLISH");
 const LISTEN_OPTIONS = optionKinds(["port", "host", "path"], []);
 
-type DataMethods = RecordMethods<number, "OK", boolean, string | null> & Methods & SpreadMethods;
+type DataMethods = RecordMethods<number, "OK", boolean, string | null> & Omit<Methods, RecordName> & SpreadMethods;
 
 /** Called when a handle has closed. `Database` sets it, since only that class sees a `caller`. */
 let releaseDatabasesOf: (thread: StoreThread) => void;

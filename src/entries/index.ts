@@ -27,6 +27,7 @@ import type { Field, HsetexOptions } from "../api/hash.ts";
 import type { JsonSetOptions, JsonValue } from "../api/json.ts";
 import type { CopyOptions, ExpireCondition, ScanOptions, ScanPage } from "../api/keys.ts";
 import type { ListEnd, LposOptions, PoppedElements } from "../api/list.ts";
+import type { Flat, PairsOf } from "../api/record-methods.ts";
 import type { TDigestMergeOptions, TDigestOptions } from "../api/sketches.ts";
 import type {
   CombineOptions,
@@ -173,6 +174,7 @@ export type {
   ExpiryOptions,
   Field,
   FilterChunk,
+  Flat,
   FolderCloseOptions,
   FolderServer,
   FolderServerOptions,
@@ -200,6 +202,7 @@ export type {
   OpenOptions,
   OptionValue,
   Pairs,
+  PairsOf,
   PendingEntry,
   PendingSummary,
   Places,

@@ -2,7 +2,7 @@
 import type { Chain } from "../../api/chain.ts";
 import type { Overloads } from "../../api/codec.ts";
 import type { MethodName, Methods } from "../../api/methods.ts";
-import type { RecordMethods } from "../../api/record-methods.ts";
+import type { RecordMethods, RecordName } from "../../api/record-methods.ts";
 import type { RemoteSpreadMethods } from "../../api/spread-methods.ts";
 import type { Text, Value, Word } from "../../api/words.ts";
 import type { Access } from "../peers.ts";
@@ -43,7 +43,7 @@ export type RemoteMethods = RecordMethods<
   Promise<boolean>,
   Promise<string | null>
 > & {
-  [Name in keyof Methods]: Methods[Name] extends Overloads<
+  [Name in keyof Methods as Exclude<Name, RecordName>]: Methods[Name] extends Overloads<
     infer A,
     infer R,
     infer B,
@@ -96,7 +96,11 @@ export type ClientTransaction<Results extends unknown[] = [], Failure = never> =
      * Resolves with the results. If a command fails, the rest still run, and this rejects with the
      * first error.
      */
-    exec(): Promise<(Results extends [] ? unknown[] : Results) | Failure>;
+    exec(...ifNoSteps: Results extends [] ? [] : [never]): Promise<unknown[] | Failure>;
+    /** For generic code, where the conditional type below would stay unresolved. */
+    exec(): Promise<Results | Failure>;
+    /** For `ReturnType`, which takes the last overload unless its parameters repeat. */
+    exec(...none: never[]): Promise<(Results extends [] ? unknown[] : Results) | Failure>;
   };
 
 /** Keys that are watched for one transaction. It holds a connection until `exec` or `unwatch`. */

@@ -233,9 +233,15 @@ export class ClusterClient extends ClientSession {
     this.#sender = sender;
   }
 
-  /** Connects to any node, and finds the others. */
-  static connect(url: string, options?: ConnectOptions): Promise<ClusterClient>;
-  static connect(options: ConnectOptions & ServerAddress): Promise<ClusterClient>;
+  /**
+   * Connects to any node, and finds the others. Takes `(url, options?)`, `(options)` or
+   * `(host, port, options?)`.
+   */
+  static connect(
+    address: string | (ConnectOptions & ServerAddress),
+    portOrOptions?: number | ConnectOptions,
+    options?: ConnectOptions,
+  ): Promise<ClusterClient>;
   static connect(host: string, port: number, options?: ConnectOptions): Promise<ClusterClient>;
   static async connect(
     first: unknown,
