@@ -7,8 +7,13 @@
 import { cString } from "../base/bytes.ts";
 import type { DirectiveName } from "./directive-name.ts";
 
-/** `about`: what the error is about, where its words do not say it. */
-export type Parsed = { ok: true; text: string } | { ok: false; error: string; about?: string };
+/**
+ * `error` has Redis's words, which CONFIG SET replies. A start adds `about`, what the error is
+ * about, and `hint`, what to write instead.
+ */
+export type Parsed =
+  | { ok: true; text: string }
+  | { ok: false; error: string; about?: string; hint?: string };
 
 /** One line CONFIG REWRITE puts into the file; unforced, only where the file names it already. */
 export type RewriteLine = { line: string; force: boolean };

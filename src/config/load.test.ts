@@ -148,6 +148,19 @@ describe("dir and include", () => {
 });
 
 describe("what is refused, with its place", () => {
+  test("a verb where the file's name stands, and a size with a fraction", () => {
+    refused(
+      { argv: ["start"] },
+      "can't open config file 'start': No such file or directory; to start a server, " +
+        "type just: zerohop. For the other commands: zerohop --help",
+    );
+    refused(
+      { argv: ["--maxmemory", "1.5gb"] },
+      "command line: maxmemory: argument must be a memory value; " +
+        "write a whole number with kb, mb or gb, such as 1536mb",
+    );
+  });
+
   test("a number where the file's name stands", () => {
     const missing = "can't open config file '7000': No such file or directory";
     refused(

@@ -215,12 +215,16 @@ function readFile(state: State, path: string, depth: number, from: Origin): Outc
     return null;
   }
   const error = `can't open config file '${path}': ${file.error}`;
-  return from === "" ? error + swallowedHint(path) : `${from}: ${error}`;
+  return from === "" ? error + hintFor(path) : `${from}: ${error}`;
 }
 
-/** `npm start --port 7000` leaves only the 7000 for us, where a file's name stands. */
-function swallowedHint(path: string): string {
-  return /^[0-9]+$/.test(path) ? "; npm needs -- before options: npm start -- --port 7000" : "";
+/** For a word that stands in place of a file's name, but looks like none. */
+function hintFor(path: string): string {
+  // `npm start --port 7000` leaves only the 7000 for us.
+  if (/^[0-9]+$/.test(path)) return "; npm needs -- before options: npm start -- --port 7000";
+  return /^[a-z][a-z-]+$/.test(path)
+    ? "; to start a server, type just: zerohop. For the other commands: zerohop --help"
+    : "";
 }
 
 function readText(state: State, name: string, text: string, depth: number): void {
@@ -293,7 +297,8 @@ function setValue(
   const parsed = parseWords(row.type, words, context);
   if (!parsed.ok) {
     const about = parsed.about === undefined ? "" : `${parsed.about}: `;
-    return `${place}: ${name}: ${about}${parsed.error}`;
+    const hint = parsed.hint === undefined ? "" : `; ${parsed.hint}`;
+    return `${place}: ${name}: ${about}${parsed.error}${hint}`;
   }
   state.texts.set(row.name, parsed.text);
   setOrigin(state, row.name, place);

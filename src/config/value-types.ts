@@ -138,13 +138,15 @@ function memoryLine(name: string, text: string, standard: string): ReturnType<ty
   return [{ line: `${name} ${formatMemory(BigInt(text))}`, force: text !== standard }];
 }
 
+const MEMORY_HINT = "write a whole number with kb, mb or gb, such as 1536mb";
+
 export function memory(min: Bound, max: Bound): ValueType {
   return {
     label: min === 0 ? "bytes, with unit" : `bytes, with unit, from ${formatMemory(BigInt(min))}`,
     several: false,
     parse([word = ""]) {
       const value = parseMemory(word);
-      if (value === undefined) return bad("argument must be a memory value");
+      if (value === undefined) return { ok: false, error: "argument must be a memory value", hint: MEMORY_HINT };
       return value < min || value > max ? outside(min, max) : good(`${value}`);
     },
     rewrite: memoryLine,

@@ -1,6 +1,7 @@
 /** The entry of `zerohop console`, and of the thread that serves the console on the admin port. */
-import { normalAddress } from "../client/addresses.ts";
-import type { Access } from "../client/peers.ts";
+import { normalAddress, parseAddress } from "../client/addresses.ts";
+import { Connection } from "../client/connection.ts";
+import { type Access, Peers } from "../client/peers.ts";
 import { quote, splitWords } from "../config/quoting.ts";
 import { type AdminVisit, Site } from "../console/site.ts";
 import { fromPath } from "../env/config-host.ts";
@@ -71,6 +72,20 @@ async function serve(terminal: Terminal): Promise<void> {
   terminal.print(
     `The console of ${seed}, ${mayWrite ? "with writes" : "read-only"}. Ctrl-C ends it.\n${token}  http://127.0.0.1:${port}/console/\n`,
   );
+  await warnIfAbsent(terminal, seed, access);
+}
+
+/** The console goes on, since its server may start later. */
+async function warnIfAbsent(terminal: Terminal, seed: string, access: Access): Promise<void> {
+  const place = parseAddress(new Peers(access, 0).mapped(seed));
+  try {
+    (await Connection.open(place, access.tls)).close();
+  } catch (error) {
+    terminal.complain(
+      `zerohop console: ${(error as Error).message}\n` +
+        `  Start a server with "zerohop --port ${place.port}", or name one: zerohop console HOST:PORT\n`,
+    );
+  }
 }
 
 /** `words` are those behind "console". */

@@ -183,7 +183,7 @@ test("a primary is found from its replica", async (t) => {
   await eventually(
     async () =>
       (await visitor(url).post("view", {})).nodes.map(({ state }) => state).join("; ") ===
-      "primary; replica, in step",
+      "primary; replica, in sync",
   );
 });
 

@@ -37,7 +37,7 @@ export function PaceChart({ seen: { history, missing } }: Panel) {
   return (
     <Card
       title={title}
-      hint={most === 0 ? "no calls yet" : `last ${duration(spanMs)}`}
+      hint={`${most === 0 ? "quiet in the " : ""}last ${duration(spanMs)}`}
       tools={tools}
       missing={missing.latency}
     >

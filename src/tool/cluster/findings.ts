@@ -114,7 +114,7 @@ function silenceOf(view: View, primary: Member | undefined): number {
 }
 
 /**
- * Says how a replica trails its primary, such as "is 41 s behind". Null if it is in step, or was
+ * Says how a replica trails its primary, such as "is 41 s behind". Null if it is in sync, or was
  * until the primary fell silent.
  */
 export function trailing(view: View, replica: Member): string | null {
@@ -144,7 +144,7 @@ export function stateOf(view: View, node: Member): string {
   if (isPrimary(node)) return `primary${syncState(node)}`;
   const lag = trailing(view, node);
   if (lag !== null) return `replica, ${lag.replace(/^(is|has) /, "")}`;
-  if (node.info["master_link_status"] !== "down") return "replica, in step";
+  if (node.info["master_link_status"] !== "down") return "replica, in sync";
   return `replica, no link for ${figure(node, "master_link_down_since_seconds")} s`;
 }
 
