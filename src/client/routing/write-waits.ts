@@ -336,7 +336,7 @@ export class WriteWaits {
     if (wanted.some((count) => count > 0)) {
       if (endMs === Infinity)
         throw lost(address, "The connection of an earlier write cannot confirm it");
-      await sleep(Math.min(endMs - nowMs(), SLICE_MS_MAX));
+      await sleep(Math.min(Math.max(0, endMs - nowMs()), SLICE_MS_MAX));
     }
     return replyOf(wanted.map(() => 0));
   }

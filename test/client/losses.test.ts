@@ -1,0 +1,188 @@
+/** What the client does about silent, replaced and full servers, and how it ends. */
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { type TestContext, test } from "node:test";
+import { inspect } from "node:util";
+import type { ClusterClient, ConnectOptions } from "../../src/entries/client.ts";
+import { type ServerOptions, startServer, type TestServer } from "../../src/entries/testing.ts";
+import { block } from "../../src/env/system.ts";
+import { needs } from "../support/environment.ts";
+import { startReference } from "../support/servers.ts";
+import { bundledClient, eventually, figureOf, follow } from "./load.ts";
+import { stableAddress } from "./stable-address.ts";
+
+const Client = await bundledClient();
+/** A hang fails its test alone. */
+const LIMIT = { timeout: 40_000 };
+
+async function start(t: TestContext, options: ServerOptions = {}): Promise<TestServer> {
+  const server = await startServer(options);
+  t.after(() => server.kill());
+  return server;
+}
+
+async function connect(
+  t: TestContext,
+  { port }: { readonly port: number },
+  options: ConnectOptions = {},
+): Promise<ClusterClient> {
+  const client = await Client.connect("127.0.0.1", port, options);
+  t.after(() => client.close());
+  return client;
+}
+
+function untilBlocked(server: TestServer, count: number): Promise<void> {
+  return eventually(() => figureOf(server, "blocked_clients:") === count);
+}
+
+test("at a silent server, only a call without a timeout goes on", LIMIT, async (t) => {
+  const server = await start(t);
+  const client = await connect(t, server, { timeoutMs: 1000 });
+  const endless = client.blpop("l");
+  const timed = [
+    client.blpop("none", { timeout: 1 }),
+    client.blmpop(["none"], "LEFT", 1, { timeout: 1 }),
+    client.xreadBlock({ s: "$" }, { timeout: 1 }),
+    client.callAny("WAIT", 1, 1000),
+  ];
+  await untilBlocked(server, 5);
+  server.pause();
+  await Promise.all(timed.map((call) => assert.rejects(call, { name: "ConnectionError" })));
+  server.resume();
+  await client.rpush("l", "job");
+  assert.deepEqual(await endless, ["l", "job"]);
+});
+
+test("a late reply is awaited while an older connection answers", LIMIT, async (t) => {
+  const server = await start(t, { data: { l: ["job"] } });
+  const client = await connect(t, server, { timeoutMs: 1000 });
+  await client.callAny("CLIENT", "PAUSE", 2500, "WRITE");
+  assert.deepEqual(await client.blpop("l", { timeout: 0.1 }), ["l", "job"]);
+});
+
+test("a loss leads later calls to the new server, and disturbs no other", LIMIT, async (t) => {
+  const [old, fresh] = [await start(t), await start(t, { data: { k: "fresh" } })];
+  const address = await stableAddress(t, old.port);
+  const client = await connect(t, address);
+  const heard: string[] = [];
+  await client.subscribe("c", (message) => heard.push(message));
+  const watch = await client.watch("w");
+  const killed = client.blpop("killed");
+  await untilBlocked(old, 1);
+  const id = /id=(\d+).* flags=b/.exec(String(await client.callAny("CLIENT", "LIST")))![1]!;
+  const controller = new AbortController();
+  const [kept, aborted] = [client.blpop("l"), client.blpop("none", { signal: controller.signal })];
+  await untilBlocked(old, 3);
+  address.to = fresh.port;
+  const killing = client.callAny("CLIENT", "KILL", "ID", id);
+  await assert.rejects(killed, { code: "LOST" });
+  assert.deepEqual([await killing, await client.get("k")], [1, "fresh"]);
+  controller.abort();
+  await assert.rejects(aborted, { name: "AbortError" });
+  assert.equal(figureOf(fresh, "cmdstat_client\\|unblock:calls="), 0);
+  old.store!.multi().rpush("l", "job").publish("c", "news").exec();
+  assert.deepEqual([await kept, await watch.multi().incr("w").exec()], [["l", "job"], [1]]);
+  await eventually(() => heard.includes("news"));
+  await eventually(() => address.sockets.size === 2);
+});
+
+test("READONLY leads to the new primary behind the address", LIMIT, async (t) => {
+  const [old, fresh] = [await start(t), await start(t)];
+  const address = await stableAddress(t, old.port);
+  const client = await connect(t, address, { timeoutMs: 5000 });
+  await client.blpop("l", { timeout: 0.01 });
+  await follow(old, fresh);
+  address.to = fresh.port;
+  await client.rpush("l", "job");
+  assert.deepEqual(await client.blpop("l", { timeout: 1 }), ["l", "job"]);
+});
+
+test("a connection that the server has closed unseen costs no error", needs("redis-8"), async (t) => {
+  const server = await startReference({ timeout: 1 });
+  const client = await connect(t, server);
+  t.after(() => server.stop());
+  await client.blpop("l", { timeout: 0.01 });
+  block(2500);
+  assert.equal(await client.blpop("l", { timeout: 0.01 }), null);
+});
+
+test("each new connection reads the credentials", LIMIT, async (t) => {
+  const server = await start(t);
+  server.store!.call("ACL", "SETUSER", "app", "on", ">first", "~*", "+@all");
+  const options = { username: "app", password: "first", timeoutMs: 5000 };
+  const client = await connect(t, server, options);
+  await client.callAny("ACL", "SETUSER", "app", ">second", "<first");
+  await assert.rejects(client.blpop("l", { timeout: 0.01 }), { code: "WRONGPASS" });
+  options.password = "second";
+  assert.equal(await client.blpop("l", { timeout: 0.01 }), null);
+});
+
+test("a worker takes one connection, and a full server's reason is shown", LIMIT, async (t) => {
+  const server = await start(t);
+  const client = await connect(t, server, { timeoutMs: 1000 });
+  await client.rpush("l", Array<string>(20).fill("job"));
+  const before = figureOf(server, "total_connections_received:");
+  for (let i = 0; i < 20; i++) await client.blpop("l");
+  assert.equal(figureOf(server, "total_connections_received:") - before, 1);
+  await client.callAny("CONFIG", "SET", "maxclients", 1);
+  client.blpop("l").catch(() => {});
+  await assert.rejects(client.blpop("l"), { code: "UNREACHABLE", message: /max number of clients/ });
+});
+
+test("a blocked worker learns of a later replica, and follows it", LIMIT, async (t) => {
+  const [primary, replica] = [await start(t), await start(t)];
+  const client = await connect(t, primary);
+  const entry = client.xreadBlock({ s: "0" });
+  await follow(replica, primary);
+  await eventually(() => figureOf(replica, "cmdstat_role:calls=") > 0);
+  await primary.kill();
+  await replica.store!.callAsync("REPLICAOF", "NO", "ONE");
+  replica.store!.xadd("s", { f: "v" });
+  assert.equal((await entry).size, 1);
+});
+
+test("a further subscription gets no earlier message", LIMIT, async (t) => {
+  const client = await connect(t, await start(t));
+  await client.subscribe("c", () => {});
+  for (let i = 0; i < 30; i++) {
+    const heard: string[] = [];
+    await client.publish("c", "earlier");
+    const subscriber = await client.subscribe("c", (message) => heard.push(message));
+    await client.publish("c", "later");
+    await eventually(() => heard.includes("later"));
+    subscriber.close();
+    assert.deepEqual(heard, ["later"]);
+  }
+});
+
+test("quit waits for earlier calls, aborts blocking ones, and refuses later ones", LIMIT, async (t) => {
+  const server = await start(t);
+  const client = await connect(t, server);
+  assert.equal(await client.ping(), "PONG");
+  const blocked = assert.rejects(client.blpop("l"), { code: "CLOSED" });
+  await untilBlocked(server, 1);
+  const earlier = [client.incr("n"), client.runScript("return redis.call('incr', 'n')")];
+  const quitting = client.quit();
+  await assert.rejects(client.incr("n"), { code: "CLOSED" });
+  assert.deepEqual(await Promise.all([...earlier, quitting, client.quit()]), [1, 2, "OK", "OK"]);
+  await blocked;
+  const other = await connect(t, server);
+  void other.incr("n");
+  await other[Symbol.asyncDispose]();
+  assert.equal(server.store!.get("n"), "3");
+  await assert.rejects(other.ping(), { code: "CLOSED" });
+});
+
+test("names, foreign options, a Set of arguments and a stream's callback", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const { host, port, url } = await start(t);
+  const client = await Client.connect({ host, port, url, close() {} } as ConnectOptions);
+  t.after(() => client.close());
+  assert.deepEqual([inspect(client), inspect(client.session())], ["ClusterClient {}", "ClientSession {}"]);
+  assert.equal(await client.runScript("return #ARGV", [], new Set([1, 2]) as never), 2);
+  await Readable.from(["k"]).forEach(client.get as () => Promise<never>);
+  assert.equal(mock.callCount(), 0);
+  const config = { prefix: "/api", path: "/health", url: "https://app.invalid", db: 1 };
+  assert.equal(await (await connect(t, { port }, config)).ping(), "PONG");
+  assert.equal(mock.callCount(), 3);
+});
