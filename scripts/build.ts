@@ -237,7 +237,8 @@ const READABLE_BYTES_MAX = 120_000;
 const EXPORTED_NAMES = /^0 && \(module\.exports = \{[^}]*\}\);$/m;
 
 /** The classes of the objects that users get, and so see in their logs and stacks. */
-const PUBLIC_CLASS = /^(?:ClientSession|ClusterClient|Database|Queue|Sender|Store|Subscription)\d*$/;
+const PUBLIC_CLASS =
+  /^(?:ClientSession|ClusterClient|Database|Queue|Sender|Store|Subscription)\d*$/;
 
 /** esbuild writes `var A = class _A`, and then shortens `_A`. A declaration keeps its name. */
 function withClassNames(source: string): string {

@@ -271,7 +271,8 @@ export class Peers {
     this.#handovers.set(address, handover);
     const release = (): void => {
       const isAwaited = this.#handovers.get(address) === handover;
-      if (isAwaited && this.#opened.get(connection)?.isTrusted) this.#share(address, connection);
+      if (isAwaited && this.#opened.get(connection)?.isTrusted)
+        void this.#share(address, connection);
       else connection.then((each) => this.giveBack(each)).catch(() => {});
     };
     return { connection, release };

@@ -146,7 +146,8 @@ export function memory(min: Bound, max: Bound): ValueType {
     several: false,
     parse([word = ""]) {
       const value = parseMemory(word);
-      if (value === undefined) return { ok: false, error: "argument must be a memory value", hint: MEMORY_HINT };
+      if (value === undefined)
+        return { ok: false, error: "argument must be a memory value", hint: MEMORY_HINT };
       return value < min || value > max ? outside(min, max) : good(`${value}`);
     },
     rewrite: memoryLine,

@@ -377,7 +377,10 @@ describe("options", () => {
       [{ maxMemory: 1 }, /^OPTION maxMemory: unknown option; did you mean maxmemory\?$/],
       [{ "maxmemory-policy": "noeviction" }, /unknown option; did you mean maxmemoryPolicy\?$/],
       [{ nonsense: 1 }, /^OPTION nonsense: unknown option$/],
-      [{ maxmemory: "many" }, /^OPTION maxmemory: argument must be a memory value; write .* 1536mb$/],
+      [
+        { maxmemory: "many" },
+        /^OPTION maxmemory: argument must be a memory value; write .* 1536mb$/,
+      ],
       [{ shards: 6 }, /^OPTION shards: argument must be a power of two$/],
       [{ databases: 0 }, /^OPTION databases: argument must be between 1/],
       [{ databases: {} }, /^OPTION databases: must be text, a number or a boolean$/],

@@ -34,7 +34,9 @@ const PUBLISH = commandName("PUBLISH");
 const SPUBLISH = commandName("SPUBLISH");
 const LISTEN_OPTIONS = optionKinds(["port", "host", "path"], []);
 
-type DataMethods = RecordMethods<number, "OK", boolean, string | null> & Omit<Methods, RecordName> & SpreadMethods;
+type DataMethods = RecordMethods<number, "OK", boolean, string | null> &
+  Omit<Methods, RecordName> &
+  SpreadMethods;
 
 /** Called when a handle has closed. `Database` sets it, since only that class sees a `caller`. */
 let releaseDatabasesOf: (thread: StoreThread) => void;

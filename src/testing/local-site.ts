@@ -343,7 +343,7 @@ export class LocalRunner implements Runner {
   }
 
   private ended(): void {
-    const store = this.node?.servers[0]!.context.store;
+    const store = this.node?.servers[0]?.context.store;
     this.node = null;
     this.unlock();
     for (const ending of this.calls?.endings ?? []) ending.halt();

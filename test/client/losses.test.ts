@@ -97,14 +97,18 @@ test("READONLY leads to the new primary behind the address", LIMIT, async (t) =>
   assert.deepEqual(await client.blpop("l", { timeout: 1 }), ["l", "job"]);
 });
 
-test("a connection that the server has closed unseen costs no error", needs("redis-8"), async (t) => {
-  const server = await startReference({ timeout: 1 });
-  const client = await connect(t, server);
-  t.after(() => server.stop());
-  await client.blpop("l", { timeout: 0.01 });
-  block(2500);
-  assert.equal(await client.blpop("l", { timeout: 0.01 }), null);
-});
+test(
+  "a connection that the server has closed unseen costs no error",
+  needs("redis-8"),
+  async (t) => {
+    const server = await startReference({ timeout: 1 });
+    const client = await connect(t, server);
+    t.after(() => server.stop());
+    await client.blpop("l", { timeout: 0.01 });
+    block(2500);
+    assert.equal(await client.blpop("l", { timeout: 0.01 }), null);
+  },
+);
 
 test("each new connection reads the credentials", LIMIT, async (t) => {
   const server = await start(t);
@@ -126,7 +130,10 @@ test("a worker takes one connection, and a full server's reason is shown", LIMIT
   assert.equal(figureOf(server, "total_connections_received:") - before, 1);
   await client.callAny("CONFIG", "SET", "maxclients", 1);
   client.blpop("l").catch(() => {});
-  await assert.rejects(client.blpop("l"), { code: "UNREACHABLE", message: /max number of clients/ });
+  await assert.rejects(client.blpop("l"), {
+    code: "UNREACHABLE",
+    message: /max number of clients/,
+  });
 });
 
 test("a blocked worker learns of a later replica, and follows it", LIMIT, async (t) => {
@@ -155,30 +162,37 @@ test("a further subscription gets no earlier message", LIMIT, async (t) => {
   }
 });
 
-test("quit waits for earlier calls, aborts blocking ones, and refuses later ones", LIMIT, async (t) => {
-  const server = await start(t);
-  const client = await connect(t, server);
-  assert.equal(await client.ping(), "PONG");
-  const blocked = assert.rejects(client.blpop("l"), { code: "CLOSED" });
-  await untilBlocked(server, 1);
-  const earlier = [client.incr("n"), client.runScript("return redis.call('incr', 'n')")];
-  const quitting = client.quit();
-  await assert.rejects(client.incr("n"), { code: "CLOSED" });
-  assert.deepEqual(await Promise.all([...earlier, quitting, client.quit()]), [1, 2, "OK", "OK"]);
-  await blocked;
-  const other = await connect(t, server);
-  void other.incr("n");
-  await other[Symbol.asyncDispose]();
-  assert.equal(server.store!.get("n"), "3");
-  await assert.rejects(other.ping(), { code: "CLOSED" });
-});
+test(
+  "quit waits for earlier calls, aborts blocking ones, and refuses later ones",
+  LIMIT,
+  async (t) => {
+    const server = await start(t);
+    const client = await connect(t, server);
+    assert.equal(await client.ping(), "PONG");
+    const blocked = assert.rejects(client.blpop("l"), { code: "CLOSED" });
+    await untilBlocked(server, 1);
+    const earlier = [client.incr("n"), client.runScript("return redis.call('incr', 'n')")];
+    const quitting = client.quit();
+    await assert.rejects(client.incr("n"), { code: "CLOSED" });
+    assert.deepEqual(await Promise.all([...earlier, quitting, client.quit()]), [1, 2, "OK", "OK"]);
+    await blocked;
+    const other = await connect(t, server);
+    void other.incr("n");
+    await other[Symbol.asyncDispose]();
+    assert.equal(server.store!.get("n"), "3");
+    await assert.rejects(other.ping(), { code: "CLOSED" });
+  },
+);
 
 test("names, foreign options, a Set of arguments and a stream's callback", async (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => {});
   const { host, port, url } = await start(t);
   const client = await Client.connect({ host, port, url, close() {} } as ConnectOptions);
   t.after(() => client.close());
-  assert.deepEqual([inspect(client), inspect(client.session())], ["ClusterClient {}", "ClientSession {}"]);
+  assert.deepEqual(
+    [inspect(client), inspect(client.session())],
+    ["ClusterClient {}", "ClientSession {}"],
+  );
   assert.equal(await client.runScript("return #ARGV", [], new Set([1, 2]) as never), 2);
   await Readable.from(["k"]).forEach(client.get as () => Promise<never>);
   assert.equal(mock.callCount(), 0);

@@ -21,7 +21,8 @@ const STUCK_MS = 15_000;
 const ROUNDS = isLong ? 5 : 1;
 const HEAP_GROWTH_MAX = 64 << 20;
 /** The errors that a fault explains. */
-const EXPLAINED = /^(?:LOST|UNREACHABLE|CLUSTERDOWN|LOADING|READONLY|MOVED|UNBLOCKED)$|replica inst/;
+const EXPLAINED =
+  /^(?:LOST|UNREACHABLE|CLUSTERDOWN|LOADING|READONLY|MOVED|UNBLOCKED)$|replica inst/;
 
 type World = {
   readonly port: number;
@@ -233,5 +234,9 @@ test("a cluster", async (t) => {
     },
   ];
   const faults = events.map((event) => () => event().then(() => cluster.settled()));
-  await run(t, seed, random, { port: cluster.seeds[0]!.port, running: () => cluster.nodes, faults });
+  await run(t, seed, random, {
+    port: cluster.seeds[0]!.port,
+    running: () => cluster.nodes,
+    faults,
+  });
 });

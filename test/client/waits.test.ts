@@ -25,7 +25,11 @@ async function stage(t: TestContext) {
   await admin.call("SET", "k", "v");
   await admin.call("WAIT", 1, 0);
   const figure = async (label: string): Promise<number> =>
-    Number(textOf((await admin.call("INFO", "everything")).reply).split(label)[1]?.match(/\d+/));
+    Number(
+      textOf((await admin.call("INFO", "everything")).reply)
+        .split(label)[1]
+        ?.match(/\d+/),
+    );
   const connect = async (): Promise<ClusterClient> => {
     clients.push(await Client.connect("127.0.0.1", primary.port));
     return clients.at(-1)!;
@@ -53,17 +57,21 @@ test("overlapping waits share their requests, and get the true count", OPTIONS, 
   assert.ok((await figure("connected_clients:")) <= 6);
 });
 
-test("a wait that is never met holds up no other, and errors are the server's", OPTIONS, async (t) => {
-  const client = await (await stage(t)).connect();
-  await client.runScript(WRITE);
-  client.callAny("WAIT", 2, 0).catch(() => {});
-  await client.runScript(WRITE);
-  assert.equal(await client.callAny("WAIT", 1, 0), 1);
-  assert.deepEqual(await client.callAny("WAITAOF", 1, 0, 0), [1, 0]);
-  for (const words of [[1], [1, -1], ["one", 1], [1, 0.5]])
-    await assert.rejects(client.callAny("WAIT", ...words), { code: "ERR" });
-  await assert.rejects(client.callAny("WAITAOF", 2, 0, 0), /out of range/);
-});
+test(
+  "a wait that is never met holds up no other, and errors are the server's",
+  OPTIONS,
+  async (t) => {
+    const client = await (await stage(t)).connect();
+    await client.runScript(WRITE);
+    client.callAny("WAIT", 2, 0).catch(() => {});
+    await client.runScript(WRITE);
+    assert.equal(await client.callAny("WAIT", 1, 0), 1);
+    assert.deepEqual(await client.callAny("WAITAOF", 1, 0, 0), [1, 0]);
+    for (const words of [[1], [1, -1], ["one", 1], [1, 0.5]])
+      await assert.rejects(client.callAny("WAIT", ...words), { code: "ERR" });
+    await assert.rejects(client.callAny("WAITAOF", 2, 0, 0), /out of range/);
+  },
+);
 
 test("a pop counts although a later call blocks on its connection", OPTIONS, async (t) => {
   const { admin, connect, figure, replica, thaw } = await stage(t);

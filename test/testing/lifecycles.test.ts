@@ -24,7 +24,10 @@ const HEAD = `const { open } = require("zerohop"), { startCluster, startServer }
 
 /** What runs once, and what is repeated. */
 const LIFECYCLES: Readonly<Record<string, readonly [first: string, cycle: string]>> = {
-  "a store that closes": ["", "const store = open(); kept.push(store); fill(store); await store.close()"],
+  "a store that closes": [
+    "",
+    "const store = open(); kept.push(store); fill(store); await store.close()",
+  ],
   "a server that stops": ["", `await (await filled(startServer({ save: "" }))).stop()`],
   "a server that is killed": ["", "await (await filled(startServer())).kill()"],
   "a server that restarts from its files": [
@@ -52,7 +55,9 @@ const project = new Project();
 before(() => project.install("ioredis"));
 
 function sizesIn(output: string): number[] {
-  return [...output.matchAll(/size (\d+)/g)].map(([, bytes]) => Math.round(Number(bytes) / 2 ** 20));
+  return [...output.matchAll(/size (\d+)/g)].map(([, bytes]) =>
+    Math.round(Number(bytes) / 2 ** 20),
+  );
 }
 
 /** Compares the least sizes of the first and the last third, since collections come in waves. */
