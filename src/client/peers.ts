@@ -98,6 +98,13 @@ export class Peers {
     return this.#witnesses.get(address)!;
   }
 
+  /** The servers whose last write has lost its connection after `sinceMs`. */
+  lostWriters(sinceMs: number): string[] {
+    return [...this.#witnesses]
+      .filter(([, { lastLostMs }]) => lastLostMs !== null && lastLostMs >= sinceMs)
+      .map(([address]) => address);
+  }
+
   /** Opens a connection for the caller alone. A refused login rejects with a ReplyError. */
   async open(address: string): Promise<Connection> {
     const { db, username, password } = this.access;

@@ -15,9 +15,11 @@ export class Witnesses {
   readonly #writes = new Map<Connection, Writes>();
   #clock = 0;
   #coveredAt = 0;
-  /** The last answer on a connection that can no longer be asked. */
+  /** The last answer on a connection that is lost. */
   #lostAt = 0;
   #lostMs = 0;
+  /** When the last write was answered. */
+  answeredMs: number = -Infinity;
 
   /** The connection is about to send what may be a write. Returns the `sentAt` for `end`. */
   begin(connection: Connection): number {
@@ -30,6 +32,7 @@ export class Witnesses {
   /** The request has got its reply, or has failed. */
   end(connection: Connection, sentAt: number, hasWritten: boolean): void {
     const writes = this.#writes.get(connection);
+    this.answeredMs = nowMs();
     if (hasWritten) this.#coveredAt = Math.max(this.#coveredAt, sentAt);
     if (writes === undefined) this.#noteLost(++this.#clock);
     else {

@@ -9,7 +9,7 @@ import { block } from "../../src/env/system.ts";
 import { needs } from "../support/environment.ts";
 import { startReference } from "../support/servers.ts";
 import { bundledClient, eventually, figureOf, follow } from "./load.ts";
-import { stableAddress } from "./stable-address.ts";
+import { deadPort, stableAddress } from "./stable-address.ts";
 
 const Client = await bundledClient();
 /** A hang fails its test alone. */
@@ -87,7 +87,7 @@ test("a loss leads later calls to the new server, and disturbs no other", LIMIT,
 });
 
 test("READONLY leads to the new primary behind the address", LIMIT, async (t) => {
-  const [old, fresh] = [await start(t), await start(t)];
+  const [old, fresh] = [await start(t, { replicaAnnouncePort: await deadPort(t) }), await start(t)];
   const address = await stableAddress(t, old.port);
   const client = await connect(t, address, { timeoutMs: 5000 });
   await client.blpop("l", { timeout: 0.01 });

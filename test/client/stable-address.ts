@@ -5,6 +5,14 @@ import type { TestContext } from "node:test";
 
 export type StableAddress = { readonly port: number; to: number; readonly sockets: Set<Socket> };
 
+/** A port that hangs up on every client, for a node to announce. */
+export async function deadPort(t: TestContext): Promise<number> {
+  const listener = createServer((socket) => socket.destroy());
+  await once(listener.listen(0, "127.0.0.1"), "listening");
+  t.after(() => listener.close());
+  return (listener.address() as AddressInfo).port;
+}
+
 export async function stableAddress(t: TestContext, to: number): Promise<StableAddress> {
   const sockets = new Set<Socket>();
   const listener = createServer({ noDelay: true, allowHalfOpen: true }, (front) => {

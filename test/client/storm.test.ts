@@ -1,6 +1,6 @@
 /**
  * Many callers share one client while its servers freeze, restart and fail over. Every call ends,
- * calls keep their order while the nodes are healthy, and connections, requests and heap are bounded.
+ * calls keep their order on healthy nodes, and connections, requests and heap are bounded.
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -12,7 +12,7 @@ import { reportCounts } from "../support/counts.ts";
 import { isLong } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import { bundledClient, eventually, figureOf, follow } from "./load.ts";
-import { stableAddress } from "./stable-address.ts";
+import { deadPort, stableAddress } from "./stable-address.ts";
 
 const CALLERS = 30;
 const TIMEOUT_MS = 1500;
@@ -50,7 +50,7 @@ class Storm {
   async call(caller: number, random: Random): Promise<void> {
     const key = `{${caller}}`;
     const kinds = [this.#burst, this.#burst, this.#wait, this.#pop, this.#watch];
-    while (!this.isOver) {
+    while (!this.isOver && this.problems.length === 0) {
       const { calm } = this;
       const kind = random.pick(kinds);
       const limit = new AbortController();
@@ -121,7 +121,8 @@ class Storm {
   /** Resolves when every caller has finished this many more steps. */
   async after(count: number): Promise<void> {
     const goals = this.steps.map((steps) => steps + count);
-    await eventually(() => this.steps.every((steps, i) => steps >= goals[i]!));
+    const isDone = (): boolean => this.steps.every((steps, i) => steps >= goals[i]!);
+    await eventually(() => isDone() || this.problems.length > 0);
   }
 }
 
@@ -142,7 +143,7 @@ async function run(t: TestContext, seed: number, random: Random, world: World): 
     world.running().reduce((sum, server) => sum + figureOf(server, label), 0);
   const calm = async (): Promise<void> => {
     // The client learns of the new roles, and the calls of the fault's time end.
-    await eventually(() => client.callAll("PING").then(Boolean, () => false));
+    await eventually(() => client.callAll("PING").then(Boolean, () => problems.length > 0));
     await storm.after(3);
     for (const { store } of world.running()) store!.call("CONFIG", "RESETSTAT");
     storm.waits = 0;
@@ -157,16 +158,28 @@ async function run(t: TestContext, seed: number, random: Random, world: World): 
     if (asked > 10 * (storm.waits + CALLERS))
       problems.push(`${storm.waits} waits have sent ${asked} requests`);
   };
+  const checkHeap = (): void => {
+    const growth = heapUsed() - heapBefore;
+    if (growth <= HEAP_GROWTH_MAX) return;
+    problems.unshift(`the heap has grown by ${growth >> 20} MiB`);
+    client.close();
+  };
+  // Ends a client that would exhaust the heap.
+  const guard = setInterval(() => {
+    if (problems.length === 0 && process.memoryUsage().heapUsed > heapBefore + 2 * HEAP_GROWTH_MAX)
+      checkHeap();
+  }, 50);
   try {
     await calm();
-    for (let round = 0; round < ROUNDS && problems.length === 0; round++)
+    for (let round = 0; round < ROUNDS; round++)
       for (const fault of random.shuffled(world.faults)) {
+        if (problems.length > 0) break;
         await fault();
         await calm();
       }
-    const growth = heapUsed() - heapBefore;
-    if (growth > HEAP_GROWTH_MAX) problems.push(`the heap has grown by ${growth >> 20} MiB`);
+    checkHeap();
   } finally {
+    clearInterval(guard);
     storm.isOver = true;
     await Promise.all(callers);
     client.close();
@@ -188,7 +201,7 @@ test("one server behind a stable address", async (t) => {
   const random = new Random(seed);
   const start = async (): Promise<TestServer> => {
     // Clients cannot reach a node at the address that it announces.
-    const server = await startServer({ save: "", replicaAnnouncePort: 1 });
+    const server = await startServer({ save: "", replicaAnnouncePort: await deadPort(t) });
     t.after(() => server.kill());
     return server;
   };

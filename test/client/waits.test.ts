@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { ClusterClient } from "../../src/entries/client.ts";
+import { startCluster } from "../../src/entries/testing.ts";
 import { needs } from "../support/environment.ts";
 import { textOf } from "../support/resp-parser.ts";
 import { startReference } from "../support/servers.ts";
@@ -105,4 +106,19 @@ test("a write counts although its connection is lost", OPTIONS, async (t) => {
   assert.equal(await client.callAny("WAIT", 1, 0), 1);
   await client.runScript(WRITE);
   assert.deepEqual(await client.callAny("WAITAOF", 1, 0, 0), [1, 0]);
+});
+
+test("a new primary does not confirm a write that it may lack", async (t) => {
+  const cluster = await startCluster({ replicas: 2, clusterNodeTimeout: 3000 });
+  t.after(() => cluster.stop());
+  const client = await Client.connect("127.0.0.1", cluster.seeds[0]!.port);
+  t.after(() => client.close());
+  const primary = cluster.primaryOf("k");
+  cluster.partition([primary]);
+  await client.set("k", "lost");
+  await primary.kill();
+  await cluster.settled();
+  assert.deepEqual([await client.get("k"), await client.call("k", "WAIT", 1, 50)], [null, 0]);
+  await client.set("k", "kept");
+  assert.equal(await client.call("k", "WAIT", 1, 0), 1);
 });

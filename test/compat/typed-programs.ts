@@ -6,7 +6,8 @@ import { ClusterClient, type ClientOptions, type ClientTransaction } from "zeroh
 declare const store: Store, client: ClusterClient, keys: string[];
 interface User { name: string; visits: number; nick?: string }
 declare const user: User;
-declare const spy: <T, K extends keyof T>(object: T, name: K) => T[K] extends (...args: infer A) => infer R
+declare const spy: <T, K extends keyof T>(object: T, name: K) =>
+  T[K] extends (...args: infer A) => infer R
   ? { implement(fake: (...args: A) => R): void; returns(value: R): void } : never;
 `;
 
@@ -14,7 +15,9 @@ type Programs = Readonly<Record<string, string>>;
 
 const SINCE_0_8: Programs = {
   "generic-transaction": `export async function run<R extends unknown[]>(
-    build: (m: ClientTransaction) => ClientTransaction<R>): Promise<R> { return build(client.multi()).exec(); }`,
+    build: (m: ClientTransaction) => ClientTransaction<R>): Promise<R> {
+    return build(client.multi()).exec();
+  }`,
   "generic-watch-loop": `export async function retry<R extends unknown[]>(
     build: (m: ClientTransaction<[], null>) => ClientTransaction<R, null>): Promise<R> {
     for (;;) {
@@ -91,7 +94,8 @@ const SINCE_0_8: Programs = {
   export const add = (...args: Parameters<Store["xadd"]>) => store.xadd(...args);
   export const push = (...args: Parameters<ClusterClient["rpush"]>) => client.rpush(...args);
   export const count: ReturnType<Store["del"]> = 1;`,
-  "generic-decorator": `const timed = <A extends unknown[], R>(run: (...args: A) => R) => (...args: A): R => run(...args);
+  "generic-decorator": `const timed = <A extends unknown[], R>(run: (...args: A) => R) =>
+    (...args: A): R => run(...args);
   export const count: number = timed(store.del)("a", "b");
   export const id: Promise<string | null> = timed(client.xadd)("s", { f: "v" });`,
   "generic-record": `export const save = <T extends Record<string, string>>(fields: T) =>
@@ -146,9 +150,11 @@ export const EXCUSED: Readonly<Record<string, readonly [program: string, remedy:
   ],
   "inferred-keys": [
     `const data = new Set<Text>();
-    export const fake: Pick<Store, "del"> = { del: (...all) => all.filter((k) => data.delete(k)).length };`,
+    export const fake: Pick<Store, "del"> = {
+      del: (...all) => all.filter((k) => data.delete(k)).length };`,
     `const data = new Set<Text>();
-    export const fake: Pick<Store, "del"> = { del: (...all: Text[]) => all.filter((k) => data.delete(k)).length };`,
+    export const fake: Pick<Store, "del"> = {
+      del: (...all: Text[]) => all.filter((k) => data.delete(k)).length };`,
   ],
   "inferred-hset": [
     `export const fake: Pick<Store, "hset"> = { hset: (key) => key.length };`,

@@ -1,5 +1,5 @@
 /**
- * Each lifecycle of the store and the kit, many times and with data, in a process of its own. Memory
+ * Repeats each lifecycle of the store and the kit with data, in a process of its own. Memory
  * must level off by itself: nothing here collects garbage, and the ended objects stay referenced.
  */
 import assert from "node:assert/strict";

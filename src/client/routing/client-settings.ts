@@ -184,11 +184,11 @@ function seedsOf(given: unknown): string[] {
  * `url` is then the application's own. `named` is null for the other forms of the arguments.
  */
 function withoutForeign(options: Given, named: readonly ServerUrl[] | null): Given {
-  if (named === null || named.length === 0) return options;
+  if (!named?.[0]?.host) return options;
   const { path, prefix, url } = options;
   const foreign = [
     prefix && "prefix",
-    path && path !== named[0]!.host && "path",
+    path && path !== named[0].host && "path",
     url && !/^(?:redis|valkey|unix)/i.test(String(url)) && /^\/|:\/\//.test(String(url)) && "url",
   ].filter(Boolean);
   if (foreign.length === 0) return options;

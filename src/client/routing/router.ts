@@ -118,7 +118,7 @@ export class Router {
       options.seeds,
     );
     this.pushLines = new PushLines(this.peers, this.timeoutMs);
-    this.#writeWaits = new WriteWaits(this.peers, this.timeoutMs);
+    this.#writeWaits = new WriteWaits(this.peers, this.directory, this.timeoutMs);
     this.#blockedCalls = new BlockedCalls(this.timeoutMs);
     this.#stopWatching = repeat(STALL_MS / 2, () => void this.#dropReplaced());
   }

@@ -16,6 +16,7 @@ import { type Connection, errorOf } from "../connection.ts";
 import { exchange, type Peers, type Request } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
 import { itemsOf, numberOf, stringOf } from "../reply-values.ts";
+import type { Directory } from "./directory.ts";
 
 /** Slices double while no wait is met. The longest bounds how late a new wait's first round is. */
 const SLICE_MS_MIN = 20;
@@ -261,11 +262,13 @@ function lost(address: string, reason: string): ConnectionError {
 
 export class WriteWaits {
   readonly #peers: Peers;
+  readonly #directory: Directory;
   readonly #timeoutMs: number;
   /** By demand. */
   readonly #rounds = new Map<string, Rounds>();
 
-  constructor(peers: Peers, timeoutMs: number) {
+  constructor(peers: Peers, directory: Directory, timeoutMs: number) {
+    this.#directory = directory;
     this.#peers = peers;
     this.#timeoutMs = timeoutMs;
   }
@@ -283,6 +286,7 @@ export class WriteWaits {
     const endMs = nowMs() + (wanted.pop() || Infinity);
     peers.sparesWitnesses = true;
     await peers.answered(address);
+    if (this.#mayLackLastWrite(address)) return this.#unconfirmed(address, wanted, endMs);
     const witnesses = peers.witnessesAt(address);
     const all = witnesses.all();
     const free = all.filter((each) => !peers.isBlocked(each));
@@ -312,6 +316,17 @@ export class WriteWaits {
     void rounds.run(() => this.#rounds.delete(key));
   }
 
+  /**
+   * After a write's connection is lost, this server may be a successor that lacks the write:
+   * behind the same address, or in the place of another primary.
+   */
+  #mayLackLastWrite(address: string): boolean {
+    const { answeredMs } = this.#peers.witnessesAt(address);
+    return this.#peers
+      .lostWriters(Math.max(answeredMs, nowMs() - this.#timeoutMs))
+      .some((writer) => writer === address || !this.#directory.primaries().has(writer));
+  }
+
   /** The offset that stands for witnesses which cannot be asked; null if none is needed. */
   async #standIn(
     address: string,
@@ -320,8 +335,6 @@ export class WriteWaits {
   ): Promise<number | null | "none"> {
     const witnesses = this.#peers.witnessesAt(address);
     const { lastLostMs, now } = witnesses;
-    // The address may lead to a server that has never had the write.
-    if (lastLostMs !== null && nowMs() - lastLostMs < this.#timeoutMs) return "none";
     const offsets = name === "wait" ? await offsetsAt(this.#peers, address) : null;
     // Otherwise a program that writes only by scripts would get 0 for ever after one loss.
     if (offsets === null) return isAnyBlocked || lastLostMs !== null ? "none" : null;
