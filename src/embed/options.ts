@@ -218,7 +218,7 @@ export function optionText(config: Config, option: string, row: Directive, value
   const parsed = row.type.parse(words, config.parseContext(config.text(row.name), false));
   if (!parsed.ok) {
     const path = row.name === "dir" ? `: ${toPath(text)}` : "";
-    throw refused(option, parsed.error + path);
+    throw refused(option, parsed.error + path + (parsed.hint ? `; ${parsed.hint}` : ""));
   }
   const reason = refusal(row, parsed.text);
   if (reason !== null) throw refused(option, reason);
