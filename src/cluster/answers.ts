@@ -7,6 +7,7 @@ import type {
   SecretOrder,
 } from "../commands/core/hosts/cluster.ts";
 import type { ClusterBus } from "./bus/bus.ts";
+import type { SlotRows } from "./slot-rows.ts";
 import type { ClusterState } from "./state/cluster-state.ts";
 import { infoText } from "./state/info.ts";
 import { describeNodes } from "./state/nodes-conf.ts";
@@ -16,6 +17,7 @@ import type { View } from "./state/view.ts";
 export type Answering = {
   readonly state: ClusterState;
   readonly bus: ClusterBus;
+  readonly rows: Pick<SlotRows, "others" | "showFormer">;
   /** Slot migrations under way. */
   readonly migrations: number;
   /** Counts the keys in a slot, or with null in all slots. */
@@ -115,9 +117,12 @@ function change(order: Change, to: Answering): void {
     case "reset":
       // Counting waits until a replica's keys are gone.
       to.count(null, (keys) =>
-        run({ ...to, settled: (then) => to.count(null, then) }, (node) =>
-          node.reset(order.isHard, keys === 0),
-        ),
+        run({ ...to, settled: (then) => to.count(null, then) }, (node) => {
+          const former = order.redirects ? to.rows.others() : undefined;
+          const refusal = node.reset(order.isHard, keys === 0);
+          if (refusal === null) to.rows.showFormer(former);
+          return refusal;
+        }),
       );
       return;
     case "save-config":

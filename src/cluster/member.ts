@@ -286,6 +286,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       migrations: migrations.running === null ? 0 : 1,
       state: this.state,
       bus: this.bus,
+      rows: this.rows,
       count: (slot, counted) =>
         threads.run(
           { kind: "count", first: slot ?? 0, end: slot === null ? SLOTS : slot + 1 },

@@ -6,7 +6,7 @@ import { assert } from "../base/assert.ts";
 import { SLOTS } from "../limits.ts";
 import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 import type { RowRun } from "../server/threads/shard-jobs.ts";
-import type { ClusterRow } from "../topology/cluster-map.ts";
+import type { ClusterRow, FormerCluster } from "../topology/cluster-map.ts";
 import {
   SLOT_IMPORTING,
   SLOT_MIGRATING,
@@ -35,6 +35,7 @@ export class SlotRows {
   #told = "";
   /** Callbacks that wait for the newest change of rows; null once the threads have it. */
   #waiting: (() => void)[] | null = null;
+  #former: FormerCluster | undefined;
 
   constructor(view: View, threads: ClusterThreads) {
     this.#view = view;
@@ -50,6 +51,27 @@ export class SlotRows {
     this.update([]);
   }
 
+  /** The cluster without this node. If this node is alone, the cluster that it has left. */
+  others(): FormerCluster | undefined {
+    const { myself, nodes, slots } = this.#view;
+    const others = nodes.all.filter((node) => node !== myself && !node.is(NODE_HANDSHAKE));
+    if (others.length === 0) return this.#former;
+    const runs: RowRun[] = [];
+    for (let first = 0, end = 0; first < SLOTS; first = end) {
+      end = slots.endOfRun(first);
+      const owner = slots.ownerOf(first);
+      if (owner !== null && others.includes(owner))
+        runs.push({ first, end, row: slotRow(SLOT_STABLE, this.#indexOf(owner), 0) });
+    }
+    return { nodes: others.map((node) => this.#rowOf(node)), runs };
+  }
+
+  /** After a reset. Clients get this map until the node meets another or takes a slot. */
+  showFormer(former: FormerCluster | undefined): void {
+    this.#former = former;
+    this.update([]);
+  }
+
   /** Publishes the nodes first, so that a thread can resolve every index in the rows. */
   update(slots: readonly number[]): void {
     const { all } = this.#view.nodes;
@@ -59,10 +81,16 @@ export class SlotRows {
       this.#taken.delete(index);
     }
     const nodes = all.filter((node) => !node.is(NODE_HANDSHAKE)).map((node) => this.#rowOf(node));
-    const told = JSON.stringify(nodes);
+    if (all.length > 1 || this.#view.myself.slotCount > 0) this.#former = undefined;
+    const entry = {
+      kind: "cluster",
+      nodes,
+      ...(this.#former && { former: this.#former }),
+    } as const;
+    const told = JSON.stringify(entry);
     if (told !== this.#told) {
       this.#told = told;
-      this.#threads.publish({ kind: "cluster", nodes });
+      this.#threads.publish(entry);
     }
     this.#followShard();
     if (slots.length === 0) return;

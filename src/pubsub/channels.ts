@@ -104,7 +104,7 @@ export class Channels implements ChannelsHost {
   }
 
   /**
-   * The one shard owner that counts a subscription, since cluster clients add up the owners' counts:
+   * The one shard owner that counts a subscription, since cluster clients add up their counts:
    * that of the client's port, or else that of the name's slot.
    */
   private ownerOf({ ownerPort = -1 }: Subscriber, { source, start, end }: ByteRange): number {

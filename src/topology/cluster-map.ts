@@ -52,6 +52,12 @@ export type ClusterRow = {
   readonly offset: number;
 };
 
+/** The cluster that a node has left, as it was then: its other nodes, and the rows of its slots. */
+export type FormerCluster = {
+  readonly nodes: readonly ClusterRow[];
+  readonly runs: readonly { readonly first: number; readonly end: number; readonly row: number }[];
+};
+
 /** The caller holds the lock of these slots' shard. */
 export function setSlotRows(
   slots: Int32Array,
@@ -70,6 +76,8 @@ export class ClusterMap implements Router {
   nodes: readonly ClusterRow[] = [];
   /** True for slots that are being handed over: their commands wait. Null while none is. */
   isHeld: ((slot: number) => boolean) | null = null;
+  /** The map that a removed node gives its clients, until it is used again. */
+  former: ClusterMap | null = null;
   readonly encoded: EncodedReplies = new EncodedReplies();
   readonly #control: Int32Array;
   #nodeChanges = 0;
@@ -96,10 +104,27 @@ export class ClusterMap implements Router {
     this.#catchUp = parts.catchUp;
   }
 
-  setNodes(nodes: readonly ClusterRow[]): void {
+  setNodes(nodes: readonly ClusterRow[], former?: FormerCluster): void {
+    this.former = former === undefined ? null : this.#mapOf(former);
     this.nodes = nodes;
     this.#byIndex = new Map(nodes.map((node) => [node.index, node]));
     this.#nodeChanges++;
+  }
+
+  #mapOf({ nodes, runs }: FormerCluster): ClusterMap {
+    const parts = { config: this.#config, clock: this.#clock, catchUp: this.#catchUp };
+    const map = new ClusterMap(new Int32Array(this.slots.length), this.#control, parts);
+    for (const { first, end, row } of runs) map.slots.fill(row, first, end);
+    map.setNodes(nodes);
+    return map;
+  }
+
+  /** For a slot that nobody owns, as far as this node knows. */
+  #unbound(viewer: Viewer, slot: number): string {
+    const { former } = this;
+    const row = former?.slots[slot];
+    if (row === undefined || rowState(row) === SLOT_NOBODY) return CLUSTERDOWN_UNBOUND;
+    return former!.#lead(viewer, moved, slot, rowNode(row));
   }
 
   setRows(first: number, end: number, row: number): void {
@@ -149,7 +174,7 @@ export class ClusterMap implements Router {
 
   explain(viewer: Viewer, slot: number, row: number, routing: number): string | null {
     const state = rowState(row);
-    if (state === SLOT_NOBODY) return CLUSTERDOWN_UNBOUND;
+    if (state === SLOT_NOBODY) return this.#unbound(viewer, slot);
     const down = this.isUp || (routing & ROUTE_FINISHING) !== 0 ? null : this.#downRefusal(routing);
     const owner = rowNode(row);
     if (down !== null) {

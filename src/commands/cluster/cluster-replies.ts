@@ -22,7 +22,9 @@ export const runShards: Run = encodedOnce("shards", writeShards);
 function encodedOnce(name: string, write: typeof writeSlots): Run {
   return (cluster, session, _args, reply) => {
     const key = `${name} ${reply.proto} ${session.isSecure}`;
-    cluster.encoded.put(reply, cluster.generation, key, () => write(cluster, session, reply));
+    cluster.encoded.put(reply, cluster.generation, key, () =>
+      write(cluster.former ?? cluster, session, reply),
+    );
   };
 }
 

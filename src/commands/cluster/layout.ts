@@ -187,7 +187,9 @@ export const CLUSTER_RESET: CommandSpec = {
   summary: "Makes this node forget its cluster and, with HARD, its identity.",
   flags: ["admin", "noscript", "stale"],
   args: [opt(oneOf("reset-type", token("HARD"), token("SOFT")))],
-  differs: FIXED,
+  differs:
+    `${FIXED} Otherwise it also takes \`HARD REDIRECT\`, after which the node redirects its clients ` +
+    "to the cluster that it has left, until it is stopped or used again.",
   locks: "none",
   ...change(reset, atMost(3)),
 };

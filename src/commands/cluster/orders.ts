@@ -194,6 +194,8 @@ export function failover(args: Args): Parsed {
 }
 
 export function reset(args: Args): Parsed {
+  if (args.count === 4 && args.is(2, "HARD") && args.is(3, "REDIRECT"))
+    return { kind: "reset", isHard: true, redirects: true };
   if (args.count > 3) return unknownSubcommandOrArity(args);
   const isHard = args.count === 3 && args.is(2, "HARD");
   const isSoft = args.count === 2 || args.is(2, "SOFT");

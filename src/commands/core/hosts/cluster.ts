@@ -64,7 +64,8 @@ export type ClusterOrder =
   | { readonly kind: "replicate"; readonly id: string }
   | { readonly kind: "detach" }
   | { readonly kind: "failover"; readonly mode: "default" | "force" | "takeover" }
-  | { readonly kind: "reset"; readonly isHard: boolean }
+  /** With `redirects`, the node then leads its clients to the cluster that it has left. */
+  | { readonly kind: "reset"; readonly isHard: boolean; readonly redirects?: boolean }
   | { readonly kind: "save-config" }
   | { readonly kind: "nodes"; readonly isSecure?: boolean }
   | { readonly kind: "info" }

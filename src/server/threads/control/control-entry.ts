@@ -5,7 +5,7 @@ import type { ReplicationView } from "../../../commands/core/hosts/replication.t
 import type { Change } from "../../../config/config.ts";
 import type { TlsOptions } from "../../../env/sockets/tls/tls-context.ts";
 import type { HotKeyTracking } from "../../../observe/hot-keys.ts";
-import type { ClusterRow } from "../../../topology/cluster-map.ts";
+import type { ClusterRow, FormerCluster } from "../../../topology/cluster-map.ts";
 import type { GroupsView } from "../../../topology/group-map.ts";
 
 /** A load in which all threads take part: see journal/load/load-queue.ts. */
@@ -51,7 +51,7 @@ export type ControlEntry =
    */
   | { kind: "failover-pause"; endMs: number }
   /** All nodes of the Redis Cluster, this one first. */
-  | { kind: "cluster"; nodes: readonly ClusterRow[] }
+  | { kind: "cluster"; nodes: readonly ClusterRow[]; former?: FormerCluster }
   /** Which member of a quorum writes which keys. */
   | { kind: "groups"; view: GroupsView }
   /** This member has lost the primary role, so its clients must find the new primary. */

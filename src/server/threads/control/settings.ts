@@ -138,7 +138,7 @@ export class ThreadSettings implements SettingsHost {
         registry.closeOrdinary();
         return;
       case "cluster":
-        context.cluster?.setNodes(entry.nodes);
+        context.cluster?.setNodes(entry.nodes, entry.former);
         return;
       case "slots-left":
         this.slotsLeft(entry.slots);

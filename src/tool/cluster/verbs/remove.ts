@@ -39,6 +39,16 @@ function adoptionSteps(
   });
 }
 
+/** The node then redirects its clients, if it can. Its subscribers would hear nothing there. */
+async function reset(context: Context, node: Member): Promise<void> {
+  // Redis and earlier releases lack the option.
+  await orderWhenLoaded(context, node, "RESET", "HARD", "REDIRECT").catch((error: Error) => {
+    if (!/unknown subcommand|wrong number/i.test(error.message)) throw error;
+    return orderWhenLoaded(context, node, "RESET", "HARD");
+  });
+  await order(context, node, [["CLIENT", "KILL", "TYPE", "pubsub"]], /^NOPERM|unknown command/);
+}
+
 export function farewellStep(context: Context, view: View, leaving: ReadonlySet<Member>): Step {
   const live = view.members.filter(isUp);
   const resets = live.filter((node) => leaving.has(node));
@@ -56,7 +66,7 @@ export function farewellStep(context: Context, view: View, leaving: ReadonlySet<
         return at < 0 ? null : `${staying[at]!.name} is loading its data`;
       });
       // With its old ID, a node could not be added again while the others still ban that.
-      for (const node of resets) await orderWhenLoaded(context, node, "RESET", "HARD");
+      for (const node of resets) await reset(context, node);
     },
   };
 }

@@ -1,0 +1,68 @@
+/** A node that the tool has removed leads its clients to the cluster, until it is used again. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createCluster } from "redis";
+import { needsOurs } from "../support/environment.ts";
+import { show } from "../support/resp-parser.ts";
+import { runZeroHop, type Server } from "../support/servers.ts";
+import { addressOf, agreed, ask, joinCluster, startNode } from "./nodes.ts";
+
+async function tool(...words: string[]): Promise<void> {
+  const { code, stderr, stdout } = await runZeroHop(["cluster", ...words, "--yes"]);
+  assert.equal(code, 0, stdout + stderr);
+}
+
+async function mapOf(node: Server, form = "SLOTS"): Promise<string> {
+  return show((await (await node.connect()).call("CLUSTER", form)).reply);
+}
+
+test("a removed node redirects an idle client, and can be added again", needsOurs(), async (t) => {
+  const nodes = await Promise.all([1, 2, 3].map(() => startNode("ours")));
+  t.after(() => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  const [kept, other, removed] = nodes as [Server, Server, Server];
+  // The key "a" is in slot 15495.
+  await joinCluster(nodes, ["0 8000", "8001 15000", "15001 16383"]);
+  const client = createCluster({ rootNodes: [{ url: `redis://${addressOf(removed)}` }] });
+  await client.on("error", () => undefined).connect();
+  t.after(() => client.destroy());
+  await client.set("a", "1");
+  const subscriber = await removed.connect();
+  await subscriber.call("SUBSCRIBE", "news");
+
+  await tool("remove", addressOf(kept), addressOf(removed));
+  assert.equal(await client.get("a"), "1");
+  await subscriber.closed;
+  assert.match(
+    await ask(removed, "GET a"),
+    RegExp(`^MOVED 15495 \\S+:(${kept.port}|${other.port})`),
+  );
+  for (const map of ["SLOTS", "SHARDS"]) {
+    const shown = await mapOf(removed, map);
+    const isNamed = nodes.map(({ port }) => shown.includes(`:${port}`));
+    assert.deepEqual(isNamed, [true, true, false], shown);
+  }
+  assert.match(await ask(removed, "CLUSTER INFO"), /cluster_known_nodes:1\b/);
+
+  await tool("add", addressOf(kept), addressOf(removed));
+  await tool("reshard", addressOf(kept), "--to", addressOf(removed), "--slots", "15495");
+  await agreed(nodes);
+  assert.equal(await ask(removed, "GET a"), "1");
+  assert.match(await mapOf(removed), RegExp(`:${removed.port}`));
+  assert.match(await ask(removed, "CLUSTER RESET HARD REDIRECT"), /containing keys/);
+  assert.equal(await ask(removed, "GET a"), "1");
+});
+
+test("a plain reset, or a slot of its own, ends the redirects", needsOurs(), async (t) => {
+  const nodes = await Promise.all([1, 2, 3].map(() => startNode("ours")));
+  t.after(() => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  await joinCluster(nodes, ["0 16383"]);
+  for (const [i, order] of ["RESET", "ADDSLOTS 1"].entries()) {
+    const node = nodes[i + 1]!;
+    // The tool repeats a step whose answer it has missed.
+    for (const _ of [1, 2]) assert.equal(await ask(node, "CLUSTER RESET HARD REDIRECT"), "OK");
+    assert.match(await ask(node, "GET a"), /^MOVED/);
+    assert.equal(await ask(node, `CLUSTER ${order}`), "OK");
+    assert.match(await ask(node, "GET a"), /^CLUSTERDOWN/);
+    assert.doesNotMatch(await mapOf(node), RegExp(`:${nodes[0]!.port}`));
+  }
+});
