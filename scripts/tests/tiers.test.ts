@@ -5,7 +5,7 @@ import { needsHistory, RELEASES } from "../../test/support/releases.ts";
 import { filesBelow } from "../files.ts";
 import { marksOf } from "../marks.ts";
 import { readDurations } from "./durations.ts";
-import { hasLongForm, isQuick, type Job, sourceOf, testFiles } from "./jobs.ts";
+import { hasLongForm, isQuick, isRandom, type Job, sourceOf, testFiles } from "./jobs.ts";
 import { costOf, jobsOfShard, parseShard } from "./shards.ts";
 import { ciJobs, fullJobs, neverRun, releaseJobs, searchJobs } from "./tiers.ts";
 
@@ -24,15 +24,14 @@ test("the quick set and the full run have every file, and no job twice", () => {
   assert.equal(new Set(names).size, names.length);
 });
 
-test("every long form is in a tier, and no test finds its own way to one", () => {
+test("every long form is in a tier, and no test hides a long form or a seed from the tiers", () => {
   const long = filesIn([...full, ...release, ...search], "long");
   const missing = testFiles().filter((file) => hasLongForm(file) && !long.includes(file));
   assert.deepEqual(missing, []);
-  const variable = /env\["ZEROHOP_(LONG|TEST_SEED)"\]/;
-  assert.deepEqual(
-    testFiles().filter((file) => variable.test(sourceOf(file))),
-    [],
-  );
+  const reads = (file: string, name: string) => sourceOf(file).includes(`env["ZEROHOP_${name}"]`);
+  const isMissed = (file: string) =>
+    reads(file, "LONG") || (reads(file, "TEST_SEED") && !isRandom(file));
+  assert.deepEqual(testFiles().filter(isMissed), []);
 });
 
 test("every run of CI expects each coverage mark of the product", () => {

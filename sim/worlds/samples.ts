@@ -45,7 +45,7 @@ const STOPS = {
   "judged writes": 20,
   stops: 4,
   "stops of all": 1,
-  "stale starts": 0.8,
+  "stale starts": 1,
   "repeated signals": 1,
   "slow clients": 0.3,
   "never returns": 0.5,
