@@ -144,6 +144,16 @@ test("a cache that is stopped as a whole does not wait for one primary", (t) => 
   assert.equal(writer().name, replica.name);
 });
 
+test("a primary that saves only at a signal is no cache", () => {
+  const shard = staleReplica({ ...NO_FILES, "shutdown-on-sigterm": "save" });
+  const { primary, servers, stage } = shard;
+  for (const server of [...servers.slice(1, 3), primary]) {
+    server.terminate();
+    exited(stage, server);
+  }
+  assertAwaited(shard);
+});
+
 for (const isHeard of [true, false]) {
   test(`cluster-wait-for-last-writes no ends the wait for a stop that was ${isHeard ? "heard" : "missed"}`, async () => {
     const { primary, replica, servers, stage, writer } = staleReplica();

@@ -1,4 +1,4 @@
-import { isPersistent } from "../commands/server/shutdown.ts";
+import { mayKeepData } from "../commands/server/shutdown.ts";
 import type { Config } from "../config/config.ts";
 import type { ClusterEndpoint } from "../server/threads/control/cluster-rpc.ts";
 import type { ClusterSettings } from "./state/host.ts";
@@ -19,7 +19,7 @@ export function settingsOf(config: Config, endpoint: ClusterEndpoint): ClusterSe
       return config.flag("cluster-wait-for-last-writes");
     },
     get isPersistent() {
-      return isPersistent(config);
+      return mayKeepData(config);
     },
     get replicaPingPeriodMs() {
       return config.number("repl-ping-replica-period") * 1000;

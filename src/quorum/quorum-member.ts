@@ -5,7 +5,7 @@
 
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/core/hosts/quorum.ts";
 import type { Leave } from "../commands/core/hosts/server.ts";
-import { isPersistent } from "../commands/server/shutdown.ts";
+import { mayKeepData } from "../commands/server/shutdown.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config/roster.ts";
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
@@ -312,7 +312,7 @@ export class QuorumMember {
       random,
       timers: this.parts.timers,
       mayBePrimary: () => config.number("replica-priority") > 0,
-      isPersistent: () => isPersistent(config),
+      isPersistent: () => mayKeepData(config),
       silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
       delayLimitMs: () => config.number("repl-timeout") * 1000,
       killLateReads: () => threads.killLateReads(),

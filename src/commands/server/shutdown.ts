@@ -60,6 +60,16 @@ export function isPersistent(config: Config): boolean {
   return config.appendOnly || (config.text("save") !== "" && config.text("dbfilename") !== "");
 }
 
+/** Whether a stop that has not begun yet may keep the data, as a signal with `save` does. */
+export function mayKeepData(config: Config): boolean {
+  const saves = (words: string): boolean => words.split(" ").includes("save");
+  return (
+    isPersistent(config) ||
+    saves(config.text("shutdown-on-sigterm")) ||
+    saves(config.text("shutdown-on-sigint"))
+  );
+}
+
 /** Whether this is a planned stop, after which the other nodes wait rather than lose writes. */
 export function keepsData({ forces, isNow, saves }: EndOptions, config: Config): boolean {
   if (forces || isNow || saves === "nosave") return false;
