@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { EndOptions } from "../../../commands/core/hosts/server.ts";
+import { H_LATE_SCRIPTS } from "../../../memory/layout.ts";
 import { TestServer } from "../../test-server.ts";
 import { HAND_OVER } from "../control/cluster-rpc.ts";
 import type { Question } from "../control/rpc.ts";
+import { BEGIN_SHUTDOWN } from "../control/shutdown-rpc.ts";
 import { Coordinator, type Member, type MemberPlan } from "./coordinator.ts";
 import { ShutdownSequence } from "./shutdown-sequence.ts";
 
@@ -42,7 +44,7 @@ function watch(directive = "shutdown-on-sigterm default") {
   };
   const send = (signal: string): void =>
     sequence.signaled(signal, signal, () => steps.push(`${signal} refused`));
-  return { answer, attempts, coordinator, handOvers, later, send, steps };
+  return { answer, attempts, coordinator, handOvers, later, send, shared, steps };
 }
 
 test("SIGTERM saves after the hand-over", () => {
@@ -111,5 +113,19 @@ test("the member ends before the clients have their replies, and the exit waits 
     later[last]();
     later.timer();
     assert.deepEqual(steps.slice(1), ["exit"]);
+  }
+});
+
+test("SHUTDOWN NOSAVE exits although a runaway script keeps its thread from the attempt", () => {
+  for (const saves of ["nosave", "save"] as const) {
+    const { coordinator, later, shared, steps } = watch();
+    const question = { options: { saves, forces: false }, handsOver: false };
+    coordinator.asked(0, { number: 1, topic: BEGIN_SHUTDOWN.name, question }, () => {});
+    later.timer();
+    assert.deepEqual(steps, []);
+    new Int32Array(shared.control)[H_LATE_SCRIPTS] = 1;
+    later.timer();
+    later.member();
+    assert.deepEqual(steps, saves === "nosave" ? ["member ends, keeps data: false", "exit"] : []);
   }
 });

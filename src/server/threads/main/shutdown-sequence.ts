@@ -34,6 +34,8 @@ import type { Coordinator } from "./coordinator.ts";
 const DRAIN_MS = 5000;
 /** The same while a script is overdue, whose thread never answers. */
 const STUCK_MS = 1000;
+/** How often to look for an overdue script while a thread has yet to begin its attempt. */
+const SCRIPT_POLL_MS = 100;
 
 type Phase = "running" | "handing over" | "saving" | "draining" | "ended";
 
@@ -90,7 +92,13 @@ export class ShutdownSequence {
     const { coordinator } = host;
     this.host = host;
     this.files = new FileStatus(host.shared.files);
-    coordinator.rpcServer.on(BEGIN_SHUTDOWN, (request, run) => this.take({ ...request, run }));
+    coordinator.rpcServer.on(BEGIN_SHUTDOWN, (request, answer) => {
+      const run: Request["run"] = (own) => {
+        if (own?.saves === "nosave") this.watchScript(this.attempts);
+        answer(own);
+      };
+      this.take({ ...request, run });
+    });
     coordinator.rpcServer.on(AWAIT_SHUTDOWN, (_, done) => this.await(done));
     coordinator.rpcServer.on(ATTEMPT_ENDED, (outcome, done) => {
       this.attemptEnded(outcome);
@@ -159,6 +167,17 @@ export class ShutdownSequence {
     this.advance("saving", request);
     this.files.set("shutdown_attempt", ++this.attempts);
     request.run({ ...request.options, attempt: this.attempts });
+  }
+
+  /** SHUTDOWN NOSAVE must also end a runaway script that has begun on its thread just after it. */
+  private watchScript(attempt: number): void {
+    const { shared, timers } = this.host;
+    timers.after(SCRIPT_POLL_MS, () => {
+      const isPending = this.phase === "saving" && attempt === this.attempts;
+      if (!isPending || this.files.get("frozen_by") === attempt) return;
+      if (isScriptLate(new Int32Array(shared.control))) this.end("User requested shutdown...");
+      else this.watchScript(attempt);
+    });
   }
 
   private await(done: (isEnding: boolean) => void): void {
