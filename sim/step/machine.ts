@@ -348,8 +348,17 @@ function replaceAtomics(hook: Hook): () => void {
   const table = Atomics as unknown as Record<string, unknown>;
   const originals = new Map<string, unknown>();
   for (const kind of kinds) {
-    originals.set(kind, table[kind]);
+    const original = table[kind] as (
+      words: Int32Array,
+      index: number,
+      a: number,
+      b: number,
+    ) => number;
+    originals.set(kind, original);
     table[kind] = (words: Int32Array, index: number, a = 0, b = 0): number => {
+      // A fence uses a word of its own. It is no step, since this machine reorders nothing.
+      if (words instanceof Int32Array && words.buffer instanceof ArrayBuffer)
+        return original(words, index, a, b);
       const result = hook(kind, words, index, a, b);
       return kind === "store" ? a : result;
     };
