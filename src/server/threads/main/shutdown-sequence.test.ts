@@ -129,3 +129,13 @@ test("SHUTDOWN NOSAVE exits although a runaway script keeps its thread from the 
     assert.deepEqual(steps, saves === "nosave" ? ["member ends, keeps data: false", "exit"] : []);
   }
 });
+
+test("a request that replaces NOSAVE saves as configured, and one that replaces SAVE saves", () => {
+  for (const first of ["nosave", "save"]) {
+    const { attempts, send } = watch(`shutdown-on-sigint ${first} shutdown-on-sigterm now`);
+    send("SIGINT");
+    send("SIGTERM");
+    const { isNow, saves } = attempts[1]!.question as EndOptions;
+    assert.deepEqual([isNow, saves], [true, first === "save" ? "save" : "as-configured"]);
+  }
+});

@@ -73,7 +73,9 @@ function merged(first: EndOptions, second: EndOptions): EndOptions | null {
   const forces = first.forces || second.forces;
   const isNow = first.isNow === true || second.isNow === true;
   const isSame = saves === first.saves && forces === first.forces && isNow === Boolean(first.isNow);
-  return isSame ? null : { saves, forces, isNow };
+  if (isSame) return null;
+  // Only the request that said NOSAVE gives up the data.
+  return { saves: saves === "nosave" ? second.saves : saves, forces, isNow };
 }
 
 export class ShutdownSequence {
