@@ -37,4 +37,5 @@ ENV ZEROHOP_DEFAULT_SNAPSHOT_ON_SHUTDOWN=yes
 # Not a default: the health check must know the port.
 ENV ZEROHOP_ADMIN_PORT=7090
 EXPOSE 6379 7090
-HEALTHCHECK --start-period=5m CMD ["node", "-e", "fetch(`http://127.0.0.1:${process.env.ZEROHOP_ADMIN_PORT}/readyz`).then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
+# A second Node would take 20 MiB of the container's memory, which the server may be using.
+HEALTHCHECK --start-period=5m CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/$ZEROHOP_ADMIN_PORT && printf 'GET /readyz HTTP/1.0\\r\\nHost: 127.0.0.1\\r\\n\\r\\n' >&3 && read -r _ status _ <&3 && [ \"$status\" = 200 ]"]

@@ -124,9 +124,8 @@ describe("deploy/", needsOurs(), () => {
     const server = await run(t, command, variables, {});
     assert.match(String((await (await server.connect()).call("GET", "k")).raw), /^-NOAUTH/);
     assert.match(await connect(t, { port: server.port, password }).info(), /aof_enabled:1/);
-    const [, ...check] = JSON.parse(/CMD (.*)/.exec(instructions("HEALTHCHECK")[0]!)![1]!);
-    const health = async () =>
-      (await runProgram(process.execPath, check, { environment: variables })).code;
+    const [program, ...check] = JSON.parse(/CMD (.*)/.exec(instructions("HEALTHCHECK")[0]!)![1]!);
+    const health = async () => (await runProgram(program, check, { environment: variables })).code;
     assert.equal(await health(), 0);
     assert.equal((await server.end("SIGTERM")).code, 0);
     assert.equal(await health(), 1);
