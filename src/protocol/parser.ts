@@ -49,15 +49,15 @@ const BULK_ROOM = 5;
 const ARGUMENT_BYTES = 16;
 const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(NO_BYTES.buffer);
-/** The buffer is given up between requests when it has grown beyond this. */
-const KEEP_BYTES = 65536;
+/** A buffer of this size is given up between requests. */
+const BORROWED_FROM = 16384;
 /**
- * For each thread's heap, the last buffer that was given up. The next long request borrows it,
- * since a new buffer for each would cause one full garbage collection after another.
+ * For each thread's heap, the buffers that were given up. The next long requests borrow them, since
+ * a new buffer for each would cause one full garbage collection after another.
  */
-const spares: WeakMap<Heap, Uint8Array> = new WeakMap();
-const SPARE_BYTES_MAX: number = 4 * KEEP_BYTES;
-const BORROWED_FROM: number = KEEP_BYTES / 4;
+const spares: WeakMap<Heap, { readonly buffers: Uint8Array[]; bytes: number }> = new WeakMap();
+const SPARE_BYTES_MAX: number = 256 << 10;
+const ALL_SPARES_BYTES_MAX: number = 3 << 20;
 
 export type ParserLimits = {
   /** proto-max-bulk-len. */
@@ -128,6 +128,13 @@ export class Parser {
   /** Bytes that the request under way has, or has a block for, until `finish`. */
   get heldBytes(): number {
     return this.argumentBytes + (this.big === null ? this.unparsed : this.bulkLength);
+  }
+
+  /** Looks up the first word of the request under way. Null until that word has arrived. */
+  firstWord<T>(table: { lookup(source: Uint8Array, start: number, end: number): T }): T | null {
+    const { args } = this;
+    const isThere = this.state !== IDLE && args.count > 0 && !args.bigs?.[0];
+    return isThere ? table.lookup(this.buffer, args.start[0]!, args.end[0]!) : null;
   }
 
   /** Bytes of memory that are taken for requests, heap blocks included. */
@@ -390,11 +397,23 @@ export class Parser {
     }
   }
 
+  /** Drops a spare that is too small, so that the spares follow the size of the requests. */
   private takeSpare(bytes: number): Uint8Array | null {
-    const spare = spares.get(this.heap);
-    if (spare === undefined || bytes < BORROWED_FROM || bytes > spare.length) return null;
-    spares.delete(this.heap);
-    return spare;
+    if (bytes < BORROWED_FROM || bytes > SPARE_BYTES_MAX) return null;
+    const own = spares.get(this.heap);
+    const spare = own?.buffers.pop();
+    if (spare === undefined) return null;
+    own!.bytes -= spare.length;
+    return bytes > spare.length ? null : spare;
+  }
+
+  private keepSpare(): void {
+    const { buffer, heap } = this;
+    if (!spares.has(heap)) spares.set(heap, { buffers: [], bytes: 0 });
+    const own = spares.get(heap)!;
+    if (buffer.length > SPARE_BYTES_MAX || own.bytes + buffer.length > ALL_SPARES_BYTES_MAX) return;
+    own.buffers.push(buffer);
+    own.bytes += buffer.length;
   }
 
   private tooLong(): string {
@@ -435,8 +454,8 @@ export class Parser {
       for (const big of bigs) if (big && big.block !== 0) this.heap.freeLarge(big.block);
       this.args.bigs = null;
     }
-    if (this.buffer.length > KEEP_BYTES) {
-      if (this.buffer.length <= SPARE_BYTES_MAX) spares.set(this.heap, this.buffer);
+    if (this.buffer.length >= BORROWED_FROM) {
+      this.keepSpare();
       this.giveUp();
     }
     this.args.shrink();

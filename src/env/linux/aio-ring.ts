@@ -69,12 +69,18 @@ export class AioRing implements Ring {
   private readonly ready: bigint;
   /** By tag; NONE while it does not receive. */
   private readonly descriptors: number[] = [];
+  private readonly isPaced: boolean[] = [];
   /** By transfer: its tag, and the buffer of a read or the length of a write. */
   private readonly tags = new Int32Array(TRANSFERS_MAX);
   private readonly details = new Int32Array(TRANSFERS_MAX);
   /** A stack, so that a light load touches few buffers. */
   private readonly free = new Int32Array(BUFFERS);
   private freeCount = 0;
+  /**
+   * What a ready socket may have needed in the last turn, on average. A turn takes only as many
+   * sockets as it can read to the end, or each would keep a part of its request in memory.
+   */
+  private buffersPerSocket = 1;
   private readonly completions = new Int32Array(COMPLETIONS * COMPLETION_WORDS);
   private completed = 0;
   private taken = 0;
@@ -112,9 +118,10 @@ export class AioRing implements Ring {
     this.free[this.freeCount++] = buffer;
   }
 
-  receive(descriptor: number, tag: number): void {
+  receive(descriptor: number, tag: number, isPaced = false): void {
     assert(descriptor >= 0, "no descriptor");
     while (this.descriptors.length <= tag) this.descriptors.push(NONE);
+    this.isPaced[tag] = isPaced;
     if (this.watch(descriptor, tag) === 0) this.descriptors[tag] = descriptor;
     else this.complete(RECEIVE, tag, -this.native.errno, NONE);
   }
@@ -162,7 +169,7 @@ export class AioRing implements Ring {
 
   enter(mayWait: boolean): boolean {
     this.flush();
-    const room = Math.max(this.freeCount, 1);
+    const room = Math.max(Math.floor(this.freeCount / this.buffersPerSocket), 1);
     const count = mayWait && this.completed === 0 ? this.sleep(room) : this.findReady(room, 0);
     if (this.timeoutMs !== NONE) this.complete(TIMEOUT, 0, 0, NONE);
     this.timeoutMs = NONE;
@@ -215,17 +222,22 @@ export class AioRing implements Ring {
       }
     }
     const { count, results } = transfers;
+    let filled = 0;
     transfers.run();
     for (let n = 0; n < count; n++) {
       const result = results[n]!;
       if (result > 0) {
         this.complete(RECEIVE, tags[n]!, result, details[n]!);
-        if (result === BUFFER_BYTES) this.readMore(tags[n]!);
+        if (result === BUFFER_BYTES && !this.isPaced[tags[n]!]) {
+          filled++;
+          this.readMore(tags[n]!);
+        }
       } else {
         this.offer(details[n]!);
         this.readNothing(tags[n]!, result);
       }
     }
+    if (count > 0) this.buffersPerSocket = 1 + Math.floor((PIECES_MAX * filled) / count);
   }
 
   /** A socket that has filled its buffer gets several more in one call. */
