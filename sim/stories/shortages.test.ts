@@ -9,6 +9,7 @@ import { DIRECTIVES } from "../worlds/quorum.ts";
 import { figure } from "./pair.ts";
 
 const MB = 1 << 20;
+const LONG = "l".repeat(20_000);
 
 function containers(count: number, directives: (n: number) => Directives) {
   const stage = new Stage("shortages");
@@ -21,28 +22,29 @@ function containers(count: number, directives: (n: number) => Directives) {
   return { stage, servers, first: servers[0]! };
 }
 
-test("while buffers are full, commands on data wait, and operators and a full sync do not", () => {
+test("while buffers are full, long replies wait, and short ones and a full sync do not", () => {
   const { first: primary, servers, stage } = containers(2, () => ({}));
-  primary.ask("SET", "k", "v");
+  primary.ask("MSET", "k", "v", "long", LONG);
   primary.container!.roomBytes = 2 * MB;
   crowd(primary, stage, 5000);
   stage.time.run(10);
   const line = primary.open(0);
-  line.send([["GET", "k"]]);
-  assert.equal(primary.ask("PING"), "PONG");
+  line.send([["GET", "long"]]);
+  assert.equal(primary.ask("GET", "k"), "v");
   servers[1]!.ask("REPLICAOF", primary.host, PORT);
   stage.time.run(2000);
   assert.deepEqual([servers[1]!.ask("GET", "k"), line.values], ["v", []]);
   stage.until(() => (line.values.length > 0 ? null : "it waits for ever"));
-  assert.deepEqual([line.values, figure(primary, "evicted_clients")], [["v"], "0"]);
+  assert.deepEqual([line.values, figure(primary, "evicted_clients")], [[LONG], "0"]);
 });
 
 test("clients that have stopped reading are closed, so that the others go on", () => {
   const { first: server, stage } = containers(1, () => ({}));
+  server.ask("SET", "long", LONG);
   server.container!.roomBytes = 2 * MB;
   crowd(server, stage, 3_600_000);
   stage.time.run(10);
-  assert.equal(server.askWithin(30_000, ["SET", "k", "v"]), "OK");
+  assert.equal(server.askWithin(30_000, ["GET", "long"]), LONG);
   assert.notEqual(figure(server, "evicted_clients"), "0");
 });
 
@@ -51,11 +53,11 @@ test("without room for connections, a new one may administer or replicate, and n
   const pool = Array.from({ length: 200 }, () => primary.open(0));
   primary.container!.roomBytes = -MB;
   stage.time.run(200);
-  const idle = Array.from({ length: 30 }, () => primary.open(0));
+  const idle = Array.from({ length: 40 }, () => primary.open(0));
   const late = primary.open(0);
   late.send([["PING"], ["GET", "k"], ["PING"]]);
   assert.match(late.values.join(), /^PONG,-ERR max number of clients reached[^,]*$/);
-  assert.ok(late.isEnded && idle[0]!.isEnded && !idle.at(-1)!.isEnded);
+  assert.ok(late.isEnded && !idle[0]!.isEnded && idle[16]!.isEnded && !idle.at(-1)!.isEnded);
   pool[0]!.send([["SET", "k", "v"]]);
   servers[1]!.ask("REPLICAOF", primary.host, PORT);
   stage.until(() => (servers[1]!.ask("GET", "k") === "v" ? null : "no sync"));

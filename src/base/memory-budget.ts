@@ -24,7 +24,10 @@ const PROMISED_FROM: number = 8 << 20;
 
 /** The memory of a process that has a limit. */
 export type Container = {
+  /** The limit at the start, or Infinity. */
   readonly limitBytes: number;
+  /** Slow: the limit as it is now, if it can change. */
+  readLimit?(): number;
   /** Memory of the process that the system cannot drop. */
   residentBytes(): number;
   /** What this thread's JavaScript heap may still take. */
@@ -33,6 +36,7 @@ export type Container = {
   bufferBytes(): number;
   /** Set if the kernel's socket buffers count toward the limit. */
   readonly sockets?: SocketMemory | undefined;
+  readonly socketCalls?: SocketCalls | undefined;
   /** Fast, but frees only what was allocated recently. */
   collectYoungGarbage(): void;
   collectGarbage(): void;
@@ -49,6 +53,16 @@ export type SocketMemory = {
   limit(descriptor: number, isOn: boolean): void;
 };
 
+export type SocketCalls = {
+  /** The input that waits in the kernel. */
+  unread(descriptor: number): number;
+  /** The peer has closed the connection, or its half of it, even if some input is unread. */
+  hasEnded(descriptor: number): boolean;
+  /** The kernel's memory for what the peer of a Unix socket has not read. */
+  unixOutput(descriptor: number): number;
+  limitUnix(descriptor: number, isOn: boolean): void;
+};
+
 export type BudgetHost = {
   /** Returns the free parts of the heap to the system, where that is possible. */
   discardIdle(): void;
@@ -59,7 +73,8 @@ export type BudgetHost = {
 };
 
 export class MemoryBudget {
-  readonly isLimited: boolean;
+  isLimited: boolean;
+  limitBytes: number;
   /** The free bytes at the last measurement, less what was allocated since. */
   estimatedLeft: number = Number.POSITIVE_INFINITY;
   readonly sockets: SocketMemory | undefined;
@@ -67,6 +82,10 @@ export class MemoryBudget {
   socketBytes = 0;
   /** The connections of all threads. */
   connections = 0;
+  /** The kernel's memory for the output of their Unix sockets. */
+  unixBytes = 0;
+  /** Called when a measurement finds no free memory, possibly within a command. */
+  whenShort: (() => void) | null = null;
   private readonly container: Container;
   private readonly host: BudgetHost;
   /** Bytes that were granted since the last measurement. */
@@ -90,7 +109,22 @@ export class MemoryBudget {
     this.container = container;
     this.sockets = container.sockets;
     this.host = host;
+    this.limitBytes = container.limitBytes;
     this.isLimited = Number.isFinite(container.limitBytes);
+  }
+
+  get socketCalls(): SocketCalls | undefined {
+    return this.container.socketCalls;
+  }
+
+  /** Slow. True if the container's limit has changed. */
+  readLimit(): boolean {
+    const bytes = this.container.readLimit?.() ?? this.limitBytes;
+    if (bytes === this.limitBytes) return false;
+    this.limitBytes = bytes;
+    this.isLimited = true;
+    this.tend();
+    return true;
   }
 
   /** Like `reserve`, for a buffer that should be collected soon after its use. */
@@ -164,7 +198,7 @@ export class MemoryBudget {
   private reclaimIfDue(): void {
     const { container } = this;
     let resident = this.measure();
-    const dueBytes = Math.max(GARBAGE_BYTES, (container.limitBytes - resident) / 4);
+    const dueBytes = Math.max(GARBAGE_BYTES, (this.limitBytes - resident) / 4);
     // Malloc keeps the memory of freed buffers, so resident memory shows their garbage too late.
     const buffers = container.bufferBytes();
     this.youngFrom = Math.min(this.youngFrom, buffers);
@@ -183,12 +217,13 @@ export class MemoryBudget {
     this.shrunkTo = Math.min(this.shrunkTo, resident);
     // Free pages add up in V8 and malloc even if nobody asks for room.
     if (this.isExhausted && resident - this.shrunkTo >= REGROWN_BYTES) this.shrink();
+    if (this.estimatedLeft < 0) this.whenShort?.();
   }
 
   /** Updates the estimate. Returns the resident bytes. */
   private measure(): number {
     const resident = this.container.residentBytes();
-    this.socketBytes = this.sockets?.bytes() ?? 0;
+    this.socketBytes = (this.sockets?.bytes() ?? 0) + this.unixBytes;
     this.estimatedLeft = this.usableBytes - resident - this.socketBytes;
     return resident;
   }
@@ -209,7 +244,7 @@ export class MemoryBudget {
   /** The limit, less the margins. */
   get usableBytes(): number {
     const kernel = Math.max(0, this.connections - COVERED_CONNECTIONS) * CONNECTION_KERNEL_BYTES;
-    return this.container.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES - kernel;
+    return this.limitBytes * (1 - KERNEL_SHARE) - MARGIN_BYTES - kernel;
   }
 
   /** Whether there is room for what cannot ask as it grows, such as a thread or a replica's lag. */
@@ -240,6 +275,7 @@ export class MemoryBudget {
 
   /** The bytes that are free now, without collecting garbage. */
   left(): number {
+    if (!this.isLimited) return Number.POSITIVE_INFINITY;
     const ofOthers = Atomics.load(this.host.promised, 0) - this.promised;
     this.measure();
     return this.estimatedLeft - ofOthers * LARGE_BYTES;
@@ -247,7 +283,7 @@ export class MemoryBudget {
 
   /** What this thread was granted earlier has been written by now. */
   private promise(bytes: number): void {
-    const mebibytes = Math.ceil(Math.min(bytes, this.container.limitBytes) / LARGE_BYTES);
+    const mebibytes = Math.ceil(Math.min(bytes, this.limitBytes) / LARGE_BYTES);
     if (mebibytes === this.promised) return;
     if (this.promised === 0) this.host.soon(() => this.promise(0));
     Atomics.add(this.host.promised, 0, mebibytes - this.promised);

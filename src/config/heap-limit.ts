@@ -34,6 +34,16 @@ export function heapLimit(memoryLimit: number, threads: number): number {
   return Math.floor(Math.max(bounded, memoryLimit * HEAP_SHARE_LEAST));
 }
 
+/** The warning for a `memory.high` below the limit, or "". A `memoryLimit` of 0 is none. */
+export function throttleWarning(highBytes: number, memoryLimit: number): string {
+  if (highBytes >= (memoryLimit || Number.POSITIVE_INFINITY)) return "";
+  const limit = memoryLimit === 0 ? "there is no memory.max" : `memory.max is ${memoryLimit}`;
+  return (
+    `WARNING: memory.high is ${highBytes} bytes, but ${limit}. The server keeps within ` +
+    "memory.max only, so the kernel may throttle it. Set memory.max in place of memory.high."
+  );
+}
+
 /** Where eviction begins at the latest: at `maxmemory`, unless the heap is nearly full by then. */
 export function evictionLimit(maxmemory: number, heapBytes: number): number {
   return Math.min(maxmemory, Math.floor(heapBytes * EVICTION_SHARE));

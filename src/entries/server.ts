@@ -10,7 +10,7 @@ import { Random } from "../base/random.ts";
 import { CommandNames } from "../commands/core/renames.ts";
 import { COMMAND_NAMES } from "../commands/names.ts";
 import type { Config } from "../config/config.ts";
-import { evictionLimit, heapLimit } from "../config/heap-limit.ts";
+import { evictionLimit, heapLimit, throttleWarning } from "../config/heap-limit.ts";
 import type { ConfigSource } from "../config/host.ts";
 import { type Loaded, load } from "../config/load.ts";
 import { applyOomScore } from "../config/oom-score.ts";
@@ -18,6 +18,7 @@ import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
 import { watchBundles } from "../env/process/bundle-watch.ts";
+import { memoryHigh } from "../env/process/cgroup.ts";
 import { keepBundle } from "../env/process/kept-bundle.ts";
 import { systemOomScore } from "../env/process/oom-score.ts";
 import { isChecked, processInfo, shuffleSeed } from "../env/process/process-info.ts";
@@ -400,8 +401,9 @@ function logStart(supervisor: Supervisor, config: Config, warnings: readonly str
   if (!hasFastPath()) supervisor.log("notice", "The portable I/O path has one thread.");
   logMode(config);
   supervisor.log("notice", "Server initialized");
-  const memoryWarning = maxmemoryWarning(config);
-  if (memoryWarning !== "") supervisor.log("warning", memoryWarning);
+  const throttled = throttleWarning(memoryHigh(), config.host.memoryLimit);
+  for (const warning of [maxmemoryWarning(config), throttled])
+    if (warning !== "") supervisor.log("warning", warning);
   warnOfUnkeptFiles(config);
 }
 

@@ -5,7 +5,7 @@ import type { Config } from "../config/config.ts";
 import type { Link } from "../env/env.ts";
 import type { HttpConnection, HttpResponse, HttpStream } from "../env/sockets/http/link-http.ts";
 import { REST_BODY_BYTES_MAX, REST_PIPELINED_MAX } from "../limits.ts";
-import { SHORT_REQUEST_BYTES, SMALL_BYTES } from "../server/session/memory-pressure.ts";
+import { SMALL_BYTES } from "../server/session/memory-pressure.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { Access, FROM_A_PAGE } from "./access.ts";
 import { Exchange, formatOf, refuse } from "./exchange.ts";
@@ -97,17 +97,16 @@ export class RestConnection implements HttpConnection, SessionEvents {
     const { headers } = response.req;
     if (response.headersSent || this.responses[0] !== response) return;
     const declared = Number(headers["content-length"] ?? 0);
-    const isLong = declared > SHORT_REQUEST_BYTES || headers["transfer-encoding"] !== undefined;
-    if (
-      isLong &&
-      session.client!.mustWaitForMemory({ resume: () => this.read(response, target) })
-    ) {
+    const isLong = declared > SMALL_BYTES || headers["transfer-encoding"] !== undefined;
+    const waiter = { resume: () => this.read(response, target) };
+    // Until it has run, the request exists as a body, as a command, and in the session's input.
+    if (isLong && session.client!.holdsInput(3 * (declared || SMALL_BYTES), waiter)) {
       session.holdInput(true);
       return;
     }
     if (this.responses.length === 1) session.holdInput(false);
     // A long body counts as begun before it arrives.
-    const expected = Math.min(declared, SMALL_BYTES + 1);
+    const expected = isLong ? SMALL_BYTES + 1 : declared;
     const grown = (length: number): void => session.holds(Math.max(length, expected));
     grown(0);
     readBody(response.req, grown, (body) => this.run(response, target, body));

@@ -14,6 +14,10 @@ export type CounterSpec = {
   readonly perThread?: true;
 };
 
+/** The values of `memory_pressure`. */
+export const PRESSURE_LEVELS = ["none", "tight", "full", "refusing"] as const;
+export type PressureLevel = (typeof PRESSURE_LEVELS)[number];
+
 const TABLE = {
   keyspace_hits: { counter: "keyspace_hits_total", help: "Reads that found their key." },
   keyspace_misses: { counter: "keyspace_misses_total", help: "Reads that did not." },
@@ -62,6 +66,12 @@ const TABLE = {
     counter: "buffer_waits_total",
     help: "Times that a session was set aside until other clients' buffers had drained.",
   },
+  memory_pressure: {
+    gauge: "memory_pressure",
+    help: "How short the container is of memory for clients: 0 none, 1 tight, 2 full, 3 refusing.",
+    kind: "sessions",
+    perThread: true,
+  },
   dirty: {
     gauge: "rdb_changes_since_last_save",
     help: "Changes of keys since the last snapshot, or the start. The first sample holds them all.",
@@ -78,7 +88,7 @@ const TABLE = {
   connections_reserved: { kind: "state" },
   connections_rejected: {
     counter: "rejected_connections_total",
-    help: "Refused because of maxclients.",
+    help: "Refused because of maxclients, or for lack of memory.",
   },
   net_input_bytes: { counter: "net_input_bytes_total", help: "Bytes read from clients." },
   net_output_bytes: { counter: "net_output_bytes_total", help: "Bytes written to clients." },

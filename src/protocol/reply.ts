@@ -50,6 +50,8 @@ const QUEUED_SECOND = wordOf("UED\r");
 /** Copies up to this long go by words, longer ones by `copyLong`, which allocates a view. */
 const WORD_COPY_MAX = 256;
 const INITIAL_BYTES = 65536;
+/** Room for the short pieces that a handler writes after an overflow, and for an error. */
+const DRAFT_SPARE_BYTES = 512;
 
 /** "$", up to three digits, and two line ends. */
 const BULK_EXTRA_BYTES = 8;
@@ -98,6 +100,15 @@ export class Reply {
   lastErrorCode = "";
   /** Called before the elements of a long array, map or set are written. */
   onLong: (() => void) | null = null;
+  /** The most bytes of a draft: see `beginDraft`. */
+  draftBytesMax: number = Number.POSITIVE_INFINITY;
+  /** The bytes that the last draft asked for when it was withdrawn; 0 if it was not. */
+  missedBytes = 0;
+  /** The budget is not asked, since the reply has elements that are removed already. */
+  isBinding = false;
+  /** Where the open draft begins, or -1; and `sharedBytes` at that point. */
+  private draftAt = -1;
+  private draftShared = 0;
   private view: DataView;
   private readonly budget: MemoryBudget;
 
@@ -129,8 +140,12 @@ export class Reply {
   private grow(bytes: number): number {
     let size = this.buffer.length * 2;
     while (size < bytes) size *= 2;
-    const fits = bytes <= this.limit && this.budget.mayFill(0, 0, bytes);
+    if (bytes > this.limit) return this.overflow();
+    const isDraft = this.draftAt >= 0;
+    const isAllowed = !isDraft || (!this.isOverflown && bytes - this.draftAt <= this.draftBytesMax);
+    const fits = isAllowed && (this.budget.mayFill(0, 0, bytes) || this.isBinding);
     const memory = fits ? tryBuffer(Math.min(size, REPLY_BYTES_MAX)) : null;
+    if (memory === null && isDraft) this.missedBytes ||= bytes;
     if (memory === null) return this.overflow();
     this.moveTo(memory);
     // The rest fills without a check. If it needs the room of the old buffer, this frees that.
@@ -151,10 +166,43 @@ export class Reply {
    * so that nothing is run after the command.
    */
   private overflow(): number {
-    this.truncate(0);
+    if (this.missedBytes === 0) this.draftAt = -1;
+    this.truncate(Math.max(this.draftAt, 0));
     this.isOverflown = true;
     this.sharedBytes = REPLY_BYTES_MAX;
-    return 0;
+    return this.length;
+  }
+
+  /** Begins a part that is withdrawn if it does not fit in memory, while earlier replies stay. */
+  beginDraft(): void {
+    this.missedBytes = 0;
+    this.room(DRAFT_SPARE_BYTES);
+    this.draftAt = this.isOverflown ? -1 : this.length;
+    this.draftShared = this.sharedBytes;
+  }
+
+  /** Makes room in the draft for bytes that will be written after `endDraft`. */
+  expect(bytes: number): void {
+    if (this.draftAt < 0) return;
+    if (bytes > this.draftBytesMax) this.missedBytes = bytes;
+    else this.room(bytes);
+  }
+
+  /** False if the draft was withdrawn. True if there is none. */
+  endDraft(): boolean {
+    if (this.draftAt < 0) return true;
+    // Keep room for the errors of later pops, as in a transaction.
+    if (2 * this.length > LARGE_BYTES) this.room(INITIAL_BYTES);
+    const { draftAt, draftShared } = this;
+    if (draftAt < 0) return true;
+    this.draftAt = -1;
+    const bytes = this.length - draftAt + this.sharedBytes - draftShared;
+    if (bytes > this.draftBytesMax) this.missedBytes ||= bytes;
+    if (this.missedBytes === 0) return true;
+    this.truncate(draftAt);
+    this.isOverflown = false;
+    this.sharedBytes = draftShared;
+    return false;
   }
 
   /** A copy of what was written, with the pieces that are not in the buffer; lets go of these. */

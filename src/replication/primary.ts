@@ -259,10 +259,10 @@ export class Primary implements ReplicationLimits {
     journal.streamDatabase = () => this.host.streamDatabase();
     journal.limits.replication = this;
     journal.afterWrites = () => (this.syncReplicas.mustAsk ? GETACK : null);
-    if (this.parts.context.store.budget.isLimited) {
+    if (this.parts.context.store.budget.isLimited)
       journal.log.spillTo(logSpillHost(this.parts.context, this.parts.disk));
-      journal.log.grown = () => this.parts.soon(() => this.dropLagging());
-    }
+    // The container may get a limit later.
+    journal.log.grown = () => this.parts.soon(() => this.dropLagging());
     this.watcher.watch(journal.log);
     return journal;
   }

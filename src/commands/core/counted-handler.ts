@@ -1,7 +1,7 @@
 /** Gives handlers their working memory: see `base/working-memory.ts`. */
 import { UNLIMITED_MEMORY } from "../../base/memory-budget.ts";
 import { reasonOf } from "../../base/refuse.ts";
-import { switchTo, using, WorkingMemory } from "../../base/working-memory.ts";
+import { NO_ROOM, switchTo, using, WorkingMemory } from "../../base/working-memory.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { DataCommand } from "./spec.ts";
 
@@ -11,8 +11,10 @@ const memory = new WorkingMemory(UNLIMITED_MEMORY);
 /** Makes a `Refusal` the reply that began at `mark`. Rethrows any other exception. */
 export function replaceReply(reply: Reply, mark: number, thrown: unknown): void {
   const reason = reasonOf(thrown);
+  const fits = reply.endDraft();
+  reply.isBinding = false;
   reply.truncate(mark);
-  reply.error(reason);
+  reply.error(fits ? reason : NO_ROOM);
 }
 
 export function counted(run: DataCommand["run"]): DataCommand["run"] {

@@ -17,7 +17,6 @@ import type { LatencyHistograms } from "../../observe/latency-histogram.ts";
 import type { NoteRing } from "../../observe/note-ring.ts";
 import type { ReplicationStatus } from "../../observe/replication-status.ts";
 import type { SlowLog } from "../../observe/slow-log.ts";
-import type { MemoryVerdict } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ClusterMap } from "../../topology/cluster-map.ts";
 import type { GroupMap } from "../../topology/group-map.ts";
@@ -97,10 +96,8 @@ export type Session = {
   hold(): (write: (reply: Reply) => void) => void;
   /** Adds a listening client's pending pushes to its replies. */
   writeEvents?(reply: Reply): void;
-  /** Whether memory allows a command on data. REFUSED applies to the whole connection. */
-  admitData?(): MemoryVerdict;
-  /** The session must not begin a long request or reply now, and is resumed when it may. */
-  mustWaitForMemory?(): boolean;
+  /** Set for a connection, which the remedies for a shortage of memory apply to. */
+  readonly isConnection?: true;
   /** Within EXEC: discards the reply from `mark` on, if CLIENT REPLY has muted the session. */
   trimMuted?(reply: Reply, mark: number): void;
   /** The client connected to `sentinel-port`. */

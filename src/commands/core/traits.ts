@@ -20,6 +20,10 @@ export type Traits = {
   readonly onlyCounts: boolean;
   /** It uses no data, but every driver may ask for its long reply at once. */
   readonly hasLongReply: boolean;
+  /** It hands out elements and removes them. A write that blocks needs no such mark. */
+  readonly pops: boolean;
+  /** An operator needs it to find the keys that take the memory. */
+  readonly findsKeys: boolean;
   /** What it does with the libraries of functions. */
   readonly libraries: "changes" | "shows" | "calls" | null;
   /** The argument that is a script's text, or 0. */
@@ -43,6 +47,8 @@ export const NO_TRAITS: Traits = {
   changesReadKeys: false,
   onlyCounts: false,
   hasLongReply: false,
+  pops: false,
+  findsKeys: false,
   libraries: null,
   scriptAt: 0,
   migrates: false,

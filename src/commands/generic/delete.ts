@@ -91,7 +91,7 @@ export const TYPE: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Names the data type of a key's value.",
   flags: ["readonly", "fast"],
-  traits: { onlyInspects: true },
+  traits: { findsKeys: true, onlyInspects: true },
   args: [key(["RO"])],
   locks: "keys",
   run(db, args, reply) {

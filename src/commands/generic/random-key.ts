@@ -82,6 +82,7 @@ export const RANDOMKEY: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Picks a key of the current database at random.",
   flags: ["readonly", "touches_arbitrary_keys"],
+  traits: { findsKeys: true },
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   locks: "all",
   shortcut: drawInOneShard,

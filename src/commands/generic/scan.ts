@@ -131,6 +131,7 @@ export const SCAN: CommandSpec = {
   complexity: "O(1) per call; O(N) for a full pass over N keys.",
   summary: "Lists keys a few at a time, following a cursor.",
   flags: ["readonly", "touches_arbitrary_keys"],
+  traits: { findsKeys: true },
   args: [
     int("cursor"),
     opt(token("MATCH", pattern("pattern"))),
@@ -231,6 +232,7 @@ export const KEYS: CommandSpec = {
   complexity: "O(N) for a database of N keys.",
   summary: "Lists every key that matches a glob pattern.",
   flags: ["readonly", "slow_clock"],
+  traits: { findsKeys: true },
   categories: ["dangerous"],
   args: [pattern("pattern")],
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],

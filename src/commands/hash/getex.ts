@@ -51,6 +51,7 @@ export const HGETDEL: CommandSpec = {
   complexity: "O(N) for N fields.",
   summary: "Reads hash fields and removes them.",
   flags: ["write", "fast"],
+  traits: { pops: true },
   args: [key(["RW", "access", "delete"]), FIELDS],
   locks: "keys",
   run(db, args, reply) {

@@ -115,6 +115,7 @@ export const HLEN: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Counts the fields of a hash.",
   flags: ["readonly", "fast"],
+  traits: { findsKeys: true },
   args: [key(["RO"])],
   locks: "keys",
   run(db, args, reply) {

@@ -152,6 +152,7 @@ export const LMOVEM: CommandSpec = {
   complexity: "O(N) for N elements moved.",
   summary: "Moves several elements from one end of a list to one end of another.",
   flags: ["write", "denyoom"],
+  traits: { pops: true },
   args: [...ENDS, HOW_MANY],
   locks: "keys",
   run(db, args, reply) {

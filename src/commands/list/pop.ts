@@ -7,6 +7,7 @@ import { entryBefore } from "../../structures/entry.ts";
 import { replyEntry } from "../core/entry-reply.ts";
 import { int, key, multiple, oneOf, opt, since, token } from "../core/grammar.ts";
 import { countOrReply } from "../core/integer-arguments.ts";
+import { beginPop, confirmPop } from "../core/pop-reply.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { AFTER_ALL, addElements, rotate, TAKEN } from "./add.ts";
 import { run } from "./blocks.ts";
@@ -43,13 +44,16 @@ function popHere(
 ): void {
   const length = listLength(db, p);
   let also = "";
+  beginPop(db, reply);
   if (count === 1 && length > 1) {
     const at = seek(db, p, isLeft ? 0 : length - 1);
     replyEntry(db.store.heap, run.source, run.view, at, reply);
+    confirmPop(reply);
     removeElement(db, args, i, p, at);
   } else {
     if (isLeft) replyElements(db, p, 0, count, reply);
     else replyFromEnd(db, p, count, reply);
+    confirmPop(reply);
     also = removeEnds(db, args, i, p, isLeft ? count : 0, isLeft ? 0 : count);
   }
   db.changes.key(isLeft ? "lpop" : "rpop", args, i, also);
@@ -226,6 +230,7 @@ export const LMOVE: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Takes an element from one end of a list and puts it at one end of another.",
   flags: ["write", "denyoom"],
+  traits: { pops: true },
   args: [
     key(["RW", "access", "delete"], { name: "source" }),
     key(["RW", "insert"], { name: "destination" }),
@@ -247,6 +252,7 @@ export const LMPOP: CommandSpec = {
   complexity: "O(K+N) for K keys and N elements taken.",
   summary: "Takes elements from one end of the first list that has any.",
   flags: ["write"],
+  traits: { pops: true },
   args: [
     int("numkeys"),
     multiple(key(["RW", "access", "delete"])),
@@ -268,6 +274,7 @@ export const LPOP: CommandSpec = {
   complexity: "O(N) for N elements taken.",
   summary: "Takes elements from the head of a list.",
   flags: ["write", "fast"],
+  traits: { pops: true },
   args: [key(["RW", "access", "delete"]), opt(since("6.2.0", int("count")))],
   history: [["6.2.0", "Takes a count."]],
   locks: "keys",
@@ -280,6 +287,7 @@ export const RPOP: CommandSpec = {
   complexity: "O(N) for N elements taken.",
   summary: "Takes elements from the tail of a list.",
   flags: ["write", "fast"],
+  traits: { pops: true },
   args: [key(["RW", "access", "delete"]), opt(since("6.2.0", int("count")))],
   history: [["6.2.0", "Takes a count."]],
   locks: "keys",
@@ -293,6 +301,7 @@ export const RPOPLPUSH: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Takes the tail of a list and puts it at the head of another.",
   flags: ["write", "denyoom"],
+  traits: { pops: true },
   args: [
     key(["RW", "access", "delete"], { name: "source" }),
     key(["RW", "insert"], { name: "destination" }),

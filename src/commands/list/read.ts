@@ -129,6 +129,7 @@ export const LLEN: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Counts the elements of a list.",
   flags: ["readonly", "fast"],
+  traits: { findsKeys: true },
   args: [key(["RO"])],
   locks: "keys",
   run(db, args, reply) {

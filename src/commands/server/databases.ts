@@ -49,7 +49,7 @@ export const DBSIZE: CommandSpec = {
   complexity: "O(1)",
   summary: "Counts the keys of the current database.",
   flags: ["readonly", "fast"],
-  traits: { onlyCounts: true },
+  traits: { findsKeys: true, onlyCounts: true },
   categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
   differs: "A sum over shards that are looked at one after another, while others are written to.",

@@ -209,6 +209,7 @@ const MEMORY_USAGE: CommandSpec = {
   complexity: "O(N) for N sampled elements.",
   summary: "Tells how many bytes a key and its value take.",
   flags: ["readonly"],
+  traits: { findsKeys: true },
   args: [key(["RO"]), opt(token("SAMPLES", int("count")))],
   differs:
     "Says what the key really takes here: the blocks of its record and value at the size they " +

@@ -13,6 +13,7 @@ import { SET, SET_INTS } from "../../structures/record.ts";
 import { randomRecord, randomRecords } from "../../structures/table-samples.ts";
 import { int, key, opt, since } from "../core/grammar.ts";
 import { countOrReply, symmetricOrReply } from "../core/integer-arguments.ts";
+import { beginPop, confirmPop } from "../core/pop-reply.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { Member } from "./member.ts";
 import { INTS_AT, loadMember, PACK_AT, SetMembers } from "./members.ts";
@@ -173,6 +174,7 @@ export const SPOP: CommandSpec = {
   complexity: "O(N) for N members taken.",
   summary: "Takes members out of a set at random.",
   flags: ["write", "fast"],
+  traits: { pops: true },
   args: [key(["RW", "access", "delete"]), opt(since("3.2.0", int("count")))],
   tips: ["nondeterministic_output"],
   history: [["3.2.0", "Takes a count."]],
@@ -193,8 +195,14 @@ export const SPOP: CommandSpec = {
     if (hasCount) reply.set(count);
     else if (size === 0) reply.nil();
     if (count === 0) return;
+    beginPop(db, reply);
+    if (count === size) replyAll(db, p, reply);
+    else
+      reply.expect(count * Math.ceil((db.unitsAfter(p) * UNIT_BYTES + db.valueLength(p)) / size));
+    confirmPop(reply);
+    // Members are removed as they are drawn, so their reply must not fail if the estimate was low.
+    reply.isBinding = true;
     if (count === size) {
-      replyAll(db, p, reply);
       db.store.effects?.command("DEL", 2).word(args.source(1), args.start[1]!, args.end[1]!);
       db.remove(args, 1, p);
     } else if (db.kindOf(p) === SET) {
@@ -202,6 +210,7 @@ export const SPOP: CommandSpec = {
     } else {
       popFromSmall(db, args, p, count, reply);
     }
+    reply.isBinding = false;
     db.changes.key("spop", args, 1, count === size ? "del" : "");
     db.changes.addCount(count - 1);
   },

@@ -15,6 +15,7 @@ export const SCARD: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Counts the members of a set.",
   flags: ["readonly", "fast"],
+  traits: { findsKeys: true },
   args: [key(["RO"])],
   locks: "keys",
   run(db, args, reply) {

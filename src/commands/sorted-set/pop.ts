@@ -5,6 +5,7 @@ import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { int, key, multiple, oneOf, opt, token } from "../core/grammar.ts";
 import { countOrReply } from "../core/integer-arguments.ts";
+import { beginPop, confirmPop } from "../core/pop-reply.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { popOptionsOrReply } from "../list/pop.ts";
 import { formOf } from "./member-reply.ts";
@@ -37,7 +38,9 @@ function pop(db: Database, args: Args, isMin: boolean, reply: Reply): void {
     return;
   }
   locateEnd(db, p, isMin, count);
+  beginPop(db, reply);
   replyPart(db, p, !isMin, hasCount ? formOf(true, reply) : "flat", reply);
+  confirmPop(reply);
   removeEnd(db, args, 1, p, isMin);
 }
 
@@ -61,10 +64,12 @@ export function popAnyOrReply(
   if (!isSortedSetOrReply(db, p, reply)) return true;
   const count = Math.min(Math.max(limit, 1), sortedSetSize(db, p));
   locateEnd(db, p, isMin, count);
+  beginPop(db, reply);
   reply.array(limit > 0 ? 2 : 3);
   reply.bulk(args.source(i), args.start[i]!, args.end[i]!);
   if (limit > 0) replyPart(db, p, !isMin, "pairs", reply);
   else replyMembers(db, p, !isMin, "flat", reply);
+  confirmPop(reply);
   removeEnd(db, args, i, p, isMin);
   const { effects } = db.store;
   if (effects !== null) {
@@ -81,6 +86,7 @@ export const ZMPOP: CommandSpec = {
   complexity: "O(K+M*log(N)) for K keys, taking M of N members.",
   summary: "Takes the lowest or highest members of the first sorted set that has any.",
   flags: ["write"],
+  traits: { pops: true },
   args: [
     int("numkeys"),
     multiple(key(["RW", "access", "delete"])),
@@ -102,6 +108,7 @@ export const ZPOPMAX: CommandSpec = {
   complexity: "O(M*log(N)) to take M of N members.",
   summary: "Takes the members with the highest scores out of a sorted set.",
   flags: ["write", "fast"],
+  traits: { pops: true },
   args: [key(["RW", "access", "delete"]), opt(int("count"))],
   locks: "keys",
   run(db, args, reply) {
@@ -115,6 +122,7 @@ export const ZPOPMIN: CommandSpec = {
   complexity: "O(M*log(N)) to take M of N members.",
   summary: "Takes the members with the lowest scores out of a sorted set.",
   flags: ["write", "fast"],
+  traits: { pops: true },
   args: [key(["RW", "access", "delete"]), opt(int("count"))],
   locks: "keys",
   run(db, args, reply) {

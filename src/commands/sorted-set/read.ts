@@ -60,6 +60,7 @@ export const ZCARD: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Counts the members of a sorted set.",
   flags: ["readonly", "fast"],
+  traits: { findsKeys: true },
   args: [key(["RO"])],
   locks: "keys",
   run(db, args, reply) {

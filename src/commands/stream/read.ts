@@ -56,6 +56,7 @@ export const XLEN: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Counts the entries of a stream.",
   flags: ["readonly", "fast"],
+  traits: { findsKeys: true },
   args: [key(["RO"])],
   locks: "keys",
   run(db, args, reply) {

@@ -76,6 +76,7 @@ export const STRLEN: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Counts the bytes of a string.",
   flags: ["readonly", "fast"],
+  traits: { findsKeys: true },
   args: [key(["RO"])],
   locks: "keys",
   run(db, args, reply) {
@@ -93,6 +94,7 @@ export const GETDEL: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Reads a string and deletes its key.",
   flags: ["write", "fast"],
+  traits: { pops: true },
   args: [key(["RW", "access", "delete"])],
   locks: "keys",
   run(db, args, reply) {

@@ -150,10 +150,10 @@ export class Native {
     this.c.munmap(address, BigInt(bytes));
   }
 
-  /** True if a descriptor has no input, end or error to read. */
-  isQuiet(descriptor: number): boolean {
+  /** True if a descriptor has none of the `events`, and no end or error to read. */
+  isQuiet(descriptor: number, events: number = KERNEL.POLLIN): boolean {
     this.polled[0] = descriptor;
-    this.polled[1] = KERNEL.POLLIN;
+    this.polled[1] = events;
     return this.c.poll(this.polledAddress, 1n, 0) === 0;
   }
 

@@ -47,6 +47,16 @@ export function memoryLimit(): number {
   return bytes < totalmem() ? bytes : 0;
 }
 
+/** The use above which the kernel throttles the group; infinite if there is none. */
+export function memoryHigh(): number {
+  return leastLimit("", (folder) => Number(read(`${folder}/memory.high`)));
+}
+
+/** False where there are no control groups, or while their files cannot be opened. */
+export function isGroupKnown(): boolean {
+  return read("/proc/self/cgroup") !== "";
+}
+
 /** The statistics of the own group, if memory is controlled by version 2. */
 export function memoryStatPath(): string {
   return `/sys/fs/cgroup${ownGroup("")}/memory.stat`;

@@ -22,11 +22,10 @@ import type { Session } from "../../commands/core/session.ts";
 import { isSentinelCommand } from "../../commands/quorum/sentinel-port.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import { CLUSTERDOWN, OOM, unknownCommand } from "../../protocol/errors.ts";
-import { ADMITTED, LATER, REFUSED } from "../../protocol/parser.ts";
+import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { ROUTE_WRITES } from "../../topology/route-bits.ts";
 import type { ThreadContext } from "../context.ts";
-import { NO_ROOM_FOR_CLIENT, SHORT_REQUEST_BYTES } from "../session/memory-pressure.ts";
 import type { CallCounts } from "./call-counts.ts";
 import type { Exec } from "./exec.ts";
 import { JOURNAL_FULL } from "./gate.ts";
@@ -37,7 +36,7 @@ import { DONE, type Outcome, PARKED, POSTPONED } from "./outcome.ts";
 import { refusalFor } from "./permissions.ts";
 import { redirectOfKeys, routingOf } from "./routing.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
-import type { PauseGate } from "./slow-path.ts";
+import type { MemoryGuard, PauseGate } from "./slow-path.ts";
 import { FOLLOWED_KEYS, usesData } from "./sync-guard.ts";
 import type { TargetCheck } from "./target-check.ts";
 
@@ -61,6 +60,7 @@ export type AdmissionParts = {
   readonly pause: PauseGate;
   readonly counts: CallCounts;
   targetCheck(): TargetCheck | null;
+  guardOf(session: Session): MemoryGuard | null;
 };
 
 export class Admission {
@@ -149,7 +149,7 @@ export class Admission {
     if (mayPause && pause.holds(exec.flagBitsOf(session, command, flagBits))) {
       return this.refusesBeforePause(session, command, args, reply) ? DONE : POSTPONED;
     }
-    const forMemory = isNew ? this.admitData(session, command, args, reply) : PASSED;
+    const forMemory = isNew ? this.admitForMemory(session, command, args, reply) : PASSED;
     if (forMemory !== PASSED) return forMemory;
     if (session.transaction.isOpen && !command.traits.isNeverQueued)
       return this.enqueue(session, command, args, reply);
@@ -159,18 +159,13 @@ export class Admission {
       : PASSED;
   }
 
-  /**
-   * Parks or refuses a command while memory for clients is short. Administrative commands and
-   * health checks are exempt, unless their replies may be long.
-   */
-  private admitData(session: Session, command: Command, args: Args, reply: Reply): Decision {
-    if (command.traits.hasLongReply) return session.mustWaitForMemory?.() ? PARKED : PASSED;
-    if (!usesData(command) && (command.flagBits & FLAG_MAY_REPLICATE) === 0) return PASSED;
-    if (isSentinelHello(command, args)) return PASSED;
-    const verdict = session.admitData?.() ?? ADMITTED;
-    if (verdict !== REFUSED) return verdict === LATER ? PARKED : PASSED;
-    this.parts.counts.refuseNested(command, reply, NO_ROOM_FOR_CLIENT);
-    session.closeAfterReply();
+  /** Parks or refuses a command because memory for clients is short, or has been. */
+  private admitForMemory(session: Session, command: Command, args: Args, reply: Reply): Decision {
+    const guard = this.parts.guardOf(session);
+    if (guard === null) return PASSED;
+    const refusal = guard.refusal(session, command);
+    if (refusal === null) return guard.mustWait(session, command, args) ? PARKED : PASSED;
+    this.refuseUser(session, command, reply, refusal);
     return DONE;
   }
 
@@ -418,13 +413,4 @@ function notForListeners({ name }: Command): string {
 
 function isForListeners({ changesSubscriptions, traits }: Command): boolean {
   return changesSubscriptions || traits.isForSubscribers;
-}
-
-/**
- * Detects Redis Sentinel's hello message, which must not wait for memory: Sentinel sends PING on
- * the same connection, and starts a failover if the PING is delayed.
- */
-function isSentinelHello({ spec }: Command, args: Args): boolean {
-  if (spec.group !== "pubsub" || !args.is(1, "__SENTINEL__:HELLO")) return false;
-  return args.length(args.count - 1) <= SHORT_REQUEST_BYTES;
 }

@@ -35,6 +35,7 @@ import type { CallTimes, SlowCaller } from "./call-times.ts";
 import { type EachProgress, EachShard } from "./each-shard.ts";
 import { EarlyFlush } from "./early-flush.ts";
 import { Exec } from "./exec.ts";
+import { BUFFERS_SHORT } from "./gate.ts";
 import { HotKeyCalls } from "./hot-key-calls.ts";
 import { LinkedKeyLocks } from "./linked-key-locks.ts";
 import { LockedCalls } from "./locked-calls.ts";
@@ -47,12 +48,13 @@ import type { RunningScript } from "./running-script.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
-import type { MonitorTap, PauseGate } from "./slow-path.ts";
+import type { MemoryGuard, MonitorTap, PauseGate } from "./slow-path.ts";
 import { usesData } from "./sync-guard.ts";
 import { TargetCheck } from "./target-check.ts";
 
 /** Commands between clock reads within a batch. */
 const CLOCK_EVERY = 64;
+const OOM_REPLY_BYTES: number = `-${OOM}\r\n`.length;
 
 /** How MONITOR and the slow log show the caller of a nested command. */
 type Caller = { readonly inMonitor: string; readonly inSlowLog: SlowCaller };
@@ -90,6 +92,10 @@ export class Dispatcher implements ShardsHost {
   readonly serving: Serving;
   /** Null without a `target`. */
   targetCheck: TargetCheck | null = null;
+  /** Set by the registry of sessions. */
+  guard: MemoryGuard | null = null;
+  /** The guard, while it watches the reply of the running command. */
+  private watcher: MemoryGuard | null = null;
   private readonly context: ThreadContext;
   private readonly events: ClientEvents;
   private readonly waiting: Waiting;
@@ -149,6 +155,7 @@ export class Dispatcher implements ShardsHost {
       ...common,
       exec: this.exec,
       targetCheck: () => this.targetCheck,
+      guardOf: (session) => this.guardOf(session),
     });
     this.samples = new Int32Array(context.commands.list.length);
   }
@@ -343,10 +350,12 @@ export class Dispatcher implements ShardsHost {
     const isGuarded = context.syncGuard.isOn && !session.isApplying && usesData(command);
     const slot =
       isGuarded && (flagBits & FLAG_WRITE) === 0 ? this.admission.slotRead(command, args) : -1;
+    this.watcher = (context.gate.reasons & BUFFERS_SHORT) === 0 ? null : this.guardOf(session);
     const outcome =
       mustTime || this.isTimed(command)
         ? this.runTimed(session, command, args, reply, this.weightOf(command, mustTime))
         : this.runUntimed(session, command, args, reply);
+    this.watcher = null;
     tracking.writer = 0;
     if (isGuarded) context.syncGuard.afterRead(slot);
     if (outcome === DONE && !session.transaction.isOpen && !command.traits.setsCaching)
@@ -360,6 +369,17 @@ export class Dispatcher implements ShardsHost {
   beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void {
     session.writeEvents?.(reply);
     if (session.tracking !== null) this.nested.remember(session, command, args);
+    reply.missedBytes = 0;
+    this.watcher?.beforeHandler(session, command, reply);
+  }
+
+  afterHandler(reply: Reply): boolean {
+    this.watcher?.afterHandler(reply);
+    return reply.missedBytes === 0;
+  }
+
+  private guardOf(session: Session): MemoryGuard | null {
+    return session.isConnection === true ? this.guard : null;
   }
 
   afterLockedRun(session: Session): void {
@@ -507,6 +527,23 @@ export class Dispatcher implements ShardsHost {
   }
 
   private run(session: Session, command: Command, args: Args, reply: Reply): Outcome {
+    const { watcher } = this;
+    if (watcher === null) return this.runByLocks(session, command, args, reply);
+    const sent = reply.length + reply.sharedBytes;
+    reply.missedBytes = 0;
+    const outcome = this.runByLocks(session, command, args, reply);
+    if (outcome !== DONE) return outcome;
+    // Within a script or a transaction, the error of a withdrawn reply stands.
+    const isGroup = command.locks === LOCKS_QUEUED || command.locks === LOCKS_SCRIPT;
+    if (reply.missedBytes > 0 && !isGroup && watcher.waitsForRoom(session, reply.missedBytes)) {
+      reply.retractError(reply.length - OOM_REPLY_BYTES);
+      return PARKED;
+    }
+    watcher.ran(session, reply.length + reply.sharedBytes - sent);
+    return DONE;
+  }
+
+  private runByLocks(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const locks = command.locks;
     if (locks === LOCKS_NONE) {
       if (command.changesSubscriptions)

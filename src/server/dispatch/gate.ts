@@ -29,8 +29,8 @@ export const JOURNAL_FULL = 2048;
 export const SYNC_REPLICAS = 8192;
 /** The handle that keeps the journal of an embedded store is closing. */
 export const CLOSING = 16384;
-/** Buffers of this thread's clients fill the container: see `session/memory-pressure.ts`. */
-export const BUFFERS_FULL = 32768;
+/** Buffers of this thread's clients crowd the container: see `session/memory-pressure.ts`. */
+export const BUFFERS_SHORT = 32768;
 const DISK: number = SNAPSHOT_FAILS | LOG_FAILS;
 
 export const NO_REPLICAS_ERROR = "NOREPLICAS Not enough good replicas to write.";

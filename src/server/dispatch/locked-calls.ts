@@ -51,10 +51,12 @@ import type { DispatchLocks } from "./shard-locks.ts";
 const HOLD_MAX = statIndex("lock_hold_max_usec");
 
 export type LockedHost = {
-  /** The two hooks are called only while this is set. */
+  /** The hooks are called only while this is set. */
   readonly isSlowPath: boolean;
   /** The command has its locks, and is about to run. */
   beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void;
+  /** The handler has returned. False if its reply was withdrawn for lack of memory. */
+  afterHandler(reply: Reply): boolean;
   /** The command has run, and still has its locks. */
   afterLockedRun(session: Session): void;
 };
@@ -203,7 +205,7 @@ export class LockedCalls {
   ): void {
     this.host.beforeLockedRun(session, command, args, reply);
     command.runData(db, args, reply, session);
-    if (!this.copy.isWanted) this.host.afterLockedRun(session);
+    if (this.host.afterHandler(reply) && !this.copy.isWanted) this.host.afterLockedRun(session);
   }
 
   /**

@@ -62,8 +62,8 @@ export type MemoryHost = {
   enter(): void;
   /** Lets parked sessions try again. */
   resume(): void;
-  /** In a container: this thread has allocated a few more megabytes of the heap. */
-  grown?(): void;
+  /** Clients hold buffers that will soon drain or be dropped. */
+  hasBuffersToDrop(): boolean;
   /** Reports the duration of an eviction round. */
   readonly evicted: (ms: number) => void;
   /**
@@ -108,7 +108,7 @@ export class MemoryGate {
    */
   private allowance = Number.POSITIVE_INFINITY;
   private allocatedBefore = 0;
-  /** This thread's allocation count when the host was last told of growth. */
+  /** This thread's allocation count when the budget was last told of growth. */
   private grownAt = 0;
   /** Reserved heap units: `reserved` for the current request, `held` for a request that waits. */
   private reserved = 0;
@@ -147,11 +147,11 @@ export class MemoryGate {
 
   configure(config: Config): void {
     const { limit } = this;
-    const evictedAbove = limit.evicts ? limit.maxmemory : Number.POSITIVE_INFINITY;
+    const evictedAbove = limit.evicts ? limit.evictionStartMax : Number.POSITIVE_INFINITY;
     limit.configure(config);
     if (!limit.evicts) this.excess = 0;
-    else if (limit.maxmemory < evictedAbove)
-      this.excess = Math.max(0, limit.taken() - limit.maxmemory);
+    else if (limit.evictionStartMax < evictedAbove)
+      this.excess = Math.max(0, limit.taken() - limit.evictionStartMax);
     const start = limit.isSet ? limit.evictionStartMax : 0;
     this.band = start / BAND;
     this.smallMax = start / UNSEEN / this.threads;
@@ -196,7 +196,10 @@ export class MemoryGate {
 
   private admitCommand(bytes: number): MemoryVerdict {
     this.release();
-    if (this.store.budget.isLimited && !this.mayGrow(bytes)) return REFUSED;
+    if (this.store.budget.isLimited && !this.mayGrow(bytes)) {
+      const verdict = this.admitInPlace(bytes * 2 + GROWTH_BYTES);
+      if (verdict !== ADMITTED) return verdict;
+    }
     const most = mostOf(bytes);
     const { pool } = this.store.heap;
     if (!pool.reserve(most) && !pool.isSealed) {
@@ -214,7 +217,6 @@ export class MemoryGate {
     if (countSince(this.grownAt, heap.allocatedUnits) >= GROWN_UNITS) {
       this.grownAt = heap.allocatedUnits;
       budget.allocated(GROWN_UNITS * UNIT_BYTES);
-      this.host.grown?.();
     }
     if (!budget.isExhausted || isApplying || this.isPaused) return true;
     // A heap that has reached `maxmemory` reuses the memory of deleted and evicted keys.
@@ -222,6 +224,16 @@ export class MemoryGate {
     const isGrown = pool.touchedSpans() * SPAN_BYTES + RESERVE_BYTES > this.limit.maxmemory;
     const hasRoom = isGrown || pool.idleSpans() * SPAN_BYTES > 2 * bytes;
     return hasRoom || this.host.connectionBytes() < CROWD_BYTES;
+  }
+
+  /** Admits a write although the heap cannot grow: buffers give way first, and then keys. */
+  private admitInPlace(need: number): MemoryVerdict {
+    if (this.host.hasBuffersToDrop()) return LATER;
+    if (!this.limit.evicts) return REFUSED;
+    const outcome = this.makeRoom(this.limit.room() + need);
+    if (outcome !== TIME_IS_UP) return outcome === ENOUGH ? ADMITTED : REFUSED;
+    this.wait(0);
+    return LATER;
   }
 
   /**

@@ -6,9 +6,10 @@
 import { Args } from "../../base/args.ts";
 import { clear } from "../../base/arrays.ts";
 import { keySlot } from "../../base/crc16.ts";
+import { replaceReply } from "../../commands/core/counted-handler.ts";
 import { FLAG_WRITE } from "../../commands/core/flags.ts";
 import type { ClientPlace, Popped } from "../../commands/core/hosts/connection.ts";
-import { WAITING } from "../../commands/core/waiting.ts";
+import { WAITING, type WaitingSpec } from "../../commands/core/waiting.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { NO_COMMAND } from "../../keyspace/effects.ts";
 import type { ReadyKey } from "../../keyspace/watch/waiters.ts";
@@ -207,7 +208,7 @@ export class Serving {
       if (refusal !== null) reply.error(refusal);
       // Redis: the client gets its reply before the messages that its command causes.
       const position = this.events.pending.length;
-      const isServed = refusal !== null || take(db, args, at, 1, reply);
+      const isServed = refusal !== null || this.take(take, db, at);
       clients.settleClaim(row, ticket, isServed);
       if (isServed) {
         const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;
@@ -215,11 +216,23 @@ export class Serving {
         const popped = putBack && { database: db.index, putBack: putBack(args, reply) };
         this.answer({ thread, id }, popped, position);
       } else {
-        outcome = PASSED_OVER;
+        outcome = reply.missedBytes > 0 ? LATER : PASSED_OVER;
       }
     }
     if (taken >= 0) this.locks.releaseOne(taken);
     return outcome;
+  }
+
+  /** A pop whose reply does not fit waits while other clients give up memory, or else fails. */
+  private take(take: WaitingSpec["take"], db: Database, at: number): boolean {
+    const { args, context, reply } = this;
+    reply.missedBytes = 0;
+    try {
+      return take(db, args, at, 1, reply);
+    } catch (thrown) {
+      replaceReply(reply, 0, thrown);
+      return reply.missedBytes === 0 || !context.services.clients.makesRoom(reply.missedBytes);
+    }
   }
 
   private answer(client: ClientPlace, popped: Popped | undefined, position: number): void {

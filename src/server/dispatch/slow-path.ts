@@ -2,12 +2,27 @@
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/core/command.ts";
 import type { Session } from "../../commands/core/session.ts";
+import type { Reply } from "../../protocol/reply.ts";
 
 /** The dispatcher's view of CLIENT PAUSE. */
 export type PauseGate = {
   readonly isOn: boolean;
   /** True if a command with these flags must wait for the pause to end. */
   holds(flagBits: number): boolean;
+};
+
+/** The dispatcher's view of memory pressure. It applies to sessions with `isConnection`. */
+export type MemoryGuard<S = Session> = {
+  /** The error for a command that must not run, or null. */
+  refusal(session: S, command: Command): string | null;
+  /** If true, the session is resumed when it should try again. */
+  mustWait(session: S, command: Command, args: Args): boolean;
+  /** These two enclose a handler under its locks. A reply that they withdraw becomes `OOM`. */
+  beforeHandler(session: S, command: Command, reply: Reply): void;
+  afterHandler(reply: Reply): void;
+  /** Like `mustWait`, for a command whose reply was withdrawn. */
+  waitsForRoom(session: S, bytes: number): boolean;
+  ran(session: S, replyBytes: number): void;
 };
 
 /** The dispatcher's view of MONITOR. */

@@ -47,7 +47,11 @@ export class Backlog {
    */
   putBack(bytes: Uint8Array, start: number, end: number): void {
     if (this.length > 0 || end - start < bytes.length / 4) {
+      // Input that has arrived meanwhile stays behind the rest.
+      const later = this.bytes.subarray(this.start, this.end);
+      this.take();
       this.keep(bytes, start, end);
+      this.keep(later, 0, later.length);
       return;
     }
     this.bytes = bytes;

@@ -25,9 +25,10 @@ const ROW_DOUBLES = 16;
 const REQUESTS = 1;
 /** Index of the bytes that connections take even while they are idle. */
 const FIXED = 2;
-/** Indexes of the number of connections, and of those with TLS. */
+/** Index of the number of connections. */
 const CLIENTS = 3;
-const SECURE = 4;
+/** Index of the kernel's memory for Unix sockets. It is not a part of the total. */
+const UNIX = 4;
 
 /** The part of a session that memory accounting needs. */
 export type MemoryClient = {
@@ -90,8 +91,12 @@ export class ClientMemory {
     return this.sum(CLIENTS);
   }
 
-  secureClients(): number {
-    return this.sum(SECURE);
+  unixBytes(): number {
+    return this.sum(UNIX);
+  }
+
+  setUnixBytes(bytes: number): void {
+    this.f64[this.own + UNIX] = bytes;
   }
 
   /** The part of the total that is not fixed. */
@@ -136,7 +141,8 @@ export class ClientMemory {
   private countFixed(session: MemoryClient, sign: 1 | -1): void {
     this.f64[this.own + FIXED]! += sign * fixedBytes(session);
     this.f64[this.own + CLIENTS]! += sign;
-    if (session.isSecure) this.f64[this.own + SECURE]! += sign;
+    // A thread without clients may retire, and measures no more.
+    if (this.f64[this.own + CLIENTS] === 0) this.setUnixBytes(0);
   }
 
   private updateRequests(session: MemoryClient, bytes: number): void {

@@ -25,7 +25,6 @@ import {
   type ClientTotals,
 } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
-import type { MemoryVerdict } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import { mustLogIn } from "../dispatch/permissions.ts";
@@ -128,7 +127,11 @@ export class ClientSession
   memoryBytes = 0;
   requestBytes = 0;
   awaitedBytes = 0;
+  promisedBytes = 0;
   isReserved = false;
+  /** Set until the session is idle. Meanwhile its pops are skipped if the client has left. */
+  hasWaitedForMemory = false;
+  readonly isConnection: true = true;
   readonly pushes: Pushes = new Pushes();
   readonly host: SessionHost<ClientSession>;
   readonly output: SessionOutput;
@@ -422,16 +425,29 @@ export class ClientSession
     return this.host.pressure.limitsOf(this);
   }
 
-  admitData(): MemoryVerdict {
-    return this.host.pressure.admit(this);
-  }
-
   mayBufferInput(): boolean {
     return this.host.pressure.keepsReading(this);
   }
 
-  mustWaitForMemory(waiter?: Waiter): boolean {
-    return this.host.pressure.holdsBack(this, waiter);
+  holdsInput(announced: number, waiter?: Waiter): boolean {
+    return this.host.pressure.holdsInput(this, announced, waiter);
+  }
+
+  waitsForRoom(bytes: number): boolean {
+    const { pressure } = this.host;
+    return this.isPausable && pressure.makesRoom(bytes, this) && pressure.queue(this);
+  }
+
+  parsedRequestDone(): void {
+    if (this.promisedBytes > 0 && !this.transaction.isOpen) this.host.pressure.promise(this, 0);
+  }
+
+  waitsForMemory(): void {
+    this.hasWaitedForMemory = this.isSpecial = true;
+  }
+
+  sent(bytes: number): void {
+    this.host.pressure.sent(this, bytes);
   }
 
   /** Runs the buffered requests, unless the session is still stopped. */
@@ -449,7 +465,10 @@ export class ClientSession
     this.server.countFor(this.ownerPort);
     this.host.dispatcher.readClock();
     this.state.lastUseMs = this.server.store.clock.unixMs;
+    const received = this.totals[0];
     this.turn(backlog.take(), start, end, true);
+    // A pop may have read ahead to see whether the client has left.
+    if (this.totals[0] !== received && this.waitsFor === "nothing") this.host.runLater(this);
     this.input.readOn();
   }
 
@@ -458,6 +477,10 @@ export class ClientSession
     if (this.output.everySecond()) this.state.lastUseMs = unixMs;
     if (this.hasWork || this.input.isPaused) return;
     const idleMs = unixMs - this.state.lastUseMs;
+    if (this.hasWaitedForMemory && idleMs > KEEP_BUFFER_MS && this.input.isUnused) {
+      this.hasWaitedForMemory = false;
+      this.updateSlowPath();
+    }
     if (timeoutSeconds > 0 && idleMs > timeoutSeconds * 1000 && this.canTimeOut) {
       this.shown.logVerbose((client) => `Closing idle client ${client}`);
       this.destroy();
@@ -469,6 +492,7 @@ export class ClientSession
   onDrain(): void {
     if (this.phase === "closed") return;
     this.state.lastUseMs = this.server.store.clock.unixMs;
+    this.output.drained();
     this.shown.publishUse();
     this.streamEvents?.drained();
     if (!this.output.isPaused || this.output.pending > 0) return;
@@ -604,6 +628,10 @@ export class ClientSession
     return this.output.pending;
   }
 
+  get hasMessagesPending(): boolean {
+    return this.output.hasMessagesPending;
+  }
+
   get transitBytes(): number {
     return this.link.inTransit?.() ?? 0;
   }
@@ -622,6 +650,7 @@ export class ClientSession
       !mayAll ||
       this.isSentinel ||
       this.isReserved ||
+      this.hasWaitedForMemory ||
       isTracking ||
       this.takesRedirects ||
       this.isAsking ||
@@ -683,7 +712,8 @@ export class ClientSession
     this.streamEvents = events;
     this.kind = kind;
     this.isPausable = false;
-    this.host.pressure.limitLink(this);
+    this.host.reserved.remove(this);
+    this.host.pressure.sockets.limitLink(this);
     this.updateSlowPath();
     this.findAfterRequestWork();
     this.publish();

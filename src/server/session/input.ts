@@ -91,6 +91,12 @@ export class SessionInput {
     return this.backlog.length + this.parser.unparsed;
   }
 
+  /** Like `unfinishedBytes`, without the announced bytes that have not arrived. */
+  get receivedBytes(): number {
+    const { parser } = this;
+    return this.unfinishedBytes - parser.heldBytes + parser.argumentBytes + parser.unparsed;
+  }
+
   /** The bytes of a request or transaction that the client has begun. */
   get unfinishedBytes(): number {
     const { transaction } = this.owner;

@@ -1,7 +1,7 @@
 /** The order of remedies, in a container whose free memory the test sets. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NO_CONTAINER, type SocketMemory } from "../../base/memory-budget.ts";
+import { type Container, NO_CONTAINER } from "../../base/memory-budget.ts";
 import { requestText } from "../../protocol/test-request.ts";
 import { type TestClient, TestServer } from "../test-server.ts";
 
@@ -11,7 +11,7 @@ const LIMIT_BYTES = 256 * MB;
 const USABLE_BYTES = 234 * MB;
 const PAGE = "p".repeat(50_000);
 
-function cappedServer(settings: Record<string, string> = {}, sockets?: SocketMemory) {
+function cappedServer(settings: Record<string, string> = {}, more: Partial<Container> = {}) {
   let leftMb = 100;
   const server = new TestServer({
     threads: 1,
@@ -20,7 +20,7 @@ function cappedServer(settings: Record<string, string> = {}, sockets?: SocketMem
       ...NO_CONTAINER,
       limitBytes: LIMIT_BYTES,
       residentBytes: () => USABLE_BYTES - leftMb * MB,
-      sockets,
+      ...more,
     },
   });
   const admin = server.connect();
@@ -47,7 +47,7 @@ function askWithoutReading(client: TestClient, pages: number): void {
   client.send(requestText(["GET", "page"]).repeat(pages));
 }
 
-test("commands on data wait until unread replies have drained, and others do not", () => {
+test("long replies wait until unread replies have drained, and short ones do not", () => {
   const { admin, crowd, leave, server } = cappedServer();
   leave(1);
   const readers = crowd(100);
@@ -55,10 +55,13 @@ test("commands on data wait until unread replies have drained, and others do not
   const unread = readers.reduce((sum, { link }) => sum + link.unfinished, 0);
   assert.ok(unread < 3 * MB, `${unread} bytes are unread`);
   assert.equal(admin.say("PING"), "+PONG\r\n");
-  assert.equal(admin.say("STRLEN page"), "");
+  assert.equal(admin.say("EXISTS page"), ":1\r\n");
+  assert.equal(admin.send("SET k v\r\nGET k\r\nGET page\r\n"), "+OK\r\n$1\r\nv\r\n");
+  admin.link.sent = "";
   for (const { link } of readers) link.drain();
   server.host.settle();
-  assert.equal(admin.link.sent, ":50000\r\n");
+  assert.equal(admin.link.sent, `$50000\r\n${PAGE}\r\n`);
+  assert.match(admin.text("INFO commandstats"), /cmdstat_get:calls=302,.*failed_calls=0/);
   for (const { link } of readers) assert.equal(link.sent, `$50000\r\n${PAGE}\r\n`.repeat(3));
 });
 
@@ -78,9 +81,9 @@ test("clients that wait are resumed in order, and only as far as there is room",
 
 test("a client that sends its whole pipeline before it reads is read on", () => {
   const { crowd, leave, tick } = cappedServer();
-  const [sender, ...others] = crowd(4);
+  const [sender, ...others] = crowd(5);
   for (const other of others) askWithoutReading(other, 70);
-  leave(20);
+  leave(12);
   askWithoutReading(sender!, 1000);
   assert.ok(sender!.link.isPaused);
   for (let n = 0; n < 12; n++) tick();
@@ -103,17 +106,25 @@ test("without room for one read from each client, only operators are read", () =
   assert.equal(unread(idle), 0);
 });
 
-test("the input that TLS clients hold while they wait is reserved when they connect", () => {
-  const { admin, server } = cappedServer();
+test("connections are refused only when they do not fit, and an operator still frees memory", () => {
+  const { admin, server } = cappedServer({ maxclients: "3000", maxmemory: String(200 * MB) });
   const connect = () => server.connect({ isSecure: true });
   let admitted = 0;
   while (connect().say("EXISTS page") === ":1\r\n") admitted++;
   // 152 MiB remain beside the program and the kernel's share.
-  assert.equal(Math.round((152 * 1024) / admitted), 97);
+  assert.equal(Math.round((152 * 1024) / admitted), 72);
   const operator = connect();
   assert.equal(operator.say("PING"), "+PONG\r\n");
+  for (let n = 0; n < 100; n++) connect();
+  assert.equal(operator.say("DBSIZE"), ":1\r\n");
+  const late = connect();
+  for (const line of ["SCAN 0", "MEMORY USAGE page", "TYPE page", "UNLINK page", "FLUSHALL"]) {
+    assert.match(late.say(line), /^[*:+]/, line);
+    for (let n = 0; n < 20; n++) connect();
+  }
   assert.match(operator.say("GET page"), /^-ERR max number of clients reached: no memory/);
-  assert.equal(admin.info("stats").get("rejected_connections"), "2");
+  server.host.servers[0]!.tick();
+  assert.equal(admin.info("memory").get("memory_pressure"), "refusing");
 });
 
 test("the buffer that a transaction has left is counted, and freed once its client is idle", () => {
@@ -146,9 +157,11 @@ test("socket buffers that fill the container are limited, and their holder is cl
   const { crowd, leave, tick } = cappedServer(
     {},
     {
-      bytes: () => [...queued.values()].reduce((a, b) => a + b, 0),
-      queues: () => (descriptor) => queued.get(descriptor) ?? 0,
-      limit: (descriptor, isOn) => void limited[isOn ? "add" : "delete"](descriptor),
+      sockets: {
+        bytes: () => [...queued.values()].reduce((a, b) => a + b, 0),
+        queues: () => (descriptor) => queued.get(descriptor) ?? 0,
+        limit: (descriptor, isOn) => void limited[isOn ? "add" : "delete"](descriptor),
+      },
     },
   );
   const [stopped, reading] = crowd(2).map((client, n) => {
@@ -170,29 +183,213 @@ test("socket buffers that fill the container are limited, and their holder is cl
   assert.ok(limited.has(101), "a crowd is limited before it sends anything");
 });
 
-test("Sentinel's greeting does not hold up the PING behind it", () => {
-  const { admin, crowd, leave } = cappedServer();
-  leave(1);
-  for (const reader of crowd(100)) askWithoutReading(reader, 3);
-  assert.equal(admin.send("PUBLISH __sentinel__:hello me\r\nPING\r\n"), ":0\r\n+PONG\r\n");
-  assert.equal(admin.say("PUBLISH news me"), "");
-});
-
-test("a long message on Sentinel's channel waits like any other", () => {
-  const { admin, crowd, leave } = cappedServer();
-  leave(1);
-  for (const reader of crowd(100)) askWithoutReading(reader, 3);
-  assert.equal(admin.say(`PUBLISH __sentinel__:hello ${"x".repeat(2000)}`), "");
-});
-
-test("the descriptions of commands, which drivers fetch on connecting, wait like data", () => {
-  const { crowd, leave, server } = cappedServer();
-  leave(1);
-  const [drivers, readers] = [crowd(3), crowd(100)];
+/** A server at level `full`. `end` lets its frozen readers read. */
+function fullServer(more: Partial<Container> = {}) {
+  const capped = cappedServer({}, more);
+  capped.leave(1);
+  const readers = capped.crowd(100);
   for (const reader of readers) askWithoutReading(reader, 3);
-  for (const [n, line] of ["COMMAND", "COMMAND INFO", "COMMAND DOCS"].entries())
-    assert.equal(drivers[n]!.say(line).length, 0);
-  for (const { link } of readers) link.drain();
-  server.host.settle();
-  for (const { link } of drivers) assert.ok(link.sent.length > 50_000);
+  const end = (): void => {
+    for (const { link } of readers) link.drain();
+    capped.server.host.settle();
+  };
+  return { ...capped, readers, end };
+}
+
+const LONG_SET = requestText(["SET", "long", PAGE.repeat(2)]);
+const SOCKET_CALLS = {
+  unread: () => 0,
+  hasEnded: () => false,
+  unixOutput: () => 0,
+  limitUnix() {},
+};
+
+test("stalled requests hold nobody back while memory is free", () => {
+  const { admin, crowd, server, tick } = cappedServer({ maxmemory: String(100 * MB) });
+  for (const client of crowd(400)) client.send(requestText(["SET", "k", PAGE]).slice(0, 25_000));
+  tick();
+  assert.equal(admin.say("GET page").length, 50_010);
+  assert.equal(admin.send(LONG_SET), "+OK\r\n");
+  assert.equal(admin.info("memory").get("memory_pressure"), "none");
+  assert.ok(!server.logged.join().includes("pressure"));
 });
+
+test("short scripts, transactions and messages are served beside long ones that wait", () => {
+  const { admin, crowd, end } = fullServer();
+  const [first, second] = crowd(2);
+  first!.link.isStuck = true;
+  const long = ["EVAL", "return redis.call('GET', KEYS[1])", "1", "page"];
+  assert.equal(first!.call(...long).length, 50_010);
+  assert.equal(second!.call(...long), "");
+  assert.equal(admin.call("EVAL", "return 1", "0"), ":1\r\n");
+  assert.match(admin.send("MULTI\r\nINCR n\r\nEXEC\r\n"), /\*1\r\n:1\r\n$/);
+  assert.equal(admin.send("PUBLISH __sentinel__:hello me\r\nPING\r\n"), ":0\r\n+PONG\r\n");
+  end();
+  assert.equal(second!.link.sent.length, 50_010);
+});
+
+test("the descriptions of commands, which drivers fetch on connecting, are sent one at a time", () => {
+  const { crowd, end } = fullServer();
+  const [first, second] = crowd(2);
+  first!.link.isStuck = true;
+  assert.ok(first!.say("COMMAND DOCS").length > 50_000);
+  assert.equal(second!.say("COMMAND DOCS"), "");
+  end();
+  assert.ok(second!.link.sent.length > 50_000);
+});
+
+test("an operator's long deletion does not wait", () => {
+  const { admin } = fullServer();
+  const request = requestText([
+    "DEL",
+    "page",
+    ...Array.from({ length: 9000 }, (_, n) => `key${n}`),
+  ]);
+  admin.send(request.slice(0, 100_000));
+  assert.equal(admin.send(request.slice(100_000)), ":1\r\n");
+});
+
+for (const [way, leave] of Object.entries({
+  "ends its input": ({ session }: TestClient) => session.onEnd(),
+  "loses its connection": ({ link }: TestClient) => link.destroy(),
+  "closes while it is not read": ({ link }: TestClient) =>
+    Object.assign(link, { hasPeerClosed: true }),
+})) {
+  test(`the pops of a waiting client that ${way} are skipped, and its other writes run`, () => {
+    const { admin, crowd, end } = fullServer();
+    admin.say("RPUSH jobs a b c d");
+    const [gone, staying] = crowd(2);
+    const pops = "LPOP jobs\r\nBRPOP jobs 1\r\nMULTI\r\nRPOP jobs\r\nEXEC\r\nINCR after\r\n";
+    assert.equal(gone!.send(LONG_SET + pops), "");
+    assert.equal(staying!.send(`${LONG_SET}LPOP jobs\r\n`), "");
+    leave(gone!);
+    end();
+    assert.equal(staying!.link.sent, "+OK\r\n$1\r\na\r\n");
+    assert.equal(admin.say("LLEN jobs") + admin.say("GET after"), ":3\r\n$1\r\n1\r\n");
+  });
+}
+
+test("input that a waiting pop reads ahead runs in its order", () => {
+  const { admin, crowd, end } = fullServer();
+  const [client] = crowd(1);
+  client!.send(`${LONG_SET}LPOP none\r\nGET page\r\nRPUSH order 1\r\n`);
+  Object.assign(client!.link, { unread: "RPUSH order 2\r\n", isStuck: true });
+  end();
+  client!.link.drain();
+  assert.equal(admin.say("LRANGE order 0 -1"), "*2\r\n$1\r\n1\r\n$1\r\n2\r\n");
+});
+
+test("a blocked pop is skipped if its client has left while its input was paused", () => {
+  const { admin, crowd } = fullServer();
+  const [worker] = crowd(1);
+  worker!.send(`BRPOP jobs 0\r\n${"PING\r\n".repeat(2000)}`);
+  assert.ok(worker!.link.isPaused);
+  worker!.link.hasPeerClosed = true;
+  admin.say("RPUSH jobs a");
+  assert.equal(admin.say("LLEN jobs"), ":1\r\n");
+});
+
+for (const [pop, add, size] of [
+  ["LPOP jobs 100", "RPUSH", "LLEN"],
+  ["BLMPOP 0 1 jobs RIGHT COUNT 100", "RPUSH", "LLEN"],
+  ["SPOP jobs 99", "SADD", "SCARD"],
+  ["SPOP jobs 100", "SADD", "SCARD"],
+  ["ZPOPMIN jobs 100", "ZADD", "ZCARD"],
+] as const) {
+  test(`${pop} gets OOM and removes nothing if its reply does not fit`, () => {
+    const { admin, leave } = cappedServer();
+    const score = add === "ZADD" ? ["1"] : [];
+    for (let n = 0; n < 100; n++) admin.call(add, "jobs", ...score, n + PAGE);
+    leave(1);
+    assert.match(admin.send(`PING\r\n${pop}\r\nPING\r\n`), /^\+PONG\r\n-OOM[^\n]*\n\+PONG\r\n$/);
+    assert.equal(admin.say(`${size} jobs`), ":100\r\n");
+  });
+}
+
+for (const isBlocked of [false, true]) {
+  test(`lagging subscribers give way to a ${isBlocked ? "blocked" : "plain"} pop`, () => {
+    let subscriber: TestClient | undefined;
+    const residentBytes = (): number => USABLE_BYTES - (subscriber?.link.unfinished ? 1 : 30) * MB;
+    const { admin, crowd, server, tick } = cappedServer({}, { residentBytes });
+    const [worker] = crowd(1);
+    subscriber = server.connect();
+    subscriber.link.destroy = function () {
+      this.unfinished = 0;
+      this.isClosed = true;
+    };
+    subscriber!.say("SUBSCRIBE news");
+    subscriber!.link.isStuck = true;
+    for (let n = 0; n < 100; n++) admin.call("RPUSH", "ready", PAGE);
+    for (let n = 0; n < 300; n++) admin.call("PUBLISH", "news", PAGE);
+    tick();
+    if (!isBlocked) admin.say("RENAME ready jobs");
+    assert.equal(worker!.say("BLMPOP 0 1 jobs LEFT COUNT 100"), "");
+    if (isBlocked) admin.say("RENAME ready jobs");
+    tick();
+    assert.ok(subscriber!.isClosed);
+    tick();
+    assert.ok(worker!.link.sent.length > 5e6);
+  });
+}
+
+test("a tracking client with unread replies is slowed down, not closed", () => {
+  const { crowd, leave } = cappedServer();
+  const trackers = crowd(100);
+  for (const tracker of trackers) tracker.say("CLIENT TRACKING ON");
+  for (const tracker of trackers) askWithoutReading(tracker, 2);
+  leave(-2);
+  assert.equal(trackers.filter((one) => one.isClosed).length, 0);
+});
+
+test("a client whose input the server has paused has not stalled", () => {
+  const unread = (descriptor: number): number => (descriptor === 100 ? 9000 : 0);
+  const { crowd, leave, tick } = cappedServer({}, { socketCalls: { ...SOCKET_CALLS, unread } });
+  const [sender, ...frozen] = crowd(60);
+  Object.assign(sender!.link, { descriptor: 100 });
+  leave(-4);
+  askWithoutReading(sender!, 1000);
+  for (const client of frozen) askWithoutReading(client, 300);
+  for (let n = 0; n < 14; n++) {
+    tick(1000);
+    if (!sender!.link.isPaused) askWithoutReading(sender!, 100);
+  }
+  assert.deepEqual([sender!.isClosed, frozen[0]!.isClosed], [false, true]);
+});
+
+test("a cache evicts once connections have taken the room of its keys", () => {
+  const settings = { maxmemory: String(150 * MB), "maxmemory-policy": "allkeys-random" };
+  const { admin, crowd, leave } = cappedServer(settings);
+  for (let n = 0; n < 100; n++) admin.call("SET", `old${n}`, PAGE);
+  const idle = crowd(700);
+  leave(-11);
+  for (let n = 0; n < 20; n++) assert.equal(admin.call("SET", `new${n}`, PAGE), "+OK\r\n");
+  assert.notEqual(admin.info("stats").get("evicted_keys"), "0");
+  assert.ok(idle.every((one) => !one.isClosed));
+  leave(-16);
+  assert.deepEqual([idle[0]!.isClosed, idle.at(-1)!.isClosed], [false, true]);
+});
+
+test("the log says when pressure begins and ends, at a bounded rate", () => {
+  const { admin, end, leave, server, tick } = fullServer();
+  const lines = (): string[] => server.logged.filter((line) => line.includes("Memory pressure"));
+  tick();
+  assert.equal(admin.info("memory").get("memory_pressure"), "full");
+  end();
+  leave(100);
+  tick(2000);
+  assert.equal(admin.info("memory").get("memory_pressure"), "none");
+  assert.equal(lines().length, 1);
+  tick(4000);
+  assert.match(lines().join("\n"), /^.*is "full".*\n.*has ended$/);
+});
+
+for (const limitBytes of [LIMIT_BYTES * 4, Number.POSITIVE_INFINITY]) {
+  test(`a limit of ${limitBytes} that is lowered in place takes effect`, () => {
+    const { admin, server } = cappedServer({}, { limitBytes, readLimit: () => 200 * MB });
+    server.slowTick();
+    const { budget } = server.host.servers[0]!.context.store;
+    assert.ok(budget.isLimited && budget.left() < 50 * MB);
+    assert.match(server.logged.join(), new RegExp(`the heap may take ${60 * MB}`));
+    assert.equal(admin.say("PING"), "+PONG\r\n");
+  });
+}

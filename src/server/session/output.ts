@@ -35,8 +35,9 @@ export type OutputOwner = {
   readonly isMuted: boolean;
   readonly phase: Phase;
   readonly bufferLimits: BufferLimits;
-  readonly host: { readonly pressure: { sent(bytes: number): void } };
   readonly shown: { describe(unwritten: number): string };
+  /** A long write has been made. */
+  sent(bytes: number): void;
   onDrain(): void;
   destroy(): void;
 };
@@ -48,6 +49,8 @@ export class SessionOutput implements HeldTarget {
   private readonly link: Link;
   private readonly watch: OutputWatch = new OutputWatch();
   private lastUnsent = 0;
+  /** The bytes of push messages since the output was last empty. */
+  private pushedBytes = 0;
   /** The link was ended within a turn, whose remaining replies are dropped. */
   private hasEndedEarly = false;
   private readonly held: HeldReplies;
@@ -82,6 +85,17 @@ export class SessionOutput implements HeldTarget {
     const { link } = this;
     const bytes = link.pending();
     return bytes > 0 && bytes <= SMALL_BYTES && link.inTransit?.() === bytes ? 0 : bytes;
+  }
+
+  /** Much output is pending, and most of it is push messages. */
+  get hasMessagesPending(): boolean {
+    if (this.pushedBytes <= SMALL_BYTES) return false;
+    const { pending } = this;
+    return pending > SMALL_BYTES && 2 * this.pushedBytes > pending;
+  }
+
+  drained(): void {
+    if (this.pushedBytes > 0 && this.pending === 0) this.pushedBytes = 0;
   }
 
   /** Some output waits for the journal. */
@@ -158,7 +172,7 @@ export class SessionOutput implements HeldTarget {
     owner.server.stats.add(NET_OUTPUT, bytes);
     owner.server.stats.add(WRITES, 1);
     owner.totals[1] += bytes;
-    if (bytes > SMALL_BYTES) owner.host.pressure.sent(bytes);
+    if (bytes > SMALL_BYTES) owner.sent(bytes);
   }
 
   /** Empties the reply, and returns a function that sends its contents. */
@@ -274,6 +288,7 @@ export class SessionOutput implements HeldTarget {
       ? this.holdPush(awaited, bytes, start, end)
       : link.write(bytes, start, end);
     const { pending } = this;
+    this.pushedBytes = pending === 0 ? 0 : this.pushedBytes + end - start;
     if (pending > REPLY_BYTES_MAX) this.closeOverLimit();
     else if (pending > 0) this.check(pending);
     return isFree;

@@ -15,27 +15,30 @@ import { CLASS_NORMAL } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";
-import type { ParserLimits } from "../../protocol/parser.ts";
+import { LATER, type ParserLimits } from "../../protocol/parser.ts";
 import { type ClientEvents, EVENT_SERVED, EVENT_SERVED_HERE } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
 import { yieldingBarrier } from "../dispatch/barrier.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { BUFFERS_FULL } from "../dispatch/gate.ts";
+import { BUFFERS_SHORT } from "../dispatch/gate.ts";
 import { logRefusal, refusalFor } from "../dispatch/permissions.ts";
 import { Ahead } from "../dispatch/read-ahead.ts";
+import type { MemoryGuard } from "../dispatch/slow-path.ts";
 import { BlockedSessions } from "./blocked.ts";
 import { BusyResponder } from "./busy-responder.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
 import { HeldReplies } from "./held-replies.ts";
 import { closeKilled } from "./lifecycle.ts";
-import { MemoryPressure, NO_ROOM_FOR_CLIENT } from "./memory-pressure.ts";
+import { MemoryPressure } from "./memory-pressure.ts";
 import type { Monitors } from "./monitors.ts";
 import { SessionMoves, type SessionPipe } from "./moves.ts";
 import type { Pause } from "./pause.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "./protected-mode.ts";
 import { forgetJoined } from "./pushes.ts";
+import { ReplyGuard } from "./reply-guard.ts";
 import { RequestRunner } from "./requests.ts";
+import { NO_ROOM_FOR_CLIENT, ReservedConnections } from "./reserved-connections.ts";
 import { SerialLoad } from "./serial-load.ts";
 import { packServed, unpackServed } from "./served-replies.ts";
 import type { SessionHost, SessionStart } from "./session-host.ts";
@@ -97,6 +100,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   readonly parserLimits: ParserLimits;
   readonly clientMemory: ClientMemory;
   readonly pressure: MemoryPressure;
+  readonly reserved: ReservedConnections;
   readonly monitors: Monitors;
   readonly blocked: BlockedSessions;
   readonly held: HeldReplies;
@@ -134,7 +138,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       bulkMax: 0,
       queryMax: 0,
       unauthenticated: false,
-      admitLong: (bytes) => dispatcher.memory.admitArgument(bytes),
+      admitLong: (bytes) =>
+        this.requests.holdsBlock(bytes) ? LATER : dispatcher.memory.admitArgument(bytes),
     };
     this.requests = new RequestRunner(dispatcher, new Ahead(context), this.parserLimits);
     this.clientMemory = new ClientMemory(parts.clientMemory, {
@@ -149,6 +154,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       changed: (session, bytes) => this.pressure.count(session as ClientSession, bytes),
     });
     this.pressure = this.openPressure(parts);
+    this.reserved = new ReservedConnections(context);
+    dispatcher.guard = new ReplyGuard(context, this.pressure, this.reserved) as MemoryGuard;
     const soon = (run: () => void): void => host.soon(run);
     const { locks } = dispatcher;
     this.atEndOfTurn = host.atEndOfTurn ?? soon;
@@ -183,16 +190,16 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private openPressure({ updateSlowPath }: RegistryParts): MemoryPressure {
     const { gate } = this.context;
     const levelChanged = (): void => {
-      const isFull = this.pressure.level === "full";
+      const isShort = this.pressure.level !== "none";
+      if (isShort === ((gate.reasons & BUFFERS_SHORT) !== 0)) return;
       this.updateTurnHooks();
-      if (isFull === ((gate.reasons & BUFFERS_FULL) !== 0)) return;
-      gate.hold(BUFFERS_FULL, isFull);
+      gate.hold(BUFFERS_SHORT, isShort);
       updateSlowPath();
-      if (!isFull) this.host.soon(() => this.pressure.resumeWaiting());
     };
     return new MemoryPressure(this.context, this.clientMemory, {
       sessions: this.sessions,
       levelChanged,
+      soon: (run) => this.host.soon(run),
     });
   }
 
@@ -265,6 +272,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     const { context } = this;
     this.clientMemory.forget(session);
     this.pressure.forget(session);
+    this.reserved.remove(session);
     context.keepingRows(() => {
       context.countFor(session.ownerPort);
       context.stats.add(CURRENT, -1);
@@ -294,6 +302,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     }
     // Replicas and operators do not use HTTP, so HTTP gets none of the reserved connections.
     if (link.isHttp && !this.pressure.hasRoomForConnection()) {
+      this.pressure.report.reached("refusing");
       this.refuse(link, latin1Bytes(`-${NO_ROOM_FOR_CLIENT}\r\n`));
       return null;
     }
@@ -313,8 +322,17 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     // as open, and as in transit.
     context.stats.add(ARRIVED, 1);
     if (context.isTalkative) context.log("verbose", acceptedLine(link, isUnix));
-    if (!isOutgoing) this.pressure.connected(session);
+    if (!isOutgoing) this.admit(session);
     return session;
+  }
+
+  /** If memory is short, a new connection becomes a reserved one. */
+  private admit(session: ClientSession): void {
+    const { pressure } = this;
+    pressure.sockets.limitLink(session);
+    if (session.isHttp || pressure.hasRoomForConnection()) return;
+    pressure.report.reached("refusing");
+    this.reserved.add(session);
   }
 
   refuse(link: Link, line: Uint8Array = latin1Bytes(`-${MAX_CLIENTS}\r\n`)): void {
@@ -344,9 +362,13 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.shedding.stopToMove(session);
   }
 
-  parked(session: { resume(): void }): void {
+  parked(session: ClientSession): void {
     this.context.stats.add(PARKED, 1);
     if (!this.pressure.isWaiting(session)) this.parkedSessions.push(session);
+  }
+
+  runLater(session: ClientSession): void {
+    this.host.soon(() => session.resume());
   }
 
   resumeParked(): void {
@@ -416,6 +438,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   hasLeft(id: number): boolean {
     return this.sessions.get(id)?.waits.hasLeft() ?? false;
+  }
+
+  makesRoom(bytes: number): boolean {
+    return this.pressure.makesRoom(bytes);
   }
 
   private receiveMail(): void {
@@ -585,6 +611,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   everySecond(): number {
     const { config, store } = this.context;
     let active = 0;
+    this.pressure.everySecond();
     for (const session of this.sessions.values()) {
       this.context.countFor(session.ownerPort);
       session.everySecond(store.clock.unixMs, config.timeout);
@@ -596,6 +623,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   /** Answers the requests already received and closes all sessions. */
   end(): void {
     this.isEnding = true;
+    this.pressure.report.end();
     this.moves.callOffAll();
     // The mail may hold the only copy of an element that was popped for a client.
     this.deliverMail();

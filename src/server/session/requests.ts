@@ -21,19 +21,24 @@ import { AGAIN, DONE, type Outcome, PARKED } from "../dispatch/outcome.ts";
 import type { Ahead } from "../dispatch/read-ahead.ts";
 import { admitsRequest } from "../dispatch/write-size.ts";
 import type { SessionInput } from "./input.ts";
-import { type BufferLimits, SHORT_REQUEST_BYTES, SMALL_BYTES } from "./memory-pressure.ts";
+import { type BufferLimits, LIMITS, SMALL_BYTES } from "./memory-pressure.ts";
+import { isForOperators } from "./reply-guard.ts";
 import { sizeRefusal } from "./request-size.ts";
 
 /** Reads longer than this use read-ahead. */
 const AHEAD_BYTES = 128;
+const PIECE_BYTES_MIN: number = LIMITS.full.pieceBytes;
 
 /** The part of a session that the runner needs. */
 export type RequestSession = Session & {
   readonly server: ThreadContext;
   readonly input: SessionInput;
   readonly bufferLimits: BufferLimits;
-  /** The session must not begin a long request now. */
-  mustWaitForMemory(): boolean;
+  /** If one of these two is true, the session must park: see `memory-pressure.ts`. */
+  holdsInput(announced: number): boolean;
+  waitsForRoom(bytes: number): boolean;
+  /** The parser's request has run. */
+  parsedRequestDone(): void;
   /** The session runs no more requests. */
   readonly isClosing: boolean;
   /** `requestDone` must be called after each request. */
@@ -55,6 +60,8 @@ export class RequestRunner {
   private readonly limits: ParserLimits;
   /** The request that was scanned last. */
   private readonly args: Args = new Args();
+  /** The session whose parser was fed last. */
+  private fed: RequestSession | null = null;
 
   constructor(dispatcher: Dispatcher, ahead: Ahead, limits: ParserLimits) {
     this.dispatcher = dispatcher;
@@ -113,12 +120,9 @@ export class RequestRunner {
           continue;
         }
       }
-      if (parser.heldBytes + end - at > SHORT_REQUEST_BYTES && session.mustWaitForMemory()) {
-        session.waits.stopHere(PARKED);
-        return at;
-      }
       const fedEnd = Math.min(end, at + LARGE_BYTES);
-      if (!this.hasRoomFor(session, fedEnd - at)) return end;
+      if (!this.mayFeed(session, fedEnd - at)) return at;
+      this.fed = session;
       const result = parser.feed(chunk, at, fedEnd, limits);
       at = parser.consumed;
       if (result === FAILED) session.protocolError(reply);
@@ -134,12 +138,25 @@ export class RequestRunner {
     return at;
   }
 
-  /** Closes the session if the container has no room for more of its request. */
-  private hasRoomFor(session: RequestSession, bytes: number): boolean {
-    const { budget } = session.server.store;
-    if (!budget.isLimited || session.input.parser.mayTake(bytes, budget)) return true;
-    session.input.overBudget();
+  /** Parks or closes the session if the container has no room for more of its request. */
+  private mayFeed(session: RequestSession, bytes: number): boolean {
+    const { commands, store } = session.server;
+    const { parser } = session.input;
+    if (!store.budget.isLimited) return true;
+    let mustWait = false;
+    if (parser.heldBytes > SMALL_BYTES) {
+      const command = parser.firstWord(commands);
+      mustWait = !(command !== null && isForOperators(command)) && session.holdsInput(0);
+    }
+    if (!mustWait && parser.mayTake(bytes, store.budget)) return true;
+    if (mustWait || session.waitsForRoom(parser.buffered + bytes)) session.waits.stopHere(PARKED);
+    else session.input.overBudget();
     return false;
+  }
+
+  /** Whether the long argument that the parser has just reached must wait for its block. */
+  holdsBlock(bytes: number): boolean {
+    return this.fed!.holdsInput(bytes);
   }
 
   private hasQueuedTooMuch({ transaction }: RequestSession): boolean {
@@ -175,6 +192,7 @@ export class RequestRunner {
       }
     }
     parser.finish();
+    session.parsedRequestDone();
     if (session.hasAfterRequestWork && !session.requestDone(reply, mark)) return false;
     return !(isLong(session, reply) && session.flush());
   }
@@ -186,7 +204,7 @@ function sizeOf(reply: Reply): number {
 
 function isLong(session: RequestSession, reply: Reply): boolean {
   const size = sizeOf(reply);
-  return size > SMALL_BYTES && size > session.bufferLimits.pieceBytes;
+  return size > PIECE_BYTES_MIN && size > session.bufferLimits.pieceBytes;
 }
 
 /** Whether the arguments total over BIG_ARGUMENT_BYTES. `args` must come from the parser. */

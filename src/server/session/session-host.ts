@@ -11,6 +11,7 @@ import type { HeldReplies } from "./held-replies.ts";
 import type { MemoryPressure } from "./memory-pressure.ts";
 import type { Monitors } from "./monitors.ts";
 import type { RequestRunner } from "./requests.ts";
+import type { ReservedConnections } from "./reserved-connections.ts";
 
 /** The services that a session of type `S` needs from its thread. */
 export type SessionHost<S> = {
@@ -22,6 +23,7 @@ export type SessionHost<S> = {
   readonly parserLimits: ParserLimits;
   readonly clientMemory: ClientMemory;
   readonly pressure: MemoryPressure;
+  readonly reserved: ReservedConnections;
   readonly monitors: Monitors;
   readonly blocked: BlockedSessions;
   /** A turn of some session is under way. */
@@ -35,6 +37,8 @@ export type SessionHost<S> = {
   stopToMove(session: S): boolean;
   /** The session is waiting for a lock or memory. `resume` is called when a retry may succeed. */
   parked(session: S): void;
+  /** Calls `resume` once the current turn is over. */
+  runLater(session: S): void;
   /** The session is waiting for a pause to end. `endPostponed` is called then. */
   postponed(session: S): void;
   /** The session has output for `sendDue` to send between turns. */

@@ -16,7 +16,13 @@ export type StallingClient = {
 };
 
 /** `progress` is a byte count that changes whenever the client makes progress. */
-type Stall = { readonly progress: number; readonly sinceMs: number };
+type Stall = {
+  readonly progress: number;
+  readonly sinceMs: number;
+  /** The bytes that the client has sent, and when that last changed. */
+  received: number;
+  receivedMs: number;
+};
 
 /** A longer gap between two updates means that this thread was stalled itself. */
 const GAP_MS_MAX = 1000;
@@ -36,12 +42,21 @@ export class Stalls {
     const clockMs = this.clock.monotonicMs();
     this.nowMs += Math.min(clockMs - this.updatedMs, GAP_MS_MAX);
     this.updatedMs = clockMs;
+    const { nowMs } = this;
     for (const session of sessions) {
       const progress = progressOf(session);
+      const stall = this.stalls.get(session);
+      const received = session.totals[0];
       if (progress < 0) this.stalls.delete(session);
-      else if (this.stalls.get(session)?.progress !== progress)
-        this.stalls.set(session, { progress, sinceMs: this.nowMs });
+      else if (stall?.progress !== progress)
+        this.stalls.set(session, { progress, sinceMs: nowMs, received, receivedMs: nowMs });
+      else if (stall.received !== received) Object.assign(stall, { received, receivedMs: nowMs });
     }
+  }
+
+  /** Like `msOf`, but sending is progress too while replies are unread. */
+  silentMsOf(session: StallingClient): number {
+    return this.msOf(session) && this.nowMs - this.stalls.get(session)!.receivedMs;
   }
 
   msOf(session: StallingClient): number {

@@ -14,6 +14,8 @@ import type { Pushes } from "./pushes.ts";
 const BLOCKED = statIndex("blocked_clients");
 /** The buffer that `hasLeft` reads into. It stops looking for EOF after this many bytes. */
 const lookAhead = new Uint8Array(16 << 10);
+/** The same for input that was paused, if there is memory for that much. */
+const PAUSED_BYTES: number = 4 << 20;
 
 type WaitingSession = EndingSession &
   BlockedClient & {
@@ -132,18 +134,25 @@ export class SessionWaits {
   }
 
   /**
-   * True if a blocked client has closed its connection. The event loop reports connections in no
-   * particular order, so it may not have reported the close yet.
+   * True if a client that is blocked, or has waited for memory, has closed its connection. The
+   * event loop may not have reported that yet, and cannot while the input is paused.
    */
   hasLeft(): boolean {
     const { session } = this;
-    if (session.phase !== "open") return true;
-    // Read ahead only while blocked: the end of the block is what runs the buffered input.
-    if (!session.isBlocked || session.isRunning || session.input.isPaused) return false;
-    for (let room = lookAhead.length; room > 0; ) {
-      const length = session.link.readNow?.(lookAhead) ?? 0;
+    const { input, isBlocked, link, phase } = session;
+    const { budget } = session.server.store;
+    if (phase !== "open") return isBlocked || phase !== "leaving";
+    // Read ahead only if the end of the block, or the current turn, will run the buffered input.
+    if (isBlocked === session.isRunning) return false;
+    const isDelayed = input.isPaused || !isBlocked;
+    if (isDelayed && budget.socketCalls?.hasEnded(link.descriptor)) return true;
+    // The end may be stuck behind more input than the kernel buffers.
+    const most = budget.estimatedLeft > 0 && input.isPaused ? PAUSED_BYTES : PAUSED_BYTES / 16;
+    for (let room = isDelayed ? most - input.backlog.length : lookAhead.length; room > 0; ) {
+      const length = link.readNow?.(lookAhead) ?? 0;
       if (length <= 0) return length < 0;
-      session.input.add(lookAhead, length);
+      input.add(lookAhead, length);
+      budget.allocated(length);
       room -= length;
     }
     return false;

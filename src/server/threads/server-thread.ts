@@ -9,10 +9,13 @@ import { CHANNEL, SHARD_CHANNEL } from "../../commands/core/hosts/pubsub.ts";
 import type { Services } from "../../commands/core/services.ts";
 import { runLeftOvers } from "../../commands/core/under-shard.ts";
 import { readContent } from "../../commands/search/record-content.ts";
+import { heapLimit } from "../../config/heap-limit.ts";
 import { secured } from "../../config/tls.ts";
 import type { Link } from "../../env/env.ts";
 import { SpillFile } from "../../keyspace/snapshot/spill-file.ts";
 import { SideTables } from "../../keyspace/tables/side-table.ts";
+import { SPAN_BYTES } from "../../limits.ts";
+import { H_SPANS_LIMIT } from "../../memory/layout.ts";
 import { Mailboxes } from "../../memory/mailbox.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { threadRows } from "../../observe/rows.ts";
@@ -247,9 +250,7 @@ export class ServerThread {
   private persistenceParts(waiting: ThreadParts["waiting"]): PersistenceParts {
     const { context, dispatcher, host, registry, settings } = this;
     const { descriptors, disk, lockedDisk, network } = host.devices;
-    const { config, store } = context;
-    if (store.budget.isLimited)
-      store.kept.spillFile = new SpillFile(store.control, disk.scratch, () => config.dir);
+    this.openSpillFile();
     return {
       context,
       descriptors,
@@ -268,6 +269,26 @@ export class ServerThread {
       setUnflushed: (isOn) => host.setUnflushed?.(isOn),
       startReader: () => host.startReader?.() ?? null,
     };
+  }
+
+  private openSpillFile(): void {
+    const { config, store } = this.context;
+    const { scratch } = this.host.devices.disk;
+    if (store.budget.isLimited)
+      store.kept.spillFile ??= new SpillFile(store.control, scratch, () => config.dir);
+  }
+
+  /** Follows a limit of the container that has changed in place. */
+  private followLimit(): void {
+    const { config, log, store, thread, threads } = this.context;
+    if (!store.budget.readLimit()) return;
+    const { limitBytes } = store.budget;
+    const heapBytes = heapLimit(limitBytes, threads);
+    store.control[H_SPANS_LIMIT] = Math.floor(heapBytes / SPAN_BYTES);
+    this.dispatcher.memory.configure(config);
+    this.openSpillFile();
+    if (thread === JOURNAL_THREAD)
+      log("notice", `The memory limit is now ${limitBytes} bytes: the heap may take ${heapBytes}`);
   }
 
   /** Registers the handlers for calls from other threads, and from other nodes via main. */
@@ -418,7 +439,7 @@ export class ServerThread {
       soon: (run) => host.soon(run),
       enter: () => this.enterTick(),
       resume: () => this.registry.resumeParked(),
-      grown: () => host.soon(() => this.registry.pressure.relieve()),
+      hasBuffersToDrop: () => this.registry.pressure.hasBuffersToDrop,
       evicted: (ms) => times.event("eviction-cycle", ms),
       reservation: host.reservation ?? new Int32Array(1),
     };
@@ -635,6 +656,7 @@ export class ServerThread {
   slowTick(): void {
     const { context, dispatcher, host, recent, registry } = this;
     if (this.settings.isCronPaused) return;
+    this.followLimit();
     const activeClients = registry.everySecond();
     context.countFor(-1);
     this.house.trim();

@@ -13,6 +13,7 @@ import {
   H_SPANS_USED,
 } from "../../../memory/layout.ts";
 import { rowMemory } from "../../../observe/client-table.ts";
+import { PRESSURE_LEVELS } from "../../../observe/counter-table.ts";
 import type { LibraryInfo, ScriptCounts } from "../../core/hosts/scripting.ts";
 import { keptLogBytes } from "./replication.ts";
 import { type Field, field, idle, ratio, type Section } from "./section.ts";
@@ -221,6 +222,12 @@ export const MEMORY: Section = {
       laggingBytes,
     ),
     field("mem_clients_normal", "Bytes that clients take, their buffers included.", clients),
+    field(
+      "memory_pressure",
+      "How short the container is of memory for clients, on the worst thread: `none`, `tight`, " +
+        "`full` or `refusing`. ZeroHop only.",
+      ({ server }) => PRESSURE_LEVELS[server.stats.most("memory_pressure")]!,
+    ),
     ...idle("See CLUSTER LINKS.", { mem_cluster_links: 0 }),
     field(
       "mem_aof_buffer",

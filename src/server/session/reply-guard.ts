@@ -1,0 +1,178 @@
+/**
+ * Decides which commands run while memory is short: those with short replies. The length of a
+ * reply is known only afterwards, so at level `full` there are two ways:
+ *
+ *   - A read of keys, or a pop, runs. If its reply is long, it is withdrawn and waits.
+ *   - Any other command runs, unless one of its kind has left a long reply that is still unread.
+ */
+import type { Args } from "../../base/args.ts";
+import {
+  type Command,
+  LOCKS_CURSOR,
+  LOCKS_KEYS,
+  LOCKS_QUEUED,
+  LOCKS_SCRIPT,
+} from "../../commands/core/command.ts";
+import {
+  FLAG_ADMIN,
+  FLAG_BLOCKING,
+  FLAG_DENYOOM,
+  FLAG_MAY_REPLICATE,
+  FLAG_READONLY,
+  FLAG_WRITE,
+} from "../../commands/core/flags.ts";
+import type { Session } from "../../commands/core/session.ts";
+import { statIndex } from "../../observe/counters.ts";
+import { OOM } from "../../protocol/errors.ts";
+import type { Reply } from "../../protocol/reply.ts";
+import type { ThreadContext } from "../context.ts";
+import type { MemoryGuard } from "../dispatch/slow-path.ts";
+import { usesData } from "../dispatch/sync-guard.ts";
+import { type MemoryPressure, type PressedClient, SMALL_BYTES } from "./memory-pressure.ts";
+import {
+  NO_ROOM_FOR_CLIENT,
+  type ReservedClient,
+  type ReservedConnections,
+} from "./reserved-connections.ts";
+
+/** A longer message waits while the server is behind with sending messages. */
+const MESSAGE_BYTES = 1024;
+const POP_SKIPPED = "ERR Nothing was popped: the client left while it waited for memory";
+const REJECTED = statIndex("connections_rejected");
+
+export type GuardedClient = Session &
+  PressedClient &
+  ReservedClient & {
+    readonly hasWaitedForMemory: boolean;
+    readonly waits: { hasLeft(): boolean };
+  };
+
+export class ReplyGuard implements MemoryGuard<GuardedClient> {
+  private readonly context: ThreadContext;
+  private readonly pressure: MemoryPressure;
+  private readonly reserved: ReservedConnections;
+  /** By kind of command: the client that got its last long reply. */
+  private readonly holders: Map<string, PressedClient> = new Map();
+  /** The kinds of the running command, if its reply may have to be entered there. */
+  private kinds: readonly string[] = [];
+
+  constructor(context: ThreadContext, pressure: MemoryPressure, reserved: ReservedConnections) {
+    this.context = context;
+    this.pressure = pressure;
+    this.reserved = reserved;
+  }
+
+  refusal(session: GuardedClient, command: Command): string | null {
+    if (session.hasWaitedForMemory && this.pops(session, command) && session.waits.hasLeft())
+      return POP_SKIPPED;
+    if (!session.isReserved) return null;
+    if (isForOperators(command)) this.reserved.prefer(session);
+    // The commands of a transaction were checked as they were queued.
+    else if (isOnData(command) && command.locks !== LOCKS_QUEUED) return this.enter(session);
+    return null;
+  }
+
+  /** A transaction with a pop is skipped as a whole. */
+  private pops({ transaction }: Session, command: Command): boolean {
+    if (command.locks !== LOCKS_QUEUED) return isPop(command);
+    const queued = transaction.commands.subarray(0, transaction.count);
+    return queued.some((id) => isPop(this.context.commands.list[id]!));
+  }
+
+  /** Makes a reserved connection an ordinary one, or closes it. */
+  private enter(session: GuardedClient): string | null {
+    if (this.pressure.hasRoomForConnection()) {
+      this.reserved.remove(session);
+      session.updateSlowPath();
+      return null;
+    }
+    this.context.stats.add(REJECTED, 1);
+    this.pressure.report.reached("refusing");
+    session.closeAfterReply();
+    return NO_ROOM_FOR_CLIENT;
+  }
+
+  mustWait(session: GuardedClient, command: Command, args: Args): boolean {
+    const { holders, pressure } = this;
+    if (this.kinds.length > 0) this.kinds = [];
+    if (pressure.level === "none" && holders.size > 0) holders.clear();
+    if (session.transaction.isOpen && !command.traits.isNeverQueued) {
+      const isLong = session.transaction.queuedBytes > SMALL_BYTES;
+      return isLong && !isForOperators(command) && pressure.holdsInput(session, 0);
+    }
+    if (pressure.level !== "full" || !session.isPausable) return false;
+    if (!isOnData(command) && !command.traits.hasLongReply) return false;
+    // Only running a long request frees its memory.
+    if (session.input.unfinishedBytes > SMALL_BYTES && !isRepeatable(command)) return false;
+    const { budget } = this.context.store;
+    if (budget.isExhausted && !isForOperators(command)) return pressure.queue(session);
+    if (this.feedsBusyListener(command, args)) return pressure.queue(session);
+    // Do not build a reply again that is known to be long.
+    if (isRepeatable(command)) return pressure.retried === session && pressure.queue(session);
+    // Scripts may all differ, so once no memory is free, only the command counts.
+    const kinds = [command.name, kindOf(session, command, args)];
+    const holder = holders.get(kinds[budget.estimatedLeft < 0 ? 0 : 1]!);
+    if (holder !== undefined && holder.awaitedBytes > 0) return pressure.queue(session);
+    this.kinds = kinds;
+    return false;
+  }
+
+  private feedsBusyListener({ spec }: Command, args: Args): boolean {
+    const listener = this.pressure.busyListener as GuardedClient | null;
+    if (listener === null || listener.awaitedBytes === 0) return false;
+    return (listener.isMonitoring || spec.group === "pubsub") && args.plainBytes() > MESSAGE_BYTES;
+  }
+
+  beforeHandler(session: GuardedClient, command: Command, reply: Reply): void {
+    if (!session.isPausable) return;
+    if (this.pressure.level === "full") reply.draftBytesMax = SMALL_BYTES;
+    if (isRepeatable(command)) reply.beginDraft();
+  }
+
+  afterHandler(reply: Reply): void {
+    if (!reply.endDraft()) reply.error(OOM);
+    reply.draftBytesMax = Number.POSITIVE_INFINITY;
+  }
+
+  waitsForRoom(session: GuardedClient, bytes: number): boolean {
+    const { pressure } = this;
+    if (!session.isPausable) return false;
+    const isWorthIt = pressure.level === "full" || pressure.makesRoom(bytes, session);
+    return isWorthIt && pressure.queue(session);
+  }
+
+  ran(session: GuardedClient, replyBytes: number): void {
+    if (this.pressure.retried === session) this.pressure.retried = null;
+    if (replyBytes > SMALL_BYTES) for (const kind of this.kinds) this.holders.set(kind, session);
+  }
+}
+
+function isOnData(command: Command): boolean {
+  return usesData(command) || (command.flagBits & FLAG_MAY_REPLICATE) !== 0;
+}
+
+function isPop({ flagBits, traits }: Command): boolean {
+  return traits.pops || ((flagBits & FLAG_BLOCKING) !== 0 && (flagBits & FLAG_WRITE) !== 0);
+}
+
+/** It administers, finds keys, or is a write that Redis allows when it is out of memory. */
+export function isForOperators(command: Command): boolean {
+  const { flagBits, traits } = command;
+  if (traits.findsKeys || (flagBits & FLAG_ADMIN) !== 0) return true;
+  return (flagBits & (FLAG_WRITE | FLAG_DENYOOM)) === FLAG_WRITE && !isPop(command);
+}
+
+/** A read that leaves no trace, and so can run again. An operator's is never withdrawn. */
+function isRepeatable({ flagBits, locks, traits }: Command): boolean {
+  const isLocked = locks === LOCKS_KEYS || locks === LOCKS_CURSOR;
+  return isLocked && (flagBits & FLAG_READONLY) !== 0 && !traits.findsKeys;
+}
+
+/** Calls of one kind probably have replies of a similar length. */
+function kindOf({ transaction }: Session, command: Command, args: Args): string {
+  const { locks, name } = command;
+  if (locks === LOCKS_QUEUED)
+    return `${name} ${[...new Set(transaction.commands.subarray(0, transaction.count))]}`;
+  const isNamed = locks === LOCKS_SCRIPT && args.length(1) <= SMALL_BYTES;
+  return `${name} ${isNamed ? args.text(1) : args.count}`;
+}
