@@ -1,7 +1,7 @@
 /**
- * A seeded crowd of ordinary clients, on a full cache in the container that the manual gives.
- * The process lives, every client that keeps reading gets its replies, and the files load under the
- * same cap. `ZEROHOP_CROWDS` is the number of seeds, and `ZEROHOP_CROWD_MAIN` another build.
+ * A seeded crowd of ordinary clients, on a cache in a container. The process lives, every client
+ * that keeps reading gets its replies, the witnesses see no harm, and the files load under the same
+ * cap. `ZEROHOP_CROWDS` is the number of seeds, and `ZEROHOP_CROWD_MAIN` another build.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -9,17 +9,25 @@ import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import { digests, figure, follow, linked, say, until } from "../replication/support.ts";
 import { makeCertificate } from "../support/certificate.ts";
+import { reportCounts } from "../support/counts.ts";
 import { isLong, needs } from "../support/environment.ts";
 import { makeMemoryGroup } from "../support/memory-group.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
 import { type Server, startZeroHop } from "../support/servers.ts";
-import { CrowdClient } from "./crowd-client.ts";
-import { type Crowd, drawCrowd, pages } from "./crowd-plans.ts";
+import { CrowdClient, type Plan } from "./crowd-client.ts";
+import {
+  BY_THE_MANUAL,
+  type Crowd,
+  drawCrowd,
+  drawSetting,
+  pages,
+  plansIn,
+  type Setting,
+} from "./crowd-plans.ts";
+import { Witnesses } from "./crowd-witnesses.ts";
 
-const MAXMEMORY = 100 << 20;
-const GROUP_BYTES = 300 << 20;
 const BALLAST_BYTES = 10_000;
 const FIRST_SEED = testSeed(1);
 const isRepeat = process.env["ZEROHOP_TEST_SEED"] !== undefined;
@@ -32,10 +40,10 @@ const SEEDS =
     : Array.from({ length: Number(COUNT ?? 1) }, (_, n) => FIRST_SEED + n);
 const entry = process.env["ZEROHOP_CROWD_MAIN"];
 
-async function fill(admin: RespClient, random: Random): Promise<void> {
+async function fill(admin: RespClient, random: Random, bytes: number): Promise<void> {
   await admin.pipeline(pages(random));
   await admin.call("SET", "ballast", random.bytes(BALLAST_BYTES), "EX", 3600);
-  for (let n = 0; Number(await figure(admin, "used_memory")) < 0.95 * MAXMEMORY; n++)
+  for (let n = 0; Number(await figure(admin, "used_memory")) < bytes; n++)
     await admin.pipeline(Array.from({ length: 200 }, (_, i) => ["COPY", "ballast", `${n}:${i}`]));
   await until(
     "no rewrite runs",
@@ -74,7 +82,56 @@ async function begin(
   };
 }
 
-async function runCrowd(t: TestContext, random: Random, crowd: Crowd): Promise<void> {
+async function connectAll(
+  server: Server,
+  certificate: ReturnType<typeof makeCertificate>,
+  plans: Plan[],
+  clients: CrowdClient[],
+): Promise<void> {
+  const [cert, key] = [certificate["tls-cert-file"], certificate["tls-key-file"]].map((path) =>
+    readFileSync(path),
+  );
+  const context = tls.createSecureContext({ ca: cert!, cert: cert!, key: key! });
+  const portOf = (name: string): number => Number(server.listeners.get(name)!.split(":").pop());
+  while (plans.length > 0) {
+    const some = plans
+      .splice(0, 50)
+      .map((plan) => new CrowdClient(plan, portOf(plan.transport), context));
+    clients.push(...some);
+    await Promise.all(some.map((client) => client.greet()));
+  }
+}
+
+/** Sends the crowd away, and checks what it and the witnesses have seen. */
+async function judge(
+  t: TestContext,
+  admin: RespClient,
+  clients: readonly CrowdClient[],
+  witnesses: Witnesses,
+): Promise<void> {
+  const shown = ["buffer_waits", "evicted_clients", "rejected_connections", "used_memory_rss"];
+  for (const name of shown) t.diagnostic(`${name}: ${await figure(admin, name)}`);
+  const healthy = clients.filter((client) => client.isHealthy);
+  const [served = 0, refused = 0, closed = 0] = ["served", "refused", "closed"].map(
+    (outcome) => healthy.filter((client) => client.outcome === outcome).length,
+  );
+  // The counts must be reported even if a check fails.
+  const checks = await Promise.allSettled(clients.map(async (client) => client.check()));
+  for (const client of clients) client.close();
+  await witnesses.finish(admin);
+  const { errors, longestMs, lost, stuck } = witnesses;
+  t.diagnostic(`a witness waited for ${longestMs} ms`);
+  reportCounts(t, { served, refused, closed, lost, stuck: stuck.length });
+  for (const check of checks) if (check.status === "rejected") throw check.reason;
+  assert.deepEqual({ errors, lost, stuck }, { errors: [], lost: 0, stuck: [] });
+}
+
+async function runCrowd(
+  t: TestContext,
+  random: Random,
+  crowd: Crowd,
+  setting: Setting,
+): Promise<void> {
   const dir = temporaryFolder();
   const servers: Server[] = [];
   const clients: CrowdClient[] = [];
@@ -84,11 +141,12 @@ async function runCrowd(t: TestContext, random: Random, crowd: Crowd): Promise<v
     await servers.at(-1)?.end("SIGKILL");
     removeFolder(dir);
   });
-  const group = makeMemoryGroup(GROUP_BYTES);
+  const group = makeMemoryGroup(setting.groupMb << 20);
   if (typeof group === "string") return t.skip(group);
+  const { filled, maxmemoryMb, threads } = setting;
   const certificate = makeCertificate(dir);
   const options = {
-    ...{ dir, maxmemory: MAXMEMORY, "maxmemory-policy": "volatile-lru", threads: "auto" },
+    ...{ dir, maxmemory: maxmemoryMb << 20, "maxmemory-policy": "volatile-lru", threads },
     ...{
       appendonly: "yes",
       save: "",
@@ -105,27 +163,25 @@ async function runCrowd(t: TestContext, random: Random, crowd: Crowd): Promise<v
   };
   const admin = await start();
   const server = servers[0]!;
-  await fill(admin, random);
-  const [cert, key] = [certificate["tls-cert-file"], certificate["tls-key-file"]].map((path) =>
-    readFileSync(path),
-  );
-  const context = tls.createSecureContext({ ca: cert!, cert: cert!, key: key! });
-  const portOf = (name: string): number => Number(server.listeners.get(name)!.split(":").pop());
-  for (let at = 0; at < crowd.plans.length; at += 50) {
-    const plans = crowd.plans.slice(at, at + 50);
-    const some = plans.map((plan) => new CrowdClient(plan, portOf(plan.transport), context));
-    clients.push(...some);
-    await Promise.all(some.map((client) => client.greet()));
-  }
+  await fill(admin, random, filled * (maxmemoryMb << 20));
+  const witnesses = new Witnesses(server);
+  t.after(() => witnesses.close());
+  const startWitnesses = await witnesses.prepare();
+  await connectAll(server, certificate, plansIn(setting, crowd), clients);
   const checkActivity = await begin(crowd, server, admin);
-  await Promise.all(clients.map((client) => client.run()));
-  assert.equal(group.kills(), 0, "the system has killed the server");
+  const running = Promise.all(clients.map((client) => client.run()));
+  startWitnesses();
+  if (setting.pausesClients) await admin.call("CLIENT", "PAUSE", 500);
+  await running;
+  await witnesses.linger();
+  assert.equal(
+    group.kills(),
+    0,
+    `the system has killed the server:\n${server.output().slice(-2000)}`,
+  );
   // Clients that have stopped are still there, and a command on data must not wait for ever.
   assert.equal(await say(admin, "EXISTS", "page:100"), ":1");
-  const shown = ["buffer_waits", "evicted_clients", "rejected_connections", "used_memory_rss"];
-  for (const name of shown) t.diagnostic(`${name}: ${await figure(admin, name)}`);
-  for (const client of clients) client.check();
-  for (const client of clients) client.close();
+  await judge(t, admin, clients, witnesses);
   await until("the crowd has left", async () => (await figure(admin, "connected_clients")) === "1");
   await checkActivity();
   const digest = await say(admin, "DEBUG", "DIGEST");
@@ -139,7 +195,8 @@ for (const seed of SEEDS) {
   test(`a crowd, ${seedText(seed)}`, options, (t) => {
     const random = new Random(seed);
     const crowd = drawCrowd(random);
-    t.diagnostic(crowd.summary);
-    return runCrowd(t, random, crowd);
+    const setting = LONG_SEEDS.includes(seed) ? BY_THE_MANUAL : drawSetting(new Random(seed + 1e6));
+    t.diagnostic(`${crowd.summary}; ${JSON.stringify(setting)}`);
+    return runCrowd(t, random, crowd, setting);
   });
 }

@@ -10,8 +10,11 @@ export type Transport = "tcp" | "tls" | "http";
 /** A request, or several that belong together, and the start of each reply. */
 export type Step = { readonly bytes: Buffer; readonly replies: readonly RegExp[] };
 
-/** `slow` reads all, with pauses. `stopped` reads nothing after it was admitted. */
-export type Pace = "fast" | "slow" | "stopped";
+/**
+ * `slow` reads all, with pauses. `stopped` reads nothing after it was admitted. `stalled` stops
+ * within its first request, and `leaving` closes once it has sent its first pipeline.
+ */
+export type Pace = "fast" | "slow" | "stopped" | "stalled" | "leaving";
 
 export type Plan = {
   readonly transport: Transport;
@@ -27,6 +30,8 @@ export type Plan = {
 
 export type Outcome = "served" | "refused" | "closed";
 
+/** Over HTTP, a client that the server closes gets this in place of its reply. */
+const CLOSED = /The server closed the connection before it replied/;
 const REFUSAL = /max number of clients reached/;
 /** A slow client takes this much between two pauses. */
 const SLOW_BYTES = 128 << 10;
@@ -138,6 +143,7 @@ export class CrowdClient {
     if (this.plan.isListener && this.isAdmitted && this.plan.pipelines.length === 0) return;
     if (head[0] === ">") return;
     if (!this.isAdmitted && REFUSAL.test(head)) this.outcome = "refused";
+    else if (CLOSED.test(head)) this.outcome = "closed";
     else if (!this.wanted.shift()?.test(head)) this.wrong ??= JSON.stringify(head);
     if (this.wanted.length > 0) return;
     this.isAdmitted = this.outcome === "served";
@@ -163,16 +169,30 @@ export class CrowdClient {
     if (pace === "stopped") {
       this.socket.pause();
       void this.send(pipelines.flat());
+    } else if (pace === "stalled") {
+      const bytes = pipelines[0]?.[0]?.bytes ?? Buffer.alloc(0);
+      void this.send([
+        { bytes: bytes.subarray(0, bytes.length * 0.8), replies: pipelines[0]?.[0]?.replies ?? [] },
+      ]);
+    } else if (pace === "leaving") {
+      void this.send(pipelines[0] ?? []);
+      this.socket.end(() => this.close());
     } else for (const steps of pipelines) await this.send(steps);
   }
 
-  /** An admitted client that only sends requests and keeps reading gets every reply. */
+  /** It only sends requests, and keeps reading. */
+  get isHealthy(): boolean {
+    const { isListener, pace } = this.plan;
+    return !isListener && (pace === "fast" || pace === "slow");
+  }
+
+  /** A healthy client that was admitted gets every reply. */
   check(): void {
-    const { isListener, pace, role, transport } = this.plan;
+    const { pace, role, transport } = this.plan;
     const name = `a ${pace} ${role} over ${transport}`;
     assert.equal(this.wrong, null, `${name} got a wrong reply`);
     assert.ok(this.isAdmitted || this.outcome === "refused", `${name} was closed without an error`);
-    if (!isListener && pace !== "stopped") assert.notEqual(this.outcome, "closed", name);
+    if (this.isHealthy) assert.notEqual(this.outcome, "closed", name);
   }
 
   close(): void {

@@ -28,6 +28,56 @@ export type Crowd = {
   readonly summary: string;
 };
 
+/** The server that a crowd meets, and what else happens to both. */
+export type Setting = {
+  readonly groupMb: number;
+  readonly maxmemoryMb: number;
+  readonly threads: number | "auto";
+  /** The part of `maxmemory` that keys take at the start. */
+  readonly filled: number;
+  readonly pausesClients: boolean;
+  /** What every third client does in place of its plan. */
+  readonly mishap: Pace | null;
+  /** Further TLS clients that only connect. Too many do not fit beside a full cache. */
+  readonly idlers: number;
+};
+
+/** A full cache in the container that the manual gives. */
+export const BY_THE_MANUAL: Setting = {
+  ...{ groupMb: 300, maxmemoryMb: 100, threads: "auto", filled: 0.95 },
+  ...{ pausesClients: false, mishap: null, idlers: 0 },
+};
+
+export function drawSetting(random: Random): Setting {
+  const sizes = random.pick<Partial<Setting>>([
+    {},
+    {},
+    { groupMb: 300, maxmemoryMb: 140 },
+    { groupMb: 512, maxmemoryMb: 384 },
+    { groupMb: 400, maxmemoryMb: 100, threads: 2 },
+  ]);
+  return {
+    ...BY_THE_MANUAL,
+    ...sizes,
+    filled: random.pick([0, 0.4, 0.95, 0.95]) * (sizes.maxmemoryMb === 384 ? 0.8 : 1),
+    pausesClients: random.below(4) === 0,
+    mishap: random.pick<Pace | null>([null, "stalled", "stalled", "leaving"]),
+    idlers: random.below(6) === 0 ? 1500 : 0,
+  };
+}
+
+export function plansIn({ idlers, mishap }: Setting, { plans }: Crowd): Plan[] {
+  const greeting = stepOf("tls", greetingOf("idler"));
+  const idler: Plan = {
+    ...{ transport: "tls", role: "idler", pace: "fast" },
+    ...{ isListener: false, greeting, pipelines: [] },
+  };
+  return [
+    ...plans.map((plan, n) => (mishap !== null && n % 3 === 0 ? { ...plan, pace: mishap } : plan)),
+    ...new Array<Plan>(idlers).fill(idler),
+  ];
+}
+
 /** The keys that a crowd reads. They have no TTL, so they are not evicted. */
 export function pages(random: Random): Argument[][] {
   return SIZES.flatMap((size) => [

@@ -11,6 +11,7 @@ function compile(facts: readonly [string, number][]): string {
   const lines = [
     ...[
       ...HEADERS,
+      "sys/ioctl",
       "netinet/in",
       "netinet/tcp",
       "linux/aio_abi",
@@ -22,7 +23,7 @@ function compile(facts: readonly [string, number][]): string {
       return what in NEWER_KERNEL ? `#ifdef ${what}\n${check}\n#endif` : check;
     }),
   ];
-  const words = ["-x", "c", "-fsyntax-only", "-"];
+  const words = ["-x", "c", "-D_GNU_SOURCE", "-fsyntax-only", "-"];
   return spawnSync(requireTool("cc"), words, { input: lines.join("\n"), encoding: "utf8" }).stderr;
 }
 
