@@ -99,8 +99,7 @@ export class RestConnection implements HttpConnection, SessionEvents {
     const declared = Number(headers["content-length"] ?? 0);
     const isLong = declared > SMALL_BYTES || headers["transfer-encoding"] !== undefined;
     const waiter = { resume: () => this.read(response, target) };
-    // Until it has run, the request exists as a body, as a command, and in the session's input.
-    if (isLong && session.client!.holdsInput(3 * (declared || SMALL_BYTES), waiter)) {
+    if (isLong && session.client!.holdsInput(declared || REST_BODY_BYTES_MAX, waiter)) {
       session.holdInput(true);
       return;
     }

@@ -31,6 +31,8 @@ import { type StallingClient, Stalls } from "./stalls.ts";
 export const SMALL_BYTES: number = 16 << 10;
 /** The most that one client counts for, so that a few large clients cannot stall the others. */
 const SHARE_BYTES: number = 256 << 10;
+/** Until it has run, an HTTP request exists as a body, as a command, and in the session's input. */
+const BODY_COPIES = 3;
 /** Clients that hold less than this together are not the cause of a shortage. */
 const CAUSE_BYTES: number = 2 << 20;
 /**
@@ -228,7 +230,8 @@ export class MemoryPressure {
   }
 
   /** A session with a promise finishes its request at any level, unless it stalls. */
-  promise(session: PressedClient, bytes: number): void {
+  promise(session: PressedClient, requestBytes: number): void {
+    const bytes = requestBytes * (session.link.isHttp ? BODY_COPIES : 1);
     if (bytes < session.promisedBytes && this.waiting.size > 0) this.goOnSoon();
     this.promisedBytes += bytes - session.promisedBytes;
     session.promisedBytes = bytes;
