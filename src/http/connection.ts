@@ -53,6 +53,10 @@ export class RestConnection implements HttpConnection, SessionEvents {
     return this.responses[0]?.req.complete === true;
   }
 
+  get wasHeldBack(): boolean {
+    return this.session.client?.hasWaitedForMemory === true;
+  }
+
   /** The link has closed. */
   closed(): void {
     this.exchange = null;

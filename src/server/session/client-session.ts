@@ -475,7 +475,7 @@ export class ClientSession
   /** Enforces the idle timeout and output limits, which also apply to inactive clients. */
   everySecond(unixMs: number, timeoutSeconds: number): void {
     if (this.output.everySecond()) this.state.lastUseMs = unixMs;
-    if (this.hasWork || this.input.isPaused) return;
+    if (this.hasWork || this.input.isPaused || this.host.pressure.isWaiting(this)) return;
     const idleMs = unixMs - this.state.lastUseMs;
     if (this.hasWaitedForMemory && idleMs > KEEP_BUFFER_MS && this.input.isUnused) {
       this.hasWaitedForMemory = false;

@@ -7,6 +7,7 @@ import { streamOf } from "../link-stream.ts";
 
 /** How often a connection whose input has ended checks whether its responses are finished. */
 const ANSWERED_MS = 10;
+const TIMED_OUT = "ERR_HTTP_REQUEST_TIMEOUT";
 
 export type HttpHeaders = IncomingHttpHeaders;
 /** Its `req` property is the request. */
@@ -18,6 +19,8 @@ export type HttpConnection = {
   request(response: HttpResponse): void;
   /** A whole request has arrived, and its response will end without waiting for an event. */
   readonly isAnswering: boolean;
+  /** The server has left input unread, so the client is not to blame if a request is late. */
+  readonly wasHeldBack?: boolean;
   closed(): void;
 };
 
@@ -29,6 +32,13 @@ export function httpOnLinks(options: ServerOptions): ServeHttp {
   const connections = new Map<Duplex, HttpConnection>();
   const server = process.getBuiltinModule("node:http").createServer(options);
   server.on("request", (request, response) => connections.get(request.socket)?.request(response));
+  // A listener would have to replace Node's answers to all other errors too.
+  const emit = server.emit.bind(server) as (event: string, ...rest: unknown[]) => boolean;
+  server.emit = (event: string, ...rest: unknown[]): boolean => {
+    const isLate = event === "clientError" && (rest[0] as { code?: string }).code === TIMED_OUT;
+    if (isLate && connections.get(rest[1] as Duplex)?.wasHeldBack === true) return true;
+    return emit(event, ...rest);
+  };
   return (link, open) => {
     const { handler, stream } = streamOf(link);
     const connection = open(stream);
