@@ -9,7 +9,7 @@ import { feedInput } from "../env/sockets/buffers/feed-input.ts";
 import { soon } from "../env/system.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
-import { SMALL_BYTES } from "../server/session/memory-pressure.ts";
+import { LIMITS, SMALL_BYTES } from "../server/session/memory-pressure.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { NOT_LOOPBACK } from "./access.ts";
 import { Refusal } from "./refusal.ts";
@@ -100,7 +100,7 @@ export class RestSession implements Link {
   }
 
   get isShortOfMemory(): boolean {
-    return this.client !== null && this.client.host.pressure.level !== "none";
+    return this.client !== null && this.client.bufferLimits !== LIMITS.none;
   }
 
   /** Node would buffer much of a request that has to wait, where nothing counts it. */

@@ -226,6 +226,7 @@ export class MemoryPressure {
 
   private get mayPromise(): boolean {
     if (this.level === "full") return false;
+    if (this.budget.estimatedLeft < 0) return this.promisedBytes === 0;
     return this.promisedBytes < CAUSE_BYTES || this.promisedBytes < this.spareBytes / 2;
   }
 
