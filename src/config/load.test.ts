@@ -165,7 +165,7 @@ describe("what is refused, with its place", () => {
     const missing = "can't open config file '7000': No such file or directory";
     refused(
       { argv: ["7000"] },
-      `${missing}; npm needs -- before options: npm start -- --port 7000`,
+      `${missing}; npm needs -- before options: npm start -- --port 7020`,
     );
     assert.equal(started({ argv: ["7000"], files: { "7000": "hz 7" } }).hz, 7);
   });

@@ -221,7 +221,7 @@ function readFile(state: State, path: string, depth: number, from: Origin): Outc
 /** For a word that stands in place of a file's name, but looks like none. */
 function hintFor(path: string): string {
   // `npm start --port 7000` leaves only the 7000 for us.
-  if (/^[0-9]+$/.test(path)) return "; npm needs -- before options: npm start -- --port 7000";
+  if (/^[0-9]+$/.test(path)) return "; npm needs -- before options: npm start -- --port 7020";
   return /^[a-z][a-z-]+$/.test(path)
     ? "; to start a server, type just: zerohop. For the other commands: zerohop --help"
     : "";

@@ -237,7 +237,7 @@ describe("listen", () => {
     const listen = loose["listen"]?.bind(store) as (options: unknown) => Promise<unknown>;
     await assert.rejects(
       listen(7000),
-      /^TypeError: options are a number: .* listen\(\{ port: 7000/,
+      /^TypeError: options are a number: .* listen\(\{ port: 7020/,
     );
     await assert.rejects(listen({ prt: 1 }), /^TypeError: unknown option prt; did you mean port/);
     await assert.rejects(listen({ port: "7000" }), /^TypeError: option port is a string: a number/);

@@ -222,7 +222,7 @@ export class Store extends Database {
   async listen(options: ListenOptions = {}): Promise<ListenAddress> {
     const { thread } = this;
     thread.attend();
-    checkOptions(options, LISTEN_OPTIONS, "listen({ port: 7000 })");
+    checkOptions(options, LISTEN_OPTIONS, "listen({ port: 7020 })");
     checkPlace(options);
     const { config } = thread.server.context;
     const path = options.path ?? "";
