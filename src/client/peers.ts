@@ -4,7 +4,7 @@
  * each serves those who use it already, and later callers get new ones.
  */
 import { acceptingNames } from "../env/certificate-names.ts";
-import { nowMs } from "../env/client-time.ts";
+import { later, nowMs } from "../env/client-time.ts";
 import type { TlsOptions } from "../env/sockets/client-socket.ts";
 import { parseAddress } from "./addresses.ts";
 import { ConnectionError, closedError, ReplyError } from "./client-errors.ts";
@@ -183,10 +183,22 @@ export class Peers {
     if (willBlock) this.#blocked.add(connection);
     if (reused === undefined || nowMs() - reused.heardMs < QUIET_MS) return connection;
     // No caller's request has left yet, so a dead connection costs nobody an error.
-    const pong = await reused
-      .request(["PING"], Math.min(this.#patienceMs, QUIET_MS))
-      .catch(() => null);
-    return pong === null ? this.borrow(address, willBlock) : reused;
+    return (await this.#answers(reused, address)) ? reused : this.borrow(address, willBlock);
+  }
+
+  /** A slow server is no loss. So a silent connection is closed early only if a new one answers. */
+  async #answers(connection: Connection, address: string): Promise<boolean> {
+    let isSilent = true;
+    const compare = async (): Promise<void> => {
+      (await this.open(address)).dismiss();
+      // A server that resumes may serve the two in either order.
+      if (isSilent) connection.limitPatience(QUIET_MS / 2);
+    };
+    const cancel = later(QUIET_MS, () => void compare().catch(() => {}));
+    const pong = await connection.request(["PING"], this.#patienceMs).catch(() => null);
+    isSilent = false;
+    cancel();
+    return pong !== null;
   }
 
   /** Like `borrow`, but also waits for the calls that were made before. Later calls do not wait. */

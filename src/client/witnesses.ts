@@ -18,21 +18,22 @@ export class Witnesses {
   /** The last answer on a connection that is lost. */
   #lostAt = 0;
   #lostMs = 0;
-  /** When the last write was answered. */
-  answeredMs: number = -Infinity;
+  /** When the last write was sent or answered. */
+  writtenMs: number = -Infinity;
 
   /** The connection is about to send what may be a write. Returns the `sentAt` for `end`. */
   begin(connection: Connection): number {
     const writes = this.#writes.get(connection);
     if (writes !== undefined) writes.unanswered++;
     else if (connection.isTrusted) this.#writes.set(connection, { unanswered: 1, answeredAt: 0 });
-    return this.#clock;
+    this.writtenMs = nowMs();
+    return ++this.#clock;
   }
 
   /** The request has got its reply, or has failed. */
   end(connection: Connection, sentAt: number, hasWritten: boolean): void {
     const writes = this.#writes.get(connection);
-    this.answeredMs = nowMs();
+    this.writtenMs = nowMs();
     if (hasWritten) this.#coveredAt = Math.max(this.#coveredAt, sentAt);
     if (writes === undefined) this.#noteLost(++this.#clock);
     else {

@@ -1,6 +1,9 @@
 /** WAIT at Redis, which counts only a connection's own writes: its cost, and that it never lies. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, createServer, connect as dial } from "node:net";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterClient } from "../../src/entries/client.ts";
 import { startCluster } from "../../src/entries/testing.ts";
 import { needs } from "../support/environment.ts";
@@ -12,9 +15,23 @@ const Client = await bundledClient();
 const OPTIONS = { ...needs("redis-8"), timeout: 60_000 };
 const WRITE = "return redis.call('incr', 'n')";
 
-async function stage(t: TestContext) {
+/** A port that leads to `port`, where requests arrive `lagMs` late. */
+async function slowLink(t: TestContext, port: number, lagMs: number): Promise<number> {
+  const listener = createServer({ noDelay: true }, (front) => {
+    const back = dial({ host: "127.0.0.1", port, noDelay: true });
+    front.on("error", () => {}).on("close", () => back.destroy());
+    back.on("error", () => {}).pipe(front);
+    front.on("data", (chunk) => setTimeout(() => back.write(chunk), lagMs));
+  });
+  await once(listener.listen(0, "127.0.0.1"), "listening");
+  t.after(() => listener.close());
+  return (listener.address() as AddressInfo).port;
+}
+
+async function stage(t: TestContext, lagMs = 0) {
   const primary = await startReference({ "repl-diskless-sync-delay": 0, appendonly: "yes" });
-  const replica = await startReference({ replicaof: ["127.0.0.1", primary.port] });
+  const port = lagMs === 0 ? primary.port : await slowLink(t, primary.port, lagMs);
+  const replica = await startReference({ replicaof: ["127.0.0.1", port] });
   const admin = await primary.connect();
   const clients: ClusterClient[] = [];
   const thaw = (): void => void replica.child.kill("SIGCONT");
@@ -106,6 +123,51 @@ test("a write counts although its connection is lost", OPTIONS, async (t) => {
   assert.equal(await client.callAny("WAIT", 1, 0), 1);
   await client.runScript(WRITE);
   assert.deepEqual(await client.callAny("WAITAOF", 1, 0, 0), [1, 0]);
+});
+
+test("a distant replica confirms waits while later ones keep coming", OPTIONS, async (t) => {
+  const client = await (await stage(t, 800)).connect();
+  const waits: Promise<unknown>[] = [];
+  const counts: unknown[] = [];
+  while (counts.length < 10) {
+    await client.incr("n");
+    waits.push(client.callAny("WAIT", 1, 10_000).then((count) => counts.push(count)));
+    await sleep(30);
+  }
+  await Promise.all(waits);
+  assert.deepEqual(new Set(counts), new Set([1]));
+});
+
+test("after a reconnect, a wait counts a write that is sent with it", OPTIONS, async (t) => {
+  const { admin, connect } = await stage(t);
+  const client = await connect();
+  await client.set("k", "earlier");
+  for (const [words, expected] of [
+    [["WAIT", 1, 0], 1],
+    [
+      ["WAITAOF", 1, 0, 0],
+      [1, 0],
+    ],
+  ] as const) {
+    await admin.call("CLIENT", "KILL", "TYPE", "normal");
+    await client.get("k");
+    const replies = await Promise.all([client.set("k", "later"), client.callAny(...words)]);
+    assert.deepEqual(replies[1], expected);
+  }
+});
+
+test("a server that stalls for a moment keeps its connections", OPTIONS, async (t) => {
+  const { admin, connect } = await stage(t);
+  const client = await connect();
+  await client.callAny("CLIENT", "SETNAME", "app");
+  await client.blpop("l", { timeout: 0.01 });
+  // Only a connection that has been idle for a second is checked before its reuse.
+  await sleep(1100);
+  await client.set("k", "v");
+  await admin.call("CLIENT", "PAUSE", 2000, "ALL");
+  assert.equal(await client.blpop("l", { timeout: 0.01 }), null);
+  assert.equal(await client.callAny("CLIENT", "GETNAME"), "app");
+  assert.equal(await client.callAny("WAIT", 1, 0), 1);
 });
 
 test("a new primary does not confirm a write that it may lack", async (t) => {

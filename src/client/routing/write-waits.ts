@@ -31,6 +31,7 @@ type Counts = readonly number[];
 type Demand = { readonly address: string; readonly name: string; readonly wanted: Counts };
 
 type Wait = {
+  readonly startMs: number;
   readonly endMs: number;
   resolve(reply: ServerReply): void;
   reject(error: unknown): void;
@@ -79,6 +80,8 @@ class Rounds {
   #next: Batch | null = null;
   /** The connection that this round blocks on, or that the last one did. */
   #target: Connection | null = null;
+  /** When the target's turn began; null once it has confirmed. */
+  #turnMs: number | null = null;
   #isBlocked = false;
 
   constructor(peers: Peers, demand: Demand, timeoutMs: number) {
@@ -125,6 +128,18 @@ class Rounds {
     return this.#demand.wanted.every((wanted, i) => counts[i]! >= wanted);
   }
 
+  /**
+   * The witnesses take turns, since only the target gets no newer writes. A turn must outlast the
+   * replicas' lag, so it goes on until the target confirms, or for half of the shortest timeout.
+   */
+  #choose(free: readonly Connection[], waits: readonly Wait[]): Connection | undefined {
+    const last = free.find((each) => each === this.#target);
+    const heldMs = this.#turnMs === null ? Infinity : nowMs() - this.#turnMs;
+    if (last && waits.every(({ startMs, endMs }) => heldMs < (endMs - startMs) / 2)) return last;
+    this.#turnMs = nowMs();
+    return free.find((each) => each !== last) ?? last;
+  }
+
   /** Returns whether any witness has confirmed. */
   async #round(batches: readonly Batch[], longestMs: number): Promise<boolean> {
     const peers = this.#peers;
@@ -134,10 +149,10 @@ class Rounds {
     const leastMs = waits.length > 1 ? SLICE_MS_MIN : 1;
     const sliceMs = Math.min(longestMs, Math.max(leastMs, Math.ceil(endMs - nowMs())));
     const free = lagging().filter((each) => peers.isIdle(each) || peers.isShared(each));
-    // The witnesses take turns, since the shared one keeps getting newer writes.
-    const target = free.find((each) => each !== this.#target) ?? free[0];
+    const target = this.#choose(free, waits);
     const startMs = nowMs();
     const isMet = target !== undefined && (await this.#block(batches, target, sliceMs, endMs));
+    if (isMet) this.#turnMs = null;
     // The server has given up early, as after CLIENT UNBLOCK.
     const isCut = target !== undefined && !isMet && nowMs() - startMs < sliceMs / 2;
     const others = lagging().filter((each) => each !== target);
@@ -283,7 +298,8 @@ export class WriteWaits {
     // The server refuses it at once, in its own words.
     if (!isValid) return peers.ask(address, ...words);
     const wanted = texts.map(Number);
-    const endMs = nowMs() + (wanted.pop() || Infinity);
+    const startMs = nowMs();
+    const endMs = startMs + (wanted.pop() || Infinity);
     peers.sparesWitnesses = true;
     await peers.answered(address);
     if (this.#mayLackLastWrite(address)) return this.#unconfirmed(address, wanted, endMs);
@@ -299,7 +315,7 @@ export class WriteWaits {
       if (offset === "none") return await this.#unconfirmed(address, wanted, endMs);
       if (free.length === 0) free.push(await peers.withShared(address, async (shared) => shared));
       return new Promise((resolve, reject) =>
-        this.#add({ address, name, wanted }, free, offset, { endMs, resolve, reject }),
+        this.#add({ address, name, wanted }, free, offset, { startMs, endMs, resolve, reject }),
       );
     } finally {
       for (const witness of held) peers.unhold(witness);
@@ -321,9 +337,9 @@ export class WriteWaits {
    * behind the same address, or in the place of another primary.
    */
   #mayLackLastWrite(address: string): boolean {
-    const { answeredMs } = this.#peers.witnessesAt(address);
+    const { writtenMs } = this.#peers.witnessesAt(address);
     return this.#peers
-      .lostWriters(Math.max(answeredMs, nowMs() - this.#timeoutMs))
+      .lostWriters(Math.max(writtenMs, nowMs() - this.#timeoutMs))
       .some((writer) => writer === address || !this.#directory.primaries().has(writer));
   }
 
