@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { ClusterClient, ConnectOptions } from "../../src/entries/client.ts";
 import { type ServerOptions, startServer, type TestServer } from "../../src/entries/testing.ts";
@@ -160,6 +161,27 @@ test("a further subscription gets no earlier message", LIMIT, async (t) => {
     subscriber.close();
     assert.deepEqual(heard, ["later"]);
   }
+});
+
+test("a message that arrives with the confirmation is heard", needs("redis-8"), async (t) => {
+  const server = await startReference({});
+  const client = await connect(t, server);
+  t.after(() => server.stop());
+  await client.subscribe("other", () => {});
+  const publisher = await server.connect();
+  const heard: string[] = [];
+  await server.freeze();
+  const subscribing = client.subscribe("c", (message) => heard.push(message));
+  await setImmediate();
+  server.child.kill("SIGCONT");
+  // The confirmation and the message both wait in the socket while this process is busy.
+  block(300);
+  const publishing = publisher.call("PUBLISH", "c", "first");
+  block(300);
+  await Promise.all([subscribing, publishing]);
+  await client.publish("c", "second");
+  await eventually(() => heard.includes("second"));
+  assert.deepEqual(heard, ["first", "second"]);
 });
 
 test(

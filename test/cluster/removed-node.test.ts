@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createCluster } from "redis";
+import type { ClusterClient } from "../../src/entries/client.ts";
+import { bundledClient, eventually } from "../client/load.ts";
 import { needsOurs } from "../support/environment.ts";
 import { show } from "../support/resp-parser.ts";
 import { runZeroHop, type Server } from "../support/servers.ts";
@@ -65,4 +67,39 @@ test("a plain reset, or a slot of its own, ends the redirects", needsOurs(), asy
     assert.match(await ask(node, "GET a"), /^CLUSTERDOWN/);
     assert.doesNotMatch(await mapOf(node), RegExp(`:${nodes[0]!.port}`));
   }
+});
+
+test("our clients and their subscribers leave a removed seed", needsOurs(), async (t) => {
+  const nodes = await Promise.all([1, 2, 3].map(() => startNode("ours")));
+  t.after(() => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  const [removed, kept] = nodes as [Server, Server, Server];
+  // Commands without a key go to the owner of slot 0. The key "b" is in slot 3300.
+  await joinCluster(nodes, ["0 3300", "3301 9000", "9001 16383"]);
+  const Client = await bundledClient();
+  const connect = async (host = "127.0.0.1"): Promise<ClusterClient> => {
+    const client = await Client.connect(host, removed.port);
+    t.after(() => client.close());
+    return client;
+  };
+  const deaf = new Set<string>();
+  const listen = (client: ClusterClient, name: string) => {
+    deaf.add(name);
+    return client.subscribe("news", (message) => message === "after" && deaf.delete(name));
+  };
+  // A client asks a random node for the map, so one subscriber could pass by luck.
+  for (let i = 0; i < 12; i++)
+    await listen(await connect(i % 2 === 0 ? "localhost" : "127.0.0.1"), `subscriber ${i}`);
+  const [idle, former, writer, publisher] = await Promise.all([1, 2, 3, 4].map(() => connect()));
+  (await former!.subscribe("other", () => {})).close();
+
+  await tool("remove", addressOf(kept), addressOf(removed));
+  await Promise.all([listen(idle!, "idle"), listen(idle!, "idle, again")]);
+  await listen(former!, "former subscriber");
+  await listen(await connect(), "new client");
+  await writer!.set("b", "1");
+  assert.equal(await (await connect()).get("b"), "1");
+  await eventually(async () => {
+    await publisher!.publish("news", "after");
+    return deaf.size === 0;
+  }).catch(() => assert.deepEqual([...deaf], []));
 });

@@ -10,9 +10,11 @@ import { ConnectionError, ReplyError } from "../client-errors.ts";
 import type { Word } from "../connection.ts";
 import type { Peers } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
-import { bytesOf, checked, itemsOf, mapOf, numberOf, stringOf } from "../reply-values.ts";
+import { bytesOf, checked, infoOf, itemsOf, mapOf, numberOf, stringOf } from "../reply-values.ts";
 
 export type Shard = { readonly primary: string; readonly replicas: readonly string[] };
+/** Puts a question to one node. */
+type Ask = (...words: string[]) => Promise<ServerReply>;
 type Scope = { readonly prefix: Buffer; address: string };
 
 const REFRESH_GAP_MS = 100;
@@ -39,6 +41,12 @@ function addressIn([host, port]: readonly ServerReply[], asked: string): string 
   return normalAddress(`${stringOf(host)}:${stringOf(port)}`, asked);
 }
 
+/** Whether a reply of CLUSTER SLOTS names the node that gave it. An error proves nothing. */
+function isIn(slots: ServerReply, address: string): boolean {
+  const nodes = itemsOf(slots).flatMap((range) => itemsOf(range).slice(2));
+  return slots.mark === "-" || nodes.some((node) => addressIn(itemsOf(node), address) === address);
+}
+
 export class Directory {
   readonly shards: (Shard | undefined)[] = new Array(SLOTS).fill(undefined);
   isCluster = false;
@@ -61,6 +69,8 @@ export class Directory {
   #nextLookMs = 0;
   /** False once a server has not known SCOPE, so that its error counters stay quiet. */
   #hasScopes = true;
+  /** The nodes that any map of the cluster has named. */
+  readonly #named = new Set<string>();
 
   /** `peers` are for the directory alone, so that its questions never queue behind commands. */
   constructor(peers: Peers, seeds: readonly string[]) {
@@ -106,8 +116,27 @@ export class Directory {
     const reply = await peers.call(address, ...question).catch(() => null);
     const isSure =
       reply !== null &&
-      (this.isCluster ? this.#takeSlots(reply, address) : stringOf(itemsOf(reply)[0]) === "master");
+      (this.isCluster
+        ? this.#takeSlots(reply, address) && this.primaries().has(address)
+        : stringOf(itemsOf(reply)[0]) === "master");
     if (!isSure) await this.refresh();
+  }
+
+  /**
+   * Whether a node of a cluster has been removed from it. It may still give the cluster's map, but
+   * carries no messages. A map alone cannot tell, since a seed may be another name of a member.
+   */
+  async hasLeft(address: string, ask: Ask): Promise<boolean> {
+    // A node that has yet to get slots looks the same, and carries its own clients' messages.
+    if (!this.shards.some((shard) => shard && shard.primary !== address)) return false;
+    const reply = await ask("CLUSTER", "INFO");
+    const info = infoOf(reply);
+    const hasLeft =
+      reply.mark === "-"
+        ? this.#named.has(address) && !isIn(await ask("CLUSTER", "SLOTS"), address)
+        : info["cluster_known_nodes"] === "1" && info["cluster_slots_assigned"] === "0";
+    if (hasLeft) this.suspects.set(address, nowMs());
+    return hasLeft;
   }
 
   /** Asks a lone server, on a connection of `peers`, whether it has got a replica since. */
@@ -137,12 +166,18 @@ export class Directory {
     const ranked = this.#candidates()
       .map((address) => ({ address, rank: (this.suspects.get(address) ?? 0) + jittered(1) }))
       .sort((a, b) => a.rank - b.rank);
+    const queue = new Set(ranked.map(({ address }) => address));
     const causes: string[] = [];
     let opinions = 0;
     let refusal: ReplyError | null = null;
-    for (const { address } of ranked) {
+    for (const address of queue) {
       try {
         const isComplete = await this.#ask(address);
+        if (await this.#isOutsider(address)) {
+          for (const node of this.nodes()) queue.add(node);
+          causes.push(`${address}: it has left the cluster`);
+          continue;
+        }
         this.informant = address;
         this.isLone = !this.isCluster && this.#candidates().length === 1;
         if (isComplete || ++opinions === OPINIONS_MAX) return null;
@@ -159,6 +194,11 @@ export class Directory {
     const text = `No node tells who serves the keys. ${causes.join("; ")}`;
     if (refusal === null) return new ConnectionError("UNREACHABLE", text);
     return causes.length === 1 ? refusal : new ReplyError(`${refusal.code} ${text}`);
+  }
+
+  async #isOutsider(address: string): Promise<boolean> {
+    if (!this.isCluster || this.nodes().includes(address)) return false;
+    return this.hasLeft(address, (...words) => this.#peers.ask(address, ...words));
   }
 
   /** Returns whether the answer covered every slot. */
@@ -215,6 +255,7 @@ export class Directory {
     for (const [first, last, ...nodes] of itemsOf(reply).map(itemsOf)) {
       const [primary, ...replicas] = nodes.map((node) => addressIn(itemsOf(node), asked));
       if (primary === undefined || !isDialable(primary)) continue;
+      for (const node of [primary, ...replicas]) this.#named.add(node);
       this.shards.fill(
         { primary, replicas: replicas.filter(isDialable) },
         numberOf(first),

@@ -37,7 +37,8 @@ export class PushLine {
     this.address = address;
     this.#connection = connection;
     this.#patienceMs = patienceMs;
-    connection.onPush = (push) => this.#heard(push);
+    // One step late, like a confirmation in `join`, so that both keep the server's order.
+    connection.onPush = (push) => void Promise.resolve(push).then((each) => this.#heard(each));
     void connection.ended.then(() => {
       for (const key of this.#topics.keys()) this.#lose(key);
     });
@@ -49,12 +50,15 @@ export class PushLine {
     const topic = this.#topics.get(key) ?? { name, tenants: new Map() };
     this.#topics.set(key, topic);
     topic.tenants.set(tenant, false);
-    await this.#ask(verb, name).catch((error: unknown) => {
+    const asked = this.#ask(verb, name);
+    void this.#connection.answered().then(() => {
+      if (topic.tenants.has(tenant)) topic.tenants.set(tenant, true);
+    });
+    await asked.catch((error: unknown) => {
       topic.tenants.delete(tenant);
       if (topic.tenants.size === 0 && this.#topics.get(key) === topic) this.#topics.delete(key);
       throw error;
     });
-    if (topic.tenants.has(tenant)) topic.tenants.set(tenant, true);
   }
 
   leave(verb: Verb, name: string, tenant: Tenant): void {
@@ -73,10 +77,26 @@ export class PushLine {
     await this.#pinging;
   }
 
-  async #ask(...words: string[]): Promise<void> {
+  /** It carries no subscription. */
+  get isEmpty(): boolean {
+    return this.#topics.size === 0;
+  }
+
+  /** Every tenant loses its subscriptions. */
+  async close(): Promise<void> {
+    this.#connection.dismiss();
+    await this.#connection.ended;
+  }
+
+  /** Returns an error reply like any other. */
+  async request(...words: string[]): Promise<ServerReply> {
     const [reply] = await exchange(this.#connection, this.address, [words], this.#patienceMs);
     this.heardMs = unixMs();
-    checked(reply!);
+    return reply!;
+  }
+
+  async #ask(...words: string[]): Promise<void> {
+    checked(await this.request(...words));
   }
 
   #heard(push: ServerReply): void {

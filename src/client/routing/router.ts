@@ -66,6 +66,8 @@ const SUSPECT_MS = 5000;
 const REFRESH_PATIENCE_MS = 5000;
 /** While a server keeps answering READONLY, its address is dialed at most this often. */
 const REDIAL_MS = 200;
+/** No node redirects PUBLISH, not even a removed one. So a publisher checks the map this often. */
+const PUBLISH_CHECK_MS = 2000;
 
 /** Infinity for a timeout of 0. The server refuses a malformed one at once. */
 function blockMsOf({ requests, timeout }: Errand): number {
@@ -100,6 +102,7 @@ export class Router {
   readonly #stopWatching: () => void;
   #turn = 0;
   #redialedMs = -Infinity;
+  #checkedMs: number = nowMs();
   /** The application's calls that have yet to end. */
   #pending = 0;
   /** Set by `quit`. */
@@ -253,7 +256,16 @@ export class Router {
     return new ConnectionError(error.code, `${error.message}. ${hint}`);
   }
 
+  #checkMapFor({ requests, slot }: Errand): void {
+    if (slot !== null || !this.directory.isCluster) return;
+    if (nowMs() - this.#checkedMs < PUBLISH_CHECK_MS) return;
+    if (lowerWord(requests[0]![0]) !== "publish") return;
+    this.#checkedMs = nowMs();
+    void this.directory.confirm(this.peers);
+  }
+
   run(errand: Errand): Promise<ServerReply> {
+    this.#checkMapFor(errand);
     const blockMs = blockMsOf(errand);
     if (blockMs === Infinity) return this.#retry(errand, (target) => this.#attempt(errand, target));
     // A retry waits only for the rest of the timeout.

@@ -106,11 +106,23 @@ export class Subscription implements Subscriber {
       const [line] = await Promise.all([pushLines.at(address), peers.answered(address)]);
       if (this.#phase === "closed") return true;
       joined.set(line, channels);
-      await Promise.all([line.check(), ...channels.map((channel) => this.#join(line, channel))]);
+      const isPlain = this.#kind === "subscribe" || this.#kind === "psubscribe";
+      const mayHaveLeft = isPlain && line.isEmpty && this.#router.directory.isCluster;
+      const joins = channels.map((channel) => this.#join(line, channel));
+      await Promise.all([...joins, mayHaveLeft ? this.#checkMember(line) : line.check()]);
     }
     return [...joined].every(([line, channels]) =>
       channels.every((channel) => this.#lines.get(line)?.has(channel)),
     );
+  }
+
+  /** A node's removal closes only the lines that carry a subscription at that moment. */
+  async #checkMember(line: PushLine): Promise<void> {
+    const { address } = line;
+    if (!(await this.#router.directory.hasLeft(address, (...words) => line.request(...words))))
+      return;
+    await line.close();
+    throw new ConnectionError("UNREACHABLE", `${address}: it has left the cluster`);
   }
 
   async #join(line: PushLine, channel: string): Promise<void> {
