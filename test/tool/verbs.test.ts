@@ -146,7 +146,7 @@ for (const kind of ["ours", "theirs"] as const) {
     });
 
     test("failover under load loses and doubles nothing", async () => {
-      await eventually(async () => (await rowOf(d))?.state === "replica, in sync");
+      await eventually(async () => (await rowOf(d))?.state === "replica, in step");
       await whileCounting(keysIn(9000, 9999, 5), incr, () => done(`failover ${a.port} ${d.port}`));
       assert.equal((await rowOf(d))?.role, "primary");
     });

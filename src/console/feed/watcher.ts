@@ -398,7 +398,7 @@ export class Watcher {
       hue,
       isPrimary: isPrimary(node),
       isUp: isUp(node),
-      state: stateOf(view, node),
+      state: stateOf(view, node, "in sync"),
       slots: node.slots.length,
       keys: keyCount(node),
       expiring: keyCount(node, "expires"),

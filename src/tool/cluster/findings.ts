@@ -137,14 +137,14 @@ export function trailing(view: View, replica: Member): string | null {
 }
 
 /** One phrase for the state of a node. */
-export function stateOf(view: View, node: Member): string {
+export function stateOf(view: View, node: Member, inSync: string): string {
   if (isLoading(node)) return "loading its data";
   if (!isUp(node)) return "does not answer";
   if (isStalled(node)) return `${isPrimary(node) ? "primary" : "replica"}, stalled`;
   if (isPrimary(node)) return `primary${syncState(node)}`;
   const lag = trailing(view, node);
   if (lag !== null) return `replica, ${lag.replace(/^(is|has) /, "")}`;
-  if (node.info["master_link_status"] !== "down") return "replica, in sync";
+  if (node.info["master_link_status"] !== "down") return `replica, ${inSync}`;
   return `replica, no link for ${figure(node, "master_link_down_since_seconds")} s`;
 }
 

@@ -71,7 +71,8 @@ export async function check(context: Context): Promise<Checkup> {
       address: node.address,
       role: isPrimary(node) ? "primary" : "replica",
       primaryId: node.primaryId,
-      state: returned.includes(node) ? "marked as failed" : stateOf(view, node),
+      // Scripts match these words, also in the JSON.
+      state: returned.includes(node) ? "marked as failed" : stateOf(view, node, "in step"),
       slots: node.slots.length,
       ranges: slotsText(node.slots),
       keys: keyCount(node),
