@@ -29,5 +29,6 @@ export function distance(
   const to = otherLatitude * RADIANS;
   const u = Math.sin((to - from) / 2);
   const a = u * u + Math.cos(from) * Math.cos(to) * v * v;
-  return 2 * EARTH_RADIUS_METRES * Math.asin(Math.sqrt(a));
+  // For opposite places, rounding can take `a` above 1, which has no arcsine.
+  return 2 * EARTH_RADIUS_METRES * Math.asin(Math.sqrt(Math.min(a, 1)));
 }

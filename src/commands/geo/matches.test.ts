@@ -44,3 +44,14 @@ test("an empty result is a DEL, and a search that stores no distances is logged 
   t.calls(`GEOSEARCHSTORE near places ${CENTRE} 1 m STOREDIST`);
   assert.deepEqual(t.takeTold(), []);
 });
+
+test("the distance to the opposite side of the Earth is a number, also on a replica", () => {
+  const [t, replica] = [new RecordedStore(), new TestStore({ commands: COMMANDS })];
+  t.calls("ZADD places 784270671945703 opposite", "GEOADD places 147 59 close");
+  t.takeTold();
+  t.calls("GEORADIUS places 147.4739322066307 59.73183080168825 30000 km STOREDIST near");
+  for (const words of t.takeTold()) assert.doesNotMatch(replica.call(...words), /^-/);
+  assert.equal(replica.call("ZCOUNT", "near", "20020", "20021"), ":1\r\n");
+  const read = "ZRANGE near 0 -1 WITHSCORES";
+  assert.deepEqual(replica.calls(read), t.calls(read));
+});
