@@ -166,18 +166,12 @@ export class Directory {
     const ranked = this.#candidates()
       .map((address) => ({ address, rank: (this.suspects.get(address) ?? 0) + jittered(1) }))
       .sort((a, b) => a.rank - b.rank);
-    const queue = new Set(ranked.map(({ address }) => address));
     const causes: string[] = [];
     let opinions = 0;
     let refusal: ReplyError | null = null;
-    for (const address of queue) {
+    for (const { address } of ranked) {
       try {
         const isComplete = await this.#ask(address);
-        if (await this.#isOutsider(address)) {
-          for (const node of this.nodes()) queue.add(node);
-          causes.push(`${address}: it has left the cluster`);
-          continue;
-        }
         this.informant = address;
         this.isLone = !this.isCluster && this.#candidates().length === 1;
         if (isComplete || ++opinions === OPINIONS_MAX) return null;
@@ -194,11 +188,6 @@ export class Directory {
     const text = `No node tells who serves the keys. ${causes.join("; ")}`;
     if (refusal === null) return new ConnectionError("UNREACHABLE", text);
     return causes.length === 1 ? refusal : new ReplyError(`${refusal.code} ${text}`);
-  }
-
-  async #isOutsider(address: string): Promise<boolean> {
-    if (!this.isCluster || this.nodes().includes(address)) return false;
-    return this.hasLeft(address, (...words) => this.#peers.ask(address, ...words));
   }
 
   /** Returns whether the answer covered every slot. */
