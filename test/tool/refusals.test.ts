@@ -270,3 +270,16 @@ test("a full cache is rebalanced with a note, and takes other moves only with --
     assert.match(await plan("volatile-lru", `${line} --evict`), /^2 Refused: (?!.*--evict)/s);
   }
 });
+
+test("a cache is not emptied for a slot that could never fit", async (t) => {
+  const INFO = `used_memory:${1.6 * GB}\r\nmaxmemory:${2 * GB}\r\nmaxmemory_policy:allkeys-lru`;
+  const stats = { "CLUSTER SLOT-STATS": [[16383, ["memory-bytes", 3 * GB]]] };
+  const fakes = [
+    { slots: "1-16383", says: stats },
+    { slots: "0", says: { INFO } },
+  ];
+  for (const line of ["rebalance @1", "remove @1 cache-1 --evict", "remove @1 cache-1"]) {
+    const text = await run(t, fakes, `${line} --dry-run`);
+    assert.match(text, /^2 Refused: .*Slot 16383 alone takes 3(\.0)? GB(?!.*--evict)/s);
+  }
+});

@@ -155,6 +155,14 @@ function checkRoom(moves: readonly Move[], loads: Loads, { advice, mayEvict }: O
     if (more <= 0 || most === 0 || after <= most) return [];
     const problem = `${node.name} would hold ${size(after)} and has maxmemory ${size(most)}.`;
     if (!isCache(node)) throw new Refusal(problem, advice(node));
+    // A slot arrives whole, with the rest of its batch. The node would evict every key in vain.
+    const huge = moves
+      .flatMap(({ slots, to }) => (to === node ? slots : []))
+      .find((slot) => loads.memory[slot]! > (1 - CACHE_SHARE) * most);
+    if (huge !== undefined) {
+      const alone = `Slot ${huge} alone takes ${size(loads.memory[huge]!)}, too much to evict for.`;
+      throw new Refusal(`${problem} ${alone}`, advice(node));
+    }
     if (!mayEvict)
       throw new Refusal(problem, `${advice(node)} With --evict, it evicts keys instead.`);
     return `${problem} It will evict about ${size(after - most)}, by its policy ${node.info["maxmemory_policy"]}.`;
