@@ -102,14 +102,14 @@ export const STATS: Section = {
     ),
     counter("keyspace_hits", "Reads that found their key.", "keyspace_hits"),
     counter("keyspace_misses", "Reads that did not.", "keyspace_misses"),
-    field("pubsub_channels", "Channels with subscribers.", ({ owner, server }) =>
-      server.services.channels.count(CHANNEL, owner),
+    field("pubsub_channels", "Channels with subscribers.", ({ server }) =>
+      server.services.channels.count(CHANNEL, -1),
     ),
-    field("pubsub_patterns", "Patterns with subscribers.", ({ owner, server }) =>
-      server.services.channels.count(PATTERN, owner),
+    field("pubsub_patterns", "Patterns with subscribers.", ({ server }) =>
+      server.services.channels.count(PATTERN, -1),
     ),
-    field("pubsubshard_channels", "Shard channels with subscribers.", ({ owner, server }) =>
-      server.services.channels.count(SHARD_CHANNEL, owner),
+    field("pubsubshard_channels", "Shard channels with subscribers.", ({ server }) =>
+      server.services.channels.count(SHARD_CHANNEL, -1),
     ),
     ...idle("Snapshots do not fork.", { latest_fork_usec: 0, total_forks: 0 }),
     whole("migrate_cached_sockets", "Idle connections that MIGRATE keeps.", "migrate_sockets"),
