@@ -51,6 +51,8 @@ export const ABORTED = "EXECABORT Transaction discarded because of: ";
 const FAILING_OVER = "READONLY You can't write while a FAILOVER is in progress.";
 const NOT_IN_MULTI = "ERR Command not allowed inside a transaction";
 
+const HELLO_BYTES_MAX = 1024;
+
 export type AdmissionParts = {
   readonly context: ThreadContext;
   readonly locks: DispatchLocks;
@@ -162,7 +164,7 @@ export class Admission {
   /** Parks or refuses a command because memory for clients is short, or has been. */
   private admitForMemory(session: Session, command: Command, args: Args, reply: Reply): Decision {
     const guard = this.parts.guardOf(session);
-    if (guard === null) return PASSED;
+    if (guard === null || isSentinelHello(command, args)) return PASSED;
     const refusal = guard.refusal(session, command);
     if (refusal === null) return guard.mustWait(session, command, args) ? PARKED : PASSED;
     this.refuseUser(session, command, reply, refusal);
@@ -413,4 +415,13 @@ function notForListeners({ name }: Command): string {
 
 function isForListeners({ changesSubscriptions, traits }: Command): boolean {
   return changesSubscriptions || traits.isForSubscribers;
+}
+
+/**
+ * Detects Redis Sentinel's hello message, which must not wait for memory: Sentinel sends PING on
+ * the same connection, and starts a failover if the PING is delayed.
+ */
+function isSentinelHello({ spec }: Command, args: Args): boolean {
+  if (spec.group !== "pubsub" || !args.is(1, "__SENTINEL__:HELLO")) return false;
+  return args.length(args.count - 1) <= HELLO_BYTES_MAX;
 }

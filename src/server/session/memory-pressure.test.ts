@@ -393,3 +393,14 @@ for (const limitBytes of [LIMIT_BYTES * 4, Number.POSITIVE_INFINITY]) {
     assert.equal(admin.say("PING"), "+PONG\r\n");
   });
 }
+
+test("Sentinel's hello neither waits nor closes a reserved connection", () => {
+  const hello = "PUBLISH __sentinel__:hello 127.0.0.1,26379\r\nPING\r\n";
+  const { admin, leave } = fullServer();
+  leave(-11);
+  assert.equal(admin.send(hello), ":0\r\n+PONG\r\n");
+  const crowded = cappedServer({ maxclients: "3000" });
+  const connect = () => crowded.server.connect({ isSecure: true });
+  while (connect().say("EXISTS page") === ":1\r\n");
+  assert.equal(connect().send(hello), ":0\r\n+PONG\r\n");
+});
