@@ -404,3 +404,13 @@ test("Sentinel's hello neither waits nor closes a reserved connection", () => {
   while (connect().say("EXISTS page") === ":1\r\n");
   assert.equal(connect().send(hello), ":0\r\n+PONG\r\n");
 });
+
+test("a waiting pop reads nothing ahead once the margin is half gone", () => {
+  const { crowd, leave, server } = fullServer();
+  const [worker] = crowd(1);
+  leave(-11);
+  assert.equal(worker!.say("LPOP jobs"), "");
+  worker!.link.unread = "PING\r\n";
+  server.slowTick();
+  assert.equal(worker!.link.unread, "PING\r\n");
+});

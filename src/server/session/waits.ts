@@ -146,6 +146,8 @@ export class SessionWaits {
     if (isBlocked === session.isRunning) return false;
     const isDelayed = input.isPaused || !isBlocked;
     if (isDelayed && budget.socketCalls?.hasEnded(link.descriptor)) return true;
+    // Each retry of each waiting pop would read more, which the margin cannot hold.
+    if (isDelayed && budget.isExhausted) return false;
     // The end may be stuck behind more input than the kernel buffers.
     const most = budget.estimatedLeft > 0 && input.isPaused ? PAUSED_BYTES : PAUSED_BYTES / 16;
     for (let room = isDelayed ? most - input.backlog.length : lookAhead.length; room > 0; ) {
