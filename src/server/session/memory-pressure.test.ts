@@ -414,3 +414,14 @@ test("a waiting pop reads nothing ahead once the margin is half gone", () => {
   server.slowTick();
   assert.equal(worker!.link.unread, "PING\r\n");
 });
+
+test("a client that stalls in an argument that got no block delays no long request", () => {
+  const { admin, crowd, leave, tick } = cappedServer({ maxmemory: String(50 * MB) });
+  const [stalled] = crowd(1);
+  stalled!.send(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${60 * MB}\r\nabc`);
+  leave(-1);
+  admin.link.sent = "";
+  admin.send(LONG_SET);
+  for (let n = 0; n < 5; n++) tick();
+  assert.equal(admin.link.sent, "+OK\r\n");
+});

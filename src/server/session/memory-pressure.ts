@@ -352,8 +352,11 @@ export class MemoryPressure {
       this.exhaustedSinceMs = stalls.nowMs;
     }
     if (this.level !== "none" && budget.estimatedLeft < this.wantedBytes) this.shrink();
-    for (const session of this.promisedBytes > 0 ? host.sessions.values() : [])
-      if (stalls.msOf(session) > 0 || session.waitsFor !== "nothing") this.promise(session, 0);
+    for (const session of this.promisedBytes > 0 ? host.sessions.values() : []) {
+      // An argument that got no block is not awaited, so its stall would never be seen.
+      const isArriving = session.awaitedBytes > 0 && session.waitsFor === "nothing";
+      if (!isArriving || stalls.msOf(session) > 0) this.promise(session, 0);
+    }
     this.findLevel();
     this.relieve();
     if (this.level === "full") this.closeStopped();
