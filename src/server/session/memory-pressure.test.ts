@@ -425,3 +425,16 @@ test("a client that stalls in an argument that got no block delays no long reque
   for (let n = 0; n < 5; n++) tick();
   assert.equal(admin.link.sent, "+OK\r\n");
 });
+
+test("paused clients are read in turn even if the kernel shows no input", () => {
+  // A relay, Node's TLS or an HTTP connection's link may have taken the input already.
+  const { crowd, leave, tick } = cappedServer({}, { socketCalls: SOCKET_CALLS });
+  const [idle, holders] = [crowd(900), crowd(50)];
+  for (const client of idle) client.say("EXISTS page");
+  for (const holder of holders) holder.send(requestText(["SET", "k", PAGE]).slice(0, 45_000));
+  const paused = (): number => idle.filter(({ link }) => link.isPaused).length;
+  leave(-6);
+  const before = paused();
+  tick();
+  assert.ok(paused() < before, `${paused()} of ${before} are still paused`);
+});

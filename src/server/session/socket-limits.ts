@@ -150,12 +150,16 @@ export class SocketLimits {
       if (!input.isPaused) continue;
       if (input.unparsed > 0) paused.push({ session, cost: READ_BYTES });
       else if (!this.hasStoppedReads) input.readOn();
-      else paused.push({ session, cost: Math.min(this.unreadBytes(session), READ_BYTES) });
+      else paused.push({ session, cost: this.costOfRead(session) });
     }
     paused.sort((a, b) => a.cost - b.cost || b.session.memoryBytes - a.session.memoryBytes);
     let left = bytes;
-    for (const { cost, session } of paused)
-      if (cost > 0 && left > 0 && session.input.readOn()) left -= cost;
+    for (const { cost, session } of paused) if (left > 0 && session.input.readOn()) left -= cost;
+  }
+
+  /** A client without input in the kernel may have some in a relay, in TLS or in HTTP. */
+  private costOfRead(session: LimitedClient): number {
+    return Math.min(this.unreadBytes(session) || READ_BYTES, READ_BYTES);
   }
 
   /** The client may be blocked on sending input that the server has paused. */
