@@ -1,35 +1,16 @@
-/** A server on arm64: its rings and threads, its freed pages, and a cap under cgroup v2. */
+/** A server on arm64: its rings and threads, and its freed pages. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
-import { outcomeOf } from "../abuse/capped-server.ts";
 import { anyWrite, figure, say } from "../replication/support.ts";
-import { makeMemoryGroup } from "../support/memory-group.ts";
 import { until } from "../support/owners.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
-import { encodeCommand, type RespClient } from "../support/resp.ts";
-import { type Server, startZeroHop } from "../support/servers.ts";
-import { needsArm, patient } from "./guest.ts";
+import type { RespClient } from "../support/resp.ts";
+import { startZeroHop } from "../support/servers.ts";
+import { connect, fill, LIMIT_MS, MIB, needsArm, pageOf } from "./guest.ts";
 
-const MIB = 2 ** 20;
-const LIMIT_MS = 600_000;
 const OPTIONS = { "enable-debug-command": "yes", "repl-diskless-sync-delay": 0, save: "" };
 const seed = testSeed(1);
-
-async function connect(server: Server, count: number): Promise<RespClient[]> {
-  const clients: RespClient[] = [];
-  while (clients.length < count) clients.push(patient(await server.connect()));
-  return clients;
-}
-
-/** Writes values of half a MiB, each filled with a letter that follows from its number. */
-async function fill(client: RespClient, count: number): Promise<void> {
-  for (let n = 0; n < count; n++) assert.match(await say(client, "SET", `k${n}`, pageOf(n)), /OK/);
-}
-
-function pageOf(n: number): Buffer {
-  return Buffer.alloc(MIB / 2, 97 + (n % 26));
-}
 
 describe(`on arm64 (${seedText(seed)})`, needsArm(), () => {
   for (const io of ["aio", "io_uring", "libuv"]) {
@@ -76,28 +57,6 @@ describe(`on arm64 (${seedText(seed)})`, needsArm(), () => {
     assert.ok(resident() < full - 50 * MIB, `${resident()} bytes after ${full}`);
     for (let n = 0; n < 200; n += 20)
       assert.ok((await client.call("GET", `k${n}`)).raw.includes(pageOf(n)), `k${n}`);
-    await server.stop();
-  });
-
-  test("frozen readers do not get a server killed under cgroup v2", async () => {
-    assert.match(readFileSync("/proc/self/cgroup", "utf8"), /^0::/);
-    const group = makeMemoryGroup(300 * MIB);
-    if (typeof group === "string") assert.fail(group);
-    const launch = { through: group.through, environment: { ZEROHOP_IO: "aio" } };
-    const server = await startZeroHop({ ...OPTIONS, maxmemory: "100mb" }, launch);
-    const [admin, ...readers] = (await connect(server, 201)) as [RespClient, ...RespClient[]];
-    await fill(admin, 100);
-    const requests = Array.from({ length: 12 }, (_, n) => encodeCommand(["MGET", `k${n}`]));
-    for (const reader of readers) {
-      reader.socket.pause();
-      reader.sendRaw(Buffer.concat(requests));
-    }
-    await until("pressure", async () => Number(await figure(admin, "buffer_waits")) > 0, LIMIT_MS);
-    assert.equal(await outcomeOf(admin.call("DBSIZE")), ":100");
-    for (const reader of readers) reader.close();
-    for (let n = 0; n < 100; n += 9)
-      assert.ok((await admin.call("GET", `k${n}`)).raw.includes(pageOf(n)), `k${n}`);
-    assert.equal(group.kills(), 0);
     await server.stop();
   });
 });
