@@ -18,15 +18,15 @@ test("frozen readers do not get a server killed under cgroup v2", needsArm(), as
   const server = await startZeroHop({ save: "", maxmemory: "100mb" }, launch);
   const [admin, ...readers] = (await connect(server, 201)) as [RespClient, ...RespClient[]];
   await fill(admin, 160);
-  const requests = Array.from({ length: 12 }, (_, n) =>
-    encodeCommand(["MGET", `k${n}`, `k${n + 1}`, `k${n + 2}`]),
-  );
+  // Replies share large values, so these are made of a small one.
+  await admin.call("SET", "small", "v".repeat(10_000));
+  const requests = Array(12).fill(encodeCommand(["MGET", ...Array(100).fill("small")]));
   for (const reader of readers) {
     reader.socket.pause();
     reader.sendRaw(Buffer.concat(requests));
   }
   await until("pressure", async () => Number(await figure(admin, "buffer_waits")) > 0, LIMIT_MS);
-  assert.equal(await outcomeOf(admin.call("DBSIZE")), ":160");
+  assert.equal(await outcomeOf(admin.call("DBSIZE")), ":161");
   for (const reader of readers) reader.close();
   for (let n = 0; n < 160; n += 19)
     assert.ok((await admin.call("GET", `k${n}`)).raw.includes(pageOf(n)), `k${n}`);

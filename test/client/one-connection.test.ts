@@ -93,8 +93,7 @@ test("workers, watches and subscriptions reuse their connections", async (t) => 
   for (const subscriber of all) subscriber.close();
   while ((await infoField(client, "pubsub_channels")) > 0);
   const opened = (await infoField(client, "total_connections_received")) - before;
-  // Any pop of a round may be the last write, so its connection stays free for WAIT in the next.
-  assert.ok(opened <= 2 * workers + 1, `${opened} connections`);
+  assert.ok(opened <= workers + 1, `${opened} connections`);
 });
 
 test("subscriptions that share a connection do not disturb each other", async (t) => {
