@@ -96,7 +96,9 @@ export function launchOf(
 ): { node: string; env: NodeJS.ProcessEnv } {
   const setting = SETTINGS[name];
   const node = setting.node === undefined ? process.execPath : requireTool(setting.node);
-  const env = { ...defaultPath(file), ...process.env, ...setting.environment };
+  // The other versions of Node have no `node:ffi`, and so no ring.
+  const path = setting.node === undefined ? defaultPath(file) : {};
+  const env = { ...path, ...process.env, ...setting.environment };
   if (setting.node !== undefined) env["PATH"] = `${dirname(node)}${delimiter}${env["PATH"]}`;
   // With it Node reads all root certificates at every start, and the tests start thousands of
   // processes. Only long forms reach a registry.
