@@ -15,6 +15,7 @@ import { halfSipHash13 } from "../base/siphash.ts";
 import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT, H_HASH_KEY_0, H_HASH_KEY_1, UNIT_MASK } from "../memory/layout.ts";
 import type { Work } from "../memory/work.ts";
+import type { ExpiryMarks } from "./expiry-marks.ts";
 import { FLAG_EXPIRY, FLAG_LONG, formOffset, keyOffset } from "./record.ts";
 
 /** Capacities are closest together near 70, the typical slot size with a million keys. */
@@ -69,6 +70,8 @@ export class Segments {
   readonly records: Int32Array = new Int32Array(512);
   /** The result of `warm`, without which the compiler would drop its loads. */
   seen = 0;
+  /** Set while keys with a TTL are sampled for eviction. */
+  marks: ExpiryMarks | null = null;
   private readonly i32: Int32Array[];
   private readonly u8: Uint8Array[];
   private readonly key0: number;
@@ -182,6 +185,7 @@ export class Segments {
     } else {
       m[at] = head + 1 + EXPIRES_ONE;
       m[at + 1] = earlier(m[at + 1]!, expirySeconds);
+      this.marks?.add(p);
     }
     return k;
   }

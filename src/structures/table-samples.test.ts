@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seeded } from "../../test/support/random.ts";
 import { Random } from "../base/random.ts";
+import { ExpiryMarks } from "./expiry-marks.ts";
 import { NO_EXPIRY } from "./segment.ts";
 import {
   makeSamples,
@@ -112,6 +113,32 @@ test("in a directory records that expire are drawn about as often as one another
   });
 });
 
+test("marks spare the reading of records without a TTL, and wrong ones mislead no draw", () => {
+  seeded(58, (random) => {
+    const below = (limit: number): number => random.below(limit);
+    const model = filledTable(400, (i) => (i % 200 === 0 ? 100 : NO_EXPIRY));
+    const { segments } = model.table;
+    const wanted = expiring(model);
+    const marks = new ExpiryMarks();
+    segments.marks = marks;
+    const draws = () =>
+      Array.from({ length: 40 }, () => randomExpiring(model.table, model.root, below));
+    assert.deepEqual(new Set(draws()), wanted);
+    const read = new Set<number>();
+    const headOf = segments.headOf.bind(segments);
+    segments.headOf = (p) => {
+      read.add(p);
+      return headOf(p);
+    };
+    draws();
+    assert.deepEqual(read, new Set([...wanted, model.root]));
+    eachRecord(model.table, model.root, (p) => marks.add(p));
+    assert.deepEqual(new Set(draws()), wanted);
+    for (let p = 1; [...wanted].every((one) => marks.has(one)); p++) marks.add(-p);
+    assert.deepEqual(new Set(draws()), wanted);
+  });
+});
+
 test("one record that expires among many is found soon, and none where there is none", () => {
   seeded(56, (random) => {
     const below = (limit: number): number => random.below(limit);
@@ -134,10 +161,16 @@ for (const [name, size, every, hash] of [
   ["a probed segment, few expire", 300, 40, (h: number) => h],
   ["an overflow chain", 900, 7, () => 77],
   ["a directory", 3000, 2, (h: number) => h],
+  ["a dense segment, with marks", 16, 9, (h: number) => h],
+  ["just too many expire, with marks", 63, 8, (h: number) => h],
+  ["just few enough expire, with marks", 64, 8, (h: number) => h],
+  ["an overflow chain, with marks", 900, 70, () => 77],
+  ["a directory, with marks", 3000, 50, (h: number) => h],
 ] as const) {
   test(`runs have different records of one segment, and in time each: ${name}`, () => {
     seeded(57, (random) => {
       const model = filledTable(size, (i) => (i % every === 0 ? 100 + i : NO_EXPIRY), hash);
+      if (name.endsWith("with marks")) model.table.segments.marks = new ExpiryMarks();
       const all = new Set<number>();
       eachRecord(model.table, model.root, (p) => all.add(p));
       for (const isExpiring of [false, true]) {

@@ -8,6 +8,7 @@
 import { claimObjects, MAP_ENTRY_BYTES } from "../base/working-memory.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../memory/layout.ts";
 import { DIRECTORY_HEADER_WORDS, depthIn, segmentOf } from "./directory.ts";
+import { expiringPlaces, findExpiring, hasFewExpiring } from "./few-expiring.ts";
 import { FLAG_EXPIRY } from "./record.ts";
 import {
   CAPACITY,
@@ -171,6 +172,15 @@ function runOfChain(
   const capacity = CAPACITY[code]!;
   const places = isDense ? count : capacity;
   if (places === 0) return 0;
+  const { marks } = segments;
+  if (isExpiring && marks !== null && hasFewExpiring(head)) {
+    const all = findExpiring(segments, marks, segment);
+    const taken = Math.min(all, limit);
+    const start = taken < all ? below(all) : 0;
+    for (let k = 0; k < taken; k++)
+      note(segments, segment, expiringPlaces[(start + k) % all]!, found, to + k);
+    return taken;
+  }
   // If all records have a TTL, none needs to be checked.
   const isPicky = isExpiring && ((head >>> EXPIRES_SHIFT) & COUNT_MASK) !== count;
   const u8 = segments.heap.u8[segment >>> CHUNK_SHIFT]!;
@@ -305,6 +315,12 @@ function drawExpiringOfChain(
     if (left < expiring) break;
     left -= expiring;
     segment = segments.nextOf(segment);
+  }
+  const { marks } = segments;
+  if (marks !== null && hasFewExpiring(segments.headOf(segment))) {
+    findExpiring(segments, marks, segment);
+    note(segments, segment, expiringPlaces[left]!, found, to);
+    return;
   }
   for (let draw = 0; draw < PLACE_DRAWS; draw++) {
     const place = placeOfSegment(segments, segment, below);

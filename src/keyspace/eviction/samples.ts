@@ -6,6 +6,7 @@
  * loop of its own, where the misses overlap.
  */
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
+import { ExpiryMarks } from "../../structures/expiry-marks.ts";
 import {
   drawExpiring,
   drawRecord,
@@ -53,6 +54,8 @@ export class EvictionSamples {
    * Makes room for `limit` keys. With `isExpiring`, only keys with an expiry are drawn from now on.
    */
   configure(limit: number, isExpiring: boolean): void {
+    const { segments } = this.store.table;
+    segments.marks = isExpiring ? (segments.marks ?? new ExpiryMarks()) : null;
     this.isExpiring = isExpiring;
     this.count = 0;
     if (this.slots.length >= limit) return;
@@ -83,7 +86,7 @@ export class EvictionSamples {
     while (left > 0 && passed < slotsMax) {
       const group = Math.min(SLOTS_AT_ONCE, slotsMax - passed);
       for (let n = 0, s = at; n < group; n++) {
-        counts[n] = weights.countOf(db, s);
+        counts[n] = weights.hadKeys(s - first) ? weights.countOf(db, s) : 0;
         if (++s === end) s = first;
       }
       for (let n = 0; n < group && left > 0; n++, passed++) {
