@@ -38,8 +38,9 @@ export class DataRank {
     const { status } = this;
     const { myself } = this.view;
     if (this.endRank !== null) return this.endRank;
-    const offset = this.restored === null ? 0 : Math.min(status.rankedOffset(), this.offsetMax);
-    const shard = status.get("generation_shard");
+    const { epoch, history, ms, offset, shard } = status.generation.read(() =>
+      this.restored === null ? 0 : Math.min(status.rankedOffset(), this.offsetMax),
+    );
     // A replica's data may belong to its previous shard.
     const isFromPrimary = this.roleChanges === 0 && status.get("has_primary_data") !== 0;
     const isOfShard = isFromPrimary || shard === numberOf(myself.shardId);
@@ -47,9 +48,7 @@ export class DataRank {
     const foreignId = this.restored?.foreignId ?? null;
     if (shard === 0 && foreignId !== null)
       return { generation: [myself.configEpoch, LATEST_MS, numberOf(foreignId)], offset };
-    const epoch = status.get("generation_epoch");
-    const ms = status.get("generation_ms");
-    return { generation: [epoch, ms, status.get("generation_history")], offset };
+    return { generation: [epoch, ms, history], offset };
   }
 
   /** A client has flushed this replica since its last full sync. */

@@ -3,6 +3,7 @@
  * journal or holds its lock, and read by INFO, ROLE, WAIT and every thread's gate.
  */
 import { QUORUM_MEMBERS_MAX } from "../limits.ts";
+import { SHOWN_GENERATION_BYTES, ShownGeneration } from "./shown-generation.ts";
 import { WAIT_REQUESTS_BYTES, WaitRequests } from "./wait-requests.ts";
 
 const NAMES = [
@@ -44,11 +45,6 @@ const NAMES = [
   "loads_snapshot",
   /** 1 while a full sync replaces the data. */
   "is_replacing",
-  /** The generation of a cluster node's data. Its shard is 0 if it has none. */
-  "generation_shard",
-  "generation_epoch",
-  "generation_ms",
-  "generation_history",
   /** A cluster node's last write, noted by a shutdown. The time is 0 while there is none. */
   "last_write_epoch",
   "last_write_ms",
@@ -121,15 +117,18 @@ const ROW = 3;
 
 const VALUES: number = NAMES.length + (REPLICAS_MAX + QUORUM_MEMBERS_MAX) * ROW;
 
-export const REPLICATION_STATUS_BYTES: number = VALUES * 8 + WAIT_REQUESTS_BYTES;
+export const REPLICATION_STATUS_BYTES: number =
+  VALUES * 8 + WAIT_REQUESTS_BYTES + SHOWN_GENERATION_BYTES;
 
 export class ReplicationStatus {
   readonly waitRequests: WaitRequests;
+  readonly generation: ShownGeneration;
   private readonly values: Float64Array;
 
   constructor(buffer: SharedArrayBuffer) {
     this.values = new Float64Array(buffer, 0, VALUES);
     this.waitRequests = new WaitRequests(buffer, VALUES * 8);
+    this.generation = new ShownGeneration(buffer, VALUES * 8 + WAIT_REQUESTS_BYTES);
   }
 
   get(name: ReplicationStatusField): number {

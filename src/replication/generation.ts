@@ -193,10 +193,6 @@ export class Generations {
   }
 
   private show(): void {
-    const { replicationStatus: status } = this.parts.context;
-    status.set("generation_ms", this.current?.ms ?? 0);
-    status.set("generation_epoch", this.current?.epoch ?? 0);
-    status.set("generation_history", this.current?.history ?? 0);
-    status.set("generation_shard", this.current?.shard ?? 0);
+    this.parts.context.replicationStatus.generation.write(this.current);
   }
 }
