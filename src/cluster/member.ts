@@ -23,6 +23,7 @@
  */
 
 import { mark } from "../base/mark.ts";
+import { slotsIn } from "../base/slot-ranges.ts";
 import type { ClusterAnswer, ClusterOrder } from "../commands/core/hosts/cluster.ts";
 import type { Leave } from "../commands/core/hosts/server.ts";
 import type { Clock, Link, LinkHandler, RandomSource } from "../env/env.ts";
@@ -230,7 +231,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   /** The files may have keys of slots that this node lost before it ended. */
   private dropReleased(): void {
     const { released, slots } = this.view;
-    const outdated = [...released].filter((slot) => !slots.isFree(slot));
+    const outdated = slotsIn(released.ranges).filter((slot) => !slots.isFree(slot));
     this.migrations!.recorded.empty(outdated, () => {});
   }
 
@@ -462,7 +463,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     const lost = this.takeLost(isBack);
     this.tellShard();
     if (myself.isReplica) released.clear();
-    for (const slot of released.size > 0 ? slots : []) if (isBack(slot)) released.delete(slot);
+    for (const slot of released.ranges.length > 0 ? slots : [])
+      if (isBack(slot)) released.delete(slot);
     this.rows.update(slots);
     this.serve();
     this.migrations?.running?.poll();

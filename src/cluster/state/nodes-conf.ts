@@ -139,12 +139,7 @@ function parseStopVar(saved: SavedCluster, name: string, offset: number): void {
 }
 
 function releasedVars({ released }: View): string {
-  let text = "";
-  for (const slot of [...released].sort((a, b) => a - b)) {
-    if (!released.has(slot - 1)) text += ` releasedFrom ${slot}`;
-    if (!released.has(slot + 1)) text += ` releasedTo ${slot}`;
-  }
-  return text;
+  return released.ranges.map(([a, b]) => ` releasedFrom ${a} releasedTo ${b}`).join("");
 }
 
 /** What CLUSTER NODES shows to clients; `useTls` picks the port. */

@@ -10,7 +10,7 @@
  *
  * A primary keeps its slots and epoch during a manual failover.
  */
-import { isSlotRange, rangesOf, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
+import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
 import type { Header } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
 import { type BusLink, type ClusterNode, hasBit } from "./node.ts";
@@ -145,7 +145,7 @@ export class SlotMoveNotices {
       importing: listed(slots.importing),
       expendable: [
         ...own.map(([first, last]): SlotRange => [first, last]),
-        ...rangesOf([...released].filter((slot) => !slots.importing.has(slot))),
+        ...released.without(slots.importing.keys()),
       ],
     };
   }

@@ -3,9 +3,11 @@
  * after each modification, so that nodes.conf, the cluster's health and the rest of the process are
  * updated at the end of the step.
  */
+
 import { assert } from "../../base/assert.ts";
 import { mark } from "../../base/mark.ts";
 import type { SlotRange } from "../../base/slot-ranges.ts";
+import { SlotSet } from "../../base/slot-set.ts";
 import { CLUSTER_REJOIN_MS_MAX, CLUSTER_REJOIN_MS_MIN } from "../../limits.ts";
 import { SleepWatch } from "../../topology/lease.ts";
 import { NODE_MIGRATE_TO, NODE_PRIMARY, NODE_REPLICA } from "../bus/packet.ts";
@@ -30,7 +32,7 @@ export class View {
    * Slots whose keys here are outdated copies, which a restart may find in the files. Keys of any
    * other slot that this node does not own may be the only copy, left by an unfinished move.
    */
-  readonly released: Set<number> = new Set();
+  readonly released: SlotSet = new SlotSet();
   /**
    * On a replica: slots whose keys are outdated once another shard owns them. See
    * `SlotMoveNotices`.
