@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { documents, everyType } from "../../test/support/every-type.ts";
 import { FrameReader, textsOf } from "../../test/support/resp-parser.ts";
+import { keySlot } from "../base/crc16.ts";
 import { COMMANDS } from "../commands/all.ts";
 import { TestStore } from "../commands/test-store.ts";
 import { saveAll } from "../journal/snapshot/rdb-saver.ts";
@@ -73,5 +74,41 @@ for (const cut of [11, 1 << 30]) {
       assert.doesNotMatch(String(from.call(...words)), /^-/);
       assert.deepEqual(to.call(...words), from.call(...words));
     }
+  });
+}
+
+for (const cut of [7, 1 << 30]) {
+  test(`short strings of one slot share a command, from parts of ${cut} bytes`, () => {
+    const [from, to] = [0, 1].map(() => new TestStore({ commands: COMMANDS, shards: 4 })) as [
+      TestStore,
+      TestStore,
+    ];
+    for (let n = 0; n < 600; n++) from.calls(`SET {a}${n} ${n}`, `SET ${n} {b}`);
+    from.call("SET", "{a}long", "x".repeat(2000));
+    from.calls("SET {a}timed v PXAT 9999999999999", "HSET {a}hash f v", "PEXPIRE {a}hash 99999999");
+    const writer = new RdbWriter();
+    writer.isCompressing = false;
+    saveAll(from.store, writer, () => {});
+    const rebuilder = new Rebuilder();
+    rebuilder.joinsStrings = true;
+    const commands: string[][] = [];
+    for (let at = 0; at < writer.length; at += cut) {
+      rebuilder.push(writer.bytes.subarray(at, Math.min(at + cut, writer.length)));
+      const reader = new FrameReader();
+      reader.push(Buffer.from(rebuilder.commands.bytes.subarray(0, rebuilder.commands.length)));
+      rebuilder.commands.clear();
+      for (let frame = reader.next(); frame !== undefined; frame = reader.next())
+        commands.push(textsOf(frame.reply));
+    }
+    for (const words of commands.slice(1)) assert.doesNotMatch(to.call(...words), /^-/);
+    assert.equal(rebuilder.keys, 1203);
+    for (const line of ["DEBUG DIGEST", "PEXPIRETIME {a}timed", "PEXPIRETIME {a}hash"])
+      assert.equal(to.call(...line.split(" ")), from.call(...line.split(" ")));
+    for (const [, ...words] of commands.filter(([name]) => name === "MSET")) {
+      const keys = words.filter((_, i) => i % 2 === 0).map((key) => Buffer.from(key));
+      assert.equal(new Set(keys.map((key) => keySlot(key, 0, key.length))).size, 1);
+      assert.ok(keys.length <= 256 && !words.includes("{a}long"));
+    }
+    if (cut > writer.length) assert.ok(commands.length < 620, `${commands.length} commands`);
   });
 }

@@ -3,17 +3,19 @@
  * that runs it. The input is the part of an RDB file that has the keys, as this server writes it,
  * cut anywhere.
  *
- *   string                              SET
+ *   string                              SET, or MSET for several of one slot
  *   list; large set, sorted set, hash   RPUSH, SADD, ZADD, HSET and HPEXPIREAT, in pieces
  *   packed value, short stream, JSON    RESTORE
  *   long stream                         RESTORE of its groups alone, XADD, XSETID
  *
- * The receiver must not have the keys. The parser is a generator that yields when it needs bytes,
- * and between the pieces of a long stream.
+ * The receiver must not have the keys. A key that takes one command is read in a plain loop, which
+ * allocates nothing. The others are read by a generator that yields when it needs bytes, and between
+ * the pieces of a long stream.
  */
 
 import { assert } from "../base/assert.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
+import { keySlot } from "../base/crc16.ts";
 import { formatDouble } from "../base/double.ts";
 import { int64, int64ToNumber } from "../base/int64.ts";
 import { type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
@@ -43,6 +45,10 @@ const STREAMS: readonly number[] = [
 ];
 const TIMED_HASH_OF_VALKEY = 22;
 const TIMED_HASH = 24;
+const IN_PIECES: ReadonlySet<number> = new Set([
+  ...[SET, HASH, SORTED_SET, LIST, TIMED_HASH_OF_VALKEY, TIMED_HASH],
+  ...STREAMS,
+]);
 const PLAIN_NODE = 1;
 const ID_BYTES = 16;
 const TIME_BYTES = 8;
@@ -53,6 +59,13 @@ const PIECE_BYTES = 1 << 15;
 const WHOLE_BLOCKS_MAX = 16;
 /** The numbers of a saved stream that are 0 without entries: blocks, length and three IDs. */
 const EMPTY_COUNTS = 8;
+
+/** A longer key and value get a SET of their own, and are not copied twice. */
+const JOINED_STRING_BYTES_MAX = 1024;
+const NO_NUMBERS: readonly number[] = [];
+/** Results of `readItem`, beside a type. */
+const READ = -1;
+const SHORT = -2;
 
 type Parsing<T = void> = Generator<void, T, void>;
 
@@ -67,6 +80,8 @@ export class Rebuilder {
   hasMore = false;
   /** For an input of one key: the bytes that follow the value in its RESTORE. */
   appendix: Uint8Array = new Uint8Array(0);
+  /** Strings of one slot share an MSET. */
+  joinsStrings = false;
   private readonly beforeCommand: () => void;
   private readonly input: RequestText;
   private readonly reader: RdbReader = new RdbReader();
@@ -74,7 +89,12 @@ export class Rebuilder {
   /** The next byte of the input, and the start of a value that goes into one payload (-1: none). */
   private at = 0;
   private valueAt = -1;
-  private key: Uint8Array = new Uint8Array(0);
+  /** The current key's name as a word of a request, and its expiry or 0. */
+  private readonly key: RequestText = new RequestText();
+  private expiryMs = 0;
+  /** The strings in `piece` that wait for their MSET, and their slot. */
+  private joined = 0;
+  private joinedSlot = -1;
   /** The words of the piece under way, without command and key. */
   private readonly piece: RequestText;
   private readonly payload: RdbWriter = new RdbWriter();
@@ -84,6 +104,7 @@ export class Rebuilder {
     this.input = new RequestText(budget);
     this.piece = new RequestText(budget);
     this.beforeCommand = beforeCommand;
+    this.reader.checksSkipped = false;
   }
 
   push(bytes: Uint8Array): void {
@@ -119,24 +140,92 @@ export class Rebuilder {
   }
 
   private *items(): Parsing {
-    let expiryMs = 0;
     for (;;) {
-      const code = yield* this.read(byte);
-      if (code === DATABASE) {
-        const database = yield* this.read(count);
-        this.begin("SELECT", 2).integer(database);
-      } else if (code === RESIZE) {
-        yield* this.read(counts(2));
-      } else if (code === EXPIRY_MS) {
-        expiryMs = yield* this.read(time);
+      let type = this.readItem();
+      while (type === READ) type = this.readItem();
+      this.endJoined();
+      if (type === SHORT) {
+        yield;
       } else {
-        this.key = copyOf(yield* this.read(text));
-        yield* this.value(code);
-        if (expiryMs > 0) this.aboutKey("PEXPIREAT", 1).integer(expiryMs);
-        expiryMs = 0;
-        this.keys++;
+        yield* this.pieces(type);
+        this.endKey();
       }
     }
+  }
+
+  /**
+   * Reads the next item, if the input has all of it. Of a key that goes in pieces it reads only the
+   * name, and returns the type.
+   */
+  private readItem(): number {
+    const from = this.next;
+    const code = from.byte();
+    if (code === EXPIRY_MS) {
+      const ms = time(from);
+      if (!this.took()) return SHORT;
+      this.expiryMs = ms;
+      return READ;
+    }
+    if (code === DATABASE || code === RESIZE) {
+      const database = from.count();
+      if (code === RESIZE) from.count();
+      if (!this.took()) return SHORT;
+      this.endJoined();
+      if (code === DATABASE) this.begin("SELECT", 2).integer(database);
+      return READ;
+    }
+    const keyAt = from.at;
+    const isInPieces = code !== STRING && IN_PIECES.has(code);
+    if (from.skipString() && !isInPieces) skipValue(from, code);
+    if (!this.took()) return SHORT;
+    from.rewind(keyAt);
+    if (code === STRING) {
+      this.string(from);
+      return READ;
+    }
+    this.endJoined();
+    this.key.clear();
+    put(this.key, text(from));
+    if (isInPieces) return code;
+    this.valueAt = from.at;
+    this.restore(code);
+    this.endKey();
+    return READ;
+  }
+
+  private string(from: RdbReader): void {
+    const { commands, expiryMs, piece } = this;
+    const isJoined =
+      this.joinsStrings && expiryMs === 0 && this.at - from.at < JOINED_STRING_BYTES_MAX;
+    from.string();
+    const slot = isJoined ? keySlot(from.source, from.start, from.end) : -1;
+    if (slot !== this.joinedSlot || this.joined === PIECE_ELEMENTS || piece.length >= PIECE_BYTES)
+      this.endJoined();
+    this.joinedSlot = slot;
+    if (isJoined) this.joined++;
+    const to = isJoined ? piece : this.begin("SET", expiryMs > 0 ? 5 : 3);
+    put(to, from);
+    put(to, text(from));
+    assert(from.problem === "none", "a saved string cannot be read");
+    if (expiryMs > 0) {
+      commands.text("PXAT");
+      commands.integer(expiryMs);
+    }
+    this.expiryMs = 0;
+    this.keys++;
+  }
+
+  private endJoined(): void {
+    if (this.joined === 0) return;
+    this.begin(this.joined === 1 ? "SET" : "MSET", 1 + 2 * this.joined);
+    this.joined = 0;
+    this.addPiece();
+  }
+
+  private endKey(): void {
+    if (this.expiryMs > 0) this.aboutKey("PEXPIREAT", 1).integer(this.expiryMs);
+    this.expiryMs = 0;
+    this.keys++;
   }
 
   private begin(name: string, words: number): RequestText {
@@ -148,27 +237,29 @@ export class Rebuilder {
 
   /** Begins a command that has `more` words after the key. */
   private aboutKey(name: string, more: number): RequestText {
-    this.begin(name, 2 + more).word(this.key, 0, this.key.length);
+    const { bytes, length, view } = this.key;
+    this.begin(name, 2 + more).encoded(bytes, view, length);
     return this.commands;
   }
 
   private endPiece(name: string, words: number): void {
-    const { piece } = this;
-    this.aboutKey(name, words).raw(piece.bytes.subarray(0, piece.length));
+    this.aboutKey(name, words);
+    this.addPiece();
+  }
+
+  private addPiece(): void {
+    const { commands, piece } = this;
+    commands.rest(piece.bytes, piece.view, 0, piece.length);
     piece.clear();
   }
 
-  private *value(type: number): Parsing {
-    if (type === STRING) {
-      const value = yield* this.read(text);
-      put(this.aboutKey("SET", 1), value);
-    } else if (type === SET) yield* this.elements("SADD", 1, readMember);
+  private *pieces(type: number): Parsing {
+    if (type === SET) yield* this.elements("SADD", 1, readMember);
     else if (type === HASH) yield* this.elements("HSET", 2, readField);
     else if (type === SORTED_SET) yield* this.elements("ZADD", 2, readScored);
     else if (type === TIMED_HASH || type === TIMED_HASH_OF_VALKEY) yield* this.timedFields(type);
     else if (type === LIST) yield* this.listNodes();
-    else if (STREAMS.includes(type)) yield* this.stream(type);
-    else yield* this.packed(type);
+    else yield* this.stream(type);
   }
 
   private *elements(name: string, width: number, read: typeof readMember): Parsing {
@@ -227,14 +318,8 @@ export class Rebuilder {
     }
   }
 
-  private *packed(type: number): Parsing {
-    this.valueAt = this.at;
-    yield* this.read((from) => skipValue(from, type));
-    this.restore(type);
-  }
-
   /** Restores the input from `valueAt` on, with these numbers in front of it. */
-  private restore(type: number, front: readonly number[] = []): void {
+  private restore(type: number, front: readonly number[] = NO_NUMBERS): void {
     const { payload } = this;
     payload.byte(type);
     for (const number of front) payload.count(number);
@@ -327,10 +412,6 @@ export class Rebuilder {
 
 function put(to: RequestText, { source, view, start, end }: ViewedRange): void {
   to.put(source, view, start, end);
-}
-
-function byte(from: RdbReader): number {
-  return from.byte();
 }
 
 function count(from: RdbReader): number {

@@ -139,6 +139,14 @@ export class RequestText implements CommandWriter {
     if (--this.missing === 0) this.ended();
   }
 
+  /** Like `named`, for the first `length` bytes of a buffer. */
+  encoded(source: Uint8Array, view: DataView, length: number): void {
+    this.reserve(length);
+    copyBytes(this.bytes, this.view, this.length, source, view, 0, length);
+    this.length += length;
+    if (--this.missing === 0) this.ended();
+  }
+
   /** Bytes as they are. */
   raw(source: Uint8Array): void {
     this.reserve(source.length);

@@ -14,7 +14,7 @@ import {
   Parser,
   type ParserLimits,
 } from "../../protocol/parser.ts";
-import { ODD, scan } from "../../protocol/scan.ts";
+import { ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.ts";
 import type { Dispatcher } from "../../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../../server/dispatch/outcome.ts";
 import { Ahead } from "../../server/dispatch/read-ahead.ts";
@@ -207,7 +207,7 @@ export class LogApplier {
         at = after;
       }
       if (count > 0) continue;
-      const after = parser.idle ? scan(chunk, at, end, args) : ODD;
+      const after = parser.idle ? scan(chunk, at, end, args, SCANNED_ARGS_MAX) : ODD;
       if (after !== ODD) {
         args.buffer = chunk;
         args.view = view;

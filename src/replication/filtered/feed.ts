@@ -32,7 +32,10 @@ const FRAME_BYTES = 1 << 15;
  * The limit on log bytes sifted in one turn, so that a replica far behind does not stall clients.
  */
 const TURN_BYTES = 1 << 20;
+/** A buffer that has grown beyond this is not kept for the next frame. */
+const REUSED_BYTES_MAX = 1 << 20;
 const HEARTBEAT_MS = 1000;
+const NO_BYTES = new Uint8Array(0);
 
 export type FeedSource = {
   readonly progress: Progress;
@@ -60,6 +63,8 @@ export class Feed implements LogReader, Downstream {
   /** Null until the position of the copy in the log is known. */
   private sieve: Sieve | null = null;
   private whenDrained: (() => void) | null = null;
+  /** The buffer of the last frame, unless the link has kept it. */
+  private frame: Uint8Array = NO_BYTES;
   private siftedBytes = 0;
   /** The log offset known to be sent. Catches up with `offset` when the link is idle. */
   private sentOffset = 0;
@@ -120,8 +125,9 @@ export class Feed implements LogReader, Downstream {
   private stream(): void {
     if (this.state === "closed") return;
     this.state = "streaming";
+    this.frame = NO_BYTES;
     this.source.progress.pollSoon();
-    this.sendChanges(new Uint8Array(0));
+    this.sendChanges(NO_BYTES);
     this.journal.log.feed(this);
   }
 
@@ -130,6 +136,7 @@ export class Feed implements LogReader, Downstream {
     const writer = new RdbWriter();
     writer.isCompressing = false;
     const rebuilder = new Rebuilder(undefined, parts.context.store.budget);
+    rebuilder.joinsStrings = filter.kind === "slots";
     const flush = (done: Done): void => this.sendKeys(writer, rebuilder, 0, done);
     const end: Done = (error) => {
       if (error === null) journal.mark(() => this.stream());
@@ -206,7 +213,8 @@ export class Feed implements LogReader, Downstream {
         this.sendKeys(writer, rebuilder, end, done);
         return;
       }
-      writer.clear();
+      if (writer.bytes.length > REUSED_BYTES_MAX) writer.clear();
+      else writer.skip();
       done(null);
     };
     if (this.client.outputBytes < UNSENT_MOST) this.parts.soon(next);
@@ -222,11 +230,13 @@ export class Feed implements LogReader, Downstream {
     this.send("+CURRENT");
   }
 
-  private send(line: string, commands: Uint8Array = new Uint8Array(0)): void {
-    const frame = new Uint8Array(line.length + 2 + commands.length);
+  private send(line: string, commands: Uint8Array = NO_BYTES): void {
+    const length = line.length + 2 + commands.length;
+    const frame = this.frame.length < length ? new Uint8Array(length) : this.frame;
     frame.set(latin1Bytes(`${line}\r\n`));
     frame.set(commands, line.length + 2);
-    this.client.stream(frame, 0, frame.length);
+    const isFree = this.client.stream(frame, 0, length);
+    this.frame = isFree && frame.length <= REUSED_BYTES_MAX ? frame : NO_BYTES;
   }
 
   take(source: Uint8Array, start: number, end: number): number {
