@@ -8,6 +8,9 @@ import { CASES, fixture, placeholders, SCRIPT, type Size } from "./sweep-cases.t
 
 export type Calls = readonly (readonly string[])[];
 
+/** The bytes of each repetition of a case, and how many repetitions may share a batch. */
+type Probe = { request(): Buffer; readonly repeatsMax: number };
+
 const END = "end-of-batch";
 const END_REPLY = `${END}\r\n`;
 /** Runs before the measured ones, in which V8 compiles. */
@@ -27,41 +30,61 @@ export class Side {
     this.#words = words;
   }
 
+  /** With the keys that the server has. */
+  static async connect(target: Target, words = new Map<string, string[]>()): Promise<Side> {
+    const socket = connect({ port: target.server.port, host: "127.0.0.1", noDelay: true });
+    await once(socket, "connect");
+    return new Side(target, socket, words);
+  }
+
   static async open(target: Target, size: Size): Promise<Side> {
-    const { control, server } = target;
+    const { control } = target;
     const known = new Set((await control.call("COMMAND", "LIST")) as string[]);
     const calls = fixture(size).filter(([name]) => known.has(name!.toLowerCase()));
     await Promise.all(calls.map((words) => control.call(...words)));
     const words = placeholders(size);
     words.set("$dump", [String(await control.call("DUMP", "hash"))]);
     words.set("$sha", [String(await control.call("SCRIPT", "LOAD", SCRIPT))]);
-    const socket = connect({ port: server.port, host: "127.0.0.1", noDelay: true });
-    await once(socket, "connect");
-    return new Side(target, socket, words);
+    return Side.connect(target, words);
   }
 
-  /** The bytes of a case, after it has run without an error; null if the server lacks a command. */
-  async prepare(calls: Calls): Promise<Buffer | null> {
+  /** Like `prepare`, for a call of a scene. Null if the server refuses it. */
+  async prepareLine(line: string, blocks: boolean): Promise<Probe | null> {
+    let serial = 0;
+    const words = (): string[] => line.replace("#", String(serial++)).split(" ");
+    const [first] = await Promise.allSettled([this.#target.control.call(...words())]);
+    if (first.status === "rejected") return null;
+    // A longer batch would serve every blocked client, and then find none.
+    return { request: () => encode(words()), repeatsMax: blocks ? 4 : Infinity };
+  }
+
+  /** A case, after it has run without an error; null if the server lacks a command. */
+  async prepare(calls: Calls): Promise<Probe | null> {
     const { control } = this.#target;
     const filled = calls.map((call) => call.flatMap((word) => this.#words.get(word) ?? [word]));
     const known = await control.call("COMMAND", "INFO", ...calls.map(([name]) => name!));
     if (!Array.isArray(known) || known.includes(null)) return null;
     await control.call("DEL", "tmp");
     for (const words of filled) await control.call(...words);
-    return Buffer.concat(filled.map(encode));
+    const bytes = Buffer.concat(filled.map(encode));
+    return { request: () => bytes, repeatsMax: Infinity };
   }
 
   /** Microseconds of CPU for each repetition of a case, over about `us` in all. */
-  async measure(request: Buffer, us: number): Promise<number> {
+  async measure({ repeatsMax, request }: Probe, us: number): Promise<number> {
     let used = 0;
     let done = 0;
     let repeats = 1;
     do {
-      const batch = Buffer.concat([...Array(repeats).fill(request), encode(["ECHO", END])]);
+      const batch = Buffer.concat([
+        ...Array.from({ length: repeats }, request),
+        encode(["ECHO", END]),
+      ]);
       const batchUs = await cpuUsOf(this.#target, () => this.#send(batch));
       used += batchUs;
       done += repeats;
-      if (batchUs < BATCH_US && (batch.length < BATCH_BYTES || repeats < 64)) repeats *= 4;
+      const isShort = batchUs < BATCH_US && (batch.length < BATCH_BYTES || repeats < 64);
+      if (isShort && repeats < repeatsMax) repeats *= 4;
     } while (used < us);
     return used / done;
   }
@@ -89,10 +112,10 @@ export class Side {
 /** The least of several runs on each side; NaN for a side that lacks a command. */
 export async function costs(
   sides: readonly Side[],
-  calls: Calls,
+  prepare: (side: Side) => Promise<Probe | null>,
   options: Options,
 ): Promise<number[]> {
-  const requests = await Promise.all(sides.map((side) => side.prepare(calls)));
+  const requests = await Promise.all(sides.map(prepare));
   const least = requests.map((request) => (request === null ? Number.NaN : Infinity));
   const allUs = options.smoke ? 0 : options.seconds * 1e6;
   for (let run = options.smoke ? 0 : -WARM_UP_RUNS; run < options.pairs; run++) {
