@@ -9,7 +9,7 @@
 
 import type { Args } from "../base/args.ts";
 import type { ByteRange, ViewedRange } from "../base/byte-range.ts";
-import { latin1, latin1Bytes } from "../base/bytes.ts";
+import { latin1, latin1Bytes, writeLatin1 } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
 import { globMatch, globMatchRange } from "../base/glob.ts";
 import {
@@ -63,10 +63,10 @@ export class Channels implements ChannelsHost {
 
   subscribe(client: Subscriber, kind: ChannelKind, name: string): boolean {
     const { control, events, tables, thread } = this.parts;
-    const range = named(name);
     const owners = this.parts.topology()?.nodes.length ?? 0;
     tables.lock();
     events.take();
+    const range = named(name);
     const isAdded = tables.add(kind, range, thread, this.ownerOf(client, range), owners);
     if (isAdded && client.subscriptions.isEmpty) Atomics.add(control, H_LISTENERS, 1);
     tables.unlock();
@@ -88,9 +88,9 @@ export class Channels implements ChannelsHost {
   unsubscribe(client: Subscriber, kind: ChannelKind, name: string): void {
     if (!client.subscriptions.names[kind].has(name)) return;
     const { control, events, tables, thread } = this.parts;
-    const range = named(name);
     tables.lock();
     events.take();
+    const range = named(name);
     tables.subtract(kind, range, thread, this.ownerOf(client, range));
     tables.unlock();
     client.subscriptions.names[kind].delete(name);
@@ -187,8 +187,8 @@ export class Channels implements ChannelsHost {
   /** Another node has these slots now, where clients are to subscribe to their shard channels. */
   leaveSlots(slots: ReadonlySet<number>): void {
     for (const [name, clients] of [...this.clients[SHARD_CHANNEL]!]) {
-      const { source, start, end } = named(name);
-      if (!slots.has(keySlot(source, start, end))) continue;
+      const source = latin1Bytes(name);
+      if (!slots.has(keySlot(source, 0, source.length))) continue;
       for (const client of [...clients]) {
         this.unsubscribe(client, SHARD_CHANNEL, name);
         const left = client.subscriptions.count(SHARD_CHANNEL);
@@ -219,11 +219,12 @@ export class Channels implements ChannelsHost {
     return total;
   }
 
-  active(kind: ChannelKind, owner: number): string[] {
+  active(kind: ChannelKind, owner: number, pattern: Uint8Array | null): string[] {
     const { tables } = this.parts;
     const names: string[] = [];
     tables.lock();
     tables.each(kind, (p, { source, start, end }) => {
+      if (pattern !== null && !globMatch(pattern, source, start, end, false)) return;
       if (owner < 0 || tables.ownerCountOf(p, owner) > 0) names.push(latin1(source, start, end));
     });
     tables.unlock();
@@ -240,8 +241,13 @@ export class Channels implements ChannelsHost {
   }
 }
 
+const shortName = { ...rangeOf(new Uint8Array(256)) };
+
+/** Valid until the next call. */
 function named(name: string): ViewedRange {
-  return rangeOf(latin1Bytes(name));
+  if (name.length > shortName.source.length) return rangeOf(latin1Bytes(name));
+  shortName.end = writeLatin1(shortName.source, 0, name);
+  return shortName;
 }
 
 /** A longer message is not copied for each pattern that it matches. */

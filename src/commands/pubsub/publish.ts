@@ -1,8 +1,6 @@
 /** PUBLISH, SPUBLISH, and PUBSUB, which tells of channels and patterns. */
 
 import type { Args } from "../../base/args.ts";
-import { latin1Bytes } from "../../base/bytes.ts";
-import { globMatch } from "../../base/glob.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { CommandFlag } from "../core/flags.ts";
 import { multiple, opt, pattern, str } from "../core/grammar.ts";
@@ -77,9 +75,7 @@ export const PUBSUB: CommandSpec = {
 
 function replyActive(session: Session, args: Args, reply: Reply, kind: ChannelKind): void {
   const wanted = args.count > 2 ? args.take(2) : null;
-  const names = session.server.services.channels.active(kind, session.ownerPort).filter((name) => {
-    return wanted === null || globMatch(wanted, latin1Bytes(name), 0, name.length, false);
-  });
+  const names = session.server.services.channels.active(kind, session.ownerPort, wanted);
   reply.array(names.length);
   for (const name of names) reply.text(name);
 }

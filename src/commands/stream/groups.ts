@@ -77,11 +77,15 @@ export function eachNamed(db: Database, head: number, visit: (element: number) =
   eachRecord(db.store.elements.table, valueWord(db.store.heap, head, V_TABLE), visit);
 }
 
-/** The same elements in the order of their names, as Redis lists them. */
-export function inOrder(db: Database, head: number): number[] {
+/** The same elements, or those that are wanted, in the order of their names as in Redis. */
+export function inOrder(
+  db: Database,
+  head: number,
+  isWanted: (element: number) => boolean = () => true,
+): number[] {
   const { elements } = db.store;
   const found: number[] = [];
-  eachNamed(db, head, (element) => found.push(element));
+  eachNamed(db, head, (element) => isWanted(element) && found.push(element));
   return found.sort((a, b) => elements.compareNames(a, b));
 }
 

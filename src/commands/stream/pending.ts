@@ -44,7 +44,7 @@ function replySummary(db: Database, group: number, reply: Reply): void {
     id.readItem(heap, edge);
     replyId(id, reply);
   }
-  const consumers = inOrder(db, group).filter((consumer) => consumerTree(db, consumer) !== 0);
+  const consumers = inOrder(db, group, (consumer) => consumerTree(db, consumer) !== 0);
   reply.array(consumers.length);
   for (const consumer of consumers) {
     reply.array(2);

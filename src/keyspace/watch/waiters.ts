@@ -205,15 +205,19 @@ export class Waiters {
     heap.free(shard, p);
   }
 
-  /** Takes the waiters of a client out of a row's queue. */
-  removeOf(shard: number, row: number, { id, ticket }: WaitingClient): void {
+  /** Takes the waiters of a client out of a row's queue. They were added together, so are adjacent. */
+  removeOf(shard: number, row: number, client: WaitingClient): void {
     let before = 0;
     let p = this.interest.word(row, I_FIRST);
-    while (p !== 0) {
+    for (; p !== 0 && !this.isOf(p, client); p = this.next(p)) before = p;
+    while (p !== 0 && this.isOf(p, client)) {
       const next = this.next(p);
-      if (this.idOf(p) === id && this.ticketOf(p) === ticket) this.remove(shard, row, before, p);
-      else before = p;
+      this.remove(shard, row, before, p);
       p = next;
     }
+  }
+
+  private isOf(p: number, { id, ticket }: WaitingClient): boolean {
+    return this.idOf(p) === id && this.ticketOf(p) === ticket;
   }
 }

@@ -67,8 +67,8 @@ export type ChannelsHost = {
    * that shard owner's subscribers.
    */
   subscribers(kind: ChannelKind, name: string, owner: number): number;
-  /** Those with subscribers, of channels and shard channels. */
-  active(kind: ChannelKind, owner: number): string[];
+  /** The channels or shard channels that have subscribers, and match the pattern if there is one. */
+  active(kind: ChannelKind, owner: number, pattern: Uint8Array | null): string[];
   /** How many of a kind have subscribers. */
   count(kind: ChannelKind, owner: number): number;
 };
