@@ -14,6 +14,7 @@ import {
   OF_NETWORKS,
   OF_PROCESSES,
 } from "../nodes/faults.ts";
+import { publishEverywhere } from "../nodes/publishers.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { threadsFor } from "../nodes/slow-reads.ts";
 import type { Stage } from "../nodes/stage.ts";
@@ -119,6 +120,7 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: S
     : new Survival(stage, clients, quorumRules(TIMEOUT_MS, numbers.length, isLossless));
   const stopWriting =
     isCalm || random.chance(0.5) ? nothing : writeEverywhere(stage, servers, prefixes);
+  const checkMessages = prefixes.length > 1 ? publishEverywhere(stage, servers) : nothing;
   stage.time.run(1000);
   const all = { ...OF_MACHINES, ...OF_NETWORKS, ...OF_MEMBERS, "hand-over": handOver(prefixes) };
   inflict(stage, servers, {
@@ -130,6 +132,7 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: S
     beforeFault: () => survival.readCopies(),
   });
   stopWriting();
+  checkMessages();
   for (const client of clients) client.stop();
   recover();
   survival.stop();

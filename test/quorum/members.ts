@@ -1,6 +1,7 @@
 /** Members of a quorum as real processes. */
 import type { TestContext } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { Redis } from "ioredis";
 import { figure, until } from "../replication/support.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { type Argument, isDisconnect, type RespClient } from "../support/resp.ts";
@@ -148,6 +149,19 @@ export async function untilEqual(members: readonly Member[]): Promise<void> {
     const all = await Promise.all(members.map((member) => member.say("DEBUG DIGEST")));
     return all.every((digest) => digest === all[0] && digest.startsWith("+"));
   });
+}
+
+/** Subscribes to a channel and a shard channel of this name. Their messages go into the list. */
+export async function listen(t: TestContext, { port }: Member, name: string): Promise<string[]> {
+  const heard: string[] = [];
+  const client = new Redis(port, "127.0.0.1", { retryStrategy: () => null });
+  t.after(() => client.disconnect());
+  client.on("error", () => {});
+  for (const event of ["message", "smessage"])
+    client.on(event, (_, text: string) => heard.push(text));
+  await client.subscribe(name);
+  await client.ssubscribe(name);
+  return heard;
 }
 
 /** Increments a key on whichever member takes it; `stop` returns the number of acknowledgements. */

@@ -12,7 +12,8 @@ import {
   untilAll,
   untilLinked,
 } from "../cluster/nodes.ts";
-import { line, type Member, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
+import { line, listen, type Member, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
+import { until } from "../replication/support.ts";
 import { needsLong, ownParts, repositoryRoot } from "../support/environment.ts";
 import { documents, everyType } from "../support/every-type.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -120,6 +121,31 @@ async function flushScopes(t: TestContext, entry: string, old: string): Promise<
   }
 }
 
+/** One member is of the release. Each is heard once at most, and new members hear each other. */
+async function publishInScopes(t: TestContext, entry: string, old: string): Promise<void> {
+  const members = await planTrio(t, { scopes: "=a, x:=b, y:=c", threads: 1 });
+  await Promise.all(members.map((member) => member.start(member.id === old ? { entry } : {})));
+  const keys = ["k", "x:k", "y:k"];
+  const writeAll = async (value: number): Promise<void> => {
+    for (const [i, one] of members.entries()) await one.untilSays(`SET ${keys[i]} ${value}`, "+OK");
+    await untilEqual(members);
+  };
+  await writeAll(0);
+  const heard = await Promise.all(members.map((member) => listen(t, member, "news")));
+  for (const member of members) await member.say(`PUBLISH news ${member.id}`);
+  // A message that circles would be ahead of these writes.
+  for (const value of [1, 2, 3]) await writeAll(value);
+  // An old primary is heard by all. An old follower hears all through a new primary.
+  const wanted = old === "a" ? ["a", "abc", "abc"] : ["ac", "abc", "ac"];
+  await until("all have heard", async () =>
+    heard.every((one, i) => one.length >= wanted[i]!.length),
+  );
+  assert.deepEqual(
+    heard.map((one) => one.sort().join("")),
+    wanted,
+  );
+}
+
 /** The release is killed. Its log has a base and later writes; its snapshot has them all. */
 async function openFiles(t: TestContext, entry: string): Promise<void> {
   const dir = temporaryFolder();
@@ -166,6 +192,10 @@ for (const release of ownParts(RELEASES_WITH_CLUSTERS)) {
         await t.test("with an index and an old replica", (t) => indexWithOldReplica(t, entry));
       await t.test("of a quorum", (t) => upgradeQuorum(t, entry, "", goesBack));
       await t.test("of scopes", needsLong(), (t) => upgradeQuorum(t, entry, "x:=a|b", goesBack));
+      for (const old of goesBack ? ["a", "b"] : [])
+        await t.test(`with messages and an old ${old}`, needsLong(), (t) =>
+          publishInScopes(t, entry, old),
+        );
       await t.test("with flushes by an old owner", needsLong(), (t) => flushScopes(t, entry, "a"));
       await t.test("with flushes for an old follower", needsLong(), (t) =>
         flushScopes(t, entry, "b"),

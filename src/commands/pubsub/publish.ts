@@ -9,18 +9,20 @@ import { CHANNEL, type ChannelKind, PATTERN, SHARD_CHANNEL } from "../core/hosts
 import type { Session } from "../core/session.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { namesSentinelChannel } from "../quorum/sentinel-port.ts";
+import { loggedName } from "./relayed.ts";
 import { redirectOfChannels } from "./subscribe.ts";
 
 const FLAGS: readonly CommandFlag[] = ["pubsub", "loading", "stale"];
 
 /** Publishes locally, to replicas and to the cluster. Returns the number of local receivers. */
-function publish({ db, isNested, server }: Session, args: Args, kind: ChannelKind): number {
+function publish(session: Session, args: Args, kind: ChannelKind): number {
+  const { db, isApplying, isNested, server } = session;
   const isSharded = kind === SHARD_CHANNEL;
   if (server.cluster?.hasOthers(isSharded) === true) {
     server.services.cluster.publish(args.take(1), args.take(2), isSharded);
   }
   if (server.cluster === null && server.replication.hasBacklog) {
-    server.store.effects?.published(isSharded ? "SPUBLISH" : "PUBLISH", db, args);
+    server.store.effects?.published(loggedName(isSharded, isApplying), db, args);
   }
   return server.services.channels.publish(kind, args, isNested);
 }

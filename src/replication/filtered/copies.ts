@@ -9,6 +9,7 @@ import type { StreamClient } from "../../server/session/stream-client.ts";
 import { Feed, type FeedSource } from "./feed.ts";
 import { choiceOf, type Filter, type Position, parseSubscription } from "./filter.ts";
 import { FilteredReplica, type FollowPlan } from "./filtered-replica.ts";
+import { ScopeMessages } from "./scope-messages.ts";
 
 export class Copies {
   /** Returns an error if the replica may not copy these keys from this server, or null. */
@@ -19,6 +20,7 @@ export class Copies {
   private readonly source: FeedSource;
   private readonly feedsByClient: Map<number, Feed> = new Map();
   private replicas: FilteredReplica[] = [];
+  private readonly messagesByMember: Map<string, ScopeMessages> = new Map();
 
   constructor(parts: JournalDeps, source: FeedSource) {
     this.parts = parts;
@@ -34,6 +36,14 @@ export class Copies {
     const replica = new FilteredReplica(this.parts, plan, () => this.replicas);
     this.replicas.push(replica);
     return replica;
+  }
+
+  /** The receiver of what is published on a member of the quorum. */
+  messagesOf(member: string): ScopeMessages {
+    const least = (id: string): number => Math.min(...this.replicas.map((one) => one.offsetIn(id)));
+    const messages = this.messagesByMember.get(member) ?? new ScopeMessages(this.parts, least);
+    this.messagesByMember.set(member, messages);
+    return messages;
   }
 
   /** Calls back once every filtered replica here has applied all data that reached this machine. */
@@ -75,7 +85,7 @@ export class Copies {
       closed: () => {
         feedsByClient.delete(client.id);
         feed.close();
-        if (parts.context.syncGuard.hasScopes) parts.soon(this.heard);
+        if (feed.kind === "scope") parts.soon(this.heard);
       },
     });
     parts.soon(() => feed.begin(wanted.from));
@@ -94,6 +104,7 @@ export class Copies {
     for (const feed of this.feedsByClient.values()) feed.tick();
     this.replicas = this.replicas.filter(({ state }) => state !== "stopped");
     for (const replica of this.replicas) replica.tick();
+    for (const messages of this.messagesByMember.values()) messages.publish();
   }
 
   /** Called when the whole server becomes a replica. */

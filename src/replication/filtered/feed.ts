@@ -57,6 +57,7 @@ export class Feed implements LogReader, Downstream {
   private readonly client: StreamClient;
   private readonly hasIndexes: boolean;
   private readonly runsFlushes: boolean;
+  private readonly takesMessages: boolean;
   private readonly takenNames: Set<string> | null;
   private readonly watch: OutputWatch = new OutputWatch();
   private state: "copying" | "streaming" | "closed" = "copying";
@@ -82,6 +83,7 @@ export class Feed implements LogReader, Downstream {
     this.filter = wanted.filter;
     this.hasIndexes = wanted.hasIndexes === true;
     this.runsFlushes = wanted.runsFlushes === true;
+    this.takesMessages = wanted.takesMessages === true;
     this.takenNames = wanted.takenNames === undefined ? null : new Set(wanted.takenNames);
     this.heardMs = parts.context.store.clock.monotonicMs();
     source.progress.add(this);
@@ -117,7 +119,8 @@ export class Feed implements LogReader, Downstream {
   private readFrom(offset: number, database: number): void {
     if (this.state === "closed") return;
     const { commands } = this.parts.context;
-    this.sieve = new Sieve(commands, this.filter, offset, database, this.runsFlushes);
+    const { filter, runsFlushes, takesMessages } = this;
+    this.sieve = new Sieve(commands, filter, offset, database, runsFlushes, takesMessages);
     this.offset = offset;
     this.journal.log.add(this);
   }
@@ -225,6 +228,8 @@ export class Feed implements LogReader, Downstream {
     const { database, offset } = this.sieve!;
     const { id } = this.parts.context.replication;
     this.send(`+AT ${commands.length} ${id} ${offset} ${database}`, commands);
+    const messages = this.sieve!.takeMessages();
+    if (messages !== null) this.send(`+MESSAGES ${messages.length} ${id}`, messages);
     if (offset < this.currentAt) return;
     this.currentAt = Number.POSITIVE_INFINITY;
     this.send("+CURRENT");

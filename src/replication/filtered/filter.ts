@@ -7,6 +7,9 @@
  *   +AT <bytes> <id> <offset> <database>    commands that bring the keys to this position
  *   +CURRENT                                for scopes with `min-sync-replicas`: the frames so far
  *                                           hold every write from before this link or copy
+ *   +MESSAGES <bytes> <id>                  with `takesMessages`: what the source's clients have
+ *                                           published up to the last +AT. Each command follows a
+ *                                           line `<offset> <bytes>` (scope-messages.ts)
  *
  * The commands follow the line, and no transaction spans frames. An empty line is a heartbeat. The
  * replica answers `REPLCONF ACK <offset>`. There are two annotations among the commands:
@@ -27,7 +30,7 @@ export const EVERYWHERE_NOTE = "#EVERYWHERE ";
 
 export type Filter =
   | { readonly kind: "slots"; readonly ranges: readonly SlotRange[] }
-  /** `isInverse` selects all other keys, plus keyless data (functions, published messages). */
+  /** `isInverse` selects all other keys, plus keyless data such as functions. */
   | {
       readonly kind: "prefixes";
       readonly prefixes: readonly string[];
@@ -49,6 +52,8 @@ export type Subscription = {
    * copy.
    */
   readonly runsFlushes?: boolean;
+  /** For a scope: messages come in frames of their own, whatever the filter. Since 0.10.0. */
+  readonly takesMessages?: boolean;
   /**
    * For slots: the names (see `namesOf`) that the replica's libraries use. A copy skips libraries
    * that clash with these names.
@@ -94,7 +99,7 @@ export function coverAllKeys(filters: readonly Filter[]): boolean {
 /** Null if the text is not a valid subscription. */
 export function parseSubscription(text: string): Subscription | null {
   try {
-    const { filter, from, hasIndexes, name, runsFlushes, takenNames } = JSON.parse(
+    const { filter, from, hasIndexes, name, runsFlushes, takenNames, takesMessages } = JSON.parse(
       text,
     ) as Subscription;
     const isFilter =
@@ -111,6 +116,7 @@ export function parseSubscription(text: string): Subscription | null {
       name,
       runsFlushes: runsFlushes === true,
       ...(hasIndexes === true && { hasIndexes }),
+      ...(takesMessages === true && { takesMessages }),
     };
     return Array.isArray(takenNames) ? { ...subscription, takenNames } : subscription;
   } catch {

@@ -25,6 +25,7 @@ import {
   type Subscription,
 } from "./filter.ts";
 import { Rendezvous } from "./rendezvous.ts";
+import type { ScopeMessages } from "./scope-messages.ts";
 import { type Frame, SourceLink } from "./source-link.ts";
 
 const TURN_MS = 1;
@@ -38,6 +39,8 @@ export type WholeCopy = { readonly position: Position; readonly pieces: readonly
 
 export type FollowPlan = Subscription & {
   readonly endpoint: PrimaryEndpoint;
+  /** Takes what the source's clients publish. Shared by all streams from that source. */
+  readonly messages?: ScopeMessages;
   /** `state` or `problem` has changed. */
   changed?(): void;
   /** True if a new copy would replace keys that are worth keeping. */
@@ -136,6 +139,13 @@ export class FilteredReplica {
     return this.frames.length > 0 && (this.isStuck || this.link === null);
   }
 
+  /** Its offset in the log with this ID, if it can be expected to advance there; else Infinity. */
+  offsetIn(id: string): number {
+    const { position, problem, staged, state } = this;
+    const isFollowing = state !== "stopped" && problem === "" && staged === null;
+    return isFollowing && position?.id === id ? position.offset : Number.POSITIVE_INFINITY;
+  }
+
   private newApplier(): LogApplier {
     const { context, dispatcher } = this.parts;
     const session = new ApplySession(context, dispatcher);
@@ -212,7 +222,7 @@ export class FilteredReplica {
     const { filter, name, endpoint } = this.plan;
     const filterOptions =
       filter.kind === "prefixes"
-        ? { runsFlushes: true }
+        ? { runsFlushes: true, takesMessages: this.plan.messages !== undefined }
         : { takenNames: context.services.functions.libraries().flatMap(namesOf) };
     const hasIndexes = context.services.indexes.catalog.all.length > 0;
     const subscription: Subscription = {
@@ -340,6 +350,7 @@ export class FilteredReplica {
       return;
     }
     const isStuck = !this.runFrames();
+    plan.messages?.publish();
     const { problem } = this.applier;
     if (problem !== "") {
       // A frame was only partly applied, so the replica needs a new copy.
@@ -406,16 +417,19 @@ export class FilteredReplica {
     const endMs = this.nowMs + TURN_MS;
     for (let frame = frames[0]; frame !== undefined && frame.kind !== "copy"; frame = frames[0]) {
       const { commands } = frame;
-      const view = applier.viewOf(commands);
-      this.ranBytes = applier.takeLive(commands, view, this.ranBytes, commands.length);
-      if (this.ranBytes < commands.length || applier.isStuck) return false;
+      if (frame.kind === "messages") this.plan.messages?.take(frame.id, commands);
+      else {
+        const view = applier.viewOf(commands);
+        this.ranBytes = applier.takeLive(commands, view, this.ranBytes, commands.length);
+        if (this.ranBytes < commands.length || applier.isStuck) return false;
+      }
       frames.shift();
       this.ranBytes = 0;
       this.waitingBytes -= commands.length;
       if (this.flush === "in this frame") this.flush = "before position";
       if (frame.kind === "at") this.position = frame.position;
       else if (frame.kind === "part") this.count(frame);
-      else this.plan.caughtUp?.();
+      else if (frame.kind === "current") this.plan.caughtUp?.();
       if (this.nowMs >= endMs) break;
     }
     return true;

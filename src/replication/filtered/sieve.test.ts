@@ -70,6 +70,21 @@ test("passes commands on whole databases on request, with their offset unless in
   assert.equal(Buffer.from(picked).toString(), flush + bytesOf("MULTI; SWAPDB 0 1; EXEC"));
 });
 
+test("sets the source's own messages apart on request, a transaction's only at its end", () => {
+  const head = "PUBLISH c 1; publish c 2; MULTI; INCR b; spublish c 3; SPUBLISH c 4";
+  const entry = (upTo: string, command: string): string =>
+    `${100 + bytesOf(upTo).length} ${bytesOf(command).length}\r\n${bytesOf(command)}`;
+  for (const filter of [A, { ...A, isInverse: true }]) {
+    const sieve = new Sieve(TABLE, filter, 100, 0, true, true);
+    const take = (): string => Buffer.from(sieve.takeMessages() ?? []).toString();
+    sieve.sift(bytesOf(head));
+    assert.equal(take(), entry("PUBLISH c 1", "PUBLISH c 1"));
+    assert.equal(take(), "");
+    assert.doesNotMatch(Buffer.from(sieve.sift(bytesOf("EXEC"))).toString(), /publish/i);
+    assert.equal(take(), entry(head, "SPUBLISH c 4"));
+  }
+});
+
 test("a malformed subscription is none", () => {
   const beyond = JSON.stringify({
     name: "",

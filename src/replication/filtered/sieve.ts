@@ -5,6 +5,7 @@ import { keySlot } from "../../base/crc16.ts";
 import type { Command } from "../../commands/core/command.ts";
 import { KEY_RO, KeyList } from "../../commands/core/key-specs.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
+import { isRelayed } from "../../commands/pubsub/relayed.ts";
 import { KEYS_FLUSHED } from "../../commands/server/propagate-databases.ts";
 import type { KeyChoice } from "../../keyspace/key-choice.ts";
 import { requestBytes } from "../../protocol/request.ts";
@@ -29,6 +30,8 @@ export class Sieve {
   private readonly passesFlushes: boolean;
   private readonly input: RequestText = new RequestText();
   private readonly output: RequestText = new RequestText();
+  /** The body of the next +MESSAGES frame. Null if the replica takes none. */
+  private readonly messages: RequestText | null;
   private readonly args: Args = new Args();
   private readonly keys: KeyList = new KeyList();
   /** Offset of the first byte of the input, and the index of the next one to read. */
@@ -36,6 +39,7 @@ export class Sieve {
   private at = 0;
   /** The number of output bytes that stem from log entries before `offset`. */
   private wholeBytes = 0;
+  private wholeMessageBytes = 0;
   private inputDatabase: number;
   private outputDatabase = -1;
   private transaction: "none" | "unsent" | "sent" = "none";
@@ -46,12 +50,14 @@ export class Sieve {
     offset: number,
     database: number,
     passesFlushes = false,
+    takesMessages = false,
   ) {
     this.commands = commands;
     this.choice = choiceOf(filter);
     this.takesKeyless = takesKeyless(filter);
     this.isOfSlots = filter.kind === "slots";
     this.passesFlushes = passesFlushes;
+    this.messages = takesMessages ? new RequestText() : null;
     this.offset = offset;
     this.inputOffset = offset;
     this.database = database;
@@ -70,12 +76,23 @@ export class Sieve {
       this.offset = this.inputOffset + this.at;
       this.database = this.inputDatabase;
       this.wholeBytes = output.length;
+      this.wholeMessageBytes = this.messages?.length ?? 0;
     }
     input.dropFirst(start);
     this.inputOffset += start;
     const picked = output.bytes.slice(0, this.wholeBytes);
     output.dropFirst(this.wholeBytes);
     this.wholeBytes = 0;
+    return picked;
+  }
+
+  /** Returns the messages before `offset` that no earlier call has returned, or null for none. */
+  takeMessages(): Uint8Array | null {
+    const { messages, wholeMessageBytes } = this;
+    if (messages === null || wholeMessageBytes === 0) return null;
+    const picked = messages.bytes.slice(0, wholeMessageBytes);
+    messages.dropFirst(wholeMessageBytes);
+    this.wholeMessageBytes = 0;
     return picked;
   }
 
@@ -135,7 +152,17 @@ export class Sieve {
     // copy. FT._RESTORE is exempt: it concerns slots that this server imports.
     else if (this.isOfSlots && command.spec.group === "search" && name !== "ft._restore")
       this.obstacle = name;
-    else if (this.takesKeyless && name !== "ping" && name !== "replconf") this.pass(start);
+    else this.decideOnKeyless(name, start);
+  }
+
+  private decideOnKeyless(name: string, start: number): void {
+    const { args, at, input, messages } = this;
+    if (messages === null || (name !== "publish" && name !== "spublish")) {
+      if (this.takesKeyless && name !== "ping" && name !== "replconf") this.pass(start);
+    } else if (!isRelayed(args)) {
+      messages.raw(latin1Bytes(`${this.inputOffset + at} ${at - start}\r\n`));
+      messages.raw(input.bytes.subarray(start, at));
+    }
   }
 
   private decideOnDatabases(name: string, start: number): void {

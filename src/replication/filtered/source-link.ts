@@ -11,6 +11,7 @@ const LINE_BYTES_MAX = 1024;
 export type Frame = { readonly commands: Uint8Array } & (
   | { readonly kind: "copy" }
   | { readonly kind: "current" }
+  | { readonly kind: "messages"; readonly id: string }
   | { readonly kind: "part"; readonly keys: number }
   | { readonly kind: "at"; readonly position: Position }
 );
@@ -108,12 +109,14 @@ export class SourceLink implements LinkHandler {
 }
 
 function frameOf(line: string): Frame | null {
-  if (!/^\+(?:COPY|CURRENT|PART \d+ \d+|AT \d+ \w+ \d+ \d+)$/.test(line)) return null;
+  if (!/^\+(?:COPY|CURRENT|PART \d+ \d+|MESSAGES \d+ \w+|AT \d+ \w+ \d+ \d+)$/.test(line))
+    return null;
   const [word, bytes = "0", third = "", offset, database] = line.split(" ");
   if (Number(bytes) > REPLY_BYTES_MAX) return null;
   const commands = new Uint8Array(Number(bytes));
   if (word === "+COPY") return { kind: "copy", commands };
   if (word === "+CURRENT") return { kind: "current", commands };
+  if (word === "+MESSAGES") return { kind: "messages", commands, id: third };
   if (word === "+PART") return { kind: "part", commands, keys: Number(third) };
   const position = { id: third, offset: Number(offset), database: Number(database) };
   return { kind: "at", commands, position };

@@ -374,6 +374,7 @@ export class ScopeStream implements GroupStream {
     const isSync = files.context.syncGuard.hasScopes;
     const replica = copies.follow({
       ...{ endpoint, filter, name, from, changed },
+      messages: copies.messagesOf(endpoint.member!),
       hasOldCopy: () => this.position.generation > 0 || this.unranked !== "none",
       keepCopy: ({ pieces, position }, kept) =>
         this.copyFile.write({ ...origin.start, offset: position.offset, filter }, pieces, kept),

@@ -67,7 +67,8 @@ export class ScopeTerm {
     const { files, filter, journal } = this.parts;
     const { log } = journal();
     if (this.confirmed < log.start) return true;
-    const sieve = new Sieve(files.context.commands, filter, this.confirmed, 0);
+    // Messages are set apart, since they are no writes.
+    const sieve = new Sieve(files.context.commands, filter, this.confirmed, 0, false, true);
     for (let offset = this.confirmed; offset < log.end; ) {
       const bytes = log.slice(offset, log.end);
       if (sieve.sift(bytes).length > 0 || sieve.obstacle !== "") return true;

@@ -84,10 +84,11 @@ export class SyncGuard {
 
   /**
    * True if Pub/Sub messages must stay out of the log because this member is not the primary. No
-   * replica would confirm them, and a hand-over would count them as unconfirmed writes.
+   * replica would confirm them, and a hand-over would count them as unconfirmed writes. With scopes
+   * it does not, and the followers of any other scope need them.
    */
   get dropsMessages(): boolean {
-    if (this.hasScopes && this.scopeStates[PRIMARY_GROUP] !== "serving") return false;
+    if (this.hasScopes) return false;
     return this.isOn && this.context.groups?.view.rows[PRIMARY_GROUP]?.isOpen === false;
   }
 

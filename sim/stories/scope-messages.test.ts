@@ -1,0 +1,173 @@
+/** What is published on a scope's owner is heard once on every member that follows it. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { Feed } from "../../src/replication/filtered/feed.ts";
+import { unlinked } from "../nodes/checks.ts";
+import { PORT, SimServer } from "../nodes/server.ts";
+import { expectMark } from "./expect-mark.ts";
+import { scoped } from "./scoped.ts";
+
+/** Returns a function that lists the messages so far. */
+function listen(server: SimServer): () => string[] {
+  const line = server.open(server.threads - 1);
+  line.send([
+    ["SUBSCRIBE", "news"],
+    ["SSUBSCRIBE", "news"],
+  ]);
+  const pushes = line.values as string[][];
+  return () => pushes.filter(([kind]) => kind!.endsWith("message")).map((push) => push[2]!);
+}
+
+function writeAndPublish(server: SimServer, key: string, message: string): void {
+  for (const words of [["MULTI"], ["SET", key, message], ["PUBLISH", "news", message]])
+    server.ask(...words);
+  assert.equal((server.ask("EXEC") as string[])[0], "OK");
+}
+
+/** Publishes in every way, and returns the messages. */
+function publishAll(server: SimServer, key: string, tag: string): string[] {
+  const script = "redis.call('SET', KEYS[1], 1) redis.call('publish', 'news', ARGV[1])";
+  server.ask("publish", "news", `${tag} plain`);
+  server.ask("spublish", "news", `${tag} shard`);
+  writeAndPublish(server, key, `${tag} multi`);
+  server.ask("EVAL", script, 1, key, `${tag} script`);
+  return ["plain", "shard", "multi", "script"].map((way) => `${tag} ${way}`);
+}
+
+/** The feeds of one group stand still until the mock is restored. */
+function hold(t: TestContext, group: number): { restore(): void } {
+  const { take } = Feed.prototype;
+  return t.mock.method(
+    Feed.prototype,
+    "take",
+    function (this: Feed, ...all: Parameters<typeof take>) {
+      return this.name.includes(`/${group}/`) ? 0 : take.apply(this, all);
+    },
+  ).mock;
+}
+
+for (const sync of [0, 1]) {
+  test(`members that own several scopes are heard once, with min-sync-replicas ${sync}`, (t) => {
+    expectMark(t, "a second stream brings the same message");
+    const scopes = "p:=n2|n3, q:=n2|n1, r:=n1|n2, s:=n3|n1";
+    const { servers, stage } = scoped(scopes, { "min-sync-replicas": sync }, 2);
+    const ears = servers.map(listen);
+    const sent: string[] = [];
+    for (const [i, key] of ["r:1", "q:1", "s:1"].entries()) {
+      sent.push(...publishAll(servers[i]!, key, key));
+      stage.time.run(50);
+    }
+    stage.time.run(1500);
+    for (const heard of ears) assert.deepEqual(heard(), sent);
+  });
+}
+
+test("a plain replica of any member hears a writer once, and a reader's message stays there", () => {
+  const { servers, stage } = scoped("p:=n2|n3");
+  const [, writer, reader] = servers;
+  const replicas = servers.map(
+    ({ host }, i) => new SimServer(stage, 4 + i, { replicaof: `${host} ${PORT}` }, 1),
+  );
+  stage.until(() => unlinked(replicas));
+  const ears = [...servers, ...replicas].map(listen);
+  const sent = publishAll(writer, "p:1", "p");
+  stage.time.run(50);
+  reader.ask("PUBLISH", "news", "local");
+  stage.time.run(1500);
+  assert.deepEqual(
+    ears.map((heard) => heard()),
+    [sent, sent, [...sent, "local"], sent, sent, [...sent, "local"]],
+  );
+});
+
+test("a member hears the owners that it follows, and no others", () => {
+  const { servers, stage, untilWrites } = scoped("p:=n2|n1");
+  const [primary, writer, reader] = servers;
+  reader.kill();
+  reader.directives = { ...reader.directives, "scope-follow": "n2", "replica-priority": 0 };
+  untilWrites(writer, "p:");
+  reader.start();
+  stage.time.run(1000);
+  const heard = listen(reader);
+  publishAll(primary, "x", "primary");
+  const sent = publishAll(writer, "p:1", "writer");
+  stage.time.run(1500);
+  assert.deepEqual(heard(), sent);
+});
+
+test("a message waits for the writes before it, whichever scope has them", (t) => {
+  const { servers, stage } = scoped("p:=n2|n3, q:=n2|n3");
+  const [reader, writer] = servers;
+  const heard = listen(reader);
+  const held = hold(t, 2);
+  writeAndPublish(writer, "q:1", "first");
+  stage.time.run(300);
+  assert.deepEqual(heard(), []);
+  held.restore();
+  writer.ask("SET", "q:2", 1);
+  stage.time.run(20);
+  assert.deepEqual([heard(), reader.ask("GET", "q:1")], [["first"], "first"]);
+
+  const stalled = hold(t, 2);
+  writer.ask("PUBLISH", "news", "second");
+  stage.time.run(1300);
+  assert.deepEqual(heard(), ["first", "second"], "a stalled stream delays it for a second only");
+  stalled.restore();
+  writer.ask("SET", "q:2", 2);
+  stage.time.run(100);
+  assert.deepEqual(heard(), ["first", "second"]);
+});
+
+test("no message is lost or doubled while scopes and the primary change hands", () => {
+  const { servers, stage } = scoped("p:=n2|n3, q:=n2|n1");
+  const [n1, n2, n3] = servers;
+  const ears = servers.map(listen);
+  const lines = servers.flatMap((server) => ["p:", "q:", ""].map((key) => ({ server, key })));
+  const script =
+    "redis.call('SET', KEYS[1], 1) redis.call('PUBLISH', 'news', ARGV[1]) return ARGV[1]";
+  const consoles = new Map(lines.map((line) => [line, [line.server.open(0)]]));
+  let count = 0;
+  const publishFor = (ms: number): void => {
+    for (let step = 0; step < ms; step++) {
+      for (const [{ key, server }, used] of consoles) {
+        if (used.at(-1)!.isEnded) used.push(server.open(0));
+        used.at(-1)!.send([["EVAL", script, 1, `${key}k`, `m${count++}`]]);
+      }
+      stage.time.run(1);
+    }
+  };
+  for (const [server, order] of [
+    [n2, "MOVE-SCOPE p: FROM n2 TO n3 ASYNC"],
+    [n2, "MOVE-SCOPE q: FROM n2 TO n1 ASYNC"],
+    [n1, `FAILOVER TO ${n3.host} ${PORT}`],
+    [n3, "MOVE-SCOPE p: FROM n3 TO n1 ASYNC"],
+  ] as const) {
+    assert.doesNotMatch(String(server.ask(...order.split(" "))), /^-/);
+    publishFor(50);
+    stage.time.run(300);
+  }
+  assert.deepEqual(
+    [n1.takesWrite("p:"), n1.takesWrite("q:"), n3.takesWrite("x")],
+    [true, true, true],
+  );
+  const sent = [...consoles.values()].flat().flatMap(({ values }) => values as string[]);
+  const acknowledged = sent.filter((reply) => reply.startsWith("m")).sort();
+  assert.ok(acknowledged.length > 300);
+  for (const heard of ears) assert.deepEqual(heard().sort(), acknowledged);
+});
+
+test("a fallback is heard once, and so is the writer after its return", () => {
+  const { servers, stage, untilWrites } = scoped("p:=n2|n3");
+  const [primary, writer, fallback] = servers;
+  const ears = [primary, fallback].map(listen);
+  const sent = publishAll(writer, "p:1", "before");
+  stage.time.run(50);
+  writer.kill();
+  untilWrites(fallback, "p:");
+  sent.push(...publishAll(fallback, "p:1", "fallback"));
+  writer.start();
+  untilWrites(writer, "p:");
+  sent.push(...publishAll(writer, "p:1", "back"));
+  stage.time.run(1500);
+  for (const heard of ears) assert.deepEqual(heard(), sent);
+});
