@@ -5,7 +5,7 @@ import { Redis } from "ioredis";
 import { createClient } from "redis";
 import { Watcher } from "../../src/console/feed/watcher.ts";
 import { ClusterClient, Writers } from "../../src/entries/client.ts";
-import { startTrio, writerFirst } from "../quorum/members.ts";
+import { listen, startTrio, untilEqual, writerFirst } from "../quorum/members.ts";
 import { eventually, whileCounting } from "./load.ts";
 
 test("MOVE-SCOPE under three clients loses and doubles no write", async (t) => {
@@ -58,3 +58,65 @@ test("MOVE-SCOPE under three clients loses and doubles no write", async (t) => {
     await node.close((redis) => redis.destroy());
   }
 });
+
+for (const owners of ["no", 2]) {
+  test(`messages, events and deletions follow a scope, with shard-owners ${owners}`, async (t) => {
+    const members = await startTrio(t, {
+      threads: 1,
+      scopes: "bill:=b|c",
+      "shard-owners": owners,
+      "notify-keyspace-events": "E$gx",
+      "quorum-down-after-ms": 5000,
+    });
+    const [a, b, c] = members;
+    await writerFirst([b], "bill:0");
+    await writerFirst([a]);
+    await Promise.all([a.say("SET k 1"), b.say("SET bill:k 1")]);
+    await untilEqual(members);
+    // This seed says that it is a primary too.
+    const client = await ClusterClient.connect("127.0.0.1", b.port, { timeoutMs: 60_000 });
+    t.after(() => client.close());
+    const heard = await Promise.all(members.map((member) => listen(t, member, "bill:news")));
+    const own: string[] = [];
+    await client.subscribe("bill:news", (message) => own.push(message));
+    await client.ssubscribe("bill:news", (message) => own.push(message));
+    const events: string[] = [];
+    let gaps = 0;
+    const keyspace = await client.subscribeKeyspace("__keyevent@0__:*", (key, channel) =>
+      events.push(`${channel.split(":")[1]} ${key}`),
+    );
+    keyspace.on("gap", () => gaps++);
+    const sent: string[] = [];
+    const publish = async (tag: string): Promise<void> => {
+      const script = "redis.call('PUBLISH', 'bill:news', ARGV[1])";
+      await client.spublish("bill:news", `${tag} shard`);
+      await client.multi().exists("bill:1").publish("bill:news", `${tag} multi`).exec();
+      await client.runScript(script, ["bill:1"], [`${tag} script`]);
+      await client.publish("bill:news", `${tag} plain`);
+      sent.push(...["shard", "multi", "script", "plain"].map((way) => `${tag} ${way}`));
+      await eventually(() => [own, ...heard].every(({ length }) => length >= sent.length));
+    };
+    const expire = async (key: string): Promise<void> => {
+      await client.set(key, 1, { PX: 1 });
+      await eventually(async () => (await client.get(key)) === null);
+      await eventually(() => events.includes(`expired ${key}`));
+    };
+    await publish("before");
+    await expire("bill:before");
+    await expire("outside");
+    assert.equal(gaps, 0);
+    await b.untilSays("MOVE-SCOPE bill: FROM b TO c", "+OK");
+    await c.untilSays("WAIT 2 100", ":2");
+    await publish("after");
+    await eventually(() => gaps > 0);
+    await expire("bill:after");
+    for (const one of [own, ...heard]) assert.deepEqual(one.toSorted(), sent.toSorted());
+    assert.deepEqual(
+      events,
+      ["bill:before", "outside", "bill:after"].flatMap((key) =>
+        ["set", "expire", "expired"].map((event) => `${event} ${key}`),
+      ),
+    );
+    assert.equal(await client.del("k", "bill:k", "missing"), 2);
+  });
+}

@@ -216,11 +216,12 @@ export class ClientSession {
   }
 
   publish(channel: Text, message: Value): Promise<number> {
-    return this.callAny("PUBLISH", channel, message) as Promise<number>;
+    return this.#admit(async (sender) => sender.publish(valid(["PUBLISH", channel, message]), ""));
   }
 
   spublish(channel: Text, message: Value): Promise<number> {
-    return this.call(channel, "SPUBLISH", channel, message) as Promise<number>;
+    const words = ["SPUBLISH", channel, message];
+    return this.#admit(async (sender) => sender.publish(valid(words), channel, { key: channel }));
   }
 }
 
@@ -286,7 +287,7 @@ export class ClusterClient extends ClientSession {
     return this.#listen("ssubscribe", channels, listener);
   }
 
-  /** Subscribes to patterns such as `__keyevent@0__:*` on every primary. */
+  /** Subscribes to patterns such as `__keyevent@0__:*` on every primary and scope writer. */
   subscribeKeyspace(patterns: string | readonly string[], listener: Listener): Promise<Subscriber> {
     return this.#listen("keyspace", patterns, listener);
   }

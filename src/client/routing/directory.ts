@@ -57,9 +57,16 @@ export class Directory {
   /** Nodes that failed lately, and when. They are asked last. */
   readonly suspects: Map<string, number> = new Map();
   /** Longest prefix first. */
-  #scopes: Scope[] = [];
+  scopes: readonly Scope[] = [];
   /** The members of a quorum, any of which may be the next primary. */
   #members: string[] = [];
+  /**
+   * With scopes, the member that writes the other keys, or "". Neither ROLE nor CLUSTER SLOTS tells:
+   * a scope's writer is a "master" too, and each member's shard owners claim all slots.
+   */
+  #elected = "";
+  /** With scopes, the member that `shards` describes. */
+  #mapped = "";
   readonly #peers: Peers;
   /** Kept by name, so that they resolve anew when every known node is gone. */
   readonly #seeds: readonly string[];
@@ -80,9 +87,18 @@ export class Directory {
   }
 
   scopeOf(key: Word): { address: string } | undefined {
-    return this.#scopes.find(({ prefix }) =>
+    return this.scopes.find(({ prefix }) =>
       prefix.equals(bytesOfWord(key).subarray(0, prefix.length)),
     );
+  }
+
+  /** With scopes, the member that writes a key. */
+  writerOf(key: Word): string {
+    return this.scopeOf(key)?.address ?? this.#elected;
+  }
+
+  get isQuorum(): boolean {
+    return this.#members.length > 0;
   }
 
   /** Each primary with its first slot, in the order of those. */
@@ -101,7 +117,7 @@ export class Directory {
     const shards = [...new Set(this.shards)].flatMap((shard) =>
       shard ? [shard.primary, ...shard.replicas] : [],
     );
-    return [...new Set([...shards, ...this.#scopes.map(({ address }) => address)])];
+    return [...new Set([...shards, ...this.scopes.map(({ address }) => address)])];
   }
 
   #candidates(): string[] {
@@ -112,6 +128,14 @@ export class Directory {
   async confirm(peers: Peers): Promise<void> {
     if (this.isLone) return;
     const [address = this.informant] = this.primaries().keys();
+    if (this.#elected !== "") {
+      const hasAnswered = await this.#askScopes(peers, address).then(
+        () => true,
+        () => false,
+      );
+      if (!hasAnswered || this.#elected !== this.#mapped) await this.refresh();
+      return;
+    }
     const question = this.isCluster ? ["CLUSTER", "SLOTS"] : ["ROLE"];
     const reply = await peers.call(address, ...question).catch(() => null);
     const isSure =
@@ -199,11 +223,20 @@ export class Directory {
     const isMember = stringOf(mapOf(checked(hello!)).get("mode")) === "cluster";
     if (isMember) checked(slots!);
     this.isCluster = slots!.mark !== "-";
-    if (this.#hasScopes) await this.#askScopes(address);
+    if (this.#hasScopes) await this.#askScopes(this.#peers, address);
+    const elected = this.#elected;
+    if (this.isCluster && elected !== "" && elected !== address) {
+      const theirs = await this.#peers.ask(elected, "CLUSTER", "SLOTS").catch(() => null);
+      this.#peers.drop(elected);
+      this.#mapped = elected;
+      if (theirs !== null && this.#takeSlots(theirs, elected)) return true;
+    }
+    this.#mapped = this.isCluster ? address : elected;
     if (this.isCluster) return this.#takeSlots(slots!, address);
     let primary = address;
     let role = itemsOf(await this.#peers.ask(address, "ROLE"));
-    if (stringOf(role[0]) === "slave") {
+    if (elected !== "" && elected !== address) [primary, role] = [elected, []];
+    else if (stringOf(role[0]) === "slave") {
       if (numberOf(role[2]) === 0) return false;
       primary = addressIn(role.slice(1), address);
       role = [];
@@ -217,18 +250,19 @@ export class Directory {
     return true;
   }
 
-  async #askScopes(address: string): Promise<void> {
-    const [scopes, members] = await this.#peers.send(address, [
+  async #askScopes(peers: Peers, address: string): Promise<void> {
+    const [scopes, members] = await peers.send(address, [
       ["SCOPE", "LIST"],
       ["QUORUM", "MEMBERS"],
     ]);
     this.#hasScopes = ![scopes, members].every((reply) => stringOf(reply).startsWith("ERR"));
-    if (members!.mark !== "-")
-      this.#members = itemsOf(members).map((member) =>
-        normalAddress(stringOf(mapOf(member).get("address"))),
-      );
+    const rows = itemsOf(members).map(mapOf);
+    const addresses = rows.map((row) => normalAddress(stringOf(row.get("address"))));
+    if (members!.mark !== "-") this.#members = addresses;
     if (scopes!.mark === "-") return;
-    this.#scopes = itemsOf(scopes)
+    const primary = rows.findIndex((row) => stringOf(row.get("role")) === "primary");
+    this.#elected = itemsOf(scopes).length > 0 ? (addresses[primary] ?? "") : "";
+    this.scopes = itemsOf(scopes)
       .map(mapOf)
       .filter((scope) => stringOf(scope.get("address")) !== "")
       .map((scope) => ({

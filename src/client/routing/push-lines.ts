@@ -9,7 +9,7 @@ export type Verb = "subscribe" | "psubscribe" | "ssubscribe";
 
 /** A subscription, as a line sees it. */
 export type Tenant = {
-  heard(message: string, channel: string): void;
+  heard(message: string, channel: string, line: PushLine): void;
   /** The server has ended the subscription to this name, or the line has broken. */
   lost(line: PushLine, name: string): void;
 };
@@ -105,7 +105,7 @@ export class PushLine {
     if (!kind.endsWith("message")) return;
     const topic = this.#topics.get(`${kind.replace("message", "subscribe")} ${name}`);
     for (const [tenant, isConfirmed] of topic?.tenants ?? [])
-      if (isConfirmed) tenant.heard(rest.at(-1)!, rest.at(-2) ?? name!);
+      if (isConfirmed) tenant.heard(rest.at(-1)!, rest.at(-2) ?? name!, this);
   }
 
   #lose(key: string): void {

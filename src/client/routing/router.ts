@@ -257,7 +257,7 @@ export class Router {
   }
 
   #checkMapFor({ requests, slot }: Errand): void {
-    if (slot !== null || !this.directory.isCluster) return;
+    if (slot !== null || !(this.directory.isCluster || this.directory.isQuorum)) return;
     if (nowMs() - this.#checkedMs < PUBLISH_CHECK_MS) return;
     if (lowerWord(requests[0]![0]) !== "publish") return;
     this.#checkedMs = nowMs();

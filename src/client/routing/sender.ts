@@ -19,12 +19,13 @@ import type { Errand, Router, Written } from "./router.ts";
 import { DENIES_EVAL } from "./sent-scripts.ts";
 import { type OpenWatch, Watches } from "./watches.ts";
 
-/** What the servers said about themselves when the client connected. */
+/** What the servers have said about themselves. */
 export type Traits = {
   readonly commands: CommandInfo;
+  readonly hasOwners: boolean;
   /** Shard owners that serve commands over several slots, or that each show all keys. */
-  readonly takesCrossSlot: boolean;
-  readonly sharesKeyspace: boolean;
+  takesCrossSlot: boolean;
+  sharesKeyspace: boolean;
 };
 
 type Sending = Pick<Errand, "answeredBy" | "hash" | "signal"> & {
@@ -41,6 +42,8 @@ type Merge = (values: unknown[]) => unknown;
 
 const total: Merge = (values) => (values as number[]).reduce((a, b) => a + b, 0);
 const SPLIT = new Set(["del", "unlink", "exists", "touch", "mget"]);
+/** A member reads any key from its own copy, but deletes only those that it writes. */
+const SPLIT_BY_WRITER = new Set(["del", "unlink"]);
 const EVERYWHERE = new Map<string, Merge>([
   ["dbsize", total],
   ["keys", (values) => values.flat()],
@@ -56,15 +59,15 @@ const EVERYWHERE = new Map<string, Merge>([
   ],
 ]);
 
+const OWNER_SETTINGS = ["CONFIG", "GET", "shard-owners*"];
+
 export async function readTraits({ peers, directory }: Router): Promise<Traits> {
-  const [table, config] = await peers.send(directory.informant, [
-    ["COMMAND"],
-    ["CONFIG", "GET", "shard-owners*"],
-  ]);
+  const [table, config] = await peers.send(directory.informant, [["COMMAND"], OWNER_SETTINGS]);
   const settings = fieldsOf(config)["shard-owners"] === "no" ? {} : fieldsOf(config);
   return {
     // Only a cluster needs the places of keys, and some services deny COMMAND.
     commands: new CommandInfo(directory.isCluster ? checked(table!) : table!),
+    hasOwners: directory.isCluster && "shard-owners" in settings,
     takesCrossSlot: !directory.isCluster || settings["shard-owners-cross-slot"] === "yes",
     sharesKeyspace: settings["shard-owners-keyspace"] === "all",
   };
@@ -81,6 +84,8 @@ export class Sender {
   readonly watches: Watches;
   readonly #traits: Traits;
   #prefersReplica: boolean;
+  /** False once the user has been denied the script of `publish`. */
+  #publishesByScript = true;
   /** A session's last write to each slot; null outside a session. */
   readonly #written: Map<number, Written> | null;
 
@@ -101,12 +106,42 @@ export class Sender {
     return new Sender(this.router, this.#traits, "session", this.watches);
   }
 
+  /** The settings of shard owners may change at any time. On a failure, the old ones stay. */
+  async #rereadTraits(): Promise<void> {
+    const { directory, peers } = this.router;
+    if (!this.#traits.hasOwners) return;
+    const [address = directory.informant] = directory.primaries().keys();
+    const reply = await peers.call(address, ...OWNER_SETTINGS).catch(() => null);
+    if (reply === null) return;
+    this.#traits.takesCrossSlot = fieldsOf(reply)["shard-owners-cross-slot"] === "yes";
+    this.#traits.sharesKeyspace = fieldsOf(reply)["shard-owners-keyspace"] === "all";
+  }
+
+  /** Repeats a call that was refused only because `shard-owners-cross-slot` has changed. */
+  #despiteChange(call: () => Promise<unknown>): Promise<unknown> {
+    const { hasOwners, takesCrossSlot } = this.#traits;
+    if (!hasOwners) return call();
+    return call().catch(async (error: unknown) => {
+      if (error instanceof ReplyError && error.code === "CROSSSLOT") {
+        await this.#rereadTraits();
+        if (this.#traits.takesCrossSlot !== takesCrossSlot) return call();
+      }
+      throw error;
+    });
+  }
+
   /** Sends a typed method's command wherever it must go. */
   async spread(words: Request): Promise<unknown> {
     const { name } = this.#traits.commands.of(words);
     if (name === "scan") return this.#scan(words);
-    if (SPLIT.has(name) && words.length > 2 && !this.#traits.takesCrossSlot)
-      return this.#split(words, name);
+    if (SPLIT.has(name) && words.length > 2) {
+      const byWriter = SPLIT_BY_WRITER.has(name) && this.router.directory.scopes.length > 0;
+      return this.#despiteChange(() =>
+        byWriter || !this.#traits.takesCrossSlot
+          ? this.#split(words, name, byWriter)
+          : this.send([words]),
+      );
+    }
     const merge = EVERYWHERE.get(name);
     if (merge === undefined) return this.send([words]);
     return merge([...(await this.#sendToEach(words, () => this.#keyHolders())).values()]);
@@ -140,7 +175,7 @@ export class Sender {
     };
     if (!isConfirmed) {
       const known = directory.primaries().size > 0 ? holders() : [];
-      await Promise.all([...known.map(sendTo), directory.confirm(peers)]);
+      await Promise.all([...known.map(sendTo), directory.confirm(peers), this.#rereadTraits()]);
     }
     return new Map(await Promise.all(holders().map(sendTo)));
   }
@@ -151,9 +186,13 @@ export class Sender {
     return this.#traits.sharesKeyspace ? all.slice(0, 1) : all;
   }
 
-  async #split([command, ...keys]: Request, name: string): Promise<unknown> {
-    const groups = new Map<number, number[]>();
-    keys.map(slotOf).forEach((slot, i) => groups.get(slot)?.push(i) ?? groups.set(slot, [i]));
+  async #split([command, ...keys]: Request, name: string, byWriter: boolean): Promise<unknown> {
+    const groups = new Map<string, number[]>();
+    keys.forEach((key, i) => {
+      const slot = this.#traits.takesCrossSlot ? "" : slotOf(key);
+      const group = `${slot} ${byWriter ? this.router.directory.writerOf(key) : ""}`;
+      if (groups.get(group)?.push(i) === undefined) groups.set(group, [i]);
+    });
     const places = [...groups.values()];
     const values = await Promise.all(
       places.map((group) => this.send([[command!, ...group.map((i) => keys[i]!)]])),
@@ -168,7 +207,8 @@ export class Sender {
   /** The cursor is `slot/cursor/address`. A shard whose primary has changed starts over. */
   async #scan([command, given, ...options]: Request): Promise<unknown> {
     const { directory, peers } = this.router;
-    if (String(given) === "0" && directory.isCluster) await directory.confirm(peers);
+    if (String(given) === "0" && directory.isCluster)
+      await Promise.all([directory.confirm(peers), this.#rereadTraits()]);
     const [from, cursor, ...place] = String(given).split("/");
     const scanned = place.join("/");
     const [here, following] = this.#keyHolders().filter(
@@ -193,6 +233,24 @@ export class Sender {
       if (DENIES_EVAL.test(error.message)) return this.send([["EVALSHA", hash, ...rest]]);
       throw error;
     });
+  }
+
+  /**
+   * Sends PUBLISH or SPUBLISH to the node that serves `key`. A member that has lost the key's scope
+   * would take the message, though no other member may hear it. It redirects a script instead.
+   */
+  async publish(words: Request, key: Word, how: Sending = {}): Promise<number> {
+    if (this.#publishesByScript && this.router.directory.scopeOf(key) !== undefined) {
+      const [command, ...args] = words;
+      const source = `return redis.call('${command}', ARGV[1], ARGV[2])`;
+      try {
+        return (await this.runScript(source, [1, key, ...args])) as number;
+      } catch (error) {
+        if (!(error instanceof ReplyError)) throw error;
+        if (error.code === "NOPERM") this.#publishesByScript = false;
+      }
+    }
+    return (await this.send([words], how)) as number;
   }
 
   #refuseCrossSlot(keys: readonly Word[], slots: readonly number[]): void {
@@ -233,7 +291,8 @@ export class Sender {
   /** Sends commands to one node: that of `slot`, of `key`, or else of their first key. */
   async send(commands: readonly Request[], how: Sending = {}): Promise<unknown> {
     const { watch } = how;
-    if (watch === undefined) return valueOf(await this.router.run(this.#errandOf(commands, how)));
+    const run = async () => valueOf(await this.router.run(this.#errandOf(commands, how)));
+    if (watch === undefined) return this.#despiteChange(run);
     try {
       return await this.watches.exec(watch, this.#errandOf(commands, how));
     } finally {

@@ -4,10 +4,11 @@ import { ConnectionError } from "../client-errors.ts";
 import { BackOff } from "./back-off.ts";
 import type { Gap, Listener, Subscriber } from "./client-types.ts";
 import { slotOf } from "./directory.ts";
+import { EventSources } from "./event-sources.ts";
 import type { PushLine, Tenant, Verb } from "./push-lines.ts";
 import type { Router } from "./router.ts";
 
-/** "keyspace" is PSUBSCRIBE on every primary, since each node tells only of its own keys. */
+/** "keyspace" is PSUBSCRIBE on every primary and writer, since each tells of its own keys. */
 export type Kind = Verb | "keyspace";
 
 const CHECK_MS = 2000;
@@ -26,6 +27,8 @@ export class Subscription implements Subscriber {
   readonly #stopChecks = repeat(CHECK_MS, () => this.#repair());
   #phase: "working" | "idle" | "closed" = "working";
   #checkedMs: number | null = null;
+  /** Empty unless the kind is "keyspace". */
+  #sources = new EventSources();
 
   constructor(router: Router, kind: Kind, channels: readonly string[], listener: Listener) {
     this.#router = router;
@@ -33,7 +36,9 @@ export class Subscription implements Subscriber {
     this.#channels = channels;
     this.#verb = kind === "keyspace" ? "psubscribe" : kind;
     this.#tenant = {
-      heard: (message, channel) => tell(() => listener(message, channel)),
+      heard: (message, channel, { address }) => {
+        if (this.#sources.admits(address, channel, message)) tell(() => listener(message, channel));
+      },
       lost: (line, channel) => {
         this.#forget(line, channel);
         this.#noteBroken(channel, line.heardMs);
@@ -65,6 +70,7 @@ export class Subscription implements Subscriber {
         const { directory, peers } = this.#router;
         if (this.#broken.size > 0) await directory.refresh();
         else if (this.#kind === "keyspace") await directory.confirm(peers);
+        if (this.#kind === "keyspace") this.#listenAt(await EventSources.find(directory, peers));
         if ((await this.#subscribeAll()) || this.#phase === "closed") break;
       } catch (error) {
         if (this.#phase === "closed" || this.#router.peers.isClosed || !isPassing(error as Error))
@@ -82,12 +88,20 @@ export class Subscription implements Subscriber {
     this.#broken.clear();
   }
 
+  /** The old and the new writer of a scope report a change at different times. */
+  #listenAt(sources: EventSources): void {
+    const sinceMs = this.#checkedMs;
+    if (sinceMs !== null && !sources.hasScopesOf(this.#sources))
+      for (const channel of this.#channels) this.#noteBroken(channel, sinceMs);
+    this.#sources = sources;
+  }
+
   #homesOf(channel: string): string[] {
     const { directory, pushLines } = this.#router;
-    if (this.#kind === "keyspace") return [...directory.primaries().keys()];
+    if (this.#kind === "keyspace") return this.#sources.addresses;
     // A subscription stays where it is until its node ends it.
     for (const [{ address }, channels] of this.#lines) if (channels.has(channel)) return [address];
-    if (this.#kind === "ssubscribe" || !directory.isCluster)
+    if (this.#kind === "ssubscribe" || !directory.isCluster || directory.scopes.length > 0)
       return [directory.shards[slotOf(channel)]?.primary ?? directory.informant];
     const sound = pushLines.addresses().find((address) => !directory.suspects.has(address));
     return [sound ?? directory.informant];
