@@ -85,7 +85,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   scopes: {
     fixed: 5,
     fresh: 10,
-    least: { writes: 60, "new writers": 0.2, "slow reads": 0.5 },
+    least: { writes: 60, "new writers": 0.2, "slow reads": 0.5, "messages from others": 50 },
     excusedMax: 0.03,
     excuses: CALM,
   },
@@ -121,7 +121,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "quorum-pods": { fixed: 10, fresh: 10, least: PODS },
   "cluster-stops": { fixed: 4, fresh: 8, least: STOPS },
   "quorum-stops": { fixed: 6, fresh: 11, least: STOPS },
-  "scopes-stops": { fixed: 3, fresh: 6, least: STOPS },
+  "scopes-stops": { fixed: 3, fresh: 6, least: { ...STOPS, "scope hand-overs": 1 } },
   "replication-shortages": { fixed: 3, fresh: 6, least: SHORTAGES },
   "cluster-shortages": { fixed: 3, fresh: 6, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },
   "quorum-shortages": { fixed: 3, fresh: 10, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },

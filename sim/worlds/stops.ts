@@ -39,6 +39,8 @@ const REPLICATION_DEFAULTS: Directives = { "repl-ping-replica-period": 10, "repl
 type Plan = {
   readonly servers: readonly SimServer[];
   readonly prefixes: readonly string[];
+  /** The prefixes that are scopes with a fallback. */
+  readonly scopes?: readonly string[];
   readonly timeoutMs: number;
   /** Why the servers do not agree yet, or null. */
   unrest(): string | null;
@@ -80,6 +82,22 @@ class Operator {
     const starts = random.chance(0.7) ? order : this.shuffled();
     this.inTurn(starts, share, early, (server) => this.start(server));
     this.pass(random.pick([0, 300, this.electionMs, this.electionMs]) * random.float());
+  }
+
+  /** Restarts the owner of a scope while all members are in step. No election may be needed. */
+  deploy(prefix: string): void {
+    const { servers, stage } = this;
+    // The owner must have heard of the copies.
+    this.pass(600);
+    stage.until(() => (writersOf(servers, prefix).length === 1 ? null : "nobody writes"));
+    const [owner] = writersOf(servers, prefix);
+    stage.note(`=== ${owner!.name}: SIGTERM for a deployment`);
+    this.stopping.set(owner!, stage.time.nowMs + STOP_MS_MAX);
+    owner!.terminate();
+    this.awaitExit(owner!);
+    assert.equal(writersOf(servers, prefix).length, 1, `${prefix} was not handed over`);
+    stage.count("scope hand-overs");
+    owner!.start();
   }
 
   /**
@@ -283,6 +301,7 @@ function run(stage: Stage, plan: Plan): void {
   const clients = prefixes.map((prefix) => newClient(stage, plan, prefix));
   const operator = new Operator(stage, plan);
   stage.time.run(300);
+  if (plan.scopes?.length) operator.deploy(stage.random.pick(plan.scopes));
   // Such a server is often stopped while it loads or syncs.
   for (const { disk } of servers) if (stage.random.chance(0.15)) disk.state = "slow";
   if (timeoutMs > SHORT_TIMEOUT_MS) stage.count("default timeouts");
@@ -366,6 +385,7 @@ export function quorumStopsWorld(stage: Stage, scopes = ""): void {
   run(stage, {
     servers,
     prefixes: scopes === "" ? ["x:"] : ["x:", "p:", "q:"],
+    scopes: scopes === "" ? [] : ["p:", "q:"],
     timeoutMs: Number(shared["quorum-down-after-ms"]),
     unrest: () =>
       others.reduce<string | null>((reason, one) => reason ?? difference(first!, one), null),

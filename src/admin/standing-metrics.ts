@@ -1,4 +1,5 @@
 /** Metrics that say whether the data is safe: files, replicas, the cluster and the quorum. */
+import { scopeFollowers } from "../commands/server/shown-role.ts";
 import { rosterOf } from "../config/roster.ts";
 import type { Standing } from "../server/threads/main/role-view.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
@@ -16,10 +17,15 @@ function gauge(name: string, help: string, value: Value): Metric {
   });
 }
 
-function readReplicas({ replicationStatus, source }: Figures, emit: Emit): void {
-  for (const { address, port, state, name, row } of source.standing.replication.replicas) {
+function replicasOf({ replicationStatus, source }: Figures) {
+  const members = scopeFollowers(rosterOf(source.config), replicationStatus);
+  return [...source.standing.replication.replicas, ...members];
+}
+
+function readReplicas(figures: Figures, emit: Emit): void {
+  for (const { address, port, state, name, row } of replicasOf(figures)) {
     const labels = { slave_ip: address, slave_port: port, slave_state: state, name };
-    emit(labels, replicationStatus.shownOffset(row));
+    emit(labels, figures.replicationStatus.shownOffset(row));
   }
 }
 
@@ -68,7 +74,7 @@ export const STANDING_ROWS: readonly Metric[] = [
   gauge(
     "connected_slaves",
     "Replicas, including those that still copy the data.",
-    ({ replication }) => replication.replicas.length,
+    (_, figures) => replicasOf(figures).length,
   ),
   many(
     "gauge",

@@ -122,6 +122,8 @@ export class ElectionGroup implements ElectionHost {
   readonly floor: SavedFloor;
   /** The last planned hand-over from this member, running or not. */
   transfer: Transfer | null = null;
+  /** A shutdown has begun to give this member's groups away, so it must not get any. */
+  isHandingOver = false;
   private stage: Stage = "closed";
   private promotions = 0;
   private saved: SavedGroup;
@@ -592,7 +594,11 @@ export class ElectionGroup implements ElectionHost {
 
   /** A partial copy must never replace the complete one on a member that is down. */
   isEligible(): boolean {
-    return this.isCandidate() && this.mayStandIn() && !this.isLeaving;
+    return this.isCandidate() && this.mayStandIn() && !this.isStopping;
+  }
+
+  private get isStopping(): boolean {
+    return this.isHandingOver || this.isLeaving;
   }
 
   private isCandidate(): boolean {
@@ -752,7 +758,7 @@ export class ElectionGroup implements ElectionHost {
       // The owner resigns based on this report, so it must cover only durable data.
       this.parts.order({ kind: "secure" }, ({ isUnsafe }) => {
         const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };
-        const rank = isUnsafe || !this.parts.service.isFit || this.isLeaving ? NOTHING : known;
+        const rank = isUnsafe || !this.parts.service.isFit || this.isStopping ? NOTHING : known;
         this.send(to, { verb: "HAS", rank, keys, bytes, ...about });
       });
     });

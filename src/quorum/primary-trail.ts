@@ -84,9 +84,12 @@ export class PrimaryTrail {
 
   /** A copy of this rank lacks what the primary had two timeouts ago. */
   isLagging(rank: Rank, nowMs: number): boolean {
-    const sample = this.samples.findLast(
-      ({ atMs }) => nowMs - atMs >= LAG_TIMEOUTS * this.timeoutMs,
-    );
+    return this.lacksAsOf(rank, nowMs - LAG_TIMEOUTS * this.timeoutMs);
+  }
+
+  /** A copy of this rank lacks what the primary had at its last sample before this time. */
+  lacksAsOf(rank: Rank, thenMs: number): boolean {
+    const sample = this.samples.findLast(({ atMs }) => atMs <= thenMs);
     return isBelow(rank, sample ?? this.oldest);
   }
 }

@@ -200,10 +200,9 @@ export class QuorumMember {
     return this.groups.map((group) => group.lacksCopy()).find((lack) => lack !== null) ?? null;
   }
 
-  /** A default scope changes hands like any scope, not by FAILOVER. */
+  /** It is the primary, or owns a scope. */
   get isPrimary(): boolean {
-    const group = this.groups[PRIMARY_GROUP]!;
-    return group.isHeld && group.parts.listed.writer === "";
+    return this.groups.some(({ isHeld }) => isHeld);
   }
 
   handOver(limitMs: number, done: (failure: string | null) => void): void {
@@ -223,6 +222,7 @@ export class QuorumMember {
 
   stay(): void {
     for (const group of this.groups) {
+      group.isHandingOver = false;
       group.departure.cancel();
       group.advanceDepartures();
     }

@@ -1,6 +1,7 @@
 /**
  * The planned hand-over of a group, on its owner: FAILOVER, MOVE-SCOPE, a fallback returning a
- * scope to its writer, and the relief of a stand-in or of an owner that cannot serve.
+ * scope to its writer, the relief of a stand-in or of an owner that cannot serve, and a scope's
+ * hand-over before a shutdown.
  *
  *   copying     the target catches up
  *   quiescing   writes have stopped; the target gets the last ones
@@ -35,7 +36,7 @@ export const VOIDED =
   "FAILOVER FORCE voids the promise of min-sync-replicas: acknowledged writes may be lost";
 
 export type TransferPlan = {
-  readonly kind: "failover" | "move" | "return" | "relief";
+  readonly kind: "failover" | "move" | "return" | "relief" | "hand-over";
   readonly to: string;
   /** Infinity for no limit. */
   readonly timeoutMs: number;
@@ -68,6 +69,8 @@ export class Transfer {
   state: TransferState = "copying";
   /** The target's last report. */
   progress: Progress | null = null;
+  /** For how long its reports have shown no advance. */
+  stalledMs = 0;
   /** How long no member accepted writes. */
   silenceMs = 0;
   error = "";
@@ -121,7 +124,10 @@ export class Transfer {
   heard(from: string, progress: Progress): void {
     const { goal, plan, group, state } = this;
     if (from !== plan.to || !this.isRunning) return;
-    this.heardMs = group.clock.monotonicMs();
+    const nowMs = group.clock.monotonicMs();
+    const isSame = this.progress !== null && compareRanks(progress.rank, this.progress.rank) <= 0;
+    this.stalledMs = isSame ? this.stalledMs + nowMs - this.heardMs : 0;
+    this.heardMs = nowMs;
     if (state !== "resigned") this.progress = progress;
     const isLevel = goal !== null && compareRanks(progress.rank, goal) >= 0;
     if (state === "resigned" && progress.isOpen) this.advance("committed");
@@ -130,8 +136,11 @@ export class Transfer {
       else if (this.confirmed >= goal.offset) this.commit();
       else this.ask("look", () => {});
     } else if (state === "copying") {
+      // Writes stop at a shutdown anyway, so the target need not catch up while they go on.
+      const isDue =
+        plan.kind === "hand-over" && progress.rank.generation === group.rank().generation;
       if (plan.kind === "return" && !progress.isWriter) this.abort(`${from} names another writer`);
-      else if (isLevel) this.quiesce();
+      else if (isLevel || isDue) this.quiesce();
       else this.findGoal("look");
     }
     this.pollIn(this.state === "copying" ? COPYING_POLL_MS : QUIESCED_POLL_MS);

@@ -76,9 +76,10 @@ export class Transfers {
   private firstReady(group: ElectionGroup, ids: readonly string[]): string | undefined {
     const { generation } = group.rank();
     const { peers } = group.election;
-    return ids.find(
-      (id) => this.parts.absence(id) === null && peers.get(id)?.rank.generation === generation,
-    );
+    return ids.find((id) => {
+      const peer = this.parts.absence(id) === null ? peers.get(id) : undefined;
+      return peer?.isEligible && peer.rank.generation === generation;
+    });
   }
 
   list(): Shown[] {

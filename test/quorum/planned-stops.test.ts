@@ -1,8 +1,8 @@
-/** Real members are stopped by SIGTERM under writes, and the last one misses the next election. */
+/** Real members are stopped by SIGTERM under writes. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Ledger } from "../cluster/ledger.ts";
-import { planTrio, writerFirst } from "./members.ts";
+import { planTrio, startTrio, writerFirst } from "./members.ts";
 
 test("stopping all members in turn loses no acknowledged write", async (t) => {
   const members = await planTrio(t, { appendonly: "yes" });
@@ -21,4 +21,21 @@ test("stopping all members in turn loses no acknowledged write", async (t) => {
   await ledger.more();
   await ledger.stop();
   await ledger.check((await writerFirst([first, second], "probe"))[0].server);
+});
+
+test("a scope's writer has handed over to its fallback when it exits", async (t) => {
+  const timings = { "quorum-down-after-ms": 5000, "quorum-heartbeat-ms": 200 };
+  const members = await startTrio(t, { ...timings, threads: 1, scopes: "bill:=b|c" });
+  const [, writer, fallback] = members;
+  await writerFirst([writer], "bill:probe");
+  const ledger = new Ledger([writer.port, fallback.port], "bill:ledger");
+  t.after(() => ledger.stop());
+  await writer.untilSays("WAIT 2 100", ":2");
+  await ledger.more();
+  assert.equal((await writer.server.end("SIGTERM")).code, 0);
+  assert.match(writer.server.output(), /hand-over to c committed/);
+  assert.equal(await fallback.say("SET bill:1 1"), "+OK");
+  await ledger.more();
+  await ledger.stop();
+  await ledger.check(fallback.server);
 });

@@ -1,5 +1,5 @@
 /** INFO's Replication section: what this server follows, and who follows it. */
-import { shownPrimary } from "../shown-role.ts";
+import { scopeFollowers, shownPrimary } from "../shown-role.ts";
 import { family, field, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
@@ -52,13 +52,17 @@ function primaryLines(view: InfoView): string[] {
   ];
 }
 
+function replicasOf({ server: { groups, replication, replicationStatus } }: InfoView) {
+  return [...replication.replicas, ...scopeFollowers(groups?.roster ?? null, replicationStatus)];
+}
+
 function replicaLines(view: InfoView): string[] {
-  const { config, replication, replicationStatus: status } = view.server;
+  const { config, replicationStatus: status } = view.server;
   const lines: string[] = [];
   if (config.number("min-replicas-to-write") > 0 && config.number("min-replicas-max-lag") > 0) {
     lines.push(`min_slaves_good_slaves:${status.get("good_replicas")}`);
   }
-  replication.replicas.forEach(({ address, name, port, row, state }, i) => {
+  replicasOf(view).forEach(({ address, name, port, row, state }, i) => {
     const named = name === "" ? "" : `,name=${name}`;
     const lag = state === "online" ? secondsSince(status.heardAt(row), view) : 0;
     lines.push(
@@ -103,8 +107,10 @@ export const REPLICATION: Section = {
         "`master_unsupported_feature` names the module or the limit that stops it.",
       primaryLines,
     ),
-    field("connected_slaves", "Replicas, those that are not level yet included.", ({ server }) =>
-      String(server.replication.replicas.length),
+    field(
+      "connected_slaves",
+      "Replicas, those that are not level yet included, and the members that follow all of this one's scopes.",
+      (view) => String(replicasOf(view).length),
     ),
     family(
       "slave<i>, min_slaves_good_slaves",
