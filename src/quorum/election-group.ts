@@ -98,7 +98,7 @@ const LINK_MS = 1000;
 const PAUSE_MS = 500;
 const NEW_GROUP: SavedGroup = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
-type Admitted = Exclude<GroupMessage, { verb: "LINEAGE" | "OUTSIDE" }>;
+type Admitted = Exclude<GroupMessage, { verb: "LINEAGE" | "OUTSIDE" | "OWNERS" }>;
 
 type Stage = "closed" | "promoting" | "linking" | "promoted" | "open";
 

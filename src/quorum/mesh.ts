@@ -25,6 +25,7 @@ import { messageWords, parseMessage, WordReader } from "./wire.ts";
 const KNOWS_LINEAGE = "+lineage";
 const KNOWS_LEAVE = "+leave";
 const KNOWS_FLOOR = "+floor";
+const KNOWS_OWNERS = "+owners";
 /** A member closes the link at a verb that it does not know. */
 const NEEDS: Partial<Record<GroupMessage["verb"], string>> = {
   LINEAGE: KNOWS_LINEAGE,
@@ -34,6 +35,7 @@ const NEEDS: Partial<Record<GroupMessage["verb"], string>> = {
   STOPPED: KNOWS_FLOOR,
   FINAL: KNOWS_LEAVE,
   KEPT: KNOWS_LEAVE,
+  OWNERS: KNOWS_OWNERS,
 };
 
 export type MeshParts = {
@@ -166,7 +168,7 @@ export class Mesh {
     const wire: Wire = {
       link,
       isDialled: peer !== "",
-      nonce: newId() + KNOWS_FLOOR + KNOWS_LEAVE + KNOWS_LINEAGE,
+      nonce: newId() + KNOWS_OWNERS + KNOWS_FLOOR + KNOWS_LEAVE + KNOWS_LINEAGE,
       stage: "hello",
       peer,
       peerNonce: "",

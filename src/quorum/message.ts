@@ -97,5 +97,7 @@ export type GroupMessage =
   /** To the target of a hand-over: follow me, and answer with HAS. */
   | { readonly verb: "COPY" }
   | ({ readonly verb: "HAS" } & Progress)
+  /** With each heartbeat of a member that has shard owners: see `topology/owner-sites.ts`. */
+  | { readonly verb: "OWNERS"; readonly announced: string }
   /** Sent after the prefixes change (see scope-change.ts). `asks` requests the receiver's parts. */
   | { readonly verb: "EARLIER"; readonly parts: string; readonly asks: boolean };

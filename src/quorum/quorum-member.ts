@@ -31,6 +31,7 @@ import { admitsToQuorum } from "./protected-port.ts";
 import { Relief } from "./relief.ts";
 import { Sentinel } from "./sentinel.ts";
 import { electionSettingsOf, sharedSettingsOf } from "./settings.ts";
+import { SiblingOwners } from "./sibling-owners.ts";
 import { Transfers } from "./transfers.ts";
 
 export type QuorumFiles = {
@@ -101,6 +102,7 @@ export class QuorumMember {
   private readonly mesh: Mesh;
   private readonly probes: Map<string, LoadProbe> = new Map();
   private readonly sentinel: Sentinel;
+  private readonly siblings: SiblingOwners = new SiblingOwners();
   private readonly relief: Relief;
   private readonly pauses: WritePauses;
   private readonly leases: Float64Array;
@@ -129,6 +131,7 @@ export class QuorumMember {
       sharedSettings: sharedSettingsOf(roster, this.settings),
       silenceMs: this.settings.downAfterMs,
       linked: (id) => {
+        this.siblings.linked(id);
         for (const { lineage } of this.groups) lineage.linked(id);
       },
       heard: (from, group, message) => {
@@ -136,6 +139,7 @@ export class QuorumMember {
         const { lineage } = this.groups[group]!;
         if (message.verb === "LINEAGE") lineage.heard(from, message);
         else if (message.verb === "OUTSIDE") lineage.heardOutside(from);
+        else if (message.verb === "OWNERS") this.siblings.heard(from, message.announced);
         else if (lineage.admits(from)) {
           this.groups[group]!.heard(from, message);
           this.sentinel.heard(message);
@@ -327,6 +331,7 @@ export class QuorumMember {
         threads.ask(GROUP_DATA, { group, order }, (holding) => {
           if (this.isStopped) return;
           if (isDemotion) this.sentinel.demoted();
+          this.siblings.own = holding.owners;
           done(holding);
         });
       },
@@ -350,6 +355,7 @@ export class QuorumMember {
       this.show(index);
     }
     this.transfers.tick();
+    this.siblings.spread(this.groups[PRIMARY_GROUP]!);
     this.sentinel.announce();
     this.commitLease.tick();
   }
@@ -380,6 +386,7 @@ export class QuorumMember {
       wait: this.groups.find(({ waitText }) => waitText !== "")?.waitText ?? "",
       lagging: [...new Set(this.groups.flatMap(({ lagging }) => lagging))].sort(),
       addresses: [...this.mesh.addresses],
+      siblings: this.siblings.list(this.groups[PRIMARY_GROUP]!),
       lastReason:
         diskError === undefined ? (problem ?? election.lastReason) : `elect.meta: ${diskError}`,
     };

@@ -35,6 +35,7 @@ const FIELDS: Fields = {
   COPY: {},
   HAS: { rank: "position", keys: "number", bytes: "number", isWriter: "flag", isOpen: "flag" },
   WRITER: { epoch: "number", writer: "text", from: "text" },
+  OWNERS: { announced: "text" },
   EARLIER: { parts: "text", asks: "flag" },
 };
 

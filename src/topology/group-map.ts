@@ -42,6 +42,8 @@ export type ElectionStatus = {
   readonly lagging: readonly string[];
   /** Where the other members were last seen. */
   readonly addresses: readonly (readonly [id: string, ip: string])[];
+  /** The other replicas of this member's primary that have shard owners, and what they announce. */
+  readonly siblings: readonly (readonly [host: string, announced: string])[];
 };
 
 export type GroupsView = {
@@ -88,6 +90,7 @@ export class GroupMap {
         wait: "",
         lagging: [],
         addresses: [],
+        siblings: [],
       },
       leases: new Float64Array(roster.groups.length * LEASE_DOUBLES),
     };

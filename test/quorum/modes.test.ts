@@ -4,7 +4,8 @@ import { type TestContext, test } from "node:test";
 import { Cluster } from "ioredis";
 import { follow, until } from "../replication/support.ts";
 import { type Server, startZeroHop } from "../support/servers.ts";
-import { line, startTrio, untilEqual, writerFirst } from "./members.ts";
+import { tool } from "../tool/driver.ts";
+import { line, type Member, startTrio, untilEqual, writerFirst } from "./members.ts";
 
 const OWNERS = { "shard-owners": 2 };
 /** Of the key "foo", which the second of two owners has. */
@@ -96,6 +97,25 @@ test("after an election a cluster client goes on, and the old owners answer MOVE
   );
   await untilEqual([old, b, c]);
   assert.equal(await old.say("DBSIZE"), ":40");
+});
+
+test("every member's map names all members that are up, and passes the tool's check", async (t) => {
+  const members = await writerFirst(await startTrio(t, { ...OWNERS, threads: 1 }));
+  const untilNamed = async (up: readonly Member[]): Promise<void> => {
+    const wanted = up.flatMap(({ server }) => server.ownerPorts).sort();
+    for (const member of up)
+      await until(`${member.id} names ${wanted}`, async () => {
+        const ports = (await member.say("CLUSTER NODES")).match(/\d+(?=@0)/g) ?? [];
+        return ports.sort().join() === wanted.join();
+      });
+  };
+  await untilNamed(members);
+  for (const { server } of members) {
+    const { code, text } = await tool(`check 127.0.0.1:${server.ownerPorts[0]}`);
+    assert.equal(code, 0, text);
+  }
+  await members[2].kill();
+  await untilNamed(members.slice(0, 2));
 });
 
 test("with scopes each member's owners are a cluster that writes that member's scopes", async (t) => {

@@ -76,6 +76,8 @@ export type Report = Holding & {
   readonly hasKeys: boolean;
   /** After a change of the prefixes, these parts determine the rank of the data. */
   readonly earlier: Parts | undefined;
+  /** What the member announces of its shard owners, if it has any. */
+  readonly owners?: string | undefined;
 };
 
 export const GROUP_DATA: Topic<{ readonly group: number; readonly order: DataOrder }, Report> = {
@@ -159,6 +161,7 @@ export function serveGroups(
         state,
         hasKeys: hasKeys(parts),
         earlier: earlier.partsFor(stream.key),
+        owners: parts.context.topology?.announcement,
       });
     };
     if (order.kind === "fetch") earlier.fetch(order);

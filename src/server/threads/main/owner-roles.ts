@@ -15,7 +15,11 @@ export function updateOwnerRoles({ replication, groups, topology }: ThreadContex
   const following = replicas
     .filter(({ state }) => state === "online")
     .flatMap((replica) => siteOf(replica.address, replica.owners, owners) ?? []);
+  const siblings = (groups?.view.election.siblings ?? []).flatMap(
+    ([host, announced]) => siteOf(host, announced, owners) ?? [],
+  );
   const isElected = groups === null || groups.isDivided || groups.view.rows[PRIMARY_GROUP]!.isOpen;
   const isVacant = !isElected && (primary === null || primaryOwners === null);
-  topology.setSites({ primary: site, replicas: site === null ? following : [null] }, isVacant);
+  const others = site === null ? following : [null, ...siblings];
+  topology.setSites({ primary: site, replicas: others }, isVacant);
 }
