@@ -110,6 +110,12 @@ test("min-sync-replicas is refused where it cannot be kept", () => {
   assert.match(broken(`${scopes} --scope-follow b`)!, /min-sync-replicas needs scope-follow all/);
 });
 
+test("a scope's Sentinel name must differ from the primary's", () => {
+  const clash = `${PEERS} --scopes x:=b --quorum-name x:`;
+  assert.equal(broken(clash), null);
+  assert.match(broken(`${clash} --scope-sentinel-names yes`)!, /both a prefix and the quorum-name/);
+});
+
 test("where the runtime denies fsync, only a server without files may start", () => {
   const problemWith = (name: string, text: string): string | null => {
     const config = new Config({ ...testConfigHost(1), isSyncDenied: true });

@@ -100,6 +100,10 @@ function quorum(config: Config): string | null {
   const followsAll = roster.members.every(({ id }) => roster.followed.includes(id));
   if (config.number("min-sync-replicas") > 0 && roster.groups.length > 1 && !followsAll)
     return "min-sync-replicas needs scope-follow all: every member votes on every scope";
+  const name = config.text("quorum-name");
+  const isTaken = roster.groups.slice(1).some(({ prefix }) => prefix === name);
+  if (isTaken && config.flag("scope-sentinel-names"))
+    return `scope-sentinel-names: '${name}' is both a prefix and the quorum-name`;
   // A lease is two heartbeats shorter than this time, and must outlast one that is lost.
   if (config.number("quorum-down-after-ms") >= 5 * config.number("quorum-heartbeat-ms"))
     return null;

@@ -236,6 +236,7 @@ export type DirectiveName =
   | "save"
   | "scope-follow"
   | "scope-quiesce-ms"
+  | "scope-sentinel-names"
   | "scopes"
   | "script-busy-scope"
   | "script-failover-threshold"

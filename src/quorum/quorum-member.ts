@@ -5,6 +5,7 @@
 
 import type { QuorumAnswer, QuorumOrder, Shown } from "../commands/core/hosts/quorum.ts";
 import type { Leave } from "../commands/core/hosts/server.ts";
+import { sentinelNames } from "../commands/quorum/sentinel-names.ts";
 import { mayKeepData } from "../commands/server/shutdown.ts";
 import type { Config } from "../config/config.ts";
 import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config/roster.ts";
@@ -29,6 +30,7 @@ import { LoadProbe } from "./load-probe.ts";
 import { Mesh } from "./mesh.ts";
 import { admitsToQuorum } from "./protected-port.ts";
 import { Relief } from "./relief.ts";
+import { ScopeClients } from "./scope-clients.ts";
 import { Sentinel } from "./sentinel.ts";
 import { electionSettingsOf, sharedSettingsOf } from "./settings.ts";
 import { SiblingOwners } from "./sibling-owners.ts";
@@ -101,7 +103,9 @@ export class QuorumMember {
   private readonly settings: ElectionSettings;
   private readonly mesh: Mesh;
   private readonly probes: Map<string, LoadProbe> = new Map();
-  private readonly sentinel: Sentinel;
+  /** By group, for those that have a name. */
+  private readonly sentinels: readonly Sentinel[];
+  private readonly scopeClients: readonly (ScopeClients | null)[];
   private readonly siblings: SiblingOwners = new SiblingOwners();
   private readonly relief: Relief;
   private readonly pauses: WritePauses;
@@ -142,7 +146,7 @@ export class QuorumMember {
         else if (message.verb === "OWNERS") this.siblings.heard(from, message.announced);
         else if (lineage.admits(from)) {
           this.groups[group]!.heard(from, message);
-          this.sentinel.heard(message);
+          this.sentinels[group]?.heard(message);
         }
         this.show(group);
       },
@@ -150,13 +154,17 @@ export class QuorumMember {
     this.openProbes();
     this.groups = roster.groups.map((_, group) => this.openGroup(group));
     const absence = (id: string): string | null => this.absence(id);
-    this.sentinel = new Sentinel({
-      ...parts,
-      roster,
-      group: this.groups[PRIMARY_GROUP]!,
-      absence,
-      failOver: (order) => this.transfers.failOver(order),
-    });
+    this.scopeClients = this.groups.map((group) => this.openScopeClients(group));
+    this.sentinels = sentinelNames(config, roster).map(
+      (name, group) =>
+        new Sentinel({
+          ...parts,
+          ...{ name, roster, absence },
+          group: this.groups[group]!,
+          scopeClients: this.scopeClients[group]!,
+          failOver: (order) => this.transfers.failOver(order),
+        }),
+    );
     this.transfers = new Transfers({
       ...parts,
       roster,
@@ -172,6 +180,10 @@ export class QuorumMember {
       log("warning", `Quorum: ${warning}`);
     this.stopTicks = timers.every(this.settings.heartbeatMs, () => this.tick());
     this.tick();
+  }
+
+  private get sentinel(): Sentinel {
+    return this.sentinels[PRIMARY_GROUP]!;
   }
 
   /** Another member has connected to the quorum port. */
@@ -190,8 +202,10 @@ export class QuorumMember {
     else if (order.kind === "forget") transfers.forget(order.prefix, done);
     else if (order.kind === "abort") done(transfers.abort(order.prefix));
     else if (order.kind === "moves") done({ maps: transfers.list() });
-    else if (order.kind === "sentinel") done({ maps: this.sentinel.describe(order.about) });
-    else if (order.kind === "sentinel-failover") done(this.sentinel.failOver());
+    else if (order.kind === "sentinel") {
+      const asked = order.group === null ? this.sentinels : [this.sentinels[order.group]!];
+      done({ maps: asked.flatMap((one) => one.describe(order.about)) });
+    } else if (order.kind === "sentinel-failover") done(this.sentinel.failOver());
     else if (order.kind === "members")
       done({ maps: roster.members.map((one) => this.describe(one)) });
     else {
@@ -292,6 +306,18 @@ export class QuorumMember {
       this.probes.set(member.id, new LoadProbe(member, { clock, downAfterMs, limitMs, network }));
   }
 
+  private openScopeClients(group: ElectionGroup): ScopeClients | null {
+    const { clock, config, threads } = this.parts;
+    if (group.parts.listed.writer === "" || !config.flag("scope-sentinel-names")) return null;
+    return new ScopeClients({
+      self: this.settings.id,
+      nowMs: () => clock.monotonicMs(),
+      isPrimary: () => this.isLeader,
+      pauseWrites: () => this.pauses.add(clock.monotonicMs() + config.number("scope-quiesce-ms")),
+      closeClients: () => threads.publish({ kind: "close-clients" }),
+    });
+  }
+
   private openGroup(group: number): ElectionGroup {
     const { clock, config, files, log, random, threads } = this.parts;
     const listed = this.roster.groups[group]!;
@@ -356,7 +382,7 @@ export class QuorumMember {
     }
     this.transfers.tick();
     this.siblings.spread(this.groups[PRIMARY_GROUP]!);
-    this.sentinel.announce();
+    this.announce();
     this.commitLease.tick();
   }
 
@@ -368,8 +394,15 @@ export class QuorumMember {
       return;
     const rows = groups.map(({ row }) => row);
     for (const [index, row] of rows.entries()) this.shown[index] = JSON.stringify([row, election]);
+    for (const [index, row] of rows.entries()) this.scopeClients[index]?.hold(row);
     this.parts.threads.publish({ kind: "groups", view: { rows, election, leases } });
-    this.sentinel.announce();
+    this.announce();
+  }
+
+  /** Tells Sentinel clients of the state that the threads have been shown. */
+  private announce(): void {
+    for (const [index, one] of this.scopeClients.entries()) one?.release(this.groups[index]!.row);
+    for (const sentinel of this.sentinels) sentinel.announce();
   }
 
   private electionStatus(): ElectionStatus {

@@ -1,4 +1,7 @@
-/** Serves clients that treat this member as a Redis Sentinel. */
+/**
+ * Serves clients that treat this member as a Redis Sentinel, for one name. For a scope's name, the
+ * primary is the scope's owner.
+ */
 
 import { latin1Bytes } from "../base/bytes.ts";
 import type { QuorumAnswer, SentinelTopic, Shown } from "../commands/core/hosts/quorum.ts";
@@ -11,13 +14,17 @@ import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 import { sentinelId } from "../topology/group-map.ts";
 import type { ElectionGroup } from "./election-group.ts";
 import { type GroupMessage, SENTINEL_CLIENT, SENTINEL_FAILOVER } from "./message.ts";
+import type { ScopeClients } from "./scope-clients.ts";
 import { type Instance, instanceFields } from "./sentinel-fields.ts";
 
 export type SentinelParts = {
   readonly config: Config;
   readonly roster: Roster;
+  readonly name: string;
   /** The group that elects the primary. */
   readonly group: ElectionGroup;
+  /** Null unless the group is a scope, and `scope-sentinel-names` is on. */
+  readonly scopeClients: ScopeClients | null;
   readonly threads: Pick<ClusterThreads, "publish" | "deliver">;
   absence(id: string): string | null;
   /** Begins a hand-over. Returns why it cannot, or null. */
@@ -48,8 +55,13 @@ export class Sentinel {
 
   heard(message: GroupMessage): void {
     if (message.verb !== "HB") return;
-    if (message.answers === SENTINEL_CLIENT) this.hasClients = true;
+    if (message.answers === SENTINEL_CLIENT) this.expectClient();
     if (message.answers === SENTINEL_FAILOVER) this.parts.failOver(HAND_OVER);
+  }
+
+  private expectClient(): void {
+    if (this.parts.scopeClients === null) this.hasClients = true;
+    else this.parts.scopeClients.expect();
   }
 
   /** Like a Sentinel, it answers at once, and reports the outcome by events. */
@@ -88,7 +100,7 @@ export class Sentinel {
 
   /** Publishes a Sentinel event to this member's subscribers for each change in `describe`. */
   announce(): void {
-    const { config, roster, group } = this.parts;
+    const { name, roster, group } = this.parts;
     // The clients of a default scope are redirected, like those of any scope.
     if (group.isHeld && group.parts.listed.writer === "") this.hasClients = true;
     const old = this.primary;
@@ -99,7 +111,6 @@ export class Sentinel {
     this.isGuess = elected === undefined && (this.isGuess || isOusted);
     this.primary = primary;
     if (primary === null) return;
-    const name = config.text("quorum-name");
     const address = `${primary.host} ${primary.port}`;
     const isSwitched = old !== null && primary !== old && !this.isGuess;
     if (isSwitched) this.switchedMs = this.nowMs();
@@ -179,13 +190,14 @@ export class Sentinel {
   }
 
   private describePrimary(primary: ListedMember): Shown {
-    const { config, roster, group } = this.parts;
+    const { config, name, roster, group, scopeClients } = this.parts;
     const { election } = group;
     const isUp = this.isPrimaryUp(primary);
-    if (primary === roster.self) this.hasClients = true;
-    else if (isUp) this.tell(primary, SENTINEL_CLIENT);
+    if (primary === roster.self) this.expectClient();
+    // A scope's last owner may be back with another scope, and would then admit the client.
+    else if (isUp || (scopeClients !== null && !this.isGuess)) this.tell(primary, SENTINEL_CLIENT);
     const others = roster.members.length - 1;
-    return instanceFields(this.instance(primary, config.text("quorum-name"), "master", isUp), {
+    return instanceFields(this.instance(primary, name, "master", isUp), {
       "config-epoch": election.epoch,
       "num-slaves": others,
       "num-other-sentinels": others,

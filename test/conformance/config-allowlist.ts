@@ -53,6 +53,7 @@ export const OURS: readonly string[] = [
   ...["quorum-node-id", "quorum-peers", "quorum-port", "quorum-bind", "quorum-secret"],
   ...["quorum-heartbeat-ms", "quorum-down-after-ms", "quorum-election-timeout-ms", "tls-quorum"],
   ...["quorum-name", "sentinel-port", "scopes", "scope-quiesce-ms", "scope-follow"],
+  "scope-sentinel-names",
 ];
 
 /** Directives whose value is another one without anything said, with the reason. */

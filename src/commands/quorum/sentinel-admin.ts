@@ -9,6 +9,7 @@ import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import { type Argument, block, multiple, str } from "../core/grammar.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { inQuorum, replyShown, SINCE } from "./ask-member.ts";
+import { sentinelNames } from "./sentinel-names.ts";
 
 export const NO_SUCH_NAME = "ERR No such master with that name";
 
@@ -83,11 +84,13 @@ const SUBCOMMANDS: readonly Subcommand[] = [
   },
   {
     name: "RESET",
-    summary: "Returns 1 if the pattern matches the primary's name. The list of members stays.",
+    summary: "Counts the names that match the pattern. The list of members stays.",
     usage: " <pattern>",
     args: [str("pattern")],
-    run: (_groups, reply, args, { server }) =>
-      reply.integer(globMatchText(args.text(2), server.config.text("quorum-name"), false) ? 1 : 0),
+    run({ roster }, reply, args, { server }) {
+      const names = sentinelNames(server.config, roster);
+      reply.integer(names.filter((name) => globMatchText(args.text(2), name, false)).length);
+    },
   },
   {
     name: "SET",
@@ -99,7 +102,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
         ...primaryOptions(config, roster),
         "down-after-milliseconds": config.number("quorum-down-after-ms"),
       };
-      let error = args.text(2) === config.text("quorum-name") ? null : NO_SUCH_NAME;
+      let error = sentinelNames(config, roster).includes(args.text(2)) ? null : NO_SUCH_NAME;
       for (let i = 3; i < args.count && error === null; i += 2) {
         const option = args.text(i).toLowerCase();
         const directive = FIXED_BY.get(option);

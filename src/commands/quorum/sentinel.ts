@@ -1,7 +1,7 @@
 /** SENTINEL: the queries by which clients find the primary of a quorum. */
 
 import type { Reply } from "../../protocol/reply.ts";
-import { type GroupMap, sentinelId } from "../../topology/group-map.ts";
+import { type GroupMap, PRIMARY_GROUP, sentinelId } from "../../topology/group-map.ts";
 import { ZEROHOP_ONLY } from "../core/availability.ts";
 import { str } from "../core/grammar.ts";
 import { helpCommand } from "../core/help.ts";
@@ -9,13 +9,14 @@ import type { Shown } from "../core/hosts/quorum.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { askMember, inQuorum, replyAnswer, replyShown, SINCE } from "./ask-member.ts";
 import { ADMIN_HELP, ADMIN_SUBCOMMANDS, NO_SUCH_NAME } from "./sentinel-admin.ts";
+import { sentinelNames } from "./sentinel-names.ts";
 
 type Query = {
   /** Other spellings follow the first. */
   readonly names: readonly string[];
   readonly summary: string;
   readonly about: "address" | "primary" | "replicas" | "sentinels";
-  /** The answer to a name other than `quorum-name`; null if the query takes no name. */
+  /** The answer to a name that no group has; null if the query takes no name. */
   readonly unknown: ((reply: Reply) => void) | null;
   write(reply: Reply, maps: readonly Shown[], groups: GroupMap): void;
 };
@@ -60,7 +61,7 @@ const QUERIES: readonly Query[] = [
   },
   {
     names: ["MASTERS", "PRIMARIES"],
-    summary: "Describes the primary, in a list of one.",
+    summary: "Describes the primary, and the owner of each scope that has a name.",
     about: "primary",
     unknown: null,
     write: writeAll,
@@ -84,13 +85,15 @@ const QUERIES: readonly Query[] = [
 function subcommands({ about, names, summary, unknown, write }: Query): CommandSpec[] {
   const run = inQuorum((groups, reply, args, session) => {
     const { config, services } = session.server;
-    if (unknown !== null && args.text(2) !== config.text("quorum-name")) {
+    const names = sentinelNames(config, groups.roster);
+    const group = unknown === null ? null : names.indexOf(args.text(2));
+    if (unknown !== null && group === -1) {
       unknown(reply);
       return;
     }
     const resume = session.hold();
     const topic = about === "sentinels" && session.isSentinel === true ? "sentinel-ports" : about;
-    services.quorum.ask({ kind: "sentinel", about: topic }, (answer) =>
+    services.quorum.ask({ kind: "sentinel", about: topic, group }, (answer) =>
       resume((late) => write(late, (answer as { maps: readonly Shown[] }).maps, groups)),
     );
   });
@@ -135,7 +138,7 @@ export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
     run: inQuorum((groups, reply, args, { server }) => {
       const { alive, lagging } = groups.view.election;
       const usable = `OK ${alive} usable Sentinels.`;
-      if (args.text(2) !== server.config.text("quorum-name")) noSuchName(reply);
+      if (!sentinelNames(server.config, groups.roster).includes(args.text(2))) noSuchName(reply);
       else if (!hasMajority(groups)) reply.error(noQuorum(groups));
       else if (lagging.length > 0 && lagging.length >= alive - 1)
         reply.error(`NOGOODSLAVE No replica keeps up with the primary: ${lagging.join(", ")}`);
@@ -150,9 +153,11 @@ export const SENTINEL_SUBCOMMANDS: readonly CommandSpec[] = [
     flags: ["admin", "noscript", "loading", "stale", "no_multi"],
     args: [str("name")],
     locks: "none",
-    run: inQuorum((_groups, reply, args, session) => {
-      if (args.text(2) !== session.server.config.text("quorum-name")) noSuchName(reply);
-      else askFailover(session, args, reply);
+    run: inQuorum(({ roster }, reply, args, session) => {
+      const group = sentinelNames(session.server.config, roster).indexOf(args.text(2));
+      if (group < 0) noSuchName(reply);
+      else if (group === PRIMARY_GROUP) askFailover(session, args, reply);
+      else reply.error("ERR This name is a scope's: send MOVE-SCOPE to its owner");
     }),
   },
   {

@@ -4,6 +4,7 @@ import type { ShownPrimary } from "../core/hosts/replication.ts";
 import { replyWhole } from "../core/integer-arguments.ts";
 import type { Server } from "../core/session.ts";
 import type { CommandSpec } from "../core/spec.ts";
+import { sentinelNames } from "../quorum/sentinel-names.ts";
 import { shownPrimary } from "./shown-role.ts";
 
 function replyAsReplica(server: Server, primary: ShownPrimary, reply: Reply): void {
@@ -28,8 +29,9 @@ export const ROLE: CommandSpec = {
     if (isSentinel === true) {
       reply.array(2);
       reply.text("sentinel");
-      reply.array(1);
-      reply.text(server.config.text("quorum-name"));
+      const names = sentinelNames(server.config, server.groups!.roster);
+      reply.array(names.length);
+      for (const name of names) reply.text(name);
       return;
     }
     const { replication, replicationStatus: status } = server;

@@ -403,4 +403,11 @@ export const SCOPES: readonly DirectiveSpec[] = [
     set: "fixed",
     summary: "Whose scopes this member replicates: all, none, or names with commas between.",
   },
+  {
+    name: "scope-sentinel-names",
+    type: yesNo,
+    default: "no",
+    set: "fixed",
+    summary: "Whether Sentinel clients can follow a scope, with its prefix as the name.",
+  },
 ];

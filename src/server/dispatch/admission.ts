@@ -29,7 +29,7 @@ import type { ThreadContext } from "../context.ts";
 import type { CallCounts } from "./call-counts.ts";
 import type { Exec } from "./exec.ts";
 import { JOURNAL_FULL } from "./gate.ts";
-import { areFollowed, groupRefusal } from "./group-check.ts";
+import { areFollowed, groupRefusal, isScopeRedirect } from "./group-check.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import type { NestedCalls } from "./nested-calls.ts";
 import { DONE, type Outcome, PARKED, POSTPONED } from "./outcome.ts";
@@ -127,12 +127,7 @@ export class Admission {
         this.awaitsRole(session, command, args, flagBits));
     if (mustWait) return this.refusesBeforePause(session, command, args, reply) ? DONE : PARKED;
     if (refusal !== null) {
-      // Until a FAILOVER ends, a shard owner does not know where to redirect a write.
-      const isUndecided =
-        context.replication.failover === "failover-in-progress" &&
-        context.groups === null &&
-        session.node >= 0 &&
-        session.isPausable;
+      const isUndecided = session.isPausable && this.isUndecided(session, refusal);
       if (isUndecided && pause.holds(exec.flagBitsOf(session, command, flagBits))) return POSTPONED;
       // As in Redis, a replica redirects writes to its primary.
       if (!this.refusesBeforePause(session, command, args, reply)) {
@@ -159,6 +154,15 @@ export class Admission {
     return isNew && !session.isApplying
       ? this.afterHandOver(session, command, args, reply)
       : PASSED;
+  }
+
+  /** Whether a write should wait for the end of a pause, instead of getting this refusal. */
+  private isUndecided(session: Session, refusal: string): boolean {
+    const { config, groups, replication } = this.parts.context;
+    // A scope's Sentinel clients follow no redirect: see `quorum/scope-clients.ts`.
+    if (groups !== null) return config.flag("scope-sentinel-names") && isScopeRedirect(refusal);
+    // Until a FAILOVER ends, a shard owner does not know where to redirect a write.
+    return replication.failover === "failover-in-progress" && session.node >= 0;
   }
 
   /** Parks or refuses a command because memory for clients is short, or has been. */

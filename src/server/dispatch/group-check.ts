@@ -33,6 +33,10 @@ export function groupRefusal(
   return null;
 }
 
+export function isScopeRedirect(refusal: string): boolean {
+  return refusal.startsWith("QUIESCED ") || refusal.startsWith("MISDIRECTED ");
+}
+
 /** With `min-sync-replicas`: whether this member is a follower for every key in the list. */
 export function areFollowed(context: ThreadContext, list: KeyList, args: Args): boolean {
   for (let k = 0; k < list.count; k++) {

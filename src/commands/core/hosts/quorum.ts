@@ -19,8 +19,11 @@ export type QuorumOrder =
   | MoveOrder
   | { readonly kind: "members" }
   | { readonly kind: "moves" }
-  /** Answered with one map for each. A query for the primary announces a Sentinel client. */
-  | { readonly kind: "sentinel"; readonly about: SentinelTopic }
+  /**
+   * Answered with one map for each. A query for the primary announces a Sentinel client. A null
+   * group stands for all that have a name.
+   */
+  | { readonly kind: "sentinel"; readonly about: SentinelTopic; readonly group: number | null }
   /** SENTINEL FAILOVER, on any member. */
   | { readonly kind: "sentinel-failover" }
   | { readonly kind: "abort"; readonly prefix: string }
