@@ -31,7 +31,7 @@ export class Side {
   }
 
   /** With the keys that the server has. */
-  static async connect(target: Target, words = new Map<string, string[]>()): Promise<Side> {
+  static async connect(target: Target, words: Map<string, string[]> = new Map()): Promise<Side> {
     const socket = connect({ port: target.server.port, host: "127.0.0.1", noDelay: true });
     await once(socket, "connect");
     return new Side(target, socket, words);

@@ -9,8 +9,8 @@
  *   long stream                         RESTORE of its groups alone, XADD, XSETID
  *
  * The receiver must not have the keys. A key that takes one command is read in a plain loop, which
- * allocates nothing. The others are read by a generator that yields when it needs bytes, and between
- * the pieces of a long stream.
+ * allocates nothing. The others are read by a generator that yields when it needs bytes, and
+ * between the pieces of a long stream.
  */
 
 import { assert } from "../base/assert.ts";

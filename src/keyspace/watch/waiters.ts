@@ -205,7 +205,7 @@ export class Waiters {
     heap.free(shard, p);
   }
 
-  /** Takes the waiters of a client out of a row's queue. They were added together, so are adjacent. */
+  /** Takes the waiters of a client out of a row's queue. They are adjacent there. */
   removeOf(shard: number, row: number, client: WaitingClient): void {
     let before = 0;
     let p = this.interest.word(row, I_FIRST);
