@@ -429,6 +429,12 @@ export class SimServer {
     return this.askWithin(1000, request);
   }
 
+  /** The keys in memory, including those that DBSIZE hides as copies of another shard's. */
+  get storedKeys(): number {
+    const { databases, shards } = this.node!.servers[0]!.context.store;
+    return databases[0]!.tables.keysOfShards(0, shards - 1);
+  }
+
   replication(field: string): string {
     return fieldOf(this.ask("INFO", "replication"), field);
   }

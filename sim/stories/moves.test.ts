@@ -141,7 +141,7 @@ test("a replica drops the keys of a slot that its primary died giving away", () 
   stage.time.run(3000);
   assert.equal(writer(KEY), dest);
   assert.equal(sourceReplica.replication("role"), "master");
-  assert.equal(count(sourceReplica), "0");
+  assert.equal(sourceReplica.storedKeys, 0);
 });
 
 test("a node that has missed a move and a failover does not take the slot from its owner", () => {

@@ -33,7 +33,7 @@ test("a replica that was down during a move drops the slot's keys when it takes 
   stage.time.run(500);
   replica.ask("CLUSTER", "FAILOVER", "FORCE");
   stage.time.run(2000);
-  assert.deepEqual([replica.replication("role"), replica.ask("DBSIZE")], ["master", "0"]);
+  assert.deepEqual([replica.replication("role"), replica.storedKeys], ["master", 0]);
 });
 
 const STORIES: Record<string, (source: SimServer, target: SimServer) => [SimServer, string]> = {
@@ -66,7 +66,7 @@ for (const [name, story] of Object.entries(STORIES)) {
     server.kill();
     server.start();
     stage.time.run(2500);
-    assert.equal(server.ask("DBSIZE"), keys);
+    assert.deepEqual([server.ask("DBSIZE"), server.storedKeys], [keys, Number(keys)]);
   });
 }
 

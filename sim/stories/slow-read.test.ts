@@ -302,7 +302,6 @@ function importSlot(dest: SimServer): void {
 test("a replica that takes over within an import drops the keys that it has yet to apply", () => {
   const { servers, stage } = cluster();
   const [source, dest, replica] = [servers[0]!, servers[1]!, servers[4]!];
-  const count = (server: SimServer) => server.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT);
   source.ask("SET", KEY, 1);
   // More than the replica applies in one turn.
   for (let n = 0; n < 300; n++) source.ask("SET", `${KEY}${n}`, "x".repeat(10_000));
@@ -318,7 +317,7 @@ test("a replica that takes over within an import drops the keys that it has yet 
   });
   stage.time.run(3000);
   assert.equal(replica.ask("GET", OTHER), "2");
-  assert.equal(count(replica), "0");
+  assert.equal(replica.storedKeys, 1);
   assert.equal(source.ask("GET", KEY), "1");
 });
 

@@ -109,7 +109,7 @@ test("a full cache evicts its own keys for an import, and so does its replica", 
   const evicted = Number(figure(second, "evicted_keys"));
   second.ask("CLUSTER", "MIGRATION", "IMPORT", SLOT, SLOT);
   stage.time.run(3000);
-  assert.equal(first.ask("DBSIZE"), "0");
+  assert.equal(first.storedKeys, 0);
   assert.ok(Number(figure(second, "evicted_keys")) > evicted);
   assert.equal(spare.ask("DBSIZE"), second.ask("DBSIZE"));
   served();
@@ -122,11 +122,11 @@ test("a replica that is promoted early in an import keeps no key of it", () => {
   first.ask("CONFIG", "SET", "rdb-key-save-delay", 30_000);
   second.ask("CLUSTER", "MIGRATION", "IMPORT", SLOT, SLOT);
   stage.time.run(1000);
-  assert.notEqual(spare.ask("DBSIZE"), "0");
+  assert.notEqual(spare.storedKeys, 0);
   second.kill();
   stage.time.run(3000);
   served();
-  assert.equal(spare.ask("DBSIZE"), "0");
+  assert.equal(spare.storedKeys, 0);
 });
 
 test("CLUSTER RESET of a replica empties its log too", () => {
@@ -184,7 +184,7 @@ test("a restart drops the keys of a slot that has moved away since the snapshot"
   first.kill();
   first.start();
   stage.time.run(1000);
-  assert.equal(first.ask("DBSIZE"), "0");
+  assert.equal(first.storedKeys, 0);
   served();
 });
 

@@ -55,6 +55,7 @@ import { answerTo } from "./answers.ts";
 import { ClusterBus } from "./bus/bus.ts";
 import { CopyCheck } from "./copy-check.ts";
 import { DataRank } from "./data-rank.ts";
+import { ForeignCopies } from "./foreign-copies.ts";
 import { handOver, takeOver } from "./hand-over.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { NodeSecrets } from "./node-secrets.ts";
@@ -118,6 +119,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private readonly view: View;
   readonly data: DataRank;
   private readonly rows: SlotRows;
+  private readonly foreignCopies: ForeignCopies;
   private readonly copyCheck: CopyCheck;
   private readonly secrets: NodeSecrets;
   /** Null while the state is being constructed, which already calls this host. */
@@ -159,6 +161,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.view = parts.saved === null ? newView(this) : restoreView(this, parts.saved);
     this.data = new DataRank(this.view, parts.status, parts.saved?.finalOffset);
     this.rows = new SlotRows(this.view, parts.threads);
+    this.foreignCopies = new ForeignCopies(this.view, parts.threads);
     this.pause = new WritePause(parts.threads, parts.timers, this.rows);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
@@ -465,6 +468,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     if (myself.isReplica) released.clear();
     for (const slot of released.ranges.length > 0 ? slots : [])
       if (isBack(slot)) released.delete(slot);
+    this.foreignCopies.update();
     this.rows.update(slots);
     this.serve();
     this.migrations?.running?.poll();

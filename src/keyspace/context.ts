@@ -20,6 +20,7 @@ import type { ChangeListener, ChangeTracker, Keeping, OwnWrites } from "./hooks.
 import type { IndexHooks } from "./indexes/index-hooks.ts";
 import { KeyArgs } from "./key-args.ts";
 import { ShardTimes } from "./shard-times.ts";
+import { HiddenSlots } from "./tables/hidden-slots.ts";
 import { BlockCopy } from "./values/big-string-copy.ts";
 import { OrderedStructures } from "./values/ordered-structures.ts";
 import { defaultThresholds, type Thresholds } from "./values/thresholds.ts";
@@ -92,8 +93,9 @@ export class StoreContext {
   isApplying = false;
   /** A blocked client's command is running, within the command that woke it. */
   isServing = false;
-  /** True for a slot whose keys are still coming from another node: clients do not see them. */
+  /** True for a slot whose keys are still coming from another node. */
   isArriving: ((slot: number) => boolean) | null = null;
+  readonly hiddenSlots: HiddenSlots = new HiddenSlots();
   /** The running command comes from a cluster client, which has only database 0. */
   isInCluster = false;
   /** `proto-max-bulk-len`. */

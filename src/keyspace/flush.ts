@@ -39,7 +39,7 @@ import {
   nextMarked,
   ROOT_COUNTERS_AT,
 } from "./tables/roots.ts";
-import { keysOfShard, seesAllKeys } from "./tables/walk.ts";
+import { keysOfShard, seesAllSlots } from "./tables/walk.ts";
 
 const FREED = statIndex("lazyfreed_objects");
 const NEXT_AT: number = ROOT_COUNTERS_AT + C_NEXT_GARBAGE;
@@ -69,11 +69,10 @@ type Roots = { pointer: number; cells: Int32Array; base: number };
  */
 export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MAX): number {
   const { store } = db;
-  const isWhole = db.firstVisibleSlot === 0 && db.lastVisibleSlot === SLOTS - 1;
   const keys = keysInScope(db);
   const isSmall = keys <= atOnceMax;
   let pointer = 0;
-  if (isWhole) pointer = db.tables.detachRoots();
+  if (seesAllSlots(db)) pointer = db.tables.detachRoots();
   else if (!isSmall) pointer = detachSlots(db);
   if (pointer !== 0 && !isSmall) {
     if (store.control[H_GARBAGE] === 0) ageSlabs(db);
@@ -86,10 +85,10 @@ export function emptyDatabase(db: Database, atOnceMax: number = FREED_AT_ONCE_MA
   return keys;
 }
 
-/** Keys in the database's visible slots, including expired ones that are not removed yet. */
+/** The keys that a flush removes, including expired ones and those of hidden slots. */
 export function keysInScope(db: Database): number {
   const { store } = db;
-  if (seesAllKeys(db)) return db.tables.keysOfShards(0, store.shards - 1);
+  if (seesAllSlots(db)) return db.tables.keysOfShards(0, store.shards - 1);
   let keys = 0;
   const last = store.shardOf(db.lastVisibleSlot);
   for (let shard = store.shardOf(db.firstVisibleSlot); shard <= last; shard++) {

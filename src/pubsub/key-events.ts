@@ -8,6 +8,7 @@ import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
 import { CHANNEL } from "../commands/core/hosts/pubsub.ts";
 import type { ChangeListener } from "../keyspace/hooks.ts";
+import type { HiddenSlots } from "../keyspace/tables/hidden-slots.ts";
 import { TEXT_BYTES_MAX } from "../limits.ts";
 import type { Channels } from "./channels.ts";
 
@@ -57,6 +58,7 @@ function counted(bytes: Uint8Array): string {
 
 export class KeyEvents implements ChangeListener {
   private readonly channels: Channels;
+  private readonly hiddenSlots: HiddenSlots;
   private readonly classes: ReadonlySet<string>;
   private readonly wantsFields: boolean;
   /** The fields of the change of a hash that is under way, and a bound on the size of their list. */
@@ -64,8 +66,9 @@ export class KeyEvents implements ChangeListener {
   private fieldBytes = 0;
 
   /** `wanted` is the directive's value, which names at least one kind of channel. */
-  constructor(channels: Channels, wanted: string) {
+  constructor(channels: Channels, wanted: string, hiddenSlots: HiddenSlots) {
     this.channels = channels;
+    this.hiddenSlots = hiddenSlots;
     this.classes = new Set(wanted.replace("A", ALL));
     this.wantsFields = this.classes.has("h") && /[STIV]/.test(wanted);
   }
@@ -101,8 +104,9 @@ export class KeyEvents implements ChangeListener {
   ): void {
     const { channels, classes } = this;
     if (!classes.has(classOf(event)) || !channels.hasListeners) return;
-    const key = source.slice(start, end);
     const slot = keySlot(source, start, end);
+    if (this.hiddenSlots.has(slot)) return;
+    const key = source.slice(start, end);
     const name = latin1Bytes(event);
     if (classes.has("K")) {
       const head = latin1Bytes(`__keyspace@${database}__:`);

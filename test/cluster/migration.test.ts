@@ -273,13 +273,15 @@ describe("moving slots", { ...needsOurs(), ...needs("redis-cli") }, () => {
   test("a replica that takes over in the middle of an import drops its keys", async () => {
     const slot = await newSlot();
     const replica = nodes[REPLICA]!;
-    const count = (): Promise<string> => ask(replica, `CLUSTER COUNTKEYSINSLOT ${slot.slot}`);
+    // Commands that count or list keys hide those of an import.
+    const digest = (): Promise<string> => ask(replica, "DEBUG DIGEST");
+    const before = await ask(target(), "DEBUG DIGEST");
     const copied = wire.at(/OFFSET/);
     await begin(slot);
     await copied;
-    await until("the replica has keys of the import", async () => (await count()) !== "0");
+    await until("the replica has keys of the import", async () => (await digest()) !== before);
     await ask(replica, "CLUSTER FAILOVER TAKEOVER");
-    await until("they are gone", async () => (await count()) === "0");
+    await until("they are gone", async () => (await digest()) === before);
     await assertOwner(source(), slot);
   });
 });

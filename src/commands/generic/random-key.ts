@@ -2,11 +2,12 @@
 import type { Database } from "../../keyspace/database.ts";
 import {
   firstSlotOf,
+  hidesKeys,
   isExpired,
   keysOfShard,
   keysOfSlot,
   lastSlotOf,
-  seesAllKeys,
+  seesAllSlots,
 } from "../../keyspace/tables/walk.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { randomRecord } from "../../structures/table-samples.ts";
@@ -44,7 +45,7 @@ function slotOfNth(db: Database, shard: number, place: number): number {
 function drawInOneShard(db: Database, reply: Reply, host: ShortcutHost): boolean {
   const { store, tables } = db;
   const { random, shards, table } = store;
-  if (!seesAllKeys(db)) return false;
+  if (!seesAllSlots(db)) return false;
   const keys = tables.keysOfShards(0, shards - 1);
   if (!(keys > 0)) {
     reply.nil();
@@ -59,7 +60,7 @@ function drawInOneShard(db: Database, reply: Reply, host: ShortcutHost): boolean
   }
   let isFound = false;
   host.brief.tryShard(shard, () => {
-    if (n >= tables.shardKeys(shard) || store.hasStaleSettings) return;
+    if (n >= tables.shardKeys(shard) || store.hasStaleSettings || hidesKeys(db, shard)) return;
     const p = randomRecord(table, tables.rootOf(slotOfNth(db, shard, n)), (m) => random.below(m));
     isFound = !isExpired(db, p);
     if (isFound) replyKey(db, p, reply);

@@ -16,7 +16,13 @@ import { latin1Bytes } from "../../base/bytes.ts";
 import { Glob } from "../../base/glob.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { firstSlotOf, isExpired, lastSlotOf, shownRoot } from "../../keyspace/tables/walk.ts";
+import {
+  firstSlotOf,
+  hidesKeys,
+  isExpired,
+  lastSlotOf,
+  shownRoot,
+} from "../../keyspace/tables/walk.ts";
 import { INVALID_CURSOR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { scanPage } from "../../structures/table-pages.ts";
@@ -191,7 +197,7 @@ class Matches {
     // Another client may have emptied the slot in which the last part stopped.
     if (first > this.slot) this.hash = 0;
     this.slot = Math.max(this.slot, first);
-    if (unseen <= KEYS_VISITS_MAX && this.hash === 0 && db.store.isArriving === null) {
+    if (unseen <= KEYS_VISITS_MAX && this.hash === 0 && !hidesKeys(db, shard)) {
       db.tables.eachRecord(this.slot, last, visit);
       table.work.visited(unseen);
       return false;

@@ -3,8 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { emptyDatabase, FREED_AT_ONCE_MAX, keysInScope } from "../../keyspace/flush.ts";
 import { ALL_KEYS } from "../../keyspace/key-choice.ts";
-import { keysOfShard, seesAllKeys } from "../../keyspace/tables/walk.ts";
-import { SLOTS } from "../../limits.ts";
+import { hidesKeys, keysOfShard, seesAllSlots } from "../../keyspace/tables/walk.ts";
 import { DB_OUT_OF_RANGE, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { Argument } from "../core/grammar.ts";
@@ -24,14 +23,14 @@ const FLUSH_DIFFERS = "Memory is freed in the background, even with SYNC.";
 type Sum = { keys: number };
 
 function countQuickly(db: Database, reply: Reply, host: ShortcutHost): boolean {
-  if (!seesAllKeys(db)) return false;
-  if (host.isOnlyWriter) {
+  if (!seesAllSlots(db)) return false;
+  const last = db.store.shards - 1;
+  if (host.isOnlyWriter && !hidesKeys(db, 0, last)) {
     reply.integer(keysInScope(db));
     return host.isOnlyWriter;
   }
   const { tables } = db;
-  const last = db.store.shards - 1;
-  const read = (shard: number): number => tables.shardKeys(shard);
+  const read = (shard: number): number => keysOfShard(db, shard);
   let keys = 0;
   for (let shard = 0; shard <= last; shard++) {
     if (tables.shardKeys(shard) === 0) shard = tables.nextShard(shard, last);
@@ -75,8 +74,7 @@ function isFlushOrReply(args: Args, reply: Reply): boolean {
 
 /** As in Redis, a flush drops the search indexes, unless it covers only one shard owner's keys. */
 function dropIndexes(db: Database): void {
-  const isWhole = db.firstVisibleSlot === 0 && db.lastVisibleSlot === SLOTS - 1;
-  if (isWhole && db.store.indexes?.dropAll()) db.changes.withoutKey();
+  if (seesAllSlots(db) && db.store.indexes?.dropAll()) db.changes.withoutKey();
 }
 
 export const FLUSHDB: CommandSpec = {

@@ -82,7 +82,7 @@ export function* eachMatch(
     keys.clear();
     const args = keys.add(latin1Bytes(key), 0, key.length);
     const slot = args.slot[LINKED]!;
-    const p = slots?.[slot] === 0 || db.store.isArriving?.(slot) ? 0 : db.find(args, LINKED);
+    const p = slots?.[slot] === 0 || db.store.hiddenSlots.has(slot) ? 0 : db.find(args, LINKED);
     if (p === 0 || db.kindOf(p) !== TIME_SERIES || db.blockOf(p) !== head) continue;
     const labels = needsLabels ? labelsOf(db.store.heap, head) : NO_LABELS;
     const own = labels.reduce((sum, [name, value]) => sum + name.length + value.length, key.length);

@@ -7,7 +7,7 @@ import { randomRecord } from "../../structures/table-samples.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 import type { Database } from "../database.ts";
 import { NONE_EXPIRE } from "../tables/roots.ts";
-import { firstSlotOf, keysOfSlot, lastSlotOf } from "../tables/walk.ts";
+import { firstSlotOf, keysOfSlot, lastSlotOf, shownRoot } from "../tables/walk.ts";
 
 /** The approximate sample size. A shard with no more keys than this is counted exactly. */
 export const TIMED_SAMPLE_KEYS = 128;
@@ -70,7 +70,7 @@ function countTimedValues(db: Database, shard: number): number {
   };
   for (let slot = firstSlotOf(db, shard); slot <= lastSlotOf(db, shard); slot++) {
     if (keysPerSample === 1) {
-      eachRecord(table, db.tables.rootOf(slot), visit);
+      eachRecord(table, shownRoot(db, slot), visit);
       continue;
     }
     unsampled += keysOfSlot(db, slot);

@@ -105,6 +105,20 @@ export class SlotTables {
     return slot;
   }
 
+  /** True if a slot from `first` to `last` has both a table and its bit in `bits`. */
+  hasTableAmong(bits: Int32Array, first: number, last: number): boolean {
+    if (!this.attach()) return false;
+    const { base, cells } = this;
+    for (let word = first >> 5; word <= last >> 5; word++) {
+      let marked = cells[base + ROOT_MARKS_AT + word]! & bits[word]!;
+      for (; marked !== 0; marked &= marked - 1) {
+        const slot = (word << 5) + 31 - Math.clz32(marked & -marked);
+        if (slot >= first && slot <= last && cells[base + slot] !== 0) return true;
+      }
+    }
+    return false;
+  }
+
   /** Calls `visit` with every record in slots `first` to `last`. `visit` must change nothing. */
   eachRecord(first: number, last: number, visit: (p: number) => void): void {
     if (!this.attach()) return;

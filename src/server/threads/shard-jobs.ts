@@ -5,7 +5,6 @@
  */
 
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
-import { keysOfSlot } from "../../keyspace/tables/walk.ts";
 import { isAnyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
 import type { ThreadContext } from "../context.ts";
@@ -21,7 +20,7 @@ export type ShardJob =
   | { readonly kind: "rows"; readonly rows: readonly RowRun[] }
   /** Deletes the keys of these slots. */
   | { readonly kind: "empty"; readonly slots: readonly number[] }
-  /** Counts the keys of a run of slots. */
+  /** Counts the keys of a run of slots, except those of a running import. */
   | { readonly kind: "count"; readonly first: number; readonly end: number }
   /** Waits for the commands and scripts that have started, MIGRATE included. */
   | { readonly kind: "visit" };
@@ -133,8 +132,9 @@ export class ShardJobs {
         );
       case "count":
         return this.byShard(job, (first, end) => {
-          const db = store.databases[0]!;
-          for (let slot = first; slot < end; slot++) this.keys += keysOfSlot(db, slot);
+          const { tables } = store.databases[0]!;
+          for (let slot = first; slot < end; slot++)
+            if (!store.isArriving?.(slot)) this.keys += store.table.count(tables.rootOf(slot));
         });
     }
   }

@@ -13,7 +13,14 @@ import type { Usage } from "../../../env/process/usage.ts";
 import type { Database } from "../../../keyspace/database.ts";
 import { averageTimeToLive } from "../../../keyspace/expiry/expiry.ts";
 import { timedValuesOf } from "../../../keyspace/expiry/timed-values.ts";
-import { firstSlotOf, keysOfSlot, lastSlotOf } from "../../../keyspace/tables/walk.ts";
+import {
+  firstSlotOf,
+  hidesKeys,
+  keysOfSlot,
+  lastSlotOf,
+  shownRoot,
+  shownShare,
+} from "../../../keyspace/tables/walk.ts";
 import { SLOTS, UNIT_BYTES } from "../../../limits.ts";
 import type { CommandUse } from "../../../observe/command-stats.ts";
 import type { StatName } from "../../../observe/counters.ts";
@@ -160,7 +167,7 @@ export class InfoView {
     const last = lastSlotOf(db, shard);
     const slots = store.firstSlot(shard + 1) - store.firstSlot(shard);
     const part = (last - first + 1) / slots;
-    if (part === 1) {
+    if (part === 1 && !hidesKeys(db, shard)) {
       found.keys += db.tables.shardKeys(shard);
       found.expires += db.tables.shardExpires(shard);
       return;
@@ -168,12 +175,13 @@ export class InfoView {
     const counted = this.server.services.shards.withShard(shard, () => {
       for (let slot = first; slot <= last; slot++) {
         found.keys += keysOfSlot(db, slot);
-        found.expires += store.table.expires(db.tables.rootOf(slot));
+        found.expires += store.table.expires(shownRoot(db, slot));
       }
     });
     if (counted) return;
-    // The shard's lock is busy, so estimate, assuming that keys are spread evenly over slots.
-    found.keys += Math.round(db.tables.shardKeys(shard) * part);
-    found.expires += Math.round(db.tables.shardExpires(shard) * part);
+    // The shard's lock is busy, so estimate.
+    const share = part < 1 ? part : shownShare(db, shard);
+    found.keys += Math.round(db.tables.shardKeys(shard) * share);
+    found.expires += Math.round(db.tables.shardExpires(shard) * share);
   }
 }

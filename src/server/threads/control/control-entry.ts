@@ -25,6 +25,8 @@ export type ControlEntry =
   | { kind: "user-gone"; name: string }
   /** Migrating slots. `isArriving`: their keys are not all here yet. `isHeld`: commands wait. */
   | { kind: "slots-move"; ranges: readonly SlotRange[]; isArriving: boolean; isHeld: boolean }
+  /** The slots in which this node's keys are only copies of another shard's. */
+  | { kind: "foreign-copies"; ranges: readonly SlotRange[] }
   | { kind: "cron-paused"; on: boolean }
   | { kind: "debug-in-scripts"; on: boolean }
   | { kind: "replication"; changes: Partial<ReplicationView> }

@@ -146,6 +146,9 @@ export class ThreadSettings implements SettingsHost {
       case "slots-move":
         this.slotsMove(entry);
         return;
+      case "foreign-copies":
+        context.store.hiddenSlots.set("foreign", entry.ranges);
+        return;
       case "monitors":
         registry.monitors.count(entry.thread, entry.sessions);
         this.updateSlowPath();
@@ -258,6 +261,7 @@ export class ThreadSettings implements SettingsHost {
     const { hasSlot } = keysOfSlots(slotsIn(ranges));
     context.store.isArriving = isArriving ? hasSlot : null;
     context.store.isForeign = context.store.isArriving;
+    context.store.hiddenSlots.set("arriving", isArriving ? ranges : []);
     context.cluster!.isHeld = isHeld ? hasSlot : null;
     this.updateSlowPath();
     if (!isHeld) host.soon(() => registry.pause.release());
@@ -280,7 +284,7 @@ export class ThreadSettings implements SettingsHost {
     const { channels } = this.parts;
     const wanted = config.text("notify-keyspace-events");
     const isWanted = /[KESTIV]/.test(wanted);
-    store.listener = isWanted ? new KeyEvents(channels, wanted) : null;
+    store.listener = isWanted ? new KeyEvents(channels, wanted, store.hiddenSlots) : null;
     store.rdbFormat.padsListpacks = config.text("rdb-format") === "redis7";
     store.rdbFormat.isCompressing = config.rdbCompression;
     store.rdbFormat.version =
