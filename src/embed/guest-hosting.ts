@@ -21,6 +21,7 @@ export function guestHosting(): Hosting {
     commitOptions: { mayLend: nodeThread === 0, mayPassReplicas: true, maySyncSlowly: true },
     savesInBackground: false,
     hasDirectCalls: true,
+    findsPrimary: true,
     mayLeaveFiles: false,
   };
 }

@@ -8,6 +8,9 @@
  * hears two lineages sides with one of them, since it could not compare their ranks.
  */
 
+import { latin1Bytes } from "../base/bytes.ts";
+import { sha1Hex } from "../base/sha1.ts";
+
 /** The lineage of data that came from a backup, a single server or an earlier release. */
 export const INHERITED = "inherited";
 
@@ -78,6 +81,14 @@ export class Lineage {
 
   private get claim(): LineageClaim {
     return { ...(this.proposed ?? this.saved), ...this.host.role() };
+  }
+
+  /** The ID for outsiders. All inherited lineages share theirs, so the members tell them apart. */
+  nameAmong(members: readonly { readonly host: string; readonly port: number }[]): string {
+    const { id } = this.claim;
+    if (id !== INHERITED) return id;
+    const addresses = members.map(({ host, port }) => `${host}:${port}`);
+    return sha1Hex(latin1Bytes(addresses.sort().join()));
   }
 
   /** Empty members have founded this lineage, and another member may have the real data. */

@@ -406,7 +406,7 @@ export class QuorumMember {
   }
 
   private electionStatus(): ElectionStatus {
-    const { election } = this.groups[PRIMARY_GROUP]!;
+    const { election, lineage } = this.groups[PRIMARY_GROUP]!;
     const [problem] = this.mesh.problems.values();
     const diskError = this.groups
       .map((group) => group.election.diskError)
@@ -418,6 +418,7 @@ export class QuorumMember {
       lastElectionMs: Math.ceil(election.lastElectionMs),
       wait: this.groups.find(({ waitText }) => waitText !== "")?.waitText ?? "",
       lagging: [...new Set(this.groups.flatMap(({ lagging }) => lagging))].sort(),
+      lineage: lineage.nameAmong(this.roster.members),
       addresses: [...this.mesh.addresses],
       siblings: this.siblings.list(this.groups[PRIMARY_GROUP]!),
       lastReason:

@@ -19,6 +19,7 @@ import { BatchedReads } from "./batched-reads.ts";
 import { type Agreement, type Introduction, loginWords, type SyncOffer } from "./handshake.ts";
 import { LAG_TIMEOUTS } from "./lag-watch.ts";
 import { isOtherHistory, NOT_ELECTED, type PrimaryEndpoint } from "./primary-endpoint.ts";
+import { PrimaryFinder } from "./primary-finder.ts";
 import { showPrimary } from "./primary-row.ts";
 import type { ReceivedFile } from "./received-file.ts";
 import { SnapshotLoader } from "./snapshot-loader.ts";
@@ -102,6 +103,8 @@ export class Follower implements UpstreamHost {
   /** Batches reads of the stream. Null before it starts, or if the link cannot be polled. */
   private batches: BatchedReads | null = null;
   private readonly dialer: PeerDialer;
+  /** Null unless this replica follows the failovers of a quorum by itself. */
+  private finder: PrimaryFinder | null = null;
   private giveUp: () => void = () => {};
   private hideRow: () => void = () => {};
   /** The position of the data when the process started. */
@@ -216,6 +219,7 @@ export class Follower implements UpstreamHost {
 
   begin(endpoint: PrimaryEndpoint): void {
     this.endpoint = endpoint;
+    this.finder = this.makeFinder(endpoint);
     this.shutOutSinceMs = null;
     this.unsupported = null;
     this.backoff.reset();
@@ -224,6 +228,19 @@ export class Follower implements UpstreamHost {
     this.parts.context.replicationStatus.set("primary_down_since", 0);
     this.showSource();
     if (!this.isLoading) this.connect();
+  }
+
+  private makeFinder(configured: PrimaryEndpoint): PrimaryFinder | null {
+    const { context, hosting } = this.parts;
+    if (!hosting.findsPrimary || context.groups !== null) return null;
+    const finder: PrimaryFinder = new PrimaryFinder(this.parts, configured, (source) =>
+      this.whenApplied(() => {
+        if (this.finder !== finder || this.endpoint === null || this.isReplacing) return;
+        this.endpoint = source;
+        this.reconnect();
+      }),
+    );
+    return finder;
   }
 
   setSource(source: Source | null): void {
@@ -306,7 +323,7 @@ export class Follower implements UpstreamHost {
       }
       this.setState("handshake");
       const { config, replication } = context;
-      const { restored } = this;
+      const { finder, restored } = this;
       const isUnchanged =
         restored?.offset === this.host.log().end && restored.id === replication.previousId;
       if (isUnchanged) this.lastDatabase = restored.database;
@@ -332,6 +349,7 @@ export class Follower implements UpstreamHost {
           address: config.text("replica-announce-ip"),
           has,
           sync: this.syncIntroduction(),
+          checkReport: finder && ((line) => finder.check(endpoint, line)),
           owners: context.topology && {
             announced: context.topology.announcement,
             heard: (primaryOwners) => this.parts.settings.changeReplication({ primaryOwners }),
@@ -437,6 +455,7 @@ export class Follower implements UpstreamHost {
       return;
     }
     this.dialer.confirm();
+    this.finder?.linked();
     this.host.switchover.answered(true);
     this.makeApplier();
     if (how.kind === "full") {
@@ -605,6 +624,8 @@ export class Follower implements UpstreamHost {
   tick(): void {
     if (this.endpoint === null) return;
     const { nowMs, upstream } = this;
+    if (!this.isBusy && !this.isReplacing)
+      this.finder?.tick(this.endpoint, this.isLinked ? this.heardMs : null);
     if (this.state === "connect") {
       if (nowMs - this.triedMs >= this.backoff.waitMs && !this.isLoading) this.connect();
       return;

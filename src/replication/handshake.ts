@@ -6,6 +6,7 @@
 import type { WantedPart } from "../commands/core/hosts/replication.ts";
 import type { Config } from "../config/config.ts";
 import { requestBytes } from "../protocol/request.ts";
+import { REPORT_REQUEST } from "../topology/member-report.ts";
 
 export type Introduction = {
   /** See `loginWords`. */
@@ -24,6 +25,8 @@ export type Introduction = {
    * offer. The callback gets null if the primary made no offer.
    */
   readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): boolean } | null;
+  /** Takes the primary's `MemberReport`, and returns why it must not be followed, or null. */
+  readonly checkReport?: Check | null;
   /** The history and offset that this server already has. */
   readonly has: WantedPart;
 };
@@ -93,6 +96,7 @@ function stepsOf(about: Introduction): Step[] {
     };
     steps.push({ words: ["REPLCONF", "zerohop-owners", owners.announced], check });
   }
+  if (about.checkReport) steps.push({ words: REPORT_REQUEST, check: about.checkReport });
   if (sync) {
     const check: Check = (line) => {
       const [, term, start, end] = /^\+OK (\d+) (\d+) (\d+)$/.exec(line) ?? [];

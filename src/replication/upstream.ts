@@ -11,7 +11,8 @@ import { type Agreement, Handshake, type Introduction } from "./handshake.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 
 const LF = 10;
-const LINE_MOST = 1024;
+/** The longest line is a member's report, with the addresses of all members. */
+const LINE_MOST = 16384;
 const BATCH_BYTES = 65536;
 const NEWLINE: Uint8Array = latin1Bytes("\n");
 

@@ -48,6 +48,8 @@ export type Hosting = {
   readonly savesInBackground: boolean;
   /** The program calls the store itself. Such calls are never parked, paused or killed. */
   readonly hasDirectCalls: boolean;
+  /** No Sentinel repoints such a replica, so it looks for the primary of its source's quorum. */
+  readonly findsPrimary: boolean;
   /** A full sync may leave a snapshot file behind even if no save point is configured. */
   readonly mayLeaveFiles: boolean;
 };
@@ -80,6 +82,7 @@ export function serverHosting(loop: EventLoop): Hosting {
     commitOptions: { mayLend: true, mayPassReplicas: false, maySyncSlowly: false },
     savesInBackground: true,
     hasDirectCalls: false,
+    findsPrimary: false,
     mayLeaveFiles: true,
   };
 }

@@ -40,6 +40,8 @@ export type ElectionStatus = {
   readonly wait: string;
   /** The members that could be elected, but have lagged behind an owner for two timeouts. */
   readonly lagging: readonly string[];
+  /** See `MemberReport`. */
+  readonly lineage: string;
   /** Where the other members were last seen. */
   readonly addresses: readonly (readonly [id: string, ip: string])[];
   /** The other replicas of this member's primary that have shard owners, and what they announce. */
@@ -89,6 +91,7 @@ export class GroupMap {
         lastReason: "",
         wait: "",
         lagging: [],
+        lineage: "",
         addresses: [],
         siblings: [],
       },

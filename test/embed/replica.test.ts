@@ -15,7 +15,7 @@ test("a replica follows through a restart of its primary, and refuses writes", a
   t.after(() => server.stop());
   const withoutLogin = `redis://${server.host}:${server.port}`;
   await assert.rejects(openReplica(withoutLogin, { timeoutMs: 1000 }), { code: "TIMEOUT" });
-  await assert.rejects(openReplica("localhost:6379"), { code: "OPTION" });
+  await assert.rejects(openReplica(`http://${server.host}:${server.port}`), { code: "OPTION" });
   await assert.rejects(openReplica(`${server.url}/1`), { code: "OPTION" });
   const replica = await openReplica(server.url, { name: "mine" });
   const other = open({ handle: replica.handle });

@@ -9,6 +9,8 @@ import { fence } from "../../env/memory-order.ts";
 import { PORT_MAX } from "../../limits.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
+import { reportText } from "../../topology/member-report.ts";
 import { block, int, oneOf, str, token } from "../core/grammar.ts";
 import {
   newReplicaOptions,
@@ -82,6 +84,8 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
       about.syncId = args.head(value, ADDRESS_BYTES_MAX);
       about.syncTerm = session.server.replicationStatus.get("sync_term");
       return null;
+    case "zerohop-quorum":
+      return null;
     case "zerohop-filter":
       about.subscription = args.text(value);
       return null;
@@ -100,6 +104,21 @@ function takeFilter(text: string, about: ReplicaOptions): string | null {
   about.wantsKeys = false;
   about.wantsFunctions = words.length > 0;
   return null;
+}
+
+function reportOf({ server }: Session, groups: GroupMap): string {
+  const { election, rows } = groups.view;
+  const isPrimary = groups.isOwn(PRIMARY_GROUP) && groups.leaseLeftMs(PRIMARY_GROUP) > 0;
+  // With scopes, a member has a link for each of them, and none for the whole log.
+  const isLinked = groups.isDivided
+    ? rows[PRIMARY_GROUP]!.owner !== "" && 2 * election.alive > groups.roster.members.length
+    : server.replication.primary?.state === "connected";
+  return reportText({
+    lineage: election.lineage,
+    role: isPrimary ? "primary" : isLinked ? "replica" : "none",
+    downAfterMs: server.config.number("quorum-down-after-ms"),
+    members: groups.roster.members,
+  });
 }
 
 export const REPLCONF: CommandSpec = {
@@ -124,12 +143,16 @@ export const REPLCONF: CommandSpec = {
       if (problem !== UNANSWERED) reply.error(problem);
       return;
     }
-    const { replicationStatus: status, topology } = session.server;
+    const { groups, replicationStatus: status, topology } = session.server;
     if (args.count > 1 && args.is(1, "ZEROHOP-SYNC")) {
       const { syncTerm } = session.replica;
       // The start must be no older than the term.
       fence();
       reply.simple(`OK ${syncTerm} ${status.get("sync_term_start")} ${status.get("log_end")}`);
+      return;
+    }
+    if (groups !== null && args.count > 1 && args.is(1, "ZEROHOP-QUORUM")) {
+      reply.simple(reportOf(session, groups));
       return;
     }
     const tellsOwners = topology !== null && args.count > 1 && args.is(1, "ZEROHOP-OWNERS");

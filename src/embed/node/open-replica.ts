@@ -46,9 +46,10 @@ export async function openReplicaStore(
 }
 
 function primaryOf(text: string): StoreOptions {
-  const url = URL.canParse(text) ? new URL(text) : null;
+  const full = /^[^/@]+:\d+$/.test(text) ? `redis://${text}` : text;
+  const url = URL.canParse(full) ? new URL(full) : null;
   if (url?.protocol !== "redis:" || url.hostname === "") {
-    throw new StoreError("OPTION url: write redis://[user:password@]host[:port]");
+    throw new StoreError("OPTION url: write redis://[user:password@]host[:port] or host:port");
   }
   if (!/^\/?0?$/.test(url.pathname)) {
     throw new StoreError(

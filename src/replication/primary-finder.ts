@@ -1,0 +1,128 @@
+/**
+ * Leads an embedded replica through the failovers of a quorum, as Sentinel would lead a server.
+ * Each link tells the members and their lineage. While the link is down or silent, the finder asks
+ * the source how it is, and if that does not serve, the other members and the configured address.
+ *
+ * Invariant: a server at an address that the finder has learned is followed only within the
+ * lineage. The configured address may start another, but only if no member of this one answers.
+ */
+import { latin1Bytes } from "../base/bytes.ts";
+import type { Endpoint } from "../env/network.ts";
+import type { JournalDeps } from "../journal/log/journal-deps.ts";
+import { requestBytes } from "../protocol/request.ts";
+import { MigrateConnections } from "../server/migrate-connections.ts";
+import { type MemberReport, parseReport, REPORT_REQUEST } from "../topology/member-report.ts";
+import { loginWords } from "./handshake.ts";
+
+const ANSWER_MS = 2000;
+const RETRY_MS = 500;
+const OTHER_LINEAGE = "The server does not have the data of the quorum that this replica follows";
+
+type Answer = { readonly endpoint: Endpoint; readonly report: MemberReport | null };
+
+function isSame(one: Endpoint, other: Endpoint): boolean {
+  return one.host === other.host && one.port === other.port;
+}
+
+export class PrimaryFinder {
+  private readonly parts: JournalDeps;
+  private readonly configured: Endpoint;
+  private readonly moveTo: (source: Endpoint) => void;
+  private readonly peers: MigrateConnections;
+  /** From the last source that was followed; null if that was no member. */
+  private quorum: MemberReport | null = null;
+  /** From the handshake under way. */
+  private offered: MemberReport | null = null;
+  /** No member of the lineage has answered in the last search. */
+  private isQuorumGone = false;
+  /** When the last search ended; Infinity during one. */
+  private searchedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: JournalDeps, configured: Endpoint, moveTo: (source: Endpoint) => void) {
+    this.parts = parts;
+    this.configured = configured;
+    this.moveTo = moveTo;
+    const after = (ms: number, run: () => void): (() => void) => {
+      let isCancelled = false;
+      parts.after(ms, () => isCancelled || run());
+      return () => (isCancelled = true);
+    };
+    this.peers = new MigrateConnections(parts.network, after, parts.soon);
+  }
+
+  private get nowMs(): number {
+    return this.parts.context.store.clock.monotonicMs();
+  }
+
+  /** Takes a source's report during the handshake. Returns why it must not be followed, or null. */
+  check(source: Endpoint, line: string): string | null {
+    this.offered = parseReport(line);
+    const isFree = this.quorum === null || (this.isQuorumGone && isSame(source, this.configured));
+    return isFree || this.isOfLineage(this.offered) ? null : OTHER_LINEAGE;
+  }
+
+  /** The source that was checked last has agreed to send its data. */
+  linked(): void {
+    this.quorum = this.offered?.lineage ? this.offered : null;
+    this.isQuorumGone = false;
+  }
+
+  private isOfLineage(report: MemberReport | null): boolean {
+    return report !== null && report.lineage === this.quorum?.lineage;
+  }
+
+  /** `heardMs` is when the source last sent anything, or null without a link. */
+  tick(source: Endpoint, heardMs: number | null): void {
+    const { nowMs, quorum, searchedMs } = this;
+    if (quorum === null) return;
+    const dueMs =
+      heardMs === null ? searchedMs + RETRY_MS : Math.max(heardMs, searchedMs) + quorum.downAfterMs;
+    if (nowMs < dueMs) return;
+    this.searchedMs = Number.POSITIVE_INFINITY;
+    this.search(source, quorum, (leader) => {
+      this.searchedMs = this.nowMs;
+      // A silent link is worth more than an address that may be dead.
+      const found = leader ?? (heardMs === null ? this.configured : source);
+      if (this.quorum === quorum && !isSame(found, source)) this.moveTo(found);
+    });
+  }
+
+  /** Finds the source if it still serves, else the primary, else nothing. */
+  private search(source: Endpoint, quorum: MemberReport, done: (found?: Endpoint) => void): void {
+    const { configured } = this;
+    const isPrimary = ({ report }: Answer): boolean =>
+      this.isOfLineage(report) && report!.role === "primary";
+    const isMember = ({ report }: Answer): boolean => this.isOfLineage(report);
+    this.ask([source], isPrimary, ([own]) => {
+      if (isMember(own!) && own!.report!.role !== "none") {
+        done(source);
+        return;
+      }
+      const others = [configured, ...quorum.members.filter((one) => !isSame(one, configured))];
+      this.ask(others, isPrimary, (answers) => {
+        if (this.quorum === quorum) this.isQuorumGone = ![own!, ...answers].some(isMember);
+        done(answers.find(isPrimary)?.endpoint);
+      });
+    });
+  }
+
+  /** Calls back once all have answered or failed to, or an answer is enough. */
+  private ask(
+    endpoints: readonly Endpoint[],
+    isEnough: (answer: Answer) => boolean,
+    done: (answers: readonly Answer[]) => void,
+  ): void {
+    const auth = loginWords(this.parts.context.config).map((word) => latin1Bytes(word));
+    const request = { auth, timeoutMs: ANSWER_MS, commands: [requestBytes(REPORT_REQUEST)] };
+    const answers: Answer[] = [];
+    let isOver = false;
+    for (const endpoint of endpoints) {
+      this.peers.ask({ ...endpoint, ...request }, ({ lines }) => {
+        if (isOver) return;
+        const answer = { endpoint, report: parseReport(lines[0] ?? "") };
+        isOver = answers.push(answer) === endpoints.length || isEnough(answer);
+        if (isOver) done(answers);
+      });
+    }
+  }
+}

@@ -1,0 +1,92 @@
+/** An embedded replica of a quorum's member, through failovers. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { openReplica, type Store } from "../../src/entries/index.ts";
+import { type Member, startTrio, untilEqual, writerFirst } from "../quorum/members.ts";
+import { until } from "../replication/support.ts";
+import { needsPosix } from "../support/environment.ts";
+import { startZeroHop } from "../support/servers.ts";
+
+const OPTIONS = { threads: 1, appendonly: "yes" };
+
+async function follow(t: TestContext, { address }: Member): Promise<Store> {
+  const replica = await openReplica(address, { reconnect: { maxMs: 200 } });
+  t.after(() => replica.close());
+  return replica;
+}
+
+function untilReads(replica: Store, price: string): Promise<void> {
+  const isLinked = (): boolean => /link_status:up/.test(String(replica.call("INFO")));
+  return until(
+    `the replica reads ${price}`,
+    async () => isLinked() && replica.get("price") === price,
+  );
+}
+
+/** A server of its own at a member's address. */
+async function startStranger(t: TestContext, { port }: Member) {
+  const server = await startZeroHop({ port, threads: 1, save: "", "repl-diskless-sync-delay": 0 });
+  t.after(() => server.end("SIGKILL"));
+  const client = await server.connect();
+  await client.call("SET", "price", "foreign");
+  const info = async (): Promise<string> => String((await client.call("INFO", "all")).raw);
+  const questions = async (): Promise<number> =>
+    Number(/cmdstat_replconf:calls=(\d+)/.exec(await info())?.[1] ?? 0);
+  return {
+    server,
+    async assertOnlyAsked(): Promise<void> {
+      const before = await questions();
+      await until("the replica has asked again", async () => (await questions()) > before + 2);
+      assert.match(await info(), /sync_full:0/);
+    },
+  };
+}
+
+test("it follows each new primary, after a stop and a freeze", needsPosix("SIGSTOP"), async (t) => {
+  const members = await startTrio(t, OPTIONS);
+  const [first, ...others] = await writerFirst(members);
+  await untilEqual(members);
+  const replica = await follow(t, first);
+  await first.server.end("SIGTERM");
+  const [second, third] = await writerFirst(others);
+  await second.say("SET price 1");
+  await untilReads(replica, "1");
+  assert.match(String(replica.call("INFO")), RegExp(`master_port:${second.port}`));
+
+  await first.start();
+  await untilEqual(members);
+  await second.server.freeze();
+  const [last] = await writerFirst([first, third]);
+  await last.say("SET price 2");
+  await untilReads(replica, "2");
+});
+
+test("it copies other data only from its URL, and only once the quorum is gone", async (t) => {
+  const members = await startTrio(t, OPTIONS);
+  const [first, ...others] = await writerFirst(members);
+  await untilEqual(members);
+  const replica = await follow(t, first);
+  await first.kill();
+  const atUrl = await startStranger(t, first);
+  const [second, third] = await writerFirst(others);
+  await second.say("SET price 1");
+  await untilReads(replica, "1");
+  await atUrl.server.end("SIGKILL");
+
+  await Promise.all([second.kill(), third.kill()]);
+  await (await startStranger(t, second)).assertOnlyAsked();
+  assert.equal(replica.get("price"), "1");
+  await startStranger(t, first);
+  await untilReads(replica, "foreign");
+});
+
+test("with scopes, it follows the new primary too", async (t) => {
+  const members = await startTrio(t, { ...OPTIONS, scopes: "billing:=b|c" });
+  const [first, ...others] = await writerFirst(members);
+  await first.say("SET price 1");
+  for (const member of others) await member.untilSays("GET price", "1");
+  const replica = await follow(t, first);
+  await first.server.end("SIGTERM");
+  await (await writerFirst(others))[0].say("SET price 2");
+  await untilReads(replica, "2");
+});
