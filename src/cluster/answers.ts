@@ -7,6 +7,7 @@ import type {
   SecretOrder,
 } from "../commands/core/hosts/cluster.ts";
 import type { ClusterBus } from "./bus/bus.ts";
+import type { FormerLink } from "./former-link.ts";
 import type { SlotRows } from "./slot-rows.ts";
 import type { ClusterState } from "./state/cluster-state.ts";
 import { infoText } from "./state/info.ts";
@@ -17,7 +18,8 @@ import type { View } from "./state/view.ts";
 export type Answering = {
   readonly state: ClusterState;
   readonly bus: ClusterBus;
-  readonly rows: Pick<SlotRows, "others" | "showFormer">;
+  readonly rows: Pick<SlotRows, "others">;
+  readonly formerLink: Pick<FormerLink, "reset">;
   /** Slot migrations under way. */
   readonly migrations: number;
   /** Counts the keys in a slot, or with null in all slots. */
@@ -120,7 +122,7 @@ function change(order: Change, to: Answering): void {
         run({ ...to, settled: (then) => to.count(null, then) }, (node) => {
           const former = order.redirects ? to.rows.others() : undefined;
           const refusal = node.reset(order.isHard, keys === 0);
-          if (refusal === null) to.rows.showFormer(former);
+          if (refusal === null) to.formerLink.reset(former);
           return refusal;
         }),
       );

@@ -56,6 +56,7 @@ import { ClusterBus } from "./bus/bus.ts";
 import { CopyCheck } from "./copy-check.ts";
 import { DataRank } from "./data-rank.ts";
 import { ForeignCopies } from "./foreign-copies.ts";
+import { FormerLink } from "./former-link.ts";
 import { handOver, takeOver } from "./hand-over.ts";
 import { type MigrationParts, Migrations } from "./migration/migrations.ts";
 import { NodeSecrets } from "./node-secrets.ts";
@@ -120,6 +121,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   readonly data: DataRank;
   private readonly rows: SlotRows;
   private readonly foreignCopies: ForeignCopies;
+  private readonly formerLink: FormerLink;
   private readonly copyCheck: CopyCheck;
   private readonly secrets: NodeSecrets;
   /** Null while the state is being constructed, which already calls this host. */
@@ -162,6 +164,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.data = new DataRank(this.view, parts.status, parts.saved?.finalOffset);
     this.rows = new SlotRows(this.view, parts.threads);
     this.foreignCopies = new ForeignCopies(this.view, parts.threads);
+    this.formerLink = new FormerLink(this.rows, parts);
     this.pause = new WritePause(parts.threads, parts.timers, this.rows);
     this.state = new ClusterState(this.view);
     this.bus = new ClusterBus(this.state, parts.network, parts.timers);
@@ -291,6 +294,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       state: this.state,
       bus: this.bus,
       rows: this.rows,
+      formerLink: this.formerLink,
       count: (slot, counted) =>
         threads.run(
           { kind: "count", first: slot ?? 0, end: slot === null ? SLOTS : slot + 1 },

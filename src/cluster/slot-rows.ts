@@ -66,6 +66,10 @@ export class SlotRows {
     return { nodes: others.map((node) => this.#rowOf(node)), runs };
   }
 
+  get former(): FormerCluster | undefined {
+    return this.#former;
+  }
+
   /** After a reset. Clients get this map until the node meets another or takes a slot. */
   showFormer(former: FormerCluster | undefined): void {
     this.#former = former;

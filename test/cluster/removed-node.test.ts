@@ -1,7 +1,7 @@
 /** A node that the tool has removed leads its clients to the cluster, until it is used again. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createCluster } from "redis";
+import { createClient, createCluster } from "redis";
 import type { ClusterClient } from "../../src/entries/client.ts";
 import { bundledClient, eventually } from "../client/load.ts";
 import { needsOurs } from "../support/environment.ts";
@@ -52,6 +52,48 @@ test("a removed node redirects an idle client, and can be added again", needsOur
   assert.match(await mapOf(removed), RegExp(`:${removed.port}`));
   assert.match(await ask(removed, "CLUSTER RESET HARD REDIRECT"), /containing keys/);
   assert.equal(await ask(removed, "GET a"), "1");
+});
+
+test("a removed node passes messages on, and follows later changes", needsOurs(), async (t) => {
+  const options = { "notify-keyspace-events": "KA", threads: 1 };
+  const nodes = await Promise.all([1, 2, 3].map(() => startNode("ours", options)));
+  t.after(() => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  const [kept, other, removed] = nodes as [Server, Server, Server];
+  // The channel "a" is in slot 15495, and the key "b" in slot 3300.
+  await joinCluster(nodes, ["0 8000", "8001 16383"]);
+  await tool("remove", addressOf(kept), addressOf(removed));
+  assert.equal(await ask(removed, "PUBLISH a lost"), `MOVED 15495 ${addressOf(other)}`);
+
+  const heard: string[] = [];
+  const subscriber = createClient({ url: `redis://${addressOf(removed)}` });
+  await subscriber.on("error", () => undefined).connect();
+  t.after(() => subscriber.destroy());
+  await subscriber.pSubscribe("*", (message) => heard.push(message));
+  const untilHeard = async (from: Server, message: string): Promise<void> =>
+    eventually(async () => {
+      await ask(from, `PUBLISH a ${message}`);
+      return heard.includes(message);
+    });
+  const assertHeardOnce = async (mark: string): Promise<void> => {
+    await untilHeard(kept, `before-${mark}`);
+    for (const line of [`PUBLISH a ${mark}`, "SET b 1"]) await ask(kept, line);
+    await untilHeard(kept, `after-${mark}`);
+    assert.deepEqual(
+      heard.filter((message) => message === mark || message === "set"),
+      [mark],
+    );
+  };
+  await assertHeardOnce("removed");
+
+  await tool("remove", addressOf(kept), addressOf(other));
+  await other.end("SIGKILL");
+  await eventually(async () => (await ask(removed, "GET a")) === `MOVED 15495 ${addressOf(kept)}`);
+  assert.doesNotMatch(await mapOf(removed), RegExp(`:${other.port}`));
+  await assertHeardOnce("shrunk");
+
+  await tool("add", addressOf(kept), addressOf(removed));
+  await assertHeardOnce("added");
+  await eventually(async () => (await ask(kept, "PUBSUB NUMPAT")) === "0");
 });
 
 test("a plain reset, or a slot of its own, ends the redirects", needsOurs(), async (t) => {

@@ -37,7 +37,10 @@ export const PUBLISH: CommandSpec = {
   locks: "none",
   run(session, args, reply) {
     const isReserved = session.server.groups !== null && namesSentinelChannel(args, 1);
-    if (!isReserved) reply.integer(publish(session, args, CHANNEL));
+    // No subscriber of the cluster would hear what is published at a removed node.
+    const redirect = session.server.cluster?.former ? redirectOfChannels(session, args, 1) : null;
+    if (redirect !== null) reply.error(redirect);
+    else if (!isReserved) reply.integer(publish(session, args, CHANNEL));
     // An older primary may replicate a message on a reserved channel: ignore it.
     else if (session.isApplying) reply.integer(0);
     else reply.error("ERR this channel is reserved for the events of the quorum");

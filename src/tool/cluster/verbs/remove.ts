@@ -7,7 +7,8 @@ import {
   replicasOf,
   type View,
 } from "../../../client/cluster-view.ts";
-import { stringOf } from "../../../client/reply-values.ts";
+import { numberOf, stringOf } from "../../../client/reply-values.ts";
+import { sleep } from "../../../env/client-time.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { readyToMove } from "../agreement.ts";
 import { type Context, type Job, matching, order, pick, type Step, until } from "../job.ts";
@@ -17,6 +18,9 @@ import { closeness } from "../placement.ts";
 import { readLoads } from "../slot-loads.ts";
 import { followStep, orderWhenLoaded } from "./join.ts";
 import { balancedMoves } from "./spread.ts";
+
+const DISMISSALS = 5;
+const DISMISSAL_GAP_MS = 200;
 
 /**
  * Gives each orphan to the farthest primary, and among those to the one with the fewest replicas.
@@ -39,14 +43,27 @@ function adoptionSteps(
   });
 }
 
-/** The node then redirects its clients, if it can. Its subscribers would hear nothing there. */
+/**
+ * The cluster does not count the subscribers of a removed node. ioredis connects again to a random
+ * node that it knows, which may be the same, so they get several chances to leave.
+ */
+async function dismissSubscribers(context: Context, node: Member): Promise<void> {
+  const kill = ["CLIENT", "KILL", "TYPE", "pubsub"];
+  const [killed] = await order(context, node, [kill], /^NOPERM|unknown command/);
+  for (let left = killed?.mark === ":" && numberOf(killed) > 0 ? DISMISSALS : 0; left > 0; left--) {
+    await sleep(DISMISSAL_GAP_MS);
+    await order(context, node, [kill]);
+  }
+}
+
+/** The node then redirects its clients, if it can. */
 async function reset(context: Context, node: Member): Promise<void> {
   // Redis and earlier releases lack the option.
   await orderWhenLoaded(context, node, "RESET", "HARD", "REDIRECT").catch((error: Error) => {
     if (!/unknown subcommand|wrong number/i.test(error.message)) throw error;
     return orderWhenLoaded(context, node, "RESET", "HARD");
   });
-  await order(context, node, [["CLIENT", "KILL", "TYPE", "pubsub"]], /^NOPERM|unknown command/);
+  await dismissSubscribers(context, node);
 }
 
 export function farewellStep(context: Context, view: View, leaving: ReadonlySet<Member>): Step {
