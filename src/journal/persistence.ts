@@ -26,7 +26,10 @@ import { Shutdown } from "./shutdown.ts";
 import { emptyStore } from "./snapshot/rdb-file.ts";
 import { removeUnfinishedBases } from "./snapshot/save-job.ts";
 import { SnapshotFile } from "./snapshot/snapshot-file.ts";
+import { CANCELLED } from "./snapshot/snapshot-job.ts";
 import { checkSnapshotBeside } from "./snapshot/snapshot-origin.ts";
+
+const SAVE_POLL_MS = 10;
 
 export class FilePersistence implements Persistence {
   /** Called when `log_synced` has changed. */
@@ -48,6 +51,8 @@ export class FilePersistence implements Persistence {
   private readonly loadHelper: LoadHelper;
   /** The last log was abandoned because it missed writes, not because of a full sync. */
   private isOutdated = false;
+  /** The callers of `saveNext` that wait for the running snapshot. */
+  private readonly nextSave: Done[] = [];
 
   constructor(parts: PersistenceParts) {
     this.parts = journalDeps(parts);
@@ -316,6 +321,28 @@ export class FilePersistence implements Persistence {
   save(done: Done): void {
     if (this.savesElsewhere()) this.parts.context.services.replication.save(done);
     else this.snapshot.save(done, this.locator);
+  }
+
+  saveNext(done: Done): void {
+    if (this.nextSave.push(done) === 1)
+      this.awaitSave(this.parts.context.files.get("save_cancels"));
+  }
+
+  private awaitSave(cancels: number): void {
+    const { files, isFrozen, stats } = this.parts.context;
+    if (files.get("saving_since") !== 0) {
+      this.parts.after(SAVE_POLL_MS, () => this.awaitSave(cancels));
+      return;
+    }
+    const waiting = this.nextSave.splice(0);
+    const done: Done = (error) => {
+      for (const one of waiting) one(error);
+    };
+    const isSaved =
+      files.get("save_failed") === 0 && files.get("saved_changes") === stats.sum("dirty");
+    if (isSaved) done(null);
+    else if (isFrozen || files.get("save_cancels") !== cancels) done(CANCELLED);
+    else this.save(done);
   }
 
   startSave(started: () => void): void {

@@ -19,6 +19,7 @@ function entry(word: string) {
     words: ["GET", word],
     address: "127.0.0.1:50000",
     clientName: "me",
+    owner: 255,
   };
 }
 

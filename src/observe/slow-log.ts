@@ -11,7 +11,8 @@
  *
  *   0  i32 offset of the next newer one      4   i32 offset of the next older one
  *   8  f64 id    16  f64 unix seconds        24  f64 microseconds
- *   32 u16 number of arguments, then texts, each u16 length and bytes: address, name, arguments
+ *   32 u8 number of arguments, u8 shard owner
+ *   34 texts, each u16 length and bytes: address, name, arguments
  */
 import type { Args } from "../base/args.ts";
 import { latin1, writeLatin1 } from "../base/bytes.ts";
@@ -44,6 +45,8 @@ export type SlowEntry = {
   words: readonly string[];
   address: string;
   clientName: string;
+  /** The shard owner that reports the entry. */
+  owner?: number;
 };
 
 /** How a thread takes the lock. */
@@ -89,7 +92,9 @@ export class SlowLog {
       this.#doubles[cell + ID] = id;
       this.#doubles[cell + SECONDS] = entry.unixSeconds;
       this.#doubles[cell + USEC] = entry.usec;
-      this.#putTexts(at + TEXTS_AT, entry.words.length, texts);
+      this.#bytes[at + TEXTS_AT] = entry.words.length;
+      this.#bytes[at + TEXTS_AT + 1] = entry.owner ?? 0;
+      this.#putTexts(at + TEXTS_AT + 2, texts);
       this.#append(at);
       this.#cut(limit);
     });
@@ -183,11 +188,9 @@ export class SlowLog {
     Atomics.add(words, COUNT, 1);
   }
 
-  #putTexts(start: number, args: number, texts: readonly string[]): void {
+  #putTexts(start: number, texts: readonly string[]): void {
     const bytes = this.#bytes;
-    bytes[start] = args;
-    bytes[start + 1] = 0;
-    let at = start + 2;
+    let at = start;
     for (const text of texts) {
       bytes[at] = text.length & 0xff;
       bytes[at + 1] = text.length >> 8;
@@ -215,6 +218,7 @@ export class SlowLog {
       words,
       address,
       clientName,
+      owner: bytes[at + TEXTS_AT + 1]!,
     };
   }
 }

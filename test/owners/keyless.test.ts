@@ -81,6 +81,68 @@ describe("commands without keys on owner ports", () => {
     await assertAll(/^\+OK/, "FLUSH");
   });
 
+  test("all owners take a request for a file, and a snapshot has the earlier writes", async () => {
+    const isIdle = async (): Promise<boolean> =>
+      (await shown("INFO", "persistence")).every(
+        (info) => !/(?:in_progress|scheduled|changes_since_last_save):[1-9]/.test(info),
+      );
+    const writeTo = (owner: number) => nodes[owner]!.call("INCR", ["b", "c", "a"][owner]!);
+    for (let owner = 0; owner < COUNT; owner++) await writeTo(owner);
+    await toAll("CONFIG", "SET", "rdb-key-save-delay", 50_000);
+    for (const [owner, node] of nodes.entries()) {
+      await writeTo(owner);
+      assert.equal(show((await node.call("BGSAVE")).reply), "+Background saving started");
+    }
+    await until("every write is saved", isIdle);
+    await writeTo(0);
+    assert.deepEqual(await shown("SAVE"), ["+OK", "+OK", "+OK"]);
+    assert.ok(await isIdle());
+    await nodes[0]!.call("BGREWRITEAOF");
+    await until("it runs", async () =>
+      /rewrite_in_progress:1|aof_rewrites:1/.test((await shown("INFO"))[0]!),
+    );
+    for (const node of nodes.slice(1))
+      assert.match(show((await node.call("BGREWRITEAOF")).reply), /^\+Background append/);
+    await toAll("CONFIG", "SET", "rdb-key-save-delay", 0);
+    await until("the rewrite is over", isIdle);
+  });
+
+  test("the plain port refuses a second snapshot", needsOurs(), async () => {
+    const plain = await owners.server.connect();
+    await plain.call("SET", "slow", 1);
+    await plain.call("CONFIG", "SET", "rdb-key-save-delay", 10_000_000);
+    await plain.call("BGSAVE");
+    for (const name of ["BGSAVE", "SAVE"])
+      assert.match(show((await plain.call(name)).reply), /already in progress/);
+    await plain.call("CONFIG", "SET", "rdb-key-save-delay", 0);
+    await plain.call("BGSAVE", "CANCEL");
+  });
+
+  test("a slow call is in the log of one owner", async () => {
+    await toAll("CONFIG", "SET", "slowlog-log-slower-than", 50_000);
+    await nodes[1]!.call(
+      "EVAL",
+      "local t = redis.call('TIME')[1] repeat until redis.call('TIME')[1] - t > 1",
+      0,
+    );
+    const logs = await shown("SLOWLOG", "GET", -1);
+    assert.deepEqual(
+      logs.map((log) => Number(log.includes("repeat until"))),
+      onOwner(1),
+    );
+    const entries = (await toAll("SLOWLOG", "GET", -1)).map((log) => itemsOf(log).length);
+    assert.deepEqual((await toAll("SLOWLOG", "LEN")).map(integerOf), entries);
+  });
+
+  test("scripts, users, settings and flushes go through all owners", async () => {
+    for (const line of [
+      ...["SCRIPT LOAD return(1)", "SCRIPT FLUSH", "ACL SETUSER ada on", "ACL DELUSER ada"],
+      ...["CONFIG SET maxmemory 0", "CONFIG RESETSTAT", "SLOWLOG RESET", "LATENCY RESET"],
+      ...["MEMORY PURGE", "WAIT 0 0", "FLUSHALL", "FLUSHDB ASYNC"],
+    ])
+      for (const text of await shown(...line.split(" "))) assert.match(text, /^[^-]/, line);
+  });
+
   test("the plain port refuses a second load or deletion", needsOurs(), async () => {
     const plain = await owners.server.connect();
     const say = async (...words: string[]) => show((await plain.call("FUNCTION", ...words)).reply);

@@ -11,6 +11,11 @@ import type { CommandSpec } from "../core/spec.ts";
 const IN_PROGRESS = "ERR Background save already in progress";
 const STARTED = "Background saving started";
 
+/** Cluster clients ask every shard owner for a file, and the first request begins the only one. */
+function sharesFiles({ ownerPort, server }: Session): boolean {
+  return ownerPort >= 0 && server.topology!.nodes.length > 1;
+}
+
 export const SAVE: CommandSpec = {
   name: "SAVE",
   since: "1.0.0",
@@ -20,12 +25,13 @@ export const SAVE: CommandSpec = {
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
     const { files, services } = session.server;
-    if (files.get("saving_since") !== 0) {
+    const isSaving = files.get("saving_since") !== 0;
+    if (isSaving && !sharesFiles(session)) {
       reply.error(IN_PROGRESS);
       return;
     }
     const answer = session.hold();
-    services.persistence.save((error) =>
+    services.persistence[isSaving ? "saveNext" : "save"]((error) =>
       answer((late) => {
         if (error === null) late.ok();
         else late.error("ERR");
@@ -60,6 +66,9 @@ export const BGSAVE: CommandSpec = {
       cancelSave(server, reply);
     } else if (args.count > 2 || (args.count === 2 && !args.is(1, "SCHEDULE"))) {
       reply.error(SYNTAX_ERROR);
+    } else if (server.files.get("saving_since") !== 0 && sharesFiles(session)) {
+      server.services.persistence.saveNext(() => {});
+      reply.simple(STARTED);
     } else if (server.files.get("saving_since") !== 0) {
       reply.error(IN_PROGRESS);
     } else if (session.isNested || session.isApplying) {
@@ -80,14 +89,15 @@ export const BGREWRITEAOF: CommandSpec = {
   summary: "Starts to compact the append-only file in the background.",
   flags: ["admin", "noscript", "no_async_loading"],
   locks: "none",
-  run({ server }: Session, _args: Args, reply: Reply): void {
-    const { files, services } = server;
-    if (files.get("rewriting_since") !== 0) {
+  run(session: Session, _args: Args, reply: Reply): void {
+    const { files, services } = session.server;
+    const isRunning = files.get("rewriting_since") !== 0;
+    if (isRunning && !sharesFiles(session)) {
       reply.error("ERR Background append only file rewriting already in progress");
       return;
     }
-    services.persistence.rewriteLog();
-    const isWaiting = files.get("saving_since") !== 0;
+    if (!isRunning) services.persistence.rewriteLog();
+    const isWaiting = !isRunning && files.get("saving_since") !== 0;
     reply.simple(`Background append only file rewriting ${isWaiting ? "scheduled" : "started"}`);
   },
 };

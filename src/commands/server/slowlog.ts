@@ -48,6 +48,19 @@ export function countOrReply(args: Args, reply: Reply): number {
   return Number.NaN;
 }
 
+/** A shard owner's port has only that owner's entries, since cluster clients add them up. */
+function entriesOf({ ownerPort }: Session, log: SlowLog, count: number): SlowEntry[] {
+  if (ownerPort < 0) return log.newest(count);
+  return log
+    .newest(Number.POSITIVE_INFINITY)
+    .filter(({ owner }) => owner === ownerPort)
+    .slice(0, count);
+}
+
+function lengthOf(session: Session, log: SlowLog): number {
+  return session.ownerPort < 0 ? log.length : entriesOf(session, log, log.length).length;
+}
+
 function replyEntry(entry: SlowEntry, reply: Reply): void {
   reply.array(6);
   reply.integer(entry.id);
@@ -79,7 +92,7 @@ const SLOWLOG_GET: CommandSpec = {
     }
     const count = countOrReply(args, reply);
     if (Number.isNaN(count)) return;
-    const entries = session.server.slowLog.newest(count);
+    const entries = entriesOf(session, session.server.slowLog, count);
     reply.array(entries.length);
     for (const entry of entries) replyEntry(entry, reply);
   },
@@ -95,7 +108,7 @@ const SLOWLOG_LEN: CommandSpec = {
   flags: FLAGS,
   tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
   locks: "none",
-  run: (session, _args, reply) => reply.integer(session.server.slowLog.length),
+  run: (session, _args, reply) => reply.integer(lengthOf(session, session.server.slowLog)),
 };
 
 const SLOWLOG_RESET: CommandSpec = {
@@ -146,10 +159,9 @@ const COMMANDLOG_COMMANDS: readonly CommandSpec[] = [
     locks: "none",
     run(session, args, reply) {
       const count = countOrReply(args, reply);
-      const entries = Number.isNaN(count)
-        ? undefined
-        : logOrReply(session, args, reply)?.newest(count);
-      if (entries === undefined) return;
+      const log = Number.isNaN(count) ? null : logOrReply(session, args, reply);
+      if (log === null) return;
+      const entries = entriesOf(session, log, count);
       reply.array(entries.length);
       for (const entry of entries) replyEntry(entry, reply);
     },
@@ -173,7 +185,7 @@ const COMMANDLOG_COMMANDS: readonly CommandSpec[] = [
     locks: "none",
     run(session, args, reply) {
       const log = logOrReply(session, args, reply);
-      if (log !== null) reply.integer(log.length);
+      if (log !== null) reply.integer(lengthOf(session, log));
     },
   },
   {

@@ -27,7 +27,11 @@ const SAMPLED_USEC = 1000;
 const FAST_USEC_MAX = 20;
 
 /** The client shown for a slow call. */
-export type SlowCaller = { readonly remote: string; readonly name: string };
+export type SlowCaller = {
+  readonly remote: string;
+  readonly name: string;
+  readonly ownerPort?: number;
+};
 
 export class CallTimes {
   /** One in this many calls of a fast command is timed. */
@@ -170,7 +174,10 @@ export class CallTimes {
     words: readonly string[],
   ): Omit<SlowEntry, "id"> {
     const unixSeconds = Math.floor(this.context.store.clock.unixMs / 1000);
-    return { unixSeconds, usec, words, address: session.remote, clientName: cString(session.name) };
+    const { name, ownerPort = -1, remote: address } = session;
+    // The first owner also reports the calls of the plain port.
+    const owner = Math.max(ownerPort, 0);
+    return { unixSeconds, usec, words, address, clientName: cString(name), owner };
   }
 
   /** Records the duration of an event other than a command. */

@@ -49,6 +49,8 @@ export type PersistenceHost = {
   flushed(): void;
   /** Writes a snapshot. */
   save(done: (error: string | null) => void): void;
+  /** Waits for the running snapshot, and writes another unless that one has every change. */
+  saveNext(done: (error: string | null) => void): void;
   /**
    * Starts a snapshot. Calls back once its point in time is fixed, or it has failed, or it must
    * wait for another snapshot.
