@@ -115,6 +115,18 @@ test("a full cache evicts its own keys for an import, and so does its replica", 
   served();
 });
 
+test("a cache evicts nothing for an import that is larger than its maxmemory", () => {
+  const { first, second, served, stage } = cluster();
+  for (let n = 0; n < 20; n++) second.ask("SET", `{c}${n}`, 1);
+  const maxmemory = Math.floor(Number(figure(first, "used_memory")) * 0.7);
+  second.ask("CONFIG", "SET", "maxmemory", maxmemory, "maxmemory-policy", "allkeys-lru");
+  second.ask("CLUSTER", "MIGRATION", "IMPORT", SLOT, SLOT);
+  stage.time.run(3000);
+  assert.match(String(second.ask("CLUSTER", "MIGRATION", "STATUS", "ALL")), /canceled.*OOM/);
+  assert.deepEqual([figure(second, "evicted_keys"), second.storedKeys], ["0", 20]);
+  served();
+});
+
 test("a replica that is promoted early in an import keeps no key of it", () => {
   const { first, replicate, second, served, spare, stage } = cluster();
   replicate(second);

@@ -5,6 +5,7 @@ import {
   IMPORT,
   type ImportError,
   type ImportOrder,
+  NO_ROOM,
 } from "../../replication/filtered/slot-import.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
 import { MESSAGE_RECENT, NODE_FAIL, NODE_NOFAILOVER } from "../bus/packet.ts";
@@ -103,7 +104,9 @@ export class ImportTask extends Task {
     // This also waits until the dataset is loaded, and until an earlier drop of the slots is over.
     host.recorded.empty(
       this.slots,
-      this.inAttempt<void>(() => this.ask("BEGIN", () => this.copy())),
+      this.inAttempt<void>(() =>
+        this.ask("BEGIN", ([, bytes]) => this.copyIfItFits(Number(bytes))),
+      ),
     );
   }
 
@@ -171,6 +174,14 @@ export class ImportTask extends Task {
     const isEligible = (one: ClusterNode): boolean =>
       one.says(MESSAGE_RECENT) && !one.is(NODE_NOFAILOVER) && mayReturn(one);
     return view.myself.replicas.filter(isEligible).map(({ id }) => id);
+  }
+
+  /** A cache would evict all its keys before it found that out. Earlier releases tell no size. */
+  private copyIfItFits(bytes: number): void {
+    const { maxmemory, maxmemoryPolicy } = this.host.config;
+    const isCache = maxmemory > 0 && maxmemoryPolicy.startsWith("allkeys-");
+    if (isCache && bytes > maxmemory) this.cancel(NO_ROOM.text);
+    else this.copy();
   }
 
   private copy(): void {

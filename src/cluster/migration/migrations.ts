@@ -249,7 +249,13 @@ export class Migrations implements TaskHost {
       done(error(`ERR Unknown node ${move.dest}`));
     else if (running === null) {
       const refusal = this.recorded.refusal(nodes.find(move.dest)!);
-      if (refusal === null) this.beginDurably(new MigrateTask(this, move), status("OK"), done);
+      const tellSize: Answer = (answer) =>
+        answer.kind === "error"
+          ? done(answer)
+          : this.threads.run({ kind: "measure", ranges: move.ranges }, (bytes) =>
+              done(status(`OK ${bytes}`)),
+            );
+      if (refusal === null) this.beginDurably(new MigrateTask(this, move), status("OK"), tellSize);
       else done(error(refusal));
     } else {
       // If two nodes import from each other, one must give way.

@@ -48,7 +48,7 @@ export const IMPORT: Topic<
 /** Asks the source for its log position after every write that has begun: see `Copies.here`. */
 export const HERE: Topic<null, Position> = { name: "here" };
 
-const NO_ROOM: ImportError = {
+export const NO_ROOM: ImportError = {
   code: "OOM",
   text: "OOM the keys do not fit into this node's memory",
 };

@@ -4,6 +4,7 @@
  * deletion delays only later jobs for the same slots.
  */
 
+import type { SlotRange } from "../../base/slot-ranges.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 import { isAnyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
@@ -22,12 +23,15 @@ export type ShardJob =
   | { readonly kind: "empty"; readonly slots: readonly number[] }
   /** Counts the keys of a run of slots, except those of a running import. */
   | { readonly kind: "count"; readonly first: number; readonly end: number }
+  /** Adds up the bytes of these slots' keys, at once and without a lock. */
+  | { readonly kind: "measure"; readonly ranges: readonly SlotRange[] }
   /** Waits for the commands and scripts that have started, MIGRATE included. */
   | { readonly kind: "visit" };
 
+type QueuedJob = Exclude<ShardJob, { kind: "measure" }>;
 type Run = Pick<RowRun, "first" | "end">;
 type Step = { readonly shard: number; readonly run: () => void };
-type Task = { readonly job: ShardJob; readonly done: (keys: number) => void };
+type Task = { readonly job: QueuedJob; readonly done: (keys: number) => void };
 
 type JobHost = DropHost & Pick<Barrier, "afterInFlightWrites">;
 
@@ -49,8 +53,10 @@ export class ShardJobs {
   }
 
   run(job: ShardJob, done: (keys: number) => void): void {
-    this.tasks.push({ job, done });
-    if (this.tasks.length === 1) this.begin();
+    if (job.kind === "measure") {
+      const { tables } = this.context.store.databases[0]!;
+      done(job.ranges.reduce((sum, [first, last]) => sum + tables.slotRangeBytes(first, last), 0));
+    } else if (this.tasks.push({ job, done }) === 1) this.begin();
   }
 
   private begin(): void {
@@ -84,7 +90,7 @@ export class ShardJobs {
    * Whether a job must wait until the keys of its slots are deleted. A slot must be empty before
    * this node serves it again.
    */
-  private mustWait(job: ShardJob): boolean {
+  private mustWait(job: QueuedJob): boolean {
     if (job.kind === "visit" || this.emptying.size === 0) return false;
     const isServed = (row: number): boolean =>
       rowNode(row) === 0 || rowState(row) === SLOT_IMPORTING;
@@ -123,7 +129,7 @@ export class ShardJobs {
     this.begin();
   }
 
-  private stepsOf(job: Exclude<ShardJob, { kind: "empty" | "visit" }>): Step[] {
+  private stepsOf(job: Exclude<QueuedJob, { kind: "empty" | "visit" }>): Step[] {
     const { cluster, store } = this.context;
     switch (job.kind) {
       case "rows":
