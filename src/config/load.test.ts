@@ -186,6 +186,11 @@ describe("what is refused, with its place", () => {
     );
     refused({ argv: ["--port=1"] }, 'command line: unknown directive "port=1"; write --port 1');
     refused(withFile("HZ=2"), 'r.conf line 1: unknown directive "HZ=2"; write HZ 2');
+    refused(
+      { argv: ["--cluster"] },
+      'command line: unknown directive "cluster"; did you mean shard-owners ' +
+        "(one process as a cluster) or cluster-enabled (one node)?",
+    );
     refused({ argv: ["--prot=1"] }, 'command line: unknown directive "prot=1"; did you mean port?');
     refused({ argv: ["--nosuchthing", "1"] }, 'command line: unknown directive "nosuchthing"');
     refused(

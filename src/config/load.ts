@@ -271,6 +271,8 @@ function unknownHint(place: Origin, given: string): string {
   const [, name = "", value = ""] = /^([^=]+)=(.+)$/.exec(given) ?? [];
   if (findDirective(name) !== undefined) return `; write ${isOption ? "--" : ""}${name} ${value}`;
   if (isOption && given.startsWith("-")) return "; options are --name value, see --help";
+  if (given === "cluster")
+    return "; did you mean shard-owners (one process as a cluster) or cluster-enabled (one node)?";
   const meant = nearest(name === "" ? given : name, directiveList());
   return meant === undefined ? "" : `; did you mean ${meant}?`;
 }

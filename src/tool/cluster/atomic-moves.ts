@@ -153,6 +153,10 @@ export async function moveAtomically(
     if (context.isStopping) throw new Stopped();
     const error = task?.error ?? "it is gone";
     if (error.split(" ").includes("NOPERM")) throw new NotPermitted(error);
+    if (/\b(?:NOAUTH|WRONGPASS)\b/.test(error))
+      throw new NotPermitted(
+        `${driver.name} needs masterauth to log in to the other node: ${error}`,
+      );
     throw new Error(`the move from ${from.name} to ${to.name} failed: ${error}`);
   }
   // The source measures the pause, and takes no other task until it has ended this one.

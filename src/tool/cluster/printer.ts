@@ -13,6 +13,8 @@ export type Message =
   | { type: "refused" | "failed" | "stopped"; text: string; advice: string };
 
 const CLEAR_LINE = "\r\x1b[K";
+/** The states of a node that has told its figures, which may all be 0. */
+const ANSWERING = /^(?:primary|replica)(?!, stalled)/;
 const HEADS = { refused: "Refused", failed: "Failed", stopped: "Stopped" };
 
 function checkLines({ nodes, findings }: Checkup): string[] {
@@ -21,7 +23,7 @@ function checkLines({ nodes, findings }: Checkup): string[] {
     node.id.slice(0, 8),
     node.state,
     node.role === "primary" ? grouped(node.slots) : "",
-    ...(node.bytes === 0
+    ...(node.bytes === 0 && !ANSWERING.test(node.state)
       ? []
       : [grouped(node.keys), size(node.bytes), grouped(node.callsPerSecond)]),
   ]);
