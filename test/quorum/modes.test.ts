@@ -51,6 +51,9 @@ test("owners of a replica are replicas of the primary's owners, if there are as 
   await line(primary, "SET", "foo", "v");
   assert.equal(await line(primary, "WAIT", 2, 0), ":2");
 
+  for (const name of ["PUBLISH", "SPUBLISH"])
+    assert.equal(await line(replica, name, "foo", "unheard"), movedTo(first));
+
   const [id, replicaId] = [
     await line(primary, "CLUSTER", "MYID"),
     await line(replica, "CLUSTER", "MYID"),

@@ -2,6 +2,7 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { ROUTE_WRITES } from "../../topology/route-bits.ts";
 import type { CommandFlag } from "../core/flags.ts";
 import { multiple, opt, pattern, str } from "../core/grammar.ts";
 import { helpCommand } from "../core/help.ts";
@@ -27,6 +28,16 @@ function publish(session: Session, args: Args, kind: ChannelKind): number {
   return server.services.channels.publish(kind, args, isNested);
 }
 
+/**
+ * Cluster clients publish at any node. But a removed node, and the shard owners of a replica, reach
+ * only their own subscribers.
+ */
+function redirectIfUnheard(session: Session, args: Args): string | null {
+  const { cluster, topology } = session.server;
+  const isUnheard = Boolean(cluster?.former) || (topology?.isUp === false && !session.isNested);
+  return isUnheard ? redirectOfChannels(session, args, 1, ROUTE_WRITES) : null;
+}
+
 export const PUBLISH: CommandSpec = {
   name: "PUBLISH",
   since: "2.0.0",
@@ -37,8 +48,7 @@ export const PUBLISH: CommandSpec = {
   locks: "none",
   run(session, args, reply) {
     const isReserved = session.server.groups !== null && namesSentinelChannel(args, 1);
-    // No subscriber of the cluster would hear what is published at a removed node.
-    const redirect = session.server.cluster?.former ? redirectOfChannels(session, args, 1) : null;
+    const redirect = redirectIfUnheard(session, args);
     if (redirect !== null) reply.error(redirect);
     else if (!isReserved) reply.integer(publish(session, args, CHANNEL));
     // An older primary may replicate a message on a reserved channel: ignore it.
@@ -63,7 +73,7 @@ export const SPUBLISH: CommandSpec = {
   ],
   locks: "none",
   run(session, args, reply) {
-    const redirect = redirectOfChannels(session, args, 1);
+    const redirect = redirectIfUnheard(session, args) ?? redirectOfChannels(session, args, 1);
     if (redirect !== null) reply.error(redirect);
     else reply.integer(publish(session, args, SHARD_CHANNEL));
   },

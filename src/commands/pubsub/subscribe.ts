@@ -63,14 +63,19 @@ function unsubscribe(session: Session, args: Args, reply: Reply, kind: ChannelKi
 }
 
 /** The redirection error if this node does not serve the shard channels' slot; otherwise null. */
-export function redirectOfChannels(session: Session, args: Args, last: number): string | null {
+export function redirectOfChannels(
+  session: Session,
+  args: Args,
+  last: number,
+  routing: number = ROUTE_CHANNEL,
+): string | null {
   const { cluster, topology } = session.server;
   const router = topology ?? cluster;
   if (router === null || session.node < 0 || last < 1) return null;
   const slotOf = (i: number): number => keySlot(args.source(i), args.start[i]!, args.end[i]!);
   const slot = slotOf(1);
   for (let i = 2; i <= last; i++) if (slotOf(i) !== slot) return CROSSSLOT;
-  return redirectOf(router, session, slot, ROUTE_CHANNEL);
+  return redirectOf(router, session, slot, routing);
 }
 
 export const SUBSCRIBE: CommandSpec = {
