@@ -87,8 +87,8 @@ test("a removed node passes messages on, and follows later changes", needsOurs()
 
   await tool("remove", addressOf(kept), addressOf(other));
   await other.end("SIGKILL");
-  await eventually(async () => (await ask(removed, "GET a")) === `MOVED 15495 ${addressOf(kept)}`);
-  assert.doesNotMatch(await mapOf(removed), RegExp(`:${other.port}`));
+  await eventually(async () => !(await mapOf(removed)).includes(`:${other.port}`));
+  assert.equal(await ask(removed, "GET a"), `MOVED 15495 ${addressOf(kept)}`);
   await assertHeardOnce("shrunk");
 
   await tool("add", addressOf(kept), addressOf(removed));
