@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { Config } from "../config/config.ts";
 import { systemConfigHost } from "../env/config-host.ts";
 import { SystemClock, systemRandom } from "../env/system.ts";
+import { REPLICATION_STATUS_BYTES, ReplicationStatus } from "../observe/replication-status.ts";
 import { LEASE_DOUBLES } from "../topology/lease.ts";
 import { ClusterMember, type MemberParts } from "./member.ts";
 
@@ -24,8 +25,9 @@ function stage() {
     killLateReads() {},
     commitLease: { countLoss() {}, countForfeit() {}, setEnd() {}, setSuspended() {} },
   };
+  const status = new ReplicationStatus(new SharedArrayBuffer(REPLICATION_STATUS_BYTES));
   const member = new ClusterMember({
-    ...{ status: idle, disk: idle, network: idle, saved: null, unfinished: null, threads },
+    ...{ status, disk: idle, network: idle, saved: null, unfinished: null, threads },
     service: { isHung: false, isFit: true },
     config: new Config(systemConfigHost()),
     endpoint: { port: 1, busPort: 2 },
