@@ -36,6 +36,8 @@ export type Errand = {
   readonly timeout?: Timeout | null | undefined;
   /** For an EVAL that may go as EVALSHA: the hash of its script. */
   readonly hash?: string | undefined;
+  /** For how long it is retried, if less than the client's timeout. */
+  readonly retryMs?: number | undefined;
   /** Ends a wait for data. */
   readonly signal?: AbortSignal | undefined;
   /** Told which node has answered. */
@@ -267,7 +269,10 @@ export class Router {
   run(errand: Errand): Promise<ServerReply> {
     this.#checkMapFor(errand);
     const blockMs = blockMsOf(errand);
-    if (blockMs === Infinity) return this.#retry(errand, (target) => this.#attempt(errand, target));
+    if (blockMs === Infinity) {
+      const latestMs = errand.retryMs === undefined ? Infinity : nowMs() + errand.retryMs;
+      return this.#retry(errand, (target) => this.#attempt(errand, target), latestMs);
+    }
     // A retry waits only for the rest of the timeout.
     const endMs = nowMs() + blockMs;
     let rest: Errand | null = null;
@@ -314,7 +319,7 @@ export class Router {
     latestMs = Infinity,
   ): Promise<Result> {
     // A blocking command may wait for any time before its first refusal.
-    let backOff = errand.awaits ? null : new BackOff(this.timeoutMs);
+    let backOff = errand.awaits ? null : new BackOff(this.timeoutMs, latestMs);
     let target = this.#choose(errand, true);
     for (let redirects = 0; ; ) {
       errand.signal?.throwIfAborted();

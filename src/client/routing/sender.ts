@@ -1,6 +1,6 @@
 /** Turns commands into errands: finds their keys, and splits those that span slots or nodes. */
 import { sha1Hex } from "../../base/sha1.ts";
-import { ReplyError } from "../client-errors.ts";
+import { ConnectionError, ReplyError } from "../client-errors.ts";
 import {
   blocks,
   CommandInfo,
@@ -28,7 +28,7 @@ export type Traits = {
   sharesKeyspace: boolean;
 };
 
-type Sending = Pick<Errand, "answeredBy" | "hash" | "signal"> & {
+type Sending = Pick<Errand, "answeredBy" | "hash" | "retryMs" | "signal"> & {
   readonly slot?: number;
   readonly key?: Word;
   readonly isAtomic?: boolean;
@@ -59,6 +59,9 @@ const EVERYWHERE = new Map<string, Merge>([
   ],
 ]);
 
+/** A message waits this long for its scope to get an owner. Then it goes as a plain command. */
+const OWNER_WAIT_MS = 1000;
+
 const OWNER_SETTINGS = ["CONFIG", "GET", "shard-owners*"];
 
 export async function readTraits({ peers, directory }: Router): Promise<Traits> {
@@ -84,8 +87,10 @@ export class Sender {
   readonly watches: Watches;
   readonly #traits: Traits;
   #prefersReplica: boolean;
-  /** False once the user has been denied the script of `publish`. */
-  #publishesByScript = true;
+  /** The user has been denied the script of `publish`. */
+  #isDeniedScript = false;
+  /** The number of messages that are under way as a script. */
+  #scripted = 0;
   /** A session's last write to each slot; null outside a session. */
   readonly #written: Map<number, Written> | null;
 
@@ -240,17 +245,33 @@ export class Sender {
    * would take the message, though no other member may hear it. It redirects a script instead.
    */
   async publish(words: Request, key: Word, how: Sending = {}): Promise<number> {
-    if (this.#publishesByScript && this.router.directory.scopeOf(key) !== undefined) {
-      const [command, ...args] = words;
-      const source = `return redis.call('${command}', ARGV[1], ARGV[2])`;
+    // After a denial, a plain message must not overtake those that have yet to be denied.
+    const mayScript = !this.#isDeniedScript || this.#scripted > 0;
+    if (mayScript && this.router.directory.scopeOf(key) !== undefined) {
+      let receivers: number | null;
+      this.#scripted++;
       try {
-        return (await this.runScript(source, [1, key, ...args])) as number;
-      } catch (error) {
-        if (!(error instanceof ReplyError)) throw error;
-        if (error.code === "NOPERM") this.#publishesByScript = false;
+        receivers = await this.#publishByScript(words, key);
+      } finally {
+        this.#scripted--;
       }
+      if (receivers !== null) return receivers;
     }
     return (await this.send([words], how)) as number;
+  }
+
+  /** Null if the script has not run. */
+  async #publishByScript([command, ...args]: Request, key: Word): Promise<number | null> {
+    const source = `return redis.call('${command}', ARGV[1], ARGV[2])`;
+    const how = { hash: sha1Hex(Buffer.from(source)), retryMs: OWNER_WAIT_MS };
+    try {
+      return (await this.send([["EVAL", source, 1, key, ...args]], how)) as number;
+    } catch (error) {
+      if (error instanceof ConnectionError && error.code === "UNREACHABLE") return null;
+      if (!(error instanceof ReplyError)) throw error;
+      if (error.code === "NOPERM") this.#isDeniedScript = true;
+      return null;
+    }
   }
 
   #refuseCrossSlot(keys: readonly Word[], slots: readonly number[]): void {
@@ -340,6 +361,7 @@ export class Sender {
       awaits,
       timeout: awaits === "data" ? timeoutIn(info[0]!, commands[0]!) : null,
       hash: how.hash,
+      retryMs: how.retryMs,
       signal: how.signal,
       answeredBy: how.answeredBy,
       prefersReplica:

@@ -70,7 +70,8 @@ export class Subscription implements Subscriber {
         const { directory, peers } = this.#router;
         if (this.#broken.size > 0) await directory.refresh();
         else if (this.#kind === "keyspace") await directory.confirm(peers);
-        if (this.#kind === "keyspace") this.#listenAt(await EventSources.find(directory, peers));
+        if (this.#kind === "keyspace")
+          this.#listenAt(await this.#sources.renewed(directory, peers));
         if ((await this.#subscribeAll()) || this.#phase === "closed") break;
       } catch (error) {
         if (this.#phase === "closed" || this.#router.peers.isClosed || !isPassing(error as Error))
