@@ -171,3 +171,29 @@ test("a fallback is heard once, and so is the writer after its return", () => {
   stage.time.run(1500);
   for (const heard of ears) assert.deepEqual(heard(), sent);
 });
+
+test("a link that breaks between two frames loses no message, and none comes early", (t) => {
+  const { servers, stage } = scoped("p:=n2|n3");
+  const [primary, , reader] = servers;
+  const heard = listen(reader);
+  const feeds = Feed.prototype as unknown as { send(line: string, bytes?: Uint8Array): void };
+  const { send } = feeds;
+  const cut = new Set<Feed>();
+  const { mock } = t.mock.method(
+    feeds,
+    "send",
+    function (this: Feed, line: string, bytes?: Uint8Array) {
+      if (cut.has(this)) return;
+      if (bytes?.length) cut.add(this);
+      send.call(this, line, bytes);
+    },
+  );
+  writeAndPublish(primary, "k", "news");
+  stage.time.run(20);
+  mock.restore();
+  for (const feed of cut) feed.close();
+  stage.until(() => (heard().length > 0 ? null : "the message is not heard"));
+  assert.equal(reader.ask("GET", "k"), "news");
+  stage.time.run(1500);
+  assert.deepEqual(heard(), ["news"]);
+});

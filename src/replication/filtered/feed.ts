@@ -227,9 +227,9 @@ export class Feed implements LogReader, Downstream {
   private sendChanges(commands: Uint8Array): void {
     const { database, offset } = this.sieve!;
     const { id } = this.parts.context.replication;
-    this.send(`+AT ${commands.length} ${id} ${offset} ${database}`, commands);
     const messages = this.sieve!.takeMessages();
-    if (messages !== null) this.send(`+MESSAGES ${messages.length} ${id}`, messages);
+    if (messages !== null) this.send(`+MESSAGES ${messages.length}`, messages);
+    this.send(`+AT ${commands.length} ${id} ${offset} ${database}`, commands);
     if (offset < this.currentAt) return;
     this.currentAt = Number.POSITIVE_INFINITY;
     this.send("+CURRENT");

@@ -7,8 +7,8 @@
  *   +AT <bytes> <id> <offset> <database>    commands that bring the keys to this position
  *   +CURRENT                                for scopes with `min-sync-replicas`: the frames so far
  *                                           hold every write from before this link or copy
- *   +MESSAGES <bytes> <id>                  with `takesMessages`: what the source's clients have
- *                                           published up to the last +AT. Each command follows a
+ *   +MESSAGES <bytes>                       with `takesMessages`: what the source's clients have
+ *                                           published up to the next +AT. Each command follows a
  *                                           line `<offset> <bytes>` (scope-messages.ts)
  *
  * The commands follow the line, and no transaction spans frames. An empty line is a heartbeat. The

@@ -65,6 +65,10 @@ export type FollowPlan = Subscription & {
   whenKept?(done: Done): void;
 };
 
+function bytesOf(frame: Frame): number {
+  return frame.commands.length + (frame.kind === "at" ? (frame.messages?.length ?? 0) : 0);
+}
+
 export class FilteredReplica {
   state: "connecting" | "copying" | "streaming" | "stopped" = "connecting";
   /** The position in the source's log that the local keys match; null without a complete copy. */
@@ -337,7 +341,7 @@ export class FilteredReplica {
 
   /** Queues a frame. If the queue was not empty, a turn is already scheduled. */
   private enqueue(frame: Frame): void {
-    this.waitingBytes += frame.commands.length;
+    this.waitingBytes += bytesOf(frame);
     this.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
     this.queued++;
     if (this.frames.push(frame) === 1) this.parts.soon(() => this.turn());
@@ -417,16 +421,15 @@ export class FilteredReplica {
     const endMs = this.nowMs + TURN_MS;
     for (let frame = frames[0]; frame !== undefined && frame.kind !== "copy"; frame = frames[0]) {
       const { commands } = frame;
-      if (frame.kind === "messages") this.plan.messages?.take(frame.id, commands);
-      else {
-        const view = applier.viewOf(commands);
-        this.ranBytes = applier.takeLive(commands, view, this.ranBytes, commands.length);
-        if (this.ranBytes < commands.length || applier.isStuck) return false;
-      }
+      const view = applier.viewOf(commands);
+      this.ranBytes = applier.takeLive(commands, view, this.ranBytes, commands.length);
+      if (this.ranBytes < commands.length || applier.isStuck) return false;
       frames.shift();
       this.ranBytes = 0;
-      this.waitingBytes -= commands.length;
+      this.waitingBytes -= bytesOf(frame);
       if (this.flush === "in this frame") this.flush = "before position";
+      if (frame.kind === "at" && frame.messages !== undefined)
+        this.plan.messages?.take(frame.position.id, frame.messages);
       if (frame.kind === "at") this.position = frame.position;
       else if (frame.kind === "part") this.count(frame);
       else if (frame.kind === "current") this.plan.caughtUp?.();

@@ -11,9 +11,9 @@ const LINE_BYTES_MAX = 1024;
 export type Frame = { readonly commands: Uint8Array } & (
   | { readonly kind: "copy" }
   | { readonly kind: "current" }
-  | { readonly kind: "messages"; readonly id: string }
+  | { readonly kind: "messages" }
   | { readonly kind: "part"; readonly keys: number }
-  | { readonly kind: "at"; readonly position: Position }
+  | { readonly kind: "at"; readonly position: Position; readonly messages?: Uint8Array }
 );
 
 export type SourceEvents = {
@@ -30,6 +30,8 @@ export class SourceLink implements LinkHandler {
   private line = "";
   private frame: Frame | null = null;
   private filled = 0;
+  /** They wait for their +AT, so that a broken link brings both or neither. */
+  private messages: Uint8Array | null = null;
   private state: "handshake" | "reading" | "paused" | "closed" = "handshake";
 
   constructor(link: Link, requests: string[][], events: SourceEvents) {
@@ -68,8 +70,15 @@ export class SourceLink implements LinkHandler {
       if (this.filled < frame.commands.length) return;
       this.frame = null;
       this.filled = 0;
-      this.events.frame(frame);
+      this.pass(frame);
     }
+  }
+
+  private pass(frame: Frame): void {
+    const { messages } = this;
+    this.messages = frame.kind === "messages" ? frame.commands : null;
+    if (frame.kind === "at" && messages !== null) this.events.frame({ ...frame, messages });
+    else if (frame.kind !== "messages") this.events.frame(frame);
   }
 
   private takeLine(bytes: Uint8Array): number {
@@ -109,14 +118,13 @@ export class SourceLink implements LinkHandler {
 }
 
 function frameOf(line: string): Frame | null {
-  if (!/^\+(?:COPY|CURRENT|PART \d+ \d+|MESSAGES \d+ \w+|AT \d+ \w+ \d+ \d+)$/.test(line))
-    return null;
+  if (!/^\+(?:COPY|CURRENT|PART \d+ \d+|MESSAGES \d+|AT \d+ \w+ \d+ \d+)$/.test(line)) return null;
   const [word, bytes = "0", third = "", offset, database] = line.split(" ");
   if (Number(bytes) > REPLY_BYTES_MAX) return null;
   const commands = new Uint8Array(Number(bytes));
   if (word === "+COPY") return { kind: "copy", commands };
   if (word === "+CURRENT") return { kind: "current", commands };
-  if (word === "+MESSAGES") return { kind: "messages", commands, id: third };
+  if (word === "+MESSAGES") return { kind: "messages", commands };
   if (word === "+PART") return { kind: "part", commands, keys: Number(third) };
   const position = { id: third, offset: Number(offset), database: Number(database) };
   return { kind: "at", commands, position };
