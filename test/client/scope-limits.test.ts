@@ -1,4 +1,4 @@
-/** The client's messages and events where scopes have unequal settings, few rights or no majority. */
+/** The client's messages and events with unequal settings, few permissions or no majority. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
