@@ -9,11 +9,13 @@
  */
 import type { GeneratorPlan, GeneratorResult } from "./generator.ts";
 import { type Connection, openSocket, openSpinning } from "./generator-connection.ts";
+import { openRouted } from "./generator-routing.ts";
 import { Histogram } from "./histogram.ts";
 import { type Batch, buildBatch, digitsOf, KeyPicker, writeDigits } from "./workload.ts";
 
 const STALL_MS = 10_000;
 const LF = 10;
+const MINUS = 45;
 /** What all connections share. Times are `performance.now()`. */
 interface Run {
   readonly plan: GeneratorPlan;
@@ -22,6 +24,7 @@ interface Run {
   endAt: number;
   answered: number;
   measured: number;
+  misrouted: number;
   lastAnswerAt: number;
 }
 
@@ -69,7 +72,7 @@ function runConnection(run: Run, number: number): Promise<void> {
     let sentAt = 0;
     let first: string | undefined = "";
     const complete = (count: number, chunk: Uint8Array): boolean => {
-      if (got === 0 && chunk[0] !== firstByte) {
+      if (got === 0 && (chunk[0] !== firstByte || (count > 1 && chunk[1] === MINUS))) {
         fail(`${plan.command}: unexpected reply ${latin1(chunk, Math.min(count, 80))}`);
       }
       if (first !== undefined) first += latin1(chunk, count);
@@ -99,7 +102,8 @@ function runConnection(run: Run, number: number): Promise<void> {
       socket = connection;
       sendNext();
     };
-    const open = plan.spins ? openSpinning : openSocket;
+    const direct = plan.spins ? openSpinning : openSocket;
+    const open = plan.routing ? openRouted(direct, plan, batch, () => run.misrouted++) : direct;
     open(plan.ports[number % plan.ports.length]!, { opened, read, failed: fail });
   });
 }
@@ -114,6 +118,7 @@ async function main(): Promise<void> {
     endAt: start + (plan.warmupSeconds + plan.seconds) * 1000,
     answered: 0,
     measured: 0,
+    misrouted: 0,
     lastAnswerAt: start,
   };
   const watchdog = setInterval(() => {
@@ -128,6 +133,7 @@ async function main(): Promise<void> {
   const result: GeneratorResult = {
     answered: run.answered,
     measured: run.measured,
+    misrouted: run.misrouted,
     seconds: (performance.now() - run.measureFrom) / 1000,
     cpuSeconds: (usage.user + usage.system) / 1e6,
     histogram: run.histogram.toJSON(),

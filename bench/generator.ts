@@ -1,14 +1,23 @@
 /**
  * The own load generator: plans, starts its processes (`generator-process.ts`) and adds up their
- * results. Cheaper per request than redis-benchmark, exact percentiles, and able to send to every
- * shard-owner port only keys that the port owns.
+ * results. Cheaper per request than redis-benchmark, exact percentiles, and able to route each
+ * request by its slot.
  */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import type { SlotRange } from "../src/base/slot-ranges.ts";
 import { Histogram, type HistogramData } from "./histogram.ts";
 import type { BenchCommand } from "./options.ts";
 import { trackChild } from "./server.ts";
 import { figure } from "./stats.ts";
+
+/** Makes each connection a client of all ports. It needs single-key commands and no pipeline. */
+export interface Routing {
+  /** The slots of each port. */
+  readonly ranges: readonly SlotRange[];
+  /** Without the map, a client asks its own port first, and follows the redirect. */
+  readonly usesMap: boolean;
+}
 
 export interface GeneratorPlan {
   /** Connection i goes to port i modulo their number. */
@@ -25,6 +34,7 @@ export interface GeneratorPlan {
   readonly seed: number;
   /** It takes a whole core, so that the server is the limit. */
   readonly spins?: true;
+  readonly routing?: Routing | undefined;
 }
 
 export interface GeneratorResult {
@@ -32,6 +42,7 @@ export interface GeneratorResult {
   readonly answered: number;
   /** Requests of the measured part, and how long it was. */
   readonly measured: number;
+  readonly misrouted: number;
   readonly seconds: number;
   readonly cpuSeconds: number;
   readonly histogram: HistogramData;
@@ -39,6 +50,8 @@ export interface GeneratorResult {
 
 export interface Load {
   readonly answered: number;
+  /** Requests for another port's key that got anything but a `MOVED` to that port. */
+  readonly misrouted: number;
   readonly perSecond: number;
   readonly generatorCpuSeconds: number;
   readonly histogram: Histogram;
@@ -84,12 +97,14 @@ export async function generate(
   const histogram = new Histogram();
   let perSecond = 0;
   let answered = 0;
+  let misrouted = 0;
   let generatorCpuSeconds = 0;
   for (const result of results) {
     histogram.add(result.histogram);
     perSecond += figure("generator rate", result.measured / result.seconds);
     answered += result.answered;
+    misrouted += result.misrouted;
     generatorCpuSeconds += result.cpuSeconds;
   }
-  return { answered, perSecond, generatorCpuSeconds, histogram };
+  return { answered, misrouted, perSecond, generatorCpuSeconds, histogram };
 }

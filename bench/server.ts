@@ -8,12 +8,13 @@
 
 import type { ChildProcess } from "node:child_process";
 import { randomInt } from "node:crypto";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { launch } from "../src/env/process/launch.ts";
+import { removeFolder } from "../test/support/ports.ts";
 import { type Options, type Subject, UsageError } from "./options.ts";
 
 const START_TIMEOUT_MS = 60_000;
@@ -37,12 +38,16 @@ export interface ServerPlan {
   extra(port: number): readonly string[];
   /** Ports after the first one that the server will need. */
   readonly morePorts: number;
+  /** For a server whose peers must know its port in advance. By default it gets a free one. */
+  readonly port?: number;
 }
 
 export interface RunningServer {
   readonly kind: Subject;
   readonly pid: number;
   readonly port: number;
+  readonly exited: Promise<void>;
+  signal(name: NodeJS.Signals): void;
   stop(): Promise<void>;
 }
 
@@ -122,10 +127,10 @@ export function trackChild(child: ChildProcess): void {
     cleanupInstalled = true;
     process.on("exit", () => {
       for (const one of running) one.kill("SIGKILL");
-      for (const folder of folders) rmSync(folder, { recursive: true, force: true });
+      for (const folder of folders) removeFolder(folder);
     });
-    for (const signal of ["SIGINT", "SIGTERM"] as const) {
-      process.once(signal, () => process.exit(130));
+    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+      process.on(signal, () => process.exit(130));
     }
   }
   running.add(child);
@@ -146,7 +151,7 @@ async function stopChild(child: ChildProcess): Promise<void> {
 }
 
 async function startOnce(plan: ServerPlan): Promise<RunningServer> {
-  const port = await freePort(plan.morePorts);
+  const port = plan.port ?? (await freePort(plan.morePorts));
   const folder = mkdtempSync(join(tmpdir(), "zerohop-bench-"));
   folders.add(folder);
   const command = serverCommand(plan, port, folder);
@@ -158,16 +163,17 @@ async function startOnce(plan: ServerPlan): Promise<RunningServer> {
   trackChild(child);
   const stop = async (): Promise<void> => {
     await stopChild(child);
-    rmSync(folder, { recursive: true, force: true });
+    removeFolder(folder);
     folders.delete(folder);
   };
+  const signal = (name: NodeJS.Signals): void => void child.kill(name);
   try {
     await ready;
   } catch (error) {
     await stop();
     throw error;
   }
-  return { kind: plan.kind, pid: child.pid as number, port, stop };
+  return { kind: plan.kind, pid: child.pid as number, port, exited: exited(child), signal, stop };
 }
 
 /** Starts a server; once more, with other ports, when somebody took one in the meantime. */

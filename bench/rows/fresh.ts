@@ -2,47 +2,20 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { prepare } from "../application/setups.ts";
 import { FIXED_RATE, type SendTraffic, withTraffic } from "../application/traffic.ts";
-import { type Target, withTargets } from "../measure.ts";
+import { withTargets } from "../measure.ts";
 import { type Options, type Subject, threadsText } from "../options.ts";
 import { kindsOf, peerCells, peerColumns } from "../peers.ts";
 import { progress, type Row } from "../row.ts";
 import { planServer, withServers } from "../server.ts";
 import { inTurns } from "../stats.ts";
-import { clusterPlans, formCluster, HOST, STAYING_TAG } from "./cluster.ts";
+import { clusterPlans, formCluster, moveSlot, STAYING_TAG } from "./cluster.ts";
 import { suiteMs } from "./suite.ts";
 
 const SERVED_MS = 60_000;
 const KEYS = 1000;
-const KEYS_PER_MIGRATE = "1";
+const KEYS_PER_MIGRATE = 1;
 /** The slot of the tag `{b}`, which the first node owns. */
-const SLOT = "3300";
-
-async function moveSlot(nodes: readonly Target[], [from, to]: readonly string[]): Promise<void> {
-  const [source, target, other] = nodes as [Target, Target, Target];
-  await target.control.call("CLUSTER", "SETSLOT", SLOT, "IMPORTING", from!);
-  await source.control.call("CLUSTER", "SETSLOT", SLOT, "MIGRATING", to!);
-  for (;;) {
-    const keys = (await source.control.call(
-      "CLUSTER",
-      "GETKEYSINSLOT",
-      SLOT,
-      KEYS_PER_MIGRATE,
-    )) as string[];
-    if (keys.length === 0) break;
-    await source.control.call(
-      "MIGRATE",
-      HOST,
-      `${target.server.port}`,
-      "",
-      "0",
-      "5000",
-      "KEYS",
-      ...keys,
-    );
-  }
-  for (const { control } of [target, source, other])
-    await control.call("CLUSTER", "SETSLOT", SLOT, "NODE", to!);
-}
+const SLOT = 3300;
 
 /** The p99 in the cluster's first moments, and a minute later while its first slot moves. */
 function clusterP99s(options: Options, kind: Subject, send: SendTraffic): Promise<number[]> {
@@ -57,7 +30,9 @@ function clusterP99s(options: Options, kind: Subject, send: SendTraffic): Promis
     const source = await prepare(nodes[0]!);
     const first = await send(source, FIXED_RATE, () => delay(1000 * options.seconds));
     await send(source, FIXED_RATE, () => delay(options.smoke ? 0 : SERVED_MS));
-    const moving = await send(source, FIXED_RATE, () => moveSlot(nodes, ids));
+    const moving = await send(source, FIXED_RATE, () =>
+      moveSlot(nodes, ids, SLOT, KEYS_PER_MIGRATE),
+    );
     return [first.p99Ms, moving.p99Ms];
   });
 }

@@ -1,0 +1,87 @@
+/** Every experiment of the lab runs, with small sizes, and prints its table. */
+import assert from "node:assert/strict";
+import { delimiter, join } from "node:path";
+import { test } from "node:test";
+import { executable } from "../support/build.ts";
+import { needs, needsLong, needsOurs, needsPosix, repositoryRoot } from "../support/environment.ts";
+import { type RunResult, runProgram } from "../support/servers.ts";
+import { rowsOf, runLab } from "./lab.ts";
+
+const NEEDED = { ...needs("redis-8"), ...needsOurs() };
+
+/** `others` is how many rows Redis has. Each row must end with `zeros` counts of 0. */
+function assertRows(ran: RunResult, ours: number, others: number, zeros: number): void {
+  const rows = rowsOf(ran, /(^| {2})ZeroHop {2}/);
+  assert.equal(rows.length, ours, ran.stdout);
+  for (const row of rows) assert.deepEqual(row.slice(-zeros), Array(zeros).fill("0"));
+  assert.equal(rowsOf(ran, /(^| {2})Redis 8\.8\.\d+ {2}/).length, others, ran.stdout);
+}
+
+async function besideRedis(name: string): Promise<RunResult> {
+  const PATH = [process.env["REDIS8"], process.env["PATH"]].join(delimiter);
+  const ran = await runLab([name, "--entry", await executable()], { PATH });
+  assert.equal(ran.code, 0, ran.stdout + ran.stderr);
+  assert.match(ran.stdout, /^ZeroHop runs beside Redis 8\.8\.\d+\.$/m);
+  assert.match(ran.stderr, new RegExp(`^\\.\\.\\. ${name}, ZeroHop`, "m"));
+  return ran;
+}
+
+test("routing: only the client that ignores the map is redirected", NEEDED, async () => {
+  const ran = await besideRedis("routing");
+  assertRows(ran, 3, 3, 2);
+  for (const [, way, , , redirects] of rowsOf(ran, /^(ZeroHop|Redis \S+) {2}/))
+    assert.equal(Number(redirects) > 0.3, /ignoring/.test(way!), `${way}: ${redirects}`);
+});
+
+test("slots: both products give the same replies", NEEDED, async () => {
+  const steps = rowsOf(await besideRedis("slots"), /^[AB] {2}/);
+  assert.ok(steps.length > 20);
+  for (const [, command, ours, theirs] of steps) assert.equal(ours, theirs, command);
+});
+
+test("moves: each kind of move has a row", NEEDED, async () => {
+  assertRows(await besideRedis("moves"), 8, 7, 3);
+});
+
+test("skew: each node leads in one column", NEEDED, async () => {
+  const ran = await besideRedis("skew");
+  assertRows(ran, 3, 3, 2);
+  const rows = rowsOf(ran, / ZeroHop {2}/);
+  const leaders = [4, 5, 6].map((column) => {
+    const figures = rows.map((row) => Number(row[column]!.replaceAll(",", "")));
+    return figures.indexOf(Math.max(...figures));
+  });
+  assert.deepEqual(leaders, [0, 1, 2]);
+});
+
+test("failover: each fault has a row", { ...NEEDED, ...needsPosix("SIGSTOP") }, async () => {
+  const ran = await besideRedis("failover");
+  assertRows(ran, 6, 3, 1);
+  // Nobody may be elected before the timeout of 2 s, so a shorter outage would be mismeasured.
+  for (const row of rowsOf(ran, / freeze {2}/)) assert.ok(Number(row[3]) > 1, row.join());
+});
+
+test("a wrong word is refused, with the names of the experiments", async () => {
+  for (const word of ["move", "--entry", "--small=yes"]) {
+    const { code, stderr } = await runLab([word]);
+    assert.equal(code, 2);
+    assert.match(stderr, /^lab: cannot use .*\n(.*\n)* {2}moves /);
+  }
+});
+
+const ON_OLDEST = { ...needsLong(), ...needs("node-20.19"), ...needsPosix("sh") };
+
+test("npm run lab needs only Node 20.19", ON_OLDEST, async () => {
+  const PATH = [process.env["NODE_20_19"], process.env["PATH"]].join(delimiter);
+  const words = ["run", "prelab"];
+  const built = await runProgram("npm", words, { folder: repositoryRoot, environment: { PATH } });
+  assert.equal(built.code, 0, built.stderr);
+  const ran = await runProgram(
+    join(process.env["NODE_20_19"]!, "node"),
+    [join(repositoryRoot, "build/lab/main.js"), "--small"],
+    { environment: { PATH: "" }, limitMs: 600_000 },
+  );
+  assert.equal(ran.code, 0, ran.stdout + ran.stderr);
+  assert.match(ran.stdout, /^Node v20\.19.*\nThere is no redis-server on the PATH/);
+  assert.equal(ran.stdout.match(/^-+ {2}-/gm)?.length, 5);
+});
