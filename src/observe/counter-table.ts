@@ -137,7 +137,7 @@ const TABLE = {
   },
   keyed_commands_forwarded: {
     counter: "keyed_commands_forwarded_total",
-    help: "Commands handed to another thread: 0 for ever.",
+    help: "Always 0, since nothing counts it. Kept for existing dashboards.",
   },
   replay_batched_commands: {},
   replay_helped_commands: {},

@@ -168,7 +168,10 @@ export const THREADS: Section = {
       ({ server }) => server.status.acceptMode,
     ),
     total("keyed_commands_local", "Commands with keys run by the thread that received them."),
-    total("keyed_commands_forwarded", "Commands handed to another thread: 0."),
+    total(
+      "keyed_commands_forwarded",
+      "Always 0, since nothing counts it. Kept for existing scripts.",
+    ),
     total(
       "replay_batched_commands",
       "Writes from a primary or the append-only file that were offered to all threads.",
