@@ -93,6 +93,15 @@ test("every metric that the pages for operators name exists", () => {
   assert.ok(named.size > 20, "queries and alerts are made of them");
 });
 
+test("every directive that the table of other products' names offers exists", () => {
+  const read = (name: string): string => readFileSync(path.join(repositoryRoot, name), "utf8");
+  const reference = read("docs/reference/config.md");
+  const rows = read("docs/operate/other-names.md").matchAll(/^\|[^|]+\|([^|]+)\|/gm);
+  const names = [...rows].flatMap(([, ours]) => ours!.match(/(?<=(?:^| )`)[a-z-]+(?=[ `])/g) ?? []);
+  for (const name of names) assert.ok(reference.includes(`\n| \`${name}\``), name);
+  assert.ok(names.length > 30);
+});
+
 test("every page is reached by links from the README", () => {
   const all = new Set(pages());
   const reached = new Set<string>();
