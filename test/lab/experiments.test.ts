@@ -1,30 +1,10 @@
-/** Every experiment of the lab runs, with small sizes, and prints its table. */
+/** The lab's command line, and its shorter experiments with small sizes. */
 import assert from "node:assert/strict";
 import { delimiter, join } from "node:path";
 import { test } from "node:test";
-import { executable } from "../support/build.ts";
-import { needs, needsLong, needsOurs, needsPosix, repositoryRoot } from "../support/environment.ts";
-import { type RunResult, runProgram } from "../support/servers.ts";
-import { rowsOf, runLab } from "./lab.ts";
-
-const NEEDED = { ...needs("redis-8"), ...needsOurs() };
-
-/** `others` is how many rows Redis has. Each row must end with `zeros` counts of 0. */
-function assertRows(ran: RunResult, ours: number, others: number, zeros: number): void {
-  const rows = rowsOf(ran, /(^| {2})ZeroHop {2}/);
-  assert.equal(rows.length, ours, ran.stdout);
-  for (const row of rows) assert.deepEqual(row.slice(-zeros), Array(zeros).fill("0"));
-  assert.equal(rowsOf(ran, /(^| {2})Redis 8\.8\.\d+ {2}/).length, others, ran.stdout);
-}
-
-async function besideRedis(name: string): Promise<RunResult> {
-  const PATH = [process.env["REDIS8"], process.env["PATH"]].join(delimiter);
-  const ran = await runLab([name, "--entry", await executable()], { PATH });
-  assert.equal(ran.code, 0, ran.stdout + ran.stderr);
-  assert.match(ran.stdout, /^ZeroHop runs beside Redis 8\.8\.\d+\.$/m);
-  assert.match(ran.stderr, new RegExp(`^\\.\\.\\. ${name}, ZeroHop`, "m"));
-  return ran;
-}
+import { needs, needsLong, needsPosix, repositoryRoot } from "../support/environment.ts";
+import { runProgram } from "../support/servers.ts";
+import { assertRows, besideRedis, NEEDED, rowsOf, runLab } from "./lab.ts";
 
 test("routing: only the client that ignores the map is redirected", NEEDED, async () => {
   const ran = await besideRedis("routing");
@@ -39,10 +19,6 @@ test("slots: both products give the same replies", NEEDED, async () => {
   for (const [, command, ours, theirs] of steps) assert.equal(ours, theirs, command);
 });
 
-test("moves: each kind of move has a row", NEEDED, async () => {
-  assertRows(await besideRedis("moves"), 8, 7, 3);
-});
-
 test("skew: each node leads in one column", NEEDED, async () => {
   const ran = await besideRedis("skew");
   assertRows(ran, 3, 3, 2);
@@ -52,13 +28,6 @@ test("skew: each node leads in one column", NEEDED, async () => {
     return figures.indexOf(Math.max(...figures));
   });
   assert.deepEqual(leaders, [0, 1, 2]);
-});
-
-test("failover: each fault has a row", { ...NEEDED, ...needsPosix("SIGSTOP") }, async () => {
-  const ran = await besideRedis("failover");
-  assertRows(ran, 6, 3, 1);
-  // Nobody may be elected before the timeout of 2 s, so a shorter outage would be mismeasured.
-  for (const row of rowsOf(ran, / freeze {2}/)) assert.ok(Number(row[3]) > 1, row.join());
 });
 
 test("a wrong word is refused, with the names of the experiments", async () => {

@@ -1,6 +1,9 @@
 /** Runs the lab with small sizes. */
-import { extname } from "node:path";
+import assert from "node:assert/strict";
+import { delimiter, extname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { executable } from "../support/build.ts";
+import { needs, needsOurs } from "../support/environment.ts";
 import { type RunResult, runProgram } from "../support/servers.ts";
 
 const LIMIT_MS = 600_000;
@@ -21,4 +24,23 @@ export function runLab(words: readonly string[], environment = {}): Promise<RunR
 export function rowsOf({ stdout }: RunResult, pattern: RegExp): string[][] {
   const lines = stdout.split("\n").filter((line) => pattern.test(line));
   return lines.map((line) => line.trim().split(/ {2,}/));
+}
+
+export const NEEDED: { skip?: string } = { ...needs("redis-8"), ...needsOurs() };
+
+/** `others` is how many rows Redis has. Each row must end with `zeros` counts of 0. */
+export function assertRows(ran: RunResult, ours: number, others: number, zeros: number): void {
+  const rows = rowsOf(ran, /(^| {2})ZeroHop {2}/);
+  assert.equal(rows.length, ours, ran.stdout);
+  for (const row of rows) assert.deepEqual(row.slice(-zeros), Array(zeros).fill("0"));
+  assert.equal(rowsOf(ran, /(^| {2})Redis 8\.8\.\d+ {2}/).length, others, ran.stdout);
+}
+
+export async function besideRedis(name: string): Promise<RunResult> {
+  const PATH = [process.env["REDIS8"], process.env["PATH"]].join(delimiter);
+  const ran = await runLab([name, "--entry", await executable()], { PATH });
+  assert.equal(ran.code, 0, ran.stdout + ran.stderr);
+  assert.match(ran.stdout, /^ZeroHop runs beside Redis 8\.8\.\d+\.$/m);
+  assert.match(ran.stderr, new RegExp(`^\\.\\.\\. ${name}, ZeroHop`, "m"));
+  return ran;
 }
