@@ -58,7 +58,10 @@ export type ShortcutHost = {
   /** No other thread has changed a key during this call. */
   readonly isOnlyWriter: boolean;
   readonly brief: ShardLocks;
-  /** Reads a count under the shard's lock; -1 if that is busy. */
+  /**
+   * Reads a count under the shard's lock; -1 if that is busy. `read` must not enter a slot's table,
+   * which may be in a chunk that this thread lacks.
+   */
   peek(shard: number, read: (shard: number) => number): number;
 };
 

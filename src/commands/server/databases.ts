@@ -30,7 +30,7 @@ function countQuickly(db: Database, reply: Reply, host: ShortcutHost): boolean {
     return host.isOnlyWriter;
   }
   const { tables } = db;
-  const read = (shard: number): number => keysOfShard(db, shard);
+  const read = (shard: number): number => (hidesKeys(db, shard) ? -1 : tables.shardKeys(shard));
   let keys = 0;
   for (let shard = 0; shard <= last; shard++) {
     if (tables.shardKeys(shard) === 0) shard = tables.nextShard(shard, last);
