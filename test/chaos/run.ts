@@ -6,6 +6,7 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
+import { keysInStats } from "../cluster/nodes.ts";
 import { Random } from "../support/random.ts";
 import { type Dataset, difference, readDataset } from "./copies.ts";
 import { type Action, Deployment, type Round, TIMEOUT_MS } from "./deployment.ts";
@@ -175,6 +176,12 @@ class Run {
       const reads = deployment.nodes.map((node) => readDataset(node, lanes));
       const all = await Promise.all(reads).catch((error: Error) => error.message);
       if (typeof all === "string") return `a copy cannot be read: ${all}`;
+      // KEYS hides the copies of another shard's keys, which must be deleted all the same.
+      for (const node of groups.length > 1 ? deployment.nodes : []) {
+        const shown = Number(await node.ask("DBSIZE"));
+        const stored = keysInStats(await node.ask("DEBUG", "HTSTATS", 0));
+        if (stored > shown) return `${node.name} hides ${stored - shown} keys of another shard`;
+      }
       for (const [first, ...others] of groups) {
         for (const other of others) {
           const found = difference(all[first!]!, all[other]!);

@@ -17,6 +17,7 @@ import {
   joinCluster,
   replicate,
   startNode,
+  storedKeys,
   untilAll,
   untilUp,
 } from "./nodes.ts";
@@ -81,6 +82,10 @@ async function assertOwner(owner: Server, { look, seen, slot, tag }: Slot): Prom
   await untilAll(
     [other],
     async (node) => (await ask(node, `CLUSTER COUNTKEYSINSLOT ${slot}`)) === "0",
+  );
+  await untilAll(
+    [other],
+    async (node) => `${await storedKeys(node)}` === (await ask(node, "DBSIZE")),
   );
   await untilAll([other], async (node) => /^MOVED/.test(await ask(node, `EXISTS ${tag}number`)));
   assert.equal(await look(owner), seen);

@@ -65,6 +65,17 @@ export async function ask(node: Server, line: string): Promise<string> {
   return isLine ? raw.toString("latin1", 1, raw.length - 2) : textOf(reply);
 }
 
+/** The keys in memory, including those that DBSIZE hides as copies of another shard's. */
+export async function storedKeys(node: Server): Promise<number> {
+  return keysInStats(await ask(node, "DEBUG HTSTATS 0"));
+}
+
+/** The number of keys in the reply to DEBUG HTSTATS. */
+export function keysInStats(stats: string): number {
+  assert.match(stats, /\[Dictionary HT\]/);
+  return Number(/number of elements: (\d+)/.exec(stats)?.[1] ?? 0);
+}
+
 /** Looks at all nodes again and again until each is as wanted. */
 export async function untilAll(
   nodes: readonly Server[],

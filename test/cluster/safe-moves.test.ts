@@ -6,7 +6,7 @@ import { startTrio, writerFirst } from "../quorum/members.ts";
 import { figure, say, until } from "../replication/support.ts";
 import { needs, needsOurs } from "../support/environment.ts";
 import { type Options, runZeroHop, type Server } from "../support/servers.ts";
-import { addressOf, ask, joinCluster, replicate, startNode } from "./nodes.ts";
+import { addressOf, ask, joinCluster, replicate, startNode, storedKeys } from "./nodes.ts";
 
 /** The slot of the tag {b}; {a} is in the second half. */
 const IMPORT = "CLUSTER MIGRATION IMPORT 3300 3300";
@@ -127,6 +127,7 @@ describe("a slot move", needsOurs(), () => {
       await untilStatus(dest, new RegExp(`${id}[^\\]]*"(canceled|completed)"`));
       assert.equal(await figure(await dest.connect(), "evicted_keys"), "0");
       assert.match(await statusOf(dest), new RegExp(`${id}[^\\]]*Cancelled due to OOM`));
+      assert.equal(await storedKeys(dest), KEYS);
       assert.equal(await ask(dest, "DBSIZE"), String(KEYS));
       assert.equal(await ask(source, "DBSIZE"), String(4 * KEYS));
     }

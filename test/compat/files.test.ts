@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { ask, startNode, untilAll, untilLinked, untilUp } from "../cluster/nodes.ts";
+import { ask, startNode, storedKeys, untilAll, untilLinked, untilUp } from "../cluster/nodes.ts";
 import { line, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
 import { needsOurs } from "../support/environment.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -89,7 +89,7 @@ test("a cluster that was killed during a slot migration finishes it", needsOurs(
   await untilUp(servers);
   await untilLinked(replica!);
   const count = String(Object.keys(values).length);
-  await untilAll([source!], async (server) => (await ask(server, "DBSIZE")) === "0");
+  await untilAll([source!], async (server) => (await storedKeys(server)) === 0);
   await untilAll([destination!, replica!], async (one) => (await ask(one, "DBSIZE")) === count);
   const client = await destination!.connect();
   for (const [key, digest] of Object.entries(values))

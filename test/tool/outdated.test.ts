@@ -4,6 +4,7 @@ import { type TestContext, test } from "node:test";
 import { Peers } from "../../src/client/peers.ts";
 import { slotOf } from "../../src/client/routing/directory.ts";
 import { startCluster } from "../../src/entries/testing.ts";
+import { keysInStats } from "../cluster/nodes.ts";
 import { done, tool } from "./driver.ts";
 
 const clusterNodeTimeout = 10_000;
@@ -15,7 +16,11 @@ const SLOT = slotOf(KEY);
  * which leaves keys where they are, it cannot know that its copy is outdated.
  */
 async function promoteStale(t: TestContext, usesDelSlots = true) {
-  const cluster = await startCluster({ clusterNodeTimeout, clusterReplicaNoFailover: true });
+  const cluster = await startCluster({
+    clusterNodeTimeout,
+    clusterReplicaNoFailover: true,
+    enableDebugCommand: "yes",
+  });
   t.after(() => cluster.stop());
   const [source, heir] = [cluster.primaryOf(KEY), cluster.replicasOf(KEY)[0]!];
   const owner = cluster.primaryOf("c");
@@ -93,5 +98,6 @@ test("fix --yes gathers such keys, as scripts expect, and says what it doubts", 
 test("fix --yes revives no key of a move that has ended", async (t) => {
   const { heir, owner } = await promoteStale(t, false);
   await done(`fix ${owner.port}`);
-  assert.deepEqual([owner.store!.get(KEY), heir.store!.dbsize()], [null, 0]);
+  const stored = keysInStats(String(heir.store!.call("DEBUG", "HTSTATS", 0)));
+  assert.deepEqual([owner.store!.get(KEY), stored], [null, 0]);
 });
