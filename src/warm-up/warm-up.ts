@@ -3,10 +3,12 @@
  * or quorum, runs sample traffic on scratch servers in its first thread. They share code with the
  * real server, and nothing else.
  *
- * It runs once, in short steps, and only while the thread has time to spare.
+ * It runs once, in short steps, and only while the thread, or the CPU quota, has time to spare.
  */
 import { forgetScratchRanges } from "../base/byte-range.ts";
 import { errorText } from "../env/config-host.ts";
+import { cpuQuota } from "../env/process/cgroup.ts";
+import { cpuMs } from "../env/process/process-info.ts";
 import { clientLoopUse } from "../env/sockets/client-link.ts";
 import { collectGarbage, systemTimers, systemWaiting } from "../env/system.ts";
 import { budget, UNLIMITED } from "../lua/budget.ts";
@@ -22,7 +24,7 @@ const LOAD_MAX = 0.6;
 const IDLE_RATE = 100;
 /** How long the conditions must hold before it starts. */
 const SETTLE_MS = 500;
-/** However little time it gets, it frees its memory after this long. */
+/** However little time it gets, it frees its memory after this long, at a whole CPU's pace. */
 const LIMIT_MS = 30_000;
 /** The idle time that it can save up, which bounds a burst of steps. */
 const CREDIT_MS_MAX = 1;
@@ -34,11 +36,14 @@ export class WarmUp {
   private state: "waiting" | "running" | "suspended" | "over" = "waiting";
   private readonly context: ThreadContext;
   private site: ScratchSite | null = null;
-  /** While it waits, since when it could run. Afterwards, when it began. */
-  private sinceMs: number = systemWaiting.now();
-  private lastTick = { atMs: 0, commands: 0 };
+  /** While it waits, for how long it could have run. Afterwards, what counts towards the limit. */
+  private ageMs = 0;
+  private tickMs: number = systemWaiting.now();
+  private lastSample = { atMs: 0, commands: 0 };
   /** The value of `unusedMs` at which it has no credit. */
   private spentMs = 0;
+  /** The part of one CPU that the process may use. */
+  private readonly share: number = Math.min(cpuQuota(), 1);
 
   constructor(context: ThreadContext) {
     this.context = context;
@@ -49,25 +54,29 @@ export class WarmUp {
     if (this.state === "over") return;
     const nowMs = systemWaiting.now();
     const isOn = this.context.config.flag("warm-up");
+    this.ageMs += (nowMs - this.tickMs) * (this.state === "running" ? this.share : 1);
+    this.tickMs = nowMs;
     const mayRun = isOn && this.mayRun(nowMs);
     if (this.state === "waiting") {
-      if (!mayRun) this.sinceMs = nowMs;
-      else if (nowMs - this.sinceMs >= SETTLE_MS) this.begin();
+      if (!mayRun) this.ageMs = 0;
+      else if (this.ageMs >= SETTLE_MS) this.begin();
     } else if (!isOn) this.end("stopped: it was turned off");
     else if (!this.context.store.budget.hasSpare(ROOM_BYTES / 2))
       this.end("stopped: memory is short");
-    else if (nowMs - this.sinceMs > LIMIT_MS) this.end("stopped: the server is busy");
+    else if (this.ageMs > LIMIT_MS) this.end("stopped: the server is busy");
     else this.state = mayRun ? "running" : "suspended";
   }
 
   private mayRun(nowMs: number): boolean {
     const { cluster, files, groups, replication, stats } = this.context;
-    const { lastTick } = this;
+    const { lastSample } = this;
     const commands = stats.sum("commands_processed");
-    this.lastTick = { atMs: nowMs, commands };
+    this.lastSample = { atMs: nowMs, commands };
     if (files.get("loading_since") !== 0) return false;
     if (replication.primary !== null) return replication.primary.state === "connected";
-    const rate = (1000 * (commands - lastTick.commands)) / (nowMs - lastTick.atMs);
+    // On a fraction of a CPU it would not end before the clients come, who would then pay for it.
+    if (this.share < 1) return false;
+    const rate = (1000 * (commands - lastSample.commands)) / (nowMs - lastSample.atMs);
     return (cluster !== null || groups !== null) && rate <= IDLE_RATE;
   }
 
@@ -80,8 +89,8 @@ export class WarmUp {
     const site = new ScratchSite(this.context, failed);
     this.site = site;
     this.state = "running";
-    this.sinceMs = systemWaiting.now();
-    this.spentMs = unusedMs();
+    this.ageMs = 0;
+    this.spentMs = this.unusedMs();
     exercise(site, this.context.cluster !== null, () => this.pause(site)).then(
       () => this.end("done"),
       failed,
@@ -90,12 +99,19 @@ export class WarmUp {
 
   private async pause(site: ScratchSite): Promise<void> {
     for (;;) {
-      const unused = unusedMs();
+      const unused = this.unusedMs();
       const creditMs = Math.min(Math.max(unused - this.spentMs, -SUSPENDED_MS), CREDIT_MS_MAX);
       this.spentMs = unused - creditMs;
       if (this.state === "running" && creditMs > 0) return;
-      await site.sleep(this.state === "running" ? Math.ceil(-creditMs / LOAD_MAX) : SUSPENDED_MS);
+      const debtMs = Math.ceil(-creditMs / LOAD_MAX / this.share);
+      await site.sleep(this.state === "running" ? debtMs : SUSPENDED_MS);
     }
+  }
+
+  /** How much longer it could have worked so far. A quota also counts V8's threads. */
+  private unusedMs(): number {
+    const usedMs = this.share < 1 ? cpuMs() : clientLoopUse().activeMs;
+    return LOAD_MAX * this.share * systemWaiting.now() - usedMs;
   }
 
   private end(outcome: string): void {
@@ -105,7 +121,8 @@ export class WarmUp {
     if (this.site === null) return;
     this.site.close();
     this.site = null;
-    for (let n = 1; n <= COLLECTIONS; n++) systemTimers.after(n * SUSPENDED_MS, freeScratchStores);
+    const apartMs = SUSPENDED_MS / this.share;
+    for (let n = 1; n <= COLLECTIONS; n++) systemTimers.after(n * apartMs, freeScratchStores);
   }
 }
 
@@ -114,9 +131,4 @@ function freeScratchStores(): void {
   forgetScratchRanges();
   budget.limits = UNLIMITED;
   collectGarbage();
-}
-
-/** How much longer the thread could have worked so far, without exceeding `LOAD_MAX`. */
-function unusedMs(): number {
-  return LOAD_MAX * systemWaiting.now() - clientLoopUse().activeMs;
 }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { needsOurs } from "../support/environment.ts";
+import { onMachine } from "../support/machine.ts";
 import { type Options, type Server, startZeroHop } from "../support/servers.ts";
 import { say, text, until } from "../threads/support.ts";
 
@@ -10,12 +11,9 @@ import { say, text, until } from "../threads/support.ts";
 const TRACES =
   /^(?:db\d+|keyspace_\w+|e\w+ed_keys|total_(?:connections_received|error_replies)|connected_\w+|number_of_cached_scripts|rdb_(?:saves|changes\w+)|aof_rewrites|sync_full|threads_running):.*|^cmdstat_(?!ping|select)[^,]+/gm;
 
-async function start(t: TestContext, options: Options): Promise<Server> {
-  const server = await startZeroHop({
-    "enable-debug-command": "yes",
-    "warm-up": "yes",
-    ...options,
-  });
+async function start(t: TestContext, options: Options, environment = {}): Promise<Server> {
+  const all = { "enable-debug-command": "yes", "warm-up": "yes", ...options };
+  const server = await startZeroHop(all, { environment });
   t.after(() => server.stop());
   return server;
 }
@@ -71,4 +69,25 @@ test("an idle cluster node warms up, and gains no slot, peer or key", needsOurs(
   const before = await state();
   await untilWarm(node);
   assert.deepEqual(await state(), before);
+});
+
+test("on a fraction of a CPU only a replica warms up, within its quota", needsOurs(), async (t) => {
+  const quota = 0.6;
+  // The kernel knows nothing of this limit, so the server alone keeps to it.
+  const files = { "/proc/self/cgroup": "0::/", "/sys/fs/cgroup/cpu.max": `${quota * 1e5} 100000` };
+  const limited = onMachine({ processors: 2, files });
+  const node = await start(t, { "cluster-enabled": "yes" }, limited);
+  const primary = await start(t, { "repl-diskless-sync-delay": 0 });
+  const replica = await start(t, { replicaof: ["127.0.0.1", primary.port] }, limited);
+  const client = await replica.connect();
+  const cpuSeconds = async () => {
+    const info = await text(client, "INFO", "cpu");
+    const times = [...info.matchAll(/^used_cpu_(?:sys|user):(.*)/gm)];
+    return times.reduce((sum, [, seconds]) => sum + Number(seconds), 0);
+  };
+  const [beganMs, before] = [performance.now(), await cpuSeconds()];
+  await untilWarm(replica);
+  const share = ((await cpuSeconds()) - before) / ((performance.now() - beganMs) / 1000);
+  assert.ok(share > 0 && share < quota, `the replica used ${share} of a CPU`);
+  assert.doesNotMatch(node.output(), /Warm-up/);
 });

@@ -1,5 +1,6 @@
 /** Tunes V8's compilers for a server process. An embedded store leaves its host's flags alone. */
 import { setFlagsFromString } from "node:v8";
+import { cpuQuota } from "./cgroup.ts";
 
 /** V8 stops inlining at 920 bytes of bytecode. A command's path is 5% faster in one piece. */
 const INLINING = [
@@ -8,15 +9,26 @@ const INLINING = [
 ];
 
 /**
- * By default, TurboFan would take as much CPU in a server's first seconds as the commands do. But
- * Maglev's code is about a quarter slower, so TurboFan must not wait long.
+ * The calls after which TurboFan compiles a function. By default, it would take as much CPU in a
+ * server's first seconds as the commands do. But Maglev's code is about a quarter slower, so
+ * TurboFan must not wait long.
+ *
+ * Within a fraction of a CPU, one of its jobs can use up a period of the quota, and the kernel then
+ * stops every thread. There it waits longer: a busy server soon gets its code, and a calm one bit
+ * by bit.
  */
-const TIERING = [
-  "--invocation-count-for-turbofan=10000",
-  // A burst of compilations would otherwise take four cores from the clients.
-  "--concurrent-maglev-max-threads=1",
-  "--concurrent-turbofan-max-threads=1",
-];
+function callsBeforeTurboFan(quota: number): number {
+  return Math.round(10_000 / Math.min(Math.max(quota, 0.25), 1) ** 2);
+}
+
+function tiering(): string[] {
+  return [
+    `--invocation-count-for-turbofan=${callsBeforeTurboFan(cpuQuota())}`,
+    // A burst of compilations would otherwise take four cores from the clients.
+    "--concurrent-maglev-max-threads=1",
+    "--concurrent-turbofan-max-threads=1",
+  ];
+}
 
 /** Earlier versions of Node leave it off. */
 function hasMaglev(): boolean {
@@ -29,5 +41,5 @@ function hasMaglev(): boolean {
  * caches, also Node's own.
  */
 export function tuneCompilers(): void {
-  for (const flag of hasMaglev() ? [...INLINING, ...TIERING] : INLINING) setFlagsFromString(flag);
+  for (const flag of hasMaglev() ? [...INLINING, ...tiering()] : INLINING) setFlagsFromString(flag);
 }
