@@ -137,6 +137,31 @@ describe("the order of eviction", () => {
   });
 });
 
+for (const [policy, keys, plainKeys] of [
+  ["volatile-ttl", 1000, 20_000],
+  ["allkeys-lfu", 3000, 0],
+] as const) {
+  test(`${policy} takes a stream of new keys before the valued ones, also in empty slots`, () => {
+    const seed = testSeed(311);
+    const random = new Random(seed);
+    const t = keyStore({ shards: 64 });
+    t.store.random.u32 = () => random.u32();
+    const eviction = evictionOf(t, policy);
+    const valued = 0.7 * keys;
+    for (let i = 0; i < plainKeys; i++) t.call("SET", `plain${i}`, "v");
+    for (let i = 0; i < valued; i++) {
+      t.call("SET", `valued${i}`, "v", "EX", "100000");
+      for (let n = 0; n < 3; n++) t.call("GET", `valued${i}`);
+    }
+    for (let i = valued; i < 4 * keys; i++) {
+      t.call("SET", `new${i}`, "v", "EX", "1000");
+      if (i >= keys) assert.equal(eviction.removeSome(1), REMOVED);
+    }
+    const lost = evicted(t).filter((name) => name.startsWith("valued")).length;
+    assert.ok(lost <= valued / 50, `${lost} of ${valued} were evicted; ${seedText(seed)}`);
+  });
+}
+
 test("a candidate that was used, or got another time, since it was drawn is passed over", () => {
   const t = keyStore({ shards: 4 });
   const eviction = evictionOf(t, "allkeys-lru", 64);

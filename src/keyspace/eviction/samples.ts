@@ -86,7 +86,7 @@ export class EvictionSamples {
     while (left > 0 && passed < slotsMax) {
       const group = Math.min(SLOTS_AT_ONCE, slotsMax - passed);
       for (let n = 0, s = at; n < group; n++) {
-        counts[n] = weights.hadKeys(s - first) ? weights.countOf(db, s) : 0;
+        counts[n] = weights.countOf(db, s);
         if (++s === end) s = first;
       }
       for (let n = 0; n < group && left > 0; n++, passed++) {

@@ -6,8 +6,7 @@
  *
  *   by shard, over all databases with keys: n sums are refreshed after n draws
  *   by slot, within one shard of one database: n sums are refreshed after 4n draws,
- *     or after (keys in the shard) / 4 draws if that is sooner; but no sooner than after n / 8
- *     draws if the slots are full of other keys, since each then costs a cache miss
+ *     or after (keys in the shard) / 4 draws if that is sooner
  *
  * The sums may be stale, so the caller must handle an empty slot.
  */
@@ -108,12 +107,6 @@ export class KeyWeights {
     return -1;
   }
 
-  /** Whether the `n`th slot of the chosen shard had keys when they were last counted. */
-  hadKeys(n: number): boolean {
-    const sums = this.slotSums[this.database * this.store.shards + this.shard]!;
-    return sums[n]! > (n === 0 ? 0 : sums[n - 1]!);
-  }
-
   /** Makes the next draw in the chosen shard reread its slots' counts. */
   forgetSlots(): void {
     this.slotDraws[this.database * this.store.shards + this.shard] = 0;
@@ -129,9 +122,7 @@ export class KeyWeights {
       sums[n] = total;
     }
     this.store.heap.work.visited(slots);
-    const readInVain = Math.min(slots, db.tables.shardKeys(this.shard) - total);
-    const least = Math.max(SLOT_DRAWS_MIN, readInVain >> 3);
-    this.slotDraws[at] = Math.max(least, Math.min(4 * slots, total >>> 2));
+    this.slotDraws[at] = Math.max(SLOT_DRAWS_MIN, Math.min(4 * slots, total >>> 2));
   }
 
   /** The number of keys in a slot that are eligible. The slot's shard must be locked. */
