@@ -340,8 +340,10 @@ export class FilePersistence implements Persistence {
     };
     const isSaved =
       files.get("save_failed") === 0 && files.get("saved_changes") === stats.sum("dirty");
+    // The file has the only dataset until a full sync is complete.
+    const isEmptied = files.get("emptied") !== 0;
     if (isSaved) done(null);
-    else if (isFrozen || files.get("save_cancels") !== cancels) done(CANCELLED);
+    else if (isFrozen || isEmptied || files.get("save_cancels") !== cancels) done(CANCELLED);
     else this.save(done);
   }
 
