@@ -4,7 +4,8 @@
  * the source how it is, and if that does not serve, the other members and the configured address.
  *
  * Invariant: a server at an address that the finder has learned is followed only within the
- * lineage. The configured address may start another, but only if no member of this one answers.
+ * lineage. The configured address may start another, but only if neither a primary nor a majority
+ * of this one answers.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Endpoint } from "../env/network.ts";
@@ -33,7 +34,7 @@ export class PrimaryFinder {
   private quorum: MemberReport | null = null;
   /** From the handshake under way. */
   private offered: MemberReport | null = null;
-  /** No member of the lineage has answered in the last search. */
+  /** The last search has found no primary, and too few members to elect one. */
   private isQuorumGone = false;
   /** When the last search ended; Infinity during one. */
   private searchedMs = Number.NEGATIVE_INFINITY;
@@ -100,8 +101,10 @@ export class PrimaryFinder {
       }
       const others = [configured, ...quorum.members.filter((one) => !isSame(one, configured))];
       this.ask(others, isPrimary, (answers) => {
-        if (this.quorum === quorum) this.isQuorumGone = ![own!, ...answers].some(isMember);
-        done(answers.find(isPrimary)?.endpoint);
+        const primary = answers.find(isPrimary);
+        const mayElect = 2 * answers.filter(isMember).length > quorum.members.length;
+        if (this.quorum === quorum) this.isQuorumGone = primary === undefined && !mayElect;
+        done(primary?.endpoint);
       });
     });
   }

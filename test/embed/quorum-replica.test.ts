@@ -80,6 +80,16 @@ test("it copies other data only from its URL, and only once the quorum is gone",
   await untilReads(replica, "foreign");
 });
 
+test("it follows its URL again if the members that are left cannot elect", async (t) => {
+  const members = await startTrio(t, OPTIONS);
+  const [first, second] = await writerFirst(members);
+  await untilEqual(members);
+  const replica = await follow(t, first);
+  await Promise.all([first.kill(), second.kill()]);
+  await startStranger(t, first);
+  await untilReads(replica, "foreign");
+});
+
 test("with scopes, it follows the new primary too", async (t) => {
   const members = await startTrio(t, { ...OPTIONS, scopes: "billing:=b|c" });
   const [first, ...others] = await writerFirst(members);
