@@ -149,8 +149,7 @@ export const THREADS: Section = {
   title: "Threads",
   names: ["threads"],
   inDefault: true,
-  about:
-    "What proves that no command takes a second hop and no lock is held for long. ZeroHop only.",
+  about: "The threads, their load, and how long they hold locks and wait for them. ZeroHop only.",
   entries: [
     field(
       "threads",
