@@ -27,6 +27,8 @@ const SLOT_PART = 10;
 /** The most slots that one draw scans, and how many slots' key counts it reads together. */
 const SLOTS_MAX = 64;
 const SLOTS_AT_ONCE = 4;
+/** It reads more of them if most slots have no key to offer. */
+const SPARSE_SLOTS_AT_ONCE = 16;
 
 export class EvictionSamples {
   /** The number of drawn keys in the arrays below. */
@@ -42,7 +44,7 @@ export class EvictionSamples {
   private readonly below: (n: number) => number;
   private isExpiring = false;
   /** The key counts of the slots that are being examined. */
-  private readonly counts: Int32Array = new Int32Array(SLOTS_AT_ONCE);
+  private readonly counts: Float64Array = new Float64Array(SPARSE_SLOTS_AT_ONCE);
 
   constructor(store: Store, weights: KeyWeights, below: (n: number) => number) {
     this.store = store;
@@ -79,18 +81,16 @@ export class EvictionSamples {
     const end = store.firstSlot(weights.shard + 1);
     const wanted = Math.min(limit, Math.max(1, weights.keysOfShard >>> SHARD_PART_SHIFT));
     const slotsMax = Math.min(SLOTS_MAX, end - first);
+    const atOnce = weights.keysOfShard < end - first ? SPARSE_SLOTS_AT_ONCE : SLOTS_AT_ONCE;
     let drawn = 0;
     let at = slot;
     let left = wanted;
     let passed = 0;
     while (left > 0 && passed < slotsMax) {
-      const group = Math.min(SLOTS_AT_ONCE, slotsMax - passed);
-      for (let n = 0, s = at; n < group; n++) {
-        counts[n] = weights.countOf(db, s);
-        if (++s === end) s = first;
-      }
+      const group = Math.min(atOnce, slotsMax - passed, end - at);
+      weights.countSlots(db, at, group, counts);
       for (let n = 0; n < group && left > 0; n++, passed++) {
-        const keys = counts[n]!;
+        const keys = counts[n]! | 0;
         if (keys > 0) {
           const part = Math.min(left, Math.max((keys + 1) >>> SLOT_PART_SHIFT, SLOT_PART), keys);
           const root = db.tables.rootOf(at);

@@ -10,6 +10,7 @@
  *
  * The sums may be stale, so the caller must handle an empty slot.
  */
+import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import type { Database } from "../database.ts";
 import type { Store } from "../store.ts";
 
@@ -116,20 +117,34 @@ export class KeyWeights {
     const db = this.store.databases[this.database]!;
     const slots = this.store.firstSlot(this.shard + 1) - first;
     const sums = (this.slotSums[at] ??= new Float64Array(slots));
+    this.countSlots(db, first, slots, sums);
     let total = 0;
     for (let n = 0; n < slots; n++) {
-      total += this.countOf(db, first + n);
+      total += sums[n]!;
       sums[n] = total;
     }
     this.store.heap.work.visited(slots);
     this.slotDraws[at] = Math.max(SLOT_DRAWS_MIN, Math.min(4 * slots, total >>> 2));
   }
 
-  /** The number of keys in a slot that are eligible. The slot's shard must be locked. */
-  countOf(db: Database, slot: number): number {
-    const { table } = this.store;
-    const root = db.tables.rootOf(slot);
-    return this.isExpiring ? table.expires(root) : table.count(root);
+  /** Counts the eligible keys in each of `slots` slots from `first`. Their shard must be locked. */
+  countSlots(db: Database, first: number, slots: number, counts: Float64Array): void {
+    const { heap, table } = this.store;
+    const { i32 } = heap;
+    const { tables } = db;
+    if (!tables.attach()) {
+      counts.fill(0, 0, slots);
+      return;
+    }
+    const { cells } = tables;
+    const at = tables.base + first;
+    // This loop only touches the tables. It is short, so its cache misses overlap.
+    for (let n = 0; n < slots; n++) {
+      const root = cells[at + n]!;
+      counts[n] = i32[root >>> CHUNK_SHIFT]![(root & UNIT_MASK) << 1]!;
+    }
+    for (let n = 0; n < slots; n++)
+      counts[n] = this.isExpiring ? table.expires(cells[at + n]!) : table.count(cells[at + n]!);
   }
 }
 
