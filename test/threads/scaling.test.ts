@@ -317,16 +317,15 @@ test("an idle pool that cannot move is spread at once", needsOurs(), async () =>
     socket.on("error", () => {}).unref();
     return Number(/io-thread=(\d+)/.exec(String(answer))![1]);
   };
-  const inTurn = async (): Promise<number[]> => [
-    await open(),
-    await open(),
-    await open(),
-    await open(),
-  ];
-  assert.deepEqual(new Set(await inTurn()), new Set([0]));
+  for (let n = 0; n < 4; n++) assert.equal(await open(), 0);
   await open();
   await until("a second thread", async () => (await figure(watcher, "threads_running")) > 1);
-  assert.ok((await inTurn()).every((thread) => thread > 0));
+  for (let n = 0; n < 3; n++) assert.equal(await open(), 1, `connection ${6 + n}`);
+  // The next may need a third thread. It waits a second for that, and then takes any.
+  const beganMs = performance.now();
+  const thread = await open();
+  const waitedMs = performance.now() - beganMs;
+  assert.ok(thread > 0 || waitedMs >= 1000, `the first thread took it after ${waitedMs} ms`);
   await server.stop();
 });
 
