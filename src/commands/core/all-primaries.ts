@@ -128,15 +128,16 @@ export function* pause({ server }: Caller, ms: number): Flow {
   yield (resume) => server.services.nodes.after(ms, resume);
 }
 
-/** Begins an attempt again after each TRYAGAIN, for at most `forMs`. */
+/** Begins an attempt again after each TRYAGAIN, for at most `forMs` from the first. */
 export function* retrying<T>(caller: Caller, forMs: number, attempt: () => Flow<T>): Flow<T> {
   const { random, store } = caller.server;
-  const endMs = store.clock.monotonicMs() + forMs;
+  let endMs: number | null = null;
   for (let mostMs = 2; ; mostMs = Math.min(2 * mostMs, PAUSE_MS_MAX)) {
     try {
       return yield* attempt();
     } catch (error) {
       const isPassing = error instanceof Refusal && error.text.startsWith("TRYAGAIN");
+      endMs ??= store.clock.monotonicMs() + forMs;
       if (!isPassing || store.clock.monotonicMs() >= endMs) throw error;
     }
     yield* pause(caller, 1 + random.below(mostMs));
