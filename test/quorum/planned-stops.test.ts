@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Ledger } from "../cluster/ledger.ts";
+import { until } from "../replication/support.ts";
 import { planTrio, startTrio, writerFirst } from "./members.ts";
 
 test("stopping all members in turn loses no acknowledged write", async (t) => {
@@ -31,6 +32,14 @@ test("a scope's writer has handed over to its fallback when it exits", async (t)
   const ledger = new Ledger([writer.port, fallback.port], "bill:ledger");
   t.after(() => ledger.stop());
   await writer.untilSays("WAIT 2 100", ":2");
+  // The fallback learns at one heartbeat that its copy is whole, and says so at the next.
+  const reportedMs = performance.now() + 2 * timings["quorum-heartbeat-ms"];
+  await until("the fallback has reported its copy", async () => {
+    const askedMs = performance.now();
+    const replicas = await writer.say("SENTINEL REPLICAS mymaster");
+    const silence = new RegExp(`port ${fallback.port} .*?last-ok-ping-reply (\\d+)`).exec(replicas);
+    return askedMs - Number(silence![1]) > reportedMs;
+  });
   await ledger.more();
   assert.equal((await writer.server.end("SIGTERM")).code, 0);
   assert.match(writer.server.output(), /hand-over to c committed/);
