@@ -14,8 +14,7 @@ export type Result = Report & Duration;
 
 /** A file that takes longer hangs, or ought to be two files. */
 const LIMIT_MS = 600_000;
-/** A job in the background gets only the time that other jobs leave. */
-const BACKGROUND_LIMIT_MS = 2_400_000;
+/** Also for a job in the background, which may get hardly any time until the others have ended. */
 const LONG_LIMIT_MS = 5_400_000;
 /** node:test reports a late test first; then the watchdog ends its file; last we end node:test. */
 const GRACE_MS = 30_000;
@@ -47,8 +46,7 @@ export async function runJob(
   { environment, isBackground, isVerbose }: RunOptions,
 ): Promise<Result> {
   const { env, node } = launchOf(job.setting, job.file);
-  const ownLimitMs = isBackground ? BACKGROUND_LIMIT_MS : LIMIT_MS;
-  const limitMs = env["ZEROHOP_LONG"] === "1" ? LONG_LIMIT_MS : ownLimitMs;
+  const limitMs = isBackground || env["ZEROHOP_LONG"] === "1" ? LONG_LIMIT_MS : LIMIT_MS;
   const folder = mkdtempSync(join(tmpdir(), "zerohop-report-"));
   const reportFile = join(folder, "report.json");
   const verbose = [
