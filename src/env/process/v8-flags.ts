@@ -18,7 +18,7 @@ const INLINING = [
  * by bit.
  */
 function callsBeforeTurboFan(quota: number): number {
-  return Math.round(10_000 / Math.min(Math.max(quota, 0.25), 1) ** 2);
+  return Math.round(10_000 / Math.min(Math.max(quota, 0.25), 1));
 }
 
 function tiering(): string[] {
