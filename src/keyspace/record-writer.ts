@@ -164,7 +164,7 @@ export class RecordWriter {
     this.db.changes.notifyOf("new", args, i);
     this.tables.mark(slot);
     this.tables.count(shard, 1, expiry > 0 ? 1 : 0);
-    if (expiry > 0) this.store.expirySchedule.add(shard, expiry, this.tables.shardExpires(shard));
+    if (expiry > 0) this.noteExpiry(shard, slot, expiry);
     this.tables.addUnits(slot, blockSize(units));
     return p;
   }
@@ -205,7 +205,13 @@ export class RecordWriter {
     );
     const shard = this.store.shardOf(slot);
     if (wasExpiring !== expiry > 0) this.tables.count(shard, 0, expiry > 0 ? 1 : -1);
-    if (expiry > 0) this.store.expirySchedule.add(shard, expiry, this.tables.shardExpires(shard));
+    if (expiry > 0) this.noteExpiry(shard, slot, expiry);
+  }
+
+  /** Lets eviction and the expiry walk find a key that got an expiry. */
+  private noteExpiry(shard: number, slot: number, expiry: number): void {
+    this.tables.markExpiring(slot);
+    this.store.expirySchedule.add(shard, expiry, this.tables.shardExpires(shard));
   }
 
   private fillRecord(

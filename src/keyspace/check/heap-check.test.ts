@@ -25,7 +25,7 @@ import {
 } from "../../memory/layout.ts";
 import { eachRecord, eachSegment, segmentInfo } from "../../structures/table-walks.ts";
 import { freeGarbageSlice } from "../flush.ts";
-import { C_UNITS, ROOT_COUNTERS_AT, ROOT_MARKS_AT } from "../tables/roots.ts";
+import { C_UNITS, ROOT_COUNTERS_AT, ROOT_EXPIRING_AT, ROOT_MARKS_AT } from "../tables/roots.ts";
 import { BIG_BLOCK_LOOSE, makeBigBlock } from "../values/big-string.ts";
 import { checkHeap } from "./heap-check.ts";
 
@@ -222,7 +222,9 @@ describe("damage", () => {
     found(t, /^db 0 shard 0 expires: \d+ counted, \d+ found$/);
     m[at + ROOT_COUNTERS_AT + C_UNITS]! += 1;
     found(t, /^db 0 shard 0 bytes: \d+ counted, \d+ found$/);
-    m.fill(0, at + ROOT_MARKS_AT, at + ROOT_COUNTERS_AT);
+    m.fill(0, at + ROOT_EXPIRING_AT, at + ROOT_COUNTERS_AT);
+    found(t, /^db 0 slot \d+ expiry mark: /);
+    m.fill(0, at + ROOT_MARKS_AT, at + ROOT_EXPIRING_AT);
     found(t, /^db 0 slot \d+ mark: /);
   });
 

@@ -136,15 +136,25 @@ export class KeyWeights {
       counts.fill(0, 0, slots);
       return;
     }
-    const { cells } = tables;
-    const at = tables.base + first;
+    const { isExpiring } = this;
+    const { base, cells } = tables;
     // This loop only touches the tables. It is short, so its cache misses overlap.
     for (let n = 0; n < slots; n++) {
-      const root = cells[at + n]!;
+      const root = isExpiring ? tables.expiringRootOf(first + n) : cells[base + first + n]!;
       counts[n] = i32[root >>> CHUNK_SHIFT]![(root & UNIT_MASK) << 1]!;
     }
     for (let n = 0; n < slots; n++)
-      counts[n] = this.isExpiring ? table.expires(cells[at + n]!) : table.count(cells[at + n]!);
+      counts[n] = isExpiring
+        ? this.countExpiring(db, first + n)
+        : table.count(cells[base + first + n]!);
+  }
+
+  private countExpiring({ tables }: Database, slot: number): number {
+    const root = tables.expiringRootOf(slot);
+    if (root === 0) return 0;
+    const count = this.store.table.expires(root);
+    if (count === 0) tables.unmarkExpiring(slot);
+    return count;
   }
 }
 

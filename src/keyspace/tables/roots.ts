@@ -5,6 +5,8 @@
  *   u32 root[16384]      the root of each slot's table
  *   u32 units[16384]     the size of each slot's records, including the blocks they point to
  *   bit mark[16384]      set when a slot gets a key; cleared only when its whole shard is empty
+ *   bit expiring[16384]  set when a key of the slot gets an expiry; cleared by eviction, which
+ *                        would otherwise read the table of every slot to find such keys
  *   then, for each shard:
  *     u32 number of keys
  *     u32 number of keys with an expiry
@@ -30,7 +32,8 @@ import {
 
 export const ROOT_UNITS_AT: number = SLOTS;
 export const ROOT_MARKS_AT: number = 2 * SLOTS;
-export const ROOT_COUNTERS_AT: number = ROOT_MARKS_AT + SLOTS / 32;
+export const ROOT_EXPIRING_AT: number = ROOT_MARKS_AT + SLOTS / 32;
+export const ROOT_COUNTERS_AT: number = ROOT_EXPIRING_AT + SLOTS / 32;
 export const COUNTER_WORDS = 6;
 export const C_KEYS = 0;
 export const C_EXPIRES = 1;

@@ -23,6 +23,7 @@ import {
   makeRoots,
   nextMarked,
   ROOT_COUNTERS_AT,
+  ROOT_EXPIRING_AT,
   ROOT_MARKS_AT,
   ROOT_UNITS_AT,
 } from "./roots.ts";
@@ -129,11 +130,37 @@ export class SlotTables {
       eachRecord(table, cells[base + slot]!, visit);
   }
 
-  /** Marks the slot as not empty. Atomic, since small shards share a word of these marks. */
+  /** Marks the slot as not empty. */
   mark(slot: number): void {
-    const at = this.base + ROOT_MARKS_AT + (slot >> 5);
+    this.setBit(ROOT_MARKS_AT, slot);
+  }
+
+  /** Marks the slot as having a key with an expiry. */
+  markExpiring(slot: number): void {
+    this.setBit(ROOT_EXPIRING_AT, slot);
+  }
+
+  /** The slot must have no key with an expiry. */
+  unmarkExpiring(slot: number): void {
+    this.clearBit(ROOT_EXPIRING_AT, slot);
+  }
+
+  /** Root of a slot's table, or 0 if none of its keys can have an expiry. Call `attach` first. */
+  expiringRootOf(slot: number): number {
+    const { base, cells } = this;
+    const bit = (cells[base + ROOT_EXPIRING_AT + (slot >> 5)]! >>> (slot & 31)) & 1;
+    return cells[base + slot]! & -bit;
+  }
+
+  /** Atomic, like `clearBit`, since small shards share a word of these bits. */
+  private setBit(bitsAt: number, slot: number): void {
+    const at = this.base + bitsAt + (slot >> 5);
     const bit = 1 << (slot & 31);
     if ((this.cells[at]! & bit) === 0) Atomics.or(this.cells, at, bit);
+  }
+
+  private clearBit(bitsAt: number, slot: number): void {
+    Atomics.and(this.cells, this.base + bitsAt + (slot >> 5), ~(1 << (slot & 31)));
   }
 
   /**
@@ -155,8 +182,7 @@ export class SlotTables {
     const last = store.firstSlot(shard + 1) - 1;
     let slot = nextMarked(cells, base, store.firstSlot(shard), last);
     for (; slot <= last; slot = nextMarked(cells, base, slot + 1, last)) {
-      if (cells[base + slot] === 0)
-        Atomics.and(cells, base + ROOT_MARKS_AT + (slot >> 5), ~(1 << (slot & 31)));
+      if (cells[base + slot] === 0) this.clearBit(ROOT_MARKS_AT, slot);
     }
   }
 
