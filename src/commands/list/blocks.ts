@@ -79,6 +79,17 @@ export function openAt(db: Database, head: number, index: number): void {
   openBlock(db, head, blockTree.item(), index - within);
 }
 
+/** Opens the block before or after the open one, which must not have changed. It must exist. */
+export function openNeighbor(db: Database, isBefore: boolean): void {
+  const { blockTree, endBlocks } = db.store.ordered;
+  const { count, first, head } = run;
+  let block = 0;
+  if (isBetween(db.store.heap, head, run.block))
+    block = isBefore ? blockTree.previous() : blockTree.next();
+  if (block === 0) openAt(db, head, isBefore ? first - 1 : first + count);
+  else openBlock(db, head, block, isBefore ? first - endBlocks.count(block) : first + count);
+}
+
 function isBetween(heap: Heap, head: number, block: number): boolean {
   return block !== valueWord(heap, head, FIRST) && block !== valueWord(heap, head, LAST);
 }

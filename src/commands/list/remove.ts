@@ -8,7 +8,7 @@ import { entryBlock, passEntry, unlinkBlock } from "../../keyspace/values/big-en
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { entryEnd, isReference } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
-import { positionInRun, run, spliceOpen, tidyOpen } from "./blocks.ts";
+import { openNeighbor, positionInRun, run, spliceOpen, tidyOpen } from "./blocks.ts";
 import { addEntryBytes, entryBytesOf, isQuicklist, leaveQuicklist } from "./encoding.ts";
 import { findWanted } from "./search.ts";
 import {
@@ -152,18 +152,20 @@ export function removeEqual(
   isFromEnd: boolean,
 ): number {
   let removed = 0;
-  let index = isFromEnd ? listLength(db, p) - 1 : 0;
-  do {
-    openRun(db, p, index);
+  openRun(db, p, isFromEnd ? listLength(db, p) - 1 : 0);
+  for (;;) {
     const { first, count } = run;
     const left = limit - removed;
     const skipped = isFromEnd ? Math.max(countWanted(db, args, j) - left, 0) : 0;
     const n = removeFromRun(db, args, i, p, j, skipped, left);
     removed += n;
-    index = isFromEnd ? first - 1 : first + count - n;
+    const index = isFromEnd ? first - 1 : first + count - n;
     // A small list is one run, and its record may have moved.
-  } while (run.head !== 0 && removed < limit && index >= 0 && index < listLength(db, p));
-  return removed;
+    if (run.head === 0 || removed >= limit || index < 0 || index >= listLength(db, p))
+      return removed;
+    if (n === 0) openNeighbor(db, isFromEnd);
+    else openRun(db, p, index);
+  }
 }
 
 function countWanted(db: Database, args: Args, j: number): number {
