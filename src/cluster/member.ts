@@ -130,8 +130,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
   private lost: number[] = [];
   /** The node that the journal's thread was last told to follow. */
   private followed: ClusterNode | null = null;
-  /** The Unix time of this node's last link to an earlier primary of its shard; 0 for none. */
-  private earlierLinkMs = 0;
+  /** This node's last link to an earlier primary of its shard, by `agingNowMs`. */
+  private earlierLinkMs: number = Number.NEGATIVE_INFINITY;
   /** No other node can have replaced this primary before the lease ends. */
   private lease: LeaseEnd = NO_LEASE;
   private readonly commitLease: CommitLease;
@@ -381,11 +381,22 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     return this.data.rank.offset;
   }
 
+  /**
+   * The clock by which data ages. That is the wall clock, which also counts a machine's sleep. But
+   * the test kit's can run far ahead of the timeouts that lead to an election.
+   */
+  private get agingNowMs(): number {
+    return this.clock.hasFakeWallClock ? this.clock.monotonicMs() : this.clock.unixMs;
+  }
+
   primarySilenceMs(): number {
     if (this.view.myself.isPrimary) return 0;
+    const { status } = this.parts;
+    const isUp = this.isReplicating();
     // Without this primary's data the timestamp is 0, so the link counts as down since 1970.
-    const since = this.isReplicating() ? "primary_heard_at" : "primary_down_since";
-    return this.clock.unixMs - this.parts.status.get(since);
+    const unixMs = status.get(isUp ? "primary_heard_at" : "primary_down_since");
+    if (unixMs === 0 || !this.clock.hasFakeWallClock) return this.clock.unixMs - unixMs;
+    return this.agingNowMs - status.get(isUp ? "link_heard_at" : "link_ended_at");
   }
 
   linkEndedMs(): number {
@@ -399,8 +410,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   dataAgeMs(): number {
     // A full sync that broke off has left nothing of the earlier primary's data.
-    const linkMs = this.replicationOffset() > 0 ? this.earlierLinkMs : 0;
-    return Math.min(this.primarySilenceMs(), this.clock.unixMs - linkMs);
+    const linkMs = this.replicationOffset() > 0 ? this.earlierLinkMs : Number.NEGATIVE_INFINITY;
+    return Math.min(this.primarySilenceMs(), this.agingNowMs - linkMs);
   }
 
   isReplicating(): boolean {
@@ -430,8 +441,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       id: primary.id,
     };
     const isSameShard = primary !== null && primary.shardId === this.followed?.shardId;
-    const linkMs = Math.max(this.earlierLinkMs, this.clock.unixMs - this.primarySilenceMs());
-    this.earlierLinkMs = isSameShard ? linkMs : 0;
+    const linkMs = Math.max(this.earlierLinkMs, this.agingNowMs - this.primarySilenceMs());
+    this.earlierLinkMs = isSameShard ? linkMs : Number.NEGATIVE_INFINITY;
     this.followed = primary;
     this.tellShard();
     this.data.roleChanges++;

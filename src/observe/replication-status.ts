@@ -33,7 +33,8 @@ const NAMES = [
   /** Unix ms of the last contact with the primary, and of the link's loss (0 while it is up). */
   "primary_heard_at",
   "primary_down_since",
-  /** When the link last went down, by the monotonic clock. */
+  /** By the monotonic clock: that last contact, and when the link last went down. */
+  "link_heard_at",
   "link_ended_at",
   /** 1 if the primary has answered for two timeouts while the link was down, until it is up. */
   "is_shut_out",

@@ -436,6 +436,7 @@ export class Follower implements UpstreamHost {
     const { replicationStatus: status, store } = this.parts.context;
     store.clock.refresh();
     this.heardMs = this.nowMs;
+    status.set("link_heard_at", this.heardMs);
     status.set("primary_heard_at", store.clock.unixMs);
     if (this.state !== "connected") this.noteShutOut();
   }

@@ -234,4 +234,16 @@ describe("a cluster", () => {
     await cluster.advance(365 * 86_400_000);
     assert.equal(await redis.incr("k"), 2);
   });
+
+  test("replaces a silent primary in time, although Date runs ahead of its clock", async (t) => {
+    const cluster = await owned(t, startCluster());
+    const first = cluster.primaryOf("k");
+    first.store!.set("k", "v");
+    await cluster.settled();
+    first.pause();
+    t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 3_600_000 });
+    await cluster.advance(10_000);
+    assert.notEqual(cluster.primaryOf("k").id, first.id);
+    assert.equal(cluster.primaryOf("k").store!.get("k"), "v");
+  });
 });
