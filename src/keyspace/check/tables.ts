@@ -123,7 +123,8 @@ function checkSlot(check: HeapCheck, db: Database, slot: number, what: string): 
   expect(check, `${what} mark`, db.tables.nextSlot(slot, slot), slot);
   expect(check, `${what} keys`, table.count(root), found.keys);
   expect(check, `${what} expires`, table.expires(root), found.expires);
-  if (found.expires > 0) expect(check, `${what} expiry mark`, db.tables.expiringRootOf(slot), root);
+  if (found.expires > 0)
+    expect(check, `${what} expiry mark`, db.tables.nextExpiring(slot, slot), slot);
   expect(check, `${what} bytes`, db.tables.slotBytes(slot), found.units * 8);
   eachRecord(table, root, (p) => checkPlace(check, db, slot, p, what));
   return found;

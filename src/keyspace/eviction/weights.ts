@@ -136,26 +136,36 @@ export class KeyWeights {
       counts.fill(0, 0, slots);
       return;
     }
-    const { isExpiring } = this;
-    const { base, cells } = tables;
-    // This loop only touches the tables. It is short, so its cache misses overlap.
-    for (let n = 0; n < slots; n++) {
-      const root = isExpiring ? tables.expiringRootOf(first + n) : cells[base + first + n]!;
-      counts[n] = i32[root >>> CHUNK_SHIFT]![(root & UNIT_MASK) << 1]!;
+    if (this.isExpiring) {
+      this.countExpiring(db, first, first + slots - 1, counts);
+      return;
     }
-    for (let n = 0; n < slots; n++)
-      counts[n] = isExpiring
-        ? this.countExpiring(db, first + n)
-        : table.count(cells[base + first + n]!);
+    const { cells } = tables;
+    const at = tables.base + first;
+    // This loop only touches the tables. It is short, so its cache misses overlap.
+    for (let n = 0; n < slots; n++) counts[n] = headOf(i32, cells[at + n]!);
+    for (let n = 0; n < slots; n++) counts[n] = table.count(cells[at + n]!);
   }
 
-  private countExpiring({ tables }: Database, slot: number): number {
-    const root = tables.expiringRootOf(slot);
-    if (root === 0) return 0;
-    const count = this.store.table.expires(root);
-    if (count === 0) tables.unmarkExpiring(slot);
-    return count;
+  /** Like `countSlots`, but reads only the tables that may have a key with an expiry. */
+  private countExpiring(db: Database, first: number, last: number, counts: Float64Array): void {
+    const { heap, table } = this.store;
+    const { tables } = db;
+    const { base, cells } = tables;
+    for (let n = last - first; n >= 0; n--) counts[n] = 0;
+    const start = tables.nextExpiring(first, last);
+    for (let slot = start; slot <= last; slot = tables.nextExpiring(slot + 1, last))
+      counts[slot - first] = headOf(heap.i32, cells[base + slot]!);
+    for (let slot = start; slot <= last; slot = tables.nextExpiring(slot + 1, last)) {
+      const count = table.expires(cells[base + slot]!);
+      counts[slot - first] = count;
+      if (count === 0) tables.unmarkExpiring(slot);
+    }
   }
+}
+
+function headOf(i32: Int32Array[], root: number): number {
+  return i32[root >>> CHUNK_SHIFT]![(root & UNIT_MASK) << 1]!;
 }
 
 /** Binary search: the index of the first sum above `n`, among the first `count` sums. */

@@ -56,7 +56,11 @@ export const C_GARBAGE_SLOT = 3;
  * `base`.
  */
 export function nextMarked(cells: Int32Array, base: number, first: number, last: number): number {
-  const marks = base + ROOT_MARKS_AT;
+  return nextBit(cells, base + ROOT_MARKS_AT, first, last);
+}
+
+/** Like `nextMarked`, for the bits that begin at the word `marks`. */
+export function nextBit(cells: Int32Array, marks: number, first: number, last: number): number {
   let mask = -1 << (first & 31);
   for (let word = first >> 5; word <= last >> 5; word++, mask = -1) {
     const bits = cells[marks + word]! & mask;

@@ -21,6 +21,7 @@ import {
   COUNTER_WORDS,
   freeRoots,
   makeRoots,
+  nextBit,
   nextMarked,
   ROOT_COUNTERS_AT,
   ROOT_EXPIRING_AT,
@@ -145,11 +146,12 @@ export class SlotTables {
     this.clearBit(ROOT_EXPIRING_AT, slot);
   }
 
-  /** Root of a slot's table, or 0 if none of its keys can have an expiry. Call `attach` first. */
-  expiringRootOf(slot: number): number {
-    const { base, cells } = this;
-    const bit = (cells[base + ROOT_EXPIRING_AT + (slot >> 5)]! >>> (slot & 31)) & 1;
-    return cells[base + slot]! & -bit;
+  /**
+   * The first slot from `first` to `last` that may have a key with an expiry, else `last + 1`. Call
+   * `attach` first.
+   */
+  nextExpiring(first: number, last: number): number {
+    return nextBit(this.cells, this.base + ROOT_EXPIRING_AT, first, last);
   }
 
   /** Atomic, like `clearBit`, since small shards share a word of these bits. */
