@@ -13,8 +13,11 @@ export type SoakOptions = {
 };
 
 const CALM_MS = 3000;
-/** RSS rises for about 20 rounds while V8 warms up. It takes this many to tell that from a leak. */
-const ROUNDS_IF_GROWING = 40;
+/**
+ * RSS rises while V8 warms up: for about 20 rounds, or 35 on a busy machine. So a run that still
+ * grows goes on to these lengths. A leak only shows more clearly in their longer quarters.
+ */
+const ROUNDS_IF_GROWING = [40, 80];
 const VALUE_BYTES = [50, 400, 1500, 6000];
 
 /** Returns the CPU of all members for each request while nothing else happens, in microseconds. */
@@ -80,7 +83,8 @@ export async function runSoak({ minutes, say, seed }: SoakOptions): Promise<void
         growingFigures(rounds.map((usages) => usages[index]!)).map((text) => `${name}: ${text}`),
       );
     while (rounds.length < ROUNDS_MIN || seconds() < 60 * minutes) await addRound();
-    if (growing().length > 0) while (rounds.length < ROUNDS_IF_GROWING) await addRound();
+    for (const length of ROUNDS_IF_GROWING)
+      if (growing().length > 0) while (rounds.length < length) await addRound();
     assert.ok(growing().length === 0, `these keep growing: ${growing().join("; ")}`);
     await application.close();
     application = undefined;
