@@ -5,6 +5,7 @@
  * `UsageError`, which the entries print and turn into exit code 2.
  */
 
+import { resolve } from "node:path";
 import { scanArguments } from "../src/env/process/arguments.ts";
 
 export class UsageError extends Error {
@@ -169,7 +170,7 @@ const READERS: Readonly<Record<string, (name: string, text: string) => Change>> 
   "--embeddings": (_name, text) => ({ embeddings: text }),
   "--time-series-module": (_name, text) => ({ timeSeriesModule: text }),
   "--json-module": (_name, text) => ({ jsonModule: text }),
-  "--entry": (_name, text) => ({ entry: text }),
+  "--entry": (_name, text) => ({ entry: resolve(text) }),
   "--chart": (_name, text) => ({ chart: text }),
   "--commands": (name, text) => ({
     commands: list(name, text, (label, item) => parseChoice(label, item, COMMANDS)),
