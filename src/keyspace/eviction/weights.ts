@@ -154,6 +154,7 @@ export class KeyWeights {
     const { base, cells } = tables;
     for (let n = last - first; n >= 0; n--) counts[n] = 0;
     const start = tables.nextExpiring(first, last);
+    // As there, the first loop only touches the tables.
     for (let slot = start; slot <= last; slot = tables.nextExpiring(slot + 1, last))
       counts[slot - first] = headOf(heap.i32, cells[base + slot]!);
     for (let slot = start; slot <= last; slot = tables.nextExpiring(slot + 1, last)) {
