@@ -387,6 +387,23 @@ describe("fields that came with Redis 8", () => {
   });
 });
 
+test("the time left of a load is not inflated by its first moments", () => {
+  const secondsLeft = (elapsedMs: number, loaded: number, whole: number) => {
+    const server = new TestServer();
+    const client = server.connect();
+    const { files } = server.host.servers[0]!.context;
+    server.advance(999);
+    files.beginLoad(START_MS / 1000, whole);
+    files.set("loaded_bytes", loaded);
+    server.advance(elapsedMs);
+    return Number(client.info().get("loading_eta_seconds"));
+  };
+  assert.equal(secondsLeft(1, 100, 50_000), 0);
+  assert.equal(secondsLeft(2001, 100, 50_000), 0);
+  assert.equal(secondsLeft(1, 100, 50e6), 1);
+  assert.equal(secondsLeft(2001, 10e6, 50e6), 12);
+});
+
 test("TIME is the clock's", () => {
   const server = new TestServer();
   server.advance(123);

@@ -17,6 +17,12 @@ function secondsSince(unixSeconds: number, { server }: InfoView): number {
 /** A load of up to this many bytes takes much less than a second. */
 const QUICK_LOAD_BYTES = 4 << 20;
 
+function secondsLeft(seconds: number, loaded: number, rest: number): number {
+  if (rest <= QUICK_LOAD_BYTES) return 0;
+  // The start is known to the second, so the first second may have been a millisecond.
+  return loaded > 0 && seconds > 1 ? Math.floor((seconds * rest) / loaded) : 1;
+}
+
 /**
  * Redis's loading fields. ioredis sleeps for the reported time left, or a second if there is none.
  */
@@ -26,10 +32,7 @@ function loadingLines(view: InfoView): string[] {
   if (since === 0) return gate.isLoading ? ["loading_eta_seconds:0"] : [];
   const whole = files.get("loading_bytes");
   const loaded = files.get("loaded_bytes");
-  const seconds = secondsSince(since, view);
-  const rest = Math.max(0, whole - loaded);
-  const hasRate = loaded > 0 && seconds > 0;
-  const left = hasRate ? Math.floor((seconds * rest) / loaded) : Number(rest > QUICK_LOAD_BYTES);
+  const left = secondsLeft(secondsSince(since, view), loaded, whole - loaded);
   return [
     `loading_start_time:${since}`,
     `loading_total_bytes:${whole}`,
