@@ -88,15 +88,20 @@ export async function messenger(library: Library, site: Site): Promise<Applicati
   };
 }
 
+/**
+ * The worker has the two settings that the manual asks for. Without them, BullMQ may reconnect while
+ * ioredis's ready check is under way. That check then fails and aborts the new `connect()`, whose
+ * promise never settles, whatever the server answers.
+ */
 export async function jobs(site: Site): Promise<Application> {
-  const [producer, consumer] = [ioredis(site), ioredis(site)];
+  const [producer, consumer] = [ioredis(site), ioredis(site, { enableReadyCheck: false })];
   const prefix = `${site.prefix}bull`;
   const queue = new Queue(QUEUE, { connection: producer, prefix }).on("error", ignore);
   const [added, done] = [new Set<number>(), new Set<number>()];
   // A job whose reply was cut off runs once its lock has expired. The defaults take a minute.
   const patience = { lockDuration: 4000, stalledInterval: 1000, runRetryDelay: 200 };
   const worker = new Worker(QUEUE, async ({ data }) => void done.add(data.number), {
-    ...{ connection: consumer, prefix, concurrency: 4, drainDelay: 1, maxStalledCount: 100 },
+    ...{ connection: consumer, prefix, concurrency: 4, drainDelay: 60, maxStalledCount: 100 },
     ...patience,
   }).on("error", ignore);
   await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()]);

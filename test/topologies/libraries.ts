@@ -19,9 +19,12 @@ export type Client = {
 /** The libraries report each lost connection, and connect again by themselves. */
 export function ignore(): void {}
 
-export function ioredis({ ports, sentinelName: name }: Access): Redis | Cluster {
+export function ioredis(
+  { ports, sentinelName: name }: Access,
+  { enableReadyCheck = true }: { enableReadyCheck?: boolean } = {},
+): Redis | Cluster {
   const nodes = ports.map((port) => ({ host: HOST, port }));
-  if (name === undefined) return new Cluster(nodes).on("error", ignore);
+  if (name === undefined) return new Cluster(nodes, { enableReadyCheck }).on("error", ignore);
   // BullMQ demands this option.
   return new Redis({ name, sentinels: nodes, maxRetriesPerRequest: null }).on("error", ignore);
 }
