@@ -89,9 +89,9 @@ export async function messenger(library: Library, site: Site): Promise<Applicati
 }
 
 /**
- * The worker has the two settings that the manual asks for. Without them, BullMQ may reconnect while
- * ioredis's ready check is under way. That check then fails and aborts the new `connect()`, whose
- * promise never settles, whatever the server answers.
+ * The worker has the two settings that the manual asks for. Without them, BullMQ may reconnect
+ * while ioredis's ready check is under way. That check then fails and aborts the new `connect()`,
+ * whose promise never settles, whatever the server answers.
  */
 export async function jobs(site: Site): Promise<Application> {
   const [producer, consumer] = [ioredis(site), ioredis(site, { enableReadyCheck: false })];
