@@ -30,6 +30,7 @@ import { dataError } from "../../protocol/data-errors.ts";
 import { wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { type Argument, block, double, int, key, multiple, opt, str } from "../core/grammar.ts";
+import { beginPop, confirmPop } from "../core/pop-reply.ts";
 import { put } from "../core/propagate.ts";
 import type { CommandMeta, CommandSpec } from "../core/spec.ts";
 import {
@@ -64,6 +65,8 @@ type Update<Result> = Pick<CommandMeta, "name" | "since" | "summary" | "flags"> 
   path?(args: Args): Path | string;
   operation(args: Args): Operation<Result> | string;
   answer: Answer<Result>;
+  /** The reply is the only copy of what it removes. */
+  pops?: true;
   /** Calls `store`, and propagates a change whose request could replay to another result. */
   commit?: Commit<Result>;
 };
@@ -78,13 +81,14 @@ function operateOnText<Result>(
 }
 
 function updateCommand<Result>(update: Update<Result>): CommandSpec {
-  const { name, since, summary, flags, rest } = update;
+  const { name, since, summary, flags, rest, pops = false } = update;
   const event = name.toLowerCase();
   return jsonCommand({
     name,
     since,
     summary,
     flags,
+    traits: { pops },
     args: [key(["RW", "access", "update"]), ...rest],
     run(db, args, reply) {
       const operation = orRefuse(update.operation(args));
@@ -100,12 +104,18 @@ function updateCommand<Result>(update: Update<Result>): CommandSpec {
           : operateOnText(doc, path, operation, budget),
       );
       const change = outcome.doc;
+      const answersFirst = pops && change !== null;
+      if (answersFirst) {
+        beginPop(db, reply);
+        update.answer(reply, outcome.results, path.isLegacy);
+        confirmPop(reply);
+      }
       if (change !== null) {
         const store = (): void => commit(db, args, 1, p, change, event);
         if (update.commit === undefined) store();
         else update.commit(db, args, p, outcome.results, store);
       }
-      update.answer(reply, outcome.results, path.isLegacy);
+      if (!answersFirst) update.answer(reply, outcome.results, path.isLegacy);
     },
   });
 }
@@ -246,6 +256,7 @@ export const UPDATE_COMMANDS: readonly CommandSpec[] = [
     since: "1.0.0",
     summary: "Removes and gives an element of the arrays at a path, by default the last.",
     flags: ["write"],
+    pops: true,
     rest: [opt(block("path-index", str("path"), opt(int("index"))))],
     // Redis: an index that is no integer means the last element.
     operation: (args) => popElement((args.count > 3 ? args.integer(3) : null) ?? -1),

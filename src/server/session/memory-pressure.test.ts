@@ -306,6 +306,19 @@ for (const [pop, add, size] of [
   });
 }
 
+test("JSON.ARRPOP waits with a long reply, and is skipped if its client has left", () => {
+  const { admin, crowd, end } = fullServer();
+  admin.call("JSON.SET", "jobs", "$", JSON.stringify(["a", "b", "c".repeat(17_000)]));
+  const [gone, staying] = crowd(2);
+  assert.equal(gone!.send(`${LONG_SET}JSON.ARRPOP jobs . 0\r\n`), "");
+  assert.equal(staying!.say("JSON.ARRPOP jobs"), "");
+  assert.equal(admin.say("JSON.ARRLEN jobs"), ":3\r\n");
+  gone!.link.destroy();
+  end();
+  assert.match(staying!.link.sent, /^\$17002\r\n"c/);
+  assert.equal(admin.text("JSON.GET jobs"), '["a","b"]');
+});
+
 for (const isBlocked of [false, true]) {
   test(`lagging subscribers give way to a ${isBlocked ? "blocked" : "plain"} pop`, () => {
     let subscriber: TestClient | undefined;
@@ -366,6 +379,17 @@ test("a cache evicts once connections have taken the room of its keys", () => {
   assert.notEqual(admin.info("stats").get("evicted_keys"), "0");
   assert.ok(idle.every((one) => !one.isClosed));
   leave(-16);
+  assert.deepEqual([idle[0]!.isClosed, idle.at(-1)!.isClosed], [false, true]);
+});
+
+test("a replica closes its newest connections, since it cannot refuse keys", () => {
+  const { admin, crowd, leave } = cappedServer();
+  const idle = crowd(700);
+  admin.say("REPLICAOF 127.0.0.1 1");
+  leave(1);
+  assert.equal(admin.info("replication").get("role"), "slave");
+  assert.ok(idle.every((one) => !one.isClosed));
+  leave(-11);
   assert.deepEqual([idle[0]!.isClosed, idle.at(-1)!.isClosed], [false, true]);
 });
 
