@@ -1,5 +1,4 @@
 /** One client of a crowd: it sends what its plan says, and checks every reply. */
-import assert from "node:assert/strict";
 import net from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import tls from "node:tls";
@@ -187,12 +186,13 @@ export class CrowdClient {
   }
 
   /** A healthy client that was admitted gets every reply. */
-  check(): void {
+  get complaint(): string | null {
     const { pace, role, transport } = this.plan;
     const name = `a ${pace} ${role} over ${transport}`;
-    assert.equal(this.wrong, null, `${name} got a wrong reply`);
-    assert.ok(this.isAdmitted || this.outcome === "refused", `${name} was closed without an error`);
-    if (this.isHealthy) assert.notEqual(this.outcome, "closed", name);
+    if (this.wrong !== null) return `${name} got the wrong reply ${this.wrong}`;
+    if (!this.isAdmitted && this.outcome !== "refused")
+      return `${name} was closed without an error`;
+    return this.isHealthy && this.outcome === "closed" ? `${name} was closed` : null;
   }
 
   close(): void {

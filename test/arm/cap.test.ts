@@ -1,6 +1,6 @@
 /** Memory pressure under cgroup v2, which also charges a container for its sockets. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { outcomeOf } from "../abuse/capped-server.ts";
 import { figure } from "../replication/support.ts";
@@ -32,4 +32,15 @@ test("frozen readers do not get a server killed under cgroup v2", needsArm(), as
     assert.ok((await admin.call("GET", `k${n}`)).raw.includes(pageOf(n)), `k${n}`);
   assert.equal(group.kills(), 0);
   await server.stop();
+});
+
+test("the start warns of a memory.high below the limit", needsArm(), async () => {
+  for (const highMib of [250, 300]) {
+    const group = makeMemoryGroup(300 * MIB);
+    if (typeof group === "string") assert.fail(group);
+    writeFileSync(`${group.folder}/memory.high`, `${highMib * MIB}`);
+    const server = await startZeroHop({ save: "" }, { through: group.through });
+    await server.stop();
+    assert.equal(/WARNING: memory\.high is \d+ bytes/.test(server.output()), highMib < 300);
+  }
 });

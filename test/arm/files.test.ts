@@ -8,7 +8,7 @@ import { documents, everyType } from "../support/every-type.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { Random } from "../support/random.ts";
 import { startZeroHop } from "../support/servers.ts";
-import { needsArm, patient, sharedFolder, writeAll } from "./guest.ts";
+import { needsArm, sharedFolder, writeAll } from "./guest.ts";
 
 const OPTIONS = { "enable-debug-command": "yes", save: "" };
 
@@ -41,7 +41,7 @@ async function load(written: string, appendonly: string): Promise<void> {
   try {
     cpSync(written, dir, { recursive: true });
     const server = await startZeroHop({ ...OPTIONS, dir, appendonly });
-    const digest = await say(patient(await server.connect()), "DEBUG", "DIGEST");
+    const digest = await say(await server.connect(), "DEBUG", "DIGEST");
     assert.equal(
       digest,
       readFileSync(path.join(dir, "digest"), "utf8"),

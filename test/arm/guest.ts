@@ -14,11 +14,6 @@ export function needsArm(): { skip?: string } {
   return sharedFolder === undefined ? { skip: "run .ci/arm" } : {};
 }
 
-/** Emulation makes every reply slow. */
-export function patient(client: RespClient): RespClient {
-  return Object.assign(client, { timeoutMs: LIMIT_MS });
-}
-
 export async function writeAll(client: RespClient, requests: readonly string[][]): Promise<void> {
   for (const words of requests)
     assert.doesNotMatch(String((await client.call(...words)).raw), /^-/, words[0]);
@@ -26,7 +21,7 @@ export async function writeAll(client: RespClient, requests: readonly string[][]
 
 export async function connect(server: Server, count: number): Promise<RespClient[]> {
   const clients: RespClient[] = [];
-  while (clients.length < count) clients.push(patient(await server.connect()));
+  while (clients.length < count) clients.push(await server.connect());
   return clients;
 }
 

@@ -3,12 +3,13 @@
  */
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
+import { slowness } from "../support/environment.ts";
 import { Random } from "../support/random.ts";
 import type { Argument, RespClient } from "../support/resp.ts";
 import { show, textOf } from "../support/resp-parser.ts";
 import type { Server } from "../support/servers.ts";
 
-const LIMIT_MS = 60_000;
+const LIMIT_MS: number = 60_000 * slowness;
 const EVERY_MS = 20;
 const STILL_MS = 3000;
 const KEYS = 400;

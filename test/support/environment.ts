@@ -11,7 +11,7 @@
  *   REDIS6_2, REDIS7_0, REDIS7_2, REDIS7_4   likewise for older versions, to compare `target` with
  *   NODE_20_19, NODE_20_20, NODE_22, NODE_24   the folders with other versions of Node
  *   ZEROHOP_TEST_THREADS  what servers get in place of any number of threads above one
- *   ZEROHOP_TEST_SLOWNESS   a factor on the time that a server may take to start and stop
+ *   ZEROHOP_TEST_SLOWNESS   a factor on the time that a server may take to start, reply and stop
  *   ZEROHOP_TEST_PART     one part of a file that the runner splits, such as a page or a world
  *   ZEROHOP_TEST_SEED     the seed of every seeded test, as printed by a failure
  */

@@ -16,6 +16,7 @@ import { after } from "node:test";
 import { until } from "./owners.ts";
 
 export type MemoryGroup = {
+  readonly folder: string;
   /** A program and arguments that start another one in the group. */
   readonly through: readonly string[];
   /** Bytes that the group has had at most. */
@@ -48,6 +49,7 @@ function groupOf1(folder: string, limitBytes: number): MemoryGroup {
   makeFolder(folder);
   writeFileSync(`${folder}/memory.limit_in_bytes`, `${limitBytes}`);
   return {
+    folder,
     through: into(folder),
     peakBytes: () => Number(readFileSync(`${folder}/memory.max_usage_in_bytes`, "utf8")),
     kills: () => killsOf(`${folder}/memory.oom_control`),
@@ -59,6 +61,7 @@ function groupOf2(folder: string, limitBytes: number): MemoryGroup {
   writeFileSync(`${folder}/memory.max`, `${limitBytes}`);
   writeFileSync(`${folder}/memory.swap.max`, "0");
   return {
+    folder,
     through: into(folder),
     peakBytes: () => Number(readFileSync(`${folder}/memory.peak`, "utf8")),
     kills: () => killsOf(`${folder}/memory.events`),

@@ -5,13 +5,14 @@
  * after which it fails with the request and what had arrived.
  */
 import net from "node:net";
+import { slowness } from "./environment.ts";
 import { type Frame, FrameReader } from "./resp-parser.ts";
 
 export type Address = { host: string; port: number } | { path: string };
 export type Argument = string | Buffer | number;
 
 /** Who takes longer hangs: it is no measure of speed, since a machine may be slow and busy. */
-const TIMEOUT_MS = 60_000;
+const TIMEOUT_MS: number = 60_000 * slowness;
 
 type Waiter = {
   label: string;
