@@ -171,6 +171,11 @@ export class MemoryBudget {
   allocated(bytes: number): void {
     if (!this.isLimited) return;
     this.estimatedLeft -= bytes;
+    this.mayHaveAllocated(bytes);
+  }
+
+  /** Brings the next measurement nearer, and leaves the estimate to it. */
+  mayHaveAllocated(bytes: number): void {
     this.unmeasured += bytes;
     if (this.unmeasured < LARGE_BYTES) return;
     this.unmeasured = 0;

@@ -462,3 +462,38 @@ test("paused clients are read in turn even if the kernel shows no input", () => 
   tick();
   assert.ok(paused() < before, `${paused()} of ${before} are still paused`);
 });
+
+test("the process is measured within a turn that serves many clients", () => {
+  // Their links and the compiler take memory that no session counts.
+  let [hiddenBytes, peakBytes] = [0, 0];
+  const residentBytes = (): number => USABLE_BYTES - MB + hiddenBytes;
+  const { crowd } = fullServer({ residentBytes, shrink: () => (hiddenBytes = 0) });
+  for (const client of crowd(600)) {
+    hiddenBytes += 64 << 10;
+    peakBytes = Math.max(peakBytes, hiddenBytes);
+    client.send("PING\r\n");
+  }
+  assert.ok(peakBytes < 15 * MB, `the process grew by ${peakBytes} bytes`);
+});
+
+test("a short read that had to wait for a moment is not taken for a long one", () => {
+  const { crowd, leave, server } = fullServer();
+  const [bystander] = crowd(1);
+  leave(-11);
+  assert.equal(bystander!.say("GET none"), "");
+  leave(1);
+  server.slowTick();
+  assert.equal(bystander!.link.sent, "$-1\r\n");
+});
+
+test("a short write that had to wait for a moment does not stay behind long requests", () => {
+  const { crowd, end, leave, server } = fullServer();
+  const [bystander, ...writers] = crowd(20);
+  for (const writer of writers) writer.send(LONG_SET.slice(0, 20_000));
+  leave(-11);
+  assert.equal(bystander!.say("SET k v"), "");
+  leave(-1);
+  end();
+  server.slowTick();
+  assert.equal(bystander!.link.sent, "+OK\r\n");
+});

@@ -159,7 +159,11 @@ export class MemoryPressure {
   /** Accounts for a session whose memory has changed by `growth`. Closes no client. */
   count(session: PressedClient, growth: number): void {
     if (!this.budget.isLimited) return;
-    if (this.level !== "none" && session.hasWork) session.waitsForMemory();
+    if (this.level !== "none") {
+      if (session.hasWork) session.waitsForMemory();
+      // A read leaves garbage and grows the link's buffers, even if the session keeps none of it.
+      this.budget.mayHaveAllocated(READ_BYTES);
+    }
     if (session.promisedBytes > 0 && session.input.unfinishedBytes <= SMALL_BYTES)
       this.promise(session, 0);
     const awaited = awaitedBytesOf(session, this.waiting.has(session));
@@ -300,9 +304,9 @@ export class MemoryPressure {
     }
   }
 
-  /** Lets each waiting request try again, since it may need an error or a redirect by now. */
+  /** Retries each waiting request: it may be short, or need an error or a redirect by now. */
   everySecond(): void {
-    if (this.level !== "full") return;
+    if (this.waiting.size === 0) return;
     for (const [session, waiter] of [...this.waiting]) {
       if (!this.waiting.delete(session)) continue;
       this.retried = session;

@@ -53,6 +53,8 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
   private readonly reserved: ReservedConnections;
   /** By kind of command: the client that got its last long reply. */
   private readonly holders: Map<string, PressedClient> = new Map();
+  /** The clients whose current command has had its reply withdrawn. */
+  private readonly withdrawn: WeakSet<PressedClient> = new WeakSet();
   /** The kinds of the running command, if its reply may have to be entered there. */
   private kinds: readonly string[] = [];
 
@@ -108,7 +110,8 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     if (budget.isExhausted && !isForOperators(command)) return pressure.queue(session);
     if (this.feedsBusyListener(command, args)) return pressure.queue(session);
     // Do not build a reply again that is known to be long.
-    if (isRepeatable(command)) return pressure.retried === session && pressure.queue(session);
+    if (isRepeatable(command))
+      return pressure.retried === session && this.withdrawn.has(session) && pressure.queue(session);
     // Scripts may all differ, so once no memory is free, only the command counts.
     const kinds = [command.name, kindOf(session, command, args)];
     const holder = holders.get(kinds[budget.estimatedLeft < 0 ? 0 : 1]!);
@@ -138,11 +141,13 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     const { pressure } = this;
     if (!session.isPausable) return false;
     const isWorthIt = pressure.level === "full" || pressure.makesRoom(bytes, session);
+    if (isWorthIt) this.withdrawn.add(session);
     return isWorthIt && pressure.queue(session);
   }
 
   ran(session: GuardedClient, replyBytes: number): void {
     if (this.pressure.retried === session) this.pressure.retried = null;
+    this.withdrawn.delete(session);
     if (replyBytes > SMALL_BYTES) for (const kind of this.kinds) this.holders.set(kind, session);
   }
 }
