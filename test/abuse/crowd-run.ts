@@ -105,10 +105,11 @@ async function judge(
   const complaints = new Set(clients.flatMap((client) => client.complaint ?? []));
   for (const client of clients) client.close();
   await witnesses.finish(admin);
-  const { errors, longestMs, lost, stuck } = witnesses;
+  const { errors, longestMs, losses, stuck } = witnesses;
+  const lost = losses.lateJobs + losses.jobs + losses.messages;
   t.diagnostic(`a witness waited for ${longestMs} ms`);
   reportCounts(t, { served, refused, closed, lost, stuck: stuck.length });
-  assert.equal(lost, 0, "jobs or messages are lost");
+  assert.deepEqual(losses, { lateJobs: 0, jobs: 0, messages: 0 });
   return [...complaints, ...errors, ...stuck];
 }
 

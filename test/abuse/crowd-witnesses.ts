@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import net from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { say } from "../replication/support.ts";
+import { slowness } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { encodeCommand, type RespClient } from "../support/resp.ts";
 import type { Server } from "../support/servers.ts";
@@ -11,7 +12,7 @@ import type { Server } from "../support/servers.ts";
 const WAIT_MS_MAX = 6000;
 const JOBS = 20_000;
 const WORKERS = 4;
-const PATIENCE_MS = 1000;
+const PATIENCE_MS: number = 1000 * slowness;
 /** A job is lost if it was still in the queue this many looks after its worker had left. */
 const LATE_LOOKS = 25;
 const RESULT = "r".repeat(100_000);
@@ -20,8 +21,12 @@ export class Witnesses {
   /** The waits that were too long, and the replies that were errors. */
   readonly stuck: string[] = [];
   readonly errors: string[] = [];
-  /** The jobs that were popped long after their worker had left, or that nobody has. */
-  lost = 0;
+  /** The jobs that were popped long after their worker had left, and all that nobody has. */
+  readonly losses: { lateJobs: number; jobs: number; messages: number } = {
+    lateJobs: 0,
+    jobs: 0,
+    messages: 0,
+  };
   longestMs = 0;
   private readonly server: Server;
   private readonly taken: number[] = [];
@@ -120,7 +125,7 @@ export class Witnesses {
       const job = /jobs\r\n\$\d+\r\n(\d+)\r\n/.exec(text)?.[1];
       if (job === undefined) return;
       this.taken.push(Number(job));
-      if (Number(job) >= (this.heads[leftAt + LATE_LOOKS] ?? JOBS)) this.lost++;
+      if (Number(job) >= (this.heads[leftAt + LATE_LOOKS] ?? JOBS)) this.losses.lateJobs++;
       leave();
     });
     await new Promise((done) => socket.on("close", done));
@@ -145,10 +150,10 @@ export class Witnesses {
     const left = [...raw.toString().matchAll(/^(\d+)\r$/gm)].map(([, job]) => Number(job));
     const all = new Set([...this.taken, ...left]);
     assert.equal(all.size, this.taken.length + left.length, "a job was handed out twice");
-    this.lost += JOBS - all.size;
+    this.losses.jobs = JOBS - all.size;
     const ended = new Promise((done) => this.subscriber.on("close", done));
     if (!this.subscriber.destroyed) await Promise.all([this.subscriber.end(), ended]);
-    this.lost += this.published - (this.heard.split("hello").length - 1);
+    this.losses.messages = this.published - (this.heard.split("hello").length - 1);
     this.close();
   }
 

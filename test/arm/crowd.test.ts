@@ -6,8 +6,8 @@ import { test } from "node:test";
 import { runCrowd } from "../abuse/crowd-run.ts";
 import { needsArm } from "./guest.ts";
 
-/** Writers that stall, readers that stop beside a frozen replica, and subscribers that stop. */
-const SEEDS = [93, 85, 64];
+/** Each fills its container: clients that stop, a frozen replica, and large writes. */
+const SEEDS = [34, 31, 17];
 
 for (const seed of SEEDS) {
   test(`a crowd under cgroup v2, seed ${seed}`, needsArm(), async (t) => {
