@@ -4,10 +4,13 @@
  */
 import { test } from "node:test";
 import { runCrowd } from "../abuse/crowd-run.ts";
-import { needsArm } from "./guest.ts";
+import { needsArm, sharedFolder } from "./guest.ts";
 
 /** Each fills its container: clients that stop, a frozen replica, and large writes. */
 const SEEDS = [34, 31, 17];
+
+// The guest's own files are in RAM, where the container would pay for the whole AOF.
+if (sharedFolder !== undefined) process.env["TMPDIR"] = sharedFolder;
 
 for (const seed of SEEDS) {
   test(`a crowd under cgroup v2, seed ${seed}`, needsArm(), async (t) => {
