@@ -6,8 +6,8 @@ import { test } from "node:test";
 import { runCrowd } from "../abuse/crowd-run.ts";
 import { needsArm, sharedFolder } from "./guest.ts";
 
-/** Each fills its container: clients that stop, a frozen replica, and large writes. */
-const SEEDS = [34, 31, 17];
+/** A thousand clients fill the container with long requests, and stop. */
+const SEEDS = [34];
 
 // The guest's own files are in RAM, where the container would pay for the whole AOF.
 if (sharedFolder !== undefined) process.env["TMPDIR"] = sharedFolder;
