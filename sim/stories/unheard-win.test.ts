@@ -199,6 +199,8 @@ for (const [name, cause] of Object.entries(CAUSES)) {
       stage.time.run(3 * TIMEOUT_MS);
       assert.equal(replica.ask("SET", "{b}", "new"), "OK");
       assert.equal(primary.takesWrite("{b}probe"), false);
+      // A comparison of copies would keep the write too, but only after the disk is back.
+      if (!isCutOff) assert.equal(primary.replication("role"), "slave");
       save();
       stage.time.run(TIMEOUT_MS);
       rejoin();
