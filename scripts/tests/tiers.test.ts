@@ -34,6 +34,15 @@ test("every long form is in a tier, and no test hides a long form or a seed from
   assert.deepEqual(testFiles().filter(isMissed), []);
 });
 
+test("a long form that asks whether a seed is given also runs without one", () => {
+  const unseeded = filesIn([...full, ...release], "long");
+  const asks = (file: string) => /env\["ZEROHOP_TEST_SEED"\]/.test(sourceOf(file));
+  assert.deepEqual(
+    testFiles().filter((file) => hasLongForm(file) && asks(file) && !unseeded.includes(file)),
+    [],
+  );
+});
+
 test("every run of CI expects each coverage mark of the product", () => {
   const sources = filesBelow(repositoryRoot, "src").filter((file) => file.endsWith(".ts"));
   const marks = marksOf(new Map(sources.map((file) => [file, sourceOf(file)])));

@@ -44,12 +44,12 @@ const LONG_IN_FULL: readonly string[] = [
   ...["test/soak/", "test/upgrade/"],
 ];
 
-/** Random tests whose long forms reach larger sizes, and not only more seeds or rounds. */
+/** Random tests whose long forms have larger sizes or fixed cases, and not only more rounds. */
 const LARGEST: readonly string[] = [
   ...["src/structures/table.", "src/commands/list/pop.", "test/values/values-by-paths."],
   ...["test/abuse/collisions.", "test/abuse/memory.", "test/abuse/refusals."],
   ...["test/embed/huge-strings.", "test/threads/work-bounds.", "test/eviction/hit-ratio."],
-  "test/folder/churn.",
+  ...["test/folder/churn.", "test/abuse/capped-crowd.", "sim/step/lock."],
 ];
 
 const REPEATS_IN_FULL: readonly SettingName[] = [
