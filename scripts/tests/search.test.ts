@@ -27,6 +27,7 @@ async function searchFor(seconds: number, failuresOf = (_job: Job, _seed: number
     ...{ random: new Random(1), lanes: 1, commit: "abc1234" },
     secondsLeft: () => left,
     secondsOf: ({ name }) => SECONDS[name]!,
+    ioPathOf: ({ name }) => (name === "dear" ? "aio" : undefined),
     found: (more) => void findings.push(...more),
     async run(job, seed) {
       runs.push([job.name, seed]);
@@ -74,4 +75,9 @@ test("a failure is recorded once, with the seed that failed and its commit", asy
   addFindings(findings, file);
   addFindings(findings, file);
   assert.deepEqual(readFindings(file), [findings[0], findings[0]]);
+});
+
+test("a finding is repeated on the I/O path on which it was found", async () => {
+  const { findings } = await searchFor(5000, ({ name }) => (name === "dear" ? ["it holds"] : []));
+  assert.match(findings[0]!.repeat, /^ZEROHOP_IO=aio ZEROHOP_TEST_SEED=/);
 });

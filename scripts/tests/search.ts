@@ -15,6 +15,8 @@ export type SearchHost = {
   secondsLeft(): number;
   /** How long the job is expected to take. */
   secondsOf(job: Job): number;
+  /** The value of `ZEROHOP_IO` that the job runs with. */
+  ioPathOf(job: Job): string | undefined;
   run(job: Job, seed: number): Promise<Result>;
   found(findings: readonly Finding[]): void;
 };
@@ -36,12 +38,14 @@ function draw(jobs: readonly Job[], host: SearchHost): Job | undefined {
 }
 
 /** A test that runs several seeds ends each title with the seed. */
-function findingOf(job: Job, firstSeed: number, failed: string, commit: string): Finding {
+function findingOf(job: Job, firstSeed: number, failed: string, host: SearchHost): Finding {
   const seed = Number(/ > seed (\d+)$/.exec(failed)?.[1] ?? firstSeed);
   const words = [`ZEROHOP_TEST_SEED=${seed} ZEROHOP_DEFAULT_WARM_UP=yes npm test --`, job.file];
+  const ioPath = host.ioPathOf(job);
+  if (ioPath !== undefined) words.unshift(`ZEROHOP_IO=${ioPath}`);
   if (job.part !== "") words.push("--part", job.part);
   if (job.setting !== "default") words.push("--setting", job.setting);
-  return { commit, seed, failed, repeat: words.join(" ") };
+  return { commit: host.commit, seed, failed, repeat: words.join(" ") };
 }
 
 /** Returns the short forms for which there was no time. A job that has failed is not run again. */
@@ -57,7 +61,7 @@ export async function search(jobs: readonly Job[], host: SearchHost): Promise<Jo
       const { failed } = await host.run(job, seed);
       if (failed.length === 0) continue;
       open.delete(job);
-      host.found(failed.map((title) => findingOf(job, seed, title, host.commit)));
+      host.found(failed.map((title) => findingOf(job, seed, title, host)));
     }
   };
   await Promise.all(Array.from({ length: host.lanes }, lane));
