@@ -42,6 +42,10 @@ export type Container = {
   collectGarbage(): void;
   /** Slow: makes V8 and malloc return the free pages that they keep for reuse. */
   shrink(): void;
+  /** `shrink` cannot reach malloc, so buffers stay resident after they are freed. */
+  readonly keepsFreedMemory?: boolean;
+  /** While on, the optimizing compiler gets no new jobs. Cheap if nothing changes. */
+  holdCompiler?(isOn: boolean): void;
 };
 
 export type SocketMemory = {
@@ -115,6 +119,10 @@ export class MemoryBudget {
 
   get socketCalls(): SocketCalls | undefined {
     return this.container.socketCalls;
+  }
+
+  get keepsFreedMemory(): boolean {
+    return this.container.keepsFreedMemory === true;
   }
 
   /** Slow. True if the container's limit has changed. */
@@ -239,6 +247,11 @@ export class MemoryBudget {
     this.container.shrink();
     this.uncollected = 0;
     this.shrunkTo = this.measure();
+  }
+
+  /** One job of the compiler can take more than the margin, and each `shrink` restarts it. */
+  holdCompiler(isOn: boolean): void {
+    this.container.holdCompiler?.(isOn);
   }
 
   /** By the estimate, the process has used half of its margin, and must give memory up. */

@@ -1,11 +1,13 @@
 import { totalmem } from "node:os";
 import type { Container, SocketCalls } from "../../base/memory-budget.ts";
+import { systemCalls } from "../linux/native.ts";
 import { bufferBytes, collectGarbage, collectYoungGarbage, heapLeft } from "../system.ts";
 import { isGroupKnown, memoryLimit, memoryStatPath } from "./cgroup.ts";
 import { shrinkProcess } from "./discard.ts";
 import { anonymousBytes } from "./resident.ts";
 import { socketCalls } from "./socket-calls.ts";
 import { socketMemory } from "./socket-memory.ts";
+import { holdTurboFan } from "./v8-flags.ts";
 
 /** This process, as one of its worker threads sees it. A `firstLimit` of 0 is none. */
 export function systemContainer(firstLimit: number): Container | undefined {
@@ -37,5 +39,9 @@ export function systemContainer(firstLimit: number): Container | undefined {
     collectYoungGarbage,
     collectGarbage,
     shrink: shrinkProcess,
+    get keepsFreedMemory() {
+      return systemCalls() === null;
+    },
+    holdCompiler: holdTurboFan,
   };
 }

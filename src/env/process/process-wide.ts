@@ -7,6 +7,8 @@ export type ProcessWide = {
   readonly ticketSecret: Uint8Array;
   /** The hashes of the host names that some thread is looking up; 0 in a free slot. */
   readonly lookups: Int32Array;
+  /** One word: 1 while TurboFan is held back. */
+  readonly turboFanHeld: Int32Array;
 };
 
 const KEY = "zerohop:process-wide";
@@ -20,6 +22,7 @@ export function processWide(): ProcessWide {
   own ??= (getEnvironmentData(KEY) as ProcessWide | undefined) ?? {
     ticketSecret: randomBytes(SECRET_BYTES),
     lookups: new Int32Array(new SharedArrayBuffer(4 * LOOKUP_SLOTS)),
+    turboFanHeld: new Int32Array(new SharedArrayBuffer(4)),
   };
   return own;
 }

@@ -1,6 +1,7 @@
 /** Tunes V8's compilers for a server process. An embedded store leaves its host's flags alone. */
 import { setFlagsFromString } from "node:v8";
 import { cpuQuota } from "./cgroup.ts";
+import { processWide } from "./process-wide.ts";
 
 /** V8 stops inlining at 920 bytes of bytecode. A command's path is 5% faster in one piece. */
 const INLINING = [
@@ -42,4 +43,21 @@ function hasMaglev(): boolean {
  */
 export function tuneCompilers(): void {
   for (const flag of hasMaglev() ? [...INLINING, ...tiering()] : INLINING) setFlagsFromString(flag);
+}
+
+/**
+ * Keeps hot functions in a lower tier for a while, on all threads. Optimized code stays.
+ * `--no-turbofan` would not do: what Maglev compiles meanwhile would never be promoted.
+ */
+export function holdTurboFan(isOn: boolean): void {
+  const { turboFanHeld } = processWide();
+  if (turboFanHeld[0] === Number(isOn)) return;
+  Atomics.store(turboFanHeld, 0, Number(isOn));
+  // Node 20 lacks the flag.
+  if (Number.parseInt(process.versions.node, 10) < 22) return;
+  // Another thread may change the word meanwhile, and set its flag before this one does.
+  for (let set = -1; set !== Atomics.load(turboFanHeld, 0); ) {
+    set = Atomics.load(turboFanHeld, 0);
+    setFlagsFromString(set === 1 ? "--battery-saver-mode" : "--no-battery-saver-mode");
+  }
 }

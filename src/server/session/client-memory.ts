@@ -91,6 +91,10 @@ export class ClientMemory {
     return this.sum(CLIENTS);
   }
 
+  secureClients(): number {
+    return (this.fixed() - this.clients() * CLIENT_BYTES) / TLS_BYTES;
+  }
+
   unixBytes(): number {
     return this.sum(UNIX);
   }

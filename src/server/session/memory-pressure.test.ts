@@ -96,12 +96,14 @@ test("without room for one read from each client, only operators are read", () =
   for (const client of idle) client.say("EXISTS page");
   for (const holder of holders) holder.send(requestText(["SET", "k", PAGE]).slice(0, 45_000));
   admin.say("PING");
+  const [scanner] = crowd(1);
+  scanner!.say("SCAN 0");
   const unread = (clients: TestClient[]): number => clients.filter((c) => c.link.isPaused).length;
   leave(-4);
   assert.equal(unread(idle), 0);
   leave(-6);
   assert.ok(unread(idle) > 880 && unread(idle) < 900, "a few are read in each tick");
-  assert.equal(unread([admin, ...holders]), 0);
+  assert.equal(unread([admin, scanner!, ...holders]), 0);
   leave(1);
   assert.equal(unread(idle), 0);
 });
@@ -496,4 +498,57 @@ test("a short write that had to wait for a moment does not stay behind long requ
   end();
   server.slowTick();
   assert.equal(bystander!.link.sent, "+OK\r\n");
+});
+
+test("a refused TLS client gets its error unless a measurement finds the margin half gone", () => {
+  const { crowd, leave, server } = cappedServer();
+  crowd(200);
+  const refusals = (): string[] =>
+    Array.from({ length: 100 }, () => server.connect({ isSecure: true }))
+      .filter((one) => one.isClosed)
+      .map(({ link }) => link.sent.slice(0, 15));
+  leave(-9.5);
+  assert.deepEqual(new Set(refusals()), new Set(["-ERR max number"]));
+  leave(-11);
+  assert.deepEqual(new Set(refusals()), new Set([""]));
+});
+
+test("a process that grows slowly between its shrinks still meets the last resort", () => {
+  let [liveMb, garbageMb] = [0, 0];
+  const residentBytes = (): number => USABLE_BYTES + (liveMb + garbageMb) * MB;
+  const { crowd, tick } = cappedServer({}, { residentBytes, shrink: () => (garbageMb = 0) });
+  liveMb = -100;
+  tick();
+  const idle = crowd(700);
+  for (liveMb = 12; liveMb < 20; liveMb += 0.25) {
+    garbageMb = 2;
+    tick();
+    if (idle.some((one) => one.isClosed)) break;
+  }
+  assert.equal(liveMb, 13.25);
+});
+
+test("the compiler waits only under pressure, while one of its jobs might not fit", () => {
+  let isHeld = false;
+  const { crowd, leave, server } = cappedServer({}, { holdCompiler: (isOn) => (isHeld = isOn) });
+  const isHeldAt = (mb: number): boolean => {
+    leave(mb);
+    return isHeld;
+  };
+  const readers = crowd(100);
+  for (const reader of readers) askWithoutReading(reader, 3);
+  assert.deepEqual([100, 10, 7, -3, 10, 1].map(isHeldAt), [false, false, true, true, false, true]);
+  for (const { link } of readers) link.drain();
+  server.host.settle();
+  assert.equal(isHeldAt(-6), false);
+  leave(100);
+  crowd(200);
+  assert.deepEqual([-4, -6].map(isHeldAt), [false, true]);
+});
+
+test("a process that cannot return freed memory keeps room for a read from each TLS client", () => {
+  const { server } = cappedServer({ maxclients: "3000" }, { keepsFreedMemory: true });
+  let admitted = 0;
+  while (server.connect({ isSecure: true }).say("EXISTS page") === ":1\r\n") admitted++;
+  assert.equal(Math.round((152 * 1024) / admitted), 96);
 });

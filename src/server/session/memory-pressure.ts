@@ -33,6 +33,8 @@ export const SMALL_BYTES: number = 16 << 10;
 const SHARE_BYTES: number = 256 << 10;
 /** Until it has run, an HTTP request exists as a body, as a command, and in the session's input. */
 const BODY_COPIES = 3;
+/** What a TLS client holds while it waits: one record, and the start of a request. */
+const TLS_READ_BYTES: number = 24 << 10;
 /** Clients that hold less than this together are not the cause of a shortage. */
 const CAUSE_BYTES: number = 2 << 20;
 /**
@@ -77,7 +79,6 @@ export type PressedClient = LimitedClient &
     readonly id: number;
     readonly ownerPort: number;
     readonly noEvict: boolean;
-    readonly isReserved: boolean;
     readonly hasWork: boolean;
     /** The client gets output without asking: it subscribes, tracks or monitors. */
     readonly isListening: boolean;
@@ -150,6 +151,11 @@ export class MemoryPressure {
     return this.memory.buffers() + this.budget.socketBytes;
   }
 
+  /** The connections themselves take enough to cause a shortage. */
+  private get hasCrowd(): boolean {
+    return this.memory.fixed() >= CAUSE_BYTES;
+  }
+
   /** The free bytes beyond what is kept for one more read from each client. */
   private get spareBytes(): number {
     const reads = Math.min(READ_BYTES * this.memory.clients(), 3 * this.buffers);
@@ -201,6 +207,9 @@ export class MemoryPressure {
     const isTight = buffers > CAUSE_BYTES && (free < tightAt || spareBytes < 0);
     this.level = isFull ? "full" : isTight ? "tight" : "none";
     if (this.level !== "none") this.sockets.tighten(free < NO_ROOM_AT);
+    budget.holdCompiler(
+      this.level === "none" ? free < NO_ROOM_AT && this.hasCrowd : free < GARBAGE_BYTES,
+    );
     if (this.level === level) return;
     if (isFull) this.fullSinceMs = this.stalls.nowMs;
     else this.goOnSoon();
@@ -325,9 +334,10 @@ export class MemoryPressure {
   /** New connections count with their full size, since a TLS handshake allocates only later. */
   hasRoomForConnection(): boolean {
     const { budget, context, memory } = this;
-    if (!budget.isLimited || memory.fixed() < CAUSE_BYTES) return true;
+    if (!budget.isLimited || !this.hasCrowd) return true;
     const keys = context.store.control[H_SPANS_USED]! * SPAN_BYTES;
-    if (memory.fixed() + keys + SERVER_BYTES > budget.usableBytes) return false;
+    const reads = budget.keepsFreedMemory ? memory.secureClients() * TLS_READ_BYTES : 0;
+    if (memory.fixed() + reads + keys + SERVER_BYTES > budget.usableBytes) return false;
     const least = Math.max(-this.buffers, NO_ROOM_AT);
     if (budget.estimatedLeft < least) this.shrink();
     return budget.estimatedLeft >= least;
@@ -374,7 +384,7 @@ export class MemoryPressure {
     const { budget, context, memory, stalls } = this;
     if (budget.estimatedLeft >= this.wantedBytes) return;
     if (this.nowMs - this.relievedMs < RELIEVE_EVERY_MS) return;
-    const hasCrowd = memory.fixed() >= CAUSE_BYTES;
+    const { hasCrowd } = this;
     // Threads whose clients hold at least an average share of the buffers act first.
     const isFirst = memory.ownBuffers * context.loads.running >= memory.buffers();
     const hasBuffers = memory.ownBuffers + budget.socketBytes >= LARGE_BYTES;
@@ -402,9 +412,12 @@ export class MemoryPressure {
     const { budget } = this;
     if (budget.estimatedLeft >= this.lastResortAt) return;
     this.shrunkMs = Number.NEGATIVE_INFINITY;
+    this.shrink();
+    // With less to spare, the process would be shrunk after every turn.
+    if (budget.estimatedLeft >= this.lastResortAt + LARGE_BYTES) return;
     this.close(
       (session) => !session.isReserved || buffersOf(session) > SMALL_BYTES,
-      () => (budget.estimatedLeft < this.lastResortAt ? CAUSE_BYTES : 0),
+      () => CAUSE_BYTES,
       includesIdle,
     );
     // Lower the threshold: if the process cannot shrink but has stopped growing, closing more

@@ -40,8 +40,11 @@ export class ReservedConnections {
     if (sessions.push(session) <= 2 * GROUP) return;
     const replaced = sessions.splice(GROUP, 1)[0]!;
     context.stats.add(REJECTED, 1);
+    const { budget } = context.store;
+    // The estimate includes the garbage of earlier refusals.
+    if (budget.isExhausted && replaced.isSecure) budget.tend();
     // Sending the error over TLS would need memory for a handshake.
-    if (context.store.budget.isExhausted && replaced.isSecure) replaced.destroy();
+    if (budget.isExhausted && replaced.isSecure) replaced.destroy();
     else replaced.refuse(NO_ROOM_FOR_CLIENT);
   }
 

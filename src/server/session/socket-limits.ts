@@ -16,6 +16,7 @@ const CROWD_BYTES: number = 8 << 20;
 export type LimitedClient = {
   /** False for replication streams and the embedding program. */
   readonly isPausable: boolean;
+  readonly isReserved: boolean;
   readonly isUnix: boolean;
   readonly link: Link;
   readonly memoryBytes: number;
@@ -134,6 +135,7 @@ export class SocketLimits {
       const last = list[state.lastCommand];
       const isIdle = input.unparsed + input.unfinishedBytes === 0 && waitsFor === "nothing";
       if (!isPausable || !isIdle || last === undefined || !usesData(last)) continue;
+      if (session.isReserved || last.traits.findsKeys) continue;
       session.waitsForMemory();
       input.pause();
     }
