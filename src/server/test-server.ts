@@ -54,8 +54,8 @@ export class TestLink extends TakingLink {
   }
 
   readNow(into: Uint8Array): number {
-    const bytes = latin1Bytes(this.unread);
-    this.unread = "";
+    const bytes = latin1Bytes(this.unread.slice(0, into.length));
+    this.unread = this.unread.slice(into.length);
     into.set(bytes);
     return bytes.length === 0 && this.hasPeerClosed ? -1 : bytes.length;
   }

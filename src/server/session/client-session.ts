@@ -300,6 +300,7 @@ export class ClientSession
     if (this.isSpecial) {
       dispatcher.setSlowPath(true);
       host.parserLimits.unauthenticated = mustLogIn(this);
+      this.waits.isInRead = !isBacklog;
     }
     this.output.limitReply();
     reply.proto = this.proto;

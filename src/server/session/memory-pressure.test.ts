@@ -500,6 +500,31 @@ test("a short write that had to wait for a moment does not stay behind long requ
   assert.equal(bystander!.link.sent, "+OK\r\n");
 });
 
+for (const [greeting, command] of [
+  ["MONITOR", "SET"],
+  ["SUBSCRIBE news", "PUBLISH"],
+] as const) {
+  test(`a transaction with a long ${command} waits while the server is behind with messages`, () => {
+    const { admin, crowd, end, server } = fullServer();
+    const [listener, sender] = crowd(2) as [TestClient, TestClient];
+    listener.say(greeting);
+    listener.link.isStuck = true;
+    listener.link.inTransit = () => listener.link.unfinished;
+    const transaction = (name: string, bytes: number): string =>
+      `MULTI\r\n${requestText([name, "news", "m".repeat(bytes)])}EXEC\r\n`;
+    const executed = (): number => sender.link.sent.split("*1").length - 1;
+    for (let n = 0; n < 2; n++) admin.call(command, "news", "m".repeat(10_000));
+    server.host.settle();
+    sender.send(transaction(command, 10_000).repeat(5));
+    assert.equal(executed(), 0);
+    assert.match(admin.send(transaction(command, 100)), /\*1/);
+    if (command === "PUBLISH") assert.match(admin.send(transaction("SET", 10_000)), /\*1/);
+    listener.link.drain();
+    end();
+    assert.equal(executed(), 5);
+  });
+}
+
 test("a refused TLS client gets its error unless a measurement finds the margin half gone", () => {
   const { crowd, leave, server } = cappedServer();
   crowd(200);
@@ -551,4 +576,33 @@ test("a process that cannot return freed memory keeps room for a read from each 
   let admitted = 0;
   while (server.connect({ isSecure: true }).say("EXISTS page") === ":1\r\n") admitted++;
   assert.equal(Math.round((152 * 1024) / admitted), 96);
+});
+
+test("a pop that runs with the margin half gone is still skipped if its client has left", () => {
+  const { admin, crowd, end, leave, server } = fullServer();
+  admin.say("RPUSH jobs a b");
+  const [gone, staying] = crowd(2);
+  leave(-11);
+  assert.equal(gone!.say("LPOP jobs") + staying!.say("LPOP jobs"), "");
+  gone!.link.hasPeerClosed = true;
+  staying!.link.unread = "PING\r\n";
+  end();
+  server.slowTick();
+  assert.equal(admin.say("LLEN jobs"), ":1\r\n");
+  assert.deepEqual([staying!.link.sent, staying!.link.unread], ["$1\r\na\r\n", "ING\r\n"]);
+});
+
+test("a pop that has waited in the kernel is skipped if the end of the input follows it", () => {
+  const { admin, crowd, end, server } = fullServer();
+  admin.say("RPUSH jobs a b");
+  const workers = crowd(2);
+  for (const worker of workers) worker.send(LONG_SET.slice(0, 50_000));
+  end();
+  // As with real links, nothing can be read ahead within a read.
+  const rest = Buffer.from(`${LONG_SET.slice(50_000)}LPOP jobs\r\nPING\r\n`);
+  for (const { session } of workers) session.onData(rest, rest.length);
+  workers[0]!.session.onEnd();
+  server.host.settle();
+  assert.equal(admin.say("LLEN jobs"), ":1\r\n");
+  assert.equal(workers[1]!.link.sent, "+OK\r\n$1\r\na\r\n+PONG\r\n");
 });

@@ -371,6 +371,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     this.host.soon(() => session.resume());
   }
 
+  runAfterReads(session: ClientSession): void {
+    this.host.soon(() => this.runLater(session));
+  }
+
   resumeParked(): void {
     for (const session of this.parkedSessions.splice(0)) session.resume();
   }

@@ -44,7 +44,7 @@ export type GuardedClient = Session &
   PressedClient &
   ReservedClient & {
     readonly hasWaitedForMemory: boolean;
-    readonly waits: { hasLeft(): boolean };
+    readonly waits: { hasLeft(): boolean; awaitsNextRead(): boolean };
   };
 
 export class ReplyGuard implements MemoryGuard<GuardedClient> {
@@ -65,8 +65,7 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
   }
 
   refusal(session: GuardedClient, command: Command): string | null {
-    if (session.hasWaitedForMemory && this.pops(session, command) && session.waits.hasLeft())
-      return POP_SKIPPED;
+    if (this.isLatePop(session, command) && session.waits.hasLeft()) return POP_SKIPPED;
     if (!session.isReserved) return null;
     if (isForOperators(command)) this.reserved.prefer(session);
     // The commands of a transaction were checked as they were queued.
@@ -74,11 +73,20 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     return null;
   }
 
-  /** A transaction with a pop is skipped as a whole. */
-  private pops({ transaction }: Session, command: Command): boolean {
-    if (command.locks !== LOCKS_QUEUED) return isPop(command);
+  /** A transaction with a pop counts as one. */
+  private isLatePop(session: GuardedClient, command: Command): boolean {
+    return session.hasWaitedForMemory && this.runs(session, command, isPop);
+  }
+
+  /** Whether the command matches, or is the `EXEC` of one that does. */
+  private runs(
+    { transaction }: Session,
+    command: Command,
+    matches: (one: Command) => boolean,
+  ): boolean {
+    if (command.locks !== LOCKS_QUEUED) return matches(command);
     const queued = transaction.commands.subarray(0, transaction.count);
-    return queued.some((id) => isPop(this.context.commands.list[id]!));
+    return queued.some((id) => matches(this.context.commands.list[id]!));
   }
 
   /** Makes a reserved connection an ordinary one, or closes it. */
@@ -102,13 +110,14 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
       const isLong = session.transaction.queuedBytes > SMALL_BYTES;
       return isLong && !isForOperators(command) && pressure.holdsInput(session, 0);
     }
+    if (this.isLatePop(session, command) && session.waits.awaitsNextRead()) return true;
     if (pressure.level !== "full" || !session.isPausable) return false;
     if (!isOnData(command) && !command.traits.hasLongReply) return false;
     // Only running a long request frees its memory.
     if (session.input.unfinishedBytes > SMALL_BYTES && !isRepeatable(command)) return false;
     const { budget } = this.context.store;
     if (budget.isExhausted && !isForOperators(command)) return pressure.queue(session);
-    if (this.feedsBusyListener(command, args)) return pressure.queue(session);
+    if (this.feedsBusyListener(session, command, args)) return pressure.queue(session);
     // Do not build a reply again that is known to be long.
     if (isRepeatable(command))
       return pressure.retried === session && this.withdrawn.has(session) && pressure.queue(session);
@@ -120,10 +129,13 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     return false;
   }
 
-  private feedsBusyListener({ spec }: Command, args: Args): boolean {
+  private feedsBusyListener(session: Session, command: Command, args: Args): boolean {
     const listener = this.pressure.busyListener as GuardedClient | null;
     if (listener === null || listener.awaitedBytes === 0) return false;
-    return (listener.isMonitoring || spec.group === "pubsub") && args.plainBytes() > MESSAGE_BYTES;
+    const isExec = command.locks === LOCKS_QUEUED;
+    if ((isExec ? session.transaction.queuedBytes : args.plainBytes()) <= MESSAGE_BYTES)
+      return false;
+    return listener.isMonitoring || this.runs(session, command, isPubSub);
   }
 
   beforeHandler(session: GuardedClient, command: Command, reply: Reply): void {
@@ -154,6 +166,10 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
 
 function isOnData(command: Command): boolean {
   return usesData(command) || (command.flagBits & FLAG_MAY_REPLICATE) !== 0;
+}
+
+function isPubSub({ spec }: Command): boolean {
+  return spec.group === "pubsub";
 }
 
 function isPop({ flagBits, traits }: Command): boolean {

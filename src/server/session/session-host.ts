@@ -39,6 +39,8 @@ export type SessionHost<S> = {
   parked(session: S): void;
   /** Calls `resume` once the current turn is over. */
   runLater(session: S): void;
+  /** Like `runLater`, but the event loop polls the sockets first. */
+  runAfterReads(session: S): void;
   /** The session is waiting for a pause to end. `endPostponed` is called then. */
   postponed(session: S): void;
   /** The session has output for `sendDue` to send between turns. */

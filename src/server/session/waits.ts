@@ -16,6 +16,7 @@ const BLOCKED = statIndex("blocked_clients");
 const lookAhead = new Uint8Array(16 << 10);
 /** The same for input that was paused, if there is memory for that much. */
 const PAUSED_BYTES: number = 4 << 20;
+const nextByte = lookAhead.subarray(0, 1);
 
 type WaitingSession = EndingSession &
   BlockedClient & {
@@ -30,6 +31,8 @@ type WaitingSession = EndingSession &
 export class SessionWaits {
   reason: WaitsFor = "nothing";
   entry: BlockEntry | undefined = undefined;
+  /** The turn runs a chunk that the link is delivering. Kept only while the session is special. */
+  isInRead = false;
   private readonly session: WaitingSession;
 
   constructor(session: WaitingSession) {
@@ -146,15 +149,35 @@ export class SessionWaits {
     if (isBlocked === session.isRunning) return false;
     const isDelayed = input.isPaused || !isBlocked;
     if (isDelayed && budget.socketCalls?.hasEnded(link.descriptor)) return true;
-    // Each retry of each waiting pop would read more, which the margin cannot hold.
-    if (isDelayed && budget.isExhausted) return false;
+    if (isDelayed && budget.isExhausted) {
+      // The margin cannot hold more input, least of all for each retry of a pop that waits on.
+      const isKnown = budget.socketCalls !== undefined;
+      return !isKnown && session.host.pressure.level !== "full" && this.findsEnd(nextByte, 1);
+    }
     // The end may be stuck behind more input than the kernel buffers.
     const most = budget.estimatedLeft > 0 && input.isPaused ? PAUSED_BYTES : PAUSED_BYTES / 16;
-    for (let room = isDelayed ? most - input.backlog.length : lookAhead.length; room > 0; ) {
-      const length = link.readNow?.(lookAhead) ?? 0;
+    return this.findsEnd(lookAhead, isDelayed ? most - input.backlog.length : lookAhead.length);
+  }
+
+  /**
+   * True if the request must park for a moment before `hasLeft` can tell. Within a read, only the
+   * kernel knows whether the end of the input follows.
+   */
+  awaitsNextRead(): boolean {
+    const { session } = this;
+    if (!this.isInRead || session.server.store.budget.socketCalls !== undefined) return false;
+    session.host.runAfterReads(session);
+    return true;
+  }
+
+  /** Reads about `bytes` of input ahead. True if it ends there. */
+  private findsEnd(buffer: Uint8Array, bytes: number): boolean {
+    const { input, link, server } = this.session;
+    for (let room = bytes; room > 0; ) {
+      const length = link.readNow?.(buffer) ?? 0;
       if (length <= 0) return length < 0;
-      input.add(lookAhead, length);
-      budget.allocated(length);
+      input.add(buffer, length);
+      server.store.budget.allocated(length);
       room -= length;
     }
     return false;
