@@ -52,6 +52,15 @@ const LARGEST: readonly string[] = [
   ...["test/folder/churn.", "test/abuse/capped-crowd.", "sim/step/lock."],
 ];
 
+/** Long forms that guard against lost writes and wrong answers, and that a search seldom draws. */
+const SELDOM_DRAWN: readonly string[] = [
+  "test/chaos/bullmq.",
+  "test/chaos/linearizable.",
+  "test/search/spanning-answers.",
+];
+
+const LONG_IN_RELEASE: readonly string[] = [...LARGEST, ...SELDOM_DRAWN];
+
 const REPEATS_IN_FULL: readonly SettingName[] = [
   "libuv",
   "io_uring",
@@ -107,13 +116,18 @@ export function fullJobs(): Job[] {
 /** The long form of a random test is left to the search if it only tries more of the same. */
 function isLongInRelease(file: string): boolean {
   if (!hasLongForm(file) || startsWithAny(file, LONG_IN_FULL)) return false;
-  return !isRandom(file) || startsWithAny(file, LARGEST) || sourceOf(file).includes("needsLong(");
+  return (
+    !isRandom(file) || startsWithAny(file, LONG_IN_RELEASE) || sourceOf(file).includes("needsLong(")
+  );
 }
 
 export function releaseJobs(): Job[] {
   return [
     ...everyFile().filter(isOfOldRelease),
-    ...jobsOf([...new Set([...filesAt(LARGEST), ...testFiles().filter(isLongInRelease)])], "long"),
+    ...jobsOf(
+      [...new Set([...filesAt(LONG_IN_RELEASE), ...testFiles().filter(isLongInRelease)])],
+      "long",
+    ),
     ...REPEATS_IN_RELEASE.flatMap(repeatsIn),
   ];
 }
