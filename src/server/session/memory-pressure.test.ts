@@ -571,12 +571,22 @@ test("the compiler waits only under pressure, while one of its jobs might not fi
   assert.deepEqual([-4, -6].map(isHeldAt), [false, true]);
 });
 
-test("a process that cannot return freed memory keeps room for a read from each TLS client", () => {
-  const { server } = cappedServer({ maxclients: "3000" }, { keepsFreedMemory: true });
-  let admitted = 0;
-  while (server.connect({ isSecure: true }).say("EXISTS page") === ":1\r\n") admitted++;
-  assert.equal(Math.round((152 * 1024) / admitted), 96);
-});
+for (const [maxmemoryMb, roomMb] of [
+  [0, 152],
+  [10, 143],
+  [100, 121],
+] as const) {
+  test(`with maxmemory ${maxmemoryMb}mb, freed memory that stays resident leaves connections ${roomMb} MiB`, () => {
+    const settings = { maxclients: "3000", maxmemory: String(maxmemoryMb * MB) };
+    // A change of the limit gives the heap its own.
+    const limit = { limitBytes: 2 * LIMIT_BYTES, readLimit: () => LIMIT_BYTES };
+    const { server } = cappedServer(settings, { ...limit, keepsFreedMemory: true });
+    server.slowTick();
+    let admitted = 0;
+    while (server.connect({ isSecure: true }).say("EXISTS page") === ":1\r\n") admitted++;
+    assert.equal(Math.round((roomMb * 1024) / admitted), 96);
+  });
+}
 
 test("a pop that runs with the margin half gone is still skipped if its client has left", () => {
   const { admin, crowd, end, leave, server } = fullServer();

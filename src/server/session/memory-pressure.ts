@@ -18,11 +18,10 @@ import {
   type MemoryBudget,
   UNLIMITED_MEMORY,
 } from "../../base/memory-budget.ts";
-import { SERVER_BYTES, SPAN_BYTES } from "../../limits.ts";
-import { H_SPANS_USED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";
 import { type ClientMemory, fixedBytes, type MemoryClient } from "./client-memory.ts";
+import { connectionsFit } from "./connection-room.ts";
 import { PressureReport } from "./pressure-report.ts";
 import { type LimitedClient, READ_BYTES, SocketLimits } from "./socket-limits.ts";
 import { type StallingClient, Stalls } from "./stalls.ts";
@@ -33,8 +32,6 @@ export const SMALL_BYTES: number = 16 << 10;
 const SHARE_BYTES: number = 256 << 10;
 /** Until it has run, an HTTP request exists as a body, as a command, and in the session's input. */
 const BODY_COPIES = 3;
-/** What a TLS client holds while it waits: one record, and the start of a request. */
-const TLS_READ_BYTES: number = 24 << 10;
 /** Clients that hold less than this together are not the cause of a shortage. */
 const CAUSE_BYTES: number = 2 << 20;
 /**
@@ -331,13 +328,10 @@ export class MemoryPressure {
     return this.level !== "full" && ms >= (this.spareBytes > 0 ? SENDING_MS : STOPPED_MS);
   }
 
-  /** New connections count with their full size, since a TLS handshake allocates only later. */
   hasRoomForConnection(): boolean {
     const { budget, context, memory } = this;
     if (!budget.isLimited || !this.hasCrowd) return true;
-    const keys = context.store.control[H_SPANS_USED]! * SPAN_BYTES;
-    const reads = budget.keepsFreedMemory ? memory.secureClients() * TLS_READ_BYTES : 0;
-    if (memory.fixed() + reads + keys + SERVER_BYTES > budget.usableBytes) return false;
+    if (!connectionsFit(context, memory)) return false;
     const least = Math.max(-this.buffers, NO_ROOM_AT);
     if (budget.estimatedLeft < least) this.shrink();
     return budget.estimatedLeft >= least;
