@@ -467,6 +467,7 @@ export class Parser {
     if (held === 0) {
       this.giveUp();
     } else if (held < this.buffer.length) {
+      if (this.buffer.length >= BORROWED_FROM) this.keepSpare();
       this.buffer = this.buffer.slice(0, held);
       this.view = new DataView(this.buffer.buffer);
     }

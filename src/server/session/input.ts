@@ -17,7 +17,7 @@ import { Parser, type ParserLimits } from "../../protocol/parser.ts";
 import type { ThreadContext } from "../context.ts";
 import { Backlog } from "./backlog.ts";
 import type { BufferLimits } from "./memory-pressure.ts";
-import type { Phase } from "./phase.ts";
+import type { Phase, WaitsFor } from "./phase.ts";
 
 const NET_INPUT = statIndex("net_input_bytes");
 const QUERY_LIMIT = statIndex("query_limit_disconnections");
@@ -36,6 +36,7 @@ export type InputOwner = {
   readonly totals: ClientTotals;
   readonly transaction: Transaction;
   readonly phase: Phase;
+  readonly waitsFor: WaitsFor;
   readonly isClosing: boolean;
   /** The session is blocked, paused, or waiting for its client to read replies. */
   readonly waitsForOthers: boolean;
@@ -158,7 +159,9 @@ export class SessionInput {
   trim(keptBytes: number): void {
     const { capacity, owner, parser } = this;
     // Keep the buffer of a long request that is still arriving: it would only grow again.
-    const isFilling = keptBytes > 0 && parser.heldBytes > keptBytes;
+    // But one that waits must not sit on a larger buffer that it has borrowed.
+    const isOversized = owner.waitsFor !== "nothing" && parser.capacity > 2 * parser.heldBytes;
+    const isFilling = keptBytes > 0 && parser.heldBytes > keptBytes && !isOversized;
     if (!this.hasRequest && !isFilling && parser.capacity > keptBytes) parser.trim();
     if (owner.transaction.freeBytes > keptBytes) owner.transaction.freeBuffer();
     if (this.capacity < capacity) owner.shown.publishUse();

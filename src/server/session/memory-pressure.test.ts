@@ -565,10 +565,7 @@ test("the compiler waits only under pressure, while one of its jobs might not fi
   assert.deepEqual([100, 10, 7, -3, 10, 1].map(isHeldAt), [false, false, true, true, false, true]);
   for (const { link } of readers) link.drain();
   server.host.settle();
-  assert.equal(isHeldAt(-6), false);
-  leave(100);
-  crowd(200);
-  assert.deepEqual([-4, -6].map(isHeldAt), [false, true]);
+  assert.deepEqual([1, -4, -6].map(isHeldAt), [false, false, true]);
 });
 
 for (const [maxmemoryMb, roomMb] of [
@@ -615,4 +612,37 @@ test("a pop that has waited in the kernel is skipped if the end of the input fol
   server.host.settle();
   assert.equal(admin.say("LLEN jobs"), ":1\r\n");
   assert.equal(workers[1]!.link.sent, "+OK\r\n$1\r\na\r\n+PONG\r\n");
+});
+
+test("a request that waits does not keep the large buffer of an earlier one", () => {
+  const { admin, crowd, end } = fullServer();
+  const fields = Array.from({ length: 20 }, (_, n) => String(n).repeat(4000));
+  const request = requestText(["HSET", "hash", ...fields]);
+  assert.equal(admin.send(request.slice(0, 10)) + admin.send(request.slice(10)), ":10\r\n");
+  const [writer] = crowd(1);
+  writer!.send(request.slice(0, 20_000));
+  writer!.send(request.slice(20_000, 21_000));
+  const { capacity } = writer!.session.input;
+  assert.ok(capacity < 42_000, `${capacity} bytes hold 21,000`);
+  const other = requestText(["HSET", "other", ...fields.toReversed()]);
+  assert.equal(admin.send(other.slice(0, 10)) + admin.send(other.slice(10)), ":10\r\n");
+  writer!.send(request.slice(21_000));
+  end();
+  assert.equal(writer!.link.sent, ":0\r\n");
+  assert.equal(admin.call("HGET", "hash", fields[0]!), `$4000\r\n${fields[1]}\r\n`);
+});
+
+test("where freed memory stays resident, a request waits within the read that makes it long", () => {
+  const { crowd, end } = fullServer({ keepsFreedMemory: true });
+  const [long, short] = crowd(2) as [TestClient, TestClient];
+  const request = requestText(["RPUSH", "list", ...Array(10).fill("e".repeat(5000))]);
+  for (const at of [0, 16_000]) long.send(request.slice(at, at + 16_000));
+  assert.ok(long.link.isPaused);
+  const pipeline = requestText(["SET", "k", "v".repeat(16_000)]).repeat(3);
+  assert.equal(
+    short.send(pipeline.slice(0, 9000)) + short.send(pipeline.slice(9000)),
+    "+OK\r\n".repeat(3),
+  );
+  end();
+  assert.equal(long.send(request.slice(32_000)), ":10\r\n");
 });

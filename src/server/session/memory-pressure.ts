@@ -204,9 +204,7 @@ export class MemoryPressure {
     const isTight = buffers > CAUSE_BYTES && (free < tightAt || spareBytes < 0);
     this.level = isFull ? "full" : isTight ? "tight" : "none";
     if (this.level !== "none") this.sockets.tighten(free < NO_ROOM_AT);
-    budget.holdCompiler(
-      this.level === "none" ? free < NO_ROOM_AT && this.hasCrowd : free < GARBAGE_BYTES,
-    );
+    budget.holdCompiler(free < (this.level === "none" ? NO_ROOM_AT : GARBAGE_BYTES));
     if (this.level === level) return;
     if (isFull) this.fullSinceMs = this.stalls.nowMs;
     else this.goOnSoon();

@@ -120,7 +120,7 @@ export class RequestRunner {
           continue;
         }
       }
-      const fedEnd = Math.min(end, at + LARGE_BYTES);
+      const fedEnd = Math.min(end, at + feedBytesOf(session));
       if (!this.mayFeed(session, fedEnd - at)) return at;
       this.fed = session;
       const result = parser.feed(chunk, at, fedEnd, limits);
@@ -196,6 +196,17 @@ export class RequestRunner {
     if (session.hasAfterRequestWork && !session.requestDone(reply, mark)) return false;
     return !(isLong(session, reply) && session.flush());
   }
+}
+
+/**
+ * The most input that the parser takes before `mayFeed` is asked again. Where buffers stay resident
+ * for good, a request that turns out long must wait before it takes a further read.
+ */
+function feedBytesOf({ input: { parser }, server }: RequestSession): number {
+  const { budget } = server.store;
+  if (!budget.isLimited || parser.idle || !budget.keepsFreedMemory) return LARGE_BYTES;
+  const shortBytes = SMALL_BYTES - parser.heldBytes;
+  return shortBytes < 0 ? LARGE_BYTES : Math.max(shortBytes, PIECE_BYTES_MIN);
 }
 
 function sizeOf(reply: Reply): number {
