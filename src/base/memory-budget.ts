@@ -17,8 +17,8 @@ const CONNECTION_KERNEL_BYTES = 4096;
 const COVERED_CONNECTIONS = 1000;
 /** Less garbage than this is not worth a collection. */
 export const GARBAGE_BYTES: number = 8 << 20;
-/** An exhausted process shrinks again only after it has grown by this much. */
-const REGROWN_BYTES: number = 4 << 20;
+/** An exhausted process shrinks again once it has grown by this part of its remaining margin. */
+const REGROWN_SHARE: number = 1 / 3;
 /** From this size on, other threads must know of granted bytes that are not written yet. */
 const PROMISED_FROM: number = 8 << 20;
 
@@ -229,7 +229,8 @@ export class MemoryBudget {
     }
     this.shrunkTo = Math.min(this.shrunkTo, resident);
     // Free pages add up in V8 and malloc even if nobody asks for room.
-    if (this.isExhausted && resident - this.shrunkTo >= REGROWN_BYTES) this.shrink();
+    const regrown = Math.max(LARGE_BYTES, (MARGIN_BYTES + this.estimatedLeft) * REGROWN_SHARE);
+    if (this.isExhausted && resident - this.shrunkTo >= regrown) this.shrink();
     if (this.estimatedLeft < 0) this.whenShort?.();
   }
 

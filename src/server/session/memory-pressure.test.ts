@@ -550,7 +550,7 @@ test("a process that grows slowly between its shrinks still meets the last resor
     tick();
     if (idle.some((one) => one.isClosed)) break;
   }
-  assert.equal(liveMb, 13.25);
+  assert.equal(liveMb, 14.25);
 });
 
 test("the compiler waits only under pressure, while one of its jobs might not fit", () => {
@@ -645,4 +645,20 @@ test("where freed memory stays resident, a request waits within the read that ma
   );
   end();
   assert.equal(long.send(request.slice(32_000)), ":10\r\n");
+});
+
+test("a process deep within its margin is shrunk in time while its clients leave", () => {
+  let [liveMb, garbageBytes, peakBytes] = [-100, 0, 0];
+  const residentBytes = (): number => USABLE_BYTES + liveMb * MB + garbageBytes;
+  const { crowd, tick } = cappedServer({}, { residentBytes, shrink: () => (garbageBytes = 0) });
+  const clients = crowd(1000);
+  liveMb = 15;
+  tick();
+  tick();
+  for (const { link } of clients) {
+    garbageBytes += 8 << 10;
+    peakBytes = Math.max(peakBytes, garbageBytes);
+    link.destroy();
+  }
+  assert.ok(peakBytes < 2.5 * MB, `the process grew by ${peakBytes} bytes`);
 });

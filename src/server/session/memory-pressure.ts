@@ -190,6 +190,8 @@ export class MemoryPressure {
     session.awaitedBytes = 0;
     this.promise(session, 0);
     this.waiting.delete(session);
+    // A close leaves garbage too, and a whole crowd may leave in one turn.
+    if (this.budget.isExhausted) this.budget.mayHaveAllocated(READ_BYTES);
     if (this.level !== "none") this.findLevel();
   }
 
