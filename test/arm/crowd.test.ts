@@ -6,8 +6,11 @@ import { test } from "node:test";
 import { runCrowd } from "../abuse/crowd-run.ts";
 import { needsArm, sharedFolder } from "./guest.ts";
 
-/** A thousand clients fill the container with long requests, and stop. */
-const SEEDS = [34];
+/**
+ * 31: HTTP clients of a full cache, with a frozen replica. 34: a thousand clients send long
+ * requests, and stop. 93: writers fill their sockets during a full sync.
+ */
+const SEEDS = [31, 34, 93];
 
 // The guest's own files are in RAM, where the container would pay for the whole AOF.
 if (sharedFolder !== undefined) process.env["TMPDIR"] = sharedFolder;
