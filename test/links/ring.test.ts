@@ -9,7 +9,7 @@ import { AioRing } from "../../src/env/linux/aio-ring.ts";
 import { BUFFERS, type Ring } from "../../src/env/linux/ring.ts";
 import { Uring } from "../../src/env/linux/uring.ts";
 import { RING_NAMES } from "../../src/env/sockets/ring/open-ring.ts";
-import { loopUse } from "../../src/env/system.ts";
+import { collectGarbage, loopUse } from "../../src/env/system.ts";
 import { type Kind, needsOf, openPair, type Pair, ringOf, until } from "./pairs.ts";
 
 function echo({ link, peer, seen }: Pair): void {
@@ -147,6 +147,8 @@ for (const base of RING_NAMES)
         const { activeMs, cycles } = loopUse();
         return { activeMs: activeMs - ring.idleMs, cycles: cycles + ring.turns };
       };
+      // A collection of the earlier tests' garbage would wake the loop for each of its steps.
+      collectGarbage();
       const before = useNow();
       const startMs = performance.now();
       await once(new Worker(code, { eval: true }), "message");

@@ -66,6 +66,7 @@ test("an idle cluster node warms up, and gains no slot, peer or key", needsOurs(
     await say(client, "DBSIZE"),
     readdirSync(node.folder),
   ];
+  await until("nodes.conf is saved", async () => readdirSync(node.folder).includes("nodes.conf"));
   const before = await state();
   await untilWarm(node);
   assert.deepEqual(await state(), before);
