@@ -1,6 +1,8 @@
 /**
  * Projects the size of the process once all its connections have been used. A measurement cannot
  * replace this: TLS allocates in the handshake and for the first long values, and never shrinks.
+ * A shrunk program takes less than `SERVER_BYTES`, but the rest is not spare: if idle connections
+ * get it, the process is all but killed once they become busy.
  */
 import { SERVER_BYTES, SPAN_BYTES } from "../../limits.ts";
 import { H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
