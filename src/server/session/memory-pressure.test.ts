@@ -384,6 +384,19 @@ test("a cache evicts once connections have taken the room of its keys", () => {
   assert.deepEqual([idle[0]!.isClosed, idle.at(-1)!.isClosed], [false, true]);
 });
 
+test("tiny writes are served until the heap has grown, although connections have its room", () => {
+  const { admin, crowd, leave } = cappedServer({ maxmemory: String(150 * MB) });
+  crowd(700);
+  leave(-11);
+  const replies = (keys: number): string[] => {
+    const set = (_: unknown, n: number) => admin.call("SET", `k${n % keys}`, PAGE.slice(-900));
+    return [...new Set(Array.from({ length: 2000 }, set))].map((reply) => reply.slice(0, 4).trim());
+  };
+  assert.deepEqual(replies(8), ["+OK"]);
+  assert.match(admin.call("SET", "long", PAGE), /^-OOM/);
+  assert.deepEqual(replies(2000), ["+OK", "-OOM"]);
+});
+
 test("a replica closes its newest connections, since it cannot refuse keys", () => {
   const { admin, crowd, leave } = cappedServer();
   const idle = crowd(700);
@@ -487,6 +500,37 @@ test("a short read that had to wait for a moment is not taken for a long one", (
   server.slowTick();
   assert.equal(bystander!.link.sent, "$-1\r\n");
 });
+
+test("with the margin half gone, a bystander is still served each second, and pipelines wait", () => {
+  const { crowd, leave, server } = fullServer();
+  const [bystander, ...pipeliners] = crowd(100);
+  leave(-11);
+  for (const one of pipeliners) one.send("SET k v\r\n".repeat(200));
+  for (const line of ["SET k v", "GET k", "EVAL return(1) 0", "PUBLISH news hello"]) {
+    assert.equal(bystander!.say(line), "");
+    server.slowTick();
+    assert.match(bystander!.link.sent, /^[+$:]/, line);
+  }
+  assert.ok(pipeliners.every(({ link }) => link.sent === ""));
+});
+
+for (const [line, eachSecond] of [
+  ["GET k", 14],
+  ["PUBLISH news hello", 128],
+] as const) {
+  test(`with the margin half gone, ${line} runs only ${eachSecond} times a second`, () => {
+    const { admin, crowd, leave, server } = fullServer();
+    admin.call("SET", "k", "v".repeat(10_000));
+    const clients = crowd(300);
+    leave(-11);
+    for (const client of clients) client.say(line);
+    const served = (): number => {
+      server.slowTick();
+      return clients.filter(({ link }) => link.sent !== "").length;
+    };
+    assert.deepEqual([served(), served()], [eachSecond, 2 * eachSecond]);
+  });
+}
 
 test("a short write that had to wait for a moment does not stay behind long requests", () => {
   const { crowd, end, leave, server } = fullServer();

@@ -22,6 +22,7 @@ import {
   FLAG_WRITE,
 } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
+import { TINY_BYTES } from "../../limits.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -35,8 +36,8 @@ import {
   type ReservedConnections,
 } from "./reserved-connections.ts";
 
-/** A longer message waits while the server is behind with sending messages. */
-const MESSAGE_BYTES = 1024;
+/** The replies that bystanders get in a second while the process is exhausted. */
+const BYSTANDER_BYTES: number = 8 * SMALL_BYTES;
 const POP_SKIPPED = "ERR Nothing was popped: the client left while it waited for memory";
 const REJECTED = statIndex("connections_rejected");
 
@@ -116,7 +117,8 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     // Only running a long request frees its memory.
     if (session.input.unfinishedBytes > SMALL_BYTES && !isRepeatable(command)) return false;
     const { budget } = this.context.store;
-    if (budget.isExhausted && !isForOperators(command)) return pressure.queue(session);
+    if (budget.isExhausted && !isForOperators(command) && !this.isBystander(session, command))
+      return pressure.queue(session);
     if (this.feedsBusyListener(session, command, args)) return pressure.queue(session);
     // Do not build a reply again that is known to be long.
     if (isRepeatable(command))
@@ -129,12 +131,21 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     return false;
   }
 
+  /**
+   * Only a retry shows that no pipeline follows the request. A pop waits on, since there may be no
+   * room to read whether its client has left.
+   */
+  private isBystander(session: GuardedClient, command: Command): boolean {
+    const { retried, retriedInputBytes, retriedReplyBytes } = this.pressure;
+    if (retried !== session || retriedInputBytes > TINY_BYTES) return false;
+    return retriedReplyBytes < BYSTANDER_BYTES && !this.runs(session, command, isPop);
+  }
+
   private feedsBusyListener(session: Session, command: Command, args: Args): boolean {
     const listener = this.pressure.busyListener as GuardedClient | null;
     if (listener === null || listener.awaitedBytes === 0) return false;
     const isExec = command.locks === LOCKS_QUEUED;
-    if ((isExec ? session.transaction.queuedBytes : args.plainBytes()) <= MESSAGE_BYTES)
-      return false;
+    if ((isExec ? session.transaction.queuedBytes : args.plainBytes()) <= TINY_BYTES) return false;
     return listener.isMonitoring || this.runs(session, command, isPubSub);
   }
 
@@ -158,7 +169,12 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
   }
 
   ran(session: GuardedClient, replyBytes: number): void {
-    if (this.pressure.retried === session) this.pressure.retried = null;
+    const { pressure } = this;
+    if (pressure.retried === session) {
+      pressure.retried = null;
+      // A command with a short reply may still send a message to a thousand listeners.
+      pressure.retriedReplyBytes += Math.max(replyBytes, TINY_BYTES);
+    }
     this.withdrawn.delete(session);
     if (replyBytes > SMALL_BYTES) for (const kind of this.kinds) this.holders.set(kind, session);
   }
