@@ -3,13 +3,13 @@
 import { execFileSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
-import { judgeTallies, talliesIn } from "../sim/worlds/tally.ts";
+import { judgeTallies, leastBatchesOf, talliesIn } from "../sim/worlds/tally.ts";
 import { repositoryRoot } from "../test/support/environment.ts";
 import { Random } from "../test/support/random.ts";
 import { regressions, withControl } from "./tests/control.ts";
 import { DURATIONS_PATH, durationOf, readDurations, recordDurations } from "./tests/durations.ts";
 import { addFindings, FINDINGS_PATH, readFindings } from "./tests/findings.ts";
-import { isQuick, type Job, jobsOf, startsWithAny, testFiles } from "./tests/jobs.ts";
+import { isQuick, type Job, jobsOf, startsWithAny, testFiles, WORLDS_FILE } from "./tests/jobs.ts";
 import { CORES, runAll } from "./tests/pool.ts";
 import { printList, printResult, printSummary } from "./tests/print.ts";
 import { type Result, runJob } from "./tests/run-job.ts";
@@ -145,6 +145,7 @@ async function runSearch(jobs: readonly Job[], minutes: number): Promise<boolean
     commit: git("describe", "--always", "--dirty", "--exclude=*").trim(),
     secondsLeft: () => (endMs - performance.now()) / 1000,
     secondsOf: (job) => durationOf(durations, job).seconds,
+    leastRunsOf: ({ file, part }) => (file === WORLDS_FILE ? leastBatchesOf(part) : 0),
     ioPathOf: ({ file, setting }) => launchOf(setting, file).env["ZEROHOP_IO"],
     found: addFindings,
     async run(job, seed) {

@@ -27,6 +27,7 @@ async function searchFor(seconds: number, failuresOf = (_job: Job, _seed: number
     ...{ random: new Random(1), lanes: 1, commit: "abc1234" },
     secondsLeft: () => left,
     secondsOf: ({ name }) => SECONDS[name]!,
+    leastRunsOf: ({ name }) => (name === "world" ? 5 : 0),
     ioPathOf: ({ name }) => (name === "dear" ? "aio" : undefined),
     found: (more) => void findings.push(...more),
     async run(job, seed) {
@@ -48,6 +49,14 @@ test("each short form runs first, and then all jobs share the time", async () =>
   }
   assert.ok(left >= 0 && left < 10);
   assert.deepEqual(untried, []);
+});
+
+test("a world runs until its averages can be judged, before anything is drawn", async () => {
+  const { runs } = await searchFor(5000);
+  assert.deepEqual(
+    runs.slice(3, 7).map(([name]) => name),
+    new Array(4).fill("world"),
+  );
 });
 
 test("a job that does not fit is not started, and is reported", async () => {

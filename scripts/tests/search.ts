@@ -1,6 +1,7 @@
 /**
  * Runs the random tests with fresh seeds until the time is up. Each short form runs once, in random
- * order. Then a lottery gives every job that still fits the same expected time.
+ * order, and then as often as its averages need. Then a lottery gives every job that still fits the
+ * same expected time.
  */
 import type { Random } from "../../test/support/random.ts";
 import type { Finding } from "./findings.ts";
@@ -15,6 +16,8 @@ export type SearchHost = {
   secondsLeft(): number;
   /** How long the job is expected to take. */
   secondsOf(job: Job): number;
+  /** How many runs it takes until the job's averages can be judged, or 0 if it has none. */
+  leastRunsOf(job: Job): number;
   /** The value of `ZEROHOP_IO` that the job runs with. */
   ioPathOf(job: Job): string | undefined;
   run(job: Job, seed: number): Promise<Result>;
@@ -53,10 +56,16 @@ export async function search(jobs: readonly Job[], host: SearchHost): Promise<Jo
   const open = new Set(jobs);
   const untried = new Set(host.random.shuffled(jobs.filter(({ setting }) => setting !== "long")));
   const fits = (job: Job): boolean => host.secondsOf(job) <= host.secondsLeft();
-  const next = (): Job | undefined => [...untried].find(fits) ?? draw([...open].filter(fits), host);
+  const runs = new Map<Job, number>();
+  const isOwed = (job: Job): boolean => (runs.get(job) ?? 0) < host.leastRunsOf(job);
+  const next = (): Job | undefined => {
+    const fitting = [...open].filter(fits);
+    return [...untried].find(fits) ?? fitting.find(isOwed) ?? draw(fitting, host);
+  };
   const lane = async (): Promise<void> => {
     for (let job = next(); job !== undefined; job = next()) {
       untried.delete(job);
+      runs.set(job, (runs.get(job) ?? 0) + 1);
       const seed = host.random.between(SEED_MIN, SEED_MAX);
       const { failed } = await host.run(job, seed);
       if (failed.length === 0) continue;

@@ -16,6 +16,11 @@ const SEEDS_MIN = 30;
 /** A rare event is judged once the seeds should have had so many. */
 const EVENTS_MIN = 10;
 
+/** How many batches of fresh seeds a world needs to be judged. */
+export function leastBatchesOf(world: string): number {
+  return Math.ceil(SEEDS_MIN / SAMPLES[world]!.fresh);
+}
+
 export function reportTally(t: Noting, tally: Tally): void {
   note(t, "tally", tally);
 }
