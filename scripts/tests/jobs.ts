@@ -46,9 +46,16 @@ function startsServers(file: string): boolean {
   return /support\/servers\.ts"/.test(sourceOf(file));
 }
 
+/** Most of their cases are scripted, and the random ones are short. */
+const QUICK_THOUGH_RANDOM: readonly string[] = [
+  "src/keyspace/check/heap-check.test.ts",
+  "src/quorum/election.test.ts",
+  "src/server/threads/scaling/scaler.test.ts",
+];
+
 /** Smoke tests, and the unit tests that neither start a server nor run on random input. */
 export function isQuick(file: string): boolean {
-  if (file.endsWith("/smoke.test.ts")) return true;
+  if (file.endsWith("/smoke.test.ts") || QUICK_THOUGH_RANDOM.includes(file)) return true;
   if (!file.startsWith("src/") || startsServers(file)) return false;
   return !/support\/random\.ts"/.test(sourceOf(file));
 }

@@ -52,11 +52,10 @@ const LARGEST: readonly string[] = [
   ...["test/folder/churn.", "test/abuse/capped-crowd.", "sim/step/lock."],
 ];
 
-/** Long forms that guard against lost writes and wrong answers, and that a search seldom draws. */
+/** Long forms that look for lost writes, wrong answers or drift, and that a search seldom draws. */
 const SELDOM_DRAWN: readonly string[] = [
-  "test/chaos/bullmq.",
-  "test/chaos/linearizable.",
-  "test/search/spanning-answers.",
+  ...["test/chaos/bullmq.", "test/chaos/linearizable.", "test/chaos/chaos.", "sim/quorum/faults."],
+  ...["test/search/spanning-answers.", "test/links/soak.", "test/eviction/soak."],
 ];
 
 const LONG_IN_RELEASE: readonly string[] = [...LARGEST, ...SELDOM_DRAWN];
@@ -69,6 +68,11 @@ const REPEATS_IN_FULL: readonly SettingName[] = [
   "node-20",
 ];
 const REPEATS_IN_RELEASE: readonly SettingName[] = ["node-22", "node-24"];
+/** Reads are paused in another way there, which matters under a memory cap and in faults. */
+const LIBUV_IN_RELEASE: readonly string[] = [
+  ...["capped", "little-memory.", "memory.", "mutations."].map((name) => `test/abuse/${name}`),
+  ...["test/chaos/chaos.", "test/cluster/failover."],
+];
 
 /** The full run upgrades from the last two releases. */
 const OLD_RELEASES: readonly string[] = RELEASES.slice(0, -2);
@@ -129,6 +133,7 @@ export function releaseJobs(): Job[] {
       "long",
     ),
     ...REPEATS_IN_RELEASE.flatMap(repeatsIn),
+    ...jobsOf(filesAt(LIBUV_IN_RELEASE), "libuv"),
   ];
 }
 
