@@ -162,6 +162,21 @@ for (const [policy, keys, plainKeys] of [
   });
 }
 
+test("a new key without neighbors is not evicted for being the only one drawn", () => {
+  const seed = testSeed(312);
+  const random = new Random(seed);
+  const t = keyStore({ shards: 4 });
+  t.store.random.u32 = () => random.u32();
+  for (let i = 0; i < 600; i++) t.call("SET", `{old}${i}`, "v", "EX", "100000");
+  t.advance(10_000);
+  for (let i = 0; i < 60; i++) t.call("SET", `new${i}`, "v", "EX", "100000");
+  t.takeEvents();
+  // Each begins without candidates, as when all of them are in shards that are busy.
+  for (let i = 0; i < 200; i++) assert.equal(evictionOf(t, "volatile-lru").removeSome(1), REMOVED);
+  const lost = evicted(t).filter((name) => name.startsWith("new"));
+  assert.deepEqual(lost, [], seedText(seed));
+});
+
 test("a candidate that was used, or got another time, since it was drawn is passed over", () => {
   const t = keyStore({ shards: 4 });
   const eviction = evictionOf(t, "allkeys-lru", 64);

@@ -70,7 +70,7 @@ export class EvictionSamples {
   /**
    * Draws up to `limit` neighboring keys, starting at a random slot. Neighbors are cheaper to read,
    * but keys with one hash tag may be used together, which would bias the sample. So only some keys
-   * of each slot are taken. Returns the number of keys that it tried to draw.
+   * of each slot are taken. Returns the number of keys that the draw counts for.
    */
   drawRun(db: Database, limit: number): number {
     const { store, weights, found, slots, counts } = this;
@@ -105,7 +105,8 @@ export class EvictionSamples {
     this.count = drawn;
     if (drawn === 0) weights.forgetSlots();
     this.readRecords();
-    return wanted;
+    // A sparse part of a dense shard gives too few keys to choose from, so more are drawn.
+    return 2 * drawn < wanted ? drawn : wanted;
   }
 
   /** Draws up to `limit` keys, each with the same chance as every other of the shard. */
