@@ -7,6 +7,7 @@ import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import {
   entryInteger,
+  entryTextLength,
   isIntegerEntry,
   isReference,
   referenceLength,
@@ -15,6 +16,9 @@ import {
   textLength,
   textStart,
 } from "../../structures/entry.ts";
+
+/** The length and the line ends of a bulk string. */
+const FRAME_BYTES_MAX = 16;
 
 /**
  * A bulk string with the text of the entry at `at`. Text in a block of its own stays there and is
@@ -38,6 +42,11 @@ export function replyEntry(
   } else {
     reply.bulkFrom(u8, view, textStart(u8, at), textLength(u8, at));
   }
+}
+
+/** The most bytes that `replyEntry` writes into the reply's buffer. */
+export function entryReplyBytes(u8: Uint8Array, at: number): number {
+  return FRAME_BYTES_MAX + (isReference(u8, at) ? 0 : entryTextLength(u8, at));
 }
 
 function replyBlock(heap: Heap, block: number, length: number, reply: Reply): void {

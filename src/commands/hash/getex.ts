@@ -18,6 +18,7 @@ import {
   token,
   unixTime,
 } from "../core/grammar.ts";
+import { beginPop, confirmPop } from "../core/pop-reply.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { nameFields, propagateFields, propagateTimedFields, TimeChanges } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
@@ -33,6 +34,7 @@ import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { KEY } from "./packed-hash.ts";
 import {
   allowTimes,
+  fieldReplyBytes,
   fieldTime,
   findArgument,
   KEEP_TIME,
@@ -42,7 +44,21 @@ import {
   setFieldTime,
 } from "./value.ts";
 
+const NIL_BYTES: number = "$-1\r\n".length;
+
 const changes = new TimeChanges();
+
+/** Fields are removed as they are written, so the reply must have its room before the first. */
+function reserveReply(db: Database, args: Args, p: number, first: number, reply: Reply): void {
+  let bytes = 0;
+  for (let i = first; i < args.count; i++) {
+    const field = findArgument(db, args, p, i);
+    bytes += field === 0 ? NIL_BYTES : fieldReplyBytes(db, p, field);
+  }
+  beginPop(db, reply);
+  reply.expect(bytes);
+  confirmPop(reply);
+}
 
 export const HGETDEL: CommandSpec = {
   name: "HGETDEL",
@@ -61,6 +77,8 @@ export const HGETDEL: CommandSpec = {
     if (first === 0) return;
     changes.begin();
     reply.array(args.count - first);
+    if (db.store.budget.isLimited) reserveReply(db, args, p, first, reply);
+    reply.isBinding = true;
     for (let i = first; i < args.count; i++) {
       const field = liveField(db, args, p, i);
       p = met.hash;
@@ -72,6 +90,7 @@ export const HGETDEL: CommandSpec = {
       p = removeField(db, args, p, field);
       changes.removed.push(i);
     }
+    reply.isBinding = false;
     changes.finish(db, args, 0, p === 0);
   },
 };

@@ -26,7 +26,7 @@ import {
   isIntegerEntry,
 } from "../../structures/entry.ts";
 import { HASH, HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
-import { replyEntry } from "../core/entry-reply.ts";
+import { entryReplyBytes, replyEntry } from "../core/entry-reply.ts";
 import { earliestTime, findDue } from "./large-expiry.ts";
 import {
   addLarge,
@@ -123,6 +123,11 @@ export function replyField(db: Database, p: number, field: number, reply: Reply)
   const block = blockOf(db, p, field);
   const at = valueAt(db, p, field);
   replyEntry(db.store.heap, db.bytesOf(block), db.viewOf(block), at, reply);
+}
+
+/** The most bytes that `replyField` writes into the reply's buffer. */
+export function fieldReplyBytes(db: Database, p: number, field: number): number {
+  return entryReplyBytes(db.bytesOf(blockOf(db, p, field)), valueAt(db, p, field));
 }
 
 export function replyName(db: Database, p: number, field: number, reply: Reply): void {

@@ -12,6 +12,7 @@ import { NOT_AN_INTEGER, OOM, WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { EXPIRATION_OR_PERSIST } from "../core/expiration-argument.ts";
 import { int, key, multiple, str } from "../core/grammar.ts";
+import { beginPop, confirmPop } from "../core/pop-reply.ts";
 import { propagateDeletion, propagateExpiry, propagatePersistence } from "../core/propagate.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { ABSOLUTE, expiryOrReply, options, PERSIST, parseOptionsOrReply } from "./options.ts";
@@ -99,7 +100,13 @@ export const GETDEL: CommandSpec = {
   locks: "keys",
   run(db, args, reply) {
     const p = db.findRead(args, 1);
-    if (!getOrReply(db, p, reply) || p === 0) return;
+    if (p === 0 || !isString(db, p)) {
+      getOrReply(db, p, reply);
+      return;
+    }
+    beginPop(db, reply);
+    replyString(db, p, reply);
+    confirmPop(reply);
     db.remove(args, 1, p);
     propagateDeletion(db, args, 1);
     db.changes.key("del", args, 1);

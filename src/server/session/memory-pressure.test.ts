@@ -308,6 +308,38 @@ for (const [pop, add, size] of [
   });
 }
 
+test("HGETDEL gets OOM and removes nothing if its reply does not fit", () => {
+  const { admin, leave } = cappedServer();
+  const fields = Array.from({ length: 100 }, (_, n) => `f${n}`);
+  for (const field of fields) admin.call("HSET", "jobs", field, PAGE);
+  leave(1);
+  const replies = admin.send(`PING\r\nHGETDEL jobs FIELDS 100 ${fields.join(" ")}\r\nPING\r\n`);
+  assert.equal(admin.say("HLEN jobs"), ":100\r\n");
+  assert.match(replies, /^\+PONG\r\n-OOM[^\n]*\n\+PONG\r\n$/);
+});
+
+test("HGETDEL needs no room for a value that is sent from the heap", () => {
+  const { admin, leave } = cappedServer();
+  const value = "v".repeat(3 * MB);
+  admin.call("HSET", "jobs", "long", value);
+  leave(1);
+  assert.ok(admin.say("HGETDEL jobs FIELDS 1 long") === `*1\r\n$${3 * MB}\r\n${value}\r\n`);
+});
+
+test("a transaction of GETDEL removes only the strings that its reply has room for", () => {
+  const { admin, crowd, leave } = cappedServer();
+  const [worker] = crowd(1);
+  worker!.say("MULTI");
+  for (let n = 0; n < 100; n++) {
+    admin.call("SET", `job:${n}`, PAGE);
+    worker!.say(`GETDEL job:${n}`);
+  }
+  leave(1);
+  const received = worker!.say("EXEC").split(PAGE).length - 1;
+  assert.ok(received > 0 && received < 100, `${received} strings were received`);
+  assert.equal(admin.say("DBSIZE"), `:${1 + 100 - received}\r\n`);
+});
+
 test("JSON.ARRPOP waits with a long reply, and is skipped if its client has left", () => {
   const { admin, crowd, end } = fullServer();
   admin.call("JSON.SET", "jobs", "$", JSON.stringify(["a", "b", "c".repeat(17_000)]));
