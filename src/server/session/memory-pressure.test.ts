@@ -510,6 +510,34 @@ test("paused clients are read in turn even if the kernel shows no input", () => 
   assert.ok(paused() < before, `${paused()} of ${before} are still paused`);
 });
 
+for (const [bytes, transport, read] of [
+  [1024, "TCP", 256],
+  [1025, "TCP", 0],
+  [1024, "TLS", 0],
+] as const) {
+  test(`when reads stop, ${read} requests of ${bytes} bytes are still read over ${transport}`, () => {
+    // The reads may stop again in each turn of the event loop, before these sockets are polled.
+    let leftMb = 100;
+    const { admin, crowd, tick } = cappedServer(
+      {},
+      {
+        residentBytes: () => USABLE_BYTES - leftMb * MB,
+        socketCalls: { ...SOCKET_CALLS, unread: () => bytes },
+      },
+    );
+    const [idle, holders] = [crowd(900), crowd(50)];
+    for (const client of idle) client.say("EXISTS page");
+    for (const holder of holders) holder.send(requestText(["SET", "k", PAGE]).slice(0, 45_000));
+    for (const { link } of idle) Object.assign(link, { isSecure: transport === "TLS" });
+    admin.say("PING");
+    leftMb = -4;
+    tick();
+    leftMb = -6;
+    for (const reader of crowd(50)) askWithoutReading(reader, 1);
+    assert.equal(idle.filter(({ link }) => !link.isPaused).length, read);
+  });
+}
+
 test("the process is measured within a turn that serves many clients", () => {
   // Their links and the compiler take memory that no session counts.
   let [hiddenBytes, peakBytes] = [0, 0];

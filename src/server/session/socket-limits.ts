@@ -1,6 +1,7 @@
 /** Bounds what the sockets of a thread's clients deliver and hold while memory is short. */
 import { LARGE_BYTES, type MemoryBudget } from "../../base/memory-budget.ts";
 import type { Link } from "../../env/env.ts";
+import { TINY_BYTES } from "../../limits.ts";
 import type { ThreadContext } from "../context.ts";
 import { usesData } from "../dispatch/sync-guard.ts";
 import type { ClientMemory } from "./client-memory.ts";
@@ -125,17 +126,25 @@ export class SocketLimits {
 
   /**
    * Pauses idle clients whose last command used data, so their next requests stay in the kernel.
-   * Operators and health checks are still read.
+   * Operators and health checks are still read. So are tiny requests that have arrived, as far as a
+   * tick would resume them: otherwise, a client may be paused anew each time before it is read.
+   * That excludes TLS, where even a tiny read takes buffers for a whole record.
    */
   private stopReads(): void {
     const { list } = this.context.commands;
     this.hasStoppedReads = true;
+    let left = USUAL_BYTES;
     for (const session of this.sessions.values()) {
       const { input, isPausable, state, waitsFor } = session;
       const last = list[state.lastCommand];
       const isIdle = input.unparsed + input.unfinishedBytes === 0 && waitsFor === "nothing";
       if (!isPausable || !isIdle || last === undefined || !usesData(last)) continue;
       if (session.isReserved || last.traits.findsKeys) continue;
+      const bytes = this.costOfRead(session);
+      if (bytes <= Math.min(TINY_BYTES, left) && !session.link.isSecure) {
+        left -= bytes;
+        continue;
+      }
       session.waitsForMemory();
       input.pause();
     }
