@@ -1,6 +1,6 @@
 /**
  * Runs jobs side by side, the longest first. Simulations only compute and no real clock can upset
- * them, so in CI they run at a low priority, while the other jobs wait.
+ * them, so in CI the short ones run at a low priority, while the other jobs wait.
  */
 import { availableParallelism } from "node:os";
 import { isLong } from "../../test/support/environment.ts";
@@ -12,8 +12,9 @@ export const JOBS_PER_CORE = 2;
 /** More than four would compete for memory and ports. */
 export const CORES: number = Math.min(availableParallelism(), 4);
 
-function isSimulation({ file }: Job): boolean {
-  return file.startsWith("sim/");
+/** A long form would use up its time limit while it waits for a core. */
+function isShortSimulation({ file, setting }: Job): boolean {
+  return file.startsWith("sim/") && setting !== "long";
 }
 
 /** Starts a job whenever the cores that the running ones are known to use leave room for it. */
@@ -44,7 +45,7 @@ async function runLane(
   await Promise.all(running.values());
 }
 
-/** With `hasBackground`, simulations get a lane of their own, and `run` is told so. */
+/** With `hasBackground`, short simulations get a lane of their own, and `run` is told so. */
 export async function runAll(
   jobs: readonly Job[],
   { durations, hasBackground }: { durations: Durations; hasBackground: boolean },
@@ -59,7 +60,7 @@ export async function runAll(
   const places = isLong ? 1 : JOBS_PER_CORE * CORES;
   const ordered = jobs.toSorted((a, b) => secondsOf(b) - secondsOf(a));
   const lane = (isBackground: boolean): Promise<void> => {
-    const own = ordered.filter((job) => (hasBackground && isSimulation(job)) === isBackground);
+    const own = ordered.filter((job) => (hasBackground && isShortSimulation(job)) === isBackground);
     return runLane(own, places, coresOf, (job) => run(job, isBackground));
   };
   await Promise.all([lane(false), lane(true)]);
