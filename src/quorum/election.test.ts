@@ -240,13 +240,34 @@ test("a primary that meets another of its own epoch stops writing until the next
   assert.ok(world.writer()!.election!.epoch > epoch);
 });
 
+/** The members have lost their primary, and have elected another in spite of slow disks. */
+function electedOnSlowDisks(seed: number): World {
+  const world = elected(seed, 3 + 2 * (seed % 2), SLOW);
+  for (const member of world.members) member.diskMs = world.random.pick([0, 2000, 2000, 5000]);
+  world.writer()!.crash();
+  assert.ok(world.runUntil(world.nowMs + 60_000, () => world.writer() !== undefined));
+  return world;
+}
+
 test("members whose disks take longer than the election timeout still elect a primary", () => {
-  forSeeds(60, (seed) => {
-    const world = elected(seed, 3 + 2 * (seed % 2), SLOW);
-    for (const member of world.members) member.diskMs = world.random.pick([0, 2000, 2000, 5000]);
-    world.writer()!.crash();
-    assert.ok(world.runUntil(world.nowMs + 60_000, () => world.writer() !== undefined));
-  });
+  forSeeds(60, electedOnSlowDisks);
+});
+
+test("two candidates with slow disks do not overtake each other for ever", () => {
+  // In this seed, each stands again while the other saves its vote.
+  electedOnSlowDisks(190207155);
+});
+
+test("a candidate that has made way replaces the winner without delay", () => {
+  // In this seed, the last member's pause would last for 18 seconds more.
+  const world = electedOnSlowDisks(693);
+  for (const member of world.members) member.diskMs = 0;
+  const winner = world.writer()!;
+  const loser = world.members.at(-1)!;
+  loser.position = { ...winner.position, offset: winner.position.offset + 1 };
+  winner.crash();
+  const promised = world.nowMs + SLOW.downAfterMs + 3 * SLOW.heartbeatMs + 100;
+  assert.ok(world.runUntil(promised, () => world.writer() === loser));
 });
 
 /** Five members. The primary has crashed, and `best` has a write that the other three lack. */

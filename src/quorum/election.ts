@@ -322,6 +322,7 @@ export class Election {
     this.primaryHeardMs = now;
     this.trail.note(from, message.rank, now);
     this.patience = 1;
+    this.nextTryMs = 0;
     this.missingWitnesses = [];
     if (this.primary !== from || this.phase !== "follower") this.yieldTo(from);
     this.host.send(from, this.heartbeat(message.sentMs));
@@ -554,9 +555,12 @@ export class Election {
     const { electionTimeoutMs, others } = this.settings;
     const hadMajority = this.accepted.size >= this.majority;
     this.missingWitnesses = hadMajority ? others.filter((id) => !this.accepted.has(id)) : [];
+    // Two candidates with slow disks would overtake each other for ever, so the loser makes way.
+    const isOvertaken = this.phase === "candidate" && this.highestEpoch > this.epoch;
+    const pauseMs = isOvertaken ? (this.patience - 1) * electionTimeoutMs : 0;
     if (this.phase === "candidate") this.patience = Math.min(2 * this.patience, PATIENCE_MAX);
     this.yieldTo(null);
-    this.nextTryMs = now + this.host.random.below(Math.max(1, electionTimeoutMs >> 1));
+    this.nextTryMs = now + pauseMs + this.host.random.below(Math.max(1, electionTimeoutMs >> 1));
   }
 
   private yieldTo(primary: string | null): void {
