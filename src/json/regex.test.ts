@@ -16,6 +16,11 @@ function randomPattern(random: Random, depth: number): string {
   return Array.from({ length: random.below(4) }, piece).join("");
 }
 
+/** Node 26 finds no `[^a]$` in "😀😀", so its engine gets a letter of one code unit instead. */
+function matchesInJavaScript(pattern: string, text: string): boolean {
+  return new RegExp(pattern.replaceAll("😀", "é"), "u").test(text.replaceAll("😀", "é"));
+}
+
 test("it matches what JavaScript's engine matches", () => {
   seeded(testSeed(1), (random) => {
     for (let round = 0; round < 500; round++) {
@@ -23,7 +28,7 @@ test("it matches what JavaScript's engine matches", () => {
       const regex = new Regex(pattern, new WorkBudget());
       for (let length = 0; length < 7; length++) {
         const text = Array.from({ length }, () => random.pick([..."aab1.😀"])).join("");
-        assert.equal(regex.test(text), new RegExp(pattern, "u").test(text), `${pattern} ${text}`);
+        assert.equal(regex.test(text), matchesInJavaScript(pattern, text), `${pattern} ${text}`);
       }
     }
   });
