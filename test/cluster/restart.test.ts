@@ -33,8 +33,7 @@ function callsOf(random: Random): string[][][] {
       // ioredis throws if a count of keys exceeds the arguments.
       .filter(
         (words) =>
-          !hasKeyCount(command) ||
-          !words.some((word, n) => parseInt(`${word}`, 10) >= words.length - n),
+          !hasKeyCount(command) || !words.some((word, n) => Number(word) >= words.length - n),
       )
       .map((words) => words.map((word) => String(word).replace(TAG, `{${command.name}}`))),
   );
