@@ -265,6 +265,14 @@ function latin(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("latin1");
 }
 
+test("a payload that announces more than it holds is bad, even if that would not fit", () => {
+  const t = keyStore();
+  // A string of a gigabyte, of which 70,000 bytes are there.
+  const body = latin1Bytes(`\x00\x80\x3f\xc3\x01\xd0${"x".repeat(70_000)}`);
+  assert.match(t.call("RESTORE", "a", "0", sealPayload(body)), /^-ERR Bad data format/);
+  t.check();
+});
+
 test("mutated payloads are restored or refused, and nothing breaks", () => {
   const seed = testSeed(331);
   const random = new Random(seed);

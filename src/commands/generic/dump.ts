@@ -26,7 +26,7 @@ import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { versionOfType } from "../../rdb/file.ts";
 import { isPayload, payloadVersion, RdbReader, typeInVersion } from "../../rdb/reader.ts";
-import { unsupportedType } from "../../rdb/value-extent.ts";
+import { skipValue, unsupportedType } from "../../rdb/value-extent.ts";
 import { KEPT_BYTES, RdbWriter } from "../../rdb/writer.ts";
 import { int, key, opt, since, str, token } from "../core/grammar.ts";
 import { int64OrReply } from "../core/integer-arguments.ts";
@@ -179,6 +179,13 @@ function expiryMs(hi: number, lo: number): number {
   return Math.min(int64ToNumber(hi, lo), EXPIRY_MS_MAX);
 }
 
+/** A loader takes memory for an announced length before it knows that the bytes are there. */
+function isDamaged(valueAt: number, rdbType: number): boolean {
+  reader.rewind(valueAt);
+  skipValue(reader, rdbType);
+  return reader.problem === "short" || reader.problem === "bad";
+}
+
 /** Loads the payload in argument 3 into `loaded`; false after an error reply. */
 function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   const source = args.source(PAYLOAD);
@@ -203,6 +210,7 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   const shard = db.store.shardOf(args.slot[1]!);
   loaded.begin();
   const outcome = type === null ? LOAD_BAD : type.load!(db, shard, rdbType, reader, loaded);
+  const lacksMemory = outcome === LOAD_NO_MEMORY && !isDamaged(start + 1, rdbType);
   reader.releaseText(db.store.budget);
   if (outcome === LOADED) {
     const left = end - FOOTER_BYTES - reader.at;
@@ -212,7 +220,7 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   dropLoaded(db, shard, loaded);
   if (outcome === LOAD_ABOVE_LIMIT)
     reply.error(`ERR the value is above the limit of ${loaded.limit}`);
-  else reply.error(outcome === LOAD_NO_MEMORY ? OOM : BAD_FORMAT);
+  else reply.error(lacksMemory ? OOM : BAD_FORMAT);
   return false;
 }
 
