@@ -78,7 +78,7 @@ type Moment = {
   readonly snapshots: ReadonlyMap<SimServer, object | undefined>;
   /** Not running. */
   readonly away: readonly SimServer[];
-  /** In a long command, for which the election no longer waits. */
+  /** In a command that has outlasted the wait of an election. */
   readonly busy: readonly SimServer[];
   /** Unable to write a vote. */
   readonly broken: readonly SimServer[];
