@@ -67,7 +67,8 @@ test(`a member that is not the owner refuses every write (${seedText(seed)})`, a
     const command = WRITES.find(({ name }) => name === first || name === `${first}|${second}`);
     if (command === undefined || !left.has(command.name) || !command.takes(call.length)) return;
     const option = WRITES_ONLY_WITH[command.name];
-    if (option !== undefined && !call.slice(2, -1).some((word) => option.test(word))) return;
+    const optional = call.slice(Math.abs(command.arity), -1);
+    if (option !== undefined && !optional.some((word) => option.test(word))) return;
     const words = command.hasKeys ? await inScope(client, call) : call;
     if (words === null) return;
     const refusal = command.hasKeys ? /^-MISDIRECTED/ : /^-READONLY|other members own scopes/;
