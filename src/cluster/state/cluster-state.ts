@@ -455,6 +455,7 @@ export class ClusterState {
     view.isChanged = false;
     if (hasChanged || view.unheardEpochMs !== null) this.#evaluate();
     this.#recovery.watchEpoch();
+    if (view.isOk && view.recovery !== "done") this.#evaluate();
     this.role.finishOutbid();
     verifyView(view);
     file.flush(hasChanged);

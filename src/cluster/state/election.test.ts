@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decode } from "../bus/codec.ts";
-import { checkAlways, isAtRest } from "./test-checks.ts";
+import { checkAlways, isAtRest, SAMPLES } from "./test-checks.ts";
 import { createCluster, NODE_TIMEOUT_MS, World } from "./test-world.ts";
 
 function cluster(seed: number, replicas: number, settings = {}): World {
@@ -109,4 +109,24 @@ test("a voter that crashes after its vote does not vote again in that epoch", ()
   world.mustSoon("a new owner", () => nodes.some((node) => node.accepts(0)), 60_000);
   a.start();
   world.mustSoon("agreement", () => isAtRest(world), 20_000);
+});
+
+test("a winner that was just cut off stops serving as soon as it compares copies", () => {
+  const world = cluster(1, 2);
+  const { b, d } = world.named;
+  const { view } = d.state;
+  world.split(
+    [d],
+    world.nodes.filter((node) => node !== d),
+  );
+  world.mustSoon("it misses the majority", () => !view.isOk, 20_000);
+  world.heal();
+  world.mustSoon("it is back", () => view.isOk, 20_000);
+  d.must((run) => run.failover("default"));
+  world.mustSoon("it takes over", () => view.myself.isPrimary, 1000);
+  assert.ok(view.isOk);
+  d.state.claimSlots([SAMPLES[1]!], b.state.view.myself.configEpoch, () => {});
+  assert.equal(view.recovery, "waiting");
+  assert.equal(view.isOk, false);
+  world.mustSoon("it serves again", () => view.isOk, 2 * NODE_TIMEOUT_MS);
 });
