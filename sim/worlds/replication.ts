@@ -31,16 +31,15 @@ const EVERYSEC_LOSS_MS = 1700;
 const OF_OPERATORS: Faults = {
   shutdown(server) {
     server.ask("SHUTDOWN");
-    return () => {
-      server.kill();
-      server.start();
-    };
+    return () => restart(server);
   },
   "aborted shutdown"(server, { random, time }) {
     server.askWithin(random.below(10), ["SHUTDOWN", "SAVE"]);
-    server.ask("SHUTDOWN", "ABORT");
+    const isAborted = server.ask("SHUTDOWN", "ABORT") === "OK";
     time.run(1000);
     if (server.phase === "down") server.start();
+    // A shutdown that waits for a script has not begun, so it cannot be aborted, and comes later.
+    else if (!isAborted && server.isStalled) return () => restart(server);
     return nothing;
   },
   "full sync": says("DEBUG CHANGE-REPL-ID", "CLIENT KILL TYPE replica"),
@@ -48,6 +47,11 @@ const OF_OPERATORS: Faults = {
   "client pause": says("CLIENT PAUSE 300 WRITE"),
   reload: says("DEBUG RELOAD"),
 };
+
+function restart(server: SimServer): void {
+  server.kill();
+  server.start();
+}
 
 function says(...commands: string[]): Fault {
   return (server) => {
