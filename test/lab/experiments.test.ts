@@ -48,7 +48,7 @@ test("npm run lab needs only Node 20.19", ON_OLDEST, async () => {
   const ran = await runProgram(
     join(process.env["NODE_20_19"]!, "node"),
     [join(repositoryRoot, "build/lab/main.js"), "--small"],
-    { environment: { PATH: "" }, limitMs: 600_000 },
+    { environment: { PATH: "", ZEROHOP_IO: "auto" }, limitMs: 600_000 },
   );
   assert.equal(ran.code, 0, ran.stdout + ran.stderr);
   assert.match(ran.stdout, /^Node v20\.19.*\nThere is no redis-server on the PATH/);
