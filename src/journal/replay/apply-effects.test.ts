@@ -149,8 +149,11 @@ test(`the log of random calls makes the same store elsewhere (${seedText(SEED)})
   const source = new LoggedStore();
   const copy = new TestStore({ commands: COMMANDS, shards: 4 });
   const changed = new Set<string>();
+  const idle = (): string[] => calls.names.filter((name) => !changed.has(name));
   let offset = 0;
-  for (let n = 0; n < CALLS; n++) {
+  // Some seeds need more calls before every command has changed something.
+  for (let n = 0; n < 4 * CALLS; n++) {
+    if (n > 0 && n % CALLS === 0 && idle().length === 0) break;
     const words = calls.next(source.clock.unixMs);
     if (random.chance(0.02)) source.select(random.below(2));
     const before = source.store.changes;
@@ -169,6 +172,5 @@ test(`the log of random calls makes the same store elsewhere (${seedText(SEED)})
   }
   source.check();
   copy.check();
-  const idle = calls.names.filter((name) => !changed.has(name));
-  assert.deepEqual(idle, [], "commands that never changed anything");
+  assert.deepEqual(idle(), [], "commands that never changed anything");
 });
