@@ -31,7 +31,7 @@ export type Excuse = (typeof EXCUSES)[number];
 export type HolderState = {
   readonly atMs: number;
   readonly isDead: boolean;
-  /** Dead, stopped, loading, busy for too long, or cut from the winner. */
+  /** Dead, stopped, loading, or cut from the winner. */
   readonly isAway: boolean;
   /** Its disk is full, fails or hangs, so it can save no vote. */
   readonly isDiskBroken: boolean;

@@ -139,8 +139,6 @@ export class SimServer {
   private stalled: InlineNode | null = null;
   /** Its first thread stands within a write to the log. */
   isBlocked = false;
-  /** The node whose first thread runs a long command. */
-  private busy: { readonly node: InlineNode; readonly sinceMs: number } | null = null;
 
   constructor(
     stage: Stage,
@@ -365,17 +363,7 @@ export class SimServer {
   occupyFirstThread(): () => void {
     const life = this.node!.lives[0]!;
     life.pause();
-    this.busy = { node: this.node!, sinceMs: this.stage.time.nowMs };
-    return () => {
-      this.busy = null;
-      life.resume();
-    };
-  }
-
-  /** Its first thread has been running one command for longer than `repl-timeout`. */
-  get isBusyTooLong(): boolean {
-    const limitMs = 1000 * Number(this.directives["repl-timeout"] ?? DEFAULTS["repl-timeout"]);
-    return this.busy?.node === this.node && this.stage.time.nowMs - this.busy.sinceMs > limitMs;
+    return () => life.resume();
   }
 
   /**

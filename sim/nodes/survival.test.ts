@@ -105,21 +105,6 @@ test("a holder that returns after the votes is too late, however long the winner
   }
 });
 
-test("a busy holder is away only after repl-timeout", () => {
-  const verdictAfter = (busyMs: number): string => {
-    const one = scene();
-    one.write();
-    one.stopPrimary();
-    one.holder.occupyFirstThread();
-    one.run(busyMs);
-    one.elect();
-    return one.verdict();
-  };
-  const limitMs = 1000 * FILES["repl-timeout"];
-  assert.match(verdictAfter(limitMs), BLAMED);
-  assert.equal(verdictAfter(limitMs + TIMEOUT_MS), "excused");
-});
-
 test("a winner that crashes and wins again has lost the write in its first election", (t) => {
   expectMark(t, "a loss is judged by each election");
   const verdict = withHolderAway(({ elect, holder, run, winner }) => {

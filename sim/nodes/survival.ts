@@ -30,8 +30,6 @@ export type SurvivalRules = {
   readonly timeoutMs: number;
   /** A cluster does not wait for a process that has provably ended. */
   readonly skipsDead: boolean;
-  /** A quorum waits for a member's long command only for `repl-timeout`. */
-  readonly skipsBusy: boolean;
   /** The longest that a lost write was on a primary which the others heard. */
   readonly lossMsMax: number;
   /** In a quorum of three, a write that WAIT has confirmed outlives any one member. */
@@ -43,20 +41,12 @@ export type SurvivalRules = {
 /** With `cluster-replica-validity-factor 10`, which adds a timeout and the period of pings. */
 export function clusterRules(timeoutMs: number, isLossless = false): SurvivalRules {
   const lossMsMax = 12 * timeoutMs + 1000;
-  return {
-    timeoutMs,
-    skipsDead: true,
-    skipsBusy: false,
-    lossMsMax,
-    keepsConfirmed: false,
-    isLossless,
-  };
+  return { timeoutMs, skipsDead: true, lossMsMax, keepsConfirmed: false, isLossless };
 }
 
 export function quorumRules(timeoutMs: number, members: number, isLossless = false): SurvivalRules {
   const keepsConfirmed = members === 3;
-  const lossMsMax = 11 * timeoutMs;
-  return { timeoutMs, skipsDead: false, skipsBusy: true, lossMsMax, keepsConfirmed, isLossless };
+  return { timeoutMs, skipsDead: false, lossMsMax: 11 * timeoutMs, keepsConfirmed, isLossless };
 }
 
 type Copy = {
@@ -78,8 +68,6 @@ type Moment = {
   readonly snapshots: ReadonlyMap<SimServer, object | undefined>;
   /** Not running. */
   readonly away: readonly SimServer[];
-  /** In a command that has outlasted the wait of an election. */
-  readonly busy: readonly SimServer[];
   /** Unable to write a vote. */
   readonly broken: readonly SimServer[];
   readonly cut: readonly (readonly [SimServer, SimServer])[];
@@ -168,7 +156,6 @@ export class Survival {
       starts: new Map(servers.map((one) => [one, one.starts])),
       snapshots: new Map(servers.map((one) => [one, onlySnapshotOf(one)])),
       away: servers.filter(({ phase }) => phase !== "running"),
-      busy: servers.filter((one) => this.rules.skipsBusy && one.isBusyTooLong),
       broken: servers.filter(({ disk, isBlocked }) => isBlocked || !/sound|slow/.test(disk.state)),
       cut,
       blocked: cut.filter(([from, to]) => stage.isCut(from, to)),
@@ -331,21 +318,19 @@ export class Survival {
     // A process that lives through a single poll has had no time for a heartbeat.
     const isBetweenDeaths = (i: number): boolean =>
       [i - 1, i + 1].every((at) => moments[at]?.dead.includes(holder));
-    const history = moments.map(
-      ({ atMs: polledMs, away, broken, busy, cut, dead }, i): HolderState => {
-        const others = cut.filter(([one]) => one === holder).map(([, other]) => other);
-        const isApart = others.some((one) => one === winner) || underWay.includes(polledMs);
-        if (!away.includes(holder) && isBetweenDeaths(i))
-          mark("a life between two polls is no return");
-        return {
-          atMs: polledMs,
-          isDead: dead.includes(holder),
-          isAway: away.includes(holder) || busy.includes(holder) || isBetweenDeaths(i) || isApart,
-          isDiskBroken: broken.includes(holder),
-          isCutFromOthers: others.some((one) => one !== previous && !dead.includes(one)),
-        };
-      },
-    );
+    const history = moments.map(({ atMs: polledMs, away, broken, cut, dead }, i): HolderState => {
+      const others = cut.filter(([one]) => one === holder).map(([, other]) => other);
+      const isApart = others.some((one) => one === winner) || underWay.includes(polledMs);
+      if (!away.includes(holder) && isBetweenDeaths(i))
+        mark("a life between two polls is no return");
+      return {
+        atMs: polledMs,
+        isDead: dead.includes(holder),
+        isAway: away.includes(holder) || isBetweenDeaths(i) || isApart,
+        isDiskBroken: broken.includes(holder),
+        isCutFromOthers: others.some((one) => one !== previous && !dead.includes(one)),
+      };
+    });
     // A dead primary must have passed on all but its last moment.
     const hasJustDied = history.some(
       (one) =>

@@ -89,8 +89,8 @@ function run(stage: Stage, scopes: string, prefixes: readonly string[], sync?: S
       "quorum-peers": peersOf(numbers),
       appendfsync,
       scopes,
-      // An election awaits a slow read only so long, and `Survival` excuses no loss for one.
-      ...(stage.hasSlowReads && !sync && { "repl-timeout": 15 }),
+      // An election awaits a slow command only so long, and `Survival` excuses no loss for one.
+      ...(!sync && { "repl-timeout": 15 }),
       ...own,
     };
     server.start();
