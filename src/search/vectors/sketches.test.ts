@@ -5,10 +5,11 @@ import { TestServer } from "../../server/test-server.ts";
 
 const DIMENSIONS = 64;
 const VECTORS = 4000;
-const QUERIES = 60;
+/** With a tenth of these, chance alone moves the recall by 0.01. */
+const QUERIES = 600;
 
-test("an index whose vectors are replaced keeps the recall of a new one", () =>
-  seeded(testSeed(1), (random) => {
+function keepsRecall(seed: number, lossMax: number) {
+  return seeded(seed, (random) => {
     const server = new TestServer({ threads: 1 });
     const client = server.connect();
     const noise = (): number => random.below(2001) / 1000 - 1;
@@ -58,5 +59,12 @@ test("an index whose vectors are replaced keeps the recall of a new one", () =>
     create("new", "HNSW");
     while (server.host.servers[0]!.tick());
     const [kept, fresh] = [recall("old"), recall("new")];
-    assert.ok(kept > fresh - 0.025, `${kept} against ${fresh}`);
-  }));
+    assert.ok(kept > fresh - lossMax, `${kept} against ${fresh}`);
+  });
+}
+
+test("an index whose vectors are replaced keeps the recall of a new one", () =>
+  keepsRecall(testSeed(1), 0.025));
+
+test("the center follows a replacement of all vectors to its end", () =>
+  keepsRecall(1210250872, 0.015));

@@ -39,10 +39,11 @@ const R_LENGTH = -4;
 const R_BIAS = -3;
 const R_DOCUMENT = -2;
 const R_VALUE = -1;
-/** The center is the mean of a sample of this size. */
+/** The center is the mean of a sample: a row for each write since the last check, within these. */
 const CENTER_ROWS = 64;
-/** The squared drift that moves it, as a share of the variance. Sampling alone gives 2 / 64. */
-const DRIFT_MAX = 0.1;
+const SAMPLE_MAX = 256;
+/** The squared drift that moves it, in variances of that mean. Sampling alone gives 2. */
+const DRIFT_MAX = 6.4;
 const CHECKS_PER_TURNOVER = 8;
 const ROWS_PER_WRITE = 8;
 
@@ -115,16 +116,16 @@ function sampleOf(
   memory: IndexMemory,
   block: number,
   field: Field,
+  size: number,
 ): { mean: Float32Array; variance: number } {
-  const step = memory.word(block, ROWS) / CENTER_ROWS;
-  const vectors = Array.from({ length: CENTER_ROWS }, (_, n) =>
+  const step = memory.word(block, ROWS) / size;
+  const vectors = Array.from({ length: size }, (_, n) =>
     vectorOf(memory, block, field, Math.floor(n * step)),
   );
   const mean = new Float32Array(field.shape!.dimensions);
-  for (const vector of vectors)
-    for (let i = 0; i < mean.length; i++) mean[i]! += vector[i]! / CENTER_ROWS;
+  for (const vector of vectors) for (let i = 0; i < mean.length; i++) mean[i]! += vector[i]! / size;
   const squares = vectors.reduce((sum, vector) => sum + squaredDistance(vector, mean), 0);
-  return { mean: rotated(mean), variance: squares / CENTER_ROWS };
+  return { mean: rotated(mean), variance: squares / size };
 }
 
 function squaredDistance(a: Float32Array, b: Float32Array): number {
@@ -143,19 +144,21 @@ function encodeOldRows(memory: IndexMemory, block: number, field: Field, limit: 
 /** After each write: sets the first center, checks it now and then, or continues its move. */
 function followVectors(memory: IndexMemory, block: number, field: Field): void {
   const rows = memory.word(block, ROWS);
+  const writes = memory.word(block, WRITES) + 1;
   if (memory.word(block, OLD_ROWS) > 0) {
+    memory.setWord(block, WRITES, writes);
     encodeOldRows(memory, block, field, ROWS_PER_WRITE);
     return;
   }
   const isFirst = memory.word(block, IS_CENTERED) === 0;
   if (isFirst && rows < CENTER_ROWS) return;
-  const writes = memory.word(block, WRITES) + 1;
   const isDue = isFirst || writes >= Math.max(CENTER_ROWS, rows / CHECKS_PER_TURNOVER);
   memory.setWord(block, WRITES, isDue ? 0 : writes);
   if (!isDue) return;
-  const { mean, variance } = sampleOf(memory, block, field);
+  const size = Math.min(Math.max(CENTER_ROWS, writes), SAMPLE_MAX);
+  const { mean, variance } = sampleOf(memory, block, field, size);
   const center = centerOf(memory, block, bitsOf(field), false);
-  if (!isFirst && !(squaredDistance(mean, center) > DRIFT_MAX * variance)) return;
+  if (!isFirst && !(squaredDistance(mean, center) > (DRIFT_MAX * variance) / size)) return;
   centerOf(memory, block, bitsOf(field), true).set(center);
   center.set(mean);
   memory.setWord(block, IS_CENTERED, 1);
