@@ -258,6 +258,10 @@ test("two candidates with slow disks do not overtake each other for ever", () =>
   electedOnSlowDisks(190207155);
 });
 
+test("a voter with a slow disk does not split the next vote by standing at once", () => {
+  for (const seed of [638, 834, 2569]) electedOnSlowDisks(seed);
+});
+
 test("a candidate that has made way replaces the winner without delay", () => {
   // In this seed, the last member's pause would last for 18 seconds more.
   const world = electedOnSlowDisks(693);

@@ -99,6 +99,8 @@ type Peer = {
 
 /** A candidate waits at most this many election timeouts for votes. */
 const PATIENCE_MAX = 8;
+/** After a vote, a member does not stand for this many times as long as its save took. */
+const SAVES_PER_VOTE = 3;
 /** In `downAfterMs`: the wait for a member to save its vote, which takes four disk calls. */
 const SAVE_TIMEOUTS = 4;
 
@@ -347,8 +349,15 @@ export class Election {
     if (rank !== null && !this.mayVoteFor(from, rank)) return;
     this.enterEpoch(epoch, from);
     if (this.phase !== "follower") this.yieldTo(null);
+    const offeredMs = this.host.clock.monotonicMs();
     this.save(() => {
-      if (this.epoch === epoch) this.host.send(from, accept);
+      if (this.epoch !== epoch) return;
+      this.host.send(from, accept);
+      // The other voters' disks may be slower still, and a new election would void their votes.
+      const now = this.host.clock.monotonicMs();
+      const pauseMax = (PATIENCE_MAX - 1) * this.settings.electionTimeoutMs;
+      const pauseMs = Math.min(SAVES_PER_VOTE * (now - offeredMs), pauseMax);
+      this.nextTryMs = Math.max(this.nextTryMs, now + pauseMs);
     });
   }
 
