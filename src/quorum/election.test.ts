@@ -263,8 +263,8 @@ test("a voter with a slow disk does not split the next vote by standing at once"
 });
 
 test("a candidate that has made way replaces the winner without delay", () => {
-  // In this seed, the last member's pause would last for 18 seconds more.
-  const world = electedOnSlowDisks(693);
+  // In this seed, the last member's pause would delay it by 10 seconds.
+  const world = electedOnSlowDisks(79);
   for (const member of world.members) member.diskMs = 0;
   const winner = world.writer()!;
   const loser = world.members.at(-1)!;
