@@ -143,6 +143,14 @@ test("seeking words in a text finds what splitting all of it finds", () => {
   });
 });
 
+test("a word is marked in ASCII text that follows a Chinese full stop", () => {
+  const db = new Searcher();
+  db.ask("FT.CREATE i LANGUAGE chinese SCHEMA t TEXT");
+  db.ask("HSET d t", utf8("模块。x\\-y"));
+  const { t } = objectOf(db.ask("FT.SEARCH i y HIGHLIGHT")[2]);
+  assert.equal(t, utf8("模块。x\\-<b>y</b>"));
+});
+
 test("every kind of query gets a summary, and marks the words that it matches", () => {
   const db = new Searcher();
   db.ask("FT.CREATE i SCHEMA t TEXT PHONETIC dm:en g TAG n NUMERIC p GEO");
