@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { H_SPANS_LIMIT } from "../../memory/layout.ts";
 import { type TestClient, TestServer } from "../../server/test-server.ts";
+import { HELD_LOCKS } from "../flush.ts";
+import { BACKGROUND, BEFORE_REFUSAL, Compactor } from "./compactor.ts";
 
 const MIB = 1 << 20;
 
@@ -37,6 +39,25 @@ test("records leave sparse spans, with their values, times and databases", () =>
   assert.equal(client.say("DEBUG DIGEST"), digest);
   assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
 });
+
+for (const reason of [BACKGROUND, BEFORE_REFUSAL]) {
+  test(`gaps close after a long script has held up a pass of reason ${reason}`, (t) => {
+    const { server, client, figure } = open();
+    for (let n = 0; n < 32_000; n++) client.call("SET", `${n}`, "v".repeat(1000));
+    const active = figure("allocator_active");
+    const { store } = server.host.servers[0]!.context;
+    client.call("DEL", ...Array.from({ length: 28_000 }, (_, n) => `${n + Math.floor(n / 7)}`));
+    let nowMs = store.clock.monotonicMs();
+    t.mock.method(store.clock, "monotonicMs", () => nowMs);
+    const compactor = new Compactor(store, HELD_LOCKS);
+    const busy = { ...HELD_LOCKS, tryShard: () => false };
+    for (let steps = 0; compactor.step(reason, busy) !== "idle"; steps++, nowMs += 100)
+      assert.ok(steps < 10_000, "the thread never rests");
+    assert.ok(figure("allocator_active") > active - 4);
+    while (compactor.step(BACKGROUND) !== "idle");
+    assert.ok(figure("allocator_active") < active - 15, `${figure("allocator_active")} MiB`);
+  });
+}
 
 test("long values take the spans that short ones have left, not untouched ones", () => {
   const { server } = open();

@@ -40,7 +40,7 @@ const THRESHOLDS = [
 const NEW_SPANS = 16;
 const SPANS_PER_STEP = 1024;
 const TRIMMED_FREES = 512;
-/** A pass skips a shard that it has found locked for this long. */
+/** How long a pass keeps trying a locked shard: see `meetLock`. */
 const LOCKED_MS_MAX = 1000;
 
 type Pass = {
@@ -59,6 +59,7 @@ type Pass = {
   /** When the walk last advanced. */
   steppedMs: number;
   closedBytes: number;
+  hasSkipped: boolean;
 };
 
 const MOVED = statIndex("compaction_moved");
@@ -87,7 +88,7 @@ export class Compactor {
     if (pass.chunk < CHUNKS_MAX) this.findSparseSpans(pass);
     else if (pass.shards.length === 0 || pass.sparseBytes < this.growth(pass.reason) / 2)
       this.end(pass);
-    else if (!this.moveBlocks(pass, locks)) return "locked";
+    else if (!this.moveBlocks(pass, locks)) return this.meetLock(pass);
     return "stepped";
   }
 
@@ -118,6 +119,7 @@ export class Compactor {
       walk: null,
       steppedMs: this.store.clock.monotonicMs(),
       closedBytes: 0,
+      hasSkipped: false,
     };
     return true;
   }
@@ -169,17 +171,29 @@ export class Compactor {
       store.stats.add(PASS_MS, nowMs - pass.steppedMs);
       pass.steppedMs = nowMs;
     }
-    if (walk.isDone || nowMs - pass.steppedMs > LOCKED_MS_MAX) {
+    if (walk.isDone) {
       pass.shards.pop();
       pass.walk = null;
     }
     return isLocked;
   }
 
-  private end({ closedBytes, gapsBefore, reason }: Pass): void {
+  /** After a long wait, the background rests until its next turn. A command skips the shard. */
+  private meetLock(pass: Pass): "locked" | "idle" {
+    if (this.store.clock.monotonicMs() - pass.steppedMs <= LOCKED_MS_MAX) return "locked";
+    if (pass.reason === BACKGROUND) return "idle";
+    pass.shards.pop();
+    pass.walk = null;
+    pass.hasSkipped = true;
+    return "locked";
+  }
+
+  private end({ closedBytes, gapsBefore, hasSkipped, reason }: Pass): void {
     this.pass = null;
     this.store.stats.set(PASS_MS, 0);
     if (closedBytes >= this.growth(reason) / 4) return;
-    this.lastingGaps.fill(Math.min(gapsBefore, this.gaps), 0, reason + 1);
+    // The gaps of a skipped shard are left to the background.
+    const first = hasSkipped ? BEFORE_EVICTION : BACKGROUND;
+    this.lastingGaps.fill(Math.min(gapsBefore, this.gaps), first, reason + 1);
   }
 }
