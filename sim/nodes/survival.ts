@@ -121,13 +121,6 @@ export class Survival {
     }
   }
 
-  /** Whether no other process held any write when the copies were last read. */
-  isLastHolder(server: SimServer): boolean {
-    const holds = (one: SimServer): boolean =>
-      one.phase !== "down" && this.watched.some(({ copies }) => copies.get(one)?.numbers.size);
-    return this.servers.every((one) => holds(one) === (one === server));
-  }
-
   /** Every write that the final writers lack must have had an excuse at the takeover that lost it. */
   check(): void {
     this.poll();

@@ -22,18 +22,13 @@ import { peersOf, DIRECTIVES as QUORUM } from "./quorum.ts";
 const PREFIX = "{b}";
 const ROUNDS = 14;
 const STEP = /failed|vote|won|taken over|elect|resync|sync:|loaded|is up|is a replica|writes/i;
-/** With these, the data seldom outlives the last process that holds it. */
-const VOLATILE: readonly Directives[] = [
-  { appendonly: "no", save: "3600 1" },
-  { appendonly: "no", save: "" },
-];
 const FILES: readonly Directives[] = [
   { appendonly: "yes", appendfsync: "always" },
   { appendonly: "yes", appendfsync: "everysec" },
   { appendonly: "no", save: "3 1" },
-  ...VOLATILE,
+  { appendonly: "no", save: "3600 1" },
+  { appendonly: "no", save: "" },
 ];
-const ENDS_PROCESS = /kill|power cut|start$|loss of|earlier log/;
 /** The default. It bounds the wait for a busy or loading copy, which `Survival` does not excuse. */
 const PATIENT: Directives = { "repl-timeout": 60 };
 export const FAULTS: Faults = {
@@ -57,8 +52,6 @@ type Storm = {
   readonly victims: readonly SimServer[];
   readonly faults: Faults;
   readonly rules: SurvivalRules;
-  /** How often the last holder is left alive: its end would excuse every write so far. */
-  readonly sparing?: number;
   /** Null once the servers are at rest. */
   unrest(): string | null;
 };
@@ -95,11 +88,10 @@ export function clusterStormWorld(stage: Stage, faults: Faults = FAULTS): void {
 
 export function quorumStormWorld(stage: Stage, faults: Faults = FAULTS): void {
   const numbers = stage.random.chance(0.4) ? [1, 2, 3, 4, 5] : [1, 2, 3];
-  const files = stage.random.pick(FILES);
   const directives = {
     ...QUORUM,
     ...PATIENT,
-    ...files,
+    ...stage.random.pick(FILES),
     "quorum-peers": peersOf(numbers),
   };
   const servers = numbers.map(
@@ -111,8 +103,6 @@ export function quorumStormWorld(stage: Stage, faults: Faults = FAULTS): void {
     victims: servers,
     faults,
     rules: quorumRules(Number(QUORUM["quorum-down-after-ms"]), numbers.length),
-    // The world of restarts is about that case.
-    sparing: faults === FAULTS && VOLATILE.includes(files) ? 0.9 : 0,
     unrest: () =>
       unlinked(servers) ??
       others.map((other) => difference(first!, other)).find((one) => one !== null) ??
@@ -122,7 +112,7 @@ export function quorumStormWorld(stage: Stage, faults: Faults = FAULTS): void {
 
 function run(stage: Stage, storm: Storm): void {
   const { random } = stage;
-  const { rules, servers, sparing = 0, unrest, victims } = storm;
+  const { rules, servers, unrest, victims } = storm;
   const faults = { ...storm.faults, ...OF_CALLS };
   stage.until(unrest);
   const plan = { servers: victims, prefix: PREFIX, db: 0, replicas: 1, pauseMs: 150 };
@@ -144,8 +134,6 @@ function run(stage: Stage, storm: Storm): void {
     else if (server.phase === "running") {
       const name = random.pick([...names, "kill"]);
       survival.readCopies();
-      const isFinal = ENDS_PROCESS.test(name) && survival.isLastHolder(server);
-      if (isFinal && sparing > 0 && random.chance(sparing)) continue;
       stage.note(`=== ${server.name}: ${name}`);
       stage.count(name);
       ends.set(server, faults[name]!(server, stage, servers));
