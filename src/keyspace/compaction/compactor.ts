@@ -178,7 +178,7 @@ export class Compactor {
     return isLocked;
   }
 
-  /** After a long wait, the background rests until its next turn. A command skips the shard. */
+  /** After a long wait, a background pass pauses until the next tick; others skip the shard. */
   private meetLock(pass: Pass): "locked" | "idle" {
     if (this.store.clock.monotonicMs() - pass.steppedMs <= LOCKED_MS_MAX) return "locked";
     if (pass.reason === BACKGROUND) return "idle";

@@ -42,7 +42,7 @@ function likelyOffsets(text: string, words: ReadonlySet<string> | null): number[
 
 /** Whether the text can be cut before this offset without a change to its words. */
 function isBoundary(text: string, at: number, split: Split): boolean {
-  // A rest in ASCII alone would not be split as it is within the whole run.
+  // A run of pure ASCII is not segmented, so a cut must not create one.
   if (split !== null && text.endsWith(FULL_STOP, at)) return text.charCodeAt(at) >= 0x80;
   return SEPARATOR.test(text[at - 1]!) && text[at - 2] !== "\\";
 }

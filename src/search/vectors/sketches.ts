@@ -39,10 +39,11 @@ const R_LENGTH = -4;
 const R_BIAS = -3;
 const R_DOCUMENT = -2;
 const R_VALUE = -1;
-/** The center is the mean of a sample: a row for each write since the last check, within these. */
+/** The center is the mean of a sample of at least this many rows. */
 const CENTER_ROWS = 64;
+/** A check samples one row for each write since the last check, up to this many. */
 const SAMPLE_MAX = 256;
-/** The squared drift that moves it, in variances of that mean. Sampling alone gives 2. */
+/** The squared drift that moves the center, in units of variance / sample size. Noise gives 2. */
 const DRIFT_MAX = 6.4;
 const CHECKS_PER_TURNOVER = 8;
 const ROWS_PER_WRITE = 8;
