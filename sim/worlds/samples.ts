@@ -9,6 +9,8 @@ export type Sample = {
   readonly fixed: number;
   /** How many seeds a search takes at a time: about 20 seconds for each world. */
   readonly fresh: number;
+  /** The fewest seeds that a search takes, for a world whose averages vary widely. */
+  readonly freshMin?: number;
   /** How often things must happen in a seed, on average, or a search shows nothing. */
   readonly least: Readonly<Record<string, number>>;
   /** The share of acknowledged writes whose loss `Survival` may excuse; none by default. */
@@ -92,6 +94,8 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "cluster-storm": {
     fixed: 12,
     fresh: 22,
+    // One seed can lose as many writes as five others make.
+    freshMin: 200,
     least: { writes: 20, "new writers": 0.3 },
     excusedMax: 0.2,
     excuses: STORMY,

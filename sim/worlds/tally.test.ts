@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SAMPLES } from "./samples.ts";
-import { judgeTallies, reportTally, talliesIn } from "./tally.ts";
+import { judgeTallies, leastBatchesOf, reportTally, talliesIn } from "./tally.ts";
 
 /** Judges batches of ten seeds that just meet the minimums except for `change`. */
 function judged(world: string, batches: number, change: Record<string, number> = {}) {
@@ -28,4 +28,13 @@ test("a world may not excuse more than its share of the writes", () => {
     judged(world, 3, { "judged writes": 1000, "excused losses": losses }).missed.length;
   assert.deepEqual([excusing("cluster", 19), excusing("cluster", 21)], [0, 1]);
   assert.equal(excusing("sync-cluster", 1), 1);
+});
+
+test("a search takes enough seeds of each world to judge it, and more where the world asks", () => {
+  for (const [world, { fresh, freshMin = 0 }] of Object.entries(SAMPLES)) {
+    const seeds = leastBatchesOf(world) * fresh;
+    assert.ok(seeds >= freshMin, world);
+    const { unjudged } = judgeTallies([{ world, seeds, sums: {} }]);
+    assert.ok(!unjudged.includes(`${world}, ${seeds} seeds`), world);
+  }
 });

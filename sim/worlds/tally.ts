@@ -16,9 +16,10 @@ const SEEDS_MIN = 30;
 /** A rare event is judged once the seeds should have had so many. */
 const EVENTS_MIN = 10;
 
-/** How many batches of fresh seeds a world needs to be judged. */
+/** How many batches of fresh seeds a search takes of a world, if it has the time. */
 export function leastBatchesOf(world: string): number {
-  return Math.ceil(SEEDS_MIN / SAMPLES[world]!.fresh);
+  const { fresh, freshMin = SEEDS_MIN } = SAMPLES[world]!;
+  return Math.ceil(freshMin / fresh);
 }
 
 export function reportTally(t: Noting, tally: Tally): void {
