@@ -76,7 +76,7 @@ export class SlotRows {
     this.update([]);
   }
 
-  /** Publishes the nodes first, so that a thread can resolve every index in the rows. */
+  /** Publishes the nodes first, so that a thread can resolve every index in the new rows. */
   update(slots: readonly number[]): void {
     const { all } = this.#view.nodes;
     for (const [node, index] of this.#indices) {

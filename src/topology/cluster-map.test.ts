@@ -4,7 +4,7 @@ import { Config } from "../config/config.ts";
 import { testConfigHost } from "../config/test-host.ts";
 import { SLOTS } from "../limits.ts";
 import { controlWords } from "../memory/layout.ts";
-import { ClusterMap, type ClusterRow } from "./cluster-map.ts";
+import { ClusterMap, type ClusterRow, type FormerCluster } from "./cluster-map.ts";
 import { nodeLeases, SERVING_LEASE, storeLease } from "./lease.ts";
 import { redirectOf } from "./redirect.ts";
 import { ROUTE_ASKING, ROUTE_CHANNEL, ROUTE_MIGRATE, ROUTE_WRITES } from "./route-bits.ts";
@@ -22,7 +22,11 @@ function row(index: number, primary = -1): ClusterRow {
 }
 
 /** Slot 1 is ours, 2 is node 1's, 3 goes to node 1, 4 comes from it, 5 is nobody's. */
-function cluster(settings: Record<string, string> = {}, own: ClusterRow = row(0)) {
+function cluster(
+  settings: Record<string, string> = {},
+  own: ClusterRow = row(0),
+  former?: FormerCluster,
+) {
   const config = new Config(testConfigHost(1));
   config.apply(Object.entries(settings).map(([name, text]) => ({ name, text })));
   const slots = new Int32Array(SLOTS);
@@ -39,7 +43,7 @@ function cluster(settings: Record<string, string> = {}, own: ClusterRow = row(0)
     config,
     clock,
     // Node 1 is heard of when it is first met.
-    catchUp: () => map.setNodes([own, row(1)]),
+    catchUp: () => map.setNodes(former ? [own] : [own, row(1)], former),
   });
   map.setNodes([own]);
   const viewer = { node: 0, isUnix: false, local: "", readonlyMode: false };
@@ -110,4 +114,37 @@ test("under the locks the keys that are here decide about a slot on its way", ()
   assert.equal(map.decideOpen(PLAIN, 4, ROUTE_ASKING, 0, 1), null);
   assert.equal(map.decideOpen(PLAIN, 4, ROUTE_ASKING, 0, 2), tryAgain);
   assert.equal(map.decideOpen(PLAIN, 4, ROUTE_ASKING, 2, 0), null);
+});
+
+describe("while the rows still name a node that has been forgotten", () => {
+  const UNBOUND = "CLUSTERDOWN Hash slot not served";
+
+  test("its slots have no owner, and a slot on its way to it has no target", () => {
+    const { decide, map } = cluster();
+    map.slots[2] = slotRow(SLOT_STABLE, 7, 0);
+    map.slots[3] = slotRow(SLOT_MIGRATING, 0, 7);
+    assert.equal(decide(2), UNBOUND);
+    assert.equal(map.decideOpen(PLAIN, 3, 0, 0, 1), UNBOUND);
+    assert.equal(map.decideOpen(PLAIN, 3, 0, 1, 0), null);
+  });
+
+  test("a replica whose primary is not known has nobody to name", () => {
+    const { decide, serveUntil } = cluster({}, row(0, 7));
+    serveUntil(NOW);
+    assert.equal(decide(1), UNBOUND);
+  });
+
+  for (const isTaken of [true, false]) {
+    test(`a removed node redirects ${isTaken ? "after" : "before"} its thread has heard`, () => {
+      const runs = [{ first: 0, end: 5, row: slotRow(SLOT_STABLE, 2, 0) }];
+      for (const slot of [1, 2, 3, 4, 5]) {
+        const { decide, map, serveUntil } = cluster({}, row(0), { nodes: [row(3), row(2)], runs });
+        if (isTaken) assert.equal(decide(2), "MOVED 2 10.0.0.2:7002");
+        else map.setNodes([row(0), row(1)]);
+        serveUntil(NOW);
+        // A member knows more about a slot without an owner.
+        assert.equal(decide(slot), `MOVED ${slot} ${slot < 5 ? "10.0.0.2:7002" : "10.0.0.3:7003"}`);
+      }
+    });
+  }
 });

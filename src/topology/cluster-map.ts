@@ -2,7 +2,6 @@
  * A Redis Cluster as one thread of a node sees it. The main thread decides who owns what; it sends
  * every thread the nodes and has the rows of slots changed. Node 0 is this process.
  */
-import { assert } from "../base/assert.ts";
 import type { Config, EndpointType } from "../config/config.ts";
 import type { Clock } from "../env/env.ts";
 import { H_SLOT_ROWS } from "../memory/layout.ts";
@@ -119,12 +118,18 @@ export class ClusterMap implements Router {
     return map;
   }
 
-  /** For a slot that nobody owns, as far as this node knows. */
-  #unbound(viewer: Viewer, slot: number): string {
+  /** Where a removed node sends a request for this slot; null on any other node. */
+  redirectToFormer(viewer: Viewer, slot: number): string | null {
     const { former } = this;
-    const row = former?.slots[slot];
-    if (row === undefined || rowState(row) === SLOT_NOBODY) return CLUSTERDOWN_UNBOUND;
-    return former!.#lead(viewer, moved, slot, rowNode(row));
+    if (former === null) return null;
+    const owner = former.#byIndex.get(rowNode(former.slots[slot]!));
+    return this.#redirect(viewer, moved, slot, owner ?? former.nodes[0]!);
+  }
+
+  /** A reset ends the lease and clears the rows, which this thread may see before it hears why. */
+  #refuse(viewer: Viewer, slot: number, error: string): string {
+    this.#catchUp();
+    return this.redirectToFormer(viewer, slot) ?? error;
   }
 
   setRows(first: number, end: number, row: number): void {
@@ -155,14 +160,6 @@ export class ClusterMap implements Router {
     return leaseLeftMs(this.#leases, SERVING_LEASE, this.#monotonicMs, clock.unixMs) > 0;
   }
 
-  /** A row may name a node that this thread has not heard of yet. */
-  #nodeAt(index: number): ClusterRow {
-    if (!this.#byIndex.has(index)) this.#catchUp();
-    const node = this.#byIndex.get(index);
-    assert(node !== undefined, `node ${index} has slots and is not known`);
-    return node!;
-  }
-
   /**
    * The node that clients should ask. A replaced primary names its successor, since its own rows
    * cannot change while a hung thread holds their shard.
@@ -174,12 +171,14 @@ export class ClusterMap implements Router {
 
   explain(viewer: Viewer, slot: number, row: number, routing: number): string | null {
     const state = rowState(row);
-    if (state === SLOT_NOBODY) return this.#unbound(viewer, slot);
+    if (state === SLOT_NOBODY) return this.#refuse(viewer, slot, CLUSTERDOWN_UNBOUND);
     const down = this.isUp || (routing & ROUTE_FINISHING) !== 0 ? null : this.#downRefusal(routing);
     const owner = rowNode(row);
     if (down !== null) {
       const shown = this.shownOwner(row);
-      return shown === owner ? down : this.#lead(viewer, moved, slot, shown);
+      return shown === owner
+        ? this.#refuse(viewer, slot, down)
+        : this.#lead(viewer, moved, slot, shown);
     }
     // One that is given away is decided under its lock, by the keys that are here.
     if (owner === 0) return null;
@@ -200,8 +199,18 @@ export class ClusterMap implements Router {
     return (routing & ROUTE_WRITES) === 0 ? null : CLUSTERDOWN_READS;
   }
 
+  /**
+   * The nodes and the rows are published separately. So a row may name a node that this thread has
+   * not heard of yet, or one that has been forgotten, whose slots then have no owner.
+   */
   #lead(viewer: Viewer, say: typeof moved, slot: number, index: number): string {
-    const node = this.#nodeAt(index);
+    if (!this.#byIndex.has(index)) this.#catchUp();
+    const node = this.#byIndex.get(index);
+    if (node !== undefined) return this.#redirect(viewer, say, slot, node);
+    return this.redirectToFormer(viewer, slot) ?? CLUSTERDOWN_UNBOUND;
+  }
+
+  #redirect(viewer: Viewer, say: typeof moved, slot: number, node: ClusterRow): string {
     return say(slot, this.endpoint(node) ?? "", clientPort(node, viewer.isSecure));
   }
 

@@ -21,6 +21,8 @@ export class ControlLog<Entry> {
   private readonly control: Int32Array;
   private readonly channel: ControlChannel<Entry>;
   private readonly apply: (entry: Entry) => void;
+  /** Entries yet to be applied. Applying one may call `take` again, which must keep their order. */
+  private readonly taken: Entry[] = [];
   /**
    * The serial that this thread has caught up to. A thread that starts late finds the entries that
    * it missed in its channel.
@@ -66,7 +68,9 @@ export class ControlLog<Entry> {
   /** Applies the entries that other threads have published. */
   take(): void {
     const serial = Atomics.load(this.control, H_CONTROL_SERIAL);
-    for (const entry of this.channel.takeControl()) this.apply(entry);
+    const { taken } = this;
+    for (const entry of this.channel.takeControl()) taken.push(entry);
+    while (taken.length > 0) this.apply(taken.shift()!);
     this.serial = serial;
   }
 
