@@ -137,8 +137,8 @@ export class Claims {
   }
 
   /**
-   * A primary has become a replica. After a failover in its shard its slots belong to its new
-   * primary, which may not have said so yet; else they belong to nobody.
+   * A primary has become a replica, after a failover or with its last slot. Its new primary may not
+   * have claimed its slots yet, but the header repeats that claim. The other slots have no owner.
    */
   #noteDemotion(sender: ClusterNode, primary: ClusterNode | null, header: Header): void {
     const view = this.#view;
@@ -154,7 +154,7 @@ export class Claims {
     }
     // This node may have missed a move. Under the new epoch, that slot would outbid its real owner.
     for (const slot of slotsBeyond(sender.slots, header.slots)) view.slots.assign(slot, null);
-    view.slots.moveAll(sender, isFailover ? primary : null);
+    view.slots.moveAll(sender, primary?.isPrimary && primary !== view.myself ? primary : null);
   }
 
   /** Gives `node` the slots that it claims, unless their owner's epoch is at least as high. */

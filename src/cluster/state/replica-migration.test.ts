@@ -50,3 +50,17 @@ test("a replaced primary rejoins its shard, though a slot has moved on meanwhile
     world.mustSoon("it follows its successor", () => a.follows === d.id, 20_000);
   }
 });
+
+test("a third primary serves on, if it hears of a last slot's move from the source first", () => {
+  const world = new World(3);
+  createCluster(world, 3, 0);
+  const { a, b, c } = world.named;
+  world.cut(b, c);
+  const { myself, slots } = a.state.view;
+  b.state.claimSlots(slots.slotsOf(myself), myself.configEpoch, () => {});
+  world.mustSoon("the source follows", () => c.sees(a).isReplica, 1000);
+  assert.ok(c.state.view.isOk);
+  assert.equal(c.state.view.slots.ownerOf(0), c.sees(b));
+  world.heal();
+  world.mustSoon("all agree", () => isAtRest(world), 20_000);
+});
