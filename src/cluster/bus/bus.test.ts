@@ -193,7 +193,10 @@ describe("a cluster of our nodes and real ones", SIDE_BY_SIDE, () => {
     const common = (info: string): string[] =>
       info.split("\r\n").filter((line) => !/my_epoch|_stats_|^$/.test(line));
     const text = infoText(ours[0].node.state, 0);
-    assert.deepEqual(common(text), common(await real[0].ask("CLUSTER", "INFO")));
+    // Redis 8.8 also has counters of slot migrations while none runs. Redis 7.0 and we do not.
+    const idle = /^cluster_slot_migration_\w+:0\r\n/gm;
+    const theirs = (await real[0].ask("CLUSTER", "INFO")).replace(idle, "");
+    assert.deepEqual(common(text), common(theirs));
     assert.match(text, /\r\ncluster_stats_messages_ping_sent:\d+\r\n/);
     assert.deepEqual(
       shardsOf(ours[0].node.state.view).map(({ length }) => length),
