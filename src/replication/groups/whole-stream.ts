@@ -119,7 +119,9 @@ export class WholeStream implements GroupStream {
       verify(() => context.replication.id !== lastId, "a new epoch continues under the old ID");
       const start = { generation: order.epoch, offset: this.host.logEnd() };
       this.origin = { id: this.parts.context.replication.id, start, base: own, isFinal: false };
-      assert(this.host.rankedOffset() === start.offset, "a member leads with a frozen rank");
+      // Other threads may log messages meanwhile, so the end of the log is read only once.
+      const ranked = context.replicationStatus.rankedOffset(start.offset);
+      assert(ranked === start.offset, "a member leads with a frozen rank");
       this.host.terms.elected(start.generation, start.offset, true);
     }
     this.linked();
