@@ -14,7 +14,7 @@ import {
   slotRow,
   TARGET_BITS,
 } from "../topology/slot-map.ts";
-import { NODE_FAIL, NODE_HANDSHAKE } from "./bus/packet.ts";
+import { NODE_FAIL, NODE_HANDSHAKE, NODE_NOADDR } from "./bus/packet.ts";
 import type { ClusterNode } from "./state/node.ts";
 import type { View } from "./state/view.ts";
 
@@ -54,7 +54,9 @@ export class SlotRows {
   /** The cluster without this node. If this node is alone, the cluster that it has left. */
   others(): FormerCluster | undefined {
     const { myself, nodes, slots } = this.#view;
-    const others = nodes.all.filter((node) => node !== myself && !node.is(NODE_HANDSHAKE));
+    const others = nodes.all.filter(
+      (node) => node !== myself && !node.is(NODE_HANDSHAKE | NODE_NOADDR),
+    );
     if (others.length === 0) return this.#former;
     const runs: RowRun[] = [];
     for (let first = 0, end = 0; first < SLOTS; first = end) {

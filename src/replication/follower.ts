@@ -224,9 +224,10 @@ export class Follower implements UpstreamHost {
     this.unsupported = null;
     this.backoff.reset();
     this.triedMs = Number.NEGATIVE_INFINITY;
+    // Other threads must not take the earlier primary's data for that of the one they are shown.
+    this.showSource();
     this.setState("connect");
     this.parts.context.replicationStatus.set("primary_down_since", 0);
-    this.showSource();
     if (!this.isLoading) this.connect();
   }
 

@@ -153,6 +153,12 @@ export class ThreadContext implements Server {
           config: parts.config,
           clock: parts.store.clock,
           catchUp: () => parts.controlLog.take(),
+          hasDataOf: ({ ip, tcpPort, tlsPort }) => {
+            const { primary } = this.replication;
+            const isFollowed =
+              primary?.host === ip && (primary.port === tcpPort || primary.port === tlsPort);
+            return isFollowed && parts.replicationStatus.get("has_primary_data") !== 0;
+          },
         })
       : null;
     this.router = this.topology ?? this.cluster;

@@ -39,9 +39,11 @@ function cluster(
     storeLease(nodeLeases(control.buffer), SERVING_LEASE, { monotonicMs, unixMs: Infinity });
   serveUntil(NOW + 1000);
   const clock = { unixMs: 2 * NOW, monotonicMs: () => NOW } as never;
+  const sync = { isDone: true };
   const map = new ClusterMap(slots, control, {
     config,
     clock,
+    hasDataOf: () => sync.isDone,
     // Node 1 is heard of when it is first met.
     catchUp: () => map.setNodes(former ? [own] : [own, row(1)], former),
   });
@@ -49,7 +51,7 @@ function cluster(
   const viewer = { node: 0, isUnix: false, local: "", readonlyMode: false };
   const decide = (slot: number, routing = 0, readonlyMode = false): string | null =>
     redirectOf(map, { ...viewer, readonlyMode }, slot, routing);
-  return { map, decide, serveUntil };
+  return { map, decide, serveUntil, sync };
 }
 
 describe("before the locks", () => {
@@ -74,6 +76,16 @@ describe("before the locks", () => {
     assert.equal(decide(2, 0, true), null);
     assert.equal(decide(2, ROUTE_CHANNEL), null);
     assert.equal(decide(2, ROUTE_WRITES, true), "MOVED 2 10.0.0.1:7001");
+  });
+
+  test("a replica redirects reads until it has the keys of its shard", () => {
+    const { decide, map, sync } = cluster({}, row(0, 1));
+    sync.isDone = false;
+    assert.equal(decide(2, 0, true), "MOVED 2 10.0.0.1:7001");
+    assert.equal(decide(2, ROUTE_CHANNEL), null);
+    // After a failover in the shard, the keys from the earlier primary will do.
+    map.setNodes([{ ...row(0, 1), offset: 5 }, row(1)]);
+    assert.equal(decide(2, 0, true), null);
   });
 
   test("a replaced primary redirects even while a script keeps its slots from changing", () => {

@@ -69,6 +69,15 @@ export function setSlotRows(
   Atomics.add(control, H_SLOT_ROWS, 1);
 }
 
+type Parts = {
+  readonly config: Config;
+  readonly clock: Clock;
+  /** Takes what the main thread has sent and this thread has not looked at. */
+  catchUp(): void;
+  /** Whether this node follows that primary, and has synced with it. */
+  hasDataOf(primary: ClusterRow): boolean;
+};
+
 export class ClusterMap implements Router {
   readonly slots: Int32Array;
   /** This process first. Replaced as a whole. */
@@ -80,8 +89,7 @@ export class ClusterMap implements Router {
   readonly encoded: EncodedReplies = new EncodedReplies();
   readonly #control: Int32Array;
   #nodeChanges = 0;
-  /** Takes what the main thread has sent and nobody has looked at. */
-  readonly #catchUp: () => void;
+  readonly #parts: Parts;
   readonly #config: Config;
   readonly #clock: Clock;
   readonly #leases: Float64Array;
@@ -90,17 +98,13 @@ export class ClusterMap implements Router {
   #monotonicMs = 0;
   #byIndex = new Map<number, ClusterRow>();
 
-  constructor(
-    slots: Int32Array,
-    control: Int32Array,
-    parts: { config: Config; clock: Clock; catchUp(): void },
-  ) {
+  constructor(slots: Int32Array, control: Int32Array, parts: Parts) {
     this.slots = slots;
     this.#control = control;
     this.#leases = nodeLeases(control.buffer);
     this.#config = parts.config;
     this.#clock = parts.clock;
-    this.#catchUp = parts.catchUp;
+    this.#parts = parts;
   }
 
   setNodes(nodes: readonly ClusterRow[], former?: FormerCluster): void {
@@ -111,8 +115,7 @@ export class ClusterMap implements Router {
   }
 
   #mapOf({ nodes, runs }: FormerCluster): ClusterMap {
-    const parts = { config: this.#config, clock: this.#clock, catchUp: this.#catchUp };
-    const map = new ClusterMap(new Int32Array(this.slots.length), this.#control, parts);
+    const map = new ClusterMap(new Int32Array(this.slots.length), this.#control, this.#parts);
     for (const { first, end, row } of runs) map.slots.fill(row, first, end);
     map.setNodes(nodes);
     return map;
@@ -126,9 +129,12 @@ export class ClusterMap implements Router {
     return this.#redirect(viewer, moved, slot, owner ?? former.nodes[0]!);
   }
 
-  /** A reset ends the lease and clears the rows, which this thread may see before it hears why. */
-  #refuse(viewer: Viewer, slot: number, error: string): string {
-    this.#catchUp();
+  /**
+   * Returns the CLUSTERDOWN error, or on a removed node a redirect. A reset ends the lease and clears
+   * the rows, which this thread may see before it hears why.
+   */
+  refuse(viewer: Viewer, slot: number, error: string): string {
+    this.#parts.catchUp();
     return this.redirectToFormer(viewer, slot) ?? error;
   }
 
@@ -171,22 +177,33 @@ export class ClusterMap implements Router {
 
   explain(viewer: Viewer, slot: number, row: number, routing: number): string | null {
     const state = rowState(row);
-    if (state === SLOT_NOBODY) return this.#refuse(viewer, slot, CLUSTERDOWN_UNBOUND);
+    if (state === SLOT_NOBODY) return this.refuse(viewer, slot, CLUSTERDOWN_UNBOUND);
     const down = this.isUp || (routing & ROUTE_FINISHING) !== 0 ? null : this.#downRefusal(routing);
     const owner = rowNode(row);
     if (down !== null) {
       const shown = this.shownOwner(row);
       return shown === owner
-        ? this.#refuse(viewer, slot, down)
+        ? this.refuse(viewer, slot, down)
         : this.#lead(viewer, moved, slot, shown);
     }
     // One that is given away is decided under its lock, by the keys that are here.
     if (owner === 0) return null;
     if (state === SLOT_IMPORTING && (routing & (ROUTE_ASKING | ROUTE_MIGRATE)) !== 0) return null;
     const isRead = (routing & ROUTE_WRITES) === 0;
-    const isReader = viewer.readonlyMode || (routing & ROUTE_CHANNEL) !== 0;
-    if (isRead && isReader && this.nodes[0]?.primary === owner) return null;
+    const hasCopy = (routing & ROUTE_CHANNEL) !== 0 || (viewer.readonlyMode && this.#hasCopy());
+    if (isRead && hasCopy && this.nodes[0]?.primary === owner) return null;
     return this.#lead(viewer, moved, slot, owner);
+  }
+
+  /**
+   * Whether this replica's keys are those of its shard. The main thread reports an offset only for
+   * such keys, but some time after a sync, and not before the shard's first write.
+   */
+  #hasCopy(): boolean {
+    const own = this.nodes[0];
+    if (own === undefined || own.offset > 0) return true;
+    const primary = this.#byIndex.get(own.primary);
+    return primary !== undefined && this.#parts.hasDataOf(primary);
   }
 
   /** Why a request cannot be served while the cluster is down; null if it can. */
@@ -204,7 +221,7 @@ export class ClusterMap implements Router {
    * not heard of yet, or one that has been forgotten, whose slots then have no owner.
    */
   #lead(viewer: Viewer, say: typeof moved, slot: number, index: number): string {
-    if (!this.#byIndex.has(index)) this.#catchUp();
+    if (!this.#byIndex.has(index)) this.#parts.catchUp();
     const node = this.#byIndex.get(index);
     if (node !== undefined) return this.#redirect(viewer, say, slot, node);
     return this.redirectToFormer(viewer, slot) ?? CLUSTERDOWN_UNBOUND;

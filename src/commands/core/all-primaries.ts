@@ -76,7 +76,7 @@ export type Caller = {
 
 /** True if some keys are served by a primary outside this node's shard. */
 export function hasOtherPrimaries({ cluster }: Server): boolean {
-  return cluster !== null && ownersOf(cluster).isShared;
+  return cluster !== null && cluster.former === null && ownersOf(cluster).isShared;
 }
 
 /** Runs a flow to its end, outside of any command. */
@@ -117,7 +117,7 @@ export function coordinate(
   runFlow(budget, flowOf({ server, cluster: server.cluster!, user: user.name }), (outcome) =>
     answer((later) =>
       outcome instanceof Refusal
-        ? later.error(outcome.text)
+        ? later.error(server.cluster!.redirectToFormer(session, 0) ?? outcome.text)
         : replyUsing(new WorkingMemory(budget), later, outcome),
     ),
   );

@@ -24,7 +24,8 @@ const MOVING = "TRYAGAIN The keys of the index are being migrated";
 /** By name or alias. An unknown name with a hash tag leads to the node that owns the tag. */
 export function findIndex(session: Session, name: string, use: Use): Index | undefined {
   const index = session.server.services.indexes.catalog.find(name);
-  if (index === undefined && taggedSlot(name) >= 0) checkSlot(session, taggedSlot(name), use);
+  const isRouted = taggedSlot(name) >= 0 || Boolean(session.server.cluster?.former);
+  if (index === undefined && isRouted) checkSlot(session, Math.max(taggedSlot(name), 0), use);
   return index;
 }
 
@@ -45,7 +46,7 @@ export function checkPlacement(session: Session, definition: Definition, use: Us
   if (session.isApplying) return;
   if (definition.slot >= 0) checkSlot(session, definition.slot, use);
   else if (cluster !== null) {
-    checkAllSlots(cluster);
+    checkAllSlots(session, cluster);
     // A replica redirects as it does for a key. Any slot leads to its primary.
     if (cluster.isOfShard(0)) checkSlot(session, 0, use);
   }
@@ -75,9 +76,9 @@ export function checkSlot(session: Session, slot: number, use: Use): void {
 /** The generation of the map in which this node last had all slots. */
 const complete = new WeakMap<ClusterMap, number>();
 
-function checkAllSlots(cluster: ClusterMap): void {
+function checkAllSlots(session: Session, cluster: ClusterMap): void {
   const { generation } = cluster;
-  if (!cluster.isUp) refuse(CLUSTERDOWN);
+  if (!cluster.isUp || cluster.former !== null) refuse(cluster.refuse(session, 0, CLUSTERDOWN));
   if (complete.get(cluster) === generation) return;
   for (let slot = 0; slot < SLOTS; slot++) {
     if (!cluster.isOfShard(slot) && rowState(cluster.slots[slot]!) !== SLOT_NOBODY) refuse(MOVING);

@@ -39,7 +39,8 @@ export function redirectOfKeys(
   if (config.ownersCrossSlot && hasBegun && router.isUp) return null;
   const isByFirstKey = (routing & ROUTE_FIRST_KEY) !== 0 && context.cluster !== null;
   if (!config.ownersCrossSlot && !isByFirstKey && !keys.areInOneSlot(args)) {
-    if (rowState(router.slots[slot]!) === SLOT_NOBODY) return CLUSTERDOWN_UNBOUND;
+    if (rowState(router.slots[slot]!) === SLOT_NOBODY)
+      return context.cluster?.refuse(session, slot, CLUSTERDOWN_UNBOUND) ?? CLUSTERDOWN_UNBOUND;
     if (context.isTalkative) logCrossSlot(context, args, keys);
     return CROSSSLOT;
   }
