@@ -24,6 +24,7 @@ export type Answering = {
   readonly migrations: number;
   /** Counts the keys in a slot, or with null in all slots. */
   count(slot: number | null, counted: (keys: number) => void): void;
+  dropIndexes(then: () => void): void;
   /** Calls back once all threads have applied the updates sent so far. */
   settled(then: () => void): void;
   done(answer: ClusterAnswer): void;
@@ -117,20 +118,26 @@ function change(order: Change, to: Answering): void {
       run(to, (node) => node.failover(order.mode));
       return;
     case "reset":
-      // Counting waits until a replica's keys are gone.
-      to.count(null, (keys) =>
-        run({ ...to, settled: (then) => to.count(null, then) }, (node) => {
-          const former = order.redirects ? to.rows.others() : undefined;
-          const refusal = node.reset(order.isHard, keys === 0);
-          if (refusal === null) to.formerLink.reset(former);
-          return refusal;
-        }),
-      );
+      to.count(null, (keys) => reset(order, keys === 0, to));
       return;
     case "save-config":
       run(to, () => null);
       return;
   }
+}
+
+function reset(order: Change & { kind: "reset" }, isEmpty: boolean, to: Answering): void {
+  let isReset = false;
+  // Counting waits until a replica's keys are gone.
+  const settled = (then: () => void): void =>
+    to.count(null, () => (isReset ? to.dropIndexes(then) : then()));
+  run({ ...to, settled }, (node) => {
+    const former = order.redirects ? to.rows.others() : undefined;
+    const refusal = node.reset(order.isHard, isEmpty);
+    isReset = refusal === null;
+    if (isReset) to.formerLink.reset(former);
+    return refusal;
+  });
 }
 
 /** The keys of an import are counted once it is closed, when no client can add one. */

@@ -300,6 +300,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
           { kind: "count", first: slot ?? 0, end: slot === null ? SLOTS : slot + 1 },
           counted,
         ),
+      dropIndexes: (then) => threads.run({ kind: "drop-indexes" }, then),
       settled: (then) => this.rows.whenInForce(then),
       // A client that reads "ok" or a new owner here must find every thread routing by it.
       done: isReport ? (answer) => this.rows.whenInForce(() => done(answer)) : done,

@@ -184,7 +184,7 @@ export const CLUSTER_RESET: CommandSpec = {
   name: "CLUSTER RESET",
   since: "3.0.0",
   complexity: "O(N) for N nodes. A replica also drops its keys.",
-  summary: "Makes this node forget its cluster and, with HARD, its identity.",
+  summary: "Makes this node forget its cluster, its search indexes and, with HARD, its identity.",
   flags: ["admin", "noscript", "stale"],
   args: [opt(oneOf("reset-type", token("HARD"), token("SOFT")))],
   differs:

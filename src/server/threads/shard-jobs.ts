@@ -5,6 +5,7 @@
  */
 
 import type { SlotRange } from "../../base/slot-ranges.ts";
+import { dropClusterIndexes } from "../../commands/search/spanning/definition-upkeep.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 import { isAnyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { rowNode, rowState, SLOT_IMPORTING } from "../../topology/slot-map.ts";
@@ -21,6 +22,8 @@ export type ShardJob =
   | { readonly kind: "rows"; readonly rows: readonly RowRun[] }
   /** Deletes the keys of these slots. */
   | { readonly kind: "empty"; readonly slots: readonly number[] }
+  /** Drops the search indexes, on a node that has left its cluster. */
+  | { readonly kind: "drop-indexes" }
   /** Counts the keys of a run of slots, except those of a running import. */
   | { readonly kind: "count"; readonly first: number; readonly end: number }
   /** Adds up the bytes of these slots' keys, at once and without a lock. */
@@ -28,12 +31,12 @@ export type ShardJob =
   /** Waits for the commands and scripts that have started, MIGRATE included. */
   | { readonly kind: "visit" };
 
-type QueuedJob = Exclude<ShardJob, { kind: "measure" }>;
+type QueuedJob = Exclude<ShardJob, { kind: "measure" | "drop-indexes" }>;
 type Run = Pick<RowRun, "first" | "end">;
 type Step = { readonly shard: number; readonly run: () => void };
 type Task = { readonly job: QueuedJob; readonly done: (keys: number) => void };
 
-type JobHost = DropHost & Pick<Barrier, "afterInFlightWrites">;
+type JobHost = DropHost & Barrier;
 
 const RETRY_MS = 1;
 const LOADING_MS = 10;
@@ -56,6 +59,11 @@ export class ShardJobs {
     if (job.kind === "measure") {
       const { tables } = this.context.store.databases[0]!;
       done(job.ranges.reduce((sum, [first, last]) => sum + tables.slotRangeBytes(first, last), 0));
+    } else if (job.kind === "drop-indexes") {
+      this.host.locked(
+        () => dropClusterIndexes(this.context),
+        () => done(0),
+      );
     } else if (this.tasks.push({ job, done }) === 1) this.begin();
   }
 

@@ -80,16 +80,18 @@ function* readCopies(caller: Caller): Flow<Agreement> {
     node: nodes[n]!,
     reserved,
   }));
-  const newHistory = (): string =>
-    [0, 1].map(() => caller.server.random.u32().toString(36)).join("");
-  return { copies, ...agree(copies.slice(0, owners.length), newHistory) };
+  return { copies, ...agree(copies.slice(0, owners.length), caller.server) };
+}
+
+export function newHistory({ random }: Server): string {
+  return [0, 1].map(() => random.u32().toString(36)).join("");
 }
 
 /**
  * The union of the copies that no other one outdates. A copy has no revision if its indexes come
  * from a backup, from a cluster with one primary, or from an older release.
  */
-function agree(copies: readonly Copy[], newHistory: () => string): Omit<Agreement, "copies"> {
+function agree(copies: readonly Copy[], server: Server): Omit<Agreement, "copies"> {
   const current = copies.filter((a) => !copies.some((b) => precedes(a.revision, b.revision)));
   const revisions = current.flatMap(({ revision }) => (revision === null ? [] : [revision]));
   const reserved = new Set(copies.flatMap((copy) => copy.reserved));
@@ -101,8 +103,8 @@ function agree(copies: readonly Copy[], newHistory: () => string): Omit<Agreemen
   // The history of most nodes goes on, so that it outdates their absent replicas.
   const votes = ([history]: Revision): number =>
     copies.filter(({ revision }) => revision?.[0] === history).length;
-  const latest = revisions.toSorted((a, b) => votes(b) - votes(a))[0];
-  if (latest === undefined) return { indexes, revision: null, next: [newHistory(), 1] };
+  const latest = revisions.toSorted((a, b) => votes(b) - votes(a) || b[1] - a[1])[0];
+  if (latest === undefined) return { indexes, revision: null, next: [newHistory(server), 1] };
   const isOne = loose.length === 0 && revisions.every(([history]) => history === latest[0]);
   return { indexes, revision: isOne ? latest : null, next: [latest[0], latest[1] + 1] };
 }

@@ -3,8 +3,10 @@
  * one builds its indexes before a query needs them. A node without spanning indexes does nothing.
  */
 
+import { Args } from "../../../base/args.ts";
 import { Refusal } from "../../../base/refuse.ts";
 import { type SlotRange, slotsIn } from "../../../base/slot-ranges.ts";
+import { NO_COMMAND } from "../../../keyspace/effects.ts";
 import type { Index, IndexCatalog } from "../../../search/definitions/index-catalog.ts";
 import { isSpanning } from "../../../search/definitions/index-sets.ts";
 import type { ClusterMap } from "../../../topology/cluster-map.ts";
@@ -12,7 +14,7 @@ import { ownersOf } from "../../../topology/slot-owners.ts";
 import { runFlow } from "../../core/all-primaries.ts";
 import { NODE_USER } from "../../core/hosts/cluster.ts";
 import type { Server } from "../../core/session.ts";
-import { reconcile } from "./agreed-definitions.ts";
+import { newHistory, reconcile } from "./agreed-definitions.ts";
 
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 30_000;
@@ -40,6 +42,20 @@ export function movingIndexes(
   const isOnlyCopy = revision === null || !ownersOf(cluster).isShared;
   if (isOnlyCopy && cluster.ownSlots().every((slot) => moved.has(slot))) return all;
   return all.filter((index) => !isSpanning(index));
+}
+
+/**
+ * After a reset, with all shards locked. The empty copy begins a history of its own, so that it
+ * neither replaces the definitions of the next cluster nor passes for a flushed copy of them.
+ */
+export function dropClusterIndexes(server: Server): void {
+  const { indexes } = server.services;
+  const { catalog, db, store } = indexes;
+  if (!indexes.define([], catalog.contents.revision && [newHistory(server), 0])) return;
+  store.effects?.command("FT._RESTORE", 2).text(catalog.saved);
+  db.changes.withoutKey();
+  store.effects?.commit(NO_COMMAND, db.index, -1, new Args());
+  indexes.settle();
 }
 
 /** For the housekeeping of one thread. */
