@@ -5,9 +5,11 @@ import { createClient, createCluster } from "redis";
 import type { ClusterClient } from "../../src/entries/client.ts";
 import { bundledClient, eventually } from "../client/load.ts";
 import { needsOurs } from "../support/environment.ts";
+import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { show } from "../support/resp-parser.ts";
 import { runZeroHop, type Server } from "../support/servers.ts";
-import { addressOf, agreed, ask, joinCluster, startNode } from "./nodes.ts";
+import { tool as runTool } from "../tool/driver.ts";
+import { addressOf, agreed, ask, joinCluster, replicate, startNode } from "./nodes.ts";
 
 async function tool(...words: string[]): Promise<void> {
   const { code, stderr, stdout } = await runZeroHop(["cluster", ...words, "--yes"]);
@@ -144,4 +146,114 @@ test("our clients and their subscribers leave a removed seed", needsOurs(), asyn
     await publisher!.publish("news", "after");
     return deaf.size === 0;
   }).catch(() => assert.deepEqual([...deaf], []));
+});
+
+test("a removed node is not down, and the tool makes no cluster of it", needsOurs(), async (t) => {
+  const nodes = await Promise.all([1, 2, 3].map(() => startNode("ours", { threads: 1 })));
+  t.after(() => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  const [kept, removed, empty] = nodes as [Server, Server, Server];
+  await joinCluster([kept, removed], ["0 16383"]);
+  await tool("remove", addressOf(kept), addressOf(removed));
+  const searches = ["FT.SEARCH i *", "FT.INFO i", "FT.CREATE i SCHEMA g TAG", "FT.DROPINDEX i"];
+  for (const line of ["GET a", "MGET a b", "SPUBLISH a 1", ...searches])
+    assert.match(await ask(removed, line), RegExp(`^MOVED \\d+ ${addressOf(kept)}$`), line);
+  assert.match(await ask(empty, "MGET a b"), /^CLUSTERDOWN/);
+
+  const advice = RegExp(`was removed .*${addressOf(kept)}`, "s");
+  const checked = await runTool(`check ${removed.port}`);
+  assert.match(checked.text, advice);
+  assert.doesNotMatch(checked.text, /cluster fix/);
+  assert.equal(checked.code, 1);
+  for (const line of [
+    "fix #",
+    "fix # --force",
+    "rebalance #",
+    `add # ${empty.port}`,
+    "remove # #",
+  ]) {
+    const { code, text } = await runTool(`${line.replaceAll("#", addressOf(removed))} --yes`);
+    assert.match(text, advice, line);
+    assert.equal(code, 2, line);
+  }
+  await tool("fix", addressOf(empty));
+  await tool("create", addressOf(removed));
+  for (const node of [empty, removed]) assert.equal(await ask(node, "SET a 1"), "OK");
+});
+
+test("every message that leaving nodes acknowledge is heard", needsOurs(), async (t) => {
+  const nodes = await Promise.all([1, 2, 3].map(() => startNode("ours")));
+  t.after(() => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  const [kept, primary, replica] = nodes as [Server, Server, Server];
+  await joinCluster(nodes, ["0 16382", "16383 16383"]);
+  await replicate(replica, primary, nodes);
+  const ear = await kept.connect();
+  await ear.call("HELLO", 3);
+  ear.sendRaw("SUBSCRIBE news\r\n");
+  await ear.call("PING");
+  const publish = async (node: Server): Promise<number> => {
+    await (await node.connect()).call("SUBSCRIBE", "other");
+    const client = await node.connect();
+    for (let count = 0; ; count++) {
+      const { reply } = await client.call("PUBLISH", "news", count);
+      if (reply.mark === ":") continue;
+      assert.match(show(reply), /MOVED/);
+      return count;
+    }
+  };
+  const [first, second] = await Promise.all([
+    ...[primary, replica].map(publish),
+    tool("remove", ...nodes.map(addressOf)),
+  ]);
+  const lost = (): number => first! + second! - (ear.pushes.length - 1);
+  await eventually(async () => lost() === 0).catch(() => assert.equal(lost(), 0));
+});
+
+test("a reset drops the indexes, also from the append-only file", needsOurs(), async (t) => {
+  const dir = temporaryFolder();
+  const options = { threads: 1, appendonly: "yes", dir };
+  const nodes = await Promise.all([{ threads: 1 }, options].map((own) => startNode("ours", own)));
+  t.after(async () => {
+    await Promise.all(nodes.map((node) => node.end("SIGKILL")));
+    removeFolder(dir);
+  });
+  const [kept, removed] = nodes as [Server, Server];
+  const indexesOf = async (node: Server): Promise<string> =>
+    show((await (await node.connect()).call("FT._LIST")).reply);
+  await joinCluster(nodes, ["0 16382", "16383 16383"]);
+  assert.equal(await ask(kept, "FT.CREATE i SCHEMA g TAG"), "OK");
+  assert.equal(await indexesOf(removed), '*[$"i"]');
+  await tool("remove", addressOf(kept), addressOf(removed));
+  assert.equal(await indexesOf(removed), "*[]");
+  await removed.stop();
+  const back = await startNode("ours", options);
+  nodes[1] = back;
+  assert.equal(await indexesOf(back), "*[]");
+
+  // Its empty copy is outdated, unlike one that a flush has emptied.
+  await tool("add", addressOf(kept), addressOf(back));
+  await tool("reshard", addressOf(kept), "--to", addressOf(back), "--slots", "0");
+  await eventually(async () => (await indexesOf(back)) === '*[$"i"]');
+});
+
+test("an emptied shard redirects reads until it has its new copy", needsOurs(), async (t) => {
+  const nodes = await Promise.all([1, 2, 3].map(() => startNode("ours", { threads: 1 })));
+  t.after(() => Promise.all(nodes.map((node) => node.end("SIGKILL"))));
+  const [kept, emptied, replica] = nodes as [Server, Server, Server];
+  // The key "a" is in slot 15495.
+  await joinCluster(nodes, ["0 15494 15496 16383", "15495 15495"]);
+  await replicate(replica, emptied, nodes);
+  assert.equal(await ask(emptied, "SET a 1"), "OK");
+  await ask(kept, "CONFIG SET repl-diskless-sync-delay 3600");
+  await tool("reshard", addressOf(kept), "--to", addressOf(kept), "--slots", "15495");
+  const read = async (node: Server): Promise<string> => {
+    const replies = await (await node.connect()).pipeline([["READONLY"], ["GET", "a"]]);
+    return show(replies[1]!.reply);
+  };
+  for (const node of [emptied, replica]) {
+    await eventually(async () => (await ask(node, "INFO")).includes(`master_port:${kept.port}`));
+    assert.match(await read(node), RegExp(`MOVED 15495 ${addressOf(kept)}`));
+  }
+  await ask(kept, "CONFIG SET repl-diskless-sync-delay 0");
+  for (const node of [emptied, replica])
+    await eventually(async () => (await read(node)) === '$"1"');
 });

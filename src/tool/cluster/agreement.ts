@@ -18,6 +18,7 @@ import { disputeText, named, openSlots, strangers, unowned } from "./findings.ts
 import { type Context, type Step, until } from "./job.ts";
 import { KeyMover } from "./key-moves.ts";
 import { hostOf } from "./placement.ts";
+import { refuseRemoved } from "./removed-node.ts";
 
 /** A tool that moves slots gives its connections this name, so that a second one stays away. */
 export const MOVER_NAME = "zerohop-cluster-moving";
@@ -127,6 +128,7 @@ export function finishStep(
 /** Checks that slots may move. Returns the view, and the steps that an earlier run left undone. */
 export async function readyToMove(context: Context): Promise<{ view: View; steps: Step[] }> {
   const first = await readView(context.peers, context.seed);
+  await refuseRemoved(context, first);
   refuseSilent(
     first,
     first.members.filter(({ slots }) => slots.length > 0),

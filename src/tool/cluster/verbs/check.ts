@@ -16,6 +16,7 @@ import { findingsOf, isAlive, isStalled, stateOf } from "../findings.ts";
 import { indexFindings } from "../index-findings.ts";
 import type { Context } from "../job.ts";
 import type { Finding } from "../plan.ts";
+import { removalFinding } from "../removed-node.ts";
 import { strayFindings } from "../strays.ts";
 import { askFailed } from "./dead-nodes.ts";
 
@@ -80,6 +81,8 @@ export async function check(context: Context): Promise<Checkup> {
       callsPerSecond: figure(node, "instantaneous_ops_per_sec"),
     }),
   );
+  const removal = await removalFinding(context, view);
+  if (removal !== null) return { nodes, findings: [removal] };
   const all = [
     ...findingsOf(view, returned),
     ...(await failingImports(context, livePrimaries(view))),

@@ -34,6 +34,7 @@ import { named, openSlots, strangers } from "../findings.ts";
 import { indexSteps } from "../index-findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
 import { KeyMover, setSlots, TURNED_REPLICA } from "../key-moves.ts";
+import { refuseRemoved } from "../removed-node.ts";
 import { countKeys } from "../slot-loads.ts";
 import { straysOf } from "../strays.ts";
 import { forgetAwaited, replaceDead, replaceDeadDestination } from "./dead-nodes.ts";
@@ -244,6 +245,7 @@ export async function fix(context: Context, flags: Flags): Promise<Job> {
   if (!["gather", "set-aside", undefined].includes(flags.text("strays")))
     flags.refuse("--strays takes gather or set-aside.");
   const view = await calmView(context);
+  await refuseRemoved(context, view);
   // The stages would take a loading primary for dead, and give its slots away.
   refuseLoading(view.members.filter(({ slots }) => slots.length > 0));
   for (const [title, stage] of STAGES) {

@@ -22,6 +22,7 @@ import { named } from "../findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
 import { refuseLastCopy } from "../last-copies.ts";
 import { hostOf, placeShards } from "../placement.ts";
+import { refuseRemoved } from "../removed-node.ts";
 import { pickPrimary } from "./spread.ts";
 
 const knows = (a: Member, b: Member): boolean => a.sees.some(({ id }) => id === b.id);
@@ -252,6 +253,7 @@ export async function addNodes(
       `${veteran.name} is in a cluster, and ${context.seed} is the new node.`,
       `Name the cluster first: zerohop cluster add ${veteran.address} ${context.seed}`,
     );
+  await refuseRemoved(context, view);
   for (const node of fresh) await refuseUsed(context, node, [...view.members, ...nodes]);
   const source = livePrimaries(view)[0];
   const steps = primary || !source ? [] : await functionSteps(context, source, fresh);

@@ -3,10 +3,13 @@ import {
   isUp,
   livePrimaries,
   type Member,
+  productOf,
   readView,
   replicasOf,
   type View,
 } from "../../../client/cluster-view.ts";
+import type { Request } from "../../../client/peers.ts";
+import type { ServerReply } from "../../../client/reply-reader.ts";
 import { numberOf, stringOf } from "../../../client/reply-values.ts";
 import { sleep } from "../../../env/client-time.ts";
 import { type Flags, Refusal } from "../../flags.ts";
@@ -15,12 +18,19 @@ import { type Context, type Job, matching, order, pick, type Step, until } from 
 import { holdsKeys, refuseLastCopy } from "../last-copies.ts";
 import { planMoves } from "../moving.ts";
 import { closeness } from "../placement.ts";
+import { refuseRemoved } from "../removed-node.ts";
 import { readLoads } from "../slot-loads.ts";
 import { followStep, orderWhenLoaded } from "./join.ts";
 import { balancedMoves } from "./spread.ts";
 
 const DISMISSALS = 5;
 const DISMISSAL_GAP_MS = 200;
+/** The pause of a leaving node ends by itself after this time, in case the tool dies. */
+const PAUSE_MS = 10_000;
+/** The tool does without a command that the user may not give, or that is renamed. */
+const UNAVAILABLE = /^NOPERM|unknown command/;
+
+const redirects = (node: Member): boolean => productOf(node) === "ZeroHop";
 
 /**
  * Gives each orphan to the farthest primary, and among those to the one with the fewest replicas.
@@ -49,11 +59,36 @@ function adoptionSteps(
  */
 async function dismissSubscribers(context: Context, node: Member): Promise<void> {
   const kill = ["CLIENT", "KILL", "TYPE", "pubsub"];
-  const [killed] = await order(context, node, [kill], /^NOPERM|unknown command/);
+  const [killed] = await order(context, node, [kill], UNAVAILABLE);
   for (let left = killed?.mark === ":" && numberOf(killed) > 0 ? DISMISSALS : 0; left > 0; left--) {
     await sleep(DISMISSAL_GAP_MS);
     await order(context, node, [kill]);
   }
+}
+
+/**
+ * Nobody hears what a forgotten node publishes, so its publishers wait until it redirects them.
+ * The answer to CLUSTER INFO shows that the earlier messages have gone to the bus.
+ */
+function holdMessages(context: Context, nodes: readonly Member[]): Promise<void> {
+  const harmless = new RegExp(`^LOADING|${UNAVAILABLE.source}`);
+  const send = async (request: Request): Promise<string | null> => {
+    const replies = await Promise.all(
+      nodes.map((node) => order(context, node, [request], harmless)),
+    );
+    return loadingObstacle(nodes, replies);
+  };
+  const ask = (): Promise<string | null> => send(["CLUSTER", "INFO"]);
+  const pause = (): Promise<string | null> => send(["CLIENT", "PAUSE", PAUSE_MS, "WRITE"]);
+  return until(context, async () => (await ask()) ?? (await pause()) ?? (await ask()));
+}
+
+function loadingObstacle(
+  nodes: readonly Member[],
+  replies: readonly ServerReply[][],
+): string | null {
+  const at = replies.findIndex(([reply]) => stringOf(reply).startsWith("LOADING"));
+  return at < 0 ? null : `${nodes[at]!.name} is loading its data`;
 }
 
 /** The node then redirects its clients, if it can. */
@@ -63,7 +98,7 @@ async function reset(context: Context, node: Member): Promise<void> {
     if (!/unknown subcommand|wrong number/i.test(error.message)) throw error;
     return orderWhenLoaded(context, node, "RESET", "HARD");
   });
-  await dismissSubscribers(context, node);
+  if (redirects(node)) await order(context, node, [["CLIENT", "UNPAUSE"]], UNAVAILABLE);
 }
 
 export function farewellStep(context: Context, view: View, leaving: ReadonlySet<Member>): Step {
@@ -75,21 +110,23 @@ export function farewellStep(context: Context, view: View, leaving: ReadonlySet<
     async run() {
       const requests = [...leaving].map(({ id }) => ["CLUSTER", "FORGET", id]);
       const staying = live.filter((node) => !leaving.has(node));
+      await holdMessages(context, resets.filter(redirects));
       await until(context, async () => {
         const replies = await Promise.all(
           staying.map((node) => order(context, node, requests, /Unknown node|^LOADING/)),
         );
-        const at = replies.findIndex(([reply]) => stringOf(reply).startsWith("LOADING"));
-        return at < 0 ? null : `${staying[at]!.name} is loading its data`;
+        return loadingObstacle(staying, replies);
       });
       // With its old ID, a node could not be added again while the others still ban that.
       for (const node of resets) await reset(context, node);
+      await Promise.all(resets.map((node) => dismissSubscribers(context, node)));
     },
   };
 }
 
 export async function remove(context: Context, flags: Flags): Promise<Job> {
   const first = await readView(context.peers, context.seed);
+  await refuseRemoved(context, first);
   const asked = flags.words.slice(1);
   const words = asked.filter((word) => matching(context, first, word).length > 0);
   const notes = asked
