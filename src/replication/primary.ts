@@ -312,6 +312,8 @@ export class Primary implements ReplicationLimits {
     const id = newHistoryId(context.random);
     settings.changeReplication({ hasBacklog: false, id, previousId: NO_ID, previousEnd: -1 });
     this.journal!.log.backlogBytes = 0;
+    // Without the watcher, the announced offset stands still, and a lag notice would never come.
+    this.journal!.limits.replication = null;
     this.watcher.stop();
     this.host.journals.unsubscribe("replication");
     context.log("notice", "Replication backlog freed: there was no replica for long");
