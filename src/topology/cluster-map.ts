@@ -130,8 +130,8 @@ export class ClusterMap implements Router {
   }
 
   /**
-   * Returns the CLUSTERDOWN error, or on a removed node a redirect. A reset ends the lease and clears
-   * the rows, which this thread may see before it hears why.
+   * Returns the CLUSTERDOWN error, or on a removed node a redirect. A reset ends the lease and
+   * clears the rows, which this thread may see before it hears why.
    */
   refuse(viewer: Viewer, slot: number, error: string): string {
     this.#parts.catchUp();
