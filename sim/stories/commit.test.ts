@@ -341,3 +341,24 @@ test("a request is logged whole, in any spelling and with any number of words", 
   assert.equal(String(replica.ask("MGET", "a", "b", "c")), "1,2,4");
   assert.equal(replica.ask("LLEN", "list"), "113");
 });
+
+/** Each leaves the waiting worker without its consumer, and wakes it with nothing to deliver. */
+const IDLE_WAKE_UPS = {
+  "its consumer is deleted": "XGROUP DELCONSUMER jobs g worker; EXPIRE jobs 1000",
+  "its group is replaced": "MULTI; XGROUP DESTROY jobs g; XGROUP CREATE jobs g $; EXEC",
+  "its stream is replaced": "MULTI; DEL jobs; XGROUP CREATE jobs g $ MKSTREAM; EXEC",
+};
+
+for (const [what, lines] of Object.entries(IDLE_WAKE_UPS)) {
+  test(`the next write is logged when a worker waits on after ${what}`, () => {
+    const { checkCopies, primary, replica, stage } = linked();
+    primary.ask("XGROUP", "CREATE", "jobs", "g", "$", "MKSTREAM");
+    primary.open(0).send(requests("XREADGROUP GROUP g worker BLOCK 0 STREAMS jobs >"));
+    stage.time.run(10);
+    primary.open(0).send(requests(`${lines}; SET order paid`));
+    stage.time.run(10);
+    checkCopies();
+    assert.equal(replica.ask("GET", "order"), "paid");
+    assert.match(String(replica.ask("XINFO", "CONSUMERS", "jobs", "g")), /worker/);
+  });
+}

@@ -21,6 +21,7 @@ export class RecordedStore extends TestStore {
     };
     this.store.effects = {
       isMuted: false,
+      isSettled: true,
       command,
       expired: (_database, _slot, name, words) => command(name, words),
       removed: () => {},

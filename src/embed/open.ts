@@ -4,13 +4,14 @@
 
 import { StoreError } from "../api/errors.ts";
 import { kindOf } from "../api/options.ts";
+import { enableVerifying } from "../base/assert.ts";
 import type { CommandTable } from "../commands/core/table.ts";
 import type { Config } from "../config/config.ts";
 import { canBroadcast } from "../env/channel.ts";
 import { entropy } from "../env/entropy.ts";
 import { hasAddresses } from "../env/memory-grant.ts";
 import { memoryLimit } from "../env/process/cgroup.ts";
-import { isChecked, processInfo } from "../env/process/process-info.ts";
+import { isChecked, isVerified, processInfo } from "../env/process/process-info.ts";
 import { makeSharedBuffer, SystemClock, systemWaiting } from "../env/system.ts";
 import { makeWasmMemory } from "../env/webassembly.ts";
 import { HANDLES_MAX, HEAP_SHARE, STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
@@ -29,6 +30,7 @@ import type { OpenOptions, StoreOptions } from "./types.ts";
 const WRITE_HANDLE = "OPTION handle: write open({ handle: store.handle })";
 
 export function openStore(options: OpenOptions, commands: CommandTable): Store {
+  if (isVerified()) enableVerifying();
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     const example = 'open({ maxmemory: "64mb" }) or open({ handle })';
     throw new TypeError(`options are ${kindOf(options)}: write them as in ${example}`);

@@ -10,6 +10,7 @@ import { statIndex } from "../observe/counters.ts";
 import type { StoreContext } from "./context.ts";
 import { changeOf, INDEXED, outdateIndexes } from "./indexes/index-hooks.ts";
 import type { Records } from "./records.ts";
+import type { ReadyKey } from "./watch/waiters.ts";
 import { I_FIRST, INTEREST_KEYS } from "./watch/watched-keys.ts";
 
 export const DIRTY: number = statIndex("dirty");
@@ -174,7 +175,7 @@ export class Changes {
         // A key counts as changed if it is stored here, even if expired, or if the swap brings in
         // an unexpired key of that name.
         if (!this.has(key, true) && other?.changes.has(key, false) !== true) return;
-        if (store.interest.raise(row)) this.ready(key);
+        if (store.interest.raise(row)) store.ready.push(this.readyKey(key));
       });
     }
     // This comes last, because it takes the keys out of the database.
@@ -182,7 +183,7 @@ export class Changes {
       store.kept.keepAll(this.index, this.db.firstVisibleSlot, this.db.lastVisibleSlot);
   }
 
-  private ready({ source, start, end }: ViewedRange): void {
+  private readyKey({ source, start, end }: ViewedRange): ReadyKey {
     const args = new Args();
     args.reserve(2);
     args.buffer = source.slice(start, end);
@@ -190,7 +191,7 @@ export class Changes {
     args.end[1] = end - start;
     args.slot[1] = keySlot(args.buffer, 0, end - start);
     args.hash[1] = this.store.table.hash(args.view, 0, end - start);
-    this.store.ready.push({ database: this.index, args });
+    return { database: this.index, args };
   }
 
   private has({ source, view, start, end }: ViewedRange, countsExpired: boolean): boolean {
@@ -227,7 +228,10 @@ export class Changes {
     store.effects?.removed(this.index, slot, key.source, key.start, key.end);
     if ((interest & INDEXED) !== 0 && this.index === 0)
       store.indexes!.changed(shard, key, "removal");
-    if (hasInterest) store.interest.changed(shard, this.index, key);
+    const hasWaiters = hasInterest && store.interest.changed(shard, this.index, key);
+    // The waiters of a key that has moved are redirected instead.
+    if (hasWaiters && (event === "expired" || event === "evicted"))
+      store.onVanished(this.readyKey(key));
     if (event !== "")
       store.listener?.changed(this.index, event, key.source, key.start, key.end, "");
   }

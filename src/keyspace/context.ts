@@ -118,6 +118,8 @@ export class StoreContext {
   readonly waiters: Waiters;
   /** The keys that the running command has changed and that clients are blocked on. */
   readonly ready: ReadyKey[] = [];
+  /** Told of an expired or evicted key that clients are blocked on. No command need be running. */
+  onVanished: (key: ReadyKey) => void = () => {};
   /** The number of changes by the running command. */
   changes = 0;
   /** The reply under way confirms a write, and must wait for the journal. */

@@ -19,6 +19,11 @@ export type Effects = {
   /** A script has turned propagation off. */
   isMuted: boolean;
   /**
+   * Every change and every word so far has been committed. Otherwise the next `commit` would take
+   * them for those of its own command.
+   */
+  readonly isSettled: boolean;
+  /**
    * Begins a command of `words` words, including its name. Pass the remaining words to the returned
    * writer.
    */

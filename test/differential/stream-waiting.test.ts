@@ -105,6 +105,7 @@ describe("a consumer that waits is told", needsOurs(), () => {
     ["XGROUP DESTROY s g", NO_GROUP],
     ["DEL s", NO_GROUP],
     ["FLUSHALL", NO_GROUP],
+    ["PEXPIRE s 1", NO_GROUP],
     ["SET s x", "-WRONGTYPE Operation against a key holding the wrong kind of value"],
   ] as const) {
     test(`of ${command}`, async () => {

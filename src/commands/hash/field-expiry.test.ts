@@ -27,6 +27,7 @@ function record(t: TestStore): string[] {
   };
   t.store.effects = {
     isMuted: false,
+    isSettled: true,
     command: begin,
     expired: (_database, _slot, name) => begin(`!${name}`),
     removed: () => {},

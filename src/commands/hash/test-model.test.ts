@@ -321,6 +321,7 @@ function recorder(told: string[][]): Effects {
   };
   return {
     isMuted: false,
+    isSettled: true,
     command: writer,
     expired(_database, _slot, name) {
       const { length } = told;

@@ -115,6 +115,10 @@ export class JournalWriter implements Effects {
     return this.isOwnOnly && this.store.isApplying && !this.store.isServing;
   }
 
+  get isSettled(): boolean {
+    return this.commands === this.before && this.seen === this.store.changes;
+  }
+
   /** Resumes logging, ignoring the changes made so far. */
   resume(): void {
     this.seen = this.store.changes;

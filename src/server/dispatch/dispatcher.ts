@@ -4,6 +4,7 @@
  */
 
 import type { Args } from "../../base/args.ts";
+import { verify } from "../../base/assert.ts";
 import {
   type Command,
   LOCKS_DYNAMIC,
@@ -54,6 +55,7 @@ import { TargetCheck } from "./target-check.ts";
 
 /** Commands between clock reads within a batch. */
 const CLOCK_EVERY = 64;
+const UNCOMMITTED = "a command begins while an earlier change is not committed to the journal";
 const OOM_REPLY_BYTES: number = `-${OOM}\r\n`.length;
 
 /** How MONITOR and the slow log show the caller of a nested command. */
@@ -120,6 +122,7 @@ export class Dispatcher implements ShardsHost {
   private sinceClock = 0;
   /** Calls until the next timed one, by command. */
   private readonly samples: Int32Array;
+  private readonly isJournalSettled = (): boolean => this.context.store.effects?.isSettled ?? true;
 
   constructor(parts: DispatcherParts) {
     const { context, events, locks } = parts;
@@ -195,6 +198,7 @@ export class Dispatcher implements ShardsHost {
   execute(session: Session, args: Args, reply: Reply, isLong = false): Outcome {
     const { context } = this;
     const { controlLog } = context;
+    verify(this.isJournalSettled, UNCOMMITTED);
     if (controlLog.isBehind()) controlLog.take();
     if (++this.sinceClock >= CLOCK_EVERY) this.readClock();
     const named =
@@ -446,6 +450,7 @@ export class Dispatcher implements ShardsHost {
     caller: Caller | null,
   ): void {
     const { monitors, nested } = this;
+    verify(this.isJournalSettled, UNCOMMITTED);
     this.earlyFlush.before(command);
     if (this.isWatching) this.chooseHiding(command);
     if (session.tracking !== null) nested.remember(session, command, args);

@@ -57,6 +57,7 @@ export class Serving {
     this.reply = new Reply(context.store.budget);
     this.equalReplies = new EqualReplies(context, events);
     this.locks = locks;
+    context.store.onVanished = (key) => this.later(key, context.store.shardOf(key.args.slot[1]!));
   }
 
   /**
@@ -92,7 +93,7 @@ export class Serving {
     return shard === held || shard === this.alsoHeld || this.locks.holds(shard);
   }
 
-  /** Retries later, because a required shard is still locked. */
+  /** Serves the key on a later tick, once its shard can be locked. */
   private later(key: ReadyKey, shard: number): void {
     const slot = key.args.slot[1]!;
     const run = (): void => {
@@ -208,11 +209,10 @@ export class Serving {
       if (refusal !== null) reply.error(refusal);
       // Redis: the client gets its reply before the messages that its command causes.
       const position = this.events.pending.length;
-      const isServed = refusal !== null || this.take(take, db, at);
+      const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;
+      const isServed = refusal !== null || this.take(take, db, at, slot);
       clients.settleClaim(row, ticket, isServed);
       if (isServed) {
-        const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;
-        store.effects?.commit(NO_COMMAND, db.index, slot, args);
         const popped = putBack && { database: db.index, putBack: putBack(args, reply) };
         this.answer({ thread, id }, popped, position);
       } else {
@@ -224,7 +224,7 @@ export class Serving {
   }
 
   /** A pop whose reply does not fit waits while other clients give up memory, or else fails. */
-  private take(take: WaitingSpec["take"], db: Database, at: number): boolean {
+  private take(take: WaitingSpec["take"], db: Database, at: number, slot: number): boolean {
     const { args, context, reply } = this;
     reply.missedBytes = 0;
     try {
@@ -232,6 +232,9 @@ export class Serving {
     } catch (thrown) {
       replaceReply(reply, 0, thrown);
       return reply.missedBytes === 0 || !context.services.clients.makesRoom(reply.missedBytes);
+    } finally {
+      // A call that finds nothing may still change the key: XREADGROUP creates its consumer.
+      context.store.effects?.commit(NO_COMMAND, db.index, slot, args);
     }
   }
 
