@@ -178,10 +178,12 @@ export const SWAPDB: CommandSpec = {
       else reply.error(OOM);
       return;
     }
-    first.changes.allKeys(1, second);
-    second.changes.allKeys(0, first);
-    db.store.kept.tables.swap(a, b);
-    first.tables.swapWith(second.tables);
+    if (first !== second) {
+      first.changes.allKeys(1, second);
+      second.changes.allKeys(0, first);
+      db.store.kept.tables.swap(a, b);
+      first.tables.swapWith(second.tables);
+    }
     reply.ok();
   },
 };

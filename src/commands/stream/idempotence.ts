@@ -117,7 +117,7 @@ function configure(db: Database, args: Args, reply: Reply): void {
     2,
     LIMITS.flatMap(({ word }, n) => [word, String(values[n])]),
   );
-  db.changes.key("", args, 1);
+  db.changes.streamGroups("", args, 1);
   reply.ok();
 }
 

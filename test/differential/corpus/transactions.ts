@@ -159,6 +159,14 @@ MULTI
 PING
 EXEC
 
+# SWAPDB of a database with itself, and XCFGSET, touch no key
+1> XADD s 1-1 f v
+1> WATCH s
+2> SWAPDB 0 0
+2> XCFGSET s IDMP-DURATION 2
+1> MULTI
+1> EXEC
+
 # SWAPDB touches keys that are in one of both
 SET a 1
 WATCH a
