@@ -4,6 +4,7 @@ import { ConnectionError } from "../../src/client/client-errors.ts";
 import { Peers, type Request } from "../../src/client/peers.ts";
 import { ReplyReader, type ServerReply } from "../../src/client/reply-reader.ts";
 import type { Link } from "../../src/env/env.ts";
+import { realTime } from "../../src/env/real-time.ts";
 import { requestBytes } from "../../src/protocol/request.ts";
 import { type Context, runJob } from "../../src/tool/cluster/job.ts";
 import type { Finding } from "../../src/tool/cluster/plan.ts";
@@ -85,16 +86,13 @@ async function withTool<T>(
     rescue: ({ key }) => stage.note(`tool: sets ${key} aside`),
   };
   // The tool reads the process's clock (`env/client-time.ts`).
-  const { performance, setTimeout } = globalThis;
-  Object.assign(globalThis, {
-    performance: { now: () => stage.time.nowMs },
-    setTimeout(wake: () => void, ms: number) {
-      peers.wait(ms);
-      wake();
-    },
+  const { nowMs, sleep } = realTime;
+  Object.assign(realTime, {
+    nowMs: () => stage.time.nowMs,
+    sleep: async (ms: number) => peers.wait(ms),
   });
   const result = await run(context).catch((error: Error) => error);
-  Object.assign(globalThis, { performance, setTimeout });
+  Object.assign(realTime, { nowMs, sleep });
   if (peers.failure !== null) throw peers.failure;
   if (result instanceof TypeError) throw result;
   if (result instanceof Error) stage.note(`tool: ${result.message}`);

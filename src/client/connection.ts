@@ -16,6 +16,8 @@ type Waiting = {
   resolve(reply: ServerReply): void;
   reject(error: Error): void;
   patienceMs: number;
+  /** The client asks for itself, so the time that this has waited counts against no caller. */
+  isProbe: boolean;
   readonly words: readonly Word[] | null;
   next: Waiting | null;
 };
@@ -29,6 +31,11 @@ export class Connection {
   onPush: (message: ServerReply) => void = () => {};
   /** Called as the connection closes, unless `end` or `dismiss` has closed it. */
   onLoss: (hadRequests: boolean) => void = () => {};
+  /**
+   * If set, a silent server does not close the connection. This is called instead, and the requests
+   * then wait without a deadline and without keeping the process alive.
+   */
+  onSilence: ((error: Error) => void) | null = null;
   isOpen = true;
   /** False once the connection must get no further callers. */
   isTrusted = true;
@@ -85,13 +92,14 @@ export class Connection {
   }
 
   /** Like `call`, but closes the connection if the server stays silent for `patienceMs`. */
-  request(words: readonly Word[], patienceMs: number): Promise<ServerReply> {
+  request(words: readonly Word[], patienceMs: number, isProbe = false): Promise<ServerReply> {
     if (!this.isOpen) return Promise.reject(new Error("Server closed the connection"));
+    if (!isProbe && this.first?.isProbe) [this.first.isProbe, this.silentMs] = [false, 0];
     this.send(words);
     this.stopTicks ??= repeat(TICK_MS, () => this.tick());
     return new Promise((resolve, reject) => {
       const kept = this.takesPushAsReply ? words : null;
-      const waiting = { resolve, reject, patienceMs, words: kept, next: null };
+      const waiting = { resolve, reject, patienceMs, isProbe, words: kept, next: null };
       if (this.last === null) this.first = waiting;
       else this.last.next = waiting;
       this.last = waiting;
@@ -141,7 +149,15 @@ export class Connection {
       this.stopTicks?.();
       this.stopTicks = null;
     } else if ((this.silentMs += TICK_MS) > this.first.patienceMs) {
-      this.close(new Error(`No reply within ${Math.round(this.first.patienceMs)} ms`));
+      const error = new Error(`No reply within ${Math.round(this.first.patienceMs)} ms`);
+      if (this.onSilence === null) {
+        this.close(error);
+        return;
+      }
+      this.stopTicks!();
+      this.silentMs = 0;
+      this.socket.unref();
+      this.onSilence(error);
     }
   }
 

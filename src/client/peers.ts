@@ -26,6 +26,17 @@ export type Access = {
     | undefined;
 };
 
+export type Credentials = Pick<Access, "username" | "password">;
+
+/** Credentials that may change. */
+export type LoginSource = {
+  current(): Credentials;
+  /** Others to try once these have been refused, or null. */
+  after(refused: Credentials): Credentials | null;
+  /** A server has taken those of `after`. */
+  accept(fresh: Credentials): void;
+};
+
 /** The host names that servers have announced, by address. A certificate may list only those. */
 const announcedNames = new WeakMap<TlsOptions, Map<string, readonly string[]>>();
 
@@ -50,6 +61,7 @@ export class Peers {
   /** Sent on each new connection. Error replies are ignored, except that of HELLO. */
   readonly #greeting: readonly Request[];
   readonly #patienceMs: number;
+  readonly #login: LoginSource | undefined;
   readonly #shared = new Map<string, Promise<Connection>>();
   /** What those promises have resolved with. */
   readonly #opened = new WeakMap<Promise<Connection>, Connection>();
@@ -67,8 +79,13 @@ export class Peers {
   sparesWitnesses = false;
   isClosed = false;
 
-  constructor(access: Access, patienceMs: number, greeting: readonly Request[] = []) {
+  constructor(
+    access: Access & { readonly login?: LoginSource },
+    patienceMs: number,
+    greeting: readonly Request[] = [],
+  ) {
     this.access = access;
+    this.#login = access.login;
     this.#patienceMs = patienceMs;
     this.#greeting = greeting;
   }
@@ -107,7 +124,20 @@ export class Peers {
 
   /** Opens a connection for the caller alone. A refused login rejects with a ReplyError. */
   async open(address: string): Promise<Connection> {
-    const { db, username, password } = this.access;
+    const credentials = this.#login?.current() ?? this.access;
+    try {
+      return await this.#openAs(address, credentials);
+    } catch (error) {
+      const fresh = error instanceof ReplyError ? this.#login?.after(credentials) : null;
+      if (!fresh) throw error;
+      const connection = await this.#openAs(address, fresh);
+      this.#login!.accept(fresh);
+      return connection;
+    }
+  }
+
+  async #openAs(address: string, { username, password }: Credentials): Promise<Connection> {
+    const { db } = this.access;
     const unreachable = (error: Error): never => {
       const { message } = (error.cause ?? error) as Error;
       throw new ConnectionError("UNREACHABLE", `${address}: ${message}`);
@@ -275,7 +305,7 @@ export class Peers {
         this.#open.get(each) === address && each.openedMs <= beforeMs && !this.isBlocked(each),
     );
     const asked = older.find((each) => this.isShared(each)) ?? older.at(-1);
-    const pong = await asked?.request(["PING"], this.#patienceMs).catch(() => undefined);
+    const pong = await asked?.request(["PING"], this.#patienceMs, true).catch(() => undefined);
     return pong !== undefined;
   }
 

@@ -1,8 +1,12 @@
-/** Time for clients and tools, which wait with promises. */
+/** Time for clients and tools, which wait with promises. A test's fake timers do not move it. */
+import { realTime } from "./real-time.ts";
+
+const { clearInterval, clearTimeout, setInterval, setTimeout } =
+  process.getBuiltinModule("node:timers");
 
 /** Milliseconds of a clock that never goes back. */
 export function nowMs(): number {
-  return performance.now();
+  return realTime.nowMs();
 }
 
 export function unixMs(): number {
@@ -11,7 +15,7 @@ export function unixMs(): number {
 
 /** Keeps the process alive meanwhile. */
 export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+  return realTime.sleep(ms);
 }
 
 /** Calls `run` every `ms` until the returned function is called. Keeps no process alive. */

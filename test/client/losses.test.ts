@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
-import { setImmediate } from "node:timers/promises";
+import { setTimeout as delay, setImmediate } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { ClusterClient, ConnectOptions } from "../../src/entries/client.ts";
 import { type ServerOptions, startServer, type TestServer } from "../../src/entries/testing.ts";
@@ -52,6 +52,90 @@ test("at a silent server, only a call without a timeout goes on", LIMIT, async (
   server.resume();
   await client.rpush("l", "job");
   assert.deepEqual(await endless, ["l", "job"]);
+});
+
+const LATE_POPS: Readonly<Record<string, readonly (string | number)[]>> = {
+  BLPOP: ["none", "l", 0.1],
+  BRPOP: ["l", 0.1],
+  BLMPOP: [0.1, 2, "none", "l", "right", "COUNT", 2],
+  BZPOPMAX: ["z", 0.1],
+  BZMPOP: [0.1, 1, "z", "MIN", "COUNT", 2],
+};
+
+test("what arrives after a call's deadline goes back to its place", LIMIT, async (t) => {
+  const pop = async ([name, words]: [string, readonly (string | number)[]]) => {
+    const server = await start(t);
+    const store = server.store!;
+    const address = await stableAddress(t, server.port);
+    const client = await connect(t, address, { timeoutMs: 1000 });
+    await client.blpop("none", { timeout: 0.01 });
+    store.multi().rpush("l", "a", "b", "c").zadd("z", { a: 0.1, b: 2, c: Infinity }).exec();
+    const data = () => JSON.stringify([store.lrange("l", 0, -1), store.call("DUMP", "z")]);
+    const before = data();
+    address.holdReplies();
+    await assert.rejects(client.callAny(name, ...words), { code: "LOST" });
+    assert.notEqual(data(), before);
+    address.releaseReplies();
+    await eventually(() => data() === before);
+    await eventually(() => address.sockets.size <= 2);
+  };
+  await Promise.all(Object.entries(LATE_POPS).map(pop));
+});
+
+test("an element that is on its way to an aborted call goes back", LIMIT, async (t) => {
+  const server = await start(t);
+  const address = await stableAddress(t, server.port);
+  const client = await connect(t, address, { timeoutMs: 1000 });
+  const controller = new AbortController();
+  const popped = client.blpop("l", { signal: controller.signal });
+  await untilBlocked(server, 1);
+  address.holdReplies();
+  server.store!.rpush("l", "job");
+  controller.abort();
+  await assert.rejects(popped, { name: "AbortError" });
+  address.releaseReplies();
+  await eventually(() => server.store!.llen("l") === 1);
+});
+
+test("only so many connections wait for late replies", LIMIT, async (t) => {
+  const server = await start(t);
+  const address = await stableAddress(t, server.port);
+  const client = await connect(t, address, { timeoutMs: 2000 });
+  const calls = Array.from({ length: 140 }, () => client.blpop("none", { timeout: 4 }));
+  await untilBlocked(server, calls.length);
+  address.holdReplies();
+  await Promise.all(calls.map((call) => assert.rejects(call, { code: "LOST" })));
+  // One more is the directory's.
+  await eventually(() => address.sockets.size <= 128 + 1);
+  assert.ok(address.sockets.size >= 128);
+});
+
+test("the client's own questions use up no call's time", LIMIT, async (t) => {
+  const server = await start(t);
+  const address = await stableAddress(t, server.port);
+  const timeoutMs = 3000;
+  const client = await connect(t, address, { timeoutMs });
+  client.blpop("none", { timeout: 1 }).catch(() => {});
+  await untilBlocked(server, 1);
+  address.holdReplies();
+  await eventually(() => figureOf(server, "cmdstat_ping:calls=") > 0);
+  // Half of the time that the PING has passes before the call.
+  await delay(timeoutMs / 2);
+  const began = performance.now();
+  await assert.rejects(client.incr("n"), { code: "LOST" });
+  assert.ok(performance.now() - began >= timeoutMs * 0.9);
+});
+
+test("fake timers trip no deadline", LIMIT, async (t) => {
+  const server = await start(t);
+  const client = await connect(t, server, { timeoutMs: 10_000 });
+  t.mock.timers.enable({ apis: ["setInterval", "setTimeout"] });
+  const popped = client.blpop("l", { timeout: 30 });
+  while (figureOf(server, "blocked_clients:") === 0) await setImmediate();
+  for (let second = 0; second < 60; second++) t.mock.timers.tick(1000);
+  t.mock.timers.reset();
+  server.store!.rpush("l", "job");
+  assert.deepEqual(await popped, ["l", "job"]);
 });
 
 test("a late reply is awaited while an older connection answers", LIMIT, async (t) => {
@@ -111,7 +195,7 @@ test(
   },
 );
 
-test("each new connection reads the credentials", LIMIT, async (t) => {
+test("a refused login is read anew", LIMIT, async (t) => {
   const server = await start(t);
   server.store!.call("ACL", "SETUSER", "app", "on", ">first", "~*", "+@all");
   const options = { username: "app", password: "first", timeoutMs: 5000 };
@@ -120,6 +204,50 @@ test("each new connection reads the credentials", LIMIT, async (t) => {
   await assert.rejects(client.blpop("l", { timeout: 0.01 }), { code: "WRONGPASS" });
   options.password = "second";
   assert.equal(await client.blpop("l", { timeout: 0.01 }), null);
+});
+
+test("changed options change the login only after a refusal", LIMIT, async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const server = await start(t);
+  const acl = (...words: string[]) => server.store!.call("ACL", ...words);
+  for (const user of ["reader", "admin"]) acl("SETUSER", user, "on", `>${user}`, "~*", "+@all");
+  const options = { username: "reader", password: "reader" };
+  const client = await connect(t, server, options);
+  const userOfNewConnection = async () => {
+    await client.callAny("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "no");
+    await eventually(
+      () => !/user=(?:reader|admin)/.test(String(server.store!.call("CLIENT", "LIST"))),
+    );
+    await client.get("k");
+    return client.callAny("ACL", "WHOAMI");
+  };
+  options.password = "***";
+  assert.equal(await userOfNewConnection(), "reader");
+  // A login that is refused too does not replace the copy.
+  acl("SETUSER", "reader", "off");
+  await assert.rejects(client.blpop("l", { timeout: 0.01 }), { code: "WRONGPASS" });
+  acl("SETUSER", "reader", "on");
+  Object.assign(options, { username: "admin", password: "admin" });
+  assert.deepEqual([await userOfNewConnection(), mock.callCount()], ["reader", 0]);
+  acl("SETUSER", "reader", "off");
+  assert.deepEqual([await userOfNewConnection(), mock.callCount()], ["admin", 1]);
+});
+
+test("a getter gives the login of each new connection", LIMIT, async (t) => {
+  const server = await start(t);
+  server.store!.call("ACL", "SETUSER", "app", "on", ">first", "~*", "+@all");
+  let password = "first";
+  class Options {
+    username = "app";
+    get password() {
+      return password;
+    }
+  }
+  const client = await connect(t, server, new Options());
+  password = "second";
+  await client.callAny("ACL", "SETUSER", "app", ">second", "<first");
+  assert.equal(await client.blpop("l", { timeout: 0.01 }), null);
+  assert.equal(figureOf(server, "acl_access_denied_auth:"), 0);
 });
 
 test("a worker takes one connection, and a full server's reason is shown", LIMIT, async (t) => {

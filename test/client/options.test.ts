@@ -8,7 +8,8 @@ import { startServer } from "../../src/entries/testing.ts";
 import { startScripted } from "../support/scripted-server.ts";
 
 function summary(...args: unknown[]): string {
-  const { db, password, seeds, tls, username } = settingsOf(args);
+  const { db, login, seeds, tls } = settingsOf(args);
+  const { password, username } = login.current();
   return [seeds.join(), db, username, password, tls && JSON.stringify(tls)].join(" ").trim();
 }
 

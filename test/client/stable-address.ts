@@ -3,7 +3,14 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import type { TestContext } from "node:test";
 
-export type StableAddress = { readonly port: number; to: number; readonly sockets: Set<Socket> };
+export type StableAddress = {
+  readonly port: number;
+  to: number;
+  readonly sockets: Set<Socket>;
+  /** Requests still arrive, but their replies stay in the network until they are released. */
+  holdReplies(): void;
+  releaseReplies(): void;
+};
 
 /** A port that hangs up on every client, for a node to announce. */
 export async function deadPort(t: TestContext): Promise<number> {
@@ -15,17 +22,28 @@ export async function deadPort(t: TestContext): Promise<number> {
 
 export async function stableAddress(t: TestContext, to: number): Promise<StableAddress> {
   const sockets = new Set<Socket>();
+  let held: (() => void)[] | null = null;
   const listener = createServer({ noDelay: true, allowHalfOpen: true }, (front) => {
     const back = connect({ host: "127.0.0.1", port: address.to, noDelay: true });
     sockets.add(front.on("close", () => sockets.delete(front)));
     front.on("error", () => {}).on("close", () => back.destroy());
-    back.on("error", () => {}).on("close", () => front.end(() => front.destroy()));
-    front.pipe(back).pipe(front);
+    const toClient = (deliver: () => void) => (held === null ? deliver() : held.push(deliver));
+    back.on("error", () => {}).on("data", (bytes) => toClient(() => front.write(bytes)));
+    back.on("close", () => toClient(() => front.end(() => front.destroy())));
+    front.on("end", () => sockets.delete(front)).pipe(back);
   });
   await once(listener.listen(0, "127.0.0.1"), "listening");
-  const address = { port: (listener.address() as AddressInfo).port, to, sockets };
+  const address: StableAddress = {
+    ...{ port: (listener.address() as AddressInfo).port, to, sockets },
+    holdReplies: () => void (held = []),
+    releaseReplies() {
+      for (const deliver of held ?? []) deliver();
+      held = null;
+    },
+  };
   t.after(() => {
     listener.close();
+    address.releaseReplies();
     for (const socket of sockets) socket.destroy();
   });
   return address;

@@ -1,9 +1,10 @@
 /** Commands that block. Each borrows a connection, so that it delays no other call. */
 import { later, nowMs, sleep } from "../../env/client-time.ts";
-import { closedError } from "../client-errors.ts";
+import { ConnectionError, closedError } from "../client-errors.ts";
 import type { Connection } from "../connection.ts";
 import { exchange, type Peers, type Request } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
+import { type LatePops, pushOf } from "./late-pops.ts";
 
 export type Blocking = {
   readonly isRead: boolean;
@@ -18,9 +19,11 @@ const UNBLOCK_PAUSES_MS = [10, 20, 40, 80, 160];
 export class BlockedCalls {
   readonly #timeoutMs: number;
   readonly #aborts = new Set<() => void>();
+  readonly #latePops: LatePops;
   #isEnding = false;
 
-  constructor(timeoutMs: number) {
+  constructor(timeoutMs: number, latePops: LatePops) {
+    this.#latePops = latePops;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -44,10 +47,12 @@ export class BlockedCalls {
     throwIfAborted();
     const connection = await peers.borrowInTurn(address, true);
     const witnesses = peers.witnessesAt(address);
-    let isWaiting = true;
+    // ASKING may precede the command, and a request for a session's token may follow it.
+    const at = requests[0]![0] === "ASKING" ? 1 : 0;
+    let phase = "waiting" as "waiting" | "late" | "over";
     let unblocking: Promise<void> | null = null;
     const abort = (): void => {
-      unblocking ??= this.#unblock(peers, address, connection, () => isWaiting);
+      unblocking ??= this.#unblock(peers, address, connection, () => phase === "waiting");
     };
     const stopChecks = this.#extendWhileAlive(peers, address, connection, blockMs);
     try {
@@ -55,30 +60,42 @@ export class BlockedCalls {
       signal?.addEventListener("abort", abort);
       this.#aborts.add(abort);
       const sentAt = witnesses.now;
-      const patienceMs = blockMs + this.#timeoutMs;
-      const replies = await exchange(connection, address, requests, patienceMs).catch((error) => {
+      const answer = exchange(connection, address, requests, blockMs + this.#timeoutMs);
+      const replies = await new Promise<ServerReply[]>((resolve, reject) => {
+        answer.then(resolve, reject);
+        if (pushOf(requests[at]!) === null) return;
+        connection.onSilence = ({ message }) => {
+          phase = "late";
+          if (connection.isTrusted) peers.distrust(address);
+          const late = answer.then((all) => all[at]!);
+          void this.#latePops.expect(connection, requests[at]!, late);
+          reject(new ConnectionError("LOST", `${address}: ${message}`));
+        };
+      }).catch((error) => {
         throwIfAborted();
         throw error;
       });
-      // ASKING may precede the command, and a request for a session's token may follow it.
-      const { mark } = replies[requests[0]![0] === "ASKING" ? 1 : 0]!;
+      const { mark } = replies[at]!;
       if (mark === "nil") throwIfAborted();
       else if (mark !== "-" && !isRead) witnesses.popped(connection, sentAt);
       return replies;
     } finally {
-      isWaiting = false;
+      connection.onSilence = null;
       stopChecks();
       signal?.removeEventListener("abort", abort);
       this.#aborts.delete(abort);
-      // A late CLIENT UNBLOCK must not hit the connection's next caller.
-      if (unblocking === null) peers.giveBack(connection);
-      else void (unblocking as Promise<void>).then(() => peers.giveBack(connection));
+      if (phase === "waiting") {
+        phase = "over";
+        // A late CLIENT UNBLOCK must not hit the connection's next caller.
+        if (unblocking === null) peers.giveBack(connection);
+        else void (unblocking as Promise<void>).then(() => peers.giveBack(connection));
+      }
     }
   }
 
   /**
-   * A live server may answer late, as during CLIENT PAUSE, and closing the connection could then
-   * lose an element. Only an older connection can tell, since a new one may reach another server.
+   * A live server may answer late, as during CLIENT PAUSE WRITE, and the call then waits on. Only an
+   * older connection can tell, since a new one may reach another server.
    * Returns the function that ends the checks.
    */
   #extendWhileAlive(
@@ -114,7 +131,10 @@ export class BlockedCalls {
       const words = ["CLIENT", "UNBLOCK", connection.clientId];
       const reply = await peers.ask(address, ...words).catch(() => null);
       if (!isWaiting()) return;
-      if (reply === null) return connection.close();
+      if (reply === null) {
+        connection.end();
+        return connection.limitPatience(0);
+      }
       if (reply.mark === "-") break;
       await sleep(pauseMs);
       if (!isWaiting()) return;

@@ -6,11 +6,13 @@ import { kindOf } from "../../api/options.ts";
 import { nearest } from "../../base/nearest.ts";
 import { warnOnce } from "../../env/warn-once.ts";
 import { isLoopbackHost, normalAddress } from "../addresses.ts";
-import type { Access } from "../peers.ts";
+import type { Access, Credentials } from "../peers.ts";
 import { TIMEOUT_MS } from "./back-off.ts";
+import { Login } from "./login.ts";
 import { parseServerUrl, portOf, type ServerUrl } from "./server-url.ts";
 
-export type ClientSettings = Access & {
+export type ClientSettings = Omit<Access, keyof Credentials> & {
+  readonly login: Login;
   /** The caller's own address comes first. */
   readonly seeds: readonly string[];
   readonly retries: number;
@@ -221,15 +223,10 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
   if (addressMap !== undefined && !isObject(addressMap) && typeof addressMap !== "function")
     refuse("addressMap", `is ${kindOf(addressMap)}: an object or a function`);
   tlsOf(sources);
-  // Each new connection reads the credentials, which the application may rotate.
   return {
     seeds: [firstAddress(servers, options), ...seedsOf(first("seeds"))],
-    get username() {
-      return (first("username") || undefined)?.toString();
-    },
-    get password() {
-      return (first("password") || undefined)?.toString();
-    },
+    login: new Login(passed, (name) => (first(name) || undefined)?.toString()),
+    // Each new connection reads it, since the application may rotate its certificate.
     get tls() {
       return tlsOf(sources);
     },

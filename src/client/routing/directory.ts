@@ -163,11 +163,11 @@ export class Directory {
     return hasLeft;
   }
 
-  /** Asks a lone server, on a connection of `peers`, whether it has got a replica since. */
-  async lookForReplicas(peers: Peers): Promise<void> {
+  /** Asks a lone server whether it has got a replica since. */
+  async lookForReplicas(): Promise<void> {
     if (nowMs() < this.#nextLookMs) return;
     this.#nextLookMs = Infinity;
-    const reply = await peers.ask(this.informant, "ROLE").catch(() => null);
+    const reply = await this.#peers.ask(this.informant, "ROLE").catch(() => null);
     if (reply?.mark === "-" && !/^(?:LOADING|BUSY) /.test(stringOf(reply))) return;
     this.#nextLookMs = nowMs() + LOOK_GAP_MS;
     if (itemsOf(itemsOf(reply ?? undefined)[2]).length > 0) await this.refresh();

@@ -13,7 +13,8 @@ import { checked, itemsOf, stringOf } from "../reply-values.ts";
 import { BackOff } from "./back-off.ts";
 import { BlockedCalls } from "./blocked-call.ts";
 import type { ClientSettings } from "./client-settings.ts";
-import { Directory, isDialable } from "./directory.ts";
+import { Directory, isDialable, slotOf } from "./directory.ts";
+import { LatePops } from "./late-pops.ts";
 import { PushLines } from "./push-lines.ts";
 import { SentScripts } from "./sent-scripts.ts";
 import { WriteWaits } from "./write-waits.ts";
@@ -116,7 +117,7 @@ export class Router {
     this.#redirectsMax = options.retries;
     this.peers = new Peers(options, this.timeoutMs, [["HELLO", 3]]);
     this.#readers = new Peers(options, this.timeoutMs, [["HELLO", 3], ["READONLY"]]);
-    // The copy inherits the getters of the credentials.
+    // The copy inherits the getter of `tls`.
     const access = Object.create(options, { db: { value: 0 } }) as ClientSettings;
     this.directory = new Directory(
       new Peers(access, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS)),
@@ -124,7 +125,10 @@ export class Router {
     );
     this.pushLines = new PushLines(this.peers, this.timeoutMs);
     this.#writeWaits = new WriteWaits(this.peers, this.directory, this.timeoutMs);
-    this.#blockedCalls = new BlockedCalls(this.timeoutMs);
+    const latePops = new LatePops((words, key) =>
+      this.run({ requests: [words], slot: slotOf(key), key, isRead: false, mayWrite: true }),
+    );
+    this.#blockedCalls = new BlockedCalls(this.timeoutMs, latePops);
     this.#stopWatching = repeat(STALL_MS / 2, () => void this.#dropReplaced());
   }
 
@@ -135,7 +139,7 @@ export class Router {
       const stalled = peers.stalled(STALL_MS);
       if (stalled.length === 0) continue;
       if (this.directory.isLone) {
-        await this.directory.lookForReplicas(peers);
+        await this.directory.lookForReplicas();
         continue;
       }
       for (const address of stalled) this.directory.suspects.set(address, nowMs());

@@ -15,6 +15,8 @@ export type ClientSocket = {
   /** Closes only the sending half. */
   end(): void;
   destroy(): void;
+  /** The connection no longer keeps the process alive. */
+  unref(): void;
 };
 
 const KEEP_ALIVE_MS = 15_000;
@@ -49,6 +51,7 @@ function wrap(socket: Socket): ClientSocket {
     listen: (onData, onClose) => void socket.on("data", onData).on("close", onClose),
     end: () => void socket.end(),
     destroy: () => void socket.destroy(),
+    unref: () => void socket.unref(),
   };
 }
 
