@@ -13,8 +13,13 @@ export type Flat<T> = object & { readonly [Name in keyof T]: Value } & {
   readonly [Symbol.iterator]?: never;
 };
 
-/** Pairs, or a value of an interface. */
-export type PairsOf<T> = ValuePairs | (unknown extends T ? never : T & Flat<T>);
+/**
+ * Pairs, or a value of an interface. The last branch is never taken: it makes TypeScript infer a
+ * whole union for `T`, where the first would give it one member.
+ */
+export type PairsOf<T> = [T] extends [unknown]
+  ? ValuePairs | (unknown extends T ? never : T & Flat<T>)
+  : T & Flat<T>;
 
 /**
  * In the store and the client, these replace the plain signatures. TypeScript infers no parameters

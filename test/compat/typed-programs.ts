@@ -139,6 +139,16 @@ const SINCE_0_9: Programs = {
     const results: Awaited<ReturnType<ClientTransaction["exec"]>> = [1];
     return (await chain.exec())[1];
   }`,
+  "union-of-interfaces": `interface Created { type: "created"; id: string }
+  interface Paid { type: "paid"; id: string; cents: number }
+  export const append = (event: Created | Paid) =>
+    [client.xadd("s", event), store.xadd("s", event), store.multi().mset(event).exec()];`,
+  "generic-commit": `const commit = async <R extends unknown[]>(chain: ClientTransaction<R>) => chain.exec();
+  export async function first(): Promise<unknown> {
+    const chain = client.multi();
+    for (const key of keys) chain.llen(key);
+    return (await commit(chain))[0];
+  }`,
   "exported-connect": "export const connect = ClusterClient.connect.bind(ClusterClient);",
 };
 

@@ -97,8 +97,8 @@ export type ClientTransaction<Results extends unknown[] = [], Failure = never> =
      * first error.
      */
     exec(...ifNoSteps: Results extends [] ? [] : [never]): Promise<unknown[] | Failure>;
-    /** For generic code, where the conditional type below would stay unresolved. */
-    exec(): Promise<Results | Failure>;
+    /** For generic code, which must be able to return the results as its own type. */
+    exec(): Promise<(Results & (Results extends [] ? unknown[] : unknown)) | Failure>;
     /** For `ReturnType`, which takes the last overload unless its parameters repeat. */
     exec(...none: never[]): Promise<(Results extends [] ? unknown[] : Results) | Failure>;
   };
