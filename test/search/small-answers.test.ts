@@ -207,3 +207,11 @@ test("a Top-K closes the gaps between its names rarely, whatever its k", () => {
     assert.ok(listed.every((name: string) => names.includes(name)));
   }
 });
+
+test("FT.INFO gives sizes and averages as doubles, which exporters insist on", () => {
+  const db = new Searcher();
+  db.ask("FT.CREATE i SCHEMA t TEXT");
+  const figures = [...db.raw("FT.INFO i").matchAll(/(\w+_(?:mb|avg))\r\n(.)/g)];
+  assert.equal(figures.length, 11);
+  for (const [, name, mark] of figures) assert.match(mark!, /[$,]/, name);
+});

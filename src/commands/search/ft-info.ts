@@ -58,8 +58,10 @@ const COLLECTOR_FIELDS =
   "bytes_collected total_ms_run total_cycles average_cycle_time_ms last_run_time_ms " +
   "gc_numeric_trees_missed gc_blocks_denied";
 
-function zeros(names: string): Record<string, number> {
-  return Object.fromEntries(names.split(" ").map((name) => [name, 0]));
+/** Sizes and averages are doubles, or redis_exporter skips the index. */
+function zeros(names: string): Record<string, InfoValue> {
+  const zeroOf = (name: string): InfoValue => (/_(?:mb|avg)$/.test(name) ? double(0) : 0);
+  return Object.fromEntries(names.split(" ").map((name) => [name, zeroOf(name)]));
 }
 
 function double(x: number): Answer {
