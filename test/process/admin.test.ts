@@ -1,13 +1,13 @@
 /** The admin port of the real process: metrics against INFO, health, and what HTTP refuses. */
 import assert from "node:assert/strict";
-import { copyFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import net from "node:net";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { ask, startNode, untilAll } from "../cluster/nodes.ts";
 import { planTrio } from "../quorum/members.ts";
 import { executable, withExecutable } from "../support/build.ts";
-import { needsLong, needsOurs } from "../support/environment.ts";
+import { needsLong, needsOurs, needsPosix, repositoryRoot } from "../support/environment.ts";
 import { type MetricFamily, parseExposition, total } from "../support/exposition.ts";
 import { until } from "../support/owners.ts";
 import { freePort, holdPort, removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -387,4 +387,19 @@ describe("the port", needsOurs(), () => {
     assert.match(without.stderr, /Cannot find module .*admin\.js/);
     removeFolder(folder);
   });
+});
+
+test("the manual's probe works as it is pasted", needsPosix("bash"), async () => {
+  const manual = readFileSync(path.join(repositoryRoot, "docs/operate/metrics.md"), "utf8");
+  const probe = /^HEALTHCHECK CMD (.*)/m.exec(manual)![1]!;
+  assert.doesNotMatch(probe, /\$/, "Compose would put in its own variable");
+  const server = await startZeroHop({ "admin-port": await freePort() });
+  const status = async (page: string) => {
+    const words = probe.replace("7090", String(adminPort(server))).replace("/readyz", page);
+    const [program, ...rest] = JSON.parse(words) as string[];
+    return (await runProgram(program!, rest)).code;
+  };
+  await until("the probe passes", async () => (await status("/readyz")) === 0);
+  assert.equal(await status("/missing"), 1);
+  await server.stop();
 });
