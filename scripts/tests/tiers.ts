@@ -28,10 +28,15 @@ const WITH_REDIS: readonly string[] = [
   "test/compat/",
 ];
 
-/** One or two files for each area, on real processes. */
+/** Areas whose tests all run. */
+const WHOLE: readonly string[] = ["client", "embed", "http", "mixed", "owners", "tool"].map(
+  (folder) => `test/${folder}/`,
+);
+
+/** One or two files for each other main area, on real processes. */
 const MAIN: readonly string[] = [
   ...["persistence/append-only", "replication/primary", "cluster/failover", "quorum/elections"],
-  ...["owners/routing", "threads/threads", "threads/moves", "links/contract", "process/package"],
+  ...["threads/threads", "threads/moves", "links/contract", "process/package"],
   ...["lua/scripts", "differential/protocol", "differential/array", "differential/vector-set"],
   ...["search/small-answers", "clients/search", "probabilistic/properties"],
   ...["values/values-by-paths", "values/json-pieces"],
@@ -93,7 +98,7 @@ function repeatsIn(setting: SettingName): Job[] {
 /** What `.ci/run` runs after the quick set. */
 export function ciJobs(): Job[] {
   const excluded = filesAt(NO_UNITS);
-  const files = filesAt([...UNITS, ...WITH_REDIS, ...MAIN]);
+  const files = filesAt([...UNITS, ...WITH_REDIS, ...WHOLE, ...MAIN]);
   return jobsOf(
     files.filter((file) => !isQuick(file) && !excluded.includes(file)),
     "default",

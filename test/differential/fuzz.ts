@@ -38,7 +38,7 @@ export async function runBatch(
   return undefined;
 }
 
-function isSame(command: readonly string[], redis: Reply, ours: Reply): boolean {
+export function isSame(command: readonly string[], redis: Reply, ours: Reply): boolean {
   const line = command.map((arg) => arg.toUpperCase()).join(" ");
   const [, ms] = /^(P?)(TTL|EXPIRETIME) /.exec(line) ?? [];
   if (ms !== undefined && redis.mark === ":" && ours.mark === ":") {

@@ -34,7 +34,7 @@ export async function until(what: string, isSo: () => Promise<boolean>): Promise
   }
 }
 
-export async function follow(replica: RespClient, primary: Server): Promise<void> {
+export async function follow(replica: RespClient, primary: Pick<Server, "port">): Promise<void> {
   await say(replica, "REPLICAOF", "127.0.0.1", primary.port);
   await linked(replica);
 }

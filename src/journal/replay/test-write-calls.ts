@@ -189,6 +189,16 @@ function argsOf(words: readonly string[]): Args {
 
 const TABLE = new CommandTable(COMMANDS);
 
+/** A call's command and the positions of its keys, or null if the call is malformed. */
+export function parseCall(words: readonly string[]): { command: Command; keys: number[] } | null {
+  const args = argsOf(words);
+  const command = TABLE.resolve(args, 0);
+  if (command === null || !command.takes(words.length)) return null;
+  const keys = new KeyList();
+  command.keyPositions(args, keys);
+  return { command, keys: Array.from({ length: keys.count }, (_, k) => keys.at[k]!) };
+}
+
 export class WriteCalls {
   readonly names: readonly string[];
   private readonly random: Random;
@@ -227,13 +237,9 @@ export class WriteCalls {
 
   /** Puts a prefix before each key of a call. Returns its command, or null if it is malformed. */
   addPrefix(words: string[], prefix: string): Command | null {
-    const args = argsOf(words);
-    const command = TABLE.resolve(args, 0);
-    if (command === null || !command.takes(words.length)) return null;
-    const keys = new KeyList();
-    command.keyPositions(args, keys);
-    for (let k = 0; k < keys.count; k++) words[keys.at[k]!] = prefix + words[keys.at[k]!];
-    return command;
+    const call = parseCall(words);
+    for (const at of call?.keys ?? []) words[at] = prefix + words[at];
+    return call?.command ?? null;
   }
 
   next(unixMs: number): string[] {
