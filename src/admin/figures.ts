@@ -14,7 +14,7 @@ import { openFiles, systemUsage, type Usage } from "../env/process/usage.ts";
 import type { Database } from "../keyspace/database.ts";
 import { averageTimeToLive } from "../keyspace/expiry/expiry.ts";
 import { usedBytes } from "../keyspace/tables/roots.ts";
-import { CHUNKS_MAX, SLOTS, SPAN_BYTES } from "../limits.ts";
+import { CHUNKS_MAX, SLOTS, SPAN_BYTES, USED_BYTES_SHOWN_MIN } from "../limits.ts";
 import {
   CHUNK_ROW_WORDS,
   CHUNK_ROWS_AT,
@@ -185,7 +185,7 @@ export class Figures {
 
   /** Bytes in blocks of the heap: `used_memory` of INFO. */
   usedBytes(): number {
-    return usedBytes(this.view.store.heap);
+    return Math.max(usedBytes(this.view.store.heap), USED_BYTES_SHOWN_MIN);
   }
 
   /** `used_memory` of each owner: its dataset and an equal share of what belongs to nobody. */

@@ -79,7 +79,7 @@ export const MEMORY_ROWS: readonly Metric[] = [
   single(
     "gauge",
     "zerohop_memory_used_bytes",
-    "Bytes in blocks of the heap, tables and roots included: what maxmemory is compared with.",
+    "Bytes in blocks of the heap, tables included, roots not: what maxmemory is compared with.",
     (figures) => figures.usedBytes(),
   ),
   single(

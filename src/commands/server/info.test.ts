@@ -224,7 +224,7 @@ describe("memory", () => {
   test("counts blocks, and the dataset apart from the rest", () => {
     const client = new TestServer().connect();
     const before = client.info("memory");
-    assert.equal(before.get("used_memory"), "0");
+    assert.equal(before.get("used_memory"), "8", "health checks take 0 for a failed reading");
     for (let i = 0; i < 1000; i++) client.say(`SET key:${i} ${"x".repeat(100)}`);
     const memory = client.info("memory");
     const of = (name: string): number => Number(memory.get(name));

@@ -535,7 +535,7 @@ export class Dispatcher implements ShardsHost {
     if (outcome !== DONE) return outcome;
     // Within a script or a transaction, the error of a withdrawn reply stands.
     const isGroup = command.locks === LOCKS_QUEUED || command.locks === LOCKS_SCRIPT;
-    if (reply.missedBytes > 0 && !isGroup && watcher.waitsForRoom(session, reply.missedBytes)) {
+    if (reply.missedBytes > 0 && !isGroup && watcher.waitsForRoom(session)) {
       reply.retractError(reply.length - OOM_REPLY_BYTES);
       return PARKED;
     }

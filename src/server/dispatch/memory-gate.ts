@@ -22,7 +22,7 @@ import type { Config } from "../../config/config.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
 import type { Store } from "../../keyspace/store.ts";
 import { usedBytes } from "../../keyspace/tables/roots.ts";
-import { BIG_ARGUMENT_BYTES, SPAN_BYTES, TINY_BYTES, UNIT_BYTES } from "../../limits.ts";
+import { BIG_ARGUMENT_BYTES, SPAN_BYTES, UNIT_BYTES } from "../../limits.ts";
 import { H_RESERVED_UNITS, H_SPANS_USED } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { ADMITTED, LATER, type MemoryVerdict, REFUSED } from "../../protocol/parser.ts";
@@ -45,8 +45,6 @@ const HOLES_MIN = 16;
 const SLACK_BYTES_MAX = 4096;
 /** The least memory that connections must use before writes are refused because of them. */
 const CROWD_BYTES: number = 8 << 20;
-/** In an exhausted process, tiny writes go on until the heap has really grown by this much. */
-const TINY_GROWTH_BYTES: number = 512 << 10;
 const GROWN_UNITS: number = (2 << 20) / UNIT_BYTES;
 
 const WAITS = statIndex("memory_waits");
@@ -112,8 +110,6 @@ export class MemoryGate {
   private allocatedBefore = 0;
   /** This thread's allocation count when the budget was last told of growth. */
   private grownAt = 0;
-  /** How far the heap may grow while the process is exhausted, or 0 if it is not. */
-  private touchedBytesMax = 0;
   /** Reserved heap units: `reserved` for the current request, `held` for a request that waits. */
   private reserved = 0;
   private held = 0;
@@ -222,14 +218,11 @@ export class MemoryGate {
       this.grownAt = heap.allocatedUnits;
       budget.allocated(GROWN_UNITS * UNIT_BYTES);
     }
-    if (!budget.isExhausted) this.touchedBytesMax = 0;
     if (!budget.isExhausted || isApplying || this.isPaused) return true;
     // A heap that has reached `maxmemory` reuses the memory of deleted and evicted keys.
     const { pool } = heap;
     const touched = pool.touchedSpans() * SPAN_BYTES;
     const isGrown = touched + RESERVE_BYTES > this.limit.maxmemory;
-    this.touchedBytesMax ||= touched + TINY_GROWTH_BYTES;
-    if (bytes <= TINY_BYTES && touched < this.touchedBytesMax) return true;
     const hasRoom = isGrown || pool.idleSpans() * SPAN_BYTES > 2 * bytes;
     return hasRoom || this.host.connectionBytes() < CROWD_BYTES;
   }

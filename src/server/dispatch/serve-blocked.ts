@@ -231,7 +231,7 @@ export class Serving {
       return take(db, args, at, 1, reply);
     } catch (thrown) {
       replaceReply(reply, 0, thrown);
-      return reply.missedBytes === 0 || !context.services.clients.makesRoom(reply.missedBytes);
+      return reply.missedBytes === 0 || !context.services.clients.areBuffersFull();
     }
   }
 

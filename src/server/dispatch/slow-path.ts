@@ -21,7 +21,7 @@ export type MemoryGuard<S = Session> = {
   beforeHandler(session: S, command: Command, reply: Reply): void;
   afterHandler(reply: Reply): void;
   /** Like `mustWait`, for a command whose reply was withdrawn. */
-  waitsForRoom(session: S, bytes: number): boolean;
+  waitsForRoom(session: S): boolean;
   ran(session: S, replyBytes: number): void;
 };
 

@@ -434,9 +434,8 @@ export class ClientSession
     return this.host.pressure.holdsInput(this, announced, waiter);
   }
 
-  waitsForRoom(bytes: number): boolean {
-    const { pressure } = this.host;
-    return this.isPausable && pressure.makesRoom(bytes, this) && pressure.queue(this);
+  waitsForRoom(): boolean {
+    return this.host.pressure.waitsForRoom(this);
   }
 
   parsedRequestDone(): void {

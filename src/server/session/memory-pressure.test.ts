@@ -1,9 +1,12 @@
 /** The order of remedies, in a container whose free memory the test sets. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { enableVerifying } from "../../base/assert.ts";
 import { type Container, NO_CONTAINER } from "../../base/memory-budget.ts";
 import { requestText } from "../../protocol/test-request.ts";
 import { type TestClient, TestServer } from "../test-server.ts";
+
+enableVerifying();
 
 const MB = 1 << 20;
 const LIMIT_BYTES = 256 * MB;
@@ -40,6 +43,18 @@ function cappedServer(settings: Record<string, string> = {}, more: Partial<Conta
       tick();
     },
   };
+}
+
+/** A change of the limit gives the heap its own. */
+function resizedServer(maxmemoryMb: number) {
+  const settings = { maxclients: "3000", maxmemory: String(maxmemoryMb * MB) };
+  const capped = cappedServer(settings, {
+    limitBytes: 2 * LIMIT_BYTES,
+    readLimit: () => LIMIT_BYTES,
+  });
+  capped.server.slowTick();
+  capped.tick();
+  return capped;
 }
 
 function askWithoutReading(client: TestClient, pages: number): void {
@@ -109,12 +124,12 @@ test("without room for one read from each client, only operators are read", () =
 });
 
 test("connections are refused only when they do not fit, and an operator still frees memory", () => {
-  const { admin, server } = cappedServer({ maxclients: "3000", maxmemory: String(200 * MB) });
+  const { admin, crowd, leave, server } = cappedServer();
   const connect = () => server.connect({ isSecure: true });
-  let admitted = 0;
-  while (connect().say("EXISTS page") === ":1\r\n") admitted++;
-  // 152 MiB remain beside the program and the kernel's share.
-  assert.equal(Math.round((152 * 1024) / admitted), 72);
+  crowd(200);
+  leave(1);
+  assert.equal(connect().say("EXISTS page"), ":1\r\n");
+  leave(-1);
   const operator = connect();
   assert.equal(operator.say("PING"), "+PONG\r\n");
   for (let n = 0; n < 100; n++) connect();
@@ -353,31 +368,44 @@ test("JSON.ARRPOP waits with a long reply, and is skipped if its client has left
   assert.equal(admin.text("JSON.GET jobs"), '["a","b"]');
 });
 
-for (const isBlocked of [false, true]) {
-  test(`lagging subscribers give way to a ${isBlocked ? "blocked" : "plain"} pop`, () => {
-    let subscriber: TestClient | undefined;
-    const residentBytes = (): number => USABLE_BYTES - (subscriber?.link.unfinished ? 1 : 30) * MB;
-    const { admin, crowd, server, tick } = cappedServer({}, { residentBytes });
-    const [worker] = crowd(1);
-    subscriber = server.connect();
-    subscriber.link.destroy = function () {
-      this.unfinished = 0;
-      this.isClosed = true;
-    };
-    subscriber!.say("SUBSCRIBE news");
-    subscriber!.link.isStuck = true;
+for (const [read, isBlocked] of [
+  ["LRANGE jobs 0 -1", false],
+  ["BLMPOP 0 1 jobs LEFT COUNT 100", false],
+  ["BLMPOP 0 1 jobs LEFT COUNT 100", true],
+] as const) {
+  test(`${isBlocked ? "a blocked " : ""}${read} that does not fit fails alone`, () => {
+    const { admin, crowd, leave, tick } = cappedServer();
+    const [reader, ...subscribers] = crowd(10);
+    for (const subscriber of subscribers) {
+      subscriber.say("SUBSCRIBE news");
+      subscriber.link.isStuck = true;
+    }
     for (let n = 0; n < 100; n++) admin.call("RPUSH", "ready", PAGE);
-    for (let n = 0; n < 300; n++) admin.call("PUBLISH", "news", PAGE);
-    tick();
+    for (let n = 0; n < 100; n++) admin.call("PUBLISH", "news", PAGE);
+    leave(3);
     if (!isBlocked) admin.say("RENAME ready jobs");
-    assert.equal(worker!.say("BLMPOP 0 1 jobs LEFT COUNT 100"), "");
+    reader!.say(read);
     if (isBlocked) admin.say("RENAME ready jobs");
     tick();
-    assert.ok(subscriber!.isClosed);
-    tick();
-    assert.ok(worker!.link.sent.length > 5e6);
+    assert.match(reader!.link.sent, /^-OOM/);
+    assert.equal(admin.say("LLEN jobs"), ":100\r\n");
+    assert.ok(subscribers.every((one) => !one.isClosed));
   });
 }
+
+test("a blocked pop that does not fit waits while buffers are full", () => {
+  const { admin, crowd, end, leave, tick } = fullServer();
+  const [worker] = crowd(1);
+  worker!.say("BLMPOP 0 1 jobs LEFT COUNT 400");
+  for (let n = 0; n < 400; n++) admin.call("RPUSH", "ready", PAGE.slice(-10_000));
+  admin.say("RENAME ready jobs");
+  tick();
+  assert.equal(worker!.link.sent, "");
+  end();
+  leave(100);
+  tick();
+  assert.ok(worker!.link.sent.length > 4e6);
+});
 
 test("a tracking client with unread replies is slowed down, not closed", () => {
   const { crowd, leave } = cappedServer();
@@ -414,19 +442,6 @@ test("a cache evicts once connections have taken the room of its keys", () => {
   assert.ok(idle.every((one) => !one.isClosed));
   leave(-16);
   assert.deepEqual([idle[0]!.isClosed, idle.at(-1)!.isClosed], [false, true]);
-});
-
-test("tiny writes are served until the heap has grown, although connections have its room", () => {
-  const { admin, crowd, leave } = cappedServer({ maxmemory: String(150 * MB) });
-  crowd(700);
-  leave(-11);
-  const replies = (keys: number): string[] => {
-    const set = (_: unknown, n: number) => admin.call("SET", `k${n % keys}`, PAGE.slice(-900));
-    return [...new Set(Array.from({ length: 2000 }, set))].map((reply) => reply.slice(0, 4).trim());
-  };
-  assert.deepEqual(replies(8), ["+OK"]);
-  assert.match(admin.call("SET", "long", PAGE), /^-OOM/);
-  assert.deepEqual(replies(2000), ["+OK", "-OOM"]);
 });
 
 test("a replica closes its newest connections, since it cannot refuse keys", () => {
@@ -467,23 +482,13 @@ for (const limitBytes of [LIMIT_BYTES * 4, Number.POSITIVE_INFINITY]) {
 
 test("Sentinel's hello neither waits nor closes a reserved connection", () => {
   const hello = "PUBLISH __sentinel__:hello 127.0.0.1,26379\r\nPING\r\n";
-  const { admin, leave } = fullServer();
+  const { admin, crowd, leave, server } = fullServer();
   leave(-11);
   assert.equal(admin.send(hello), ":0\r\n+PONG\r\n");
-  const crowded = cappedServer({ maxclients: "3000" });
-  const connect = () => crowded.server.connect({ isSecure: true });
-  while (connect().say("EXISTS page") === ":1\r\n");
+  const connect = () => server.connect({ isSecure: true });
+  crowd(200);
+  assert.match(connect().say("EXISTS page"), /^-ERR max number of clients/);
   assert.equal(connect().send(hello), ":0\r\n+PONG\r\n");
-});
-
-test("a waiting pop reads nothing ahead once the margin is half gone", () => {
-  const { crowd, leave, server } = fullServer();
-  const [worker] = crowd(1);
-  leave(-11);
-  assert.equal(worker!.say("LPOP jobs"), "");
-  worker!.link.unread = "PING\r\n";
-  server.slowTick();
-  assert.equal(worker!.link.unread, "PING\r\n");
 });
 
 test("a client that stalls in an argument that got no block delays no long request", () => {
@@ -551,83 +556,12 @@ test("the process is measured within a turn that serves many clients", () => {
   assert.ok(peakBytes < 15 * MB, `the process grew by ${peakBytes} bytes`);
 });
 
-test("a short read that had to wait for a moment is not taken for a long one", () => {
-  const { crowd, leave, server } = fullServer();
-  const [bystander] = crowd(1);
+test("with the margin half gone, short commands are served at once", () => {
+  const { admin, leave } = fullServer();
   leave(-11);
-  assert.equal(bystander!.say("GET none"), "");
-  leave(1);
-  server.slowTick();
-  assert.equal(bystander!.link.sent, "$-1\r\n");
+  const replies = admin.send("SET k v\r\nGET k\r\nEVAL return(1) 0\r\nPUBLISH news hello\r\n");
+  assert.equal(replies, "+OK\r\n$1\r\nv\r\n:1\r\n:0\r\n");
 });
-
-test("with the margin half gone, a bystander is still served each second, and pipelines wait", () => {
-  const { crowd, leave, server } = fullServer();
-  const [bystander, ...pipeliners] = crowd(100);
-  leave(-11);
-  for (const one of pipeliners) one.send("SET k v\r\n".repeat(200));
-  for (const line of ["SET k v", "GET k", "EVAL return(1) 0", "PUBLISH news hello"]) {
-    assert.equal(bystander!.say(line), "");
-    server.slowTick();
-    assert.match(bystander!.link.sent, /^[+$:]/, line);
-  }
-  assert.ok(pipeliners.every(({ link }) => link.sent === ""));
-});
-
-for (const [line, eachSecond] of [
-  ["GET k", 14],
-  ["PUBLISH news hello", 128],
-] as const) {
-  test(`with the margin half gone, ${line} runs only ${eachSecond} times a second`, () => {
-    const { admin, crowd, leave, server } = fullServer();
-    admin.call("SET", "k", "v".repeat(10_000));
-    const clients = crowd(300);
-    leave(-11);
-    for (const client of clients) client.say(line);
-    const served = (): number => {
-      server.slowTick();
-      return clients.filter(({ link }) => link.sent !== "").length;
-    };
-    assert.deepEqual([served(), served()], [eachSecond, 2 * eachSecond]);
-  });
-}
-
-test("a short write that had to wait for a moment does not stay behind long requests", () => {
-  const { crowd, end, leave, server } = fullServer();
-  const [bystander, ...writers] = crowd(20);
-  for (const writer of writers) writer.send(LONG_SET.slice(0, 20_000));
-  leave(-11);
-  assert.equal(bystander!.say("SET k v"), "");
-  leave(-1);
-  end();
-  server.slowTick();
-  assert.equal(bystander!.link.sent, "+OK\r\n");
-});
-
-for (const [greeting, command] of [
-  ["MONITOR", "SET"],
-  ["SUBSCRIBE news", "PUBLISH"],
-] as const) {
-  test(`a transaction with a long ${command} waits while the server is behind with messages`, () => {
-    const { admin, crowd, end, server } = fullServer();
-    const [listener, sender] = crowd(2) as [TestClient, TestClient];
-    listener.say(greeting);
-    listener.link.isStuck = true;
-    listener.link.inTransit = () => listener.link.unfinished;
-    const transaction = (name: string, bytes: number): string =>
-      `MULTI\r\n${requestText([name, "news", "m".repeat(bytes)])}EXEC\r\n`;
-    const executed = (): number => sender.link.sent.split("*1").length - 1;
-    for (let n = 0; n < 2; n++) admin.call(command, "news", "m".repeat(10_000));
-    server.host.settle();
-    sender.send(transaction(command, 10_000).repeat(5));
-    assert.equal(executed(), 0);
-    assert.match(admin.send(transaction(command, 100)), /\*1/);
-    if (command === "PUBLISH") assert.match(admin.send(transaction("SET", 10_000)), /\*1/);
-    listener.link.drain();
-    end();
-    assert.equal(executed(), 5);
-  });
-}
 
 test("a refused TLS client gets its error unless a measurement finds the margin half gone", () => {
   const { crowd, leave, server } = cappedServer();
@@ -672,35 +606,55 @@ test("the compiler waits only under pressure, while one of its jobs might not fi
   assert.deepEqual([1, -4, -6].map(isHeldAt), [false, false, true]);
 });
 
-for (const [maxmemoryMb, roomMb] of [
-  [0, 152],
-  [10, 143],
-  [100, 121],
+for (const [maxmemoryMb, leftMb, admitted] of [
+  // The sizing rule covers 1,024 clients, which need no more than their own room.
+  [56, 1, 1024],
+  // Beyond it, each needs 24 KiB for a read, besides the estimate since the last measurement.
+  [56, 36, 1508],
+  [150, 12, 487],
+  [0, 12, 487],
 ] as const) {
-  test(`with maxmemory ${maxmemoryMb}mb, freed memory that stays resident leaves connections ${roomMb} MiB`, () => {
-    const settings = { maxclients: "3000", maxmemory: String(maxmemoryMb * MB) };
-    // A change of the limit gives the heap its own.
-    const limit = { limitBytes: 2 * LIMIT_BYTES, readLimit: () => LIMIT_BYTES };
-    const { server } = cappedServer(settings, { ...limit, keepsFreedMemory: true });
-    server.slowTick();
-    let admitted = 0;
-    while (server.connect({ isSecure: true }).say("EXISTS page") === ":1\r\n") admitted++;
-    assert.equal(Math.round((roomMb * 1024) / admitted), 96);
+  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free, ${admitted} TLS clients fit`, () => {
+    const { admin, leave, server } = resizedServer(maxmemoryMb);
+    leave(leftMb);
+    admin.link.destroy();
+    let count = 0;
+    while (server.connect({ isSecure: true }).say("EXISTS page") === ":1\r\n") count++;
+    assert.equal(count, admitted);
+  });
+}
+
+for (const [maxmemoryMb, isSlowed] of [
+  [10, false],
+  [90, true],
+  [0, true],
+] as const) {
+  test(`with maxmemory ${maxmemoryMb}mb, unread replies ${isSlowed ? "leave" : "need not leave"} room for future keys`, () => {
+    const { admin, crowd } = resizedServer(maxmemoryMb);
+    const readers = crowd(10);
+    for (const reader of readers) askWithoutReading(reader, 60);
+    const unread = readers.reduce((sum, { link }) => sum + link.unfinished, 0);
+    assert.equal(unread < 15 * MB, isSlowed, `${unread} bytes are unread`);
+    assert.equal(admin.send(LONG_SET) + admin.say("GET page").length, "+OK\r\n50010");
+    assert.ok(crowd(1000).every((one) => one.say("EXISTS page") === ":1\r\n"));
   });
 }
 
 test("a pop that runs with the margin half gone is still skipped if its client has left", () => {
-  const { admin, crowd, end, leave, server } = fullServer();
+  const { admin, crowd, leave, server } = fullServer();
   admin.say("RPUSH jobs a b");
-  const [gone, staying] = crowd(2);
+  const [gone, staying] = crowd(2) as [TestClient, TestClient];
   leave(-11);
-  assert.equal(gone!.say("LPOP jobs") + staying!.say("LPOP jobs"), "");
-  gone!.link.hasPeerClosed = true;
-  staying!.link.unread = "PING\r\n";
-  end();
-  server.slowTick();
+  const pop = Buffer.from("LPOP jobs\r\n");
+  for (const { session } of [gone, staying]) {
+    session.waitsForMemory();
+    session.onData(pop, pop.length);
+  }
+  gone.link.hasPeerClosed = true;
+  staying.link.unread = "PING\r\n";
+  server.host.settle();
   assert.equal(admin.say("LLEN jobs"), ":1\r\n");
-  assert.deepEqual([staying!.link.sent, staying!.link.unread], ["$1\r\na\r\n", "ING\r\n"]);
+  assert.deepEqual([staying.link.sent, staying.link.unread], ["$1\r\na\r\n", "ING\r\n"]);
 });
 
 test("a pop that has waited in the kernel is skipped if the end of the input follows it", () => {

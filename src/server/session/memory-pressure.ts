@@ -1,27 +1,29 @@
 /**
- * Protects a thread whose clients outgrow the container. Only memory that is in use counts, and
- * the clients that hold it or ask for much pay for a shortage. The remedies, in order:
+ * Protects a thread whose clients outgrow the container. The clients that hold memory or ask for
+ * much pay for a shortage. Once the budget has collected its garbage, the remedies are, in order:
  *
- *   1  Reclaim. The budget collects garbage as buffers grow, and shrinks a process that is full.
- *   2  Slow down. `tight`: a client whose replies have not drained runs nothing, and is not read
- *      until it appears to be blocked on sending a long pipeline. `full`: long requests and long
- *      replies wait in one queue, while short ones go on: see `reply-guard.ts`.
+ *   1  Slow down. `tight`: a client whose replies have not drained runs nothing, and is not read
+ *      until it appears to be blocked on sending a long pipeline.
+ *   2  Wait. `full`: long requests and long replies wait in one queue, while short ones go on: see
+ *      `reply-guard.ts`.
  *   3  Refuse connections, except for a few: see `reserved-connections.ts`.
  *   4  Close the largest of the clients that cannot be slowed down: listeners that lag, and clients
  *      that have stopped. If the process is about to be killed, close the largest of any kind.
  *
  * Replication streams and the embedding program are exempt, and the main thread is not involved.
  */
+import { verify } from "../../base/assert.ts";
 import {
   GARBAGE_BYTES,
   LARGE_BYTES,
   type MemoryBudget,
   UNLIMITED_MEMORY,
 } from "../../base/memory-budget.ts";
+import { SPAN_BYTES } from "../../limits.ts";
+import { H_SPANS_LIMIT } from "../../memory/layout.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { ThreadContext } from "../context.ts";
 import { type ClientMemory, fixedBytes, type MemoryClient } from "./client-memory.ts";
-import { connectionsFit } from "./connection-room.ts";
 import { PressureReport } from "./pressure-report.ts";
 import { type LimitedClient, READ_BYTES, SocketLimits } from "./socket-limits.ts";
 import { type StallingClient, Stalls } from "./stalls.ts";
@@ -46,6 +48,11 @@ const FULL_MS_MAX = 30_000;
 const NO_ROOM_AT: number = -5 << 20;
 /** Below this remaining budget, the safety margin is nearly gone, and any client may be closed. */
 const LAST_RESORT_AT: number = -14 << 20;
+/** The manual's sizing rule: beside the keys, this much for the program and for each client. */
+const SIZED_PROGRAM_BYTES: number = 100 << 20;
+const SIZED_CLIENT_BYTES: number = 100 << 10;
+/** What a TLS client holds while it waits: one record, and the start of a request. */
+const TLS_READ_BYTES: number = 24 << 10;
 const SHRINK_EVERY_MS = 1000;
 /** The minimum time between searches for clients to close, since a search visits all clients. */
 const RELIEVE_EVERY_MS = 5;
@@ -101,13 +108,8 @@ export type PressureHost = {
 
 export class MemoryPressure {
   level: "none" | "tight" | "full" = "none";
-  /** The last listener that had many messages in transit. */
-  busyListener: PressedClient | null = null;
   /** The waiting session that `everySecond` is resuming, although it has no room yet. */
   retried: PressedClient | null = null;
-  /** All the input that it has, and the replies that this second's retries have produced. */
-  retriedInputBytes = 0;
-  retriedReplyBytes = 0;
   readonly sockets: SocketLimits;
   readonly report: PressureReport;
   private readonly context: ThreadContext;
@@ -121,8 +123,8 @@ export class MemoryPressure {
   private awaitedBytes = 0;
   /** Room for the long requests that are arriving. It holds back only other long requests. */
   private promisedBytes = 0;
-  /** The room for a request or reply that the budget has refused. */
-  private wantedBytes = 0;
+  /** The part of `keysBytesMax` that is not resident yet, as of the last tick. */
+  private futureKeysBytes = 0;
   /** The buffer bytes freed since their peak, which `tick` reports to the budget as garbage. */
   private freedBytes = 0;
   private isScheduled = false;
@@ -156,10 +158,16 @@ export class MemoryPressure {
     return this.memory.fixed() >= CAUSE_BYTES;
   }
 
+  private get keysBytesMax(): number {
+    const { config, store } = this.context;
+    const heapBytes = store.control[H_SPANS_LIMIT]! * SPAN_BYTES;
+    return Math.min(config.maxmemory || heapBytes, heapBytes);
+  }
+
   /** The free bytes beyond what is kept for one more read from each client. */
   private get spareBytes(): number {
     const reads = Math.min(READ_BYTES * this.memory.clients(), 3 * this.buffers);
-    return this.budget.estimatedLeft - reads - GARBAGE_BYTES - this.wantedBytes;
+    return this.budget.estimatedLeft - reads - GARBAGE_BYTES;
   }
 
   /** Accounts for a session whose memory has changed by `growth`. Closes no client. */
@@ -176,7 +184,6 @@ export class MemoryPressure {
     if (growth === 0 && awaited === session.awaitedBytes) return;
     this.awaitedBytes += awaited - session.awaitedBytes;
     session.awaitedBytes = awaited;
-    if (awaited > 0 && session.hasMessagesPending) this.busyListener = session;
     if (growth > 0) this.budget.allocated(growth);
     // Skip listeners: they share their messages, so one listener's decrease may free nothing.
     if (!session.isListening) this.freedBytes = Math.max(0, this.freedBytes - growth);
@@ -203,10 +210,12 @@ export class MemoryPressure {
     const { budget, buffers, level, spareBytes } = this;
     const free = budget.estimatedLeft;
     const cause = level === "full" ? CAUSE_BYTES / 2 : CAUSE_BYTES;
-    const isFull = spareBytes < 0 && this.awaitedBytes >= (this.wantedBytes > 0 ? 1 : cause);
+    const isFull = spareBytes < 0 && this.awaitedBytes >= cause;
     // `buffers` counts a message once for each receiver, so the free memory must be low too.
     const tightAt = Math.min(buffers, budget.usableBytes / 3) * (level === "none" ? 1 : 1.5);
-    const isTight = buffers > CAUSE_BYTES && (free < tightAt || spareBytes < 0);
+    // Before Node 26, freed buffers stay resident, so they must not take the room of future keys.
+    const room = free - this.futureKeysBytes;
+    const isTight = buffers > CAUSE_BYTES && (room < tightAt || spareBytes < 0);
     this.level = isFull ? "full" : isTight ? "tight" : "none";
     if (this.level !== "none") this.sockets.tighten(free < NO_ROOM_AT);
     budget.holdCompiler(free < (this.level === "none" ? NO_ROOM_AT : GARBAGE_BYTES));
@@ -265,18 +274,9 @@ export class MemoryPressure {
     return this.waiting.has(session);
   }
 
-  /**
-   * The budget has refused `bytes`. True if it is worth trying again, because other clients hold
-   * that much, and the remedies apply to them. May be called within a command.
-   */
-  makesRoom(bytes: number, asker?: PressedClient): boolean {
-    const others = this.buffers - (asker === undefined ? 0 : buffersOf(asker));
-    if (others < CAUSE_BYTES || this.budget.estimatedLeft + others < bytes) return false;
-    const isAwaiting = this.awaitedBytes > (asker?.awaitedBytes ?? 0);
-    if (!isAwaiting && !this.closable(isLagging).some((one) => one !== asker)) return false;
-    this.wantedBytes = Math.max(this.wantedBytes, bytes + GARBAGE_BYTES);
-    this.findLevel();
-    return true;
+  /** For a request or reply that did not fit: queues it if the buffers of others are the cause. */
+  waitsForRoom(session: PressedClient): boolean {
+    return this.level === "full" && session.isPausable && this.queue(session);
   }
 
   /** Whether a write that finds no RAM for its keys should wait for buffers to give way. */
@@ -297,15 +297,12 @@ export class MemoryPressure {
 
   /** Resumes only as many sessions as there is room for. */
   private resumeWaiting(): void {
-    if (this.level === "full") return;
-    if (this.wantedBytes > 0) this.budget.abandoned();
-    this.wantedBytes = 0;
     if (!this.mayPromise) return;
     // Requests that have begun come first, or all would get their memory before any has finished.
     const isBegun = ([one]: [PressedClient, Waiter]): number =>
       Number(one.input.unfinishedBytes > 2 * READ_BYTES);
     for (const [session, waiter] of [...this.waiting].sort((a, b) => isBegun(b) - isBegun(a))) {
-      if (!this.mayPromise || this.wantedBytes > 0) return;
+      if (!this.mayPromise) return;
       if (!this.waiting.delete(session)) continue;
       this.promise(session, SHARE_BYTES);
       waiter.resume();
@@ -316,11 +313,9 @@ export class MemoryPressure {
   /** Retries each waiting request: it may be short, or need an error or a redirect by now. */
   everySecond(): void {
     if (this.waiting.size === 0) return;
-    this.retriedReplyBytes = 0;
     for (const [session, waiter] of [...this.waiting]) {
       if (!this.waiting.delete(session)) continue;
       this.retried = session;
-      this.retriedInputBytes = session.input.unfinishedBytes + session.input.unparsed;
       waiter.resume();
     }
     this.retried = null;
@@ -333,11 +328,16 @@ export class MemoryPressure {
     return this.level !== "full" && ms >= (this.spareBytes > 0 ? SENDING_MS : STOPPED_MS);
   }
 
+  /**
+   * Beyond the sizing rule, one read of each TLS client must fit too. Otherwise idle connections
+   * take all memory, and the crowds of seeds 209 and 228 kill a server on Node 24.
+   */
   hasRoomForConnection(): boolean {
-    const { budget, context, memory } = this;
+    const { budget, memory } = this;
     if (!budget.isLimited || !this.hasCrowd) return true;
-    if (!connectionsFit(context, memory)) return false;
-    const least = Math.max(-this.buffers, NO_ROOM_AT);
+    const sized = this.keysBytesMax + SIZED_PROGRAM_BYTES + memory.clients() * SIZED_CLIENT_BYTES;
+    const reads = sized > budget.limitBytes ? memory.secureClients() * TLS_READ_BYTES : 0;
+    const least = reads + Math.max(-this.buffers, NO_ROOM_AT);
     if (budget.estimatedLeft < least) this.shrink();
     return budget.estimatedLeft >= least;
   }
@@ -350,8 +350,11 @@ export class MemoryPressure {
 
   /** Called many times a second. */
   tick(): void {
-    const { budget, host, sockets, stalls } = this;
+    const { budget, context, host, sockets, stalls } = this;
     if (!budget.isLimited) return;
+    verify(this.sumsHold, "the sums of memory pressure differ from those of its sessions");
+    const touched = context.store.heap.pool.touchedSpans() * SPAN_BYTES;
+    this.futureKeysBytes = Math.max(0, this.keysBytesMax - touched);
     if (this.freedBytes >= GARBAGE_BYTES) {
       budget.dropped(this.freedBytes);
       this.freedBytes = 0;
@@ -364,7 +367,7 @@ export class MemoryPressure {
       this.lastResortAt = LAST_RESORT_AT;
       this.exhaustedSinceMs = stalls.nowMs;
     }
-    if (this.level !== "none" && budget.estimatedLeft < this.wantedBytes) this.shrink();
+    if (this.level !== "none" && budget.estimatedLeft < 0) this.shrink();
     for (const session of this.promisedBytes > 0 ? host.sessions.values() : []) {
       // An argument that got no block is not awaited, so its stall would never be seen.
       const isArriving = session.awaitedBytes > 0 && session.waitsFor === "nothing";
@@ -378,10 +381,22 @@ export class MemoryPressure {
     this.report.tick(this.level);
   }
 
+  private readonly sumsHold = (): boolean => {
+    const { host, memory, waiting } = this;
+    const sum = (of: (session: PressedClient) => number): number =>
+      [...host.sessions.values()].reduce((total, session) => total + of(session), 0);
+    return (
+      this.awaitedBytes === sum((one) => one.awaitedBytes) &&
+      this.promisedBytes === sum((one) => one.promisedBytes) &&
+      memory.ownBuffers === sum((one) => one.memoryBytes && buffersOf(one)) &&
+      waiting.size === sum((one) => Number(waiting.has(one) && one.promisedBytes === 0))
+    );
+  };
+
   /** Closes clients if memory is too short to wait for the next tick. Call between turns. */
   relieve(): void {
     const { budget, context, memory, stalls } = this;
-    if (budget.estimatedLeft >= this.wantedBytes) return;
+    if (budget.estimatedLeft >= 0) return;
     if (this.nowMs - this.relievedMs < RELIEVE_EVERY_MS) return;
     const { hasCrowd } = this;
     // Threads whose clients hold at least an average share of the buffers act first.
@@ -392,13 +407,14 @@ export class MemoryPressure {
         isLagging(session) || (budget.isExhausted && stalls.msOf(session) >= SENDING_MS);
       this.close(
         (session) => buffersOf(session) > SMALL_BYTES && isStuck(session),
-        () => this.wantedBytes - budget.estimatedLeft,
+        () => -budget.estimatedLeft,
       );
       this.closeAnyIfDue(hasCrowd);
     } else if (hasCrowd && memory.buffers() < CAUSE_BYTES) {
       this.closeAnyIfDue(true);
     }
     // Keys that are loaded or replicated cannot be refused, so connections make room for them.
+    // Otherwise a full sync of 95 MiB kills a replica in 300 MiB that has 2,500 TLS clients.
     if (hasCrowd && (context.gate.isLoading || context.replication.primary !== null)) {
       const missing = (): number => NO_ROOM_AT - budget.estimatedLeft - this.buffers;
       if (missing() > 0) this.close((session) => !session.isReserved, missing, true);

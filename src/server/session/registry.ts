@@ -444,8 +444,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.sessions.get(id)?.waits.hasLeft() ?? false;
   }
 
-  makesRoom(bytes: number): boolean {
-    return this.pressure.makesRoom(bytes);
+  areBuffersFull(): boolean {
+    return this.pressure.level === "full";
   }
 
   private receiveMail(): void {

@@ -4,6 +4,8 @@
  *
  *   - A read of keys, or a pop, runs. If its reply is long, it is withdrawn and waits.
  *   - Any other command runs, unless one of its kind has left a long reply that is still unread.
+ *     Without this, a server in 300 MiB is killed by 400 clients that each pipeline ten scripts
+ *     with replies of 500 KB, and read them three seconds later.
  */
 import type { Args } from "../../base/args.ts";
 import {
@@ -22,7 +24,6 @@ import {
   FLAG_WRITE,
 } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
-import { TINY_BYTES } from "../../limits.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -36,8 +37,6 @@ import {
   type ReservedConnections,
 } from "./reserved-connections.ts";
 
-/** The replies that bystanders get in a second while the process is exhausted. */
-const BYSTANDER_BYTES: number = 8 * SMALL_BYTES;
 const POP_SKIPPED = "ERR Nothing was popped: the client left while it waited for memory";
 const REJECTED = statIndex("connections_rejected");
 
@@ -75,19 +74,11 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
   }
 
   /** A transaction with a pop counts as one. */
-  private isLatePop(session: GuardedClient, command: Command): boolean {
-    return session.hasWaitedForMemory && this.runs(session, command, isPop);
-  }
-
-  /** Whether the command matches, or is the `EXEC` of one that does. */
-  private runs(
-    { transaction }: Session,
-    command: Command,
-    matches: (one: Command) => boolean,
-  ): boolean {
-    if (command.locks !== LOCKS_QUEUED) return matches(command);
+  private isLatePop({ hasWaitedForMemory, transaction }: GuardedClient, command: Command): boolean {
+    if (!hasWaitedForMemory) return false;
+    if (command.locks !== LOCKS_QUEUED) return isPop(command);
     const queued = transaction.commands.subarray(0, transaction.count);
-    return queued.some((id) => matches(this.context.commands.list[id]!));
+    return queued.some((id) => isPop(this.context.commands.list[id]!));
   }
 
   /** Makes a reserved connection an ordinary one, or closes it. */
@@ -116,37 +107,15 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     if (!isOnData(command) && !command.traits.hasLongReply) return false;
     // Only running a long request frees its memory.
     if (session.input.unfinishedBytes > SMALL_BYTES && !isRepeatable(command)) return false;
-    const { budget } = this.context.store;
-    if (budget.isExhausted && !isForOperators(command) && !this.isBystander(session, command))
-      return pressure.queue(session);
-    if (this.feedsBusyListener(session, command, args)) return pressure.queue(session);
     // Do not build a reply again that is known to be long.
     if (isRepeatable(command))
       return pressure.retried === session && this.withdrawn.has(session) && pressure.queue(session);
     // Scripts may all differ, so once no memory is free, only the command counts.
     const kinds = [command.name, kindOf(session, command, args)];
-    const holder = holders.get(kinds[budget.estimatedLeft < 0 ? 0 : 1]!);
+    const holder = holders.get(kinds[this.context.store.budget.estimatedLeft < 0 ? 0 : 1]!);
     if (holder !== undefined && holder.awaitedBytes > 0) return pressure.queue(session);
     this.kinds = kinds;
     return false;
-  }
-
-  /**
-   * Only a retry shows that no pipeline follows the request. A pop waits on, since there may be no
-   * room to read whether its client has left.
-   */
-  private isBystander(session: GuardedClient, command: Command): boolean {
-    const { retried, retriedInputBytes, retriedReplyBytes } = this.pressure;
-    if (retried !== session || retriedInputBytes > TINY_BYTES) return false;
-    return retriedReplyBytes < BYSTANDER_BYTES && !this.runs(session, command, isPop);
-  }
-
-  private feedsBusyListener(session: Session, command: Command, args: Args): boolean {
-    const listener = this.pressure.busyListener as GuardedClient | null;
-    if (listener === null || listener.awaitedBytes === 0) return false;
-    const isExec = command.locks === LOCKS_QUEUED;
-    if ((isExec ? session.transaction.queuedBytes : args.plainBytes()) <= TINY_BYTES) return false;
-    return listener.isMonitoring || this.runs(session, command, isPubSub);
   }
 
   beforeHandler(session: GuardedClient, command: Command, reply: Reply): void {
@@ -160,21 +129,14 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     reply.draftBytesMax = Number.POSITIVE_INFINITY;
   }
 
-  waitsForRoom(session: GuardedClient, bytes: number): boolean {
-    const { pressure } = this;
-    if (!session.isPausable) return false;
-    const isWorthIt = pressure.level === "full" || pressure.makesRoom(bytes, session);
-    if (isWorthIt) this.withdrawn.add(session);
-    return isWorthIt && pressure.queue(session);
+  waitsForRoom(session: GuardedClient): boolean {
+    const waits = this.pressure.waitsForRoom(session);
+    if (waits) this.withdrawn.add(session);
+    return waits;
   }
 
   ran(session: GuardedClient, replyBytes: number): void {
-    const { pressure } = this;
-    if (pressure.retried === session) {
-      pressure.retried = null;
-      // A command with a short reply may still send a message to a thousand listeners.
-      pressure.retriedReplyBytes += Math.max(replyBytes, TINY_BYTES);
-    }
+    if (this.pressure.retried === session) this.pressure.retried = null;
     this.withdrawn.delete(session);
     if (replyBytes > SMALL_BYTES) for (const kind of this.kinds) this.holders.set(kind, session);
   }
@@ -182,10 +144,6 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
 
 function isOnData(command: Command): boolean {
   return usesData(command) || (command.flagBits & FLAG_MAY_REPLICATE) !== 0;
-}
-
-function isPubSub({ spec }: Command): boolean {
-  return spec.group === "pubsub";
 }
 
 function isPop({ flagBits, traits }: Command): boolean {

@@ -161,7 +161,11 @@ export const MEMORY: Section = {
   about:
     "Memory; on an owner's port `used_memory` is that of its keys and an equal share of the rest.",
   entries: [
-    ...both("used_memory", "Bytes in blocks of the heap, tables included, roots not.", used),
+    ...both(
+      "used_memory",
+      "Bytes in blocks of the heap, tables included, roots not. Never 0.",
+      used,
+    ),
     ...both("used_memory_rss", "Resident memory of the process, 100 ms old at most.", resident),
     ...both("used_memory_peak", "Most bytes that spans in use have had.", peak),
     field("used_memory_peak_time", "Unix time of the peak, up to a second late.", ({ server }) =>

@@ -21,7 +21,7 @@ import {
   shownRoot,
   shownShare,
 } from "../../../keyspace/tables/walk.ts";
-import { SLOTS, UNIT_BYTES } from "../../../limits.ts";
+import { SLOTS, UNIT_BYTES, USED_BYTES_SHOWN_MIN } from "../../../limits.ts";
 import type { CommandUse } from "../../../observe/command-stats.ts";
 import type { StatName } from "../../../observe/counters.ts";
 import { ownerRow } from "../../../observe/rows.ts";
@@ -115,7 +115,7 @@ export class InfoView {
 
   #readMemory(): MemoryFigures {
     const { server } = this;
-    const used = server.services.memory.used();
+    const used = Math.max(server.services.memory.used(), USED_BYTES_SHOWN_MIN);
     const allocated = server.store.heap.usedUnits() * UNIT_BYTES;
     if (!this.isOwner) {
       return { used, dataset: Math.min(this.#dataset(0, SLOTS - 1), used), allocated };
@@ -125,7 +125,7 @@ export class InfoView {
     const owners = server.topology?.nodes.length ?? 1;
     // The first owner gets the remainder.
     const share = Math.floor(rest / owners) + (this.owner === 0 ? rest % owners : 0);
-    return { used: dataset + share, dataset, allocated };
+    return { used: dataset + share || 1, dataset, allocated };
   }
 
   /** Bytes of the records of a range of slots in all databases. */
