@@ -133,12 +133,19 @@ export function collectAllGarbage(): void {
 }
 
 function collector(): Collect {
-  if (collect === null) {
+  collect ??= findCollector();
+  return collect;
+}
+
+function findCollector(): Collect {
+  try {
     // The flag is the process's, and all threads may come here in the same moment: it stays set.
     setFlagsFromString("--expose-gc");
-    collect = runInNewContext("gc") as Collect;
+    return runInNewContext("gc") as Collect;
+  } catch {
+    // Bun before 1.5 does not know V8's flag.
+    return () => {};
   }
-  return collect;
 }
 
 type LoopMetrics = { uvMetricsInfo?: { loopCount: number } };

@@ -90,6 +90,33 @@ test("busy stores, without a turn of the event loop", async (t) => {
   assertLevel(t, sizesIn(await project.run(["busy.cjs"])), 0.5);
 });
 
+test("a cluster whose primary is killed again and again", async (t) => {
+  // What a killed node leaves is small beside the waves of garbage, so this test does collect.
+  const program = `${HEAD} (async () => { const cluster = await startCluster();
+    for (let i = 0; i < 12; i++) {
+      const primary = cluster.primaryOf("k");
+      await primary.kill(); await cluster.settled();
+      await primary.restart(); await cluster.settled();
+      gc(); gc();
+      const { external, heapUsed } = process.memoryUsage();
+      console.log("size " + (external + heapUsed));
+    }
+  })()`;
+  project.write({ "failovers.cjs": program });
+  assertLevel(t, sizesIn(await project.run(["--expose-gc", "failovers.cjs"])), 1.5);
+});
+
+test("the kit outlives its first collection on a runtime without a collector", async () => {
+  for (const setFlags of ["() => {}", `() => { throw new Error("not implemented"); }`]) {
+    const program = `require("node:v8").setFlagsFromString = ${setFlags}; ${HEAD} (async () => {
+      for (let i = 0; i < 12; i++) await (await filled(startServer({ save: "" }))).stop();
+      console.log("done");
+    })()`;
+    project.write({ "uncollected.cjs": program });
+    assert.equal(await project.run(["uncollected.cjs"]), "done\n");
+  }
+});
+
 test("Jest files under zerohop/register", async (t) => {
   const file = `test("fills its server", async () => {
     const redis = new (require("ioredis"))("redis://cache.invalid:7000");

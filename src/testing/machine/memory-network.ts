@@ -242,10 +242,15 @@ export class MemoryLink implements Link {
     if (this.loan !== null) {
       this.loan.recall();
       this.network.descriptors!.close(this.loan.descriptor);
+      this.loan = null;
     }
     this.phase = "closed";
     this.network.links.delete(this);
-    this.network.scheduler.after(0, () => this.handler?.onClose());
+    this.network.scheduler.after(0, () => {
+      this.handler?.onClose();
+      // The peer's node may keep its end for good, and through it all of this node.
+      this.handler = null;
+    });
     this.peer.carry();
     return true;
   }
