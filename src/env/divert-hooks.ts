@@ -23,8 +23,8 @@ export type Diversion = {
   readonly path: string | null;
   /** Sent before the client's first byte. */
   readonly header: string;
-  /** Completes the message if the connection is refused. */
-  readonly refusal: string;
+  /** Makes the error for a connection that is refused. */
+  readonly refusal: () => Error;
 };
 
 export type DivertHooks = Pick<DialHooks, "skipsLookup"> & {
@@ -50,7 +50,8 @@ export function installDivertHooks(hooks: DivertHooks): void {
     readAfterPeerCloses(socket);
     (socket as EventEmitter).once(errorMonitor, (error: NodeJS.ErrnoException) => {
       if (error.syscall !== "connect") return;
-      Object.assign(error, { code: "ECONNREFUSED", message: `connect ECONNREFUSED ${refusal}` });
+      const refused = refusal();
+      Object.assign(error, refused, { message: refused.message });
     });
     return socket;
   };

@@ -119,7 +119,7 @@ test("the kit's servers and the addresses that a test names are let through", ()
       const run = require("node:util").promisify(require("node:child_process").execFile);
       assert.equal((await run(process.execPath, ["--import", "zerohop/register", "-e", child])).stdout, "kit\\n");
       await server.stop();
-      while (!/the server is down/.test((await next(redis, "error"))[0].message));
+      while ((await next(redis, "error"))[0].message !== "connect ECONNREFUSED 127.0.0.1:" + server.port);
       redis.disconnect();
     }
     kit.passThrough("redis://localhost:" + port);
@@ -335,6 +335,20 @@ test("restore brings back a server that was killed or paused, but not one that w
       await server.stop();
       await assert.rejects(server.restore(), /is down/);
     }`));
+
+test("a killed server refuses with the error of a closed port", () =>
+  runs(`const closed = net.createServer().listen(0, "127.0.0.1");
+    await once(closed, "listening");
+    const at = closed.address().port;
+    await once(closed.close(), "close");
+    const refusal = async () => {
+      const [error] = await once(net.connect(at, "127.0.0.1"), "error");
+      return { ...error, message: error.message };
+    };
+    const real = await refusal();
+    kit.intercept(at);
+    await kit.serverAt(at).kill();
+    assert.deepEqual(await refusal(), real)`));
 
 test("a subscriber does not count once it has quit", () =>
   runs(`for (const redis of [new Redis(), new (require("zerohop/ioredis"))()]) {

@@ -75,10 +75,19 @@ test("the file that was loaded counts, also in a child", async () => {
   ]);
 });
 
-test("a file that is read after the URL's first use moves it in no process", async () => {
+test("a file that is read after the URL's first use moves it in no process, and gets a warning", async () => {
   const files = { ".env": `REDIS_URL=${A}`, ".env.production": `REDIS_URL=${B}` };
   const [shown] = await counts(files, `load=.env url load=.env.production url child=.,url ${A}`);
-  assert.equal(shown, "1 2 3 4");
+  assert.match(shown, /^1 2 3 4 .*Warning: \S*\.env\.production names b\.invalid:7000, but/);
+});
+
+test("a late file gets the warning only if it names another server", async () => {
+  const files = { "a.env": `REDIS_URL=${A}`, "same.env": "REDIS_PORT=6379", "none.env": "X=1" };
+  const inFolder = Object.entries(files).map(([name, text]) => [`config/${name}`, text]);
+  const shownBy = async (steps: string) => (await counts(Object.fromEntries(inFolder), steps))[0];
+  assert.match(await shownBy(`url load=config/a.env ${A}`), /^1 1 .*a\.env names a\.invalid/);
+  assert.equal(await shownBy("url load=config/same.env load=config/none.env url"), "1 2");
+  assert.equal(await shownBy(`load=config/a.env url load=config/a.env ${A}`), "1 2");
 });
 
 test("a file that nobody loads does not part the URL from the default address", async () => {

@@ -19,11 +19,16 @@ const VARIABLE = "__ZEROHOP_ENV_FILES";
 
 const inherited: readonly string[] = process.env[VARIABLE]?.split("\n") ?? [];
 const own = new Set<string>();
-let isSettled = false;
+/** Set once the list is settled. */
+let onLateFile: ((file: EnvFile) => void) | null = null;
 
 function note(path: string): void {
-  if (isSettled) return;
-  own.add(resolve(workingDirectory() || "/", path));
+  const whole = resolve(workingDirectory() || "/", path);
+  if (onLateFile !== null) {
+    if (!own.has(whole) && !inherited.includes(whole)) readEnvFiles([whole]).forEach(onLateFile);
+    return;
+  }
+  own.add(whole);
   process.env[VARIABLE] = [...new Set([...own, ...inherited])].join("\n");
 }
 
@@ -54,10 +59,10 @@ export function watchEnvReads(): void {
 
 /**
  * The files that this process has read, then those of its ancestors; each by priority. Later reads
- * do not count, for its children either.
+ * do not count, for its children either: they go to `onLate`.
  */
-export function settleEnvFiles(): EnvFile[] {
-  isSettled = true;
+export function settleEnvFiles(onLate: (file: EnvFile) => void): EnvFile[] {
+  onLateFile = onLate;
   const first = flaggedEnvPaths();
   const usual = usualEnvNames();
   // Loaders read in either order. A file that was chosen by name overrides the usual ones.

@@ -4,8 +4,8 @@ import { forgetClosedKitListeners } from "../../env/kit-listeners.ts";
 import { setFakeTimer } from "../../env/same-turn.ts";
 import { type Sandbox, vitestFileOf } from "../../env/sandbox.ts";
 import { DialedSocket } from "../../env/sockets/in-process/memory-socket-dial.ts";
+import { refusedError } from "../../env/sockets/refused-error.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
-import { addressOf } from "./addresses.ts";
 import { FileServers } from "./file-servers.ts";
 import { dialingClient } from "./known-clients.ts";
 import { Routes } from "./routes.ts";
@@ -60,8 +60,8 @@ export class FileRedirect {
     const socket = new DialedSocket(options, isTls, this.servers.defer);
     const server = this.isFinished || decision === "closed" ? null : this.servers.at(place);
     if (server === null || server.isDown) {
-      const reason = this.isFinished ? "the client's test file has ended" : "the server is down";
-      socket.refuse(`${addressOf(place)}: ${reason}`);
+      const reason = this.isFinished ? "the client's test file has ended" : undefined;
+      socket.refuse(refusedError(place, reason));
       return socket;
     }
     socket.connected();

@@ -1,16 +1,17 @@
 /** What a process under `zerohop run --redirect` does with each connection that it opens. */
 import type { Caller, Dial } from "../../env/dial-hooks.ts";
 import type { Diversion, DivertHooks } from "../../env/divert-hooks.ts";
-import { envFiles, workingDirectory } from "../../env/files/env-files.ts";
+import { type EnvFile, envFiles, workingDirectory } from "../../env/files/env-files.ts";
 import { settleEnvFiles } from "../../env/files/env-reads.ts";
 import { folderPorts } from "../../env/folder-ports.ts";
 import { warnApplication } from "../../env/log.ts";
 import { onBunClientUse } from "../../env/runtime.ts";
+import { refusedError } from "../../env/sockets/refused-error.ts";
 import type { WriteGuard } from "../../env/write-guard.ts";
 import { addressOf, databaseOf, endpointOf, type Place, placesInEnvironment } from "./addresses.ts";
 import { judgeFirstBytes } from "./first-bytes.ts";
 import { dialingClient, isCliDialing, isServerDialing } from "./known-clients.ts";
-import { type ProjectServer, projectServer } from "./project-server.ts";
+import { commonServer, type ProjectServer, projectServer } from "./project-server.ts";
 import { Routes } from "./routes.ts";
 import type { Header, TreeSettings } from "./tree-protocol.ts";
 
@@ -85,17 +86,29 @@ export class TreeMember implements DivertHooks {
       project: { folder: workingDirectory(), variable: this.env["ZEROHOP_TARGET"] },
     };
     const isClosed = decision === "closed";
-    const reason = isClosed ? "the server is down" : "zerohop run --redirect has ended";
+    const reason = isClosed ? undefined : "zerohop run --redirect has ended";
     return {
       path: isClosed ? null : (this.settings?.path ?? null),
       header: `${JSON.stringify(header)}\n`,
-      refusal: `${addressOf(place)}: ${reason}`,
+      refusal: () => refusedError(place, reason),
     };
   }
 
   private serverOfUrl(): ProjectServer | undefined {
-    this.url ??= { own: projectServer(envFiles(), settleEnvFiles(), this.env) };
+    const onLate = (file: EnvFile): void => this.checkLateFile(file);
+    this.url ??= { own: projectServer(envFiles(), settleEnvFiles(onLate), this.env) };
     return this.url.own;
+  }
+
+  private checkLateFile(file: EnvFile): void {
+    const named = projectServer([], [file], {})?.place;
+    if (named === undefined) return;
+    const current = this.url?.own?.place ?? commonServer(workingDirectory()) ?? {};
+    if (addressOf(named) === addressOf(current)) return;
+    this.warnOnce(
+      `${file.path} names ${addressOf(named)}, but zerohop run --redirect has already connected ` +
+        "REDIS_URL to another server. Load the file before the first connection",
+    );
   }
 
   private guardOf(place: Place): WriteGuard {

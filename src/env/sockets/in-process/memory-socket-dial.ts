@@ -69,9 +69,7 @@ export class DialedSocket extends MemorySocket {
     });
   }
 
-  refuse(reason: string): void {
-    const fields = { code: "ECONNREFUSED", syscall: "connect", port: this.remotePort };
-    const error = Object.assign(new Error(`connect ECONNREFUSED ${reason}`), fields);
+  refuse(error: Error): void {
     this.defer(() => this.destroy(error));
   }
 
