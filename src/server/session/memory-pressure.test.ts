@@ -609,18 +609,19 @@ test("the compiler waits only under pressure, while one of its jobs might not fi
 for (const [maxmemoryMb, leftMb, admitted] of [
   // The sizing rule covers 1,024 clients, which need no more than their own room.
   [56, 1, 1024],
-  // Beyond it, each needs 24 KiB for a read, besides the estimate since the last measurement.
-  [56, 36, 1508],
-  [150, 12, 487],
-  [0, 12, 487],
+  // Beyond it, 32 KiB must be free for each.
+  [56, 48, 1536],
+  [150, 16, 512],
+  [0, 16, 512],
 ] as const) {
-  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free, ${admitted} TLS clients fit`, () => {
+  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free, up to ${admitted} TLS clients fit`, () => {
     const { admin, leave, server } = resizedServer(maxmemoryMb);
     leave(leftMb);
     admin.link.destroy();
     let count = 0;
     while (server.connect({ isSecure: true }).say("EXISTS page") === ":1\r\n") count++;
-    assert.equal(count, admitted);
+    // Between two measurements, the estimate of free memory falls by up to 1 MiB.
+    assert.ok(count <= admitted && count >= admitted - (leftMb > 1 ? 32 : 0), `${count} fit`);
   });
 }
 

@@ -51,8 +51,6 @@ const LAST_RESORT_AT: number = -14 << 20;
 /** The manual's sizing rule: beside the keys, this much for the program and for each client. */
 const SIZED_PROGRAM_BYTES: number = 100 << 20;
 const SIZED_CLIENT_BYTES: number = 100 << 10;
-/** What a TLS client holds while it waits: one record, and the start of a request. */
-const TLS_READ_BYTES: number = 24 << 10;
 const SHRINK_EVERY_MS = 1000;
 /** The minimum time between searches for clients to close, since a search visits all clients. */
 const RELIEVE_EVERY_MS = 5;
@@ -336,7 +334,7 @@ export class MemoryPressure {
     const { budget, memory } = this;
     if (!budget.isLimited || !this.hasCrowd) return true;
     const sized = this.keysBytesMax + SIZED_PROGRAM_BYTES + memory.clients() * SIZED_CLIENT_BYTES;
-    const reads = sized > budget.limitBytes ? memory.secureClients() * TLS_READ_BYTES : 0;
+    const reads = sized > budget.limitBytes ? memory.secureClients() * READ_BYTES : 0;
     const least = reads + Math.max(-this.buffers, NO_ROOM_AT);
     if (budget.estimatedLeft < least) this.shrink();
     return budget.estimatedLeft >= least;
