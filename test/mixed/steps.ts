@@ -103,6 +103,7 @@ export class Steps {
     if (!Array.isArray(drawn)) return drawn;
     const mayBlock = parseCall(drawn)?.command.spec.flags.includes("blocking") === true;
     if (mayBlock && client < NEVER_BLOCKED) return this.next(isBlocked);
+    if (this.#hasNoOrder(drawn, isBlocked)) return this.next(isBlocked);
     // Redis tracks the key again after such a read has waited, and we do not.
     if (this.#isExact && state.mayTrack && drawn[0] === "XREAD") return this.next(isBlocked);
     const calls = [this.#placed(client, drawn)];
@@ -110,6 +111,13 @@ export class Steps {
     if (!mayBlock && random.chance(this.#counting))
       calls.push(["INCR", `${this.#prefix(client)}n`]);
     return { client, calls };
+  }
+
+  /** The keys that a swap brings are served in the order of each server's hash table. */
+  #hasNoOrder([name]: readonly string[], isBlocked: (client: number) => boolean): boolean {
+    if (!this.#isExact || name !== "SWAPDB") return false;
+    const blocked = this.#states.filter((_, client) => isBlocked(client)).length;
+    return blocked > (this.#names.length === 1 ? 1 : 0);
   }
 
   #callFeatures(): Draw[] {
@@ -175,6 +183,8 @@ export class Steps {
   #nestedCall(client: number, prefix?: string): string[] {
     for (;;) {
       const words = this.#random.pick(this.#calls)(client) as string[];
+      // Anybody may be blocked by the time that it runs.
+      if (this.#hasNoOrder(words, () => true)) continue;
       if (!this.#isExact || ruleFor(words.join(" ").toUpperCase()) === undefined)
         return this.#placed(client, words, prefix);
     }
