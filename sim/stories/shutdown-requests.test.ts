@@ -216,3 +216,32 @@ test("a hand-over does not outlive its primary's process", (t) => {
   assert.equal(writer().name, primary.name);
   assert.equal(writer().ask("GET", "{b}count"), String(acknowledged));
 });
+
+test("a shutdown follows the save points that are set while it waits for a replica", () => {
+  const { follow, level, primary, replica, restart, stage } = pair({
+    save: "",
+    "repl-timeout": 60,
+  });
+  follow();
+  level();
+  replica.pause();
+  primary.ask("SET", "k", "v");
+  primary.terminate();
+  stage.time.run(500);
+  assert.equal(primary.ask("CONFIG", "SET", "save", "3600 1"), "OK");
+  stop(stage, primary);
+  restart(primary);
+  assert.equal(primary.ask("GET", "k"), "v");
+});
+
+for (const [first, second] of [
+  [["SAVE", "FAILOVER"], []],
+  [["FAILOVER"], ["SAVE", "FAILOVER"]],
+] as const) {
+  test(`SHUTDOWN ${first.join(" ")} saves if "${second.join(" ")}" comes during its hand-over`, () => {
+    const { primary, stage } = cluster(4, { appendonly: "no", save: "" }, 1);
+    for (const words of [first, second]) primary.open(0).send([["SHUTDOWN", ...words]]);
+    exited(stage, primary);
+    assert.equal(logged(stage, FINAL_SAVE).length, 1);
+  });
+}

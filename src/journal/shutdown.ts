@@ -58,10 +58,8 @@ export class Shutdown {
   prepare(options: EndOptions, done: Done): void {
     const { after, context, hosting } = this.parts;
     const { config, store } = context;
-    const isWanted =
-      options.saves === "save" || (options.saves === "as-configured" && config.text("save") !== "");
     if (options.keepsRunning) {
-      if (isWanted && this.hasData)
+      if (this.wantsSnapshot(options) && this.hasData)
         this.snapshot.save((error) => done(options.forces ? null : error));
       else done(null);
       return;
@@ -86,12 +84,18 @@ export class Shutdown {
     const watchScript = (): void => {
       if (isOver || !this.isOn(options)) return;
       const hasBase = this.appendOnly.isComplete || !config.appendOnly;
-      const mayLeave = !isWanted && (options.saves === "nosave" || hasBase);
+      const mayLeave = !this.wantsSnapshot(options) && (options.saves === "nosave" || hasBase);
       if (isScriptLate(store.control) && !this.killLateRead() && mayLeave) this.journals.sync(end);
       else after(POLL_MS, watchScript);
     };
-    this.save(options, isWanted, end);
+    this.save(options, end);
     if (hosting.savesInBackground) watchScript();
+  }
+
+  /** Ask anew after each wait: an operator may change the save points meanwhile. */
+  private wantsSnapshot({ saves }: EndOptions): boolean {
+    const { config } = this.parts.context;
+    return saves === "save" || (saves === "as-configured" && config.text("save") !== "");
   }
 
   private isReplaced({ attempt }: EndOptions): boolean {
@@ -127,7 +131,7 @@ export class Shutdown {
     return follows && killLateReads(store.control, threads);
   }
 
-  private save(options: EndOptions, isWanted: boolean, done: Done): void {
+  private save(options: EndOptions, done: Done): void {
     const { forces, isNow, saves } = options;
     const { context, hosting, settings } = this.parts;
     const { config, files } = context;
@@ -157,6 +161,8 @@ export class Shutdown {
       });
     };
     const save = (position: Position | null): void => {
+      context.controlLog.take();
+      const isWanted = this.wantsSnapshot(options);
       // The log has all the data. This snapshot is for a server that will not read the log.
       const isExtra =
         saves === "as-configured" && config.appendOnly && config.flag("snapshot-on-shutdown");
@@ -167,7 +173,7 @@ export class Shutdown {
       // Wait for running MIGRATEs: a key that was delivered must not reappear here after a restart.
       const awaitsKeys = !isNow && this.isOn(options) && isAnyMigrating(context.store);
       if (awaitsKeys && hosting.retryAfter(POLL_MS, begin)) return;
-      if (hosting.savesInBackground) this.leave(options, isWanted || config.appendOnly, save);
+      if (hosting.savesInBackground) this.leave(options, save);
       else save(null);
     };
     begin();
@@ -199,7 +205,7 @@ export class Shutdown {
   }
 
   /** Waits for the other members, then for the replicas, within a single `shutdown-timeout`. */
-  private leave(options: EndOptions, persists: boolean, done: Settled): void {
+  private leave(options: EndOptions, done: Settled): void {
     const { isNow } = options;
     const { context } = this.parts;
     const { cluster, config, groups, services, store } = context;
@@ -209,7 +215,7 @@ export class Shutdown {
       const waitMs = Math.max(0, limitMs - (store.clock.monotonicMs() - startMs));
       if (!context.replication.hasBacklog || !this.isOn(options)) done(null);
       else if (isNow) services.replication.settle(0, done);
-      else this.settle(persists, waitMs, done);
+      else this.settle(options, waitMs, done);
     };
     // A load under way leaves the files as they are.
     const isKept = keepsData(options, config) && context.files.get("emptied") === 0;
@@ -218,14 +224,15 @@ export class Shutdown {
   }
 
   /**
-   * Stops the log and gives the replicas `waitMs` to catch up. With `persists`, first lets a
+   * Stops the log and gives the replicas `waitMs` to catch up. With persistence, first lets a
    * primary's snapshot finish loading, since it may be the last copy of the data.
    */
-  private settle(persists: boolean, waitMs: number, done: Settled): void {
-    const { isFrozen, replicationStatus, services } = this.parts.context;
+  private settle(options: EndOptions, waitMs: number, done: Settled): void {
+    const { config, isFrozen, replicationStatus, services } = this.parts.context;
+    const persists = this.wantsSnapshot(options) || config.appendOnly;
     if (!isFrozen) done(null);
     else if (persists && replicationStatus.get("loads_snapshot") !== 0)
-      this.parts.after(POLL_MS, () => this.settle(persists, waitMs, done));
+      this.parts.after(POLL_MS, () => this.settle(options, waitMs, done));
     else services.replication.settle(waitMs, done);
   }
 

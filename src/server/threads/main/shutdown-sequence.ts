@@ -78,6 +78,12 @@ function merged(first: EndOptions, second: EndOptions): EndOptions | null {
   return { saves: saves === "nosave" ? second.saves : saves, forces, isNow };
 }
 
+/** The request, with the SAVE of another one unless it has its own word on saving. */
+function withSaveOf({ options: other }: Request, request: Request): Request {
+  const adds = other.saves === "save" && request.options.saves === "as-configured";
+  return adds ? { ...request, options: { ...request.options, saves: "save" } } : request;
+}
+
 export class ShutdownSequence {
   private readonly host: ShutdownHost;
   private readonly files: FileStatus;
@@ -149,8 +155,9 @@ export class ShutdownSequence {
     else if (phase === "running") this.attempt(request);
     else if (phase === "handing over" && !request.handsOver) {
       earlier!.run(null);
-      this.attempt(request);
+      this.attempt(withSaveOf(earlier!, request));
     } else {
+      if (phase === "handing over") this.request = withSaveOf(request, earlier!);
       const options = phase === "saving" ? merged(earlier!.options, request.options) : null;
       if (options === null) mark("a request joins the shutdown under way");
       if (options === null) request.run(null);
@@ -161,7 +168,8 @@ export class ShutdownSequence {
   private handOver(request: Request): void {
     this.advance("handing over", request);
     this.host.coordinator.handOver(() => {
-      if (this.request === request && this.phase === "handing over") this.attempt(request);
+      if (this.request?.run === request.run && this.phase === "handing over")
+        this.attempt(this.request);
     });
   }
 
