@@ -1,7 +1,7 @@
 /** A planned stop bars an election only for writes that exist and will come back. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { unlinked } from "../nodes/checks.ts";
+import { unlinked, writersOf } from "../nodes/checks.ts";
 import { breakStreams } from "../nodes/faults.ts";
 import { PORT, type SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
@@ -85,6 +85,59 @@ for (const [name, files] of Object.entries({ "an AOF": {}, snapshots: SNAPSHOTS 
     assert.equal(writer().name, replica.name);
   });
 }
+
+for (const [name, files] of Object.entries({ "an AOF": {}, "a snapshot": SNAPSHOTS })) {
+  test(`a restore from ${name} counts as a write, which the abandoned history lacks`, () => {
+    const shard = cluster(4, { ...DEFAULT_FACTOR, ...files }, 1);
+    const { primary, replica, stage, writer } = shard;
+    primary.ask("SET", "{b}", "new");
+    primary.ask("SAVE");
+    const restore = primary.disk.keep((path) => /\.(rdb|aof|manifest)$/.test(path));
+    primary.ask("FLUSHALL");
+    for (const server of [replica, primary]) {
+      stage.time.run(10);
+      stop(stage, server);
+    }
+    restore();
+    primary.start();
+    assert.equal(writer().ask("GET", "{b}"), "new");
+    stop(stage, primary);
+    assertAwaited(shard);
+  });
+}
+
+/** The replica and the primary have stopped, and then one of the two voters. */
+function withOneVoter(): ReturnType<typeof cluster> & { readonly voter: SimServer } {
+  const shard = cluster(4, { ...DEFAULT_FACTOR, "cluster-require-full-coverage": "no" }, 1);
+  const { primary, replica, servers, stage } = shard;
+  for (const server of [replica, primary, servers[2]!]) {
+    stop(stage, server);
+    stage.time.run(500);
+  }
+  return { ...shard, voter: servers[1]! };
+}
+
+test("a voter that could not save a primary's return does not vouch after its restart", () => {
+  const shard = withOneVoter();
+  const { primary, stage, voter, writer } = shard;
+  voter.disk.refuses = (_call, path) => path.includes("nodes.conf");
+  primary.start();
+  assert.equal(writer().ask("SET", "{b}", "new"), "OK");
+  for (const server of [primary, voter]) stop(stage, server);
+  voter.disk.refuses = () => false;
+  assertAwaited(shard);
+});
+
+test("a voter gives no lease while its file says that the primary has stopped", () => {
+  const { primary, servers, stage, voter, writer } = withOneVoter();
+  stop(stage, voter);
+  voter.disk.refuses = (_call, path) => path.includes("nodes.conf");
+  for (const server of [voter, primary]) server.start();
+  stage.time.run(6 * SHORT_TIMEOUT_MS);
+  assert.equal(writersOf(servers, "{b}").length, 0);
+  voter.disk.refuses = () => false;
+  assert.equal(writer().name, primary.name);
+});
 
 test("a restarted replica with the last write is elected, though its data has no age", (t) => {
   expectMark(t, "data with the last write is never too old");

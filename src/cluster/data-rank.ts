@@ -58,8 +58,12 @@ export class DataRank {
 
   /** True if a restarted primary's files almost certainly lack its last writes. */
   hasStaleFiles(isLogged: boolean): boolean {
-    const { restored } = this;
-    return restored?.isReplicated === true || (!isLogged && restored?.offset !== this.endOffset);
+    return this.restored?.isReplicated === true || (!isLogged && !this.hasFinalFiles);
+  }
+
+  /** It has started from the files of its last shutdown, rather than a backup or a crash. */
+  get hasFinalFiles(): boolean {
+    return this.restored?.offset === this.endOffset;
   }
 
   /** Saved in nodes.conf at shutdown, so it is absent after a crash. */

@@ -360,7 +360,8 @@ export class ClusterMember implements ClusterHost, ClusterPort {
 
   recovered(as: Recovered): void {
     this.tellShard();
-    this.parts.threads.ask(RECOVERED, as, () => {});
+    const hasDiverged = as === "new" && !this.data.hasFinalFiles;
+    this.parts.threads.ask(RECOVERED, hasDiverged ? "diverged" : as, () => {});
   }
 
   beginGeneration(): void {

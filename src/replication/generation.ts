@@ -33,11 +33,12 @@ export type ShardStatus = {
 };
 
 /**
- * How a node continues after recovery: as a "replica", or as a primary in one of three ways.
+ * How a node continues after recovery: as a "replica", or as a primary in one of four ways.
  * "alone": its shard has no other node. "new": its data may differ from its peers', so it begins a
- * generation. "same": it keeps its generation.
+ * generation. "diverged": like "new", but its files are not those of its last stop, so a peer may
+ * have writes that it abandons. "same": it keeps its generation.
  */
-export type Recovered = "replica" | "alone" | "new" | "same";
+export type Recovered = "replica" | "alone" | "new" | "diverged" | "same";
 
 export const SHARD: Topic<ShardStatus, null> = { name: "shard" };
 

@@ -32,7 +32,10 @@ export class LastWrite {
     this.earlier = previous && { generation: previous, end: start, write: this.find(previous) };
   }
 
-  /** A full sync has removed the data. */
+  /**
+   * No copy of an earlier generation stands for the data any more: a full sync has removed it, or
+   * the primary has gone back to older files. That step counts as a write.
+   */
   forget(): void {
     this.earlier = null;
   }

@@ -305,16 +305,18 @@ export class ReplicationManager {
 
   private recovered(as: Recovered): void {
     const { replication, replicationStatus: status } = this.parts.context;
+    const isNew = as === "new" || as === "diverged";
     if (this.generations.isLeading) {
-      if (as === "new" && this.journal !== null) this.renameHistory(this.generations.newId());
+      if (isNew && this.journal !== null) this.renameHistory(this.generations.newId());
     } else if (as !== "replica" && replication.primary === null) {
       // Start a log, so that new writes advance the offset. Otherwise they would not outrank the
       // data of a disconnected replica.
-      if (as === "new") this.primary.keepBacklog();
+      if (isNew) this.primary.keepBacklog();
       this.generations.isLeading = true;
       // Replace only the current ID, which no replica knows. The previous ID is kept, so that
       // replicas can use it for a partial resync.
       if (this.journal !== null) this.changeHistory({ id: this.generations.newId(as !== "same") });
+      if (as === "diverged") this.lastWrite.forget();
       this.thawRank();
     }
     status.set("may_serve_syncs", 1);

@@ -67,7 +67,7 @@ export class BusSender {
     if (kind !== "pong" && node?.outbound === link) node.pingSentMs ||= this.#view.nowMs;
     const gossip = chooseGossip(this.#view, node);
     const messageFlags =
-      (node?.isReplaceable ? MESSAGE_NO_LEASE : 0) |
+      (node?.isReplaceable || node?.isSavedAsStopped ? MESSAGE_NO_LEASE : 0) |
       (node?.mayBeReplaced && this.#claim.replicaOf === "" ? MESSAGE_OPEN_VOTE : 0);
     this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) }, { messageFlags });
   }

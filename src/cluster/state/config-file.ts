@@ -2,7 +2,7 @@
  * Keeps nodes.conf in step with the view, one write at a time. Votes, epochs and new slots wait
  * here, since they must be able to survive a crash before any other node hears of them.
  */
-import { formatNodesConf } from "./nodes-conf.ts";
+import { formatNodesConf, savesAsLatest } from "./nodes-conf.ts";
 import type { View } from "./view.ts";
 
 /** The delay after a disk error. */
@@ -88,7 +88,9 @@ export class ConfigFile {
     if (waiting.length === 0 && mayWait && nowMs < saved.atMs + LAZY_MS) return;
     this.#saved = { atMs: nowMs, wasAwaited: waiting.length > 0, place, part };
     this.#waiting = [];
-    const mustSync = this.#mustSync;
+    for (const node of all) node.isSavedAsStopped ||= savesAsLatest(this.#view, node);
+    const unsaid = all.filter((node) => node.isSavedAsStopped && !savesAsLatest(this.#view, node));
+    const mustSync = this.#mustSync || unsaid.length > 0;
     const isFrequent = this.#orders === "frequent";
     // Frequent saves go to the log; nodes.conf itself is rewritten once they pause.
     this.#isStale = isFrequent;
@@ -99,8 +101,10 @@ export class ConfigFile {
     host.save(formatNodesConf(this.#view), { mustSync, isFrequent }, (error) => {
       this.#isWriting = false;
       this.#retryAtMs = 0;
-      if (error === null) this.#view.savedEpochs = epochs;
-      else {
+      if (error === null) {
+        this.#view.savedEpochs = epochs;
+        for (const node of unsaid) node.isSavedAsStopped = false;
+      } else {
         host.log("warning", `The cluster's configuration file cannot be written: ${error}`);
         this.#isStale = true;
         this.#mustSync ||= mustSync;

@@ -8,7 +8,9 @@
  * was shut down itself and has had no link since, because the primary may have written on. The
  * exceptions are a primary whose last message was the announcement, or said that it keeps no data.
  * To write again, that primary needs a lease, and every majority that could elect a replica has a
- * voter that gave it, and so has heard a later message.
+ * voter that gave it, and so has heard a later message. A voter may be unable to save that news.
+ * So it saves that a stop is the latest only when it shuts down itself, and gives that primary no
+ * lease until it has removed the statement from its file.
  *
  * For the same reason, a majority can vouch that a replica has the last write. That replica stands
  * even if it has restarted, and so does not know the age of its data.

@@ -98,6 +98,8 @@ export class ClusterNode {
   /** For a failed primary: the lowest rank at which a sibling of this node has been eligible. */
   eligibleRank: ReportedRank | null = null;
   stop: Stop | null = null;
+  /** This node's file may say that the stop is the latest, so the primary gets no lease from it. */
+  isSavedAsStopped = false;
   /** Until it reports a rank to this process, it may have shut down unheard, past `stop`. */
   hasReportedRank = false;
   /** Its last message had `MESSAGE_VOLATILE`. */

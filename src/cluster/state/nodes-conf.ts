@@ -116,13 +116,19 @@ export function formatNodesConf(view: View): string {
   return `${text}\n`;
 }
 
-function stopVars({ host }: View, { id, isVolatile, replicas, stop }: ClusterNode): string {
+/** Only a node's last save says that a stop is the latest: see `final-rank.ts`. */
+export function savesAsLatest({ host }: View, { stop }: ClusterNode): boolean {
+  return stop?.isLatest === true && Boolean(host.data?.ending);
+}
+
+function stopVars(view: View, node: ClusterNode): string {
+  const { id, isVolatile, replicas, stop } = node;
   // Only at shutdown, to spare the files of most caches a variable that Redis complains about.
-  if (isVolatile && replicas.length > 0 && host.data?.ending) return ` volatile:${id} 1`;
+  if (isVolatile && replicas.length > 0 && view.host.data?.ending) return ` volatile:${id} 1`;
   const rankVar = (name: string, rank: ReportedRank | null): string =>
     rank === null ? "" : ` ${name}:${id}:${rank.generation!.join(":")} ${rank.offset}`;
   if (stop === null) return "";
-  const latest = stop.isLatest ? ` latestStop:${id} 1` : "";
+  const latest = savesAsLatest(view, node) ? ` latestStop:${id} 1` : "";
   return rankVar("finalRank", stop.rank) + rankVar("lastWrite", stop.lastWrite) + latest;
 }
 
