@@ -1,11 +1,12 @@
 /** On SIGTERM, a scope's owner hands over to a member that is in step. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { unlinked } from "../nodes/checks.ts";
 import { SimClient } from "../nodes/client.ts";
-import { PORT, type SimServer } from "../nodes/server.ts";
+import { PORT, SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { scoped } from "./scoped.ts";
-import { exited, logged } from "./stopping.ts";
+import { exited, logged, stop } from "./stopping.ts";
 
 const DEFAULT_TIMINGS = { "quorum-heartbeat-ms": 200, "quorum-down-after-ms": 5000 };
 /** A stop without a hand-over takes less than the 200 ms for which one redirects clients. */
@@ -140,4 +141,28 @@ test("a writer whose shutdown is refused gets its scope back", () => {
   writer.disk.state = "sound";
   writer.ask("SAVE");
   untilWrites(writer, "p:");
+});
+
+test("an owner does not warn of the writes that it receives from others while it stops", () => {
+  const { servers, stage } = scoped("p:=n2|n3", DEFAULT_TIMINGS);
+  const [primary, writer] = servers;
+  const plain = new SimServer(stage, 4, { replicaof: `${writer.host} ${PORT}` }, 1);
+  stage.until(() => unlinked([plain]));
+  const line = primary.open(0);
+  stage.time.timers.every(0.1, () => line.send([["INCR", "outside"]]));
+  stage.time.run(10);
+  stop(stage, writer);
+  assert.deepEqual(logged(stage, /leaving although/), []);
+});
+
+test("an owner names the member that has not confirmed the last writes of its scope", () => {
+  const { servers, stage } = scoped("p:=n2|n1", { ...DEFAULT_TIMINGS, "shutdown-timeout": 1 });
+  const [, writer, reader] = servers;
+  reader.pause();
+  writer.ask("SET", "p:1", 1);
+  stop(stage, writer);
+  assert.match(
+    logged(stage, /Shutdown: leaving/).join("\n"),
+    /^.*the replica n3 has not confirmed.*$/,
+  );
 });

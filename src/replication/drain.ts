@@ -4,6 +4,7 @@ import { mark } from "../base/mark.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Topic } from "../server/threads/control/rpc.ts";
+import type { Feed } from "./filtered/feed.ts";
 import type { Primary } from "./primary.ts";
 
 /** Runs `drain` for this many milliseconds. */
@@ -17,9 +18,14 @@ export type DrainHost = {
 
 /**
  * Calls back once every connected follower has reached the current end of the log, or after
- * `waitMs`.
+ * `waitMs`. `done` gets that end, or Infinity if nothing was awaited.
  */
-export function drain(parts: JournalDeps, host: DrainHost, waitMs: number, done: () => void): void {
+export function drain(
+  parts: JournalDeps,
+  host: DrainHost,
+  waitMs: number,
+  done: (offset: number) => void,
+): void {
   const { abortedShutdowns, primary } = host;
   const { progress } = primary;
   let offset = Number.POSITIVE_INFINITY;
@@ -27,10 +33,10 @@ export function drain(parts: JournalDeps, host: DrainHost, waitMs: number, done:
     host.abortedShutdowns !== abortedShutdowns ||
     progress.followers.every((one) => one.kind === "slots" || progress.offsetOf(one) >= offset);
   if (waitMs === 0 || isOver()) {
-    done();
+    done(offset);
     return;
   }
-  progress.when(isOver, waitMs, () => parts.soon(done));
+  progress.when(isOver, waitMs, () => parts.soon(() => done(offset)));
   host.findOffset((end) => {
     offset = end;
     if (isOver()) progress.pollSoon();
@@ -38,8 +44,13 @@ export function drain(parts: JournalDeps, host: DrainHost, waitMs: number, done:
   });
 }
 
-/** Logs the replicas that have not confirmed the last write, which ends at `offset`. */
-export function warnOfLaggards(context: ThreadContext, primary: Primary, offset: number): void {
+/** Logs the followers that have not confirmed the last write, which ends at `offset`. */
+export function warnOfLaggards(
+  context: ThreadContext,
+  primary: Primary,
+  feeds: readonly Feed[],
+  offset: number,
+): void {
   const replicas = [...primary.replicas.values()];
   const warn = (name: string, lack: string): void => {
     mark("a shutdown names a replica that it leaves behind");
@@ -51,9 +62,9 @@ export function warnOfLaggards(context: ThreadContext, primary: Primary, offset:
     else if (confirmed < offset)
       warn(replica.name, `has not confirmed the last ${offset - confirmed} bytes`);
   }
-  for (const follower of primary.progress.followers)
-    if (follower.kind === "scope" && primary.progress.offsetOf(follower) < offset)
-      warn("of a scope", "has not confirmed the last writes");
+  for (const feed of feeds)
+    if (feed.kind === "scope" && primary.progress.offsetOf(feed) < offset)
+      warn(feed.name.split("/")[0]!, "has not confirmed the last writes of a scope");
   const nodes = context.replication.primary === null ? context.cluster?.nodes : undefined;
   for (const { id, ip, primary: index, tcpPort, tlsPort } of nodes ?? []) {
     // Redis does not name its node.

@@ -402,13 +402,14 @@ export class ReplicationManager {
       done(null);
       return;
     }
-    const end = (): void => {
+    const end = (drained: number): void => {
       context.controlLog.take();
-      const position = context.isFrozen ? this.endLog() : this.filePosition();
+      const position = context.isFrozen ? this.endLog(drained) : this.filePosition();
       this.persistence.syncLog(() => done(position));
     };
     // Wait a turn first, since the request for acknowledgements is logged in a turn of its own.
-    const secured = (): void => this.parts.soon(() => this.findOffset(end));
+    const secured = (drained: number): void =>
+      this.parts.soon(() => this.findOffset(() => end(drained)));
     const { changes } = this;
     const stop = (): void => {
       // The shutdown may have been aborted meanwhile.
@@ -421,7 +422,7 @@ export class ReplicationManager {
   }
 
   /** Records where the log ends, and where its last write does, for a shutdown. */
-  private endLog(): FiledPosition {
+  private endLog(drained: number): FiledPosition {
     const { context } = this.parts;
     const { replicationStatus: status } = context;
     const position = this.filePosition();
@@ -431,7 +432,9 @@ export class ReplicationManager {
       : this.generations.lastWrite();
     const line = write === null ? "" : writeLine({ ...write, end: position.offset });
     this.primary.giveUpSyncs();
-    warnOfLaggards(context, this.primary, changedEndOf(this.journal));
+    // The scopes that this member follows go on writing to its log during the drain.
+    const ownEnd = Math.min(drained, changedEndOf(this.journal));
+    warnOfLaggards(context, this.primary, this.copies.feeds, ownEnd);
     if (write !== null) this.journal?.file?.note(line);
     this.journal?.file?.note(noteOf(position));
     if (write === null) return position;
