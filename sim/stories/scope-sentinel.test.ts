@@ -1,9 +1,11 @@
 /** What `scope-sentinel-names` does to the clients of a scope's owner. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { breakStreams } from "../nodes/faults.ts";
 import { PORT } from "../nodes/server.ts";
 import { expectMark } from "./expect-mark.ts";
 import { scoped } from "./scoped.ts";
+import { runUntilLogged } from "./stopping.ts";
 
 const SCOPES = "p:=n2|n3, q:=n2|n1";
 const NAMED = { "scope-sentinel-names": "yes" };
@@ -54,4 +56,18 @@ test("a client that was sent to the old owner late is closed, once", (t) => {
   const later = writer.open(0);
   stage.time.run(2000);
   assert.deepEqual([late.isEnded, later.isEnded], [true, false]);
+});
+
+test("a stand-in closes the clients that were sent to it, although it took no write", () => {
+  const { servers, stage, untilWrites } = scoped("p:=n2|n1", NAMED);
+  const [fallback, writer, reader] = servers;
+  const mend = breakStreams(stage, fallback);
+  writer.ask("SET", "p:1", 1);
+  stage.time.run(100);
+  writer.kill();
+  runUntilLogged(stage, /n3: Scope 'p:': elected/);
+  const client = reader.open(0);
+  mend();
+  untilWrites(fallback, "p:");
+  assert.ok(client.isEnded);
 });

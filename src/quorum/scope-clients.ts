@@ -22,7 +22,7 @@ export type ScopeClientsHost = {
 export class ScopeClients {
   private readonly host: ScopeClientsHost;
   private resume: (() => void) | null = null;
-  /** This member has taken the scope's writes since it last saw another owner. */
+  /** This member has owned the scope, if only as a stand-in, since it last saw another owner. */
   private wasOwner = false;
   /** By when the last client that was sent here has connected; null once that is dealt with. */
   private arrivalMs: number | null = null;
@@ -42,9 +42,9 @@ export class ScopeClients {
   }
 
   /** Call after the threads have got the row, and with each heartbeat. */
-  release({ isOpen, owner, target }: GroupRow): void {
+  release({ owner, target }: GroupRow): void {
     const { host, resume } = this;
-    this.wasOwner ||= isOpen;
+    this.wasOwner ||= owner === host.self;
     if (target !== "") return;
     const isElsewhere = owner !== "" && owner !== host.self;
     const hasResigned = resume !== null && owner === "";
