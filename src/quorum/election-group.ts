@@ -249,7 +249,8 @@ export class ElectionGroup implements ElectionHost {
     const { epoch } = election;
     const { fallback } = assignment;
     const isOpen = stage === "open" && target === "" && !this.isStandIn;
-    return { owner, writer, fallback, epoch, state, isOpen, isFenced: this.fence.isUp, target };
+    const flags = { isOpen, isFenced: this.fence.isUp, isUnfollowed: !this.wantsCopyOf(owner) };
+    return { owner, writer, fallback, epoch, state, target, ...flags };
   }
 
   /** Why this member does not count as a copy of the group's data, or null. */
@@ -722,17 +723,20 @@ export class ElectionGroup implements ElectionHost {
     this.broadcast({ ...this.leaderTerm.origin, verb: "ORIGIN" });
   }
 
+  /** Whether this member keeps the group's keys. `owner` is empty while none is known. */
+  private wantsCopyOf(owner: string): boolean {
+    const { assignment, roster } = this.parts;
+    const source = assignment.writer || owner;
+    if (roster.groups.length === 1 || source === "") return true;
+    return roster.followed.includes(source) || this.hasOwned || this.isCandidate();
+  }
+
   /** Makes the data follow the owner, or drops a copy that this member does not need. */
   private steer(): void {
-    const { assignment, log, roster } = this.parts;
+    const { log, roster } = this.parts;
     const owner = roster.members.find(({ id }) => id === this.leaderTerm?.owner);
     if (owner === undefined || owner === roster.self) return;
-    const isWanted =
-      roster.groups.length === 1 ||
-      roster.followed.includes(assignment.writer || owner.id) ||
-      this.hasOwned ||
-      this.isCandidate() ||
-      this.clock.monotonicMs() < this.guestUntilMs;
+    const isWanted = this.wantsCopyOf(owner.id) || this.clock.monotonicMs() < this.guestUntilMs;
     const { origin } = this.leaderTerm!;
     const generation = isWanted ? origin.start.generation : 0;
     this.lineage.adopt(owner.id);

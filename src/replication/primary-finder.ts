@@ -4,8 +4,8 @@
  * the source how it is, and if that does not serve, the other members and the configured address.
  *
  * Invariant: a server at an address that the finder has learned is followed only within the
- * lineage. The configured address may start another, but only if neither a primary nor a majority
- * of this one answers.
+ * lineage, and only if it is not known to lack a scope that the replica has. The configured address
+ * may start another lineage, but only if neither a primary nor a majority of this one answers.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Endpoint } from "../env/network.ts";
@@ -38,6 +38,8 @@ export class PrimaryFinder {
   private isQuorumGone = false;
   /** When the last search ended; Infinity during one. */
   private searchedMs = Number.NEGATIVE_INFINITY;
+  /** Why the log last said that the replica does not move; null since a link was made. */
+  private explained: string | null = null;
 
   constructor(parts: JournalDeps, configured: Endpoint, moveTo: (source: Endpoint) => void) {
     this.parts = parts;
@@ -59,13 +61,31 @@ export class PrimaryFinder {
   check(source: Endpoint, line: string): string | null {
     this.offered = parseReport(line);
     const isFree = this.quorum === null || (this.isQuorumGone && isSame(source, this.configured));
-    return isFree || this.isOfLineage(this.offered) ? null : OTHER_LINEAGE;
+    if (!isFree && !this.isOfLineage(this.offered)) return OTHER_LINEAGE;
+    return this.lackOf({ endpoint: source, report: this.offered });
+  }
+
+  /** Names the scopes that a copy of this member would take from the replica; null for none. */
+  private lackOf({ endpoint, report }: Answer): string | null {
+    const lost = report?.unfollowed.filter((one) => !this.quorum?.unfollowed.includes(one)) ?? [];
+    if (lost.length === 0 || isSame(endpoint, this.configured)) return null;
+    const { host, port } = endpoint;
+    return `The member ${host}:${port} lacks a scope that this replica has: ${lost.join(", ")}`;
+  }
+
+  private explain(lack: string): void {
+    const { host, port } = this.configured;
+    const { context, hosting } = this.parts;
+    if (lack !== this.explained)
+      hosting.alert(context, `${lack}. The replica keeps trying ${host}:${port}`);
+    this.explained = lack;
   }
 
   /** The source that was checked last has agreed to send its data. */
   linked(): void {
     this.quorum = this.offered?.lineage ? this.offered : null;
     this.isQuorumGone = false;
+    this.explained = null;
   }
 
   private isOfLineage(report: MemberReport | null): boolean {
@@ -88,14 +108,14 @@ export class PrimaryFinder {
     });
   }
 
-  /** Finds the source if it still serves, else the primary, else nothing. */
+  /** Finds the source if it still serves, else the primary if it has the scopes, else nothing. */
   private search(source: Endpoint, quorum: MemberReport, done: (found?: Endpoint) => void): void {
     const { configured } = this;
     const isPrimary = ({ report }: Answer): boolean =>
       this.isOfLineage(report) && report!.role === "primary";
     const isMember = ({ report }: Answer): boolean => this.isOfLineage(report);
     this.ask([source], isPrimary, ([own]) => {
-      if (isMember(own!) && own!.report!.role !== "none") {
+      if (isMember(own!) && own!.report!.role !== "none" && this.lackOf(own!) === null) {
         done(source);
         return;
       }
@@ -104,7 +124,9 @@ export class PrimaryFinder {
         const primary = answers.find(isPrimary);
         const mayElect = 2 * answers.filter(isMember).length > quorum.members.length;
         if (this.quorum === quorum) this.isQuorumGone = primary === undefined && !mayElect;
-        done(primary?.endpoint);
+        const lack = primary === undefined ? null : this.lackOf(primary);
+        if (lack !== null) this.explain(lack);
+        done(lack === null ? primary?.endpoint : undefined);
       });
     });
   }

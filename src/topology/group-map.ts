@@ -26,6 +26,8 @@ export type GroupRow = {
   readonly isOpen: boolean;
   /** It takes none even so, because too many members are shutting down. */
   readonly isFenced?: boolean;
+  /** This member keeps no copy of the keys: see `scope-follow`. */
+  readonly isUnfollowed?: boolean;
   /** The member that is about to take writes; else empty. */
   readonly target: string;
 };

@@ -10,17 +10,26 @@ export type MemberReport = {
   readonly role: "primary" | "replica" | "none";
   readonly downAfterMs: number;
   readonly members: readonly Endpoint[];
+  /** The scopes of which it keeps no copy, each as `prefix*`. Before 0.11.0, a member names none. */
+  readonly unfollowed: readonly string[];
 };
 
-export function reportText({ downAfterMs, lineage, members, role }: MemberReport): string {
+export function reportText({
+  downAfterMs,
+  lineage,
+  members,
+  role,
+  unfollowed,
+}: MemberReport): string {
   const addresses = members.map(({ host, port }) => `${host}:${port}`);
-  return `OK ${lineage} ${role} ${downAfterMs} ${addresses.join()}`;
+  const text = `OK ${lineage} ${role} ${downAfterMs} ${addresses.join()}`;
+  return unfollowed.length === 0 ? text : `${text} ${unfollowed.join()}`;
 }
 
 /** Null for the reply of any server that is no member, or too old to report. */
 export function parseReport(line: string): MemberReport | null {
-  const [, lineage, role, ms, list] =
-    /^\+OK (\S*) (primary|replica|none) (\d+) (\S+)/.exec(line) ?? [];
+  const [, lineage, role, ms, list, scopes] =
+    /^\+OK (\S*) (primary|replica|none) (\d+) (\S+)(?: ([^ \r]+))?/.exec(line) ?? [];
   if (list === undefined) return null;
   const members = list.split(",").flatMap((address) => {
     const [, host, port] = /^(.+):(\d+)$/.exec(address) ?? [];
@@ -31,5 +40,6 @@ export function parseReport(line: string): MemberReport | null {
     role: role as MemberReport["role"],
     downAfterMs: Number(ms),
     members,
+    unfollowed: scopes?.split(",") ?? [],
   };
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { openReplica, type Store } from "../../src/entries/index.ts";
-import { type Member, startTrio, untilEqual, writerFirst } from "../quorum/members.ts";
+import { type Member, planTrio, startTrio, untilEqual, writerFirst } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
 import { needsPosix } from "../support/environment.ts";
 import { startZeroHop } from "../support/servers.ts";
@@ -99,4 +99,29 @@ test("with scopes, it follows the new primary too", async (t) => {
   await first.server.end("SIGTERM");
   await (await writerFirst(others))[0].say("SET price 2");
   await untilReads(replica, "2");
+});
+
+test("it does not move to a primary that lacks a scope, and returns to its member", async (t) => {
+  const members = await planTrio(t, { ...OPTIONS, scopes: "billing:=b" });
+  const [primary, writer, reader] = members;
+  primary.options = { ...primary.options, "scope-follow": "none" };
+  for (const one of [writer, reader]) one.options = { ...one.options, "replica-priority": 0 };
+  await Promise.all(members.map((member) => member.start()));
+  await primary.untilSays("SET price 1", "+OK");
+  await writer.untilSays("SET billing:1 paid", "+OK");
+  const lines: string[] = [];
+  const note = ({ message }: Error): void => void lines.push(message);
+  process.on("warning", note);
+  t.after(() => process.off("warning", note));
+  const replica = await follow(t, reader);
+  await reader.untilSays("GET billing:1", "paid");
+  await untilReads(replica, "1");
+  await reader.server.end("SIGTERM");
+  const refusal = `${primary.address} lacks a scope that this replica has: billing:*`;
+  await until("the refusal", async () => lines.some((line) => line.includes(refusal)));
+  await reader.start();
+  await primary.untilSays("SET price 2", "+OK");
+  await untilReads(replica, "2");
+  assert.match(String(replica.call("INFO")), RegExp(`master_port:${reader.port}`));
+  await until("the scope", async () => replica.get("billing:1") === "paid");
 });

@@ -118,6 +118,9 @@ function reportOf({ server }: Session, groups: GroupMap): string {
     role: isPrimary ? "primary" : isLinked ? "replica" : "none",
     downAfterMs: server.config.number("quorum-down-after-ms"),
     members: groups.roster.members,
+    unfollowed: groups.roster.groups
+      .filter((_, i) => rows[i]!.isUnfollowed)
+      .map(({ prefix }) => `${prefix}*`),
   });
 }
 
