@@ -40,7 +40,7 @@ export type SavedGroup = Vote & {
   readonly wasOwned?: boolean;
   /** This member's files have had position notes, so a file without them has a foreign offset. */
   readonly hadNotes?: boolean;
-  /** `PrimaryTrail.floor`, while this member's data is below it. */
+  /** `PrimaryTrail.floor`, while this member needs it: see `saved-floor.ts`. */
   readonly floor?: Landmark | null;
   /** Missing in the files of earlier releases. */
   readonly lineage?: SavedLineage;
@@ -71,6 +71,7 @@ export type GroupParts = {
   mayBePrimary(): boolean;
   /** A restart after a shutdown finds this member's data. */
   isPersistent(): boolean;
+  readonly persistentMembers: { has(id: string): boolean };
   /** The generation of this member's keys outside all scopes. */
   primaryGeneration(): number;
   /** The members that are loading and cannot say so. */
@@ -98,7 +99,7 @@ const LINK_MS = 1000;
 const PAUSE_MS = 500;
 const NEW_GROUP: SavedGroup = { epoch: 0, votedFor: "", generation: 0, hasLed: false };
 
-type Admitted = Exclude<GroupMessage, { verb: "LINEAGE" | "OUTSIDE" | "OWNERS" }>;
+type Admitted = Exclude<GroupMessage, { verb: "LINEAGE" | "OUTSIDE" | "OWNERS" | "FILES" }>;
 
 type Stage = "closed" | "promoting" | "linking" | "promoted" | "open";
 
@@ -191,12 +192,13 @@ export class ElectionGroup implements ElectionHost {
     this.loading = new LoadingMembers(parts.clock, parts.settings.downAfterMs);
     this.election = new Election(parts.settings, this, this.saved, this.saved.floor);
     this.election.hasShorterList = (saved.members?.length ?? 0) > parts.roster.members.length;
-    const { trail } = this.election;
     this.floor = new SavedFloor(
       {
         clock: parts.clock,
         downAfterMs: parts.settings.downAfterMs,
-        current: () => (trail.isBelowFloor(this.known) ? trail.floor : null),
+        trail: this.election.trail,
+        persistentMembers: parts.persistentMembers,
+        rank: () => this.known,
         write: (floor, done) => this.keep({ floor }, done),
       },
       saved.floor ?? null,
@@ -363,8 +365,16 @@ export class ElectionGroup implements ElectionHost {
     if (election.awaited()?.reason === "loading")
       return `waiting for ${this.loadingIds.join(", ")} to finish loading or a slow command`;
     const needed = election.neededMembers.join(", ");
-    const cause = election.hasShorterList ? "the member list has become shorter; " : "";
-    return needed && `${cause}waiting for members that may have more data: ${needed}. ${remedy}`;
+    return (
+      needed && `${this.waitCause}waiting for members that may have more data: ${needed}. ${remedy}`
+    );
+  }
+
+  private get waitCause(): string {
+    const { hasShorterList, trail } = this.election;
+    if (hasShorterList) return "the member list has become shorter; ";
+    if (this.hasJoined || !trail.isBelowFloor(this.known)) return "";
+    return "this member has started from a snapshot or AOF that is too old; ";
   }
 
   private logWait(): void {
@@ -488,6 +498,7 @@ export class ElectionGroup implements ElectionHost {
       if (holding.state !== "held up") this.delayMs = 0;
       this.noteEarlier(holding);
       this.known = this.rankOf(holding);
+      this.floor.noteFiles(holding.filing);
       const isNew =
         generation !== this.saved.generation || (generation > 0 && !this.saved.hadNotes);
       if ((generation > 0 || isGone) && !hasOldFiles && isNew) {

@@ -26,6 +26,7 @@ const KNOWS_LINEAGE = "+lineage";
 const KNOWS_LEAVE = "+leave";
 const KNOWS_FLOOR = "+floor";
 const KNOWS_OWNERS = "+owners";
+const KNOWS_FILES = "+files";
 /** A member closes the link at a verb that it does not know. */
 const NEEDS: Partial<Record<GroupMessage["verb"], string>> = {
   LINEAGE: KNOWS_LINEAGE,
@@ -36,6 +37,7 @@ const NEEDS: Partial<Record<GroupMessage["verb"], string>> = {
   FINAL: KNOWS_LEAVE,
   KEPT: KNOWS_LEAVE,
   OWNERS: KNOWS_OWNERS,
+  FILES: KNOWS_FILES,
 };
 
 export type MeshParts = {
@@ -168,7 +170,7 @@ export class Mesh {
     const wire: Wire = {
       link,
       isDialled: peer !== "",
-      nonce: newId() + KNOWS_OWNERS + KNOWS_FLOOR + KNOWS_LEAVE + KNOWS_LINEAGE,
+      nonce: newId() + KNOWS_FILES + KNOWS_OWNERS + KNOWS_FLOOR + KNOWS_LEAVE + KNOWS_LINEAGE,
       stage: "hello",
       peer,
       peerNonce: "",

@@ -72,6 +72,8 @@ export type GroupMessage =
   | ({ readonly verb: "LINEAGE" } & LineageClaim)
   /** Follows each LINEAGE of a member that stays out: see `Lineage.staysOut`. */
   | { readonly verb: "OUTSIDE" }
+  /** See `persistent-members.ts`. Earlier releases do not get it. */
+  | { readonly verb: "FILES"; readonly isPersistent: boolean }
   /** With each heartbeat of an owner whose data leads: follow me. */
   | ({ readonly verb: "ORIGIN" } & Origin)
   /** With each heartbeat, once a scope has moved. */

@@ -12,7 +12,7 @@ import { LAG_TIMEOUTS } from "../replication/lag-watch.ts";
 import { compareRanks, type Rank } from "../replication/rank.ts";
 
 /** In timeouts: the most that an election gives up. */
-const LOSS_TIMEOUTS = 10;
+export const LOSS_TIMEOUTS = 10;
 const SAMPLES_PER_TIMEOUT = 4;
 
 /** A rank that this member had as the primary. */

@@ -28,6 +28,8 @@ import { GroupFile } from "./group-file.ts";
 import { handOver } from "./hand-over.ts";
 import { LoadProbe } from "./load-probe.ts";
 import { Mesh } from "./mesh.ts";
+import type { GroupMessage } from "./message.ts";
+import { PersistentMembers } from "./persistent-members.ts";
 import { admitsToQuorum } from "./protected-port.ts";
 import { Relief } from "./relief.ts";
 import { ScopeClients } from "./scope-clients.ts";
@@ -107,6 +109,7 @@ export class QuorumMember {
   private readonly sentinels: readonly Sentinel[];
   private readonly scopeClients: readonly (ScopeClients | null)[];
   private readonly siblings: SiblingOwners = new SiblingOwners();
+  private readonly persistent: PersistentMembers;
   private readonly relief: Relief;
   private readonly pauses: WritePauses;
   private readonly leases: Float64Array;
@@ -128,6 +131,11 @@ export class QuorumMember {
     this.leases = new Float64Array(new SharedArrayBuffer(doubles * 8));
     this.commitLease = new CommitLease(threads.commitLease, parts.clock);
     this.pauses = new WritePauses(threads);
+    this.persistent = new PersistentMembers({
+      others: this.settings.others,
+      isPersistent: () => mayKeepData(config),
+      send: (to, message) => this.mesh.send(to, PRIMARY_GROUP, message),
+    });
     this.mesh = new Mesh({
       ...parts,
       roster,
@@ -137,19 +145,9 @@ export class QuorumMember {
       linked: (id) => {
         this.siblings.linked(id);
         for (const { lineage } of this.groups) lineage.linked(id);
+        this.persistent.tell(id);
       },
-      heard: (from, group, message) => {
-        this.probes.get(from)?.reset();
-        const { lineage } = this.groups[group]!;
-        if (message.verb === "LINEAGE") lineage.heard(from, message);
-        else if (message.verb === "OUTSIDE") lineage.heardOutside(from);
-        else if (message.verb === "OWNERS") this.siblings.heard(from, message.announced);
-        else if (lineage.admits(from)) {
-          this.groups[group]!.heard(from, message);
-          this.sentinels[group]?.heard(message);
-        }
-        this.show(group);
-      },
+      heard: (from, group, message) => this.heard(from, group, message),
     });
     this.openProbes();
     this.groups = roster.groups.map((_, group) => this.openGroup(group));
@@ -180,6 +178,20 @@ export class QuorumMember {
       log("warning", `Quorum: ${warning}`);
     this.stopTicks = timers.every(this.settings.heartbeatMs, () => this.tick());
     this.tick();
+  }
+
+  private heard(from: string, group: number, message: GroupMessage): void {
+    this.probes.get(from)?.reset();
+    const { lineage } = this.groups[group]!;
+    if (message.verb === "LINEAGE") lineage.heard(from, message);
+    else if (message.verb === "OUTSIDE") lineage.heardOutside(from);
+    else if (message.verb === "OWNERS") this.siblings.heard(from, message.announced);
+    else if (message.verb === "FILES") this.persistent.heard(from, message.isPersistent);
+    else if (lineage.admits(from)) {
+      this.groups[group]!.heard(from, message);
+      this.sentinels[group]?.heard(message);
+    }
+    this.show(group);
   }
 
   private get sentinel(): Sentinel {
@@ -343,6 +355,7 @@ export class QuorumMember {
       timers: this.parts.timers,
       mayBePrimary: () => config.number("replica-priority") > 0,
       isPersistent: () => mayKeepData(config),
+      persistentMembers: this.persistent,
       silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
       delayLimitMs: () => config.number("repl-timeout") * 1000,
       killLateReads: () => threads.killLateReads(),
@@ -375,6 +388,7 @@ export class QuorumMember {
     this.parts.files.votes.tick();
     this.parts.files.moves.tick();
     this.mesh.tick();
+    this.persistent.tick();
     for (const [id, probe] of this.probes) if (!this.mesh.isLinked(id)) probe.tick();
     for (const [index, group] of this.groups.entries()) {
       group.tick();

@@ -27,6 +27,7 @@ const FIELDS: Fields = {
   ORIGIN: { id: "text", start: "position", base: "position", isFinal: "flag" },
   LINEAGE: { id: "text", spread: "number", hasCopy: "flag", hasKeys: "flag", leads: "flag" },
   OUTSIDE: {},
+  FILES: { isPersistent: "flag" },
   LEAVE: { epoch: "number", answers: "number", rank: "position" },
   RELEASE: {},
   STOPPED: { position: "position", floor: "position" },

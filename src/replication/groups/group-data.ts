@@ -69,9 +69,13 @@ export type Holding = Position & {
   readonly isUnsafe?: boolean;
 };
 
+/** How many changes of keys this process has made, and how many of them its files have. */
+export type Filing = { readonly changes: number; readonly filedChanges: number };
+
 /** The answer to an order. The position is a valid rank only if `state` is "ready". */
 export type Report = Holding & {
   readonly state: "loading" | "held up" | "ready";
+  readonly filing: Filing;
   /** The member has keys, of any group. */
   readonly hasKeys: boolean;
   /** After a change of the prefixes, these parts determine the rank of the data. */
@@ -110,6 +114,12 @@ export type GroupStream = {
 type Task = { readonly order: DataOrder; readonly done: (holding: Holding) => void };
 
 const RETRY_MS = 5;
+
+function filingOf({ context: { config, files, stats } }: JournalDeps): Filing {
+  const changes = stats.sum("dirty");
+  if (!config.appendOnly) return { changes, filedChanges: files.get("saved_changes") };
+  return { changes, filedChanges: files.isLogWhole ? changes : -1 };
+}
 
 function work(
   parts: JournalDeps,
@@ -159,6 +169,7 @@ export function serveGroups(
         ...holding,
         origin,
         state,
+        filing: filingOf(parts),
         hasKeys: hasKeys(parts),
         earlier: earlier.partsFor(stream.key),
         owners: parts.context.topology?.announcement,
