@@ -27,6 +27,8 @@ export class FaultyDisk extends MemoryDisk {
   refuses: (call: "open" | "link" | "sync name", path: string) => boolean = () => false;
   /** Runs within each write, which lasts until it returns. */
   duringWrite: () => void = () => {};
+  /** Called when `erase` has removed a snapshot or a part of the AOF. */
+  onDataErased: () => void = () => {};
   private readonly random: Random;
   private durable: Map<string, MemoryFile> = new Map();
   /** Null if the length of a sync does not depend on its bytes. */
@@ -134,7 +136,12 @@ export class FaultyDisk extends MemoryDisk {
     }
   }
 
+  get dataPaths(): string[] {
+    return [...this.files.keys()].filter((path) => /\.(rdb|aof)$/.test(path));
+  }
+
   erase(isErased: (path: string) => boolean): void {
+    if (this.dataPaths.some(isErased)) this.onDataErased();
     for (const files of [this.files, this.durable])
       for (const path of files.keys()) if (isErased(path)) files.delete(path);
   }

@@ -22,7 +22,6 @@ export const EXCUSES = [
   "holder's disk",
   "holder cut from others",
   "holder just back",
-  "dropped by the winner",
 ] as const;
 
 export type Excuse = (typeof EXCUSES)[number];
@@ -31,7 +30,7 @@ export type Excuse = (typeof EXCUSES)[number];
 export type HolderState = {
   readonly atMs: number;
   readonly isDead: boolean;
-  /** Dead, stopped, loading, or cut from the winner. */
+  /** Dead, paused, or cut from the winner. An election waits for a holder that loads. */
   readonly isAway: boolean;
   /** Its disk is full, fails or hangs, so it can save no vote. */
   readonly isDiskBroken: boolean;

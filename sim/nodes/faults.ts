@@ -148,10 +148,7 @@ export const OF_MEMBERS: Faults = {
   },
   "return to an earlier log"(server, { random, time }) {
     server.kill();
-    const { files } = server.disk;
-    const last = files.get([...files.keys()].findLast((path) => path.endsWith(".incr.aof")) ?? "");
-    last?.truncate(random.below(last.size + 1));
-    server.logCutAfterStart = server.starts;
+    server.cutLog((_, size) => random.below(size + 1));
     time.run(random.below(100));
     server.start();
     return nothing;

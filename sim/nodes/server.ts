@@ -21,6 +21,7 @@ import {
 } from "../../src/testing/exchange.ts";
 import { SimContainer } from "./container.ts";
 import { FaultyDisk } from "./disk.ts";
+import type { Files, Mishap } from "./mishaps.ts";
 import type { Stage } from "./stage.ts";
 
 enableVerifying();
@@ -124,8 +125,8 @@ export class SimServer {
   /** Its last process has ended by SHUTDOWN. */
   hasExited = false;
   starts = 0;
-  /** The last start after which a fault cut its log; -1 if none has. */
-  logCutAfterStart = -1;
+  /** Each end of a process, and each harm to its files, oldest first. */
+  readonly mishaps: Mishap[] = [];
   node: InlineNode | null = null;
   private readonly stage: Stage;
   private readonly machine: CustomMachine | undefined;
@@ -152,6 +153,7 @@ export class SimServer {
     this.name = machine?.host ?? `n${number}`;
     this.host = machine?.host ?? `10.0.0.${number}`;
     this.disk = new FaultyDisk(stage.random);
+    this.disk.onDataErased = () => this.suffer("erased files");
     stage.network.descriptors ??= new MemoryDescriptors();
     this.disk.descriptors = stage.network.descriptors;
     this.threads = threads ?? stage.random.pick([1, 1, 2]);
@@ -168,6 +170,29 @@ export class SimServer {
   /** Its last thread stands within a script. */
   get isStalled(): boolean {
     return this.node !== null && this.stalled === this.node;
+  }
+
+  /** By its directives, which CONFIG SET does not change. */
+  get files(): Files {
+    const { appendfsync, appendonly, save = "" } = this.directives;
+    if (appendonly === "yes") return appendfsync === "always" ? "always" : "everysec";
+    return save === "" ? "none" : "snapshots";
+  }
+
+  private suffer(kind: Mishap["kind"]): void {
+    const { files, mishaps, node, stage } = this;
+    const { config, files: status } = node?.servers[0]?.context ?? {};
+    const lacksBase = config?.appendOnly === true && status?.isLogWhole === false;
+    const isRefilling = this.phase !== "loading" && (lacksBase || status?.get("emptied") === 1);
+    mishaps.push({ kind, atMs: stage.time.nowMs, files, isRefilling });
+  }
+
+  /** While the server is down, cuts the last part of its AOF to the size that `sizeOf` picks. */
+  cutLog(sizeOf: (bytes: Uint8Array, size: number) => number): void {
+    const [, last] = [...this.disk.files].findLast(([path]) => path.endsWith(".incr.aof")) ?? [];
+    if (last === undefined) return;
+    last.truncate(sizeOf(last.bytes, last.size));
+    this.suffer("cut log");
   }
 
   private world(): World {
@@ -272,7 +297,11 @@ export class SimServer {
   }
 
   kill(isPowerCut = false): void {
-    if (this.node !== null) this.onDown(isPowerCut);
+    if (this.node !== null) {
+      this.onDown(isPowerCut);
+      if (!isPowerCut) this.suffer(this.hasExited ? "clean stop" : "crash");
+    }
+    if (isPowerCut) this.suffer("power cut");
     this.node?.life.close();
     this.disk.scratchFiles.clear();
     this.node = null;

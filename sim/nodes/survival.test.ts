@@ -40,7 +40,8 @@ function scene() {
   const run = (ms: number): void => stage.time.run(ms);
   run(8 * POLL_MS + 1);
   return {
-    ...{ holder, run, winner },
+    ...{ holder, primary, run, winner },
+    readCopies: () => survival.readCopies(),
     write: () => client.writeSlowly(primary, nothing),
     cutHolderOff: () => stage.cut((from, to) => from === primary && to === holder),
     stopPrimary(): void {
@@ -137,6 +138,88 @@ test("a process that lives through a single poll does not end an absence", (t) =
   assert.equal(livesFor(1), "excused");
 });
 
+test("a load excuses nothing, although a crash of the same length does", () => {
+  const verdictIf = (isLoading: boolean): string => {
+    const { elect, holder, run, stopPrimary, verdict, write } = scene();
+    write();
+    stopPrimary();
+    holder.kill();
+    if (isLoading) holder.start();
+    if (isLoading) holder.node!.life.pause();
+    run(2 * TIMEOUT_MS);
+    assert.equal(holder.phase, isLoading ? "loading" : "down");
+    elect();
+    return verdict();
+  };
+  assert.match(verdictIf(true), BLAMED);
+  assert.equal(verdictIf(false), "excused");
+});
+
+test("a clean stop excuses a loss only beside a fault", () => {
+  const verdictIf = (crashes: boolean): string => {
+    const { elect, holder, primary, readCopies, run, verdict, write } = scene();
+    write();
+    run(4 * POLL_MS);
+    readCopies();
+    holder.terminate();
+    run(4 * POLL_MS);
+    if (crashes) primary.kill();
+    else primary.terminate();
+    run(2 * TIMEOUT_MS);
+    elect();
+    return verdict();
+  };
+  assert.match(verdictIf(false), /n3 won at .*, n1 had it/);
+  assert.equal(verdictIf(true), "excused");
+});
+
+test("the bound of ten timeouts holds although the winner has restarted", () => {
+  const verdictAfter = (timeouts: number): string => {
+    const { elect, holder, run, stopPrimary, verdict, winner, write } = scene();
+    write();
+    run(timeouts * TIMEOUT_MS);
+    stopPrimary();
+    for (const server of [holder, winner]) server.kill();
+    winner.start();
+    run(TIMEOUT_MS);
+    elect();
+    return verdict();
+  };
+  assert.match(verdictAfter(12), /behind its primary/);
+  assert.equal(verdictAfter(9), "excused");
+});
+
+/** A lone server with an AOF takes a write, and comes back without it. */
+function afterRestart(lose: (server: SimServer) => void): Stage {
+  const stage = new Stage("survival");
+  const server = new SimServer(stage, 1, FILES, 1);
+  stage.until(() => unlinked([server]));
+  const client = idleClient(stage, [server]);
+  const survival = new Survival(stage, [client], clusterRules(TIMEOUT_MS));
+  for (const step of [nothing, () => client.writeSlowly(server, nothing)]) {
+    step();
+    stage.time.run(8 * POLL_MS);
+  }
+  survival.readCopies();
+  server.kill();
+  lose(server);
+  stage.time.run(2 * POLL_MS);
+  server.start();
+  stage.until(() => unlinked([server]));
+  survival.readCopies();
+  survival.check();
+  return stage;
+}
+
+test("a copy vanishes only by a fault that its files do not survive", () => {
+  const unexplained = ({ disk }: SimServer): void => {
+    for (const [path, file] of disk.files) if (path.endsWith(".incr.aof")) file.truncate(0);
+  };
+  assert.throws(() => afterRestart(unexplained), /n1 won at .*, and had it itself/);
+  const { counts } = afterRestart((server) => server.cutLog(() => 0));
+  assert.equal(counts.get(excusedBy("no copy left")), 1);
+});
+
 /** The cut begins so long after the write, and ends after the votes. */
 function withCut(afterMs: number): string {
   const { cutHolderOff, elect, run, stopPrimary, verdict, write } = scene();
@@ -194,9 +277,7 @@ test("a member whose log is cut within its copy of a scope has no copy", (t) => 
   survival.readCopies();
   owner.kill();
   holder.kill();
-  const [, log] = [...holder.disk.files].findLast(([path]) => path.endsWith(".incr.aof"))!;
-  log.truncate(Buffer.from(log.bytes).lastIndexOf("x:last"));
-  holder.logCutAfterStart = holder.starts;
+  holder.cutLog((bytes) => Buffer.from(bytes).lastIndexOf("x:last"));
   expectMark(t, "a cut log has destroyed the copy of a scope");
   holder.start();
   other.start();

@@ -1,7 +1,8 @@
 /**
  * The rule for elections: an acknowledged write may vanish only if faults destroyed every copy of
- * it, or kept every copy out of the election for a whole timeout: without a break, and counted from
- * its last heartbeat (`excuses.ts`). A hand-over loses none, and no election loses an old one.
+ * it (`mishaps.ts`), or kept every copy out of the election for a whole timeout: without a break,
+ * and counted from its last heartbeat (`excuses.ts`). A load is no such fault, nor is a clean stop
+ * by itself. A hand-over loses no write, and no election loses an old one.
  *
  * It records which servers hold which writes by reading them as a client would, which servers the
  * faults keep apart, and what each new writer began with.
@@ -23,8 +24,11 @@ import {
   pollsHeldUp,
   RETURN_MS,
 } from "./excuses.ts";
+import { destroys, harmsFiles } from "./mishaps.ts";
 import type { SimServer } from "./server.ts";
 import type { Election, Stage } from "./stage.ts";
+
+export const JUDGED_WITH_AOF = "judged writes with an AOF";
 
 export type SurvivalRules = {
   readonly timeoutMs: number;
@@ -49,25 +53,38 @@ export function quorumRules(timeoutMs: number, members: number, isLossless = fal
   return { timeoutMs, skipsDead: false, lossMsMax: 11 * timeoutMs, keepsConfirmed, isLossless };
 }
 
-type Copy = {
+type Reading = {
   readonly atMs: number;
   readonly starts: number;
   readonly numbers: ReadonlySet<number>;
-  /** For a number that has arrived between two reads: the time of the first of them. */
-  readonly lackedMs?: ReadonlyMap<number, number>;
   /** The host that the server redirected to, if its shard does not have the slot. */
   readonly movedTo?: string | undefined;
+};
+
+/** The last reading of a server. Its `numbers` include those that it has lost without a cause. */
+type Copy = Reading & {
+  /** For a number that has arrived between two reads: the time of the first of them. */
+  readonly lackedMs: ReadonlyMap<number, number>;
+  /** When each number was first read from this process. */
+  readonly seenMs: ReadonlyMap<number, number>;
+  /** How many writes the client had had acknowledged, by any server. */
+  readonly acknowledged: number;
 };
 
 /** The faults in force at one moment. */
 type Moment = {
   readonly atMs: number;
   readonly dead: readonly SimServer[];
+  /** Those of `dead` that have shut down cleanly, with persistence. */
+  readonly stopped: readonly SimServer[];
   readonly starts: ReadonlyMap<SimServer, number>;
   /** The snapshot of each server that has no AOF. A save replaces the object. */
   readonly snapshots: ReadonlyMap<SimServer, object | undefined>;
-  /** Not running. */
+  /** Dead or paused. */
   readonly away: readonly SimServer[];
+  readonly loading: readonly SimServer[];
+  /** Those whose disk is anything but sound. */
+  readonly unsound: readonly SimServer[];
   /** Unable to write a vote. */
   readonly broken: readonly SimServer[];
   readonly cut: readonly (readonly [SimServer, SimServer])[];
@@ -78,7 +95,7 @@ type Moment = {
 type Takeover = {
   readonly writer: SimServer;
   readonly previous: SimServer | null;
-  readonly own: Copy;
+  readonly own: Reading;
   readonly elections: readonly Election[];
   /** What each server held when it was last read before. */
   readonly copies: ReadonlyMap<SimServer, Copy>;
@@ -129,14 +146,13 @@ export class Survival {
       const numbers = client.writesOn(writer);
       for (const [number, write] of client.acknowledged) {
         this.stage.count("judged writes");
+        if (/always|everysec/.test(write.server.files)) this.stage.count(JUDGED_WITH_AOF);
         if (numbers.has(number)) continue;
         const what = `write ${number} of ${client.plan.prefix} on ${write.server.name} is lost`;
         assert(!this.rules.isLossless, `${what}, though processes only ended, one at a time`);
         const takeover = takeovers.find((one) => loses(one, number, write));
         assert(takeover !== undefined, `${what} without a change of the writer`);
-        const wasPassedOn = takeovers.some(
-          (one) => one.writer !== write.server && one.own.numbers.has(number),
-        );
+        const wasPassedOn = isPassedOn(takeovers, number, write.server);
         this.stage.count(excusedBy(this.judge(takeover, client, number, write, wasPassedOn)));
         client.kept.delete(number);
         this.stage.count("excused losses");
@@ -155,7 +171,13 @@ export class Survival {
       dead: servers.filter(({ phase }) => phase === "down"),
       starts: new Map(servers.map((one) => [one, one.starts])),
       snapshots: new Map(servers.map((one) => [one, onlySnapshotOf(one)])),
-      away: servers.filter(({ phase }) => phase !== "running"),
+      stopped: servers.filter(({ files, hasExited }) => hasExited && files !== "none"),
+      away: servers.filter(({ phase }) => phase === "down" || phase === "paused"),
+      loading: servers.filter(({ phase }) => phase === "loading"),
+      unsound: servers.filter(
+        ({ disk, isBlocked }) =>
+          isBlocked || disk.state !== "sound" || Number.isFinite(disk.capacityBytes),
+      ),
       broken: servers.filter(({ disk, isBlocked }) => isBlocked || !/sound|slow/.test(disk.state)),
       cut,
       blocked: cut.filter(([from, to]) => stage.isCut(from, to)),
@@ -179,6 +201,7 @@ export class Survival {
     if (own === null) return;
     const previous = takeovers.at(-1)?.writer ?? null;
     watched.term = term;
+    this.readCopy(watched, writer);
     const elections = this.electionsOf(writer, prefix, takeovers.at(-1)?.own.atMs ?? 0);
     takeovers.push({ writer, previous, own, elections, copies: new Map(copies) });
     if (previous === writer) return;
@@ -199,32 +222,90 @@ export class Survival {
     return found.length > 0 ? found : [none];
   }
 
-  private readAll({ client, copies, takeovers }: Watched): void {
-    for (const server of this.servers) {
-      const { disk, phase, starts } = server;
-      const hasFiles = [...disk.files.keys()].some((path) => /\.(rdb|aof)$/.test(path));
-      if (phase === "down" && !hasFiles) {
-        copies.set(server, { atMs: this.stage.time.nowMs, starts, numbers: new Set() });
-        continue;
-      }
-      const before = copies.get(server);
-      const copy = this.read(
-        client,
-        server,
-        before !== undefined && before.starts <= server.logCutAfterStart,
-      );
-      if (copy === null) continue;
-      const dropped = stillOwed(before, copy, takeovers.at(-1));
-      const lackedMs = new Map(before?.lackedMs);
-      for (const number of copy.numbers)
-        if (before?.starts === copy.starts && !before.numbers.has(number))
-          lackedMs.set(number, before.atMs);
-      copies.set(server, { ...copy, lackedMs, numbers: new Set([...dropped, ...copy.numbers]) });
+  private readAll(watched: Watched): void {
+    for (const server of this.servers) this.readCopy(watched, server);
+  }
+
+  private readCopy(watched: Watched, server: SimServer): void {
+    const { client, copies } = watched;
+    const { disk, mishaps, phase, starts } = server;
+    const before = copies.get(server);
+    const wasLogCut = mishaps.some(
+      ({ atMs, kind }) => kind === "cut log" && atMs >= (before?.atMs ?? Infinity),
+    );
+    const now =
+      phase === "down" && disk.dataPaths.length === 0
+        ? { atMs: this.stage.time.nowMs, starts, numbers: new Set<number>() }
+        : this.read(client, server, wasLogCut);
+    if (now === null) return;
+    const isSameProcess = before?.starts === starts;
+    const lackedMs = new Map(before?.lackedMs);
+    const seenMs = new Map(isSameProcess ? before.seenMs : []);
+    for (const number of now.numbers) {
+      if (isSameProcess && !before.numbers.has(number)) lackedMs.set(number, before.atMs);
+      if (!seenMs.has(number)) seenMs.set(number, now.atMs);
     }
+    const numbers = new Set([...this.stillOwed(watched, server, now), ...now.numbers]);
+    copies.set(server, {
+      ...now,
+      numbers,
+      lackedMs,
+      seenMs,
+      acknowledged: client.acknowledged.size,
+    });
+  }
+
+  /**
+   * The writes that a server lacks now, and for which it still counts as a holder. Only two things
+   * release it: a fault that destroys the copy, and a move of the slot that takes the write along.
+   */
+  private stillOwed(watched: Watched, server: SimServer, now: Reading): number[] {
+    const { client, copies, takeovers } = watched;
+    const before = copies.get(server);
+    const sinceMs = new Map<number, number>();
+    for (const number of before?.numbers ?? [])
+      if (!now.numbers.has(number)) sinceMs.set(number, before!.atMs);
+    for (const [number, write] of [...client.acknowledged].slice(before?.acknowledged))
+      if (write.server === server && !now.numbers.has(number)) sinceMs.set(number, write.sentMs);
+    const last = takeovers.at(-1);
+    return [...sinceMs.keys()].filter((number) => {
+      const hasMoved = now.movedTo === last?.writer.host && last?.own.numbers.has(number) === true;
+      if (hasMoved) mark("a copy has moved with its slot");
+      return !hasMoved && !this.wasDestroyed(watched, server, number, sinceMs.get(number)!);
+    });
+  }
+
+  private wasDestroyed(
+    watched: Watched,
+    server: SimServer,
+    number: number,
+    sinceMs: number,
+  ): boolean {
+    const mishaps = server.mishaps.filter(({ atMs }) => atMs >= sinceMs);
+    if (mishaps.length === 0) return false;
+    const before = watched.copies.get(server);
+    // The reply may still be under way.
+    const write = watched.client.acknowledged.get(number) ?? {
+      server: null,
+      atMs: sinceMs,
+      sentMs: sinceMs,
+    };
+    const isOwn = write.server === server && !isPassedOn(watched.takeovers, number, server);
+    const held = {
+      isOwn,
+      earliestMs: Math.max(write.atMs, before?.lackedMs.get(number) ?? 0),
+      latestMs: isOwn ? write.atMs : (before?.seenMs.get(number) ?? write.atMs),
+      hadDiskFault: this.momentsSince(write.sentMs).some(({ unsound }) => unsound.includes(server)),
+    };
+    return mishaps.some((mishap) => destroys(mishap, held));
+  }
+
+  private momentsSince(fromMs: number, toMs: number = Infinity): Moment[] {
+    return this.moments.filter(({ atMs }) => atMs >= fromMs - POLL_MS && atMs <= toMs);
   }
 
   /** Null if the server cannot tell. A log that is cut within a copy of a scope has lost it. */
-  private read({ plan }: SimClient, server: SimServer, wasLogCut = false): Copy | null {
+  private read({ plan }: SimClient, server: SimServer, wasLogCut = false): Reading | null {
     server.askWithin(0, ["READONLY"]);
     server.askWithin(0, ["SELECT", plan.db]);
     const reply = server.askWithin(0, ["LRANGE", `${plan.prefix}a`, 0, -1]);
@@ -254,9 +335,7 @@ export class Survival {
       const isRead = copy !== undefined && copy.atMs >= write.atMs;
       return copy?.numbers.has(number) || (!isRead && one === write.server);
     });
-    const since = this.moments.filter(
-      ({ atMs }) => atMs >= write.sentMs - POLL_MS && atMs <= own.atMs,
-    );
+    const since = this.momentsSince(write.sentMs, own.atMs);
     const restarted = servers.filter((one) =>
       since.some((at) => at.dead.includes(one) || at.starts.get(one) !== since[0]!.starts.get(one)),
     );
@@ -266,11 +345,15 @@ export class Survival {
     const witnesses = new Set([...holders, ...restarted]).size;
     const isConfirmed = rules.keepsConfirmed && kept.has(number);
     assert(!isConfirmed || witnesses > 1, `${what}, though WAIT has confirmed it`);
-    if (holders.includes(write.server)) this.assertBounded(what, write, since, restarted);
+    const othersRan = restarted.every((one) => one === write.server);
+    const isBounded = othersRan
+      ? holders.includes(write.server)
+      : outlastsRestarts(takeover, holders, since);
+    if (isBounded) this.assertBounded(what, since);
     return mostDoubtful(
       holders.map((holder) => {
-        if (holder === writer) return "dropped by the winner";
-        const lackedMs = copies.get(holder)?.lackedMs?.get(number) ?? -Infinity;
+        assert(holder !== writer, `${what}, and had it itself`);
+        const lackedMs = copies.get(holder)?.lackedMs.get(number) ?? -Infinity;
         const excuses = elections.flatMap(
           (one) => this.excuse(holder, takeover, one, write, lackedMs >= one.atMs) ?? [],
         );
@@ -289,16 +372,25 @@ export class Survival {
   }
 
   /** The others must not give up a write that they have long known themselves to lack. */
-  private assertBounded(
-    what: string,
-    { server }: Acknowledged,
-    since: readonly Moment[],
-    restarted: readonly SimServer[],
-  ): void {
-    if (restarted.some((one) => one !== server)) return;
-    const end = since.findIndex(({ away, cut }) => away.length > 0 || cut.length > 0);
+  private assertBounded(what: string, since: readonly Moment[]): void {
+    const end = since.findIndex(
+      ({ away, cut, loading }) => away.length + cut.length + loading.length > 0,
+    );
     const knownMs = POLL_MS * (end < 0 ? since.length : end);
     assert(knownMs <= this.rules.lossMsMax, `${what}, ${knownMs} ms behind its primary`);
+  }
+
+  /** A fault has struck in this time, other than the end of the holder's own process. */
+  private isDisturbed(holder: SimServer, fromMs: number, toMs: number): boolean {
+    const hasFailed = (one: SimServer): boolean =>
+      one.mishaps.some(({ atMs, kind }) => kind !== "clean stop" && atMs >= fromMs && atMs <= toMs);
+    const hasFault = ({ away, broken, cut, stopped }: Moment): boolean =>
+      broken.length + cut.length > 0 ||
+      away.some((one) => one !== holder && !stopped.includes(one));
+    return (
+      this.servers.some((one) => one !== holder && hasFailed(one)) ||
+      this.momentsSince(fromMs, toMs).some(hasFault)
+    );
   }
 
   private excuse(
@@ -318,15 +410,19 @@ export class Survival {
     // A process that lives through a single poll has had no time for a heartbeat.
     const isBetweenDeaths = (i: number): boolean =>
       [i - 1, i + 1].every((at) => moments[at]?.dead.includes(holder));
-    const history = moments.map(({ atMs: polledMs, away, broken, cut, dead }, i): HolderState => {
+    // Planned stops lose nothing, on the condition that the other members are reachable.
+    const isPlanned = !this.isDisturbed(holder, write.sentMs - rules.timeoutMs, own.atMs);
+    const history = moments.map((moment, i): HolderState => {
+      const { atMs: polledMs, away, broken, cut, dead, stopped } = moment;
+      const isAwaited = isPlanned && stopped.includes(holder);
       const others = cut.filter(([one]) => one === holder).map(([, other]) => other);
       const isApart = others.some((one) => one === winner) || underWay.includes(polledMs);
       if (!away.includes(holder) && isBetweenDeaths(i))
         mark("a life between two polls is no return");
       return {
         atMs: polledMs,
-        isDead: dead.includes(holder),
-        isAway: away.includes(holder) || isBetweenDeaths(i) || isApart,
+        isDead: dead.includes(holder) && !isAwaited,
+        isAway: !isAwaited && (away.includes(holder) || isBetweenDeaths(i) || isApart),
         isDiskBroken: broken.includes(holder),
         isCutFromOthers: others.some((one) => one !== previous && !dead.includes(one)),
       };
@@ -344,20 +440,29 @@ export class Survival {
   }
 }
 
-/**
- * The writes of an earlier read for which a server still counts as a holder. Dropping a write while
- * it runs does not release it, unless its slot has moved to a shard that received the write.
- */
-function stillOwed(before: Copy | undefined, now: Copy, last: Takeover | undefined): number[] {
-  const held = before?.starts === now.starts ? [...before.numbers] : [];
-  if (last === undefined || now.movedTo !== last.writer.host) return held;
-  const owed = held.filter((number) => !last.own.numbers.has(number));
-  if (owed.length < held.length) mark("a copy has moved with its slot");
-  return owed;
+/** A writer other than this server has begun with the write. */
+function isPassedOn(takeovers: readonly Takeover[], number: number, server: SimServer): boolean {
+  return takeovers.some(({ own, writer }) => writer !== server && own.numbers.has(number));
 }
 
-function onlySnapshotOf({ disk: { files } }: SimServer): object | undefined {
-  const paths = [...files.keys()].filter((path) => /\.(rdb|aof)$/.test(path));
+/**
+ * Whether the bound on the age of a lost write holds although other servers have restarted. It
+ * does if the last writer may come back with the write, and the winners' disks were left in peace.
+ */
+function outlastsRestarts(
+  { elections, previous }: Takeover,
+  holders: readonly SimServer[],
+  since: readonly Moment[],
+): boolean {
+  if (previous === null || previous.files === "none" || !holders.includes(previous)) return false;
+  const [fromMs, toMs] = [since[0]!.atMs, since.at(-1)!.atMs];
+  const isHarmed = (server: SimServer): boolean =>
+    server.mishaps.some((one) => harmsFiles(one) && one.atMs >= fromMs && one.atMs <= toMs) ||
+    since.some(({ unsound }) => unsound.includes(server));
+  return !elections.some(({ server }) => isHarmed(server as SimServer));
+}
+
+function onlySnapshotOf({ disk: { dataPaths: paths, files } }: SimServer): object | undefined {
   return paths.length === 1 && paths[0]!.endsWith(".rdb") ? files.get(paths[0]!) : undefined;
 }
 

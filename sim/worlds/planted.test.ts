@@ -6,10 +6,13 @@ import { ClusterMember } from "../../src/cluster/member.ts";
 import { ConfigFile } from "../../src/cluster/state/config-file.ts";
 import { Command } from "../../src/commands/core/command.ts";
 import { KEY_RO } from "../../src/commands/core/key-specs.ts";
+import type { Done } from "../../src/env/files/disk.ts";
 import { AppendFile } from "../../src/journal/aof/append-file.ts";
+import { AppendOnly } from "../../src/journal/aof/append-only.ts";
 import { LogFiles } from "../../src/journal/aof/log-files.ts";
 import { DiskWatch } from "../../src/journal/disk-watch.ts";
 import { Journal } from "../../src/journal/log/journal.ts";
+import type { JournalDeps } from "../../src/journal/log/journal-deps.ts";
 import { JournalWriter } from "../../src/journal/log/journal-writer.ts";
 import { LeaseCheck } from "../../src/journal/log/lease-check.ts";
 import { RingWriter } from "../../src/journal/log/ring.ts";
@@ -58,6 +61,21 @@ test("planted: a reply that does not wait for the file", async (t) => {
   await assertFound(t, "journal", 2, /is lost/);
 });
 
+for (const [world, seed] of Object.entries({ "cluster-storm": 26, "quorum-storm": 7 })) {
+  test(`planted: a loader that empties the incremental AOF, in ${world}`, async (t) => {
+    const { load } = AppendOnly.prototype;
+    plant(t, AppendOnly.prototype, "load", function (this: AppendOnly, done: Done) {
+      const { lockedDisk } = Reflect.get(this, "parts") as JournalDeps;
+      for (const { name } of this.files.parts.filter((part) => part.name.endsWith(".incr.aof"))) {
+        const emptied = lockedDisk.openOutput(this.files.pathOf(name), 0);
+        if (emptied.ok) emptied.file.close();
+      }
+      load.call(this, done);
+    });
+    await assertFound(t, world, seed, /is lost.*had it/);
+  });
+}
+
 test("planted: a failed sync that is tried again", async (t) => {
   plant(t, AppendFile.prototype, "failSync", AppendFile.prototype.repair);
   await assertFound(t, "journal", 15, /is lost/);
@@ -70,7 +88,7 @@ test("planted: a primary that keeps its role with a hung disk", async (t) => {
 
 test("planted: an election that gives up any amount", async (t) => {
   plant(t, PrimaryTrail.prototype, "isBelowFloor", () => false);
-  await assertFound(t, "outages", 23, /behind its primary/);
+  await assertFound(t, "outages", 12, /behind its primary/);
 });
 
 test("planted: an expiry that is logged in front of its transaction", async (t) => {
@@ -103,7 +121,7 @@ test("planted: a primary that writes without a lease", async (t) => {
 
 test("planted: a restarted primary that does not compare its data with its replicas'", async (t) => {
   t.mock.method(ClusterMember.prototype, "dataState", () => "unranked");
-  await assertFound(t, "cluster-storm", 10, /is lost/);
+  await assertFound(t, "cluster-storm", 2, /is lost/);
 });
 
 test("planted: members that do not compare their data", async (t) => {
@@ -135,7 +153,7 @@ test("planted: a write command whose keys count as read", async (t) => {
   await assertFound(t, "scopes", 1, /differ/);
 });
 
-for (const [mode, seed] of Object.entries({ replication: 1, cluster: 6, quorum: 22, scopes: 1 })) {
+for (const [mode, seed] of Object.entries({ replication: 1, cluster: 15, quorum: 11, scopes: 11 })) {
   test(`${mode}: the rule of min-sync-replicas fails without the directive`, async (t) => {
     await assertFound(t, `unsynced-${mode}`, seed, /is lost/);
   });
@@ -143,7 +161,7 @@ for (const [mode, seed] of Object.entries({ replication: 1, cluster: 6, quorum: 
 
 test("planted: a member without a role that ranks by the end of its log", async (t) => {
   plant(t, ReplicationStatus.prototype, "rankedOffset", (logEnd: number) => logEnd);
-  await assertFound(t, "quorum-restarts", 4, /is lost/);
+  await assertFound(t, "quorum-restarts", 7, /is lost/);
 });
 
 test("planted: a copy that counts before it is in the files", async (t) => {
@@ -165,7 +183,7 @@ test("planted: a commit that does not wait for the synchronous replicas", async 
 
 test("planted: a lease that outlasts a sleep", async (t) => {
   plant(t, SleepWatch.prototype, "measureApart", () => 1e15);
-  await assertFound(t, "cluster-restarts", 49, /two writers/);
+  await assertFound(t, "cluster-restarts", 32, /two writers/);
 });
 
 test("planted: an empty member that is ready", async (t) => {
@@ -176,7 +194,7 @@ test("planted: an empty member that is ready", async (t) => {
 test("planted: a primary that lets the last member of its majority go, and writes on", async (t) => {
   plant(t, WriteFence.prototype, "update", () => {});
   plant(t, Departure.prototype, "begin", (...args: Parameters<Departure["begin"]>) => args[2]());
-  await assertFound(t, "quorum-stops", 1, /is lost/);
+  await assertFound(t, "quorum-stops", 2, /is lost/);
 });
 
 test("planted: a scope's owner that lets the last member of its majority go", async (t) => {
@@ -196,7 +214,7 @@ test("planted: a scope's owner that lets the last member of its majority go", as
       else begin.apply(this, args);
     },
   );
-  await assertFound(t, "scopes-stops", 1, /of [pq]: is lost/);
+  await assertFound(t, "scopes-stops", 2, /of [pq]: is lost/);
 });
 
 test("planted: a cluster's primary that shuts down without its final rank", async (t) => {
@@ -232,5 +250,5 @@ test("planted: expiry that cannot count from before the start", async (t) => {
     add.call(this, shard, Math.max(unixMs, startMs), expires);
   };
   plant(t, ExpirySchedule.prototype, "add", late);
-  await assertFound(t, "quorum-stops", 6, /keeps expired/);
+  await assertFound(t, "quorum-stops", 1, /keeps expired/);
 });

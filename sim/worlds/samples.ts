@@ -1,36 +1,14 @@
 /** Which seeds of each world the tests run, and what they expect of them. */
-import type { Excuse } from "../nodes/excuses.ts";
-
-/** By reason, the share of seeds that may need an excuse. A reason that is missing has none. */
-export type ExcuseRates = Readonly<Partial<Record<Excuse, number>>>;
+import { JUDGED_WITH_AOF } from "../nodes/survival.ts";
 
 export type Sample = {
   /** The full run takes seeds 1 to this. */
   readonly fixed: number;
   /** How many seeds a search takes at a time: about 20 seconds for each world. */
   readonly fresh: number;
-  /** The fewest seeds that a search takes, for a world whose averages vary widely. */
-  readonly freshMin?: number;
   /** How often things must happen in a seed, on average, or a search shows nothing. */
   readonly least: Readonly<Record<string, number>>;
-  /** The share of acknowledged writes whose loss `Survival` may excuse; none by default. */
-  readonly excusedMax?: number;
-  readonly excuses?: ExcuseRates;
 };
-
-/** The fixed seeds need none of these, and fresh ones seldom do. */
-const RARE = 0.001;
-const CALM: ExcuseRates = {
-  "no copy left": 0.05,
-  "holder away": 0.1,
-  "holder crashed": 0.01,
-  "holder's disk": RARE,
-  "holder cut from others": RARE,
-  "holder just back": RARE,
-  "dropped by the winner": RARE,
-};
-/** Storms kill several copies at a time, also on servers without files. */
-const STORMY: ExcuseRates = { ...CALM, "no copy left": 0.35, "holder away": 0.15 };
 
 const PODS = {
   writes: 10,
@@ -73,53 +51,43 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   cluster: {
     fixed: 10,
     fresh: 10,
-    least: { writes: 80, "new writers": 0.2, "slow reads": 1 },
-    excusedMax: 0.02,
-    excuses: CALM,
+    least: { writes: 80, [JUDGED_WITH_AOF]: 60, "new writers": 0.2, "slow reads": 1 },
   },
   quorum: {
     fixed: 10,
     fresh: 25,
-    least: { writes: 20, "new writers": 0.2, "slow reads": 0.5 },
-    excusedMax: 0.02,
-    excuses: CALM,
+    least: { writes: 20, [JUDGED_WITH_AOF]: 20, "new writers": 0.2, "slow reads": 0.5 },
   },
   scopes: {
     fixed: 5,
     fresh: 10,
-    least: { writes: 60, "new writers": 0.2, "slow reads": 0.5, "messages from others": 50 },
-    excusedMax: 0.03,
-    excuses: CALM,
+    least: {
+      writes: 60,
+      [JUDGED_WITH_AOF]: 50,
+      "new writers": 0.2,
+      "slow reads": 0.5,
+      "messages from others": 50,
+    },
   },
   "cluster-storm": {
     fixed: 12,
     fresh: 22,
-    // One seed can lose as many writes as five others make.
-    freshMin: 200,
-    least: { writes: 20, "new writers": 0.3 },
-    excusedMax: 0.2,
-    excuses: STORMY,
+    least: { writes: 20, [JUDGED_WITH_AOF]: 20, "new writers": 0.3 },
   },
   "quorum-storm": {
     fixed: 8,
     fresh: 28,
-    least: { writes: 10, "new writers": 0.3 },
-    excusedMax: 0.05,
-    excuses: STORMY,
+    least: { writes: 10, [JUDGED_WITH_AOF]: 8, "new writers": 0.3 },
   },
   "cluster-restarts": {
     fixed: 10,
     fresh: 10,
-    least: { writes: 20, sleep: 0.5 },
-    excusedMax: 0.25,
-    excuses: STORMY,
+    least: { writes: 20, [JUDGED_WITH_AOF]: 10, sleep: 0.5 },
   },
   "quorum-restarts": {
     fixed: 6,
     fresh: 20,
-    least: { writes: 10, "busy start": 0.5 },
-    excusedMax: 0.3,
-    excuses: STORMY,
+    least: { writes: 10, [JUDGED_WITH_AOF]: 5, "busy start": 0.5 },
   },
   "cluster-pods": { fixed: 5, fresh: 4, least: PODS },
   "quorum-pods": { fixed: 10, fresh: 10, least: PODS },
@@ -127,21 +95,23 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   "quorum-stops": { fixed: 6, fresh: 11, least: STOPS },
   "scopes-stops": { fixed: 3, fresh: 6, least: { ...STOPS, "scope hand-overs": 1 } },
   "replication-shortages": { fixed: 3, fresh: 6, least: SHORTAGES },
-  "cluster-shortages": { fixed: 3, fresh: 6, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },
-  "quorum-shortages": { fixed: 3, fresh: 10, least: SHORTAGES, excusedMax: 0.02, excuses: CALM },
+  "cluster-shortages": { fixed: 3, fresh: 6, least: SHORTAGES },
+  "quorum-shortages": { fixed: 3, fresh: 10, least: SHORTAGES },
   outages: {
     fixed: 10,
     fresh: 8,
-    least: { writes: 30, recoveries: 1, "new writers": 0.5 },
-    excusedMax: 0.03,
-    excuses: { "holder away": 0.2, "holder crashed": 0.05 },
+    least: { writes: 30, [JUDGED_WITH_AOF]: 10, recoveries: 1, "new writers": 0.5 },
   },
   "outage-storm": {
     fixed: 12,
     fresh: 10,
-    least: { writes: 20, "hung disk": 0.1, "failing disk": 0.1, "broken streams": 0.1 },
-    excusedMax: 0.1,
-    excuses: { ...STORMY, "holder's disk": 0.02 },
+    least: {
+      writes: 20,
+      [JUDGED_WITH_AOF]: 10,
+      "hung disk": 0.1,
+      "failing disk": 0.1,
+      "broken streams": 0.1,
+    },
   },
   "sync-slow-bases": { fixed: 2, fresh: 10, least: { writes: 10, reads: 10 } },
   "sync-operator": { fixed: 2, fresh: 2, least: { writes: 10, verbs: 1, "never returns": 0.5 } },

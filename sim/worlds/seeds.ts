@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { EXCUSES, excusedBy } from "../nodes/excuses.ts";
 import { runWorld } from "./all.ts";
-import { SAMPLES } from "./samples.ts";
 import { reportTally } from "./tally.ts";
 
 export type Totals = {
@@ -11,9 +10,6 @@ export type Totals = {
   /** The number of seeds in which it has happened. */
   seedsWith(what: string): number;
 };
-
-/** A sample of fresh seeds exceeds a bound that holds for all of them at most this often. */
-const BY_CHANCE = 1e-4;
 
 function seedsFrom(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => first + i);
@@ -48,25 +44,6 @@ export async function runSeeds(
   for (const key of EXCUSES.map(excusedBy).filter(seedsWith))
     t.diagnostic(`${key}: ${count(key)} writes in ${seedsWith(key)} seeds`);
   return { count, seedsWith };
-}
-
-/** Fails if more of so many seeds have needed an excuse than its rate explains. */
-export function assertFewExcuses(world: string, seeds: number, { seedsWith }: Totals): void {
-  for (const excuse of EXCUSES) {
-    const found = seedsWith(excusedBy(excuse));
-    const most = binomialBound(seeds, SAMPLES[world]!.excuses?.[excuse] ?? 0);
-    assert.ok(found <= most, `${found} of ${seeds} seeds need the excuse "${excuse}"`);
-  }
-}
-
-function binomialBound(trials: number, rate: number): number {
-  let chance = (1 - rate) ** trials;
-  let most = 0;
-  for (let beyond = 1 - chance; beyond > BY_CHANCE && most < trials; beyond -= chance) {
-    chance *= ((trials - most) / (most + 1)) * (rate / (1 - rate));
-    most++;
-  }
-  return most;
 }
 
 const SEARCHED_SEEDS = 200;

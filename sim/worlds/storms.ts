@@ -21,6 +21,8 @@ import { peersOf, DIRECTIVES as QUORUM } from "./quorum.ts";
 
 const PREFIX = "{b}";
 const ROUNDS = 14;
+/** Some storms begin with a calm, after which the snapshots are too old to be elected. */
+const AGING_MS = 15_000;
 const STEP = /failed|vote|won|taken over|elect|resync|sync:|loaded|is up|is a replica|writes/i;
 const FILES: readonly Directives[] = [
   { appendonly: "yes", appendfsync: "always" },
@@ -59,12 +61,12 @@ type Storm = {
 export function clusterStormWorld(stage: Stage, faults: Faults = FAULTS): void {
   const { random } = stage;
   const timeoutMs = random.pick([1000, 1000, 3000, 7000]);
+  const limitsAge = random.chance(0.5);
   const directives = {
     "cluster-enabled": "yes",
     "cluster-node-timeout": timeoutMs,
     "cluster-allow-reads-when-down": "yes",
-    // Otherwise a shard whose copies are all old waits for an operator.
-    "cluster-replica-validity-factor": 0,
+    ...(!limitsAge && { "cluster-replica-validity-factor": 0 }),
     "cluster-allow-replica-migration": "no",
     ...PATIENT,
     "failover-on-crash": random.pick(["yes", "yes", "no"]),
@@ -81,7 +83,10 @@ export function clusterStormWorld(stage: Stage, faults: Faults = FAULTS): void {
     servers,
     victims: [servers[0]!, ...servers.slice(3)],
     faults: { ...faults, failover },
-    rules: { ...clusterRules(timeoutMs), lossMsMax: Number.POSITIVE_INFINITY },
+    rules: {
+      ...clusterRules(timeoutMs),
+      ...(!limitsAge && { lossMsMax: Number.POSITIVE_INFINITY }),
+    },
     unrest: () => unlinked(servers) ?? unequalReplica(servers) ?? discord(servers),
   });
 }
@@ -126,6 +131,11 @@ function run(stage: Stage, storm: Storm): void {
     ends.get(server)!();
     ends.delete(server);
   };
+  if (rules.lossMsMax < AGING_MS && random.chance(0.25)) {
+    stage.count("old snapshots");
+    for (const server of victims) server.ask("SAVE");
+    stage.time.run(AGING_MS);
+  }
   for (let round = 0; round < ROUNDS; round++) {
     awaitSteps(stage, rules.timeoutMs);
     const [writer] = random.chance(0.4) ? writersOf(victims, PREFIX) : [];

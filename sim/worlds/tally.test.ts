@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { JUDGED_WITH_AOF } from "../nodes/survival.ts";
 import { SAMPLES } from "./samples.ts";
 import { judgeTallies, leastBatchesOf, reportTally, talliesIn } from "./tally.ts";
 
@@ -23,17 +24,14 @@ test("a minimum count is judged over all batches, once there are enough", () => 
   ]);
 });
 
-test("a world may not excuse more than its share of the writes", () => {
-  const excusing = (world: string, losses: number) =>
-    judged(world, 3, { "judged writes": 1000, "excused losses": losses }).missed.length;
-  assert.deepEqual([excusing("cluster", 19), excusing("cluster", 21)], [0, 1]);
-  assert.equal(excusing("sync-cluster", 1), 1);
+test("a storm must judge writes with an AOF, and may lose any share that has a cause", () => {
+  assert.deepEqual(judged("quorum-storm", 3, { "excused losses": 1e6 }).missed, []);
+  assert.match(judged("quorum-storm", 3, { [JUDGED_WITH_AOF]: 0 }).missed.join(), /with an AOF/);
 });
 
-test("a search takes enough seeds of each world to judge it, and more where the world asks", () => {
-  for (const [world, { fresh, freshMin = 0 }] of Object.entries(SAMPLES)) {
+test("a search takes enough seeds of each world to judge it", () => {
+  for (const [world, { fresh }] of Object.entries(SAMPLES)) {
     const seeds = leastBatchesOf(world) * fresh;
-    assert.ok(seeds >= freshMin, world);
     const { unjudged } = judgeTallies([{ world, seeds, sums: {} }]);
     assert.ok(!unjudged.includes(`${world}, ${seeds} seeds`), world);
   }

@@ -11,15 +11,14 @@ export type Tally = {
   readonly sums: Readonly<Record<string, number>>;
 };
 
-/** One seed may lose all of its writes, or draw no fault at all. */
+/** One seed may draw no AOF, or no fault at all. */
 const SEEDS_MIN = 30;
 /** A rare event is judged once the seeds should have had so many. */
 const EVENTS_MIN = 10;
 
 /** How many batches of fresh seeds a search takes of a world, if it has the time. */
 export function leastBatchesOf(world: string): number {
-  const { fresh, freshMin = SEEDS_MIN } = SAMPLES[world]!;
-  return Math.ceil(freshMin / fresh);
+  return Math.ceil(SEEDS_MIN / SAMPLES[world]!.fresh);
 }
 
 export function reportTally(t: Noting, tally: Tally): void {
@@ -41,7 +40,7 @@ export function talliesIn(diagnostics: readonly string[]): Tally[] {
 export function judgeTallies(tallies: readonly Tally[]): { missed: string[]; unjudged: string[] } {
   const [missed, unjudged]: [string[], string[]] = [[], []];
   for (const { world, seeds, sums } of tallies) {
-    const { least, excusedMax = 0 } = SAMPLES[world]!;
+    const { least } = SAMPLES[world]!;
     const sample = `${world}, ${seeds} seeds`;
     if (seeds < SEEDS_MIN) {
       unjudged.push(sample);
@@ -53,9 +52,6 @@ export function judgeTallies(tallies: readonly Tally[]): { missed: string[]; unj
       const line = `${sample}: ${found} ${what}, ${Math.ceil(wanted)} at least`;
       (wanted < EVENTS_MIN ? unjudged : missed).push(line);
     }
-    const [excused, judged] = [sums["excused losses"] ?? 0, sums["judged writes"] ?? 0];
-    if (excused > excusedMax * judged)
-      missed.push(`${sample}: ${excused} of ${judged} writes excused, over ${excusedMax}`);
   }
   return { missed, unjudged };
 }

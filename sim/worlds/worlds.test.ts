@@ -6,7 +6,7 @@ import { testSeed, testSeeds } from "../../test/support/random.ts";
 import { EXCUSES, excusedBy } from "../nodes/excuses.ts";
 import { runWorld } from "./all.ts";
 import { SAMPLES } from "./samples.ts";
-import { assertFewExcuses, runSeeds } from "./seeds.ts";
+import { runSeeds } from "./seeds.ts";
 
 const DOUBTFUL = EXCUSES.slice(EXCUSES.indexOf("holder cut from others"));
 const isFixed = testSeed(1) === 1;
@@ -18,7 +18,6 @@ for (const world of ownParts(Object.keys(SAMPLES))) {
     const seeds = testSeeds(isFixed ? fixed : fresh);
     const totals = await runSeeds(t, world, seeds);
     assert.ok(totals.count("writes") > 0);
-    assertFewExcuses(world, seeds.length, totals);
     for (const excuse of isFixed ? DOUBTFUL : [])
       assert.equal(totals.seedsWith(excusedBy(excuse)), 0, excuse);
   });
