@@ -305,16 +305,18 @@ export class ReplicationManager {
 
   private recovered(as: Recovered): void {
     const { replication, replicationStatus: status } = this.parts.context;
+    const isNew = as === "new" || as === "diverged";
     if (this.generations.isLeading) {
-      if (as === "new" && this.journal !== null) this.renameHistory(this.generations.newId());
+      if (isNew && this.journal !== null) this.renameHistory(this.generations.newId());
     } else if (as !== "replica" && replication.primary === null) {
       // Start a log, so that new writes advance the offset. Otherwise they would not outrank the
       // data of a disconnected replica.
-      if (as === "new") this.primary.keepBacklog();
+      if (isNew) this.primary.keepBacklog();
       this.generations.isLeading = true;
       // Replace only the current ID, which no replica knows. The previous ID is kept, so that
       // replicas can use it for a partial resync.
       if (this.journal !== null) this.changeHistory({ id: this.generations.newId(as !== "same") });
+      if (as === "diverged") this.lastWrite.forget();
       this.thawRank();
     }
     status.set("may_serve_syncs", 1);
@@ -400,13 +402,14 @@ export class ReplicationManager {
       done(null);
       return;
     }
-    const end = (): void => {
+    const end = (drained: number): void => {
       context.controlLog.take();
-      const position = context.isFrozen ? this.endLog() : this.filePosition();
+      const position = context.isFrozen ? this.endLog(drained) : this.filePosition();
       this.persistence.syncLog(() => done(position));
     };
     // Wait a turn first, since the request for acknowledgements is logged in a turn of its own.
-    const secured = (): void => this.parts.soon(() => this.findOffset(end));
+    const secured = (drained: number): void =>
+      this.parts.soon(() => this.findOffset(() => end(drained)));
     const { changes } = this;
     const stop = (): void => {
       // The shutdown may have been aborted meanwhile.
@@ -419,7 +422,7 @@ export class ReplicationManager {
   }
 
   /** Records where the log ends, and where its last write does, for a shutdown. */
-  private endLog(): FiledPosition {
+  private endLog(drained: number): FiledPosition {
     const { context } = this.parts;
     const { replicationStatus: status } = context;
     const position = this.filePosition();
@@ -429,7 +432,9 @@ export class ReplicationManager {
       : this.generations.lastWrite();
     const line = write === null ? "" : writeLine({ ...write, end: position.offset });
     this.primary.giveUpSyncs();
-    warnOfLaggards(context, this.primary, changedEndOf(this.journal));
+    // The scopes that this member follows go on writing to its log during the drain.
+    const ownEnd = Math.min(drained, changedEndOf(this.journal));
+    warnOfLaggards(context, this.primary, this.copies.feeds, ownEnd);
     if (write !== null) this.journal?.file?.note(line);
     this.journal?.file?.note(noteOf(position));
     if (write === null) return position;
