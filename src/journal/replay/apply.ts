@@ -141,6 +141,7 @@ export class LogApplier {
     const { dispatcher, session } = this.parts;
     // Restore the dispatcher's state for this session. Clients may have run since the last call,
     // and the log may be in the middle of a transaction.
+    session.server.countFor(-1);
     session.updateSlowPath();
     const at = this.takeSome(chunk, view, start, end);
     dispatcher.setSlowPath(false);
@@ -155,7 +156,6 @@ export class LogApplier {
   takeLive(chunk: Uint8Array, view: DataView, start: number, end: number): number {
     const { dispatcher, session } = this.parts;
     const { store } = session.server;
-    session.server.countFor(-1);
     dispatcher.readClock();
     store.setApplying(true);
     const at = this.take(chunk, view, start, end);
