@@ -1,6 +1,7 @@
 /** A node that the tool has removed leads its clients to the cluster, until it is used again. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import { createClient, createCluster } from "redis";
 import type { ClusterClient } from "../../src/entries/client.ts";
 import { bundledClient, eventually } from "../client/load.ts";
@@ -10,6 +11,8 @@ import { show } from "../support/resp-parser.ts";
 import { runZeroHop, type Server } from "../support/servers.ts";
 import { tool as runTool } from "../tool/driver.ts";
 import { addressOf, agreed, ask, joinCluster, replicate, startNode } from "./nodes.ts";
+
+const PUBLISH_GAP_MS = 5;
 
 async function tool(...words: string[]): Promise<void> {
   const { code, stderr, stdout } = await runZeroHop(["cluster", ...words, "--yes"]);
@@ -190,22 +193,27 @@ test("every message that leaving nodes acknowledge is heard", needsOurs(), async
   await ear.call("HELLO", 3);
   ear.sendRaw("SUBSCRIBE news\r\n");
   await ear.call("PING");
-  const publish = async (node: Server): Promise<number> => {
+  const publish = async (node: Server): Promise<string[]> => {
     await (await node.connect()).call("SUBSCRIBE", "other");
     const client = await node.connect();
-    for (let count = 0; ; count++) {
-      const { reply } = await client.call("PUBLISH", "news", count);
-      if (reply.mark === ":") continue;
-      assert.match(show(reply), /MOVED/);
-      return count;
+    for (const acknowledged: string[] = []; ; ) {
+      const message = `${node.port}:${acknowledged.length}`;
+      const { reply } = await client.call("PUBLISH", "news", message);
+      if (reply.mark === ":") acknowledged.push(message);
+      else return show(reply).includes("MOVED") ? acknowledged : assert.fail(show(reply));
+      await delay(PUBLISH_GAP_MS);
     }
   };
   const [first, second] = await Promise.all([
-    ...[primary, replica].map(publish),
+    publish(primary),
+    publish(replica),
     tool("remove", ...nodes.map(addressOf)),
   ]);
-  const lost = (): number => first! + second! - (ear.pushes.length - 1);
-  await eventually(async () => lost() === 0).catch(() => assert.equal(lost(), 0));
+  const lost = (): string[] => {
+    const heard = new Set(ear.pushes.map(({ raw }) => raw.toString().split("\r\n").at(-2)));
+    return [...first, ...second].filter((message) => !heard.has(message));
+  };
+  await eventually(async () => lost().length === 0).catch(() => assert.deepEqual(lost(), []));
 });
 
 test("a reset drops the indexes, also from the append-only file", needsOurs(), async (t) => {

@@ -27,6 +27,8 @@ const DISMISSALS = 5;
 const DISMISSAL_GAP_MS = 200;
 /** The pause of a leaving node ends by itself after this time, in case the tool dies. */
 const PAUSE_MS = 10_000;
+/** The time that earlier messages get to reach the members, since the bus confirms none. */
+const DELIVERY_MS = 250;
 /** The tool does without a command that the user may not give, or that is renamed. */
 const UNAVAILABLE = /^NOPERM|unknown command/;
 
@@ -66,21 +68,15 @@ async function dismissSubscribers(context: Context, node: Member): Promise<void>
   }
 }
 
-/**
- * Nobody hears what a forgotten node publishes, so its publishers wait until it redirects them.
- * The answer to CLUSTER INFO shows that the earlier messages have gone to the bus.
- */
-function holdMessages(context: Context, nodes: readonly Member[]): Promise<void> {
-  const harmless = new RegExp(`^LOADING|${UNAVAILABLE.source}`);
-  const send = async (request: Request): Promise<string | null> => {
-    const replies = await Promise.all(
-      nodes.map((node) => order(context, node, [request], harmless)),
-    );
-    return loadingObstacle(nodes, replies);
-  };
-  const ask = (): Promise<string | null> => send(["CLUSTER", "INFO"]);
-  const pause = (): Promise<string | null> => send(["CLIENT", "PAUSE", PAUSE_MS, "WRITE"]);
-  return until(context, async () => (await ask()) ?? (await pause()) ?? (await ask()));
+/** Nobody hears what a forgotten node publishes, so its publishers wait until it redirects them. */
+async function holdMessages(context: Context, nodes: readonly Member[]): Promise<void> {
+  if (nodes.length === 0) return;
+  const send = (request: Request, harmless: RegExp): Promise<ServerReply[][]> =>
+    Promise.all(nodes.map((node) => order(context, node, [request], harmless)));
+  // A load delays the reset, and might outlast the pause.
+  await until(context, async () => loadingObstacle(nodes, await send(["CLUSTER", "INFO"], /^/)));
+  await send(["CLIENT", "PAUSE", PAUSE_MS, "WRITE"], UNAVAILABLE);
+  await sleep(DELIVERY_MS);
 }
 
 function loadingObstacle(
