@@ -108,8 +108,14 @@ export class Fleet {
     await Promise.all(nodes.map((node) => this.#launch(node)));
     const servers = nodes.map(({ server }) => server);
     if (layout === "cluster") {
+      // A short timeout would end the handshakes on a busy machine.
+      for (const server of servers) await ask(server, "CONFIG SET cluster-node-timeout 60000");
       await joinCluster(servers.slice(0, 3), ["0 8191", "8192 16383"]);
-      for (const node of nodes) node.id = await ask(node.server, "CLUSTER MYID");
+      for (const node of nodes) {
+        node.id = await ask(node.server, "CLUSTER MYID");
+        const timeout = node.options["cluster-node-timeout"];
+        await ask(node.server, `CONFIG SET cluster-node-timeout ${timeout}`);
+      }
       assert.equal(await ask(servers[2]!, `CLUSTER REPLICATE ${nodes[0]!.id}`), "OK");
     } else {
       const hasLink = async (server: Server): Promise<boolean> =>
