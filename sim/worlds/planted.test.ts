@@ -21,6 +21,7 @@ import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/snapshot/kept
 import { ReplicationStatus } from "../../src/observe/replication-status.ts";
 import { Departure } from "../../src/quorum/departure.ts";
 import { ElectionGroup } from "../../src/quorum/election-group.ts";
+import { PersistentMembers } from "../../src/quorum/persistent-members.ts";
 import { PrimaryTrail } from "../../src/quorum/primary-trail.ts";
 import { WriteFence } from "../../src/quorum/write-fence.ts";
 import { LastWrite } from "../../src/replication/last-write.ts";
@@ -91,6 +92,11 @@ test("planted: an election that gives up any amount", async (t) => {
   await assertFound(t, "outages", 12, /behind its primary/);
 });
 
+test("planted: snapshots of any age that replace a missing primary", async (t) => {
+  plant(t, PersistentMembers.prototype, "has", () => false);
+  await assertFound(t, "quorum-storm", 24, /behind its primary/);
+});
+
 test("planted: an expiry that is logged in front of its transaction", async (t) => {
   const { open } = JournalWriter.prototype;
   plant(t, JournalWriter.prototype, "open", function (this: JournalWriter) {
@@ -153,7 +159,12 @@ test("planted: a write command whose keys count as read", async (t) => {
   await assertFound(t, "scopes", 1, /differ/);
 });
 
-for (const [mode, seed] of Object.entries({ replication: 1, cluster: 15, quorum: 11, scopes: 11 })) {
+for (const [mode, seed] of Object.entries({
+  replication: 1,
+  cluster: 15,
+  quorum: 11,
+  scopes: 11,
+})) {
   test(`${mode}: the rule of min-sync-replicas fails without the directive`, async (t) => {
     await assertFound(t, `unsynced-${mode}`, seed, /is lost/);
   });

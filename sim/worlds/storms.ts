@@ -135,6 +135,8 @@ function run(stage: Stage, storm: Storm): void {
     stage.count("old snapshots");
     for (const server of victims) server.ask("SAVE");
     stage.time.run(AGING_MS);
+    survival.readCopies();
+    if (random.chance(0.5)) crashAll(stage, storm);
   }
   for (let round = 0; round < ROUNDS; round++) {
     awaitSteps(stage, rules.timeoutMs);
@@ -155,6 +157,17 @@ function run(stage: Stage, storm: Storm): void {
   survival.stop();
   survival.check();
   checkHeaps(servers);
+}
+
+/** The writer starts last, once the others have had time for an election. */
+function crashAll(stage: Stage, { rules, victims }: Storm): void {
+  const [writer] = writersOf(victims, PREFIX);
+  stage.note("=== all crash");
+  stage.count("crash of all");
+  for (const server of victims) server.kill();
+  for (const server of victims) if (server !== writer) server.start();
+  stage.time.run(4 * rules.timeoutMs);
+  writer?.start();
 }
 
 /** Lets time pass until the servers have logged a few steps, or for a while. */
