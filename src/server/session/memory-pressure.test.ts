@@ -46,9 +46,10 @@ function cappedServer(settings: Record<string, string> = {}, more: Partial<Conta
 }
 
 /** A change of the limit gives the heap its own. */
-function resizedServer(maxmemoryMb: number) {
+function resizedServer(maxmemoryMb: number, keepsFreedMemory = false) {
   const settings = { maxclients: "3000", maxmemory: String(maxmemoryMb * MB) };
   const capped = cappedServer(settings, {
+    keepsFreedMemory,
     limitBytes: 2 * LIMIT_BYTES,
     readLimit: () => LIMIT_BYTES,
   });
@@ -606,16 +607,19 @@ test("the compiler waits only under pressure, while one of its jobs might not fi
   assert.deepEqual([1, -4, -6].map(isHeldAt), [false, false, true]);
 });
 
-for (const [maxmemoryMb, leftMb, admitted] of [
+for (const [maxmemoryMb, leftMb, admitted, keepsFreedMemory = false] of [
   // The sizing rule covers 1,024 clients, which need no more than their own room.
   [56, 1, 1024],
   // Beyond it, 32 KiB must be free for each.
   [56, 48, 1536],
   [150, 16, 512],
   [0, 16, 512],
+  // Where freed memory stays resident, so must 32 MiB for keys.
+  [150, 48, 512, true],
+  [56, 1, 1024, true],
 ] as const) {
-  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free, up to ${admitted} TLS clients fit`, () => {
-    const { admin, leave, server } = resizedServer(maxmemoryMb);
+  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free, up to ${admitted} TLS clients fit${keepsFreedMemory ? " before Node 26" : ""}`, () => {
+    const { admin, leave, server } = resizedServer(maxmemoryMb, keepsFreedMemory);
     leave(leftMb);
     admin.link.destroy();
     let count = 0;

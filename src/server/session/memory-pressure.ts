@@ -51,6 +51,8 @@ const LAST_RESORT_AT: number = -14 << 20;
 /** The manual's sizing rule: beside the keys, this much for the program and for each client. */
 const SIZED_PROGRAM_BYTES: number = 100 << 20;
 const SIZED_CLIENT_BYTES: number = 100 << 10;
+/** Beyond that rule, where freed memory stays resident: what connections leave to future keys. */
+const KEYS_RESERVE_BYTES: number = 32 << 20;
 const SHRINK_EVERY_MS = 1000;
 /** The minimum time between searches for clients to close, since a search visits all clients. */
 const RELIEVE_EVERY_MS = 5;
@@ -327,15 +329,16 @@ export class MemoryPressure {
   }
 
   /**
-   * Beyond the sizing rule, one read of each TLS client must fit too. Otherwise idle connections
-   * take all memory, and the crowds of seeds 209 and 228 kill a server on Node 24.
+   * Beyond the sizing rule, a reserve must be free too, or idle connections take all memory. On
+   * Node 24, crowds 209 and 228 kill a server without the reads, and crowd 217 without the keys.
    */
   hasRoomForConnection(): boolean {
     const { budget, memory } = this;
     if (!budget.isLimited || !this.hasCrowd) return true;
     const sized = this.keysBytesMax + SIZED_PROGRAM_BYTES + memory.clients() * SIZED_CLIENT_BYTES;
-    const reads = sized > budget.limitBytes ? memory.secureClients() * READ_BYTES : 0;
-    const least = reads + Math.max(-this.buffers, NO_ROOM_AT);
+    const keys = budget.keepsFreedMemory ? Math.min(this.futureKeysBytes, KEYS_RESERVE_BYTES) : 0;
+    const reserve = sized > budget.limitBytes ? memory.secureClients() * READ_BYTES + keys : 0;
+    const least = reserve + Math.max(-this.buffers, NO_ROOM_AT);
     if (budget.estimatedLeft < least) this.shrink();
     return budget.estimatedLeft >= least;
   }
