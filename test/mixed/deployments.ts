@@ -1,4 +1,6 @@
-/** The kinds of deployment on which the clients of a mixed run work. Each keeps an AOF and a copy. */
+/**
+ * The kinds of deployment on which the clients of a mixed run work. Each keeps an AOF and a copy.
+ */
 
 import { once } from "node:events";
 import type { TestContext } from "node:test";

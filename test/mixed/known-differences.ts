@@ -2,7 +2,8 @@
  * Writes what a client was sent in one step, without the known differences from Redis:
  *
  * - Invalidations may be batched differently, and come before or after the step's other messages.
- * - The two notice an expired key in different commands, so its removal may be told in another step.
+ * - The two notice an expired key in different commands, so its removal may be told in another
+ *   step.
  * - Some replies cannot be equal by their nature: see `differential/compare.ts`.
  *
  * `patterns.ts` and `steps.ts` name the calls that are not compared at all.

@@ -14,8 +14,8 @@ export const KEY_GROUPS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Besides those: $K is a key of any type, $G a consumer group, $C a consumer, $V a value, $N a small
- * number, $D a database, $NEW a stream's next ID, $OLD a recent one, and $WAIT a timeout.
+ * Besides those: $K is a key of any type, $G a consumer group, $C a consumer, $V a value, $N a
+ * small number, $D a database, $NEW a stream's next ID, $OLD a recent one, and $WAIT a timeout.
  */
 export const PATTERNS: Readonly<Record<string, readonly string[]>> = {
   values: [

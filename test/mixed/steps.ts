@@ -1,6 +1,6 @@
 /**
- * Draws what several clients do next. A seed first weighs the features, and leaves some out, so that
- * each pair of them meets often in some runs.
+ * Draws what several clients do next. A seed first weighs the features, and leaves some out, so
+ * that each pair of them meets often in some runs.
  */
 import type { Command } from "../../src/commands/core/command.ts";
 import { parseCall, WriteCalls } from "../../src/journal/replay/test-write-calls.ts";

@@ -1,6 +1,6 @@
 /**
- * Several clients mix all features, one step at a time, on our server and on Redis. After each step,
- * every client must have been sent the same by both. So the same step wakes it, too.
+ * Several clients mix all features, one step at a time, on our server and on Redis. After each
+ * step, every client must have been sent the same by both. So the same step wakes it, too.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -94,9 +94,9 @@ export class BlockedCalls {
   }
 
   /**
-   * A live server may answer late, as during CLIENT PAUSE WRITE, and the call then waits on. Only an
-   * older connection can tell, since a new one may reach another server.
-   * Returns the function that ends the checks.
+   * A live server may answer late, as during CLIENT PAUSE WRITE, and the call then waits on. Only
+   * an older connection can tell, since a new one may reach another server. Returns the function
+   * that ends the checks.
    */
   #extendWhileAlive(
     peers: Peers,

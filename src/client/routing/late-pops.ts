@@ -1,6 +1,7 @@
 /**
- * Blocking pops whose callers have been told that the server is silent. Their connections stay open,
- * since a reply may yet arrive with the only copy of an element. That element goes back to its key.
+ * Blocking pops whose callers have been told that the server is silent. Their connections stay
+ * open, since a reply may yet arrive with the only copy of an element. That element goes back to
+ * its key.
  */
 import { warnOnce } from "../../env/warn-once.ts";
 import { lowerWord } from "../command-info.ts";

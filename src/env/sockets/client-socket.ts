@@ -15,7 +15,7 @@ export type ClientSocket = {
   /** Closes only the sending half. */
   end(): void;
   destroy(): void;
-  /** The connection no longer keeps the process alive. */
+  /** Lets the process end while the connection is open. */
   unref(): void;
 };
 
