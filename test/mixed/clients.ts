@@ -1,8 +1,9 @@
 /** The connections of a run: they take the steps, and keep what they are sent. */
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { parseCall } from "../../src/journal/replay/test-write-calls.ts";
 import { slowness } from "../support/environment.ts";
 import { type Address, encodeCommand, RespClient } from "../support/resp.ts";
-import { type Reply, textOf, textsOf } from "../support/resp-parser.ts";
+import { type Reply, show, textOf, textsOf } from "../support/resp-parser.ts";
 import type { Step } from "./steps.ts";
 
 /** A reply with its call, or a push with none. */
@@ -98,6 +99,25 @@ export class Clients {
         return isBlocked && unanswered[0] === call;
       });
     }
+  }
+
+  /** Whether a client is blocked in a pop, although one of its keys has an element for it. */
+  async sleepsBesideData(): Promise<boolean> {
+    for (const [n, { unanswered }] of this.#connections.entries()) {
+      const [call] = unanswered;
+      const { command, keys = [] } = parseCall(call ?? ["PING"]) ?? {};
+      const type = { list: "+list", "sorted-set": "+zset" }[command?.spec.group as string];
+      if (type === undefined) continue;
+      const sources = /move|push/.test(command!.name) ? keys.slice(0, 1) : keys;
+      const replies = await this.#observers
+        .get(this.#addresses[n]!)!
+        .pipeline([
+          ["SELECT", / db=(\d+)/.exec(await this.#line(n))![1]!],
+          ...sources.map((at) => ["TYPE", call![at]!]),
+        ]);
+      if (replies.some(({ reply }) => show(reply) === type)) return true;
+    }
+    return false;
   }
 
   /** After this, the clients have read all that a server with one thread has for them. */

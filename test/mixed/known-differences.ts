@@ -10,7 +10,18 @@
  */
 import { isSame } from "../differential/fuzz.ts";
 import { itemsOf, type Reply, show } from "../support/resp-parser.ts";
-import type { Heard } from "./clients.ts";
+import type { Clients, Heard } from "./clients.ts";
+import type { Step } from "./steps.ts";
+
+/**
+ * If a STORE overwrites a key of another type, Redis wakes no client that waits for the key, and we
+ * do. The data then differs, so the run ends.
+ */
+export async function hasMissedWakeUp({ calls }: Step, redis: Clients): Promise<boolean> {
+  return (
+    calls.flat().some((word) => /store$|^exec$/i.test(word)) && (await redis.sleepsBesideData())
+  );
+}
 
 /** The keys of an invalidation, `all` after a flush, or null for any other reply. */
 function invalidated(reply: Reply): string[] | null {

@@ -34,10 +34,10 @@ export const PATTERNS: Readonly<Record<string, readonly string[]>> = {
     "LMOVE $L $L LEFT|RIGHT LEFT|RIGHT",
     "LRANGE|LTRIM $L 0|1 -1",
     "SORT $L ALPHA STORE $L",
-    "BLPOP|BRPOP $L $L? $WAIT",
+    "BLPOP|BRPOP none? $L none? $WAIT",
     "BLMOVE $L $L LEFT|RIGHT LEFT|RIGHT $WAIT",
     "BRPOPLPUSH $L $K $WAIT",
-    "BLMPOP $WAIT 2 $L $L LEFT|RIGHT COUNT_$N?",
+    "BLMPOP $WAIT 2 none $L LEFT|RIGHT COUNT_$N?",
   ],
   sortedSets: [
     "ZADD $Z $N $V $N_$V?",
@@ -46,8 +46,8 @@ export const PATTERNS: Readonly<Record<string, readonly string[]>> = {
     "ZUNIONSTORE|ZINTERSTORE|ZDIFFSTORE $Z 2 $Z $Z",
     "ZRANGESTORE $Z $Z 0 -1",
     "ZRANGE $Z 0 -1 WITHSCORES",
-    "BZPOPMIN|BZPOPMAX $Z $Z? $WAIT",
-    "BZMPOP $WAIT 2 $Z $Z MIN|MAX COUNT_$N?",
+    "BZPOPMIN|BZPOPMAX none? $Z none? $WAIT",
+    "BZMPOP $WAIT 2 $Z none MIN|MAX COUNT_$N?",
   ],
   streams: [
     "XADD $X NOMKSTREAM|MAXLEN_$N? $NEW f $V",
@@ -108,7 +108,10 @@ export const UNREPEATABLE: readonly string[] = [
   "HPEXPIRE $H $N FIELDS 1 $V",
   "HSETEX $H PX $N FIELDS 1 $V $V",
   "XREADGROUP GROUP $G $C BLOCK $WAIT CLAIM $N STREAMS $X >",
-  // If one step feeds both streams, we answer with one of them, and Redis with both.
+  // If one step feeds both keys, we answer with the one that it fed first, and Redis starts over.
+  "BLPOP|BRPOP $L $L $WAIT",
+  "BLMPOP $WAIT 2 $L $L LEFT|RIGHT COUNT_$N?",
+  "BZPOPMIN|BZPOPMAX $Z $Z $WAIT",
   "XREAD BLOCK $WAIT STREAMS $X $X $ $",
   "XREADGROUP GROUP $G $C BLOCK $WAIT STREAMS $X $X > >",
 ];

@@ -117,7 +117,7 @@ export class Steps {
   #hasNoOrder([name]: readonly string[], isBlocked: (client: number) => boolean): boolean {
     if (!this.#isExact || name !== "SWAPDB") return false;
     const blocked = this.#states.filter((_, client) => isBlocked(client)).length;
-    return blocked > (this.#names.length === 1 ? 1 : 0);
+    return blocked > 1;
   }
 
   #callFeatures(): Draw[] {
