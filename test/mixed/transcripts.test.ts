@@ -9,7 +9,7 @@ import { comparableCommands, contents } from "../fuzz/comparable.ts";
 import { isLong, needs } from "../support/environment.ts";
 import { Random, seedText, testSeeds } from "../support/random.ts";
 import { show } from "../support/resp-parser.ts";
-import { type Server, startReference, startZeroHop } from "../support/servers.ts";
+import { startReference, startZeroHop } from "../support/servers.ts";
 import { Clients, showSteps, soon } from "./clients.ts";
 import { hasMissedWakeUp, transcript } from "./known-differences.ts";
 import { CLIENTS, type Step, Steps } from "./steps.ts";
