@@ -9,6 +9,7 @@ import { runThread } from "../server/threads/worker.ts";
 import { startCluster } from "../testing/cluster.ts";
 import { runLocalCluster } from "../testing/cluster-command.ts";
 import { endIdleServers, startGlobalServer, startReserved } from "../testing/global-server.ts";
+import { projectDirectives } from "../testing/project-directives.ts";
 import { memoryServer } from "../testing/redirect/memory-server.ts";
 import { startServer } from "../testing/server.ts";
 import { WarmUp } from "../warm-up/warm-up.ts";
@@ -24,6 +25,7 @@ export {
   memoryServer,
   openReplicaStore,
   openStore,
+  projectDirectives,
   runLocalCluster,
   runThread,
   SUBSYSTEMS,

@@ -223,7 +223,7 @@ export class SlowLog {
   }
 }
 
-const REDACTED = "(redacted)";
+export const REDACTED = "(redacted)";
 
 /** Truncates an argument for the slow log, given its first bytes and its full length. */
 function shortened(head: string, length: number): string {

@@ -11,9 +11,7 @@ import type { ClusterOptions, TestCluster } from "./types.ts";
 
 const NUMBERS = ["primaries", "replicas", "port", "min-sync-replicas"];
 const KIT_ONLY = ["data", "http", "process"];
-/** These are real servers, so they do not take the target of a project. */
 const DEFAULTS: ClusterOptions = {
-  target: "",
   port: 7001,
   clusterNodeTimeout: 2000,
   memoryChunk: "1gb",
@@ -26,7 +24,7 @@ export async function runLocalCluster(words: readonly string[], program: string)
   let options = DEFAULTS;
   try {
     options = optionsOf(words);
-    const cluster = await startCluster(options, program);
+    const cluster = await startCluster(options, program, globalThis, "service");
     const ended = endSignal();
     const notes = syncNote(options) + (words.includes("--port") ? portNote(options, cluster) : "");
     terminal.print(binary(notes + welcome(cluster, await cluster.describe(), options)));

@@ -4,19 +4,28 @@ import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
 import type { Sandbox } from "../env/sandbox.ts";
 import { readSettings, takeSnapshot } from "./checkpoints.ts";
-import { binary, type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
+import { type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
+import { binary } from "./exchange.ts";
+import { addFault, addRecording, trafficOf } from "./faults/orders.ts";
+import { tryFaults } from "./faults/try-faults.ts";
 import { found, founderOf } from "./founding.ts";
 import { ownLine, savedNodes } from "./own-line.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
-import { type Origin, running, Server, siteOf } from "./server.ts";
+import { type Origin, type Purpose, running, Server, siteOf } from "./server.ts";
 import { needsReplicas, unrest, until } from "./settling.ts";
 import type {
   Address,
   ClusterOptions,
+  Fault,
+  FaultRule,
   MoveStage,
+  Recording,
+  RecordOptions,
   Snapshot,
   TestCluster,
   TestNode,
+  TriedFaults,
+  TryFaultsOptions,
 } from "./types.ts";
 
 export const NODES_MAX = 64;
@@ -28,6 +37,7 @@ export async function startCluster(
   options: ClusterOptions = {},
   program = "",
   sandbox: Sandbox = globalThis,
+  purpose: Purpose = "test",
 ): Promise<Cluster> {
   const { data, dir, minSyncReplicas = 0, port, requirepass } = options;
   if (!Number.isInteger(minSyncReplicas) || minSyncReplicas < 0)
@@ -40,6 +50,7 @@ export async function startCluster(
     { masterauth: requirepass, clusterAnnounceIp: HOST, ...rest, clusterEnabled: true },
     program,
     sandbox,
+    purpose,
   );
   const dataset = await datasetOf(data ?? {});
   const named = words.lastIndexOf("--cluster-config-file");
@@ -254,6 +265,24 @@ export class Cluster implements TestCluster {
 
   heal(): void {
     if (this.#groups.length > 0) this.partition();
+    for (const node of this.nodes) node.heal();
+  }
+
+  get #runners(): Runner[] {
+    return this.#origins.map(({ runner }) => runner);
+  }
+
+  fault(fault: Fault): FaultRule {
+    return addFault(this.#runners, fault);
+  }
+
+  record(options: RecordOptions = {}): Recording {
+    return addRecording(this.#runners, options);
+  }
+
+  async tryFaults(body: () => unknown, options: TryFaultsOptions = {}): Promise<TriedFaults> {
+    trafficOf(this.#runners[0]!, "tryFaults");
+    return await tryFaults(this, body, options);
   }
 
   snapshot(): Promise<Snapshot> {

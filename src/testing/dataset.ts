@@ -7,7 +7,7 @@ import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
 import { keySlot } from "../base/crc16.ts";
 import { mergeIndexes, NO_INDEXES } from "../rdb/indexes-aux.ts";
-import type { Request } from "./exchange.ts";
+import { binary, type Request } from "./exchange.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { ownLine } from "./own-line.ts";
 import { HOST, type Runner } from "./runner.ts";
@@ -24,10 +24,6 @@ export type Dataset = {
 };
 
 export const NO_DATA: Dataset = { entries: [], functions: null, indexes: NO_INDEXES };
-
-export function binary(text: Text): string {
-  return Buffer.from(text).toString("latin1");
-}
 
 export function slotOf(key: string): number {
   return keySlot(Buffer.from(key, "latin1"), 0, key.length);

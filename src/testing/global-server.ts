@@ -86,7 +86,9 @@ function keep(started: Started): void {
 export async function endIdleServers(sandbox: Sandbox): Promise<void> {
   kept = kept.filter((one) => one.sandbox === sandbox);
   for (const other of running) {
-    if (kept.includes(other) || (await hasClients(other))) continue;
+    if (kept.includes(other)) continue;
+    other.origin.runner.traffic?.end();
+    if (await hasClients(other)) continue;
     running.delete(other);
     await other.server.kill();
   }
@@ -98,6 +100,7 @@ async function reuse(options: ServerOptions, sandbox: Sandbox): Promise<Started 
   if (started === undefined || options.dir !== undefined) return null;
   const { origin, server } = started;
   try {
+    origin.runner.traffic?.end();
     if (origin.runner.phase === "down") await server.restart();
     await server.restore();
     await origin.runner.send([["CONFIG", "RESETSTAT"]]);

@@ -4,6 +4,7 @@ import { withRealTimers } from "../env/sandbox.ts";
 import type { ensureFolderServer } from "../folder/ensure-server.ts";
 import type { startCluster } from "./cluster.ts";
 import type { endIdleServers, startGlobalServer, startReserved } from "./global-server.ts";
+import type { projectDirectives } from "./project-directives.ts";
 import type { memoryServer } from "./redirect/memory-server.ts";
 import type { startServer } from "./server.ts";
 
@@ -11,6 +12,7 @@ export type KitEngine = {
   readonly endIdleServers: typeof endIdleServers;
   readonly ensureFolderServer: typeof ensureFolderServer;
   readonly memoryServer: typeof memoryServer;
+  readonly projectDirectives: typeof projectDirectives;
   readonly startCluster: typeof startCluster;
   readonly startGlobalServer: typeof startGlobalServer;
   readonly startReserved: typeof startReserved;

@@ -30,6 +30,8 @@ import { cannotListen, InlineNode, portsOf } from "../node/inline-node.ts";
 import { StartError } from "../node/start-error.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { beginExchange, exchange, type Request, type Value } from "./exchange.ts";
+import { ClientTap } from "./faults/client-tap.ts";
+import { Traffic } from "./faults/traffic.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
 import { callHostOf, NodeStore } from "./node-store.ts";
@@ -122,6 +124,7 @@ export class LocalRunner implements Runner {
   port = 0;
   httpPort = 0;
   phase: Phase = "down";
+  readonly traffic: Traffic = new Traffic(() => this.newTap());
   private readonly site: LocalSite;
   private readonly dir: string;
   private readonly world: World;
@@ -181,6 +184,17 @@ export class LocalRunner implements Runner {
   get server(): ServerThread {
     if (this.node === null) throw new StoreError("CLOSED The server is down: restart() it first");
     return this.node.servers[0]!;
+  }
+
+  private newTap(): ClientTap | null {
+    if (this.node === null) return null;
+    // These timers stand still while the node is paused, and end with it.
+    const { timers } = this.node.life.world;
+    return new ClientTap(this.server, this.port, this.traffic, (ms, run) => timers.after(ms, run));
+  }
+
+  hasCommand(name: string): boolean {
+    return commands!.declared(name.toLowerCase().replace(" ", "|")) !== null;
   }
 
   storeOf(db: number): NodeStore {
@@ -262,6 +276,7 @@ export class LocalRunner implements Runner {
     this.port = node.endpoint.port;
     this.httpPort = node.httpPort;
     this.phase = "running";
+    this.traffic.renew();
     node.life.world.network.listen({ host: BACK_DOOR, port: this.port }, (link) => {
       const session = node.servers[0]!.connect(link, -1, false);
       session?.login(APPLICATION);
@@ -338,6 +353,7 @@ export class LocalRunner implements Runner {
   /** Falls silent for good, and keeps its connections. Leftover code may still use a `store`. */
   abandon(): void {
     this.pause();
+    this.traffic.end();
     if (this.calls === null) this.ended();
     else storeClosed(this.server.context.store.control, TABLE_BYTES);
   }
@@ -345,6 +361,7 @@ export class LocalRunner implements Runner {
   private ended(): void {
     const store = this.node?.servers[0]?.context.store;
     this.node = null;
+    this.traffic.renew();
     this.unlock();
     for (const ending of this.calls?.endings ?? []) ending.halt();
     this.calls = null;
@@ -356,6 +373,7 @@ export class LocalRunner implements Runner {
   }
 
   async stop(): Promise<void> {
+    this.traffic.end();
     this.resume();
     const options = { saves: "as-configured", forces: true } as const;
     let isSaved = false;
@@ -365,7 +383,7 @@ export class LocalRunner implements Runner {
   }
 }
 
-function configOf(words: readonly string[], host: SystemConfigHost): Config {
+export function configOf(words: readonly string[], host: SystemConfigHost): Config {
   const argv = words.map((word) => Buffer.from(word).toString("latin1"));
   const loaded = load({ ...host, argv, env: {} }, () => "needs a process of its own");
   if (loaded.kind !== "start") {

@@ -9,7 +9,7 @@ import { reservePort } from "../env/sockets/listeners/reserved-port.ts";
 import { setGlobalServer, setVariables } from "./current-server.ts";
 import type { Reservation } from "./global-server.ts";
 import type { LazyEngine } from "./lazy-engine.ts";
-import { projectTarget } from "./project-target.ts";
+import { checkProject } from "./project-manifest.ts";
 import { HOST } from "./runner.ts";
 import type { TestServer } from "./types.ts";
 
@@ -29,8 +29,7 @@ export class Presets {
 
   async begin(sandbox: Sandbox, hasHttp: boolean): Promise<void> {
     const { engine, last } = this;
-    // A bad target fails here, and not at the first connection.
-    projectTarget(sandbox);
+    checkProject(sandbox, engine);
     // Where the runner keeps modules, their clients have the ports of the last file.
     const isKept = last?.sandbox === sandbox && (last.reservation.http !== null) === hasHttp;
     if (isKept && last.server !== null) {

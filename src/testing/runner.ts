@@ -1,10 +1,20 @@
 /** What the kit needs of a server, wherever it runs. Everything else is done with commands. */
 import type { StartableLink } from "../env/sockets/portable/net-link.ts";
 import type { Request, Value } from "./exchange.ts";
+import type { Traffic } from "./faults/traffic.ts";
 import type { TestStore } from "./types.ts";
 
 export const HOST = "127.0.0.1";
 export const NODES_FILE = "nodes.conf";
+/** The first words of every server's command line. */
+export const DEFAULTS: readonly string[] = [
+  "--bind",
+  HOST,
+  "--threads",
+  "1",
+  "--repl-diskless-sync-delay",
+  "0",
+];
 
 export type Phase = "running" | "paused" | "down";
 
@@ -27,6 +37,10 @@ export type Runner = {
   accept?(link: StartableLink): boolean;
   /** Gives up its ports, and goes on serving the clients that it has. Missing for a process. */
   stopListening?(): void;
+  /** What a test does to its clients' requests. Missing for a process, like `hasCommand`. */
+  readonly traffic?: Traffic;
+  /** Takes a name such as "CONFIG GET". */
+  hasCommand?(name: string): boolean;
   pause(): void;
   resume(): void;
   kill(): Promise<void>;

@@ -16,14 +16,29 @@ import {
   takeSnapshot,
   writeSettings,
 } from "./checkpoints.ts";
-import { binary, type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
+import { type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
+import { binary } from "./exchange.ts";
+import { addFault, addRecording, trafficOf } from "./faults/orders.ts";
+import { tryFaults } from "./faults/try-faults.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { processSite } from "./process-site.ts";
-import { projectTarget } from "./project-target.ts";
-import { HOST, NODES_FILE, type Runner, type Site } from "./runner.ts";
-import type { HttpAddress, ServerOptions, Snapshot, TestServer, TestStore } from "./types.ts";
+import { projectDirectives } from "./project-directives.ts";
+import { projectTarget } from "./project-manifest.ts";
+import { DEFAULTS, HOST, NODES_FILE, type Runner, type Site } from "./runner.ts";
+import type {
+  Fault,
+  FaultRule,
+  HttpAddress,
+  Recording,
+  RecordOptions,
+  ServerOptions,
+  Snapshot,
+  TestServer,
+  TestStore,
+  TriedFaults,
+  TryFaultsOptions,
+} from "./types.ts";
 
-const DEFAULTS = ["--bind", HOST, "--threads", "1", "--repl-diskless-sync-delay", "0"];
 /** While a server is down the system may lend its port to somebody's outgoing connection. */
 const REBIND_TRIES = 50;
 const REBIND_MS = 100;
@@ -40,11 +55,15 @@ export type Origin = {
   readonly settings: Settings;
 };
 
+/** Only the servers of tests take the target and the directives of a project. */
+export type Purpose = "test" | "service";
+
 /** The site and the command line that the options ask for. `program` is the server's executable. */
 export function siteOf(
   options: ServerOptions,
   program: string,
   sandbox: Sandbox,
+  purpose: Purpose = "test",
 ): { site: Site; words: string[] } {
   const { process: isApart, http, port: _port, data: _data, dir: _dir, ...directives } = options;
   if (http !== undefined && typeof http !== "boolean")
@@ -55,9 +74,10 @@ export function siteOf(
     directives["httpAllowOrigin"] ??= "*";
     directives["httpPageToken"] ??= randomHex(16);
   }
-  directives["target"] ??= projectTarget(sandbox);
+  const isTest = purpose === "test";
+  directives["target"] ??= isTest ? projectTarget(sandbox) : "";
   const site = isApart === true ? processSite(program) : new LocalSite(sandbox);
-  const words = [...DEFAULTS, ...site.defaults];
+  const words = [...DEFAULTS, ...site.defaults, ...(isTest ? projectDirectives() : [])];
   for (const [option, value] of Object.entries(directives)) {
     if (value === undefined) continue;
     const text = textOf(value);
@@ -179,6 +199,7 @@ export class Server implements TestServer {
 
   async restore(snapshot?: Snapshot): Promise<void> {
     const origin = this.#origin;
+    origin.runner.traffic?.endFaults();
     this.resume();
     if (origin.runner.phase === "down" && !this.#isStopped) await this.restart();
     const runner = running(origin.runner);
@@ -203,6 +224,27 @@ export class Server implements TestServer {
     await site.pass(0);
     site.advance(ms);
     await site.pass(0);
+  }
+
+  fault(fault: Fault): FaultRule {
+    return addFault([this.#origin.runner], fault);
+  }
+
+  record(options: RecordOptions = {}): Recording {
+    return addRecording([this.#origin.runner], options);
+  }
+
+  async tryFaults(body: () => unknown, options: TryFaultsOptions = {}): Promise<TriedFaults> {
+    trafficOf(this.#origin.runner, "tryFaults");
+    return await tryFaults(this, body, options);
+  }
+
+  cutOff(): void {
+    trafficOf(this.#origin.runner, "cutOff").setCutOff(true);
+  }
+
+  heal(): void {
+    this.#origin.runner.traffic?.setCutOff(false);
   }
 
   pause(): void {

@@ -99,7 +99,109 @@ export interface TestStore extends Database {
   db(index: number): Database;
 }
 
-export interface TestServer extends Address {
+/** A command that a client has sent. */
+export interface SentCommand {
+  /** In upper case, with its subcommand: "SET", "CONFIG GET". */
+  readonly command: string;
+  /** The other words, as UTF-8. A password reads "(redacted)". */
+  readonly args: readonly string[];
+  readonly keys: readonly string[];
+  readonly db: number;
+  /** The connection, as CLIENT ID gives it. */
+  readonly client: number;
+  /** The port of the server or node that got it. */
+  readonly port: number;
+}
+
+/** Selects the commands that meet all of its conditions. */
+export interface CommandSelector {
+  /** One name or several, in any case. "config" includes its subcommands. */
+  readonly command?: string | readonly string[] | undefined;
+  /** Any of the command's keys matches this pattern, as in KEYS. */
+  readonly key?: string | RegExp | undefined;
+  readonly when?: ((sent: SentCommand) => unknown) | undefined;
+}
+
+type Effects = {
+  /** Answers with this error, and does not run the command. */
+  readonly error: string;
+  /** Runs the command, and delays its reply by so many milliseconds of the server's clock. */
+  readonly delay: number;
+  /** Closes the connection without the reply, before or after the command has run. */
+  readonly close: "before" | "after";
+  /** Like `close`, but the connection stays open and carries nothing more. */
+  readonly silence: "before" | "after";
+};
+
+/** Requests, and exactly one thing that happens to them. */
+export type Fault = CommandSelector & {
+  /** How many requests it applies to: 1 by default, or Infinity for all until it is removed. */
+  readonly times?: number | undefined;
+} & {
+    [Name in keyof Effects]: Pick<Effects, Name> & {
+      readonly [Other in Exclude<keyof Effects, Name>]?: undefined;
+    };
+  }[keyof Effects];
+
+export interface FaultRule {
+  /** How many requests it has applied to. */
+  readonly hits: number;
+  remove(): void;
+  [Symbol.dispose](): void;
+}
+
+export interface RecordOptions {
+  /** How many of the latest commands are kept; 10,000 by default. */
+  readonly limit?: number | undefined;
+}
+
+export interface Recording {
+  /** The oldest first. */
+  readonly commands: SentCommand[];
+  /** How many older ones have made room. */
+  readonly dropped: number;
+  /**
+   * Resolves with the first such command that `next` has not returned yet, once it has run or begun
+   * to block. Rejects after `timeoutMs`, 5,000 by default.
+   */
+  next(
+    selector?: CommandSelector,
+    options?: { readonly timeoutMs?: number | undefined },
+  ): Promise<SentCommand>;
+  stop(): void;
+  [Symbol.dispose](): void;
+}
+
+export interface TryFaultsOptions {
+  /** The most runs with a fault; 100 by default. */
+  readonly maxRuns?: number | undefined;
+  /** A run that takes longer hangs; 3,000 by default. */
+  readonly timeoutMs?: number | undefined;
+  /** Tries only the run of this name, such as "INCR #1 reply". */
+  readonly only?: string | undefined;
+}
+
+export interface TriedFaults {
+  /** The runs that had their fault, and passed. */
+  readonly runs: number;
+  /** The names of those beyond `maxRuns`, and of those whose command did not come again. */
+  readonly leftOut: string[];
+}
+
+/** What goes wrong between clients and a server or cluster. Not with `process`. */
+export interface Faulty {
+  /** Adds a rule, which lasts until it is used up, or until `restore` or the end of the test file. */
+  fault(fault: Fault): FaultRule;
+  /** Begins to record the clients' commands. */
+  record(options?: RecordOptions): Recording;
+  /**
+   * Runs `body` once to learn its commands. Then runs it twice for each, from the data as it is now:
+   * with the request lost, and with the reply lost. Rejects at the first run that fails or hangs.
+   */
+  tryFaults(body: () => unknown, options?: TryFaultsOptions): Promise<TriedFaults>;
+}
+
+export interface TestServer extends Address, Faulty {
   /** Reads and writes the data directly, without a client. Null with `process`. */
   readonly store: TestStore | null;
   /** The address of the REST API. Throws unless the server was started with `http: true`. */
@@ -110,11 +212,15 @@ export interface TestServer extends Address {
   snapshot(): Promise<Snapshot>;
   /**
    * Resets data, functions, settings and users to a snapshot, or by default to their initial state.
-   * Clients stay connected. A paused server resumes, and a killed one restarts.
+   * Clients stay connected. A paused server resumes, a killed one restarts, and all faults end.
    */
   restore(snapshot?: Snapshot): Promise<void>;
   /** Advances the clock, which a cluster's nodes share. Timers that fall due fire in order. */
   advance(ms: number): Promise<void>;
+  /** Holds up all traffic with clients. The server goes on, and so do its links to other nodes. */
+  cutOff(): void;
+  /** Undoes `cutOff`. What was held up arrives. */
+  heal(): void;
   /** Stops answering but keeps connections open, as after SIGSTOP. */
   pause(): void;
   /** Undoes `pause`. */
@@ -139,7 +245,7 @@ export interface TestNode extends TestServer {
  */
 export type MoveStage = "importing" | "migrating" | "half" | "done";
 
-export interface TestCluster<Node extends TestNode = TestNode> {
+export interface TestCluster<Node extends TestNode = TestNode> extends Faulty {
   /** Addresses for clients: `new Cluster(seeds)`, `createCluster({ rootNodes: seeds })`. */
   readonly seeds: Address[];
   /** All nodes: the initial primaries, then their replicas. */
@@ -157,7 +263,7 @@ export interface TestCluster<Node extends TestNode = TestNode> {
   failover(to: TestNode): Promise<void>;
   /** Splits the network into these groups, and one of all other nodes. Clients reach every node. */
   partition(...groups: TestNode[][]): void;
-  /** Undoes `partition`. */
+  /** Undoes `partition`, and the `cutOff` of each node. */
   heal(): void;
   /** Captures the data of the whole cluster, for `restore` or the `data` option. */
   snapshot(): Promise<Snapshot>;

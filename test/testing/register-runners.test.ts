@@ -1,6 +1,7 @@
 /** `zerohop/register` and the drop-in under Jest and Vitest: files, leftovers and fake timers. */
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
+import { blocksOf } from "../docs/pages.ts";
 import { ioredisSuite, nodeRedisSuite, PRELUDE } from "./client-suites.ts";
 import { MODULES, Project } from "./project.ts";
 
@@ -273,4 +274,17 @@ test("the close of a real folder's server works as a hook of Vitest", async () =
       it("declares no parameter for Jest either", () => expect(server.close.length).toBe(0));`,
   });
   assert.match(await vitest("hook", {}), /Test Files +1 passed/);
+});
+
+test("the guide's three mistakes are found, and a fault ends with its file", async () => {
+  const { text } = blocksOf("docs/guide/faults.md").find((block) =>
+    block.text.includes("mistakes"),
+  )!;
+  const required = text
+    .replace(/^import .* "node:test";$/m, "")
+    .replace(/^import (.*) from (".*");$/gm, "const $1 = require($2);");
+  const leftOver = `test("leaves a rule", () => void server.fault({ error: "ERR", times: Infinity }));`;
+  project.write({ "faults/a.test.js": required + leftOver, "faults/b.test.js": required });
+  assert.match(await jest("faults", REGISTER), /Tests: +7 passed/);
+  assert.match(await vitest("faults", { ...REGISTER, isolate: false }), /Tests +7 passed/);
 });

@@ -204,3 +204,44 @@ test("package.json sets it for test servers, and the variable and an option over
     /package\.json: target: unknown word/,
   );
 });
+
+test("package.json sets directives, apart from the target, and options override them", async () => {
+  const manifest = (directives: unknown) => JSON.stringify({ zerohop: { directives } });
+  project.write({
+    "package.json": '{ "zerohop": { "target": "redis-7.0", "directives": { "hz": 50 } } }',
+    "app/package.json": manifest({
+      "notify-keyspace-events": "Ex",
+      maxmemoryPolicy: "allkeys-lru",
+    }),
+    "app/plain/package.json": '{ "zerohop": { "target": "" } }',
+    "app/show.cjs": `const Redis = require("ioredis"), { startServer } = require("zerohop/testing");
+      const show = async (redis) => {
+        const [, policy] = await redis.config("GET", "maxmemory-policy"), [, hz] = await redis.config("GET", "hz");
+        console.log(/redis_version:(\\S+)/.exec(await redis.info())[1], policy, hz);
+        redis.disconnect();
+      };
+      (async () => {
+        await show(new Redis(process.env.REDIS_URL));
+        if (!process.argv[2]) return;
+        await show(new Redis(7000));
+        await show(new Redis(await startServer({ maxmemoryPolicy: "volatile-ttl" })));
+      })();`,
+  });
+  const setUps = ["--import", "zerohop/register", "--import", "zerohop/setup"];
+  assert.equal(
+    await project.run([...setUps, "show.cjs", "all"], 0, "app"),
+    "7.0.0 allkeys-lru 10\n7.0.0 allkeys-lru 10\n7.0.0 volatile-ttl 10\n",
+  );
+  const run = ["../../node_modules/zerohop/dist/main.js", "run", "--redirect", process.execPath];
+  assert.equal(
+    await project.run([...run, "../show.cjs"], 0, "app/plain"),
+    "7.4.2 allkeys-lru 10\n",
+  );
+  for (const wrong of [{ maxmemry: 1 }, { maxmemory: "much" }, { port: 1 }, { dir: "." }, ["hz"]]) {
+    project.write({ "app/package.json": manifest(wrong) });
+    await assert.rejects(
+      project.run(["--import", "zerohop/register", "-e", "0"], 0, "app"),
+      /app.package\.json: directives: /,
+    );
+  }
+});

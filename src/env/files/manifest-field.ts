@@ -2,17 +2,26 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { warnApplication } from "../log.ts";
 
-/** A field of the nearest package.json that has it, from the folder `from` upward. */
-export function manifestField(
+/** A field of each package.json that has it, from the folder `from` upward. */
+export function* manifestFields(
   name: string,
   from: string = process.cwd(),
-): { path: string; value: unknown } | null {
+): Iterable<{ path: string; value: unknown }> {
   for (let folder = from; ; folder = dirname(folder)) {
     const path = join(folder, "package.json");
     const value = fieldAt(path, name);
-    if (value !== undefined) return { path, value };
-    if (dirname(folder) === folder) return null;
+    if (value !== undefined) yield { path, value };
+    if (dirname(folder) === folder) return;
   }
+}
+
+/** The nearest one of those. */
+export function manifestField(
+  name: string,
+  from?: string,
+): { path: string; value: unknown } | null {
+  const [nearest = null] = manifestFields(name, from);
+  return nearest;
 }
 
 const reported = new Set<string>();

@@ -79,16 +79,19 @@ export class Admission {
     if (targetCheck === null || session.progress !== null)
       return this.admit(session, command, args, reply);
     const rejection = targetCheck.beforeQueue(session, command, args);
-    if (rejection !== null) {
-      counts.refuseNested(command, reply, rejection);
-      if (command.locks === LOCKS_QUEUED) endTransaction(session);
-      else breakTransaction(session);
-      return DONE;
-    }
+    if (rejection !== null) return this.reject(session, command, reply, rejection);
     const outcome = this.admit(session, command, args, reply);
     const failure = outcome === PASSED ? targetCheck.beforeRun(session, command, args) : null;
     if (failure === null) return outcome;
     counts.refuseNested(command, reply, failure);
+    return DONE;
+  }
+
+  /** Refuses a request in place of the server's own checks. Its transaction is aborted. */
+  reject(session: Session, command: Command, reply: Reply, error: string): Outcome {
+    this.parts.counts.refuseNested(command, reply, error);
+    if (command.locks === LOCKS_QUEUED) endTransaction(session);
+    else breakTransaction(session);
     return DONE;
   }
 

@@ -49,7 +49,7 @@ import type { RunningScript } from "./running-script.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
-import type { MemoryGuard, MonitorTap, PauseGate } from "./slow-path.ts";
+import type { MemoryGuard, MonitorTap, PauseGate, RequestTap } from "./slow-path.ts";
 import { usesData } from "./sync-guard.ts";
 import { TargetCheck } from "./target-check.ts";
 
@@ -96,6 +96,7 @@ export class Dispatcher implements ShardsHost {
   targetCheck: TargetCheck | null = null;
   /** Set by the registry of sessions. */
   guard: MemoryGuard | null = null;
+  private tap: RequestTap | null = null;
   /** The guard, while it watches the reply of the running command. */
   private watcher: MemoryGuard | null = null;
   private readonly context: ThreadContext;
@@ -103,7 +104,7 @@ export class Dispatcher implements ShardsHost {
   private readonly waiting: Waiting;
   private readonly locked: LockedCalls;
   private readonly nested: NestedCalls;
-  /** Clients are paused, MONITOR is active, hot keys are tracked, or there is a `target`. */
+  /** Clients are paused, MONITOR is active, hot keys are tracked, or there is a `target` or tap. */
   private isWatching = false;
   /** The current session needs the slow path: see `Session.updateSlowPath`. */
   private isSpecial = false;
@@ -170,8 +171,13 @@ export class Dispatcher implements ShardsHost {
     this.watch(this.isWatching);
   }
 
+  setTap(tap: RequestTap): void {
+    this.tap = tap;
+    this.watch(true);
+  }
+
   watch(isWatching: boolean): void {
-    this.isWatching = isWatching || this.targetCheck !== null;
+    this.isWatching = isWatching || this.targetCheck !== null || this.tap !== null;
     this.isSlowPath = this.isWatching || this.isSpecial;
   }
 
@@ -219,6 +225,7 @@ export class Dispatcher implements ShardsHost {
     if (this.isSlowPath) {
       const outcome = this.runSlowPath(session, command, args, reply, isLong);
       if (session.isAsking && outcome === DONE) endAsking(session, command);
+      if (outcome === DONE) this.tap?.after(session);
       return outcome;
     }
     if (isLong || this.isTimed(command)) {
@@ -337,7 +344,9 @@ export class Dispatcher implements ShardsHost {
     reply: Reply,
     isLong: boolean,
   ): Outcome {
-    const decided = this.admission.decide(session, command, args, reply);
+    const tapped = this.tap?.before(session, command, args) ?? null;
+    if (typeof tapped === "string") return this.admission.reject(session, command, reply, tapped);
+    const decided = tapped ?? this.admission.decide(session, command, args, reply);
     if (decided !== PASSED) return decided;
     const { context, monitors } = this;
     const { flagBits } = command;

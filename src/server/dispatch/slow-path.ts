@@ -3,6 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/core/command.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import type { Outcome } from "./outcome.ts";
 
 /** The dispatcher's view of CLIENT PAUSE. */
 export type PauseGate = {
@@ -32,4 +33,15 @@ export type MonitorTap = {
   prepare(command: Command, args: Args): void;
   /** The prepared command has run. `caller` is shown in place of the address. */
   ran(session: Session, caller?: string): void;
+};
+
+/** The test kit's view of each request that a session sends. It does not see nested commands. */
+export type RequestTap = {
+  /**
+   * Called before all checks, and again each time that the request is retried. Returns the outcome
+   * of a request that must not run now, the error that refuses it, or null.
+   */
+  before(session: Session, command: Command, args: Args): Outcome | string | null;
+  /** The request has its reply, or its client is blocked. */
+  after(session: Session): void;
 };

@@ -5,7 +5,7 @@ import type { Endpoint } from "../../env/network.ts";
 import { type Defer, deferInSameTurn } from "../../env/same-turn.ts";
 import type { Sandbox } from "../../env/sandbox.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
-import { projectTarget } from "../project-target.ts";
+import { projectTarget } from "../project-manifest.ts";
 import type { RedisAddress, ServerOptions, TestServer } from "../types.ts";
 import {
   ANY_PORT,

@@ -11,8 +11,8 @@ import { feedInput } from "../../env/sockets/buffers/feed-input.ts";
 import type { StartableLink } from "../../env/sockets/portable/net-link.ts";
 import { SLOTS } from "../../limits.ts";
 import { ASK_SETTINGS, requestsToSettings, type Settings, settingsOf } from "../checkpoints.ts";
-import { binary, NO_DATA, requestsFor } from "../dataset.ts";
-import { fieldOf, type Request } from "../exchange.ts";
+import { NO_DATA, requestsFor } from "../dataset.ts";
+import { binary, fieldOf, type Request } from "../exchange.ts";
 import type { LocalRunner, LocalSite } from "../local-site.ts";
 import { LiveTime } from "../machine/live-time.ts";
 import { MemoryNetwork } from "../machine/memory-network.ts";
@@ -166,6 +166,7 @@ export class MemoryServer {
   /** Like `restore()`, but at once, and whatever state the server is in. Its clients stay. */
   reset(): void {
     const { runner } = this;
+    runner.traffic.end();
     runner.resume();
     if (this.isDown) this.startAgain();
     if (this.options.isCluster) this.serveAllSlots();

@@ -7,7 +7,7 @@ import { installDialHooks } from "../../env/dial-hooks.ts";
 import { forgetClosedKitListeners } from "../../env/kit-listeners.ts";
 import { restoreNodeGlobals, type Sandbox } from "../../env/sandbox.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
-import { projectTarget } from "../project-target.ts";
+import { checkProject } from "../project-manifest.ts";
 import { FileRedirect } from "./file-redirect.ts";
 import { provideFolderServers } from "./folder-servers.ts";
 import type { Reach } from "./routes.ts";
@@ -31,8 +31,7 @@ export class Redirect {
   fileOf(sandbox: Sandbox): FileRedirect {
     const known = this.files.get(sandbox.Object.prototype);
     if (known !== undefined) return known;
-    // A bad target fails here: a client would take it for a failed connection, and try for ever.
-    projectTarget(sandbox);
+    checkProject(sandbox, this.engine);
     if (this.current?.sandbox !== globalThis) this.current?.finish();
     this.current = new FileRedirect(this.engine, sandbox);
     this.hasEnded = () => undefined;

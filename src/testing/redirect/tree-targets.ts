@@ -1,5 +1,5 @@
 /** The target of each process under `zerohop run`. Each one is announced when it first applies. */
-import { targetOf } from "../project-target.ts";
+import { targetOf } from "../project-manifest.ts";
 import type { Project } from "./tree-protocol.ts";
 
 export class TreeTargets {

@@ -1,0 +1,82 @@
+/**
+ * Stands between a session and its link, and delays, holds or drops what the session writes. It is
+ * put in at a connection's first fault, so that other connections pay nothing.
+ */
+import type { Link } from "../../env/env.ts";
+import { realTime } from "../../env/real-time.ts";
+
+/** Calls `run` after `ms` of the server's time. */
+export type After = (ms: number, run: () => void) => void;
+
+/** `endDelay` is null once the output is due. */
+type Output = { endDelay: (() => void) | null; deliver(): void };
+
+export class OutputGate {
+  /** What happens to the next write. A number delays it by so many milliseconds. */
+  next: "pass" | "drop" | "close" | number = "pass";
+  readonly #queue: Output[] = [];
+  readonly #after: After;
+  readonly #isHeld: () => boolean;
+  readonly #link: Pick<Link, "end" | "write">;
+
+  /** While `isHeld`, nothing leaves. Call `release` when that ends. */
+  constructor(link: Link, after: After, isHeld: () => boolean) {
+    const destroy = link.destroy.bind(link);
+    this.#after = after;
+    this.#isHeld = isHeld;
+    this.#link = { end: link.end.bind(link), write: link.write.bind(link) };
+    link.write = (source, start, end) => {
+      this.#write(Uint8Array.from(source.subarray(start, end)));
+      return true;
+    };
+    link.writeShared = (chunk, done) => {
+      this.#write(Uint8Array.from(chunk));
+      done();
+    };
+    link.end = () => this.#add(this.#link.end);
+    link.destroy = () => {
+      for (const { endDelay } of this.#queue.splice(0)) endDelay?.();
+      destroy();
+    };
+  }
+
+  #write(bytes: Uint8Array): void {
+    const { next } = this;
+    if (next === "close") this.close();
+    if (next === "close" || next === "drop") return;
+    this.next = "pass";
+    this.#add(() => this.#link.write(bytes, 0, bytes.length), next === "pass" ? 0 : next);
+  }
+
+  /** Closes the connection after the output so far. */
+  close(): void {
+    this.next = "drop";
+    this.#add(this.#link.end);
+  }
+
+  #add(deliver: () => void, delayMs = 0): void {
+    const output: Output = { endDelay: null, deliver };
+    this.#queue.push(output);
+    if (delayMs > 0) {
+      // A socket in memory would let the process end before its reply.
+      const release = realTime.hold(2 ** 30, () => {});
+      output.endDelay = () => {
+        release();
+        output.endDelay = null;
+        this.release();
+      };
+      this.#after(delayMs, () => output.endDelay?.());
+    }
+    this.release();
+  }
+
+  /** Sends what is due. */
+  release(): void {
+    while (this.#queue[0]?.endDelay === null && !this.#isHeld()) this.#queue.shift()!.deliver();
+  }
+
+  endDelays(): void {
+    if (typeof this.next === "number") this.next = "pass";
+    for (const { endDelay } of [...this.#queue]) endDelay?.();
+  }
+}

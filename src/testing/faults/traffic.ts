@@ -1,0 +1,70 @@
+/** The rules and recordings of one server, which outlast its restarts. A cluster's nodes share some. */
+import type { SentCommand } from "../types.ts";
+import type { ClientTap, Orders } from "./client-tap.ts";
+import type { Recorder } from "./recorder.ts";
+import type { Effect, Rule } from "./rule.ts";
+
+export class Traffic implements Orders {
+  isCutOff = false;
+  #rules: Rule[] = [];
+  #recorders: Recorder[] = [];
+  /** Null until the first order, so that a server without any keeps its fast path. */
+  #tap: ClientTap | null = null;
+  readonly #newTap: () => ClientTap | null;
+
+  /** `newTap` returns null while the server is down. */
+  constructor(newTap: () => ClientTap | null) {
+    this.#newTap = newTap;
+  }
+
+  get isWatched(): boolean {
+    return [...this.#rules, ...this.#recorders].some(({ isActive }) => isActive);
+  }
+
+  /** The server has started or ended. */
+  renew(): void {
+    this.#tap = this.isWatched || this.isCutOff ? this.#newTap() : null;
+  }
+
+  addRule(rule: Rule): void {
+    this.#rules = [...this.#rules.filter(({ isActive }) => isActive), rule];
+    this.#tap ??= this.#newTap();
+  }
+
+  addRecorder(recorder: Recorder): void {
+    this.#recorders = [...this.#recorders.filter(({ isActive }) => isActive), recorder];
+    this.#tap ??= this.#newTap();
+  }
+
+  setCutOff(isCutOff: boolean): void {
+    if (isCutOff === this.isCutOff) return;
+    this.isCutOff = isCutOff;
+    this.#tap ??= this.#newTap();
+    this.#tap?.followCutOff();
+  }
+
+  mayFail(sent: SentCommand): boolean {
+    return this.#rules.some((rule) => rule.mayMatch(sent));
+  }
+
+  /** The oldest rule that selects the request decides. */
+  effectFor(sent: SentCommand): Effect | null {
+    return this.#rules.reduce<Effect | null>((effect, rule) => effect ?? rule.take(sent), null);
+  }
+
+  record(sent: SentCommand): void {
+    for (const recorder of this.#recorders) if (recorder.isActive) recorder.add(sent);
+  }
+
+  endFaults(): void {
+    for (const rule of this.#rules.splice(0)) rule.remove();
+    this.setCutOff(false);
+    this.#tap?.endFaults();
+  }
+
+  /** The test file has ended. */
+  end(): void {
+    for (const recorder of this.#recorders.splice(0)) recorder.stop();
+    this.endFaults();
+  }
+}
