@@ -1,4 +1,6 @@
-/** What a project's package.json says about its test servers. `ZEROHOP_TARGET` overrides its target. */
+/**
+ * What a project's package.json says about its test servers. `ZEROHOP_TARGET` overrides its target.
+ */
 import { StoreError } from "../api/errors.ts";
 import { targetProblem } from "../config/target.ts";
 import { manifestFields } from "../env/files/manifest-field.ts";

@@ -1,4 +1,6 @@
-/** The rules and recordings of one server, which outlast its restarts. A cluster's nodes share some. */
+/**
+ * The rules and recordings of one server, which outlast its restarts. A cluster's nodes share some.
+ */
 import type { SentCommand } from "../types.ts";
 import type { ClientTap, Orders } from "./client-tap.ts";
 import type { Recorder } from "./recorder.ts";
