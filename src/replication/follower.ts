@@ -614,7 +614,8 @@ export class Follower implements UpstreamHost {
   private sendOffset(): void {
     this.saidMs = this.nowMs;
     this.applier?.logRun();
-    if (this.state !== "connected" || this.promiseKey !== this.host.terms.promiseKey) return;
+    const isStreaming = this.isLinked && this.state === "connected";
+    if (!isStreaming || this.promiseKey !== this.host.terms.promiseKey) return;
     const { config, replicationStatus: status } = this.parts.context;
     const wantsHeartbeats =
       config.number("replica-max-staleness-ms") > 0 || this.host.passesHeartbeats();
