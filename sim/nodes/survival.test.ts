@@ -54,9 +54,9 @@ function scene() {
       stage.elections.push({ group: "", cause: "failure", tookMs: 1, server: winner, atMs });
     },
     /** The winner begins to write. Returns "excused", or the rule's complaint. */
-    verdict(): string {
+    verdict(writer: SimServer = winner): string {
       run(4 * POLL_MS);
-      winner.ask("REPLICAOF", "NO", "ONE");
+      writer.ask("REPLICAOF", "NO", "ONE");
       run(2 * POLL_MS);
       try {
         survival.check();
@@ -136,6 +136,26 @@ test("a process that lives through a single poll does not end an absence", (t) =
   assert.match(livesFor(3), BLAMED);
   expectMark(t, "a life between two polls is no return");
   assert.equal(livesFor(1), "excused");
+});
+
+test("a writer that has dropped the write is judged by the election that made it do so", (t) => {
+  expectMark(t, "a holder has copied a winner that took no write");
+  const verdictIf = (isAway: boolean): string => {
+    const { elect, holder, run, stopPrimary, verdict, winner, write } = scene();
+    write();
+    stopPrimary();
+    if (isAway) holder.pause();
+    run(TIMEOUT_MS);
+    elect();
+    winner.ask("CONFIG", "SET", "min-replicas-to-write", 9);
+    winner.ask("REPLICAOF", "NO", "ONE");
+    if (isAway) holder.resume();
+    holder.ask("REPLICAOF", winner.host, PORT);
+    run(2 * RETURN_MS);
+    return verdict(holder);
+  };
+  assert.match(verdictIf(false), /n2 won at .*, and had it itself/);
+  assert.equal(verdictIf(true), "excused");
 });
 
 test("a load excuses nothing, although a crash of the same length does", () => {

@@ -67,6 +67,8 @@ type Copy = Reading & {
   readonly lackedMs: ReadonlyMap<number, number>;
   /** When each number was first read from this process. */
   readonly seenMs: ReadonlyMap<number, number>;
+  /** Those of `numbers` that it has lost. */
+  readonly owed: readonly number[];
   /** How many writes the client had had acknowledged, by any server. */
   readonly acknowledged: number;
 };
@@ -83,6 +85,8 @@ type Moment = {
   /** Dead or paused. */
   readonly away: readonly SimServer[];
   readonly loading: readonly SimServer[];
+  /** The host that each replica follows. */
+  readonly sources: ReadonlyMap<SimServer, string | undefined>;
   /** Those whose disk is anything but sound. */
   readonly unsound: readonly SimServer[];
   /** Unable to write a vote. */
@@ -173,6 +177,9 @@ export class Survival {
       snapshots: new Map(servers.map((one) => [one, onlySnapshotOf(one)])),
       stopped: servers.filter(({ files, hasExited }) => hasExited && files !== "none"),
       away: servers.filter(({ phase }) => phase === "down" || phase === "paused"),
+      sources: new Map(
+        servers.map((one) => [one, one.node?.servers[0]?.context.replication.primary?.host]),
+      ),
       loading: servers.filter(({ phase }) => phase === "loading"),
       unsound: servers.filter(
         ({ disk, isBlocked }) =>
@@ -245,10 +252,12 @@ export class Survival {
       if (isSameProcess && !before.numbers.has(number)) lackedMs.set(number, before.atMs);
       if (!seenMs.has(number)) seenMs.set(number, now.atMs);
     }
-    const numbers = new Set([...this.stillOwed(watched, server, now), ...now.numbers]);
+    const owed = this.stillOwed(watched, server, now);
+    const numbers = new Set([...owed, ...now.numbers]);
     copies.set(server, {
       ...now,
       numbers,
+      owed,
       lackedMs,
       seenMs,
       acknowledged: client.acknowledged.size,
@@ -352,23 +361,53 @@ export class Survival {
     if (isBounded) this.assertBounded(what, since);
     return mostDoubtful(
       holders.map((holder) => {
-        assert(holder !== writer, `${what}, and had it itself`);
+        const hasDropped = copies.get(holder)?.owed.includes(number) === true;
+        const followed = hasDropped ? this.electionsFollowed(holder, since, holders) : [];
+        const missed = holder === writer ? followed : [...elections, ...followed];
         const lackedMs = copies.get(holder)?.lackedMs.get(number) ?? -Infinity;
-        const excuses = elections.flatMap(
+        const excuses = missed.flatMap(
           (one) => this.excuse(holder, takeover, one, write, lackedMs >= one.atMs) ?? [],
         );
-        if (excuses.length > 0 && excuses.length < elections.length)
+        if (excuses.length > 0 && excuses.length < missed.length)
           mark("a loss is judged by each election");
-        if (excuses.length === 0 && wasPassedOn && diedUnsaved(holder, since)) {
+        if (
+          excuses.length === 0 &&
+          holder !== writer &&
+          wasPassedOn &&
+          diedUnsaved(holder, since)
+        ) {
           mark("a holder has died with an older snapshot");
           return "no copy left";
         }
         return (
           EXCUSES.find((one) => excuses.includes(one)) ??
-          assert.fail(`${what}, ${holder.name} had it`)
+          assert.fail(
+            holder === writer ? `${what}, and had it itself` : `${what}, ${holder.name} had it`,
+          )
         );
       }),
     );
+  }
+
+  /**
+   * The elections in this time whose winners lack the write, and were then followed by the server.
+   * Such a winner replaces the server's data, even if it never takes a write.
+   */
+  private electionsFollowed(
+    server: SimServer,
+    since: readonly Moment[],
+    holders: readonly SimServer[],
+  ): Election[] {
+    const found = this.stage.elections.filter(
+      (one) =>
+        one.atMs > since[0]!.atMs &&
+        !holders.includes(one.server as SimServer) &&
+        since.some(
+          ({ atMs, sources }) => atMs >= one.atMs && sources.get(server) === one.server.host,
+        ),
+    );
+    if (found.length > 0) mark("a holder has copied a winner that took no write");
+    return found;
   }
 
   /** The others must not give up a write that they have long known themselves to lack. */
