@@ -725,3 +725,11 @@ test("a process deep within its margin is shrunk in time while its clients leave
   }
   assert.ok(peakBytes < 2.5 * MB, `the process grew by ${peakBytes} bytes`);
 });
+
+for (const part of ["awaitedBytes", "promisedBytes", "memoryBytes"] as const) {
+  test(`a tick finds a session whose ${part} are missing from the sum`, () => {
+    const { admin, server } = cappedServer();
+    admin.session[part]++;
+    assert.throws(() => server.host.servers[0]!.registry.pressure.tick(), /the sums of memory/);
+  });
+}
