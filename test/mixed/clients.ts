@@ -161,7 +161,7 @@ export class Clients {
   }
 }
 
-const SHOWN_STEPS = 400;
+const SHOWN_STEPS = 120;
 
 /** The last steps, as the corpora write them. */
 export function showSteps(steps: readonly Step[]): string {

@@ -60,7 +60,7 @@ async function compareRun(seed: number, redis: Clients, ours: Clients, comparabl
     await Promise.all([redis.leave(), ours.leave()]);
     return isComparable;
   } catch (error) {
-    assert.fail(`${showSteps(taken)}\n${(error as Error).message}\n${seedText(seed)}`);
+    throw new Error(`${showSteps(taken)}\n${(error as Error).message}\n${seedText(seed)}`);
   } finally {
     for (const clients of [redis, ours]) clients.close();
   }
