@@ -29,9 +29,9 @@ const WITH_REDIS: readonly string[] = [
 ];
 
 /** Areas whose tests all run. */
-const WHOLE: readonly string[] = ["client", "embed", "http", "mixed", "owners", "tool"].map(
-  (folder) => `test/${folder}/`,
-);
+const WHOLE: readonly string[] = "client embed http mixed operator owners tool"
+  .split(" ")
+  .map((folder) => `test/${folder}/`);
 
 /** One or two files for each other main area, on real processes. */
 const MAIN: readonly string[] = [
