@@ -139,7 +139,7 @@ test("a process that lives through a single poll does not end an absence", (t) =
 });
 
 test("a writer that has dropped the write is judged by the election that made it do so", (t) => {
-  expectMark(t, "a holder has copied a winner that took no write");
+  expectMark(t, "a server has copied a winner that took no write");
   const verdictIf = (isAway: boolean): string => {
     const { elect, holder, run, stopPrimary, verdict, winner, write } = scene();
     write();

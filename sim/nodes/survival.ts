@@ -100,6 +100,8 @@ type Takeover = {
   readonly writer: SimServer;
   readonly previous: SimServer | null;
   readonly own: Reading;
+  /** When the previous writer began. */
+  readonly sinceMs: number;
   readonly elections: readonly Election[];
   /** What each server held when it was last read before. */
   readonly copies: ReadonlyMap<SimServer, Copy>;
@@ -209,8 +211,9 @@ export class Survival {
     const previous = takeovers.at(-1)?.writer ?? null;
     watched.term = term;
     this.readCopy(watched, writer);
-    const elections = this.electionsOf(writer, prefix, takeovers.at(-1)?.own.atMs ?? 0);
-    takeovers.push({ writer, previous, own, elections, copies: new Map(copies) });
+    const sinceMs = takeovers.at(-1)?.own.atMs ?? 0;
+    const elections = this.electionsOf(writer, prefix, sinceMs);
+    takeovers.push({ writer, previous, own, sinceMs, elections, copies: new Map(copies) });
     if (previous === writer) return;
     if (previous !== null) this.stage.count("new writers");
     this.stage.note(`--- ${writer.name} writes ${prefix}`);
@@ -362,7 +365,13 @@ export class Survival {
     return mostDoubtful(
       holders.map((holder) => {
         const hasDropped = copies.get(holder)?.owed.includes(number) === true;
-        const followed = hasDropped ? this.electionsFollowed(holder, since, holders) : [];
+        const followed = [writer, ...(hasDropped ? [holder] : [])].flatMap((one) =>
+          this.electionsFollowed(
+            one,
+            this.momentsSince(takeover.sinceMs + POLL_MS, own.atMs),
+            holders,
+          ),
+        );
         const missed = holder === writer ? followed : [...elections, ...followed];
         const lackedMs = copies.get(holder)?.lackedMs.get(number) ?? -Infinity;
         const excuses = missed.flatMap(
@@ -391,7 +400,7 @@ export class Survival {
 
   /**
    * The elections in this time whose winners lack the write, and were then followed by the server.
-   * Such a winner replaces the server's data, even if it never takes a write.
+   * Such a winner replaces the server's data and raises its rank, even if it takes no write.
    */
   private electionsFollowed(
     server: SimServer,
@@ -400,13 +409,13 @@ export class Survival {
   ): Election[] {
     const found = this.stage.elections.filter(
       (one) =>
-        one.atMs > since[0]!.atMs &&
+        one.atMs > (since[0]?.atMs ?? Infinity) &&
         !holders.includes(one.server as SimServer) &&
         since.some(
           ({ atMs, sources }) => atMs >= one.atMs && sources.get(server) === one.server.host,
         ),
     );
-    if (found.length > 0) mark("a holder has copied a winner that took no write");
+    if (found.length > 0) mark("a server has copied a winner that took no write");
     return found;
   }
 
