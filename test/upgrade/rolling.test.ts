@@ -21,7 +21,7 @@ import { needsHistory, RELEASES_WITH_CLUSTERS, revisionOf } from "../support/rel
 import { type Launch, type Options, startZeroHop } from "../support/servers.ts";
 
 /** The nodes also return to these releases. */
-const WITH_WAY_BACK: readonly string[] = ["0.8.0", "0.9.0"].map(revisionOf);
+const WITH_WAY_BACK: readonly string[] = ["0.8.0", "0.9.0", "0.10.0"].map(revisionOf);
 
 /** Replicas first. A primary hands its role over before it stops. */
 async function upgradeCluster(t: TestContext, entry: string, goesBack: boolean): Promise<void> {
