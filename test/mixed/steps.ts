@@ -33,7 +33,7 @@ export type Setting = {
 };
 
 type Draw = (client: number) => Step | string[];
-type ClientState = { protocol: string; isInTransaction: boolean; mayTrack?: true };
+type ClientState = { protocol: string; isInTransaction: boolean; tracking?: string };
 
 export class Steps {
   readonly #random: Random;
@@ -52,8 +52,8 @@ export class Steps {
   #streamId = 0;
   /** A key whose time has passed, and that a server may still hold. */
   expired: string | null = null;
-  /** The last step has removed that key for certain. */
-  #isSwept = false;
+  /** The steps that remain until every client has heard of that key's removal, or null. */
+  #sweep: Step[] | null = null;
 
   constructor(random: Random, setting: Setting) {
     this.#random = random;
@@ -84,7 +84,8 @@ export class Steps {
   next(isBlocked: (client: number) => boolean): Step {
     const random = this.#random;
     if (this.#pipelining >= 0 && !isBlocked(this.#pipelining)) this.#pipelining = -1;
-    if (this.#isSwept) [this.expired, this.#isSwept] = [null, false];
+    if (this.#sweep?.length === 0) [this.expired, this.#sweep] = [null, null];
+    if (this.#sweep !== null) return this.#sweep.shift()!;
     const open = this.#states.findIndex((state) => state.isInTransaction);
     const client = open >= 0 && random.chance(0.6) ? open : random.below(CLIENTS);
     if (isBlocked(client)) return random.chance(0.1) ? this.#disturb(client) : this.next(isBlocked);
@@ -96,7 +97,8 @@ export class Steps {
       return { client, calls: [[random.chance(0.95) ? "EXEC" : "DISCARD"]] };
     }
     if (this.expired !== null && random.chance(0.1)) {
-      this.#isSwept = true;
+      // Listeners get this message after all that they are told about the key.
+      this.#sweep = [{ client, calls: [["PUBLISH", "swept", this.expired]] }];
       return { client, calls: [["EVAL", SWEEP, "1", this.expired]] };
     }
     const drawn = random.pick(this.#features)(client);
@@ -105,7 +107,8 @@ export class Steps {
     if (mayBlock && client < NEVER_BLOCKED) return this.next(isBlocked);
     if (this.#hasNoOrder(drawn, isBlocked)) return this.next(isBlocked);
     // Redis tracks the key again after such a read has waited, and we do not.
-    if (this.#isExact && state.mayTrack && drawn[0] === "XREAD") return this.next(isBlocked);
+    if (this.#isExact && state.tracking === "ON" && drawn[0] === "XREAD")
+      return this.next(isBlocked);
     const calls = [this.#placed(client, drawn)];
     // Other keys are soon overwritten, but a counter shows for good that a write was not copied.
     if (!mayBlock && random.chance(this.#counting))
@@ -212,8 +215,11 @@ export class Steps {
       "SUBSCRIBE|SSUBSCRIBE|UNSUBSCRIBE|SUNSUBSCRIBE news",
       "PSUBSCRIBE|PSUBSCRIBE|PUNSUBSCRIBE *keyevent*",
     ]);
-    if (call[0] === "CLIENT") this.#states[client]!.mayTrack = true;
-    return { client, calls: [call, ["PING"]] };
+    const state = this.#states[client]!;
+    // Redis still knows the keys of a client that has stopped tracking, and we may not.
+    if (this.#isExact && state.tracking === "OFF") return this.greeting(client);
+    if (call[0] === "CLIENT") state.tracking = call[2]!;
+    return { client, calls: [call, ["SUBSCRIBE", "swept"], ["PING"]] };
   }
 
   #expiry(client: number): Step {
