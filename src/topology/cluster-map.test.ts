@@ -160,3 +160,12 @@ describe("while the rows still name a node that has been forgotten", () => {
     });
   }
 });
+
+test("a refusal within a script or a transaction applies no settings under its locks", () => {
+  const { map } = cluster();
+  const viewer = { node: 0, isUnix: false, local: "", readonlyMode: false };
+  assert.equal(map.refuse({ ...viewer, isNested: true }, 0, "DOWN"), "DOWN");
+  assert.equal(map.nodes.length, 1);
+  map.refuse(viewer, 0, "DOWN");
+  assert.equal(map.nodes.length, 2);
+});

@@ -134,7 +134,8 @@ export class ClusterMap implements Router {
    * clears the rows, which this thread may see before it hears why.
    */
   refuse(viewer: Viewer, slot: number, error: string): string {
-    this.#parts.catchUp();
+    // Settings must not change in the middle of a script.
+    if (viewer.isNested !== true) this.#parts.catchUp();
     return this.redirectToFormer(viewer, slot) ?? error;
   }
 

@@ -32,6 +32,8 @@ export type Viewer = {
   readonly local: string;
   /** READONLY was said. */
   readonly readonlyMode: boolean;
+  /** Its script or transaction is running, and holds locks. */
+  readonly isNested?: boolean;
 };
 
 export type TopologyNode = {
