@@ -59,9 +59,8 @@ async function assertEqualAof(client: RespClient, folder: string): Promise<void>
   }
 }
 
-/** Leaves no keys, indexes or limits, and an AOF without the last run. */
+/** Leaves no keys or indexes, and an AOF without the last run. */
 async function reset({ writers }: Deployment, copies: readonly RespClient[]): Promise<void> {
-  for (const copy of copies) await copy.call("CONFIG", "SET", "maxmemory", 0);
   for (const { address } of writers) {
     const client = await RespClient.connect(address);
     await client.call("FLUSHALL");
@@ -101,6 +100,8 @@ async function run(seed: number, deployment: Deployment, copies: readonly RespCl
     }
     await clients.settle();
     await clients.leave();
+    // An eviction after the AOF is copied would look like a difference.
+    for (const copy of copies) await copy.call("CONFIG", "SET", "maxmemory", 0);
     await assertEqualCopies("the copies", copies);
     assert.deepEqual(await fullSyncs(), before, "a replica took a full sync");
     await assertEqualAof(copies[0]!, folder);

@@ -15,6 +15,9 @@ export const CLIENTS = 6;
 /** The first clients never block, so that somebody can always go on. */
 const NEVER_BLOCKED = 2;
 
+/** A reply of gigabytes gets its client closed. */
+const HUGE_REPLY = /^[hsz]rand.* -\d{10}/s;
+
 export type Step = {
   readonly client: number;
   /** `<id:n>` stands for the ID of client n. */
@@ -131,7 +134,7 @@ export class Steps {
     draws.push(() => {
       for (;;) {
         const words = grammar.next();
-        if (!this.#isExact || isComparable(words)) return words;
+        if (this.#isExact ? isComparable(words) : !HUGE_REPLY.test(words.join(" "))) return words;
       }
     });
     if (this.#isExact) return draws;
