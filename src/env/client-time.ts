@@ -1,8 +1,5 @@
 /** Time for clients and tools, which wait with promises. A test's fake timers do not move it. */
-import { realTime } from "./real-time.ts";
-
-const { clearInterval, clearTimeout, setInterval, setTimeout } =
-  process.getBuiltinModule("node:timers");
+import { realTime, realTimers } from "./real-time.ts";
 
 /** Milliseconds of a clock that never goes back. */
 export function nowMs(): number {
@@ -20,6 +17,7 @@ export function sleep(ms: number): Promise<void> {
 
 /** Calls `run` every `ms` until the returned function is called. Keeps no process alive. */
 export function repeat(ms: number, run: () => void): () => void {
+  const { clearInterval, setInterval } = realTimers();
   const timer = setInterval(run, ms);
   timer.unref();
   return () => clearInterval(timer);
@@ -32,6 +30,7 @@ export function jittered(ms: number): number {
 
 /** Calls `run` after `ms`, unless the returned function is called. Keeps no process alive. */
 export function later(ms: number, run: () => void): () => void {
+  const { clearTimeout, setTimeout } = realTimers();
   const timer = ms < 2 ** 31 ? setTimeout(run, ms).unref() : undefined;
   return () => clearTimeout(timer);
 }
@@ -39,6 +38,7 @@ export function later(ms: number, run: () => void): () => void {
 /** Resolves with null if `promise` takes longer than `ms`. Keeps no process alive. */
 export function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
   if (!(ms < 2 ** 31)) return promise;
+  const { clearTimeout, setTimeout } = realTimers();
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => resolve(null), Math.max(0, ms)).unref();
     promise.then(resolve, reject).finally(() => clearTimeout(timer));

@@ -1,5 +1,6 @@
 /** What the client does about silent, replaced and full servers, and how it ends. */
 import assert from "node:assert/strict";
+import path from "node:path";
 import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay, setImmediate } from "node:timers/promises";
@@ -7,8 +8,9 @@ import { inspect } from "node:util";
 import type { ClusterClient, ConnectOptions } from "../../src/entries/client.ts";
 import { type ServerOptions, startServer, type TestServer } from "../../src/entries/testing.ts";
 import { block } from "../../src/env/system.ts";
+import { executable } from "../support/build.ts";
 import { needs } from "../support/environment.ts";
-import { startReference } from "../support/servers.ts";
+import { runProgram, startReference } from "../support/servers.ts";
 import { bundledClient, eventually, figureOf, follow } from "./load.ts";
 import { deadPort, stableAddress } from "./stable-address.ts";
 
@@ -143,6 +145,42 @@ test("a late reply is awaited while an older connection answers", LIMIT, async (
   const client = await connect(t, server, { timeoutMs: 1000 });
   await client.callAny("CLIENT", "PAUSE", 2500, "WRITE");
   assert.deepEqual(await client.blpop("l", { timeout: 0.1 }), ["l", "job"]);
+});
+
+test("a worker that only blocks also outlasts a pause after a loss", LIMIT, async (t) => {
+  const server = await start(t);
+  const store = server.store!;
+  const client = await connect(t, server, { timeoutMs: 2000 });
+  await client.callAny("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "no");
+  const roles = figureOf(server, "cmdstat_role:calls=");
+  const first = client.blpop("l");
+  await eventually(() => figureOf(server, "cmdstat_role:calls=") > roles);
+  store.rpush("l", "first", "second");
+  await first;
+  await (await connect(t, server)).callAny("CLIENT", "PAUSE", 4000, "WRITE");
+  assert.deepEqual(await client.blpop("l", { timeout: 0.1 }), ["l", "second"]);
+});
+
+test("a refused login ends the questions of a blocked worker", LIMIT, async (t) => {
+  const server = await start(t, { requirepass: "old" });
+  const client = await connect(t, server, { password: "old" });
+  await client.blpop("l", { timeout: 0.01 });
+  await client.callAny("CONFIG", "SET", "requirepass", "new");
+  assert.equal(await client.blpop("l", { timeout: 5 }), null);
+  assert.ok(figureOf(server, "acl_access_denied_auth:") <= 1);
+});
+
+test("a client that was loaded under fake timers has its deadlines", LIMIT, async (t) => {
+  const server = await start(t);
+  server.pause();
+  const bundle = JSON.stringify(path.join(path.dirname(await executable()), "client.cjs"));
+  const program = `const { timers } = require("node:test").mock;
+    timers.enable({ apis: ["setTimeout", "setInterval"] });
+    const { ClusterClient } = require(${bundle});
+    timers.reset();
+    ClusterClient.connect(${server.port}, { timeoutMs: 500 }).catch(({ code }) => console.log(code));`;
+  const { stdout } = await runProgram(process.execPath, ["-e", program], { limitMs: 30_000 });
+  assert.equal(stdout, "UNREACHABLE\n");
 });
 
 test("a loss leads later calls to the new server, and disturbs no other", LIMIT, async (t) => {

@@ -20,9 +20,11 @@ export class BlockedCalls {
   readonly #timeoutMs: number;
   readonly #aborts = new Set<() => void>();
   readonly #latePops: LatePops;
+  readonly #directory: Pick<Peers, "isAlive">;
   #isEnding = false;
 
-  constructor(timeoutMs: number, latePops: LatePops) {
+  constructor(timeoutMs: number, latePops: LatePops, directory: Pick<Peers, "isAlive">) {
+    this.#directory = directory;
     this.#latePops = latePops;
     this.#timeoutMs = timeoutMs;
   }
@@ -107,7 +109,9 @@ export class BlockedCalls {
     const sentMs = nowMs();
     const gapMs = this.#timeoutMs / 4;
     const check = async (): Promise<void> => {
-      if (!(await peers.isAlive(address, sentMs)) || cancel === null) return;
+      const isAlive =
+        (await peers.isAlive(address, sentMs)) || (await this.#directory.isAlive(address, sentMs));
+      if (!isAlive || cancel === null) return;
       connection.silentMs = Math.min(connection.silentMs, blockMs);
       cancel = later(gapMs, () => void check());
     };

@@ -19,6 +19,8 @@ type Scope = { readonly prefix: Buffer; address: string };
 
 const REFRESH_GAP_MS = 100;
 const LOOK_GAP_MS = 900;
+/** After a refused login, since each one goes into the server's ACL LOG. */
+const REFUSED_LOOK_GAP_MS = 600_000;
 /** A refresh takes this many incomplete answers as the truth. */
 const OPINIONS_MAX = 3;
 const REFUSED_LOGIN = /^(?:NOAUTH|WRONGPASS|NOPERM) |^ERR .*(?:AUTH|password)/;
@@ -167,10 +169,19 @@ export class Directory {
   async lookForReplicas(): Promise<void> {
     if (nowMs() < this.#nextLookMs) return;
     this.#nextLookMs = Infinity;
-    const reply = await this.#peers.ask(this.informant, "ROLE").catch(() => null);
+    let gapMs = LOOK_GAP_MS;
+    const reply = await this.#peers.ask(this.informant, "ROLE").catch((error: Error) => {
+      if (error instanceof ReplyError) gapMs = REFUSED_LOOK_GAP_MS;
+      return null;
+    });
     if (reply?.mark === "-" && !/^(?:LOADING|BUSY) /.test(stringOf(reply))) return;
-    this.#nextLookMs = nowMs() + LOOK_GAP_MS;
+    this.#nextLookMs = nowMs() + gapMs;
     if (itemsOf(itemsOf(reply ?? undefined)[2]).length > 0) await this.refresh();
+  }
+
+  /** See `Peers.isAlive`. */
+  isAlive(address: string, beforeMs: number): Promise<boolean> {
+    return this.#peers.isAlive(address, beforeMs);
   }
 
   /**

@@ -128,7 +128,7 @@ export class Router {
     const latePops = new LatePops((words, key) =>
       this.run({ requests: [words], slot: slotOf(key), key, isRead: false, mayWrite: true }),
     );
-    this.#blockedCalls = new BlockedCalls(this.timeoutMs, latePops);
+    this.#blockedCalls = new BlockedCalls(this.timeoutMs, latePops, this.directory);
     this.#stopWatching = repeat(STALL_MS / 2, () => void this.#dropReplaced());
   }
 
