@@ -33,6 +33,8 @@ export const EVICTION_SHARE = 0.9;
 /** Of a control group's memory, what a server needs for itself, and for each of its threads. */
 export const SERVER_BYTES: number = 80 * 1024 * 1024;
 export const THREAD_BYTES: number = 60 * 1024 * 1024;
+/** A request or message up to this size is served even in the worst shortage of memory. */
+export const TINY_BYTES = 1024;
 /** The least `used_memory` that is shown, since health checks take 0 for a failed reading. */
 export const USED_BYTES_SHOWN_MIN = 8;
 /** A smaller `maxmemory` is warned of, as in Redis. */

@@ -564,6 +564,31 @@ test("with the margin half gone, short commands are served at once", () => {
   assert.equal(replies, "+OK\r\n$1\r\nv\r\n:1\r\n:0\r\n");
 });
 
+for (const [greeting, command] of [
+  ["MONITOR", "SET"],
+  ["SUBSCRIBE news", "PUBLISH"],
+] as const) {
+  test(`a transaction with a long ${command} waits while the server is behind with messages`, () => {
+    const { admin, crowd, end, server } = fullServer();
+    const [listener, sender] = crowd(2) as [TestClient, TestClient];
+    listener.say(greeting);
+    listener.link.isStuck = true;
+    listener.link.inTransit = () => listener.link.unfinished;
+    const transaction = (name: string, bytes: number): string =>
+      `MULTI\r\n${requestText([name, "news", "m".repeat(bytes)])}EXEC\r\n`;
+    const executed = (): number => sender.link.sent.split("*1").length - 1;
+    for (let n = 0; n < 2; n++) admin.call(command, "news", "m".repeat(10_000));
+    server.host.settle();
+    sender.send(transaction(command, 10_000).repeat(5));
+    assert.equal(executed(), 0);
+    assert.match(admin.send(transaction(command, 100)), /\*1/);
+    if (command === "PUBLISH") assert.match(admin.send(transaction("SET", 10_000)), /\*1/);
+    listener.link.drain();
+    end();
+    assert.equal(executed(), 5);
+  });
+}
+
 test("a refused TLS client gets its error unless a measurement finds the margin half gone", () => {
   const { crowd, leave, server } = cappedServer();
   crowd(200);

@@ -108,6 +108,8 @@ export type PressureHost = {
 
 export class MemoryPressure {
   level: "none" | "tight" | "full" = "none";
+  /** The last listener that had many messages in transit. */
+  busyListener: PressedClient | null = null;
   /** The waiting session that `everySecond` is resuming, although it has no room yet. */
   retried: PressedClient | null = null;
   readonly sockets: SocketLimits;
@@ -184,6 +186,7 @@ export class MemoryPressure {
     if (growth === 0 && awaited === session.awaitedBytes) return;
     this.awaitedBytes += awaited - session.awaitedBytes;
     session.awaitedBytes = awaited;
+    if (awaited > 0 && session.hasMessagesPending) this.busyListener = session;
     if (growth > 0) this.budget.allocated(growth);
     // Skip listeners: they share their messages, so one listener's decrease may free nothing.
     if (!session.isListening) this.freedBytes = Math.max(0, this.freedBytes - growth);

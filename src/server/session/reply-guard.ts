@@ -24,6 +24,7 @@ import {
   FLAG_WRITE,
 } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
+import { TINY_BYTES } from "../../limits.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { OOM } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -74,11 +75,19 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
   }
 
   /** A transaction with a pop counts as one. */
-  private isLatePop({ hasWaitedForMemory, transaction }: GuardedClient, command: Command): boolean {
-    if (!hasWaitedForMemory) return false;
-    if (command.locks !== LOCKS_QUEUED) return isPop(command);
+  private isLatePop(session: GuardedClient, command: Command): boolean {
+    return session.hasWaitedForMemory && this.runs(session, command, isPop);
+  }
+
+  /** Whether the command matches, or is the `EXEC` of one that does. */
+  private runs(
+    { transaction }: Session,
+    command: Command,
+    matches: (one: Command) => boolean,
+  ): boolean {
+    if (command.locks !== LOCKS_QUEUED) return matches(command);
     const queued = transaction.commands.subarray(0, transaction.count);
-    return queued.some((id) => isPop(this.context.commands.list[id]!));
+    return queued.some((id) => matches(this.context.commands.list[id]!));
   }
 
   /** Makes a reserved connection an ordinary one, or closes it. */
@@ -107,6 +116,7 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     if (!isOnData(command) && !command.traits.hasLongReply) return false;
     // Only running a long request frees its memory.
     if (session.input.unfinishedBytes > SMALL_BYTES && !isRepeatable(command)) return false;
+    if (this.feedsBusyListener(session, command, args)) return pressure.queue(session);
     // Do not build a reply again that is known to be long.
     if (isRepeatable(command))
       return pressure.retried === session && this.withdrawn.has(session) && pressure.queue(session);
@@ -116,6 +126,19 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     if (holder !== undefined && holder.awaitedBytes > 0) return pressure.queue(session);
     this.kinds = kinds;
     return false;
+  }
+
+  /**
+   * Whether the command would add to messages that the server is slow to send. Without this wait,
+   * on libuv, a full cache of 100 MiB in 300 MiB is killed by 70 clients that each pipeline 20
+   * messages of 10 KB to 200 TLS subscribers.
+   */
+  private feedsBusyListener(session: Session, command: Command, args: Args): boolean {
+    const listener = this.pressure.busyListener as GuardedClient | null;
+    if (listener === null || listener.awaitedBytes === 0) return false;
+    const isExec = command.locks === LOCKS_QUEUED;
+    if ((isExec ? session.transaction.queuedBytes : args.plainBytes()) <= TINY_BYTES) return false;
+    return listener.isMonitoring || this.runs(session, command, isPubSub);
   }
 
   beforeHandler(session: GuardedClient, command: Command, reply: Reply): void {
@@ -144,6 +167,10 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
 
 function isOnData(command: Command): boolean {
   return usesData(command) || (command.flagBits & FLAG_MAY_REPLICATE) !== 0;
+}
+
+function isPubSub({ spec }: Command): boolean {
+  return spec.group === "pubsub";
 }
 
 function isPop({ flagBits, traits }: Command): boolean {

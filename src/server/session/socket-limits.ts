@@ -1,6 +1,7 @@
 /** Bounds what the sockets of a thread's clients deliver and hold while memory is short. */
 import { LARGE_BYTES, type MemoryBudget } from "../../base/memory-budget.ts";
 import type { Link } from "../../env/env.ts";
+import { TINY_BYTES } from "../../limits.ts";
 import type { ThreadContext } from "../context.ts";
 import { usesData } from "../dispatch/sync-guard.ts";
 import type { ClientMemory } from "./client-memory.ts";
@@ -10,8 +11,6 @@ import type { WaitsFor } from "./phase.ts";
 export const READ_BYTES: number = 32 << 10;
 /** The same without a limit, and about what a socket buffers in the kernel. */
 const USUAL_BYTES: number = 256 << 10;
-/** A request up to this size is read even in the worst shortage. */
-const TINY_BYTES = 1024;
 /** Fewer bytes than this in all sockets together are not worth a limit. */
 const CROWD_BYTES: number = 8 << 20;
 
