@@ -492,6 +492,16 @@ test("Sentinel's hello neither waits nor closes a reserved connection", () => {
   assert.equal(connect().send(hello), ":0\r\n+PONG\r\n");
 });
 
+test("a waiting pop reads nothing ahead once the margin is half gone", () => {
+  const { crowd, leave, server } = fullServer();
+  const [worker] = crowd(1);
+  leave(-11);
+  assert.equal(worker!.say("LPOP jobs"), "");
+  worker!.link.unread = "PING\r\n";
+  server.slowTick();
+  assert.equal(worker!.link.unread, "PING\r\n");
+});
+
 test("a client that stalls in an argument that got no block delays no long request", () => {
   const { admin, crowd, leave, tick } = cappedServer({ maxmemory: String(50 * MB) });
   const [stalled] = crowd(1);
@@ -557,11 +567,57 @@ test("the process is measured within a turn that serves many clients", () => {
   assert.ok(peakBytes < 15 * MB, `the process grew by ${peakBytes} bytes`);
 });
 
-test("with the margin half gone, short commands are served at once", () => {
-  const { admin, leave } = fullServer();
+test("a short read that had to wait for a moment is not taken for a long one", () => {
+  const { crowd, leave, server } = fullServer();
+  const [bystander] = crowd(1);
   leave(-11);
-  const replies = admin.send("SET k v\r\nGET k\r\nEVAL return(1) 0\r\nPUBLISH news hello\r\n");
-  assert.equal(replies, "+OK\r\n$1\r\nv\r\n:1\r\n:0\r\n");
+  assert.equal(bystander!.say("GET none"), "");
+  leave(1);
+  server.slowTick();
+  assert.equal(bystander!.link.sent, "$-1\r\n");
+});
+
+test("with the margin half gone, a bystander is still served each second, and pipelines wait", () => {
+  const { crowd, leave, server } = fullServer();
+  const [bystander, ...pipeliners] = crowd(100);
+  leave(-11);
+  for (const one of pipeliners) one.send("SET k v\r\n".repeat(200));
+  for (const line of ["SET k v", "GET k", "EVAL return(1) 0", "PUBLISH news hello"]) {
+    assert.equal(bystander!.say(line), "");
+    server.slowTick();
+    assert.match(bystander!.link.sent, /^[+$:]/, line);
+  }
+  assert.ok(pipeliners.every(({ link }) => link.sent === ""));
+});
+
+for (const [line, eachSecond] of [
+  ["GET k", 14],
+  ["PUBLISH news hello", 128],
+] as const) {
+  test(`with the margin half gone, ${line} runs only ${eachSecond} times a second`, () => {
+    const { admin, crowd, leave, server } = fullServer();
+    admin.call("SET", "k", "v".repeat(10_000));
+    const clients = crowd(300);
+    leave(-11);
+    for (const client of clients) client.say(line);
+    const served = (): number => {
+      server.slowTick();
+      return clients.filter(({ link }) => link.sent !== "").length;
+    };
+    assert.deepEqual([served(), served()], [eachSecond, 2 * eachSecond]);
+  });
+}
+
+test("a short write that had to wait for a moment does not stay behind long requests", () => {
+  const { crowd, end, leave, server } = fullServer();
+  const [bystander, ...writers] = crowd(20);
+  for (const writer of writers) writer.send(LONG_SET.slice(0, 20_000));
+  leave(-11);
+  assert.equal(bystander!.say("SET k v"), "");
+  leave(-1);
+  end();
+  server.slowTick();
+  assert.equal(bystander!.link.sent, "+OK\r\n");
 });
 
 for (const [greeting, command] of [
@@ -671,20 +727,17 @@ for (const [maxmemoryMb, isSlowed] of [
 }
 
 test("a pop that runs with the margin half gone is still skipped if its client has left", () => {
-  const { admin, crowd, leave, server } = fullServer();
+  const { admin, crowd, end, leave, server } = fullServer();
   admin.say("RPUSH jobs a b");
-  const [gone, staying] = crowd(2) as [TestClient, TestClient];
+  const [gone, staying] = crowd(2);
   leave(-11);
-  const pop = Buffer.from("LPOP jobs\r\n");
-  for (const { session } of [gone, staying]) {
-    session.waitsForMemory();
-    session.onData(pop, pop.length);
-  }
-  gone.link.hasPeerClosed = true;
-  staying.link.unread = "PING\r\n";
-  server.host.settle();
+  assert.equal(gone!.say("LPOP jobs") + staying!.say("LPOP jobs"), "");
+  gone!.link.hasPeerClosed = true;
+  staying!.link.unread = "PING\r\n";
+  end();
+  server.slowTick();
   assert.equal(admin.say("LLEN jobs"), ":1\r\n");
-  assert.deepEqual([staying.link.sent, staying.link.unread], ["$1\r\na\r\n", "ING\r\n"]);
+  assert.deepEqual([staying!.link.sent, staying!.link.unread], ["$1\r\na\r\n", "ING\r\n"]);
 });
 
 test("a pop that has waited in the kernel is skipped if the end of the input follows it", () => {

@@ -112,6 +112,9 @@ export class MemoryPressure {
   busyListener: PressedClient | null = null;
   /** The waiting session that `everySecond` is resuming, although it has no room yet. */
   retried: PressedClient | null = null;
+  /** All the input that it has, and the replies that this second's retries have produced. */
+  retriedInputBytes = 0;
+  retriedReplyBytes = 0;
   readonly sockets: SocketLimits;
   readonly report: PressureReport;
   private readonly context: ThreadContext;
@@ -316,9 +319,11 @@ export class MemoryPressure {
   /** Retries each waiting request: it may be short, or need an error or a redirect by now. */
   everySecond(): void {
     if (this.waiting.size === 0) return;
+    this.retriedReplyBytes = 0;
     for (const [session, waiter] of [...this.waiting]) {
       if (!this.waiting.delete(session)) continue;
       this.retried = session;
+      this.retriedInputBytes = session.input.unfinishedBytes + session.input.unparsed;
       waiter.resume();
     }
     this.retried = null;

@@ -38,6 +38,8 @@ import {
   type ReservedConnections,
 } from "./reserved-connections.ts";
 
+/** The replies that bystanders get in a second while the process is exhausted. */
+const BYSTANDER_BYTES: number = 8 * SMALL_BYTES;
 const POP_SKIPPED = "ERR Nothing was popped: the client left while it waited for memory";
 const REJECTED = statIndex("connections_rejected");
 
@@ -116,16 +118,32 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     if (!isOnData(command) && !command.traits.hasLongReply) return false;
     // Only running a long request frees its memory.
     if (session.input.unfinishedBytes > SMALL_BYTES && !isRepeatable(command)) return false;
+    // A short command may still feed many listeners. Without this wait, the cache described at
+    // `feedsBusyListener` is killed by messages of 1 KB, from scripts, or of keyspace events.
+    const { budget } = this.context.store;
+    if (budget.isExhausted && !isForOperators(command) && !this.isBystander(session, command))
+      return pressure.queue(session);
     if (this.feedsBusyListener(session, command, args)) return pressure.queue(session);
     // Do not build a reply again that is known to be long.
     if (isRepeatable(command))
       return pressure.retried === session && this.withdrawn.has(session) && pressure.queue(session);
     // Scripts may all differ, so once no memory is free, only the command counts.
     const kinds = [command.name, kindOf(session, command, args)];
-    const holder = holders.get(kinds[this.context.store.budget.estimatedLeft < 0 ? 0 : 1]!);
+    const holder = holders.get(kinds[budget.estimatedLeft < 0 ? 0 : 1]!);
     if (holder !== undefined && holder.awaitedBytes > 0) return pressure.queue(session);
     this.kinds = kinds;
     return false;
+  }
+
+  /**
+   * Keeps the wait of an exhausted process from stopping clients that ask for little. Only a retry
+   * shows that no pipeline follows the request. A pop waits on, since there may be no room to read
+   * whether its client has left.
+   */
+  private isBystander(session: GuardedClient, command: Command): boolean {
+    const { retried, retriedInputBytes, retriedReplyBytes } = this.pressure;
+    if (retried !== session || retriedInputBytes > TINY_BYTES) return false;
+    return retriedReplyBytes < BYSTANDER_BYTES && !this.runs(session, command, isPop);
   }
 
   /**
@@ -159,7 +177,12 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
   }
 
   ran(session: GuardedClient, replyBytes: number): void {
-    if (this.pressure.retried === session) this.pressure.retried = null;
+    const { pressure } = this;
+    if (pressure.retried === session) {
+      pressure.retried = null;
+      // A command with a short reply may still send a message to a thousand listeners.
+      pressure.retriedReplyBytes += Math.max(replyBytes, TINY_BYTES);
+    }
     this.withdrawn.delete(session);
     if (replyBytes > SMALL_BYTES) for (const kind of this.kinds) this.holders.set(kind, session);
   }

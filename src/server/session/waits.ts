@@ -149,9 +149,11 @@ export class SessionWaits {
     if (isBlocked === session.isRunning) return false;
     const isDelayed = input.isPaused || !isBlocked;
     if (isDelayed && budget.socketCalls?.hasEnded(link.descriptor)) return true;
-    // The margin cannot hold more input, so read a byte only if the kernel cannot be asked.
-    if (isDelayed && budget.isExhausted)
-      return budget.socketCalls === undefined && this.findsEnd(nextByte, 1);
+    if (isDelayed && budget.isExhausted) {
+      // The margin cannot hold more input, least of all for each retry of a pop that waits on.
+      const isKnown = budget.socketCalls !== undefined;
+      return !isKnown && session.host.pressure.level !== "full" && this.findsEnd(nextByte, 1);
+    }
     // The end may be stuck behind more input than the kernel buffers.
     const most = budget.estimatedLeft > 0 && input.isPaused ? PAUSED_BYTES : PAUSED_BYTES / 16;
     return this.findsEnd(lookAhead, isDelayed ? most - input.backlog.length : lookAhead.length);
