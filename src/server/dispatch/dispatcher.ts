@@ -363,7 +363,9 @@ export class Dispatcher implements ShardsHost {
     const isGuarded = context.syncGuard.isOn && !session.isApplying && usesData(command);
     const slot =
       isGuarded && (flagBits & FLAG_WRITE) === 0 ? this.admission.slotRead(command, args) : -1;
-    this.watcher = (context.gate.reasons & BUFFERS_SHORT) === 0 ? null : this.guardOf(session);
+    const guard = this.guardOf(session);
+    const isShort = (context.gate.reasons & BUFFERS_SHORT) !== 0;
+    this.watcher = isShort || guard?.hasWaited(session) ? guard : null;
     const outcome =
       mustTime || this.isTimed(command)
         ? this.runTimed(session, command, args, reply, this.weightOf(command, mustTime))
@@ -549,7 +551,7 @@ export class Dispatcher implements ShardsHost {
     if (outcome !== DONE) return outcome;
     // Within a script or a transaction, the error of a withdrawn reply stands.
     const isGroup = command.locks === LOCKS_QUEUED || command.locks === LOCKS_SCRIPT;
-    if (reply.missedBytes > 0 && !isGroup && watcher.waitsForRoom(session)) {
+    if (reply.missedBytes > 0 && !isGroup && watcher.waitsForRoom(session, reply.missedBytes)) {
       reply.retractError(reply.length - OOM_REPLY_BYTES);
       return PARKED;
     }

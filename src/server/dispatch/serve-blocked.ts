@@ -231,7 +231,7 @@ export class Serving {
       return take(db, args, at, 1, reply);
     } catch (thrown) {
       replaceReply(reply, 0, thrown);
-      return reply.missedBytes === 0 || !context.services.clients.areBuffersFull();
+      return reply.missedBytes === 0 || !context.services.clients.expectsRoom(reply.missedBytes);
     } finally {
       // A call that finds nothing may still change the key: XREADGROUP creates its consumer.
       context.store.effects?.commit(NO_COMMAND, db.index, slot, args);

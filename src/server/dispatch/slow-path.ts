@@ -18,11 +18,13 @@ export type MemoryGuard<S = Session> = {
   refusal(session: S, command: Command): string | null;
   /** If true, the session is resumed when it should try again. */
   mustWait(session: S, command: Command, args: Args): boolean;
+  /** The session has waited for memory lately, so its reply may still not fit. */
+  hasWaited(session: S): boolean;
   /** These two enclose a handler under its locks. A reply that they withdraw becomes `OOM`. */
   beforeHandler(session: S, command: Command, reply: Reply): void;
   afterHandler(reply: Reply): void;
   /** Like `mustWait`, for a command whose reply was withdrawn. */
-  waitsForRoom(session: S): boolean;
+  waitsForRoom(session: S, bytes: number): boolean;
   ran(session: S, replyBytes: number): void;
 };
 

@@ -434,8 +434,8 @@ export class ClientSession
     return this.host.pressure.holdsInput(this, announced, waiter);
   }
 
-  waitsForRoom(): boolean {
-    return this.host.pressure.waitsForRoom(this);
+  waitsForRoom(bytes: number): boolean {
+    return this.host.pressure.waitsForRoom(this, bytes);
   }
 
   parsedRequestDone(): void {

@@ -394,6 +394,72 @@ for (const [read, isBlocked] of [
   });
 }
 
+/** One client has not read a reply of 5 MB yet, and a second such reply does not fit. */
+function heldServer() {
+  const capped = cappedServer();
+  const [holder, asker] = capped.crowd(2) as [TestClient, TestClient];
+  for (let n = 0; n < 100; n++) capped.admin.call("RPUSH", "list", PAGE);
+  holder.link.isStuck = true;
+  holder.say("LRANGE list 0 -1");
+  capped.leave(3);
+  return { ...capped, holder, asker };
+}
+
+for (const [what, request, reply] of [
+  ["reply", "LRANGE list 0 -1\r\n", /^\*100\r/],
+  ["blocked pop", "BLMPOP 0 1 jobs LEFT COUNT 100\r\n", /^\*2\r/],
+  ["request", requestText(["RPUSHX", "none", ...Array(5000).fill(PAGE.slice(-1000))]), /^:0\r/],
+] as const) {
+  test(`a ${what} that does not fit waits for a single client to read its reply`, () => {
+    const { admin, asker, holder, leave, tick } = heldServer();
+    for (let at = 0; at < request.length; at += 60_000) asker.send(request.slice(at, at + 60_000));
+    if (what === "blocked pop") admin.say("RENAME list jobs");
+    for (let n = 0; n < 20; n++) tick();
+    assert.deepEqual([asker.link.sent, asker.isClosed], ["", false]);
+    holder.link.drain();
+    leave(100);
+    tick();
+    assert.match(asker.link.sent.slice(0, 20), reply);
+  });
+}
+
+for (const [how, bytesEachSecond, seconds] of [
+  ["has stopped", 0, 10],
+  ["reads too slowly", 1000, 30],
+] as const) {
+  test(`a reply fails after ${seconds} s if the client that holds its room ${how}`, () => {
+    const { admin, asker, holder, tick } = heldServer();
+    asker.say("LRANGE list 0 -1");
+    let waited = 0;
+    for (; asker.link.sent === "" && waited < 60; waited++) {
+      holder.link.untaken -= bytesEachSecond;
+      tick(1000);
+    }
+    assert.equal(waited, seconds);
+    assert.match(asker.link.sent, /^-OOM/);
+    assert.ok(!holder.isClosed);
+    assert.equal(admin.say("GET page").length, 50_010);
+  });
+}
+
+test("a reply that still does not fit keeps its place in the queue", () => {
+  const { admin, asker, crowd, holder, leave, server } = heldServer();
+  const [first, last] = crowd(2) as [TestClient, TestClient];
+  for (let n = 0; n < 700; n++) admin.call("RPUSH", "list", PAGE);
+  asker.link.isStuck = last.link.isStuck = true;
+  asker.say("LRANGE list 0 99");
+  first.say("LRANGE list 0 -1");
+  last.say("LRANGE list 0 199");
+  // Now there is room for the first reply, and for the start of the second.
+  leave(25);
+  assert.ok(asker.link.sent.length > 5e6);
+  assert.equal(first.link.sent.length + last.link.sent.length, 0);
+  for (const { link } of [holder, asker]) link.drain();
+  server.host.settle();
+  assert.match(first.link.sent, /^-OOM/);
+  assert.ok(last.link.sent.length > 10e6);
+});
+
 test("a blocked pop that does not fit waits while buffers are full", () => {
   const { admin, crowd, end, leave, tick } = fullServer();
   const [worker] = crowd(1);

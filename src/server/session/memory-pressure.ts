@@ -128,12 +128,15 @@ export class MemoryPressure {
   private awaitedBytes = 0;
   /** Room for the long requests that are arriving. It holds back only other long requests. */
   private promisedBytes = 0;
+  /** The room for a request or reply that the budget has refused. No client is closed for it. */
+  private wantedBytes = 0;
   /** The part of `keysBytesMax` that is not resident yet, as of the last tick. */
   private futureKeysBytes = 0;
   /** The buffer bytes freed since their peak, which `tick` reports to the budget as garbage. */
   private freedBytes = 0;
   private isScheduled = false;
-  private fullSinceMs = 0;
+  /** Since when the buffers alone, without `wantedBytes`, have made the level `full`. */
+  private fullSinceMs: number | null = null;
   private exhaustedSinceMs = 0;
   private relievedMs = Number.NEGATIVE_INFINITY;
   private lastResortAt: number = LAST_RESORT_AT;
@@ -213,10 +216,13 @@ export class MemoryPressure {
 
   /** Updates `level`, with hysteresis so that it does not change with every reply. */
   private findLevel(): void {
-    const { budget, buffers, level, spareBytes } = this;
+    const { awaitedBytes, budget, buffers, level, spareBytes, wantedBytes } = this;
     const free = budget.estimatedLeft;
-    const cause = level === "full" ? CAUSE_BYTES / 2 : CAUSE_BYTES;
-    const isFull = spareBytes < 0 && this.awaitedBytes >= cause;
+    const cause = this.fullSinceMs === null ? CAUSE_BYTES : CAUSE_BYTES / 2;
+    const areBuffersFull = spareBytes < 0 && awaitedBytes >= cause;
+    this.fullSinceMs = areBuffersFull ? (this.fullSinceMs ?? this.stalls.nowMs) : null;
+    const isWanted = wantedBytes > 0 && spareBytes < wantedBytes && awaitedBytes > 0;
+    const isFull = areBuffersFull || isWanted;
     // `buffers` counts a message once for each receiver, so the free memory must be low too.
     const tightAt = Math.min(buffers, budget.usableBytes / 3) * (level === "none" ? 1 : 1.5);
     // Before Node 26, freed buffers stay resident, so they must not take the room of future keys.
@@ -226,8 +232,7 @@ export class MemoryPressure {
     if (this.level !== "none") this.sockets.tighten(free < NO_ROOM_AT);
     budget.holdCompiler(free < (this.level === "none" ? NO_ROOM_AT : GARBAGE_BYTES));
     if (this.level === level) return;
-    if (isFull) this.fullSinceMs = this.stalls.nowMs;
-    else this.goOnSoon();
+    if (!isFull) this.goOnSoon();
     this.report.reached(this.level);
     this.host.levelChanged();
   }
@@ -280,9 +285,34 @@ export class MemoryPressure {
     return this.waiting.has(session);
   }
 
-  /** For a request or reply that did not fit: queues it if the buffers of others are the cause. */
-  waitsForRoom(session: PressedClient): boolean {
-    return this.level === "full" && session.isPausable && this.queue(session);
+  /** For a request or reply of `bytes` that did not fit: queues it if that is worth the wait. */
+  waitsForRoom(session: PressedClient, bytes: number): boolean {
+    return session.isPausable && this.expectsRoom(bytes, session) && this.queue(session);
+  }
+
+  /**
+   * Whether `bytes` that did not fit are worth another try, because other clients are giving that
+   * much back. Without it, a full cache of 100 MiB in 300 MiB refuses some of 8 clients that each
+   * read 20 MB at 20 MB/s: they are too few to make it `full`. May be called within a command.
+   */
+  expectsRoom(bytes: number, asker?: PressedClient): boolean {
+    if (this.level === "full") return true;
+    const others = this.buffers - (asker === undefined ? 0 : buffersOf(asker));
+    if (others < CAUSE_BYTES || this.budget.estimatedLeft + others < bytes) return false;
+    if (!this.isAnyDraining(asker)) return false;
+    this.wantedBytes = Math.max(this.wantedBytes, bytes + GARBAGE_BYTES);
+    this.findLevel();
+    return true;
+  }
+
+  /** A client that has stopped or takes too long does not count, so that the wait for it ends. */
+  private isAnyDraining(except?: PressedClient): boolean {
+    const { host, stalls } = this;
+    for (const one of host.sessions.values()) {
+      if (one === except || one.awaitedBytes === 0) continue;
+      if (stalls.msOf(one) < STOPPED_MS && stalls.awaitedMsOf(one) < FULL_MS_MAX) return true;
+    }
+    return false;
   }
 
   /** Whether a write that finds no RAM for its keys should wait for buffers to give way. */
@@ -303,13 +333,21 @@ export class MemoryPressure {
 
   /** Resumes only as many sessions as there is room for. */
   private resumeWaiting(): void {
+    if (this.level === "full") return;
+    if (this.wantedBytes > 0) this.budget.abandoned();
+    this.wantedBytes = 0;
     if (!this.mayPromise) return;
     // Requests that have begun come first, or all would get their memory before any has finished.
     const isBegun = ([one]: [PressedClient, Waiter]): number =>
       Number(one.input.unfinishedBytes > 2 * READ_BYTES);
     for (const [session, waiter] of [...this.waiting].sort((a, b) => isBegun(b) - isBegun(a))) {
-      if (!this.mayPromise) return;
+      if (!this.mayPromise && this.wantedBytes === 0) return;
       if (!this.waiting.delete(session)) continue;
+      // One that still does not fit stays ahead of the rest, or they could starve it.
+      if (this.wantedBytes > 0) {
+        this.waiting.set(session, waiter);
+        continue;
+      }
       this.promise(session, SHARE_BYTES);
       waiter.resume();
       this.count(session, 0);
@@ -376,7 +414,8 @@ export class MemoryPressure {
       this.lastResortAt = LAST_RESORT_AT;
       this.exhaustedSinceMs = stalls.nowMs;
     }
-    if (this.level !== "none" && budget.estimatedLeft < 0) this.shrink();
+    if (this.wantedBytes > 0 && !this.isAnyDraining()) this.wantedBytes = 0;
+    if (this.level !== "none" && budget.estimatedLeft < this.wantedBytes) this.shrink();
     for (const session of this.promisedBytes > 0 ? host.sessions.values() : []) {
       // An argument that got no block is not awaited, so its stall would never be seen.
       const isArriving = session.awaitedBytes > 0 && session.waitsFor === "nothing";
@@ -384,7 +423,7 @@ export class MemoryPressure {
     }
     this.findLevel();
     this.relieve();
-    if (this.level === "full") this.closeStopped();
+    if (this.fullSinceMs !== null) this.closeStopped(this.fullSinceMs);
     this.resumeWaiting();
     sockets.tick(this.level !== "none");
     this.report.tick(this.level);
@@ -449,9 +488,9 @@ export class MemoryPressure {
     this.lastResortAt = Math.min(LAST_RESORT_AT, budget.left() - LARGE_BYTES);
   }
 
-  private closeStopped(): void {
+  private closeStopped(fullSinceMs: number): void {
     const { sockets, stalls } = this;
-    const isOverdue = stalls.nowMs - this.fullSinceMs >= FULL_MS_MAX;
+    const isOverdue = stalls.nowMs - fullSinceMs >= FULL_MS_MAX;
     const hasStopped = (session: PressedClient): boolean =>
       stalls.msOf(session) >= FULL_MS_MAX ||
       (stalls.silentMsOf(session) >= STOPPED_MS && !sockets.holdsBackInput(session));

@@ -444,8 +444,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.sessions.get(id)?.waits.hasLeft() ?? false;
   }
 
-  areBuffersFull(): boolean {
-    return this.pressure.level === "full";
+  expectsRoom(bytes: number): boolean {
+    return this.pressure.expectsRoom(bytes);
   }
 
   private receiveMail(): void {

@@ -159,6 +159,10 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     return listener.isMonitoring || this.runs(session, command, isPubSub);
   }
 
+  hasWaited(session: GuardedClient): boolean {
+    return session.hasWaitedForMemory;
+  }
+
   beforeHandler(session: GuardedClient, command: Command, reply: Reply): void {
     if (!session.isPausable) return;
     if (this.pressure.level === "full") reply.draftBytesMax = SMALL_BYTES;
@@ -170,8 +174,8 @@ export class ReplyGuard implements MemoryGuard<GuardedClient> {
     reply.draftBytesMax = Number.POSITIVE_INFINITY;
   }
 
-  waitsForRoom(session: GuardedClient): boolean {
-    const waits = this.pressure.waitsForRoom(session);
+  waitsForRoom(session: GuardedClient, bytes: number): boolean {
+    const waits = this.pressure.waitsForRoom(session, bytes);
     if (waits) this.withdrawn.add(session);
     return waits;
   }

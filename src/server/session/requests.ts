@@ -36,7 +36,7 @@ export type RequestSession = Session & {
   readonly bufferLimits: BufferLimits;
   /** If one of these two is true, the session must park: see `memory-pressure.ts`. */
   holdsInput(announced: number): boolean;
-  waitsForRoom(): boolean;
+  waitsForRoom(bytes: number): boolean;
   /** The parser's request has run. */
   parsedRequestDone(): void;
   /** The session runs no more requests. */
@@ -149,7 +149,7 @@ export class RequestRunner {
       mustWait = !(command !== null && isForOperators(command)) && session.holdsInput(0);
     }
     if (!mustWait && parser.mayTake(bytes, store.budget)) return true;
-    if (mustWait || session.waitsForRoom()) session.waits.stopHere(PARKED);
+    if (mustWait || session.waitsForRoom(parser.buffered + bytes)) session.waits.stopHere(PARKED);
     else session.input.overBudget();
     return false;
   }

@@ -33,6 +33,7 @@ export class Stalls {
   private updatedMs = 0;
   private readonly clock: Clock;
   private readonly stalls: WeakMap<StallingClient, Stall> = new WeakMap();
+  private readonly awaitedSinceMs: WeakMap<StallingClient, number> = new WeakMap();
 
   constructor(clock: Clock) {
     this.clock = clock;
@@ -44,6 +45,8 @@ export class Stalls {
     this.updatedMs = clockMs;
     const { nowMs } = this;
     for (const session of sessions) {
+      if (session.awaitedBytes === 0) this.awaitedSinceMs.delete(session);
+      else if (!this.awaitedSinceMs.has(session)) this.awaitedSinceMs.set(session, nowMs);
       const progress = progressOf(session);
       const stall = this.stalls.get(session);
       const received = session.totals[0];
@@ -52,6 +55,11 @@ export class Stalls {
         this.stalls.set(session, { progress, sinceMs: nowMs, received, receivedMs: nowMs });
       else if (stall.received !== received) Object.assign(stall, { received, receivedMs: nowMs });
     }
+  }
+
+  /** How long the client has held memory without a break, whether or not it makes progress. */
+  awaitedMsOf(session: StallingClient): number {
+    return this.nowMs - (this.awaitedSinceMs.get(session) ?? this.nowMs);
   }
 
   /** Like `msOf`, but sending is progress too while replies are unread. */

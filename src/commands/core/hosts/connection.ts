@@ -66,8 +66,8 @@ export type ClientsHost = {
   serveAll(thread: number, ids: readonly number[], reply: Uint8Array): void;
   /** True if a blocked client of this thread has closed its connection. */
   hasLeft(id: number): boolean;
-  /** True while long replies wait for the buffers of this thread's clients to drain. */
-  areBuffersFull(): boolean;
+  /** A reply of this size did not fit. True if other clients are giving that memory back. */
+  expectsRoom(bytes: number): boolean;
   /** Somebody gave the wrong password, or no user's name. */
   loginFailed(id: number, user: string): void;
   /** Bytes that clients take, of all threads. */
