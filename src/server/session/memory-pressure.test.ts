@@ -792,6 +792,25 @@ for (const [maxmemoryMb, isSlowed] of [
   });
 }
 
+for (const [maxmemoryMb, keepsFreedMemory, leftMb, isReadOn] of [
+  [0, false, 60, true],
+  [0, true, 60, true],
+  [0, false, 7, false],
+  [90, false, 60, true],
+  [90, true, 95, true],
+  [90, true, 60, false],
+] as const) {
+  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free${keepsFreedMemory ? " before Node 26" : ""}, a pipeline is ${isReadOn ? "read on at once" : "paused"}`, () => {
+    const { crowd, leave, server } = resizedServer(maxmemoryMb, keepsFreedMemory);
+    const [sender, ...others] = crowd(6);
+    for (const other of others) askWithoutReading(other, 60);
+    leave(leftMb);
+    askWithoutReading(sender!, 1000);
+    assert.equal(server.host.servers[0]!.registry.pressure.level, "tight");
+    assert.equal(sender!.link.isPaused, !isReadOn);
+  });
+}
+
 test("a pop that runs with the margin half gone is still skipped if its client has left", () => {
   const { admin, crowd, end, leave, server } = fullServer();
   admin.say("RPUSH jobs a b");

@@ -178,6 +178,11 @@ export class MemoryPressure {
     return this.budget.estimatedLeft - reads - GARBAGE_BYTES;
   }
 
+  /** `buffers` counts a message once for each receiver, so the free memory must be low too. */
+  private get tightAt(): number {
+    return Math.min(this.buffers, this.budget.usableBytes / 3) * (this.level === "none" ? 1 : 1.5);
+  }
+
   /** Accounts for a session whose memory has changed by `growth`. Closes no client. */
   count(session: PressedClient, growth: number): void {
     if (!this.budget.isLimited) return;
@@ -223,11 +228,9 @@ export class MemoryPressure {
     this.fullSinceMs = areBuffersFull ? (this.fullSinceMs ?? this.stalls.nowMs) : null;
     const isWanted = wantedBytes > 0 && spareBytes < wantedBytes && awaitedBytes > 0;
     const isFull = areBuffersFull || isWanted;
-    // `buffers` counts a message once for each receiver, so the free memory must be low too.
-    const tightAt = Math.min(buffers, budget.usableBytes / 3) * (level === "none" ? 1 : 1.5);
     // Before Node 26, freed buffers stay resident, so they must not take the room of future keys.
     const room = free - this.futureKeysBytes;
-    const isTight = buffers > CAUSE_BYTES && (room < tightAt || spareBytes < 0);
+    const isTight = buffers > CAUSE_BYTES && (room < this.tightAt || spareBytes < 0);
     this.level = isFull ? "full" : isTight ? "tight" : "none";
     if (this.level !== "none") this.sockets.tighten(free < NO_ROOM_AT);
     budget.holdCompiler(free < (this.level === "none" ? NO_ROOM_AT : GARBAGE_BYTES));
@@ -370,8 +373,13 @@ export class MemoryPressure {
   /** Whether to keep reading from a session that is blocked, paused or has unread replies. */
   keepsReading(session: PressedClient): boolean {
     if (this.level === "none" || !session.isPausable) return true;
-    const ms = this.stalls.msOf(session);
-    return this.level !== "full" && ms >= (this.spareBytes > 0 ? SENDING_MS : STOPPED_MS);
+    if (this.level === "full") return false;
+    const { budget, context, spareBytes } = this;
+    // Input may borrow the room of future keys, unless it would keep what `maxmemory` promises them.
+    const isKept = budget.keepsFreedMemory && context.config.maxmemory > 0;
+    const kept = isKept ? this.futureKeysBytes : 0;
+    if (spareBytes > 0 && budget.estimatedLeft >= Math.max(this.tightAt, kept)) return true;
+    return this.stalls.msOf(session) >= (spareBytes > 0 ? SENDING_MS : STOPPED_MS);
   }
 
   /**
