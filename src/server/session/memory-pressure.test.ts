@@ -394,6 +394,72 @@ for (const [read, isBlocked] of [
   });
 }
 
+/** One client has not read a reply of 5 MB yet, and a second such reply does not fit. */
+function heldServer() {
+  const capped = cappedServer();
+  const [holder, asker] = capped.crowd(2) as [TestClient, TestClient];
+  for (let n = 0; n < 100; n++) capped.admin.call("RPUSH", "list", PAGE);
+  holder.link.isStuck = true;
+  holder.say("LRANGE list 0 -1");
+  capped.leave(3);
+  return { ...capped, holder, asker };
+}
+
+for (const [what, request, reply] of [
+  ["reply", "LRANGE list 0 -1\r\n", /^\*100\r/],
+  ["blocked pop", "BLMPOP 0 1 jobs LEFT COUNT 100\r\n", /^\*2\r/],
+  ["request", requestText(["RPUSHX", "none", ...Array(5000).fill(PAGE.slice(-1000))]), /^:0\r/],
+] as const) {
+  test(`a ${what} that does not fit waits for a single client to read its reply`, () => {
+    const { admin, asker, holder, leave, tick } = heldServer();
+    for (let at = 0; at < request.length; at += 60_000) asker.send(request.slice(at, at + 60_000));
+    if (what === "blocked pop") admin.say("RENAME list jobs");
+    for (let n = 0; n < 20; n++) tick();
+    assert.deepEqual([asker.link.sent, asker.isClosed], ["", false]);
+    holder.link.drain();
+    leave(100);
+    tick();
+    assert.match(asker.link.sent.slice(0, 20), reply);
+  });
+}
+
+for (const [how, bytesEachSecond, seconds] of [
+  ["has stopped", 0, 10],
+  ["reads too slowly", 1000, 30],
+] as const) {
+  test(`a reply fails after ${seconds} s if the client that holds its room ${how}`, () => {
+    const { admin, asker, holder, tick } = heldServer();
+    asker.say("LRANGE list 0 -1");
+    let waited = 0;
+    for (; asker.link.sent === "" && waited < 60; waited++) {
+      holder.link.untaken -= bytesEachSecond;
+      tick(1000);
+    }
+    assert.equal(waited, seconds);
+    assert.match(asker.link.sent, /^-OOM/);
+    assert.ok(!holder.isClosed);
+    assert.equal(admin.say("GET page").length, 50_010);
+  });
+}
+
+test("a reply that still does not fit keeps its place in the queue", () => {
+  const { admin, asker, crowd, holder, leave, server } = heldServer();
+  const [first, last] = crowd(2) as [TestClient, TestClient];
+  for (let n = 0; n < 700; n++) admin.call("RPUSH", "list", PAGE);
+  asker.link.isStuck = last.link.isStuck = true;
+  asker.say("LRANGE list 0 99");
+  first.say("LRANGE list 0 -1");
+  last.say("LRANGE list 0 199");
+  // Now there is room for the first reply, and for the start of the second.
+  leave(25);
+  assert.ok(asker.link.sent.length > 5e6);
+  assert.equal(first.link.sent.length + last.link.sent.length, 0);
+  for (const { link } of [holder, asker]) link.drain();
+  server.host.settle();
+  assert.match(first.link.sent, /^-OOM/);
+  assert.ok(last.link.sent.length > 10e6);
+});
+
 test("a blocked pop that does not fit waits while buffers are full", () => {
   const { admin, crowd, end, leave, tick } = fullServer();
   const [worker] = crowd(1);
@@ -492,6 +558,16 @@ test("Sentinel's hello neither waits nor closes a reserved connection", () => {
   assert.equal(connect().send(hello), ":0\r\n+PONG\r\n");
 });
 
+test("a waiting pop reads nothing ahead once the margin is half gone", () => {
+  const { crowd, leave, server } = fullServer();
+  const [worker] = crowd(1);
+  leave(-11);
+  assert.equal(worker!.say("LPOP jobs"), "");
+  worker!.link.unread = "PING\r\n";
+  server.slowTick();
+  assert.equal(worker!.link.unread, "PING\r\n");
+});
+
 test("a client that stalls in an argument that got no block delays no long request", () => {
   const { admin, crowd, leave, tick } = cappedServer({ maxmemory: String(50 * MB) });
   const [stalled] = crowd(1);
@@ -557,12 +633,83 @@ test("the process is measured within a turn that serves many clients", () => {
   assert.ok(peakBytes < 15 * MB, `the process grew by ${peakBytes} bytes`);
 });
 
-test("with the margin half gone, short commands are served at once", () => {
-  const { admin, leave } = fullServer();
+test("a short read that had to wait for a moment is not taken for a long one", () => {
+  const { crowd, leave, server } = fullServer();
+  const [bystander] = crowd(1);
   leave(-11);
-  const replies = admin.send("SET k v\r\nGET k\r\nEVAL return(1) 0\r\nPUBLISH news hello\r\n");
-  assert.equal(replies, "+OK\r\n$1\r\nv\r\n:1\r\n:0\r\n");
+  assert.equal(bystander!.say("GET none"), "");
+  leave(1);
+  server.slowTick();
+  assert.equal(bystander!.link.sent, "$-1\r\n");
 });
+
+test("with the margin half gone, a bystander is still served each second, and pipelines wait", () => {
+  const { crowd, leave, server } = fullServer();
+  const [bystander, ...pipeliners] = crowd(100);
+  leave(-11);
+  for (const one of pipeliners) one.send("SET k v\r\n".repeat(200));
+  for (const line of ["SET k v", "GET k", "EVAL return(1) 0", "PUBLISH news hello"]) {
+    assert.equal(bystander!.say(line), "");
+    server.slowTick();
+    assert.match(bystander!.link.sent, /^[+$:]/, line);
+  }
+  assert.ok(pipeliners.every(({ link }) => link.sent === ""));
+});
+
+for (const [line, eachSecond] of [
+  ["GET k", 14],
+  ["PUBLISH news hello", 128],
+] as const) {
+  test(`with the margin half gone, ${line} runs only ${eachSecond} times a second`, () => {
+    const { admin, crowd, leave, server } = fullServer();
+    admin.call("SET", "k", "v".repeat(10_000));
+    const clients = crowd(300);
+    leave(-11);
+    for (const client of clients) client.say(line);
+    const served = (): number => {
+      server.slowTick();
+      return clients.filter(({ link }) => link.sent !== "").length;
+    };
+    assert.deepEqual([served(), served()], [eachSecond, 2 * eachSecond]);
+  });
+}
+
+test("a short write that had to wait for a moment does not stay behind long requests", () => {
+  const { crowd, end, leave, server } = fullServer();
+  const [bystander, ...writers] = crowd(20);
+  for (const writer of writers) writer.send(LONG_SET.slice(0, 20_000));
+  leave(-11);
+  assert.equal(bystander!.say("SET k v"), "");
+  leave(-1);
+  end();
+  server.slowTick();
+  assert.equal(bystander!.link.sent, "+OK\r\n");
+});
+
+for (const [greeting, command] of [
+  ["MONITOR", "SET"],
+  ["SUBSCRIBE news", "PUBLISH"],
+] as const) {
+  test(`a transaction with a long ${command} waits while the server is behind with messages`, () => {
+    const { admin, crowd, end, server } = fullServer();
+    const [listener, sender] = crowd(2) as [TestClient, TestClient];
+    listener.say(greeting);
+    listener.link.isStuck = true;
+    listener.link.inTransit = () => listener.link.unfinished;
+    const transaction = (name: string, bytes: number): string =>
+      `MULTI\r\n${requestText([name, "news", "m".repeat(bytes)])}EXEC\r\n`;
+    const executed = (): number => sender.link.sent.split("*1").length - 1;
+    for (let n = 0; n < 2; n++) admin.call(command, "news", "m".repeat(10_000));
+    server.host.settle();
+    sender.send(transaction(command, 10_000).repeat(5));
+    assert.equal(executed(), 0);
+    assert.match(admin.send(transaction(command, 100)), /\*1/);
+    if (command === "PUBLISH") assert.match(admin.send(transaction("SET", 10_000)), /\*1/);
+    listener.link.drain();
+    end();
+    assert.equal(executed(), 5);
+  });
+}
 
 test("a refused TLS client gets its error unless a measurement finds the margin half gone", () => {
   const { crowd, leave, server } = cappedServer();
@@ -645,21 +792,37 @@ for (const [maxmemoryMb, isSlowed] of [
   });
 }
 
+for (const [maxmemoryMb, keepsFreedMemory, leftMb, isReadOn] of [
+  [0, false, 60, true],
+  [0, true, 60, true],
+  [0, false, 7, false],
+  [90, false, 60, true],
+  [90, true, 95, true],
+  [90, true, 60, false],
+] as const) {
+  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free${keepsFreedMemory ? " before Node 26" : ""}, a pipeline is ${isReadOn ? "read on at once" : "paused"}`, () => {
+    const { crowd, leave, server } = resizedServer(maxmemoryMb, keepsFreedMemory);
+    const [sender, ...others] = crowd(6);
+    for (const other of others) askWithoutReading(other, 60);
+    leave(leftMb);
+    askWithoutReading(sender!, 1000);
+    assert.equal(server.host.servers[0]!.registry.pressure.level, "tight");
+    assert.equal(sender!.link.isPaused, !isReadOn);
+  });
+}
+
 test("a pop that runs with the margin half gone is still skipped if its client has left", () => {
-  const { admin, crowd, leave, server } = fullServer();
+  const { admin, crowd, end, leave, server } = fullServer();
   admin.say("RPUSH jobs a b");
-  const [gone, staying] = crowd(2) as [TestClient, TestClient];
+  const [gone, staying] = crowd(2);
   leave(-11);
-  const pop = Buffer.from("LPOP jobs\r\n");
-  for (const { session } of [gone, staying]) {
-    session.waitsForMemory();
-    session.onData(pop, pop.length);
-  }
-  gone.link.hasPeerClosed = true;
-  staying.link.unread = "PING\r\n";
-  server.host.settle();
+  assert.equal(gone!.say("LPOP jobs") + staying!.say("LPOP jobs"), "");
+  gone!.link.hasPeerClosed = true;
+  staying!.link.unread = "PING\r\n";
+  end();
+  server.slowTick();
   assert.equal(admin.say("LLEN jobs"), ":1\r\n");
-  assert.deepEqual([staying.link.sent, staying.link.unread], ["$1\r\na\r\n", "ING\r\n"]);
+  assert.deepEqual([staying!.link.sent, staying!.link.unread], ["$1\r\na\r\n", "ING\r\n"]);
 });
 
 test("a pop that has waited in the kernel is skipped if the end of the input follows it", () => {
