@@ -151,6 +151,7 @@ export const FIXTURES: Readonly<Partial<Record<Group, Fixture>>> = {
       ...["FT.ALTER", "FT._ALTERIFNX"].map((name) => `${name} K SCHEMA ADD b TEXT c NUMERIC`),
       ...["FT.ALIASADD", "FT._ALIASADDIFNX", "FT.ALIASUPDATE"].map((name) => `${name} K:new K`),
       ...["FT.DROPINDEX", "FT._DROPINDEXIFX"].map((name) => `${name} K DD`),
+      ...["FT.DROP K", "FT.DROP K KEEPDOCS"],
       ...["FT.ALIASDEL K", "FT._ALIASDELIFX K"],
     ],
   },

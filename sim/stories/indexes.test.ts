@@ -61,6 +61,28 @@ for (const load of ["disabled", "swapdb"]) {
   });
 }
 
+test("FT.DROP is logged in commands that earlier releases know", () => {
+  const { follow, level, primary, replica, restart } = pair({ appendonly: "yes" });
+  follow();
+  level();
+  for (const name of ["gone", "kept"]) {
+    say(primary, `FT.CREATE ${name} PREFIX 1 ${name}: SCHEMA g TAG`);
+    say(primary, `HSET ${name}:1 g x`);
+  }
+  say(primary, "FT.ALIASADD alias kept");
+  for (const line of ["FT.DROP gone", "FT.DROP alias KEEPDOCS"])
+    assert.equal(say(primary, line), "OK");
+  level();
+  const applied = say(replica, "INFO commandstats");
+  assert.match(applied, /cmdstat_ft\._dropindexifx:calls=2,/);
+  assert.doesNotMatch(applied, /cmdstat_ft\.drop/);
+  restart(primary);
+  for (const one of [primary, replica]) {
+    const answers = ["FT._LIST", "EXISTS gone:1", "EXISTS kept:1"].map((line) => say(one, line));
+    assert.deepEqual(answers, ["", "0", "1"]);
+  }
+});
+
 test("with scopes, an index stays in one, and answers where that scope is copied", () => {
   const stage = new Stage("scope indexes");
   const member = (n: number, follow: string): SimServer =>

@@ -54,7 +54,7 @@ export function wrongArity(name: string): string {
 
 /** Commands of Redis's search that we lack. A client must not take the module for missing. */
 const UNSUPPORTED_COMMANDS =
-  /^FT\.(?:ADD|CONFIG|DEL|DICT(?:ADD|DEL|DUMP)|DROP|_DROPIFX|EXPLAIN(?:CLI)?|M?GET|PROFILE|SPELLCHECK|SUG(?:ADD|DEL|GET|LEN)|SYN(?:ADD|DUMP|UPDATE))$/;
+  /^FT\.(?:ADD|DEL|DICT(?:ADD|DEL|DUMP)|_DROPIFX|EXPLAIN(?:CLI)?|M?GET|PROFILE|SPELLCHECK|SUG(?:ADD|DEL|GET|LEN)|SYN(?:ADD|DUMP|UPDATE))$/;
 
 /** Redis: 128 bytes of the name, then arguments until 128 bytes of them are shown. */
 export function unknownCommand(args: Words): string {

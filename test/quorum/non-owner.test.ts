@@ -25,6 +25,7 @@ const BY_HAND = [
   ...["FT.DROPINDEX", "FT._DROPINDEXIFX", "FT.ALIASDEL", "FT._ALIASDELIFX"].map(
     (name) => `${name} i`,
   ),
+  "FT.DROP i",
   "FT._RESTORE []",
   "FT._ADOPT default FIRST null []",
   "FT._DELETEDOCS default i digest",

@@ -187,6 +187,21 @@ test("the caller's permissions count on every primary", needsOurs(), async (t) =
   assert.match(await said(app, "AUTH", "internal connection", ""), /^-WRONGPASS/);
 });
 
+test("FT.DROP acts on all primaries, and needs only its own right", needsOurs(), async (t) => {
+  const { cluster, three } = await start(t, {});
+  for (const client of three) await said(client, "ACL SETUSER app on >pw +ft.drop ~d:*");
+  const app = await connectTo(t, cluster.nodes[1]!);
+  await said(app, "AUTH app pw");
+  assert.equal(await said(app, "FT.DROP i KEEPDOCS"), OK);
+  assert.equal(await said(three[0], CREATE), OK);
+  await until("all documents are indexed", async () => (await said(three[2], COUNT)) === ALL);
+  assert.equal(await said(app, "FT.DROP i"), OK);
+  for (const client of three) {
+    assert.equal(await said(client, "DBSIZE"), ":0");
+    assert.match(await said(client, COUNT), /no such index/);
+  }
+});
+
 test("any node lists the aliases, and samples all primaries", needsOurs(), async (t) => {
   const { clients, three } = await start(t, {});
   assert.equal(await said(three[0], "FT.ALIASADD a i"), OK);

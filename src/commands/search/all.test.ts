@@ -46,12 +46,29 @@ test("a user needs the right to every key that the index may have", () => {
   }
   for (const line of [
     "FT.DROPINDEX i DD",
+    "FT.DROP i",
     "FT.CREATE all SCHEMA t TEXT",
     "FT._RESTORE []",
     "FT._DUMP",
   ])
     assert.match(as("+@search %R~d:*", line), /^-NOPERM/, line);
   assert.equal(admin.say(COUNT), TWO);
+});
+
+test("FT.DROP deletes the documents unless it is told to keep them", () => {
+  for (const [words, left] of [
+    [[], 1],
+    [[""], 1],
+    [["keepdocs"], 3],
+    [["_FORCEKEEPDOCS"], 3],
+  ] as const) {
+    const [client] = start();
+    client.say("HSET other n 3");
+    assert.equal(client.say("FT.DROP i DD"), "-Unknown argument `DD`\r\n");
+    assert.equal(client.call("FT.DROP", "i", ...words), "+OK\r\n");
+    assert.equal(client.say("DBSIZE"), `:${left}\r\n`, String(words));
+    assert.equal(client.say("FT.DROP i"), "-Unknown Index name\r\n");
+  }
 });
 
 test("each shard owner answers for all", () => {

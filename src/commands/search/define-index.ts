@@ -67,6 +67,8 @@ type Change = Call & {
   /** Refuses a new index that cannot be defined here. */
   checkPlace(definition: Definition): void;
   deleteKeys(index: Index): void;
+  /** Logs the removal of the definition alone, in place of the request. */
+  logDrop(index: Index): void;
 };
 
 /** Returns all indexes as they will be. */
@@ -135,9 +137,12 @@ const drop: Edit = (change, all) => {
   const { command, isLenient, session, words } = change;
   const reader = new WordReader(words);
   const index = change.find(reader.text("the index"));
-  const deletesKeys = reader.take("DD");
+  const deletesKeys =
+    command === "ft.drop"
+      ? !reader.take("KEEPDOCS") && !reader.take("_FORCEKEEPDOCS")
+      : reader.take("DD");
   reader.take("_FORCEKEEPDOCS");
-  // redis-py 5 sends an empty word in place of DD.
+  // redis-py sends an empty word in place of an option that is not wanted.
   reader.take("");
   if (reader.hasMore) refuse(`Unknown argument \`${reader.text(command)}\``);
   if (index === undefined)
@@ -147,6 +152,8 @@ const drop: Edit = (change, all) => {
     checkPermission(session, command, index.definition, "delete");
     change.deleteKeys(index);
   }
+  // The keys are logged by name, and earlier releases do not know FT.DROP.
+  if (deletesKeys || command === "ft.drop") change.logDrop(index);
   return all.filter((one) => one !== index);
 };
 
@@ -158,7 +165,6 @@ function deleteOwnKeys({ db: selected, session }: Call, index: Index): void {
   if (selected !== db) propagateSelect(db);
   deleteDocuments(indexes, index, null);
   if (selected !== db) propagateSelect(selected);
-  store.effects?.command("FT._DROPINDEXIFX", 2).text(index.definition.name);
 }
 
 /** Gives the alias to one index, or to none. */
@@ -244,6 +250,7 @@ function changeAll(edit: Edit, call: Call, reply: Reply): void {
         all.find(({ aliases }) => aliases.includes(name)),
       checkPlace: () => {},
       deleteKeys: (index) => void (doomed = index),
+      logDrop: () => {},
     };
     return { indexes: edit(change, all), doomed };
   };
@@ -291,6 +298,8 @@ function changeOwn(edit: Edit, call: Call): void {
     find: (name) => findIndex(session, name, "define"),
     checkPlace: (definition) => checkPlacement(session, definition, "define"),
     deleteKeys: (index) => deleteOwnKeys(call, index),
+    logDrop: ({ definition }) =>
+      void db.store.effects?.command("FT._DROPINDEXIFX", 2).text(definition.name),
   };
   const next = edit(change, indexes.catalog.all);
   if (!indexes.define(next, revisionAfter(edit, call, next))) return;
@@ -367,6 +376,14 @@ export const DEFINING_COMMANDS: readonly CommandSpec[] = [
     complexity: "O(N) for N indexes; with DD, for N keys.",
     categories: ["dangerous"],
     args: [str("index"), opt(token("DD"))],
+  }),
+  command(drop, {
+    name: "FT.DROP",
+    summary: "Deletes an index and, without KEEPDOCS, its documents.",
+    complexity: "O(N) for N keys; with KEEPDOCS, for N indexes.",
+    deprecated: { since: "8.0.0", replacedBy: "`FT.DROPINDEX`" },
+    categories: ["dangerous"],
+    args: [str("index"), opt(token("KEEPDOCS"))],
   }),
   ...twins(addAlias, "FT._ALIASADDIFNX", {
     name: "FT.ALIASADD",

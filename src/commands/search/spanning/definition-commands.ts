@@ -131,7 +131,10 @@ const FT_DELETEDOCS: CommandSpec = {
       const share = openShare(session, args.text(1));
       if (typeof share === "string") refuse(share);
       const index = requestedIndex(server, args.text(2), args.text(3));
-      checkPermission(share, "ft.dropindex", index.definition, "delete");
+      const { definition } = index;
+      // The request does not say which of the two commands the client sent.
+      const mayDrop = share.user.mayUsePrefixes?.("ft.drop", definition.prefixes, true);
+      checkPermission(share, mayDrop ? "ft.drop" : "ft.dropindex", definition, "delete");
       if (isAnyMigrating(db.store)) refuse(KEYS_MIGRATING);
       deleteDocuments(server.services.indexes, index, share.slots);
       replyShare(reply, share, null);
