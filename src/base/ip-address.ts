@@ -10,6 +10,12 @@ export function normalIp(text: string): string | null {
   return new URL(`http://[${text}]/`).hostname.slice(1, -1);
 }
 
+/** 0 if `text` is no address. */
+export function ipVersion(text: string): 0 | 4 | 6 {
+  if (FOUR.test(text)) return 4;
+  return normalIp(text) === null ? 0 : 6;
+}
+
 /** The host of a link's `host:port`; empty if it is unknown. */
 export function hostOf(address: string): string {
   const host = address.slice(0, address.lastIndexOf(":"));

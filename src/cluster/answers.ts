@@ -41,7 +41,7 @@ export function answerTo(order: StateOrder, to: Answering): void {
   const { view } = state;
   switch (order.kind) {
     case "nodes": {
-      const lines = describeNodes(view, order.isSecure === true, view.nodes.all);
+      const lines = describeNodes(view, order, view.nodes.all);
       to.done({ kind: "text", text: lines.map((line) => `${line}\n`).join("") });
       return;
     }
@@ -54,7 +54,7 @@ export function answerTo(order: StateOrder, to: Answering): void {
     case "replicas": {
       const found = state.operations.replicasOf(order.id);
       if (typeof found === "string") to.done({ kind: "error", text: found });
-      else to.done({ kind: "lines", lines: describeNodes(view, order.isSecure === true, found) });
+      else to.done({ kind: "lines", lines: describeNodes(view, order, found) });
       return;
     }
     case "count-failure-reports": {

@@ -3,10 +3,12 @@
  * reads the cluster's map, and hears the cluster's messages for its own subscribers. Those cannot
  * be sent away: node-redis subscribes at one address until a command with a key is redirected.
  */
+
 import { rangesOf } from "../base/slot-ranges.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import { requestBytes } from "../protocol/request.ts";
 import { loginWords } from "../replication/handshake.ts";
+import { shownAddress } from "../topology/client-address.ts";
 import { type ClusterRow, clientPort, type FormerCluster } from "../topology/cluster-map.ts";
 import { SLOT_STABLE, slotRow } from "../topology/slot-map.ts";
 import { NODE_FAIL, NODE_HANDSHAKE, NODE_MYSELF } from "./bus/packet.ts";
@@ -156,16 +158,30 @@ export class FormerLink {
   }
 }
 
-/** CLUSTER NODES names one port of each node, so the earlier map supplies the other. */
+/**
+ * CLUSTER NODES names one port of each node, so the earlier map supplies the other. It also
+ * supplies the address to dial, if the node is listed at the one that it had announced for clients.
+ */
+function addressOf(
+  { ip, tcpPort, tlsPort }: SavedNode,
+  known: ClusterRow | undefined,
+): Pick<ClusterRow, "forClients" | "ip" | "tcpPort" | "tlsPort"> {
+  if (known === undefined) return { ip, tcpPort, tlsPort };
+  const isUnchanged = [false, true]
+    .map((isOnIpv6) => shownAddress(known, isOnIpv6))
+    .some((shown) => shown.ip === ip && clientPort(shown, tcpPort === 0) === (tcpPort || tlsPort));
+  if (isUnchanged) return known;
+  return { ip, tcpPort: tcpPort || known.tcpPort, tlsPort: tlsPort || known.tlsPort };
+}
+
 function clusterOf(all: readonly SavedNode[], earlier: FormerCluster): FormerCluster {
   const members = all.filter(({ flags, ip }) => (flags & NODE_HANDSHAKE) === 0 && ip !== "");
   const known = (id: string): ClusterRow | undefined => earlier.nodes.find((one) => one.id === id);
   // Index 0 stands for this node.
   const indexOf = (id: string): number => members.findIndex((one) => one.id === id) + 1;
-  const nodes = members.map(({ flags, hostname, id, ip, primaryId, tcpPort, tlsPort }) => ({
-    ...{ index: indexOf(id), id, ip, hostname, shardId: primaryId || id },
-    tcpPort: tcpPort || (known(id)?.tcpPort ?? 0),
-    tlsPort: tlsPort || (known(id)?.tlsPort ?? 0),
+  const nodes = members.map(({ flags, hostname, id, primaryId }, i) => ({
+    ...addressOf(members[i]!, known(id)),
+    ...{ index: indexOf(id), id, hostname, shardId: primaryId || id },
     primary: primaryId === "" ? -1 : indexOf(primaryId),
     hasFailed: (flags & NODE_FAIL) !== 0,
     // A replica is announced only with an offset.

@@ -1,7 +1,17 @@
 import { mayKeepData } from "../commands/server/shutdown.ts";
 import type { Config } from "../config/config.ts";
 import type { ClusterEndpoint } from "../server/threads/control/cluster-rpc.ts";
+import type { ClientAddress } from "../topology/client-address.ts";
 import type { ClusterSettings } from "./state/host.ts";
+
+function clientAddressOf(config: Config): ClientAddress {
+  return {
+    ipv4: config.text("cluster-announce-client-ipv4"),
+    ipv6: config.text("cluster-announce-client-ipv6"),
+    tcpPort: config.number("cluster-announce-client-port"),
+    tlsPort: config.number("cluster-announce-client-tls-port"),
+  };
+}
 
 /** A live view of the cluster directives, so that CONFIG SET takes effect. */
 export function settingsOf(config: Config, endpoint: ClusterEndpoint): ClusterSettings {
@@ -56,6 +66,9 @@ export function settingsOf(config: Config, endpoint: ClusterEndpoint): ClusterSe
     },
     get nodename() {
       return config.text("cluster-announce-human-nodename");
+    },
+    get forClients() {
+      return clientAddressOf(config);
     },
     get tcpPort() {
       return config.number("cluster-announce-port") || endpoint.port;

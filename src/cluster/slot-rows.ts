@@ -185,7 +185,7 @@ export class SlotRows {
   }
 
   #rowOf(node: ClusterNode): ClusterRow {
-    const { id, shardId, ip, hostname, tcpPort, tlsPort, primary } = node;
+    const { id, shardId, ip, hostname, tcpPort, tlsPort, forClients, primary } = node;
     return {
       index: this.#indexOf(node),
       id,
@@ -194,6 +194,7 @@ export class SlotRows {
       hostname,
       tcpPort,
       tlsPort,
+      forClients,
       primary: node.isReplica ? (primary === null ? INDICES : this.#indexOf(primary)) : -1,
       hasFailed: node.is(NODE_FAIL),
       offset: this.#offsetOf(node),

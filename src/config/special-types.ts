@@ -4,6 +4,7 @@
  */
 
 import { cString, lowerText } from "../base/bytes.ts";
+import { ipVersion } from "../base/ip-address.ts";
 import { parseMemory } from "../base/memory-text.ts";
 import { BIND_ADDRESSES_MAX, HOSTNAME_BYTES_MAX, OWNERS_MAX } from "../limits.ts";
 import { bad, good, type Parsed, plainLine, type ValueType } from "./directive.ts";
@@ -276,3 +277,11 @@ export const userLines: ValueType = {
   rewrite: (_name, text) =>
     text === "" ? [] : text.split("\n").map((line) => ({ line, force: true })),
 };
+
+export function ipv4Error(text: string): string | null {
+  return text === "" || ipVersion(text) === 4 ? null : "Invalid IPv4 address";
+}
+
+export function ipv6Error(text: string): string | null {
+  return text === "" || ipVersion(text) === 6 ? null : "Invalid IPv6 address";
+}

@@ -2,6 +2,7 @@
  * A Redis Cluster as one thread of a node sees it. The main thread decides who owns what; it sends
  * every thread the nodes and has the rows of slots changed. Node 0 is this process.
  */
+
 import type { Config, EndpointType } from "../config/config.ts";
 import type { Clock } from "../env/env.ts";
 import { H_SLOT_ROWS } from "../memory/layout.ts";
@@ -13,6 +14,13 @@ import {
   moved,
   TRYAGAIN,
 } from "../protocol/errors.ts";
+import {
+  type ClientAddress,
+  isIpv6,
+  isSameAddress,
+  NO_CLIENT_ADDRESS,
+  shownAddress,
+} from "./client-address.ts";
 import { EncodedReplies } from "./encoded-replies.ts";
 import { leaseLeftMs, nodeLeases, SERVING_LEASE } from "./lease.ts";
 import type { Router } from "./redirect.ts";
@@ -44,6 +52,7 @@ export type ClusterRow = {
   /** For clients; 0: none. */
   readonly tcpPort: number;
   readonly tlsPort: number;
+  readonly forClients?: ClientAddress;
   /** Index of the primary that it replicates; -1 for a primary. */
   readonly primary: number;
   readonly hasFailed: boolean;
@@ -228,7 +237,8 @@ export class ClusterMap implements Router {
   }
 
   #redirect(viewer: Viewer, say: typeof moved, slot: number, node: ClusterRow): string {
-    return say(slot, this.endpoint(node) ?? "", clientPort(node, viewer.isSecure));
+    const shown = shownTo(viewer, node);
+    return say(slot, this.endpoint(shown) ?? "", clientPort(shown, viewer.isSecure));
   }
 
   /** Whether this node, or its primary, owns the slot. */
@@ -292,6 +302,13 @@ export class ClusterMap implements Router {
         return null;
     }
   }
+}
+
+/** The node with the address and the ports that this client should use. */
+export function shownTo(viewer: Pick<Viewer, "local">, node: ClusterRow): ClusterRow {
+  const { forClients = NO_CLIENT_ADDRESS } = node;
+  if (isSameAddress(forClients, NO_CLIENT_ADDRESS)) return node;
+  return { ...node, ...shownAddress(node, isIpv6(viewer)) };
 }
 
 /** A node's port of the wanted kind, or its other one if it has none such. */

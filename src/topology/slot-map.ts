@@ -9,6 +9,7 @@
 
 import type { Config, EndpointType } from "../config/config.ts";
 import { CLUSTERDOWN, CLUSTERDOWN_UNBOUND, moved } from "../protocol/errors.ts";
+import { isIpv6 } from "./client-address.ts";
 import { EncodedReplies } from "./encoded-replies.ts";
 import type { OwnerSite, Sites } from "./owner-sites.ts";
 import { ROUTE_CHANNEL, ROUTE_WRITES } from "./route-bits.ts";
@@ -146,6 +147,10 @@ export class Topology {
 
   /** Address by IP: announced, else bound, else where the viewer came in. */
   ip(viewer: Viewer): string {
+    const forClients = this.config.text(
+      isIpv6(viewer) ? "cluster-announce-client-ipv6" : "cluster-announce-client-ipv4",
+    );
+    if (forClients !== "") return forClients;
     if (this.config.announceIp !== "") return this.config.announceIp;
     if (this.boundAddress !== "") return this.boundAddress;
     return viewer.isUnix ? "127.0.0.1" : addressOf(viewer.local);

@@ -20,6 +20,7 @@ export const OTHER_NAMES: readonly string[] = [
   "commandlog-reply-larger-than",
   "commandlog-large-reply-max-len",
   "availability-zone",
+  ...["ipv4", "ipv6", "port", "tls-port"].map((part) => `cluster-announce-client-${part}`),
   "log-format",
   "log-timestamp-format",
   "io-threads-do-reads",

@@ -122,7 +122,7 @@ class Ours implements Member {
 
   async nodes(): Promise<string[]> {
     const { view } = this.node.state;
-    return describeNodes(view, false, view.nodes.all);
+    return describeNodes(view, {}, view.nodes.all);
   }
 
   isUp = async () => this.node.state.view.isOk;

@@ -5,6 +5,8 @@ import { latin1Bytes } from "../../base/bytes.ts";
 import { decode, encode, HEADER_BYTES, kindOf, messageLength } from "./codec.ts";
 import {
   type Header,
+  MESSAGE_EXTENSIONS,
+  MESSAGE_ZEROHOP,
   NO_EXTENSIONS,
   NODE_PFAIL,
   NODE_PRIMARY,
@@ -114,6 +116,7 @@ test("every kind survives both ways", () => {
       { id: OTHER, seconds: 2 ** 33 },
     ],
     shardId: OTHER,
+    forClients: NO_EXTENSIONS.forClients,
   };
   const bodies: Packet["body"][] = [
     { kind: "ping", gossip, extensions },
@@ -201,4 +204,22 @@ test("a node that replicates itself, or an epoch that cannot be counted on from,
     const message = encode({ header: { ...HEADER, ...change }, body: { kind: "mfstart" } });
     assert.equal(decode(message), null);
   }
+});
+
+test("extensions 4 to 7 are an address for clients only if ZeroHop or Valkey sends them", () => {
+  const forClients = { ipv4: "192.0.2.1", ipv6: "2001:db8::1", tcpPort: 65_535, tlsPort: 256 };
+  const read = (sender: Partial<Packet["header"]>, sent = forClients): unknown => {
+    const header = { ...HEADER, flags: 1, messageFlags: MESSAGE_EXTENSIONS, ...sender };
+    const extensions = { ...NO_EXTENSIONS, forClients: sent };
+    const { body } = decode(encode({ header, body: { kind: "ping", gossip: [], extensions } }))!;
+    return "extensions" in body && body.extensions.forClients;
+  };
+  const [zeroHop, valkey] = [
+    { messageFlags: MESSAGE_EXTENSIONS | MESSAGE_ZEROHOP },
+    { flags: 2049 },
+  ];
+  for (const sender of [zeroHop, valkey]) assert.deepEqual(read(sender), forClients);
+  assert.deepEqual(read({}), NO_EXTENSIONS.forClients);
+  const wrong = { ipv4: "a,b", ipv6: "192.0.2.1", tcpPort: 0, tlsPort: 0 };
+  assert.deepEqual(read(valkey, wrong), NO_EXTENSIONS.forClients);
 });

@@ -21,15 +21,20 @@
  *                 u16 flags | u16 other port | 2 unused
  *   extension:    u32 length with these 8 bytes, a multiple of 8 | u16 type | 2 unused | data
  *
- * Extension types above 3 mean different things to Redis and Valkey, so we never send them.
+ * Extension types above 3 mean different things to Redis and Valkey. We use Valkey's 4 to 7, the
+ * address for clients: IPv4 and IPv6 as text, then the plain and the TLS port as u16.
  */
+
 import { latin1, latin1Bytes, writeLatin1 } from "../../base/bytes.ts";
+import { ipVersion } from "../../base/ip-address.ts";
 import { BUS_MESSAGE_BYTES_MAX, EPOCH_MAX, SLOTS } from "../../limits.ts";
+import { type ClientAddress, NO_CLIENT_ADDRESS } from "../../topology/client-address.ts";
 import {
   type Body,
   type Extensions,
   type GossipEntry,
   type Header,
+  knowsClientAddress,
   MESSAGE_EXTENSIONS,
   MESSAGE_ZEROHOP,
   NO_EXTENSIONS,
@@ -54,6 +59,10 @@ const EXTENSION_HOSTNAME = 0;
 const EXTENSION_NODENAME = 1;
 const EXTENSION_FORGOTTEN = 2;
 const EXTENSION_SHARD_ID = 3;
+const EXTENSION_CLIENT_IPV4 = 4;
+const EXTENSION_CLIENT_IPV6 = 5;
+const EXTENSION_CLIENT_PORT = 6;
+const EXTENSION_CLIENT_TLS_PORT = 7;
 
 /** Redis and earlier releases skip a message for a module that they do not have. */
 const OWN_MODULE = "zerohop1";
@@ -187,13 +196,7 @@ function decodePing(
     isWhole &&= ID.test(entry.id);
     gossip.push(entry);
   }
-  const hasExtensions = (header.messageFlags & MESSAGE_EXTENSIONS) !== 0;
-  const extensions = decodeExtensions(
-    bytes,
-    view,
-    extensionsAt,
-    hasExtensions ? view.getUint16(2214) : 0,
-  );
+  const extensions = decodeExtensions(bytes, view, extensionsAt, header);
   // A damaged ID suggests that the sender's memory is corrupt, so ignore all its gossip.
   return extensions === null ? null : { kind, gossip: isWhole ? gossip : [], extensions };
 }
@@ -203,8 +206,10 @@ function decodeExtensions(
   bytes: Uint8Array,
   view: DataView,
   start: number,
-  count: number,
+  header: Header,
 ): Extensions | null {
+  const count = (header.messageFlags & MESSAGE_EXTENSIONS) === 0 ? 0 : view.getUint16(2214);
+  let forClients = NO_CLIENT_ADDRESS;
   let [hostname, nodename, shardId] = ["", "", ""];
   const forgotten: { id: string; seconds: number }[] = [];
   let at = start;
@@ -223,11 +228,22 @@ function decodeExtensions(
     } else if (type === EXTENSION_SHARD_ID && room >= ID_BYTES) {
       const id = text(bytes, data, ID_BYTES);
       if (ID.test(id)) shardId = id;
-    }
+    } else if (knowsClientAddress(header))
+      forClients = { ...forClients, ...clientPart(type, bytes.subarray(data, data + room)) };
     at += length;
   }
   if (at !== bytes.length) return null;
-  return count === 0 ? NO_EXTENSIONS : { hostname, nodename, forgotten, shardId };
+  return count === 0 ? NO_EXTENSIONS : { hostname, nodename, forgotten, shardId, forClients };
+}
+
+/** Empty for another type of extension. */
+function clientPart(type: number, data: Uint8Array): Partial<ClientAddress> {
+  const ip = text(data, 0, IP_BYTES);
+  const port = ((data[0] ?? 0) << 8) | (data[1] ?? 0);
+  if (type === EXTENSION_CLIENT_IPV4 && ipVersion(ip) === 4) return { ipv4: ip };
+  if (type === EXTENSION_CLIENT_IPV6 && ipVersion(ip) === 6) return { ipv6: ip };
+  if (type === EXTENSION_CLIENT_PORT) return { tcpPort: port };
+  return type === EXTENSION_CLIENT_TLS_PORT ? { tlsPort: port } : {};
 }
 
 export function encode({ header, body }: Packet): Uint8Array {
@@ -321,6 +337,16 @@ function extensionParts(extensions: Extensions): Uint8Array[] {
     parts.push(extension(EXTENSION_FORGOTTEN, latin1Bytes(id), u64Bytes(seconds)));
   }
   if (shardId !== "") parts.push(extension(EXTENSION_SHARD_ID, latin1Bytes(shardId)));
+  return [...parts, ...clientParts(extensions.forClients)];
+}
+
+function clientParts({ ipv4, ipv6, tcpPort, tlsPort }: ClientAddress): Uint8Array[] {
+  const u16 = (n: number): Uint8Array => Uint8Array.of(n >> 8, n);
+  const parts: Uint8Array[] = [];
+  if (ipv4 !== "") parts.push(extension(EXTENSION_CLIENT_IPV4, latin1Bytes(`${ipv4}\0`)));
+  if (ipv6 !== "") parts.push(extension(EXTENSION_CLIENT_IPV6, latin1Bytes(`${ipv6}\0`)));
+  if (tcpPort !== 0) parts.push(extension(EXTENSION_CLIENT_PORT, u16(tcpPort)));
+  if (tlsPort !== 0) parts.push(extension(EXTENSION_CLIENT_TLS_PORT, u16(tlsPort)));
   return parts;
 }
 

@@ -1,4 +1,5 @@
 /** The decoded form of a cluster bus message; `codec.ts` reads and writes it. */
+import { type ClientAddress, NO_CLIENT_ADDRESS } from "../../topology/client-address.ts";
 
 /** Node flags, as on the wire. Redis's names for them are in `state/nodes-conf.ts`. */
 export const NODE_PRIMARY = 1;
@@ -17,6 +18,8 @@ export const NODE_MEET = 128;
 export const NODE_MIGRATE_TO = 256;
 /** A replica that never stands for election. */
 export const NODE_NOFAILOVER = 512;
+/** Valkey 8 and later offer short headers for published messages. Redis has no such flag. */
+const NODE_VALKEY = 2048;
 
 /** Bits of the message flags. */
 export const MESSAGE_PAUSED = 1;
@@ -114,6 +117,7 @@ export type Extensions = {
   readonly nodename: string;
   readonly forgotten: readonly { readonly id: string; readonly seconds: number }[];
   readonly shardId: string;
+  readonly forClients: ClientAddress;
 };
 
 export type PingBody = {
@@ -147,4 +151,13 @@ export const NO_EXTENSIONS: Extensions = {
   nodename: "",
   forgotten: [],
   shardId: "",
+  forClients: NO_CLIENT_ADDRESS,
 };
+
+/**
+ * Whether the sender is ZeroHop or Valkey, to which extensions 4 to 7 are the address for clients.
+ * Redis 8 must never get them: it would take extension 4 for the cluster's internal password.
+ */
+export function knowsClientAddress({ flags, messageFlags }: Header): boolean {
+  return (messageFlags & MESSAGE_ZEROHOP) !== 0 || (flags & NODE_VALKEY) !== 0;
+}

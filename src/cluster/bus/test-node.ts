@@ -1,9 +1,11 @@
 /** A node without keys on the real network: the bus and the rules, with a file in memory. */
+
 import { latin1 } from "../../base/bytes.ts";
 import { randomHex } from "../../env/entropy.ts";
 import type { Clock, RandomSource } from "../../env/env.ts";
 import { type Listening, systemNetwork } from "../../env/network.ts";
 import { SystemClock, systemRandom, systemTimers } from "../../env/system.ts";
+import { NO_CLIENT_ADDRESS } from "../../topology/client-address.ts";
 import { ClusterState } from "../state/cluster-state.ts";
 import type { ClusterHost, ClusterSettings } from "../state/host.ts";
 import type { ClusterNode } from "../state/node.ts";
@@ -48,6 +50,7 @@ export class TestNode implements ClusterHost {
       ip: "",
       hostname: "",
       nodename: "",
+      forClients: NO_CLIENT_ADDRESS,
       tcpPort,
       tlsPort: 0,
       busPort: this.#listening.port,

@@ -173,7 +173,9 @@ export class BusSender {
     const { hostname, nodename } = this.#view.settings;
     if (!node?.knowsExtensions) return { ...NO_EXTENSIONS, hostname };
     const { nodes, nowMs, myself } = this.#view;
-    return { hostname, nodename, forgotten: nodes.forgotten(nowMs), shardId: myself.shardId };
+    const forgotten = nodes.forgotten(nowMs);
+    const { forClients } = node.knowsClientAddress ? this.#view.settings : NO_EXTENSIONS;
+    return { hostname, nodename, forgotten, shardId: myself.shardId, forClients };
   }
 }
 

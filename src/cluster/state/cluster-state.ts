@@ -3,11 +3,14 @@
  * in; messages and orders to the host go out. Every entry point ends in `#settle`, which updates
  * the cluster's health, nodes.conf and the rest of the process. See `invariants.ts` for what holds.
  */
+
 import { LagWatch } from "../../replication/lag-watch.ts";
+import { isSameAddress } from "../../topology/client-address.ts";
 import { decode, kindOf } from "../bus/codec.ts";
 import {
   type Body,
   type Header,
+  knowsClientAddress,
   MESSAGE_EXTENSIONS,
   MESSAGE_LOADING,
   NODE_HANDSHAKE,
@@ -215,8 +218,10 @@ export class ClusterState {
     const own = { ip: ip === "" ? myself.ip : ip, hostname, nodename, tcpPort, tlsPort, busPort };
     const flags = (myself.flags & ~NODE_NOFAILOVER) | (replicaNoFailover ? NODE_NOFAILOVER : 0);
     const names = Object.keys(own) as (keyof typeof own)[];
-    if (myself.flags === flags && names.every((name) => myself[name] === own[name])) return;
-    Object.assign(myself, own, { flags });
+    const { forClients } = settings;
+    const isSame = myself.flags === flags && isSameAddress(myself.forClients, forClients);
+    if (isSame && names.every((name) => myself[name] === own[name])) return;
+    Object.assign(myself, own, { flags, forClients });
     this.view.changed();
   }
 
@@ -354,6 +359,7 @@ export class ClusterState {
     const isAnswer = body.kind === "pong" && !link.isInbound;
     if (sender !== null) {
       sender.knowsExtensions = (header.messageFlags & MESSAGE_EXTENSIONS) !== 0;
+      sender.knowsClientAddress = knowsClientAddress(header);
       sender.flags = (sender.flags & ~NODE_NOFAILOVER) | (header.flags & NODE_NOFAILOVER);
       if (this.#health.heard(sender, header, isAnswer)) this.busSender.ask(sender);
     }

@@ -1,5 +1,6 @@
 /** Handles the gossip about other nodes in a ping, and the sender's extensions. */
 
+import { isSameAddress } from "../../topology/client-address.ts";
 import {
   type Extensions,
   type GossipEntry,
@@ -101,10 +102,16 @@ export class Gossip {
   heardExtensions(sender: ClusterNode, extensions: Extensions): void {
     const view = this.#view;
     const { nodes, myself, nowMs } = view;
-    const { hostname, nodename, forgotten, shardId } = extensions;
+    const { hostname, nodename, forgotten, shardId, forClients } = extensions;
     if (sender.hostname !== hostname || sender.nodename !== nodename) {
       sender.hostname = hostname;
       sender.nodename = nodename;
+      view.changed();
+    }
+    // A sender that has yet to hear from this node leaves out both its shard and this address.
+    const isComplete = shardId !== "" || !sender.knowsClientAddress;
+    if (isComplete && !isSameAddress(sender.forClients, forClients)) {
+      sender.forClients = forClients;
       view.changed();
     }
     // Redis before 7.2 has no shard ids. A replica's is its primary's.

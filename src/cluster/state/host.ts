@@ -1,6 +1,8 @@
 /** The interface between the cluster rules and the process that hosts them. */
+
 import type { Clock, RandomSource } from "../../env/env.ts";
 import type { Recovered } from "../../replication/generation.ts";
+import type { ClientAddress } from "../../topology/client-address.ts";
 import type { ElectionEvent } from "../../topology/election-event.ts";
 import type { Service } from "../../topology/service.ts";
 import type { SyncHost } from "../sync/host.ts";
@@ -46,6 +48,7 @@ export type ClusterSettings = {
   readonly ip: string;
   readonly hostname: string;
   readonly nodename: string;
+  readonly forClients: ClientAddress;
   /** As announced; 0: none. */
   readonly tcpPort: number;
   readonly tlsPort: number;

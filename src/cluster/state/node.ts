@@ -1,5 +1,7 @@
 /** One node of the cluster, as this one knows it. */
+
 import { SLOTS } from "../../limits.ts";
+import { type ClientAddress, NO_CLIENT_ADDRESS } from "../../topology/client-address.ts";
 import {
   MESSAGE_ZEROHOP,
   NODE_FAIL,
@@ -60,6 +62,7 @@ export class ClusterNode {
   hostname = "";
   /** A human-readable name. */
   nodename = "";
+  forClients: ClientAddress = NO_CLIENT_ADDRESS;
   /** For a primary: the epoch of its claim to its slots. */
   configEpoch = 0;
   /** Slot n is bit n & 7 of byte n >> 3, as on the wire. Changed by the slot table only. */
@@ -115,6 +118,8 @@ export class ClusterNode {
   /** Primaries that cannot reach it, with the time of their last report. */
   readonly reports: Map<ClusterNode, number> = new Map();
   knowsExtensions = false;
+  /** See `knowsClientAddress` in `bus/packet.ts`. */
+  knowsClientAddress = false;
   outbound: BusLink | null = null;
   inbound: BusLink | null = null;
 

@@ -49,7 +49,7 @@ test("a file of Redis 7.0 says the same, without shards", () => {
   assert.equal(replica.shardId, view.myself.shardId);
   assert.equal(view.myself.slotCount, 104);
   assert.deepEqual([...view.slots.migrating.keys()], [5]);
-  const lines = describeNodes(view, false, view.nodes.all);
+  const lines = describeNodes(view, {}, view.nodes.all);
   assert.deepEqual(
     lasting(lines.join("\n")),
     lasting(FILE_70).filter((line) => !line.startsWith("vars")),

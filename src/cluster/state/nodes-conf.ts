@@ -2,6 +2,7 @@
  * nodes.conf, a node's saved state, in Redis's format: one line per node, and one for the epochs.
  *
  *   <id> <ip>:<port>@<bus port>,<hostname>,tls-port=<port>[,nodename=<name>],shard-id=<id>
+ *     [,client-ipv4=<ip>][,client-ipv6=<ip>][,client-tcp-port=<port>][,client-tls-port=<port>]
  *     <flags> <id of its primary or -> <ping sent> <pong received> <config epoch> <connected>
  *     <slot or first-last> ... [<slot>->-<target>] ... [<slot>-<-<source>] ...
  *   vars currentEpoch <n> lastVoteEpoch <n> [releasedFrom <slot> releasedTo <slot>]...
@@ -12,12 +13,19 @@
  *       [lastWrite:<id>:<epoch>:<ms>:<history> <offset>] [latestStop:<id> 1]]...
  *     [volatile:<id of the primary> 1]...
  *
- * Redis skips the variables that it does not know.
+ * Redis skips the variables that it does not know. The `client-` parts are Valkey's.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
  */
 
 import { isSlotRange, type SlotRange } from "../../base/slot-ranges.ts";
 import { CLUSTER_PORT_OFFSET, PORT_MAX, SLOTS } from "../../limits.ts";
+import {
+  type ClientAddress,
+  type ClientPath,
+  isSameAddress,
+  NO_CLIENT_ADDRESS,
+  shownAddress,
+} from "../../topology/client-address.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
 import { isNodeId } from "../bus/codec.ts";
 import {
@@ -63,6 +71,7 @@ export type SavedNode = {
   busPort: number;
   hostname: string;
   nodename: string;
+  forClients: ClientAddress;
   /** Empty in old files. */
   shardId: string;
   flags: number;
@@ -95,12 +104,15 @@ export function formatNodesConf(view: View): string {
   // Save a slot only with the epoch it was claimed under. Otherwise it would outbid its real owner
   // after a restart.
   const ranges = slotTexts(view.slots.claimedRanges());
+  // Redis refuses a file with Valkey's fields, so a node that announces none saves none.
+  const savesClientFields = !isSameAddress(view.myself.forClients, NO_CLIENT_ADDRESS);
   let text = "";
   for (const node of view.nodes.all) {
     if (node.is(NODE_HANDSHAKE)) continue;
     const names = node.nodename === "" ? "" : `,nodename=${node.nodename}`;
     const more = `,${node.hostname},tls-port=${node.tlsPort}${names},shard-id=${node.shardId}`;
-    text += `${nodeLine(view, node, node.tcpPort, more, ranges.get(node) ?? "")}\n`;
+    const after = savesClientFields ? more + clientFields(node.forClients) : more;
+    text += `${nodeLine(view, node, `${node.ip}:${node.tcpPort}`, after, ranges.get(node) ?? "")}\n`;
   }
   const { currentEpoch, lastVoteEpoch } = view;
   text += `vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}${releasedVars(view)}`;
@@ -114,6 +126,12 @@ export function formatNodesConf(view: View): string {
   for (const [first, last] of view.myself.isReplica ? view.expendable : [])
     text += ` expendableFrom ${first} expendableTo ${last}`;
   return `${text}\n`;
+}
+
+function clientFields({ ipv4, ipv6, tcpPort, tlsPort }: ClientAddress): string {
+  return Object.entries({ ipv4, ipv6, "tcp-port": tcpPort, "tls-port": tlsPort })
+    .map(([name, value]) => (value ? `,client-${name}=${value}` : ""))
+    .join("");
 }
 
 /** Only a node's last save says that a stop is the latest: see `final-rank.ts`. */
@@ -148,24 +166,25 @@ function releasedVars({ released }: View): string {
   return released.ranges.map(([a, b]) => ` releasedFrom ${a} releasedTo ${b}`).join("");
 }
 
-/** What CLUSTER NODES shows to clients; `useTls` picks the port. */
+/** What CLUSTER NODES shows to a client that has connected in this way. */
 export function describeNodes(
   view: View,
-  useTls: boolean,
+  { isIpv6 = false, isSecure = false }: ClientPath,
   nodes: readonly ClusterNode[],
 ): string[] {
   const ranges = slotTexts(view.slots.ranges());
   return nodes.map((node) => {
     const hostname = node.hostname === "" ? "" : `,${node.hostname}`;
-    const port = clientPort(node, useTls);
-    return nodeLine(view, node, port, hostname, ranges.get(node) ?? "");
+    const shown = shownAddress(node, isIpv6);
+    const address = `${shown.ip}:${clientPort(shown, isSecure)}`;
+    return nodeLine(view, node, address, hostname, ranges.get(node) ?? "");
   });
 }
 
 function nodeLine(
   view: View,
   node: ClusterNode,
-  port: number,
+  address: string,
   afterAddress: string,
   slots: string,
 ): string {
@@ -173,7 +192,7 @@ function nodeLine(
   const isConnected = node.outbound !== null || node === view.myself;
   const fields = [
     node.id,
-    `${node.ip}:${port}@${node.busPort}${afterAddress}`,
+    `${address}@${node.busPort}${afterAddress}`,
     flags.length === 0 ? NO_FLAGS : flags.join(","),
     node.primary?.id ?? "-",
     view.unixMs(node.pingSentMs),
@@ -275,6 +294,7 @@ function readNode(
     busPort: 0,
     hostname: "",
     nodename: "",
+    forClients: NO_CLIENT_ADDRESS,
     shardId: "",
     flags,
     primaryId: primary === "-" ? "" : primary!,
@@ -321,7 +341,14 @@ function readAddress(text: string, node: SavedNode, tlsCluster: boolean): boolea
   node.tlsPort = isTls ? port : Number(named.get("tls-port") ?? 0);
   node.nodename = named.get("nodename") ?? "";
   node.shardId = named.get("shard-id") ?? "";
-  const hasPorts = [node.tcpPort, node.tlsPort, node.busPort].every(
+  node.forClients = {
+    ipv4: named.get("client-ipv4") ?? "",
+    ipv6: named.get("client-ipv6") ?? "",
+    tcpPort: Number(named.get("client-tcp-port") ?? 0),
+    tlsPort: Number(named.get("client-tls-port") ?? 0),
+  };
+  const { tcpPort, tlsPort } = node.forClients;
+  const hasPorts = [node.tcpPort, node.tlsPort, node.busPort, tcpPort, tlsPort].every(
     (number) => Number.isInteger(number) && number <= PORT_MAX,
   );
   return hasPorts && (node.shardId === "" || isNodeId(node.shardId));

@@ -20,6 +20,7 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
     const node = new ClusterNode(line.id, shardId, line.flags, nowMs);
     const { ip, tcpPort, tlsPort, busPort, hostname, nodename } = line;
     Object.assign(node, { ip, tcpPort, tlsPort, busPort, hostname, nodename });
+    node.forClients = line.forClients;
     if (line.wasPinged) node.pingSentMs = nowMs;
     if (line.hasAnswered) node.pongMs = nowMs;
     if (node.is(NODE_FAIL)) node.failedMs = nowMs;

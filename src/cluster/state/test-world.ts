@@ -4,8 +4,10 @@
  * Links behave like TCP: bytes arrive in order or not at all, and those that a cut holds back
  * arrive once it heals. A process that crashes closes its links; its disk keeps what was durable.
  */
+
 import { Random } from "../../base/random.ts";
 import type { Clock } from "../../env/env.ts";
+import { NO_CLIENT_ADDRESS } from "../../topology/client-address.ts";
 import { ClusterState } from "./cluster-state.ts";
 import type { ClusterHost, ClusterSettings } from "./host.ts";
 import type { BusLink, ClusterNode } from "./node.ts";
@@ -424,6 +426,7 @@ function defaults(index: number): ClusterSettings {
     ip: "",
     hostname: "",
     nodename: "",
+    forClients: NO_CLIENT_ADDRESS,
     tcpPort: 7000 + index,
     tlsPort: 0,
     busPort: 17000 + index,

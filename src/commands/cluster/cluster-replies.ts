@@ -5,8 +5,9 @@
 
 import { SLOTS } from "../../limits.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { isIpv6 } from "../../topology/client-address.ts";
 import type { ClusterMap, ClusterRow } from "../../topology/cluster-map.ts";
-import { clientPort } from "../../topology/cluster-map.ts";
+import { clientPort, shownTo } from "../../topology/cluster-map.ts";
 import { rowState, SLOT_NOBODY } from "../../topology/slot-map.ts";
 import type { Session } from "../core/session.ts";
 
@@ -21,7 +22,7 @@ export const runShards: Run = encodedOnce("shards", writeShards);
 
 function encodedOnce(name: string, write: typeof writeSlots): Run {
   return (cluster, session, _args, reply) => {
-    const key = `${name} ${reply.proto} ${session.isSecure}`;
+    const key = `${name} ${reply.proto} ${session.isSecure} ${isIpv6(session)}`;
     cluster.encoded.put(reply, cluster.generation, key, () =>
       write(cluster.former ?? cluster, session, reply),
     );
@@ -68,7 +69,7 @@ function writeSlots(cluster: ClusterMap, session: Session, reply: Reply): void {
     reply.integer(first);
     reply.integer(last);
     for (const node of [byIndex.get(owner)!, ...replicas])
-      writeSlotNode(cluster, session, node, reply);
+      writeSlotNode(cluster, session, shownTo(session, node), reply);
   }
 }
 
@@ -98,7 +99,7 @@ function writeSlotNode(
 }
 
 /** Array of maps `slots` and `nodes`, one for each primary with its replicas. */
-function writeShards(cluster: ClusterMap, _session: Session, reply: Reply): void {
+function writeShards(cluster: ClusterMap, session: Session, reply: Reply): void {
   const ranges = rangesOf(cluster);
   const shards = new Map<string, ClusterRow[]>();
   for (const node of cluster.nodes) {
@@ -118,7 +119,7 @@ function writeShards(cluster: ClusterMap, _session: Session, reply: Reply): void
     }
     reply.text("nodes");
     reply.array(nodes.length);
-    for (const node of nodes) writeShardNode(cluster, node, reply);
+    for (const node of nodes) writeShardNode(cluster, shownTo(session, node), reply);
   }
 }
 

@@ -2,6 +2,7 @@
  * CLUSTER subcommands of a node of a Redis Cluster that the main thread answers. What is wrong with
  * the words themselves is said here.
  */
+
 import type { Args } from "../../base/args.ts";
 import { CLUSTER_PORT_OFFSET, SLOTS } from "../../limits.ts";
 import {
@@ -15,6 +16,7 @@ import {
   wrongArity,
 } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { type ClientPath, isIpv6 } from "../../topology/client-address.ts";
 import type {
   ClusterAnswer,
   ClusterOrder,
@@ -38,8 +40,12 @@ export function order(session: Session, args: Args, reply: Reply, parsed: Parsed
     return;
   }
   const answer = session.hold();
-  const order = { ...parsed, isSecure: session.isSecure === true };
+  const order = { ...parsed, ...pathOf(session) };
   session.server.services.cluster.ask(order, (found) => answer((later) => write(later, found)));
+}
+
+function pathOf(session: Session): ClientPath {
+  return { isSecure: session.isSecure === true, isIpv6: isIpv6(session) };
 }
 
 /**
@@ -57,7 +63,7 @@ export function orderAll(session: Session, orders: readonly Parsed[]): void {
       next();
     };
     if (typeof parsed === "string") take({ kind: "error", text: parsed });
-    else if (parsed !== undefined) cluster.ask(parsed, take);
+    else if (parsed !== undefined) cluster.ask({ ...parsed, ...pathOf(session) }, take);
     else {
       answer((reply) => {
         reply.array(found.length);

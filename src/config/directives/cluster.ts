@@ -12,6 +12,8 @@ import type { DirectiveSpec } from "../directive.ts";
 import {
   bindAddresses,
   hostnameError,
+  ipv4Error,
+  ipv6Error,
   memberNameError,
   nodeNameError,
   ownerCount,
@@ -96,6 +98,30 @@ export const CLUSTER: readonly DirectiveSpec[] = [
     type: integer(0, PORT_MAX),
     default: "0",
     summary: "Bus port shown to cluster nodes; 0 is the real one.",
+  },
+  {
+    name: "cluster-announce-client-ipv4",
+    type: text({ emptyIsUnset: true, check: ipv4Error }),
+    default: "",
+    summary: "Address shown only to cluster clients that connect by IPv4, as in Valkey.",
+  },
+  {
+    name: "cluster-announce-client-ipv6",
+    type: text({ emptyIsUnset: true, check: ipv6Error }),
+    default: "",
+    summary: "Address shown only to cluster clients that connect by IPv6, as in Valkey.",
+  },
+  {
+    name: "cluster-announce-client-port",
+    type: integer(0, PORT_MAX),
+    default: "0",
+    summary: "Port shown only to the clients of a cluster's nodes; 0 is the one that nodes use.",
+  },
+  {
+    name: "cluster-announce-client-tls-port",
+    type: integer(0, PORT_MAX),
+    default: "0",
+    summary: "As cluster-announce-client-port, for TLS.",
   },
   {
     name: "cluster-node-timeout",

@@ -71,10 +71,6 @@ const WITHOUT_EFFECT: readonly Row[] = [
 /** They decide who connects, where and as whom, or which data is kept: only the default works. */
 const NOT_SUPPORTED: readonly Row[] = [
   ["cluster-bus-port-protected-mode", yesNo, "no"],
-  ["cluster-announce-client-ipv4", optionalText, ""],
-  ["cluster-announce-client-ipv6", optionalText, ""],
-  ["cluster-announce-client-port", number, "0"],
-  ["cluster-announce-client-tls-port", number, "0"],
   ["cluster-databases", number, "1"],
   ["import-mode", yesNo, "no"],
   ["rdma-port", number, "0"],

@@ -1,5 +1,7 @@
 /** What CLUSTER asks of the main thread, where the node of a Redis Cluster decides. */
+
 import type { SlotRange } from "../../../base/slot-ranges.ts";
+import type { ClientPath } from "../../../topology/client-address.ts";
 import type { ClusterRow } from "../../../topology/cluster-map.ts";
 
 /** One attempt of the task `id` to move slots from one node to another. */
@@ -67,10 +69,10 @@ export type ClusterOrder =
   /** With `redirects`, the node then leads its clients to the cluster that it has left. */
   | { readonly kind: "reset"; readonly isHard: boolean; readonly redirects?: boolean }
   | { readonly kind: "save-config" }
-  | { readonly kind: "nodes"; readonly isSecure?: boolean }
+  | ({ readonly kind: "nodes" } & ClientPath)
   | { readonly kind: "info" }
   | { readonly kind: "links" }
-  | { readonly kind: "replicas"; readonly id: string; readonly isSecure?: boolean }
+  | ({ readonly kind: "replicas"; readonly id: string } & ClientPath)
   | { readonly kind: "count-failure-reports"; readonly id: string };
 
 /** A connection of the cluster bus. */
