@@ -22,6 +22,8 @@ export type Lab = {
 export type Experiment = {
   readonly name: string;
   readonly summary: string;
+  /** It takes so long that it runs only if it is named. */
+  readonly isOnRequest?: true;
   run(lab: Lab): Promise<Omit<Table, "title">>;
 };
 

@@ -1,6 +1,5 @@
 /** Experiment `failover`: how long writes stop, and how many are lost, when their server fails. */
 import { setTimeout as delay } from "node:timers/promises";
-import { isWindows } from "../../src/env/runtime.ts";
 import type { Target } from "../measure.ts";
 import { progress } from "../row.ts";
 import { SLOT_RANGES } from "../rows/cluster.ts";
@@ -8,18 +7,10 @@ import { until } from "../rows/until.ts";
 import { formatNumber } from "../table.ts";
 import { numbered, withClient } from "./data.ts";
 import { type Experiment, formatWhole, groupedBy, type Lab, type Side } from "./experiment.ts";
+import { FAULTS } from "./faults.ts";
 import { untilWritable, witness } from "./ledger.ts";
 import { NODE_NAMES, planOf, tagOf, withCluster, withQuorum } from "./nodes.ts";
 
-type Fault = { readonly name: string; readonly signal: NodeJS.Signals };
-
-const ALL_FAULTS: readonly Fault[] = [
-  { name: "kill", signal: "SIGKILL" },
-  { name: "freeze", signal: "SIGSTOP" },
-  { name: "planned stop", signal: "SIGTERM" },
-];
-/** On Windows, every signal kills. */
-const FAULTS = isWindows ? ALL_FAULTS.slice(0, 1) : ALL_FAULTS;
 const WRITERS = 4;
 
 /** Each fault gets a victim of its own, so that no server needs a restart. */

@@ -11,6 +11,7 @@ import { EXIT_FAILED, failure } from "../exit.ts";
 import { DEFAULTS, UsageError } from "../options.ts";
 import { planServer } from "../server.ts";
 import { formatTable } from "../table.ts";
+import { clients } from "./clients.ts";
 import { type Experiment, formatWhole, type Side } from "./experiment.ts";
 import { failover } from "./failover.ts";
 import { moves } from "./moves.ts";
@@ -18,11 +19,14 @@ import { routing } from "./routing.ts";
 import { skew } from "./skew.ts";
 import { slots } from "./slots.ts";
 
-const EXPERIMENTS: readonly Experiment[] = [routing, slots, moves, skew, failover];
+const EXPERIMENTS: readonly Experiment[] = [routing, slots, moves, skew, failover, clients];
+const USUAL: readonly Experiment[] = EXPERIMENTS.filter(({ isOnRequest }) => !isOnRequest);
 const HELP: readonly string[] = [
   "npm run lab -- [EXPERIMENT…] [OPTION…]",
   "",
   ...EXPERIMENTS.map(({ name, summary }) => `  ${name.padEnd(14)}${summary}`),
+  "",
+  `Without a name, it runs ${USUAL.map(({ name }) => name).join(", ")}.`,
   "",
   "  --no-redis    leaves out the redis-server on the PATH",
   "  --small       runs every step with little data; the figures mean nothing",
@@ -107,7 +111,7 @@ async function run(words: readonly string[]): Promise<number> {
   }
   const sides = sidesOf(settings);
   const faults: string[] = [];
-  for (const experiment of chosen.length > 0 ? chosen : EXPERIMENTS)
+  for (const experiment of chosen.length > 0 ? chosen : USUAL)
     faults.push(...(await runOne(experiment, sides, flags.has("small"))));
   const done = `Done in ${Math.round(process.uptime())} s. ZeroHop lost and misrouted nothing.`;
   print(faults.length > 0 ? faults.join("\n") : done);
