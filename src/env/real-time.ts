@@ -2,7 +2,7 @@
 import { longDelay } from "./long-delay.ts";
 import { END_SIGNALS } from "./runtime.ts";
 
-const current = process.getBuiltinModule("node:timers");
+const current: typeof import("node:timers") = process.getBuiltinModule("node:timers");
 const PROMISIFY = Symbol.for("nodejs.util.promisify.custom");
 
 /** Node's own `setTimeout` has a getter for its promise form, and no fake has. */

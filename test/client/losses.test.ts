@@ -178,7 +178,8 @@ test("a client that was loaded under fake timers has its deadlines", LIMIT, asyn
     timers.enable({ apis: ["setTimeout", "setInterval"] });
     const { ClusterClient } = require(${bundle});
     timers.reset();
-    ClusterClient.connect(${server.port}, { timeoutMs: 500 }).catch(({ code }) => console.log(code));`;
+    ClusterClient.connect(${server.port}, { timeoutMs: 500 })
+      .catch(({ code }) => console.log(code));`;
   const { stdout } = await runProgram(process.execPath, ["-e", program], { limitMs: 30_000 });
   assert.equal(stdout, "UNREACHABLE\n");
 });
