@@ -241,6 +241,7 @@ describe("listen", () => {
       const store = newStore();
       const used = (): string =>
         /used_memory:(\d+)/.exec(String(store.call("INFO", "memory")))?.[1] ?? "";
+      const empty = used();
       const second = open({ handle: store.handle });
       const client = net.connect(await second.listen());
       store.set("long", "x".repeat(8_000_000));
@@ -253,7 +254,7 @@ describe("listen", () => {
         store.del("long");
         assert.ok(Number(used()) >= 8_000_000, "the string is still being sent");
         await close(second);
-        assert.equal(used(), "0");
+        assert.equal(used(), empty);
         assert.equal(store.call("DEBUG", "HEAP-CHECK"), "OK");
       } finally {
         client.destroy();
