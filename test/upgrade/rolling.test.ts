@@ -22,6 +22,8 @@ import { type Launch, type Options, startZeroHop } from "../support/servers.ts";
 
 /** The nodes also return to these releases. */
 const WITH_WAY_BACK: readonly string[] = ["0.8.0", "0.9.0", "0.10.0"].map(revisionOf);
+/** In these, the streams of scopes carry no messages. */
+const WITHOUT_SCOPE_MESSAGES: readonly string[] = ["0.8.0", "0.9.0"].map(revisionOf);
 
 /** Replicas first. A primary hands its role over before it stops. */
 async function upgradeCluster(t: TestContext, entry: string, goesBack: boolean): Promise<void> {
@@ -122,7 +124,12 @@ async function flushScopes(t: TestContext, entry: string, old: string): Promise<
 }
 
 /** One member is of the release. Each is heard once at most, and new members hear each other. */
-async function publishInScopes(t: TestContext, entry: string, old: string): Promise<void> {
+async function publishInScopes(
+  t: TestContext,
+  entry: string,
+  old: string,
+  release: string,
+): Promise<void> {
   const members = await planTrio(t, { scopes: "=a, x:=b, y:=c", threads: 1 });
   await Promise.all(members.map((member) => member.start(member.id === old ? { entry } : {})));
   const keys = ["k", "x:k", "y:k"];
@@ -136,7 +143,8 @@ async function publishInScopes(t: TestContext, entry: string, old: string): Prom
   // A message that circles would be ahead of these writes.
   for (const value of [1, 2, 3]) await writeAll(value);
   // An old primary is heard by all. An old follower hears all through a new primary.
-  const wanted = old === "a" ? ["a", "abc", "abc"] : ["ac", "abc", "ac"];
+  const partly = old === "a" ? ["a", "abc", "abc"] : ["ac", "abc", "ac"];
+  const wanted = WITHOUT_SCOPE_MESSAGES.includes(release) ? partly : ["abc", "abc", "abc"];
   await until("all have heard", async () =>
     heard.every((one, i) => one.length >= wanted[i]!.length),
   );
@@ -194,7 +202,7 @@ for (const release of ownParts(RELEASES_WITH_CLUSTERS)) {
       await t.test("of scopes", needsLong(), (t) => upgradeQuorum(t, entry, "x:=a|b", goesBack));
       for (const old of goesBack ? ["a", "b"] : [])
         await t.test(`with messages and an old ${old}`, needsLong(), (t) =>
-          publishInScopes(t, entry, old),
+          publishInScopes(t, entry, old, release),
         );
       await t.test("with flushes by an old owner", needsLong(), (t) => flushScopes(t, entry, "a"));
       await t.test("with flushes for an old follower", needsLong(), (t) =>
