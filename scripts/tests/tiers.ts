@@ -29,7 +29,7 @@ const WITH_REDIS: readonly string[] = [
 ];
 
 /** Areas whose tests all run. */
-const WHOLE: readonly string[] = "client embed http mixed operator owners tool"
+const WHOLE: readonly string[] = "client embed http mixed operator owners snapshots tool"
   .split(" ")
   .map((folder) => `test/${folder}/`);
 
