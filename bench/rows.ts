@@ -13,6 +13,7 @@ import { fresh } from "./rows/fresh.ts";
 import { http } from "./rows/http.ts";
 import { journal } from "./rows/journal-lock.ts";
 import { json } from "./rows/json.ts";
+import { largeValues } from "./rows/large-values.ts";
 import { memory } from "./rows/memory.ts";
 import { replay } from "./rows/replay.ts";
 import { rest } from "./rows/rest.ts";
@@ -57,4 +58,5 @@ export const ROWS: readonly Row[] = [
   replay,
   journal,
   bulk,
+  largeValues,
 ];
