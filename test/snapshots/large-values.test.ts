@@ -54,16 +54,20 @@ async function assertRedisLoads({ bytes, keys }: Snapshots["files"][number]): Pr
   }
 }
 
-/** The last events, or those of the first key that the error names. */
-function report(scene: Scene, seed: number, cause: Error): Error {
-  const key = /\{[ab]\}\w+/.exec(cause.message)?.[0];
-  const history = scene.history.slice(scene.history.lastIndexOf("step 0, at : a snapshot begins"));
-  const lines = history.filter(
-    (line) => key === undefined || line.split(": ").at(-1)!.includes(key),
-  );
-  const shown = process.env["ZEROHOP_SNAPSHOT_TRACE"] ? scene.history : lines.slice(-SHOWN_LINES);
-  const head = `after step ${scene.walk.steps} (${seedText(seed)}): ${cause.message}`;
-  return new Error([head, ...shown, "Last:", ...history.slice(-2)].join("\n"), { cause });
+/** Adds the last events that concern the first key in the error. */
+function report({ history, walk }: Scene, seed: number, cause: Error): Error {
+  const key = /\{[ab]\}\w+/.exec(cause.message)?.[0] ?? "";
+  const lines = history
+    .slice(history.findLastIndex((line) => line.endsWith("a snapshot begins")) - 1)
+    .filter(
+      (line) =>
+        line.includes(` ${key}`, line.indexOf(":")) || !line.includes(" {", line.indexOf(":")),
+    );
+  const shown = process.env["ZEROHOP_SNAPSHOT_TRACE"]
+    ? history
+    : lines.filter((line) => !line.endsWith("ms pass")).slice(-SHOWN_LINES);
+  const head = `after step ${walk.steps} (${seedText(seed)}): ${cause.message}`;
+  return new Error([head, ...shown].join("\n"), { cause });
 }
 
 for (const [title, { directives, open, snapshots }] of Object.entries(TRANSFERS)) {

@@ -25,6 +25,8 @@ const START_MS = 4_000_000_000_000;
 const TASKS_MAX = 200_000;
 /** Errors that show a mistake in the generator. */
 const MALFORMED = /syntax|wrong number|unknown|CROSSSLOT|from script/i;
+/** Their replies may count expired fields that only one of the servers has removed so far. */
+const COUNTS_EXPIRED = /^(?:HSET|HDEL|DEL|EXEC)$/;
 
 const DIRECTIVES: Directives = {
   ...{ save: "", hz: 100, "repl-timeout": 3600, "cluster-node-timeout": 600_000 },
@@ -156,7 +158,7 @@ export class Scene {
     }
     if (this.store.control[H_SPANS_LIMIT] !== 0 && /OOM/.test(text)) return false;
     const expected = show(this.ask(twin, words));
-    if (comparesReplies && !/^(?:HM?SET|HDEL|EXEC)$/.test(`${words[0]}`) && text !== expected)
+    if (comparesReplies && !COUNTS_EXPIRED.test(`${words[0]}`) && text !== expected)
       assert.fail(`the reply is ${brief(text)}, but ${brief(expected)} without a snapshot`);
     this.serveWaiters();
     return true;

@@ -71,7 +71,7 @@ export class Traffic {
     this.fade();
     this.block();
     scene.passTime(random.pick([0, 0, 50]));
-    writes.replacing = random.pick([0, 0.01, 0.03, 0.15]);
+    writes.replacing = random.pick([0, 0.02, 0.06, 0.25]);
     writes.bulk = random.pick([0, 0.03, 0.1]);
     const sparing = random.pick([0, 0.5, 1]);
     this.spared = new Set(KEYS.filter(() => random.chance(sparing)));
@@ -92,7 +92,7 @@ export class Traffic {
   limitHeap(): void {
     const { random, store } = this.scene;
     if (this.isHeapLimited)
-      store.control[H_SPANS_LIMIT] = store.control[H_SPANS_USED]! + random.pick([2, 20, 40, 100]);
+      store.control[H_SPANS_LIMIT] = store.control[H_SPANS_USED]! + random.pick([0, 2, 18, 24, 60]);
   }
 
   private fade(): void {

@@ -6,6 +6,7 @@ import { show } from "../support/resp-parser.ts";
 import { type Contents, contentsOf } from "./rdb-contents.ts";
 import { FILE, type Scene } from "./scene.ts";
 import { Traffic } from "./traffic.ts";
+import { useThreads } from "./walker-threads.ts";
 
 /** The log does not carry these. */
 const NOT_REPLICATED = /^(?:seen time|active time|idempotence counters)/;
@@ -121,12 +122,14 @@ export class Snapshots {
     Object.assign(walk, { steps: 0, granted: 0, key: "" });
     traffic.prepare();
     const [before, beganMs] = [scene.contentsOf(subject), scene.nowMs];
+    const endThreads = random.chance(0.3) ? useThreads(scene) : () => {};
     traffic.limitHeap();
     scene.note("a snapshot begins");
     transfer.begin();
     scene.until("the snapshot begins", () => scene.isWalking);
     traffic.run(isAborted ? random.below(150) : Number.POSITIVE_INFINITY);
     scene.store.control[H_SPANS_LIMIT] = 0;
+    endThreads();
     const isCutShort = scene.isWalking;
     scene.note(isCutShort ? "the snapshot is aborted" : "the walk has ended");
     scene.stage.count(isCutShort ? "aborted snapshots" : "snapshots");

@@ -204,7 +204,8 @@ export class Writes {
   fill(key: string, isOfAnyType = false): Words[] {
     const { random, size } = this;
     const type = isOfAnyType ? random.pick(TYPES) : /[a-z]+(?=\d)/.exec(key)![0];
-    const count = random.between(size, 1.5 * size);
+    // A step of a list takes whole blocks.
+    const count = random.between(size, 1.5 * size) * (type === "list" ? 3 : 1);
     const members = Array.from({ length: count }, (_, n) => this.member(n));
     const pairs = (): Words => members.flatMap((member, n) => [member, this.member(n + 7)]);
     if (type === "hash") return [["HSET", key, ...pairs()]];
