@@ -229,13 +229,16 @@ export class Scene {
   }
 
   checkHeap(server: SimServer): void {
-    assert.doesNotMatch(show(this.ask(server, ["DEBUG", "HEAP-CHECK"])), /^-/);
+    const reply = this.ask(server, ["DEBUG", "HEAP-CHECK"]);
+    if (reply.mark === "-") assert.fail(`the heap of ${server.name} is not sound: ${reply.value}`);
   }
 
   /** Once the snapshot has ended, every block in use must belong to a key. */
   checkLeaks(): void {
     this.closeWaiters();
     this.must(this.subject, "SCRIPT", "FLUSH", "SYNC");
+    // The rows of clients that were blocked go in later turns.
+    this.stage.time.run(100);
     this.until("the garbage is freed", () => !hasGarbage(this.store));
     this.checkHeap(this.subject);
     checkStore(this.store);

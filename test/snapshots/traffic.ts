@@ -124,7 +124,14 @@ export class Traffic {
   run(stepsMax: number): void {
     const { scene } = this;
     const { random, walk } = scene;
+    let wakesAt = random.pick(["", "{a}list1", "{a}list2", "never"]);
     while (scene.isWalking && walk.steps < stepsMax) {
+      if (walk.key === wakesAt) {
+        // The blocked clients' moves may thus be the first writes to their lists.
+        wakesAt = "never";
+        scene.select(0);
+        this.send([["RPUSH", EMPTY, "a", "b", "c"]]);
+      }
       for (let left = random.below(this.writesPerStep + 1); left > 0 && scene.isWalking; left--)
         this.act();
       walk.granted = random.pick([1, 1, 1, 2, 4]);
@@ -162,10 +169,11 @@ export class Traffic {
     const { scene } = this;
     const { random, subject, twin } = scene;
     const used = Number(scene.figure(subject, "memory", "used_memory"));
+    const limit = Math.max(used - 200_000, Math.floor(used / 2));
     const policy = random.pick(["allkeys-random", "allkeys-lru", "volatile-ttl"]);
     scene.note(`eviction by ${policy}`);
     scene.closeWaiters();
-    scene.must(subject, "CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", used - 200_000);
+    scene.must(subject, "CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", limit);
     scene.stage.time.run(20);
     scene.must(subject, "CONFIG", "SET", "maxmemory", 0);
     const before = Number(scene.stage.counts.get("evicted keys") ?? 0);
@@ -204,6 +212,11 @@ export class Traffic {
     let commands = writes.next(key);
     if (key[1] === EMPTY[1] && random.chance(0.02)) commands = this.wake(key);
     else if (random.chance(0.15)) commands = this.together(commands, key);
+    this.send(commands);
+  }
+
+  private send(commands: readonly Words[]): void {
+    const { scene } = this;
     if (commands.every((words) => scene.write(words))) return;
     scene.stage.count("refused writes");
     if (commands[0]![0] === "MULTI")

@@ -17,7 +17,7 @@ export type Transfer = {
   abort(): void;
   /** Waits for the end. False if the snapshot has failed. */
   finish(): boolean;
-  /** The file that was written or received, if there is one. */
+  /** The file that was written or received. Null if a second snapshot has replaced the first. */
   file(): Buffer | null;
   /** The server that also gets the writes after the snapshot's start. */
   readonly follower: SimServer | null;
@@ -98,7 +98,12 @@ export function toOtherNode(scene: Scene): Transfer {
       scene.until("the move ends", () => status(destination).includes("completed"));
       return true;
     },
-    file: () => null,
+    file() {
+      // A move leaves no file, so this frames the walk's output. A check sum of 0 means none.
+      const [first, retry] = scene.walk.outputs.values();
+      if (retry !== undefined) return null;
+      return Buffer.concat([Buffer.from("REDIS0014"), ...first!, Buffer.of(255), Buffer.alloc(8)]);
+    },
   };
 }
 
@@ -119,7 +124,7 @@ export class Snapshots {
   take(isAborted: boolean): boolean {
     const { scene, traffic, transfer } = this;
     const { random, subject, walk } = scene;
-    Object.assign(walk, { steps: 0, granted: 0, key: "" });
+    walk.reset();
     traffic.prepare();
     const [before, beganMs] = [scene.contentsOf(subject), scene.nowMs];
     const endThreads = random.chance(0.3) ? useThreads(scene) : () => {};

@@ -13,6 +13,14 @@ export class Walk {
   /** Makes the snapshot borrow long strings, as it does in a full container. */
   isShortOfMemory = false;
 
+  /** What each snapshot, or each of its threads, has written. */
+  readonly outputs: Map<Snapshot, Buffer[]> = new Map();
+
+  reset(): void {
+    Object.assign(this, { steps: 0, granted: 0, key: "" });
+    this.outputs.clear();
+  }
+
   /** Controls all snapshots of this process while `run` runs. */
   control(run: () => void): void {
     const { step } = Snapshot.prototype;
@@ -22,8 +30,12 @@ export class Walk {
       this.isShortOfMemory ||= walk.isShortOfMemory;
       const start = to.length;
       const hasStepped = step.call(this, to);
-      const written = Buffer.from(to.bytes.subarray(start, to.length)).toString("latin1");
-      walk.key = written.match(NAMES)?.at(-1) ?? walk.key;
+      const written = Buffer.from(to.bytes.subarray(start, to.length));
+      walk.outputs
+        .set(this, walk.outputs.get(this) ?? [])
+        .get(this)!
+        .push(written);
+      walk.key = written.toString("latin1").match(NAMES)?.at(-1) ?? walk.key;
       walk.granted--;
       walk.steps++;
       return hasStepped;
