@@ -79,7 +79,6 @@ export class Traffic {
     this.isEvicting = random.chance(0.2);
     this.isHeapLimited = random.chance(0.25);
     this.compactions = [];
-    scene.walk.isShortOfMemory = random.chance(0.25);
     const limit = random.pick([0, 0, 0, 1000, 50_000, 1_000_000]);
     scene.must(subject, "CONFIG", "SET", "snapshot-copy-limit", limit);
     const isActive = random.chance(0.7);
@@ -176,6 +175,8 @@ export class Traffic {
     scene.must(subject, "CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", limit);
     scene.stage.time.run(20);
     scene.must(subject, "CONFIG", "SET", "maxmemory", 0);
+    // A thread admits long arguments by the old limit until it has run a command.
+    for (const thread of [0, 1]) scene.ask(subject, ["EXISTS", EMPTY], thread);
     const before = Number(scene.stage.counts.get("evicted keys") ?? 0);
     const evicted = Number(scene.figure(subject, "stats", "evicted_keys"));
     scene.stage.counts.set("evicted keys", evicted);

@@ -127,7 +127,9 @@ export class Snapshots {
     walk.reset();
     traffic.prepare();
     const [before, beganMs] = [scene.contentsOf(subject), scene.nowMs];
-    const endThreads = random.chance(0.3) ? useThreads(scene) : () => {};
+    // A snapshot that is short of memory starts no threads.
+    walk.isShortOfMemory = random.chance(0.25);
+    const endThreads = !walk.isShortOfMemory && random.chance(0.4) ? useThreads(scene) : () => {};
     traffic.limitHeap();
     scene.note("a snapshot begins");
     transfer.begin();

@@ -45,8 +45,13 @@ function startWalker(scene: Scene): SideThread<PieceRequest, PieceReply> {
 /** Makes the next snapshot large enough for threads. Returns the function that undoes that. */
 export function useThreads(scene: Scene): () => void {
   const { heap } = scene.store;
-  for (const { host } of scene.subject.node!.servers)
-    Object.assign(host, { startReader: () => startWalker(scene) });
+  const setStart = (startReader: () => unknown): void => {
+    for (const { host } of scene.subject.node!.servers) Object.assign(host, { startReader });
+  };
+  setStart(() => startWalker(scene));
   const ballast = makeBigBlock(heap, BALLAST_BYTES);
-  return () => heap.freeLarge(ballast);
+  return () => {
+    setStart(() => null);
+    heap.freeLarge(ballast);
+  };
 }
