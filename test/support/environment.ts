@@ -95,6 +95,13 @@ export function toolPath(tool: Tool): string | undefined {
   return undefined;
 }
 
+/** Whether the redis-server for interop is of version 8 or later. Debian's is older. */
+export function isRedis8OnPath(): boolean {
+  const program = toolPath("redis-server");
+  if (program === undefined) return false;
+  return Number(/ v=(\d+)/.exec(String(spawnSync(program, ["--version"]).stdout))?.[1]) >= 8;
+}
+
 /** Options for a test that needs tools: skipped with the reason outside CI, failing in it. */
 export function needs(...tools: Tool[]): { skip?: string } {
   const missing = tools.filter((tool) => toolPath(tool) === undefined);

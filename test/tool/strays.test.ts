@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { slotOf } from "../../src/client/routing/directory.ts";
 import { eventually } from "../client/load.ts";
 import { addressOf, ask, joinCluster, startNode } from "../cluster/nodes.ts";
-import { needs, needsOurs, requireTool } from "../support/environment.ts";
+import { isRedis8OnPath, needs, needsOurs, requireTool } from "../support/environment.ts";
 import { freePort, HIGHEST_WITH_BUS } from "../support/ports.ts";
 import { type Said, startScripted } from "../support/scripted-server.ts";
 import { type Server, startRedis } from "../support/servers.ts";
@@ -49,7 +49,8 @@ async function checkWithout(nodes: Server[], rules: string): ReturnType<typeof t
 }
 
 for (const product of ["zerohop", "redis-server", "valkey-9"] as const) {
-  const options = product === "zerohop" ? needsOurs() : needs(product);
+  let options = product === "zerohop" ? needsOurs() : needs(product);
+  if (product === "redis-server" && isRedis8OnPath()) options = { skip: "Redis 8 hides strays" };
   test(`${product}: check reports stray keys until fix has gathered them`, options, async (t) => {
     const [a, b] = await startPair(t, product);
     const keys = [FIRST, `{${FIRST}}2`, SECOND];

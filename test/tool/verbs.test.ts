@@ -9,7 +9,7 @@ import { ClusterClient } from "../../src/entries/client.ts";
 import type { Checkup } from "../../src/tool/cluster/verbs/check.ts";
 import { eventually, whileCounting } from "../client/load.ts";
 import { addressOf, ask, startNode } from "../cluster/nodes.ts";
-import { needs, needsOurs } from "../support/environment.ts";
+import { isRedis8OnPath, needs, needsOurs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runZeroHop, type Server, startRedis, startZeroHop } from "../support/servers.ts";
 import { done, inFolder, keysIn, tool } from "./driver.ts";
@@ -118,7 +118,8 @@ for (const kind of ["ours", "theirs"] as const) {
           await other.call("SET", name, "other", "EX", "9999");
         }
       }
-      await ask(c, "CLUSTER SETSLOT 200 STABLE");
+      // Redis 8 hides the keys of a slot that is neither owned nor open.
+      if (kind === "ours" || !isRedis8OnPath()) await ask(c, "CLUSTER SETSLOT 200 STABLE");
       const dir = temporaryFolder();
       assert.match(await done(`fix ${a.port}`, inFolder(dir)), /the others go to fix-\d+\.rdb/);
       const loaded = await (kind === "ours" ? startZeroHop : startRedis)({
