@@ -22,6 +22,7 @@ import {
 import type { ShardsHost } from "../../commands/core/hosts/server.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { Config } from "../../config/config.ts";
+import { H_SNAPSHOT } from "../../memory/layout.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
 import { headsOfBigs, slowLogWords } from "../../observe/slow-log.ts";
 import { OOM } from "../../protocol/errors.ts";
@@ -239,18 +240,24 @@ export class Dispatcher implements ShardsHost {
     return outcome;
   }
 
+  /** True if the command may be slow. During a snapshot any write may be, as it copies old data. */
+  private mayBeSlow(command: Command): boolean {
+    if (command.isAlwaysTimed) return true;
+    return this.context.store.control[H_SNAPSHOT] !== 0 && (command.flagBits & FLAG_WRITE) !== 0;
+  }
+
   /** True for commands that may be slow, and for one in `sampleEvery` calls of the others. */
   private isTimed(command: Command): boolean {
     const left = this.samples[command.id]! - 1;
     this.samples[command.id] = left;
-    if (left >= 0) return command.isAlwaysTimed;
+    if (left >= 0) return this.mayBeSlow(command);
     this.samples[command.id] = this.times.sampleEvery - 1;
     return true;
   }
 
   /** How many calls a timed call represents. */
   private weightOf(command: Command, isLong: boolean): number {
-    return isLong || command.isAlwaysTimed ? 1 : this.times.sampleEvery;
+    return isLong || this.mayBeSlow(command) ? 1 : this.times.sampleEvery;
   }
 
   private runUntimed(session: Session, command: Command, args: Args, reply: Reply): Outcome {
