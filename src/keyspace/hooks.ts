@@ -16,16 +16,41 @@ export type ChangeListener = {
   field?(source: Uint8Array, start: number, end: number): void;
 };
 
+/**
+ * Preserves the elements of a large value that has a delta; see deltas.ts. `owner` and the positions
+ * are those of `Defer`. The value's structures must be consistent at each call but `removed`.
+ */
+export type KeepingElements = {
+  /** An element of the value's table is about to be changed or removed. */
+  keepElement(head: number, element: number): void;
+  addedElement(head: number, element: number): void;
+  /** The element or block at these positions is about to be changed or removed. */
+  keepRange(head: number, owner: number, position: number, count: number): void;
+  /** An ordered structure is about to be freed. */
+  keepStructure(head: number, owner: number): void;
+  inserted(head: number, owner: number, position: number): void;
+  /** Positions that were passed to `keepRange` have been removed. */
+  removed(head: number, owner: number, position: number, count: number): void;
+  /** Copies all that the snapshot still needs, after which the value has no delta. */
+  keepRest(head: number): void;
+  /** The value was removed. The snapshot frees it. */
+  adopt(head: number): void;
+};
+
 /** Preserves keys for the running snapshot before they change; see kept-values.ts. */
 export type Keeping = {
+  readonly deltas: KeepingElements;
   /** The key in argument `i` is about to be changed, created or removed. */
   keep(database: number, args: Args, i: number): void;
   /** A record that no request names is about to be changed or removed. */
   keepRecord(database: number, slot: number, p: number): void;
   /** All keys in a range of slots are about to be removed. */
   keepAll(database: number, first: number, last: number): void;
-  /** Whether a write to the key in argument `i` must wait until the snapshot has made room. */
-  mustWait(database: number, args: Args, i: number): boolean;
+  /**
+   * Whether a write to the key in argument `i` must wait until the snapshot has made room. With
+   * `isWhole`, it needs room for the whole value, and otherwise for an element.
+   */
+  mustWait(database: number, args: Args, i: number, isWhole: boolean): boolean;
   /** Whether a record's expiry or eviction must wait until the snapshot has made room. */
   postpones(database: number, slot: number, p: number): boolean;
   readonly tables: {
@@ -34,8 +59,8 @@ export type Keeping = {
     /** Blocks of roots with flushed tables that the snapshot still needs. */
     retainedBlocks(): number[];
   };
-  /** The first block of the old value in a kept key's row; 0 if it has none. */
-  blockOf(row: number): number;
+  /** For checks: calls `visit` with a row's blocks. Returns the large value that it owns, or 0. */
+  eachBlock(row: number, visit: (block: number) => void): number;
   /** In checked mode: throws if a changed key should have been kept, and was not. */
   check(database: number, args: Args, i: number): void;
 };

@@ -53,7 +53,7 @@ export function scanTable(
   root: number,
   from: number,
   count: number,
-  visit: (p: number) => void,
+  visit: (p: number, hash: number) => void,
   isEnough?: (last: number) => boolean,
 ): number {
   if (root === 0) return HASH_END;
@@ -73,7 +73,7 @@ export function scanTable(
       const hash = Math.floor(scanOrder[n]! / PLACES);
       if (hash >= boundary) break;
       const p = scanRecords[scanOrder[n]! - hash * PLACES]!;
-      visit(p);
+      visit(p, hash);
       visited++;
       if (isEnough?.(p)) {
         boundary = hash + 1;
@@ -196,6 +196,15 @@ export function eachRecord(table: Table, root: number, visit: (p: number) => voi
   const head = table.segments.headOf(root);
   if (head >= 0 && (head & OVERFLOW) === 0) eachOfSegment(table, root, visit);
   else eachSegment(table, root, (segment) => eachOfSegment(table, segment, visit));
+}
+
+/** For checks: calls `visit` with every block of a table, and with every record. */
+export function eachTableBlock(table: Table, root: number, visit: (block: number) => void): void {
+  if (root !== 0 && depthOf(table, root) > 0) visit(root);
+  eachSegment(table, root, (segment) => {
+    visit(segment);
+    eachOfSegment(table, segment, visit);
+  });
 }
 
 /** Calls `visit` with every record of one segment. */

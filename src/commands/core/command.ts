@@ -69,6 +69,8 @@ const LOCKS_BY_NAME = {
   script: LOCKS_SCRIPT,
 } as const;
 
+const REPLACING: ReadonlySet<string> = new Set(["OW", "RM", "variable_flags"]);
+
 export class Command {
   /** Dense: index into statistics rows and the table's list. Containers count too. */
   readonly id: number;
@@ -102,6 +104,8 @@ export class Command {
   /** Some argument is, or may be, a key. */
   readonly hasKeys: boolean;
   readonly keySpecs: readonly KeySpec[];
+  /** Its purpose may be to replace or remove a key, whatever the type, as SET and DEL do. */
+  readonly replacesKeys: boolean;
   /** Its time is documented as constant, so the statistics that check this include it. */
   readonly isBounded: boolean;
   readonly container: Command | null;
@@ -154,6 +158,7 @@ export class Command {
     this.keySpecs = keySpecs;
     this.hasKeys =
       spec.findKeys !== undefined || keySpecs.some(({ flags }) => !flags.includes("not_key"));
+    this.replacesKeys = keySpecs.some(({ flags }) => flags.some((flag) => REPLACING.has(flag)));
     this.isBounded = /^O\(1\)(?! for each )/.test(spec.complexity);
     this.container = container;
     this.subcommands = new Map();

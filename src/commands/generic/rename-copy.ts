@@ -62,6 +62,10 @@ export function moveRecord(
 ): boolean {
   const kind = from.kindOf(p);
   const expiry = from.expiryOf(p);
+  const { store } = from;
+  // A delta is guarded by the lock of its shard.
+  if (isLarge(kind) && store.shardOf(args.slot[i]!) !== store.shardOf(args.slot[j]!))
+    store.kept.deltas.keepRest(from.blockOf(p));
   const q = isLarge(kind)
     ? to.writer.writeValue(args, j, old, from.blockOf(p), expiry)
     : to.writer.write(args, j, old, kind, from.valueLength(p), expiry);

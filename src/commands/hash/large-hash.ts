@@ -20,6 +20,7 @@ import {
 } from "../../keyspace/values/big-entry.ts";
 import { addElement, beginElements, removeElement } from "../../keyspace/values/elements.ts";
 import {
+  hasDelta,
   headAt,
   settleValue,
   V_COUNT,
@@ -63,6 +64,7 @@ export function addLarge(db: Database, args: Args, p: number, value: Entry, ms: 
   writeValue(db, field, value);
   noteTime(db.store, head, ms);
   db.writer.settle(slot, head, before);
+  if (hasDelta(heap, head)) db.store.kept.deltas.addedElement(head, field);
   return true;
 }
 
@@ -111,7 +113,10 @@ export function setLargeTime(
   return true;
 }
 
-/** Changes the length and expiry of the last element found. Returns it, or 0 if out of memory. */
+/**
+ * Precedes every change of the last element found, and sets its length and expiry. Returns it, or 0
+ * if out of memory.
+ */
 function change(
   db: Database,
   args: Args,
@@ -121,6 +126,7 @@ function change(
   ms: number,
 ): number {
   const { elements, heap } = db.store;
+  if (hasDelta(heap, head)) db.store.kept.deltas.keepElement(head, field);
   const beforeMs = elements.expiryOf(field);
   if (ms === beforeMs && valueLength === elements.valueLength(field)) return field;
   const other = elements.change(db.store.shardOf(args.slot[KEY]!), field, FIELD, valueLength, ms);
@@ -137,6 +143,7 @@ export function removeLarge(db: Database, args: Args, p: number, field: number):
   const { elements, heap } = db.store;
   const slot = args.slot[KEY]!;
   const head = db.blockOf(p);
+  if (hasDelta(heap, head)) db.store.kept.deltas.keepElement(head, field);
   const before = heap.balance;
   unlinkBlock(heap, entryBlock(elements.bytesOf(field), elements.valueAt(field)));
   removeElement(db.store, db.store.shardOf(slot), head, field);

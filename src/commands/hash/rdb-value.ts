@@ -13,7 +13,7 @@
  * We write types 4 and 16. With field TTLs we write 24 and 25, or Valkey's 22.
  */
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
-import { type Database, SAVED } from "../../keyspace/database.ts";
+import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
 import { saveTableStep } from "../../keyspace/snapshot/save-table.ts";
 import { dropEntry, linkEntry, readEntry, takeText } from "../../keyspace/values/big-entry.ts";
 import { beginExactElements } from "../../keyspace/values/elements.ts";
@@ -42,7 +42,7 @@ import { HASH, HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
 import { makeHead } from "./large-expiry.ts";
 import { addCopy, unpack } from "./large-hash.ts";
 import { FIRST_ENTRY, TIME_BYTES_MAX } from "./packed-hash.ts";
-import { earliestField, hashLength, valueText } from "./value.ts";
+import { earliestField, hashLength } from "./value.ts";
 
 const TYPE_PAIRS = 4;
 const TYPE_ZIPMAP = 9;
@@ -81,18 +81,26 @@ function hasTimes(db: Database, p: number): boolean {
   return elements.table.expires(valueWord(heap, db.blockOf(p), V_TABLE)) > 0;
 }
 
+/** Forms of a hash's fields. Any other is the earliest time, from which the fields' times count. */
+const UNTIMED = -1;
+const FOR_VALKEY = -2;
+
 /** For a large hash, `from` is the hash code at which saving resumes. */
-export function saveHash(db: Database, p: number, to: RdbWriter, from: number): number {
+export function saveHash(
+  db: Database,
+  p: number,
+  to: RdbWriter,
+  from: number,
+  defer?: Defer,
+): number {
   const kind = db.kindOf(p);
-  const earliest = earliestField(db, p);
   const isTimed = kind === HASH_PACK_TIMED || (kind === HASH && hasTimes(db, p));
-  if (isTimed && db.store.rdbFormat.version === VALKEY_VERSION)
-    return saveForValkey(db, p, to, from);
-  if (from === 0 && isTimed) {
-    fromNumber(earliest);
-    to.int64(int64.hi, int64.lo);
-  }
+  let form = UNTIMED;
+  if (isTimed)
+    form = db.store.rdbFormat.version === VALKEY_VERSION ? FOR_VALKEY : earliestField(db, p);
+  if (from === 0 && form >= 0) saveTime(form, to);
   const count = hashLength(db, p);
+  if (kind !== HASH && form === FOR_VALKEY) return savePackedForValkey(db, p, to);
   if (kind !== HASH) {
     const start = db.valueAt(p);
     const end = start + db.valueLength(p);
@@ -100,39 +108,41 @@ export function saveHash(db: Database, p: number, to: RdbWriter, from: number): 
     return SAVED;
   }
   if (from === 0) to.count(count);
-  const { elements, heap } = db.store;
-  const root = valueWord(heap, db.blockOf(p), V_TABLE);
-  return saveTableStep(db, root, to, from, (field) => {
-    const ms = elements.expiryOf(field);
-    if (isTimed) to.count(ms === 0 ? 0 : ms - earliest + 1);
-    to.string(elements.bytesOf(field), elements.nameAt(field), elements.valueAt(field));
-    const { source, start, end } = valueText(db, p, field);
-    to.string(source, start, end);
-  });
+  const head = db.blockOf(p);
+  if (defer !== undefined) {
+    defer(head, form, from, 0);
+    return SAVED;
+  }
+  const root = valueWord(db.store.heap, head, V_TABLE);
+  return saveTableStep(db, root, to, from, (field) => saveField(db, field, form, to));
 }
 
-function saveForValkey(db: Database, p: number, to: RdbWriter, from: number): number {
-  const saveTime = (ms: number): void => {
-    fromNumber(ms === 0 ? -1 : ms);
-    to.int64(int64.hi, int64.lo);
-  };
-  if (from === 0) to.count(hashLength(db, p));
-  if (db.kindOf(p) === HASH) {
-    const { elements, heap } = db.store;
-    const root = valueWord(heap, db.blockOf(p), V_TABLE);
-    return saveTableStep(db, root, to, from, (field) => {
-      to.string(elements.bytesOf(field), elements.nameAt(field), elements.valueAt(field));
-      const { source, start, end } = valueText(db, p, field);
-      to.string(source, start, end);
-      saveTime(elements.expiryOf(field));
-    });
-  }
+/** See `ValueAsRdb.saveElement`. */
+export function saveField(db: Database, field: number, form: number, to: RdbWriter): void {
+  const { elements, heap } = db.store;
+  const ms = elements.expiryOf(field);
+  const bytes = elements.bytesOf(field);
+  const at = elements.valueAt(field);
+  if (form >= 0) to.count(ms === 0 ? 0 : ms - form + 1);
+  to.string(bytes, elements.nameAt(field), at);
+  readEntry(heap, bytes, elements.viewOf(field), at, savedValue);
+  to.string(savedValue.source, savedValue.start, savedValue.end);
+  if (form === FOR_VALKEY) saveTime(ms || -1, to);
+}
+
+function saveTime(ms: number, to: RdbWriter): void {
+  fromNumber(ms);
+  to.int64(int64.hi, int64.lo);
+}
+
+function savePackedForValkey(db: Database, p: number, to: RdbWriter): number {
+  to.count(hashLength(db, p));
   const bytes = db.bytesOf(p);
   const end = db.valueAt(p) + db.valueLength(p);
   for (let at = db.valueAt(p) + FIRST_ENTRY, n = 0; at < end; at = entryEnd(bytes, at), n++) {
     if (n % 3 === 2) {
       entryInteger(bytes, at);
-      saveTime(int64ToNumber(int64.hi, int64.lo));
+      saveTime(int64ToNumber(int64.hi, int64.lo) || -1, to);
     } else {
       text.read(bytes, db.viewOf(p), at);
       to.string(text.source, text.start, text.end);
@@ -148,6 +158,7 @@ const value = new Entry();
 const time = new Entry();
 const nameRead = new EntryText();
 const text = new EntryText();
+const savedValue = new EntryText();
 
 /** See `ValueAsRdb.load`. */
 export function loadHash(

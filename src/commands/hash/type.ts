@@ -10,7 +10,7 @@ import { HASH, HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 import { expireFields } from "./field-expiry.ts";
 import { copyLarge } from "./large-hash.ts";
-import { HASH_RDB_TYPES, hashRdbType, loadHash, saveHash } from "./rdb-value.ts";
+import { HASH_RDB_TYPES, hashRdbType, loadHash, saveField, saveHash } from "./rdb-value.ts";
 import { eachField, earliestField, fieldTime, hashLength, nameText, valueText } from "./value.ts";
 
 /** Redis's type number, as used in digests. */
@@ -51,6 +51,7 @@ export const HASH_TYPE: ValueType = {
   rdbTypes: HASH_RDB_TYPES,
   rdbType: hashRdbType,
   save: saveHash,
+  saveElement: saveField,
   load: loadHash,
   due: earliestField,
   expire: expireFields,

@@ -6,13 +6,19 @@ import { copyBytes, moveBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { dropEntry, linkEntry, takeArgument } from "../../keyspace/values/big-entry.ts";
-import { makeValue, settleValue, V_COUNT, valueWord } from "../../keyspace/values/large-value.ts";
+import {
+  hasDelta,
+  makeValue,
+  settleValue,
+  V_COUNT,
+  valueWord,
+} from "../../keyspace/values/large-value.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { FULL } from "../../structures/end-block.ts";
 import { entryEnd, entryTextLength, isReference, writeEntry } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
-import { addBlock, openGap, positionInRun, run, spliceOpen } from "./blocks.ts";
+import { addBlock, keepOpen, openAt, openGap, positionInRun, run, spliceOpen } from "./blocks.ts";
 import { addEntryBytes, exceedsListpack, growEncoding } from "./encoding.ts";
 import { passTaken, removeElement, removeEnd } from "./remove.ts";
 import { COUNT_BYTES, entry, listLength, openRun, seek, writeToPack } from "./value.ts";
@@ -189,12 +195,24 @@ function addArgument(
 
 /** Puts `entry` into a large list, before the element with this index. */
 export function insertEntry(db: Database, shard: number, head: number, index: number): boolean {
-  const at = Math.min(index, valueWord(db.store.heap, head, V_COUNT));
+  const { heap, kept } = db.store;
+  const length = valueWord(heap, head, V_COUNT);
+  const at = Math.min(index, length);
+  if (hasDelta(heap, head)) keepNeighbors(db, head, at, length);
   const isAlone = isReference(entry.bytes, 0);
   const block = openGap(db, shard, head, at, entry.length, isAlone);
   if (block === 0) return false;
   writeToGap(db, head, block);
+  if (hasDelta(heap, head)) kept.deltas.inserted(head, head, at);
   return true;
+}
+
+/** Keeps the blocks that an insertion at `index` may change, which one with a reference is not. */
+function keepNeighbors(db: Database, head: number, index: number, length: number): void {
+  for (let n = Math.max(index - 1, 0); n <= Math.min(index, length - 1); n++) {
+    openAt(db, head, n);
+    if (!isReference(run.source, run.start)) keepOpen(db);
+  }
 }
 
 function writeToGap(db: Database, head: number, block: number): void {
@@ -262,6 +280,7 @@ function replaceInBlock(
 ): number {
   const { heap } = db.store;
   const slot = args.slot[i]!;
+  keepOpen(db);
   const before = heap.balance;
   const block = spliceOpen(db, db.store.shardOf(slot), head, at, removed, entry.length, 0);
   if (block === 0 || block === FULL) return block;

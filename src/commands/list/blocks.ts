@@ -11,6 +11,7 @@ import { keepScratch, type ViewedRange } from "../../base/byte-range.ts";
 import { moveLeaf } from "../../keyspace/compaction/value-moves.ts";
 import type { Database } from "../../keyspace/database.ts";
 import {
+  hasDelta,
   headAt,
   setValueWord,
   V_COUNT,
@@ -24,6 +25,7 @@ import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { FULL } from "../../structures/end-block.ts";
 import { entryBefore, entryEnd } from "../../structures/entry.ts";
+import type { OrderTree } from "../../structures/order-tree.ts";
 
 const FIRST = V_TABLE;
 const TREE = V_TREE;
@@ -77,6 +79,24 @@ export function openAt(db: Database, head: number, index: number): void {
   }
   const within = blockTree.seek(m[at + TREE]!, index - front);
   openBlock(db, head, blockTree.item(), index - within);
+}
+
+/** The block whose first element is `index`. Leaves the open one alone, and moves `cursor`. */
+export function blockFrom(db: Database, cursor: OrderTree, head: number, index: number): number {
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
+  const [first, last] = [valueWord(heap, head, FIRST), valueWord(heap, head, LAST)];
+  if (index === 0) return first;
+  if (index === valueWord(heap, head, V_COUNT) - endBlocks.count(last)) return last;
+  cursor.seek(valueWord(heap, head, TREE), index - endBlocks.count(first));
+  return cursor.item();
+}
+
+/** Keeps the open block for the snapshot. Call before any change of it. */
+export function keepOpen(db: Database): void {
+  const { count, first, head } = run;
+  if (head !== 0 && hasDelta(db.store.heap, head))
+    db.store.kept.deltas.keepRange(head, head, first, count);
 }
 
 /** Opens the block before or after the open one, which must not have changed. It must exist. */

@@ -11,7 +11,8 @@
  */
 
 import type { ViewedRange } from "../../base/byte-range.ts";
-import { type Database, SAVED } from "../../keyspace/database.ts";
+import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
+import { STEP_ELEMENTS } from "../../keyspace/snapshot/save-table.ts";
 import { dropEntry, takeText } from "../../keyspace/values/big-entry.ts";
 import { bigStart } from "../../keyspace/values/big-string.ts";
 import { makeValue, settleValue } from "../../keyspace/values/large-value.ts";
@@ -41,9 +42,9 @@ import {
 import { countEntries } from "../../structures/entry-check.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
 import { AFTER_ALL, fillFirst, insertEntry, PACK_BYTES_MAX } from "./add.ts";
-import { countBlocks, run } from "./blocks.ts";
+import { blockFrom, countBlocks } from "./blocks.ts";
 import { exceedsListpack, growEncoding, isQuicklist } from "./encoding.ts";
-import { COUNT_BYTES, entry, gatherElements, listLength, openRun } from "./value.ts";
+import { COUNT_BYTES, entry, gatherElements, listLength } from "./value.ts";
 
 export const RDB_TEXTS = 1;
 export const RDB_ZIPLIST = 10;
@@ -54,13 +55,16 @@ const TEXT = 1;
 const LISTPACK = 2;
 const ZIPLIST = 3;
 
-/** Elements that `saveList` writes per step. It may overshoot by up to one block. */
-const STEP_ELEMENTS = 512;
-
 const text = new EntryText();
 const old = new OldElements();
 
-export function saveList(db: Database, p: number, to: RdbWriter, from: number): number {
+export function saveList(
+  db: Database,
+  p: number,
+  to: RdbWriter,
+  from: number,
+  defer?: Defer,
+): number {
   const length = listLength(db, p);
   if (db.kindOf(p) === LIST_PACK || !isQuicklist(db.store.heap, db.blockOf(p))) {
     // Write a single listpack, so that Redis keeps the listpack encoding.
@@ -69,15 +73,35 @@ export function saveList(db: Database, p: number, to: RdbWriter, from: number): 
     saveEntries(entry.bytes, 0, entry.length, length, to);
     return SAVED;
   }
-  const end = Math.min(length, from + STEP_ELEMENTS);
-  if (from === 0) to.count(countBlocks(db, db.blockOf(p)));
-  let index = from;
-  const stop = to.length + STEP_BYTES;
-  for (; index < end && to.length < stop; index += run.count) {
-    openRun(db, p, index);
-    saveRun(db, to);
+  const head = db.blockOf(p);
+  if (from === 0) to.count(countBlocks(db, head));
+  if (defer !== undefined) {
+    defer(head, 0, from, length);
+    return SAVED;
   }
-  return index < length ? index : SAVED;
+  const next = saveBlocks(db, head, 0, from, length, to);
+  return next === length ? SAVED : next;
+}
+
+/** See `ValueAsRdb.saveRange`. A step may exceed STEP_ELEMENTS by up to one block. */
+export function saveBlocks(
+  db: Database,
+  head: number,
+  _form: number,
+  first: number,
+  end: number,
+  to: RdbWriter,
+): number {
+  const { endBlocks, savedBlocks } = db.store.ordered;
+  const last = Math.min(first + STEP_ELEMENTS, end);
+  const stop = to.length + STEP_BYTES;
+  let index = first;
+  while (index < last && to.length < stop) {
+    const block = blockFrom(db, savedBlocks, head, index);
+    saveBlock(db, block, to);
+    index += endBlocks.count(block);
+  }
+  return index;
 }
 
 function saveEntries(
@@ -95,16 +119,19 @@ function saveEntries(
   else to.listpack(source, start, end, count);
 }
 
-function saveRun(db: Database, to: RdbWriter): void {
-  const { count, end, source, start } = run;
+function saveBlock(db: Database, block: number, to: RdbWriter): void {
+  const { heap } = db.store;
+  const { endBlocks } = db.store.ordered;
+  const source = heap.u8[block >>> CHUNK_SHIFT]!;
+  const start = endBlocks.start(block);
   if (!isReference(source, start)) {
-    saveEntries(source, start, end, count, to);
+    saveEntries(source, start, endBlocks.end(block), endBlocks.count(block), to);
     return;
   }
-  const block = referencePointer(source, start);
-  const at = bigStart(block);
+  const string = referencePointer(source, start);
+  const at = bigStart(string);
   to.count(TEXT);
-  to.string(db.store.heap.u8[block >>> CHUNK_SHIFT]!, at, at + referenceLength(source, start));
+  to.string(heap.u8[string >>> CHUNK_SHIFT]!, at, at + referenceLength(source, start));
 }
 
 /** See `ValueAsRdb.load`. `left` counts the remaining strings or packed nodes. */

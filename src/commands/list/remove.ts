@@ -5,10 +5,11 @@ import { moveBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY } from "../../keyspace/record-writer.ts";
 import { entryBlock, passEntry, unlinkBlock } from "../../keyspace/values/big-entry.ts";
+import { hasDelta } from "../../keyspace/values/large-value.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { entryEnd, isReference } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
-import { openNeighbor, positionInRun, run, spliceOpen, tidyOpen } from "./blocks.ts";
+import { keepOpen, openNeighbor, positionInRun, run, spliceOpen, tidyOpen } from "./blocks.ts";
 import { addEntryBytes, entryBytesOf, isQuicklist, leaveQuicklist } from "./encoding.ts";
 import { findWanted } from "./search.ts";
 import {
@@ -49,6 +50,7 @@ function removeOpen(
   const slot = args.slot[i]!;
   const shard = db.store.shardOf(slot);
   const before = heap.balance;
+  if (hasDelta(heap, head)) db.store.kept.deltas.removed(head, head, run.first, count);
   spliceOpen(db, shard, head, from, to - from, 0, -count);
   tidyOpen(db, shard, head);
   addEntryBytes(heap, head, from - to);
@@ -56,8 +58,9 @@ function removeOpen(
   return p;
 }
 
-/** Frees the out-of-line string, if any, of the open run's entry at `at`, before its removal. */
+/** Precedes the removal of the open run's entry at `at`, and frees any out-of-line string. */
 function releaseEntry(db: Database, args: Args, i: number, p: number, at: number): void {
+  keepOpen(db);
   const block = entryBlock(run.source, at);
   if (block === 0) return;
   const { heap } = db.store;
@@ -73,6 +76,7 @@ export function passTaken(db: Database, args: Args, i: number, p: number, isLeft
   if (!isReference(entry.bytes, 0)) return;
   const { heap } = db.store;
   const at = seek(db, p, isLeft ? 0 : listLength(db, p) - 1);
+  keepOpen(db);
   const before = heap.balance;
   passEntry(heap, run.source, at);
   settleReference(db, args, i, p, before);

@@ -24,6 +24,7 @@ import {
   RDB_TEXTS,
   RDB_ZIPLIST,
   RDB_ZIPLISTS,
+  saveBlocks,
   saveList,
 } from "./rdb-value.ts";
 import { listLength, openRun, seek } from "./value.ts";
@@ -44,6 +45,7 @@ export const LIST_TYPE: ValueType = {
   rdbTypes: [RDB_TEXTS, RDB_ZIPLIST, RDB_ZIPLISTS, RDB_LISTPACKS],
   rdbType: () => RDB_LISTPACKS,
   save: saveList,
+  saveRange: saveBlocks,
   load: loadList,
   digest(db, p, into) {
     into.mix(TYPE_NUMBER);

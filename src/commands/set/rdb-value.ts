@@ -8,7 +8,7 @@
  * A set loads as a listpack and gets its final encoding at the end, unless it outgrows that first.
  */
 import { int64 } from "../../base/int64.ts";
-import { type Database, SAVED } from "../../keyspace/database.ts";
+import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
 import { saveTableStep } from "../../keyspace/snapshot/save-table.ts";
 import { addElement } from "../../keyspace/values/elements.ts";
 import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
@@ -28,7 +28,7 @@ import { MEMBER, SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
 import { fitsInts, hasTooMany } from "./encoding.ts";
 import { LoadedMembers } from "./loaded-members.ts";
 import { Member } from "./member.ts";
-import { loadEntry, loadMember, PACK_AT, SetMembers } from "./members.ts";
+import { loadEntry, PACK_AT, SetMembers } from "./members.ts";
 import { SortedInts } from "./sorted-ints.ts";
 import { setSize } from "./value.ts";
 
@@ -52,7 +52,13 @@ export function setRdbType(db: Database, p: number): number {
 }
 
 /** For a large set, `from` is the hash code at which saving resumes. */
-export function saveSet(db: Database, p: number, to: RdbWriter, from: number): number {
+export function saveSet(
+  db: Database,
+  p: number,
+  to: RdbWriter,
+  from: number,
+  defer?: Defer,
+): number {
   const kind = db.kindOf(p);
   if (kind === SET_INTS) {
     const start = db.valueAt(p);
@@ -63,19 +69,25 @@ export function saveSet(db: Database, p: number, to: RdbWriter, from: number): n
   if (from === 0) to.count(setSize(db, p));
   if (kind === SET_PACK) {
     members.begin(db, p);
-    while (members.next(member)) saveMember(to);
+    while (members.next(member)) {
+      member.toText();
+      to.string(member.source, member.start, member.end);
+    }
     return SAVED;
   }
-  const root = valueWord(db.store.heap, db.blockOf(p), V_TABLE);
-  return saveTableStep(db, root, to, from, (element) => {
-    loadMember(db, 0, element, member);
-    saveMember(to);
-  });
+  const head = db.blockOf(p);
+  if (defer !== undefined) {
+    defer(head, 0, from, 0);
+    return SAVED;
+  }
+  const root = valueWord(db.store.heap, head, V_TABLE);
+  return saveTableStep(db, root, to, from, (element) => saveMember(db, element, 0, to));
 }
 
-function saveMember(to: RdbWriter): void {
-  member.toText();
-  to.string(member.source, member.start, member.end);
+/** See `ValueAsRdb.saveElement`. */
+export function saveMember(db: Database, element: number, _form: number, to: RdbWriter): void {
+  const { elements } = db.store;
+  to.string(elements.bytesOf(element), elements.nameAt(element), elements.valueAt(element));
 }
 
 /** See `ValueAsRdb.load`. */

@@ -6,7 +6,7 @@ import { SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
 import { makeLarge } from "./build.ts";
 import { Member } from "./member.ts";
 import { SetMembers } from "./members.ts";
-import { loadSet, SET_RDB_TYPES, saveSet, setRdbType } from "./rdb-value.ts";
+import { loadSet, SET_RDB_TYPES, saveMember, saveSet, setRdbType } from "./rdb-value.ts";
 import { setSize } from "./value.ts";
 
 /** Redis's type number, as used in digests. */
@@ -28,6 +28,7 @@ export const SET_TYPE: ValueType = {
   rdbTypes: SET_RDB_TYPES,
   rdbType: setRdbType,
   save: saveSet,
+  saveElement: saveMember,
   load: loadSet,
   digest(db, p, into) {
     into.mix(TYPE_NUMBER);

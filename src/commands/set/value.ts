@@ -9,7 +9,7 @@ import { moveBytes } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KEEP_EXPIRY, NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { addElement, removeElement } from "../../keyspace/values/elements.ts";
-import { V_COUNT, V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
+import { hasDelta, V_COUNT, V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";
@@ -158,7 +158,9 @@ function addToTable(db: Database, args: Args, key: number, p: number, member: Me
   const before = store.heap.balance;
   const element = addElement(store, store.shardOf(slot), head, MEMBER, 0);
   db.writer.settle(slot, head, before);
-  return element === 0 ? 0 : p;
+  if (element === 0) return 0;
+  if (hasDelta(store.heap, head)) store.kept.deltas.addedElement(head, element);
+  return p;
 }
 
 function addToPack(db: Database, args: Args, key: number, p: number, member: Member): number {
@@ -264,6 +266,7 @@ function removeFromTable(db: Database, slot: number, p: number, member: Member):
   if (element === 0) return;
   const { store } = db;
   const head = db.blockOf(p);
+  if (hasDelta(store.heap, head)) store.kept.deltas.keepElement(head, element);
   const before = store.heap.balance;
   removeElement(store, store.shardOf(slot), head, element);
   db.writer.settle(slot, head, before);

@@ -15,6 +15,7 @@ import {
   removeElement,
 } from "../../keyspace/values/elements.ts";
 import {
+  hasDelta,
   makeValue,
   settleValue,
   setValueWord,
@@ -76,9 +77,30 @@ export function addTo(
   const root = isLikelyLast
     ? scoreTree.append(shard, tree, score, element)
     : scoreTree.insert(shard, tree, score, element);
-  if (root === 0) removeElement(store, shard, head, element);
-  else setValueWord(heap, head, V_TREE, root);
-  return root !== 0;
+  if (root === 0) {
+    removeElement(store, shard, head, element);
+    return false;
+  }
+  setValueWord(heap, head, V_TREE, root);
+  if (hasDelta(heap, head))
+    store.kept.deltas.inserted(head, head, positionOf(store, head, element));
+  return true;
+}
+
+/** A member's position for a snapshot, which writes the last one first. Moves the cursor to it. */
+function positionOf(store: StoreContext, head: number, member: number): number {
+  const { scoreTree } = store.ordered;
+  const root = valueWord(store.heap, head, V_TREE);
+  scoreTree.find(root, store.elements.scoreOf(member), member);
+  return scoreTree.total(root) - 1 - scoreTree.rank();
+}
+
+/** Keeps a member for the snapshot before it moves or goes. Returns its position, or -1. */
+function keepMember(store: StoreContext, head: number, member: number): number {
+  if (!hasDelta(store.heap, head)) return -1;
+  const position = positionOf(store, head, member);
+  store.kept.deltas.keepRange(head, head, position, 1);
+  return position;
 }
 
 /** Gives a member another score. */
@@ -97,11 +119,15 @@ export function moveLarge(
   const head = db.blockOf(p);
   const before = heap.balance;
   const from = elements.scoreOf(member);
+  const position = keepMember(db.store, head, member);
   const root = scoreTree.move(shard, valueWord(heap, head, V_TREE), from, score, member);
   if (root === 0) return false;
   setValueWord(heap, head, V_TREE, root);
   elements.setScore(member, score);
   db.writer.settle(slot, head, before);
+  if (position < 0) return true;
+  db.store.kept.deltas.removed(head, head, position, 1);
+  db.store.kept.deltas.inserted(head, head, positionOf(db.store, head, member));
   return true;
 }
 
@@ -127,6 +153,8 @@ function removeHere(db: Database, args: Args, key: number, p: number, member: nu
   const shard = db.store.shardOf(slot);
   const head = db.blockOf(p);
   const before = heap.balance;
+  const position = keepMember(db.store, head, member);
+  if (position >= 0) db.store.kept.deltas.removed(head, head, position, 1);
   const root = scoreTree.remove(shard, valueWord(heap, head, V_TREE));
   setValueWord(heap, head, V_TREE, root);
   removeElement(db.store, shard, head, member);

@@ -12,7 +12,9 @@
  */
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { parseDouble } from "../../base/double.ts";
-import { type Database, SAVED } from "../../keyspace/database.ts";
+import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
+import { STEP_ELEMENTS } from "../../keyspace/snapshot/save-table.ts";
+import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import {
   LOAD_BAD,
   LOADED,
@@ -32,7 +34,6 @@ import { loadEntry } from "../set/members.ts";
 import { mayHave } from "./encoding.ts";
 import { addTo } from "./large-sorted-set.ts";
 import { FIRST_PLACE, packedCount } from "./packed-sorted-set.ts";
-import { RankedMembers } from "./ranked-members.ts";
 import { compareNames, encodeScore, readScore, SCORE_ENTRY_MAX } from "./score.ts";
 import { sortedSetSize } from "./value.ts";
 
@@ -47,10 +48,6 @@ export const SORTED_SET_RDB_TYPES: readonly number[] = [
   TYPE_LISTPACK,
 ];
 
-/** Members of a large sorted set that one step writes. */
-const SAVED_AT_ONCE = 512;
-
-const members = new RankedMembers();
 const member = new Member();
 /** Holds an earlier member while `member` is in use. */
 const early = new Member();
@@ -67,7 +64,13 @@ export function sortedSetRdbType(db: Database, p: number): number {
  * For a large set, `from` counts the members already written. As in Redis, they are written in
  * reverse, so that loading always inserts at the front.
  */
-export function saveSortedSet(db: Database, p: number, to: RdbWriter, from: number): number {
+export function saveSortedSet(
+  db: Database,
+  p: number,
+  to: RdbWriter,
+  from: number,
+  defer?: Defer,
+): number {
   if (db.kindOf(p) === ZSET_PACK) {
     const start = db.valueAt(p);
     const end = start + db.valueLength(p);
@@ -76,17 +79,37 @@ export function saveSortedSet(db: Database, p: number, to: RdbWriter, from: numb
   }
   const size = sortedSetSize(db, p);
   if (from === 0) to.count(size);
-  const end = Math.min(from + SAVED_AT_ONCE, size);
-  members.begin(db, p, size - 1 - from, true);
-  const stop = to.length + STEP_BYTES;
-  for (let i = from; i < end; i++) {
-    if (to.length >= stop) return i;
-    members.next(member);
-    member.toText();
-    to.string(member.source, member.start, member.end);
-    to.double(members.score());
+  const head = db.blockOf(p);
+  if (defer !== undefined) {
+    defer(head, 0, from, size);
+    return SAVED;
   }
-  return end === size ? SAVED : end;
+  const next = saveMembers(db, head, 0, from, size, to);
+  return next === size ? SAVED : next;
+}
+
+/** See `ValueAsRdb.saveRange`. Positions count from the last member. */
+export function saveMembers(
+  db: Database,
+  head: number,
+  _form: number,
+  first: number,
+  end: number,
+  to: RdbWriter,
+): number {
+  const { elements, heap } = db.store;
+  const tree = db.store.ordered.savedItems;
+  const root = valueWord(heap, head, V_TREE);
+  const last = Math.min(first + STEP_ELEMENTS, end);
+  const stop = to.length + STEP_BYTES;
+  tree.seek(root, tree.total(root) - 1 - first);
+  let position = first;
+  for (let p = tree.item(); position < last && to.length < stop; p = tree.previous()) {
+    to.string(elements.bytesOf(p), elements.nameAt(p), elements.valueAt(p));
+    to.double(tree.key());
+    position++;
+  }
+  return position;
 }
 
 /** See `ValueAsRdb.load`. */

@@ -12,6 +12,7 @@ import { RankedMembers } from "./ranked-members.ts";
 import {
   loadSortedSet,
   SORTED_SET_RDB_TYPES,
+  saveMembers,
   saveSortedSet,
   sortedSetRdbType,
 } from "./rdb-value.ts";
@@ -31,6 +32,7 @@ export const SORTED_SET_TYPE: ValueType = {
   rdbTypes: SORTED_SET_RDB_TYPES,
   rdbType: sortedSetRdbType,
   save: saveSortedSet,
+  saveRange: saveMembers,
   load: loadSortedSet,
   digest(db, p, into) {
     into.mix(TYPE_NUMBER);

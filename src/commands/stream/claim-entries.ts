@@ -84,16 +84,16 @@ export function claim(
   }
   if (pending !== 0) {
     if (!isIdle(heap, pending, now, terms.idleMs)) return "left";
-    if (!givePending(db, shard, group, pending, consumer)) return "full";
+    if (!givePending(db, shard, head, group, pending, consumer)) return "full";
   } else {
     if (!terms.isForced) return "left";
     pending = addPending(db, shard, head, group, consumer, id);
     if (pending === 0) return "full";
-    setDelivery(db, shard, group, pending, now, 1);
+    setDelivery(db, shard, head, group, pending, now, 1);
   }
   const before = deliveriesOf(heap, pending);
   const times = terms.deliveries >= 0 ? terms.deliveries : before + (terms.isQuiet ? 0 : 1);
-  setDelivery(db, shard, group, pending, terms.unixMs, times);
+  setDelivery(db, shard, head, group, pending, terms.unixMs, times);
   if (terms.unixMs < now) Atomics.add(db.store.control, H_BACKDATED, 1);
   setActive(db, consumer, now);
   claimed.add(id);

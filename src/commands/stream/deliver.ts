@@ -83,9 +83,9 @@ function give(
 ): boolean {
   let pending = findPending(db, group, id);
   if (pending === 0) pending = addPending(db, shard, head, group, consumer, id);
-  else if (!givePending(db, shard, group, pending, consumer)) return false;
+  else if (!givePending(db, shard, head, group, pending, consumer)) return false;
   if (pending === 0) return false;
-  setDelivery(db, shard, group, pending, db.store.stampMs, 1);
+  setDelivery(db, shard, head, group, pending, db.store.stampMs, 1);
   return true;
 }
 
@@ -205,8 +205,8 @@ function replyIdle(
     const pending = findPending(db, group, from);
     const idleMs = Math.max(now - deliveredAt(heap, pending), 0);
     const deliveries = deliveriesOf(heap, pending);
-    if (!givePending(db, shard, group, pending, consumer)) return n;
-    setDelivery(db, shard, group, pending, now, deliveries + 1);
+    if (!givePending(db, shard, head, group, pending, consumer)) return n;
+    setDelivery(db, shard, head, group, pending, now, deliveries + 1);
     entries.begin(db, head, from, from);
     entries.next();
     entries.reply(reply, 2);
@@ -285,6 +285,7 @@ function replyOld(
       setDelivery(
         db,
         db.store.shardOf(args.slot[names.key]!),
+        head,
         group,
         pending,
         now,

@@ -23,6 +23,7 @@ import {
   blockBefore,
   blockWith,
   firstBlock,
+  keepBlock,
   removeBlock,
   V_FIRST_ID,
   writeId,
@@ -78,6 +79,7 @@ export function deleteEntry(db: Database, shard: number, head: number, at: Strea
     removeBlock(db, shard, head, block);
     return false;
   }
+  keepBlock(db, head, block);
   at.source[at.at]! |= DELETED;
   addToBlockWord(heap, block, B_LIVE, -1);
   addToBlockWord(heap, block, B_DELETED, 1);

@@ -59,6 +59,11 @@ export function noGroupOfKey(args: Args, key: number, group: number): string {
   return `NOGROUP No such consumer group '${groupName}' for key name '${name}'`;
 }
 
+/** Names a group's released entries to a snapshot's delta. No block begins at this address. */
+export function releasedOwner(group: number): number {
+  return group + 1;
+}
+
 export function entriesRead(heap: Heap, group: number): number {
   return doubleAt(heap, group, V_OWN);
 }

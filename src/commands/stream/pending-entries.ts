@@ -12,7 +12,7 @@
  */
 
 import type { Database } from "../../keyspace/database.ts";
-import { setValueWord, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
+import { hasDelta, setValueWord, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import type { BlockMover } from "../../memory/block-mover.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
@@ -24,7 +24,7 @@ import {
 } from "../../structures/element.ts";
 import { PROBE } from "../../structures/order-tree.ts";
 import { compareToItem, ITEM_ID, itemKey, type StreamId } from "../../structures/stream-id.ts";
-import { consumerTree, setConsumerTree, V_BY_TIME, V_RELEASED } from "./groups.ts";
+import { consumerTree, releasedOwner, setConsumerTree, V_BY_TIME, V_RELEASED } from "./groups.ts";
 import { addParts, doubleAt, setDoubleAt } from "./value.ts";
 
 /**
@@ -65,26 +65,60 @@ export function deliveriesOf(heap: Heap, pending: number): number {
 export function setDelivery(
   db: Database,
   shard: number,
+  head: number,
   group: number,
   pending: number,
   unixMs: number,
   times: number,
 ): void {
   const { heap } = db.store;
-  takeFrom(db, shard, group, V_BY_TIME, pending);
+  keepDelivery(db, head, group, pending);
+  takeFromIndex(db, shard, group, pending);
   setDoubleAt(heap, pending, PENDING_TIME, unixMs);
   setDoubleAt(heap, pending, PENDING_DELIVERIES, times);
   if (valueWord(heap, group, V_BY_TIME) !== 0) addToIndex(db, shard, group, pending);
 }
 
-/** Takes an entry out of a tree that is ordered by time or rank, if it is there. */
-function takeFrom(db: Database, shard: number, group: number, word: number, pending: number): void {
+/** Keeps an entry's time and count of deliveries for the snapshot, before they change. */
+function keepDelivery(db: Database, head: number, group: number, pending: number): void {
   const { heap } = db.store;
+  if (!hasDelta(heap, head)) return;
   const { idTree } = db.store.ordered;
-  const root = valueWord(heap, group, word);
-  const key = timeOrRank(heap, pending);
-  if (root === 0 || idTree.find(root, key, pending) !== pending || idTree.key() !== key) return;
-  setValueWord(heap, group, word, idTree.remove(shard, root));
+  idTree.find(valueWord(heap, group, V_TREE), itemKey(heap, pending), pending);
+  db.store.kept.deltas.keepRange(head, group, idTree.rank(), 1);
+}
+
+/** Tells the snapshot that the tree of `owner`, with this root, has got an entry. */
+function noteAdded(db: Database, head: number, owner: number, root: number, pending: number): void {
+  const { heap } = db.store;
+  if (!hasDelta(heap, head)) return;
+  const { idTree } = db.store.ordered;
+  idTree.find(root, itemKey(heap, pending), pending);
+  db.store.kept.deltas.inserted(head, owner, idTree.rank());
+}
+
+/** Takes the entry at the cursor out of the tree of `owner`, which a snapshot saves. */
+function takeHere(db: Database, shard: number, head: number, owner: number, root: number): number {
+  const { idTree } = db.store.ordered;
+  if (hasDelta(db.store.heap, head)) {
+    db.store.kept.deltas.keepRange(head, owner, idTree.rank(), 1);
+    db.store.kept.deltas.removed(head, owner, idTree.rank(), 1);
+  }
+  return idTree.remove(shard, root);
+}
+
+/** Moves the cursor to an entry in a tree ordered by time or rank. False if it is absent. */
+function findByTime(db: Database, root: number, pending: number): boolean {
+  const { idTree } = db.store.ordered;
+  const key = timeOrRank(db.store.heap, pending);
+  return root !== 0 && idTree.find(root, key, pending) === pending && idTree.key() === key;
+}
+
+function takeFromIndex(db: Database, shard: number, group: number, pending: number): void {
+  const { heap } = db.store;
+  const root = valueWord(heap, group, V_BY_TIME);
+  if (findByTime(db, root, pending))
+    setValueWord(heap, group, V_BY_TIME, db.store.ordered.idTree.remove(shard, root));
 }
 
 /** If out of memory, drops the index and returns false. */
@@ -114,6 +148,7 @@ export function indexByTime(db: Database, shard: number, group: number): boolean
 export function releasePending(
   db: Database,
   shard: number,
+  head: number,
   group: number,
   pending: number,
   times: number,
@@ -123,6 +158,7 @@ export function releasePending(
   const old = valueWord(heap, group, V_RELEASED);
   const last = idTree.last(old);
   if (last === pending) {
+    keepDelivery(db, head, group, pending);
     setDoubleAt(heap, pending, PENDING_DELIVERIES, times);
     return true;
   }
@@ -130,9 +166,9 @@ export function releasePending(
   const root = idTree.insert(shard, old, rank, pending);
   if (root === 0) return false;
   setValueWord(heap, group, V_RELEASED, root);
-  takeFromHolder(db, shard, group, pending);
+  takeFromHolder(db, shard, head, group, pending);
   setConsumer(heap, pending, 0);
-  setDelivery(db, shard, group, pending, rank, times);
+  setDelivery(db, shard, head, group, pending, rank, times);
   return true;
 }
 
@@ -172,7 +208,7 @@ export function addPending(
   id: StreamId,
 ): number {
   const pending = addUnowned(db, shard, head, group, id);
-  if (pending === 0 || givePending(db, shard, group, pending, consumer)) return pending;
+  if (pending === 0 || givePending(db, shard, head, group, pending, consumer)) return pending;
   removePending(db, shard, head, group, pending);
   return 0;
 }
@@ -200,6 +236,7 @@ export function addUnowned(
   }
   setValueWord(heap, group, V_TREE, root);
   addParts(heap, head, 1);
+  noteAdded(db, head, group, root, pending);
   return pending;
 }
 
@@ -207,6 +244,7 @@ export function addUnowned(
 export function givePending(
   db: Database,
   shard: number,
+  head: number,
   group: number,
   pending: number,
   consumer: number,
@@ -217,23 +255,33 @@ export function givePending(
   const root = idTree.insert(shard, consumerTree(db, consumer), itemKey(heap, pending), pending);
   if (root === 0) return false;
   setConsumerTree(db, consumer, root);
-  takeFromHolder(db, shard, group, pending);
+  noteAdded(db, head, consumer, root, pending);
+  takeFromHolder(db, shard, head, group, pending);
   setConsumer(heap, pending, consumer);
   return true;
 }
 
 /** Takes an entry out of the tree of its consumer, or of released entries. */
-function takeFromHolder(db: Database, shard: number, group: number, pending: number): void {
+function takeFromHolder(
+  db: Database,
+  shard: number,
+  head: number,
+  group: number,
+  pending: number,
+): void {
   const { heap } = db.store;
   const { idTree } = db.store.ordered;
   const consumer = consumerOf(heap, pending);
   if (consumer === 0) {
-    takeFrom(db, shard, group, V_RELEASED, pending);
+    const released = valueWord(heap, group, V_RELEASED);
+    if (!findByTime(db, released, pending)) return;
+    const rest = takeHere(db, shard, head, releasedOwner(group), released);
+    setValueWord(heap, group, V_RELEASED, rest);
     return;
   }
   const root = consumerTree(db, consumer);
   idTree.find(root, itemKey(heap, pending), pending);
-  setConsumerTree(db, consumer, idTree.remove(shard, root));
+  setConsumerTree(db, consumer, takeHere(db, shard, head, consumer, root));
 }
 
 export function removePending(
@@ -245,11 +293,11 @@ export function removePending(
 ): void {
   const { heap } = db.store;
   const { idTree } = db.store.ordered;
-  takeFromHolder(db, shard, group, pending);
-  takeFrom(db, shard, group, V_BY_TIME, pending);
+  takeFromHolder(db, shard, head, group, pending);
+  takeFromIndex(db, shard, group, pending);
   const root = valueWord(heap, group, V_TREE);
   idTree.find(root, itemKey(heap, pending), pending);
-  setValueWord(heap, group, V_TREE, idTree.remove(shard, root));
+  setValueWord(heap, group, V_TREE, takeHere(db, shard, head, group, root));
   heap.free(shard, pending);
   addParts(heap, head, -1);
 }

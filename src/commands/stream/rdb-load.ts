@@ -237,7 +237,7 @@ class Loading {
     const pending = findPending(db, group, id);
     if (pending === 0 || consumerOf(heap, pending) !== 0) return LOAD_BAD;
     const before = idTree.total(valueWord(heap, group, V_RELEASED));
-    if (!releasePending(db, shard, group, pending, deliveriesOf(heap, pending)))
+    if (!releasePending(db, shard, this.head, group, pending, deliveriesOf(heap, pending)))
       return LOAD_NO_MEMORY;
     this.released--;
     this.unowned--;
@@ -336,7 +336,7 @@ class Loading {
     if (findPending(db, this.group, id) !== 0) return LOAD_BAD;
     const pending = addUnowned(db, shard, this.head, this.group, id);
     if (pending === 0) return LOAD_NO_MEMORY;
-    setDelivery(db, shard, this.group, pending, Math.max(unixMs, 0), deliveries);
+    setDelivery(db, shard, this.head, this.group, pending, Math.max(unixMs, 0), deliveries);
     this.pending--;
     this.unowned++;
     return LOADED;
@@ -366,7 +366,8 @@ class Loading {
     takeRawId(from, id);
     const pending = findPending(db, this.group, id);
     if (pending === 0 || consumerOf(heap, pending) !== 0) return LOAD_BAD;
-    if (!givePending(db, shard, this.group, pending, this.consumer)) return LOAD_NO_MEMORY;
+    if (!givePending(db, shard, this.head, this.group, pending, this.consumer))
+      return LOAD_NO_MEMORY;
     this.owned--;
     this.unowned--;
     return LOADED;

@@ -25,7 +25,7 @@
 
 import { copyLong } from "../../base/bytes.ts";
 import { fromNumber, int64 } from "../../base/int64.ts";
-import { type Database, SAVED } from "../../keyspace/database.ts";
+import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
 import { readEntry } from "../../keyspace/values/big-entry.ts";
 import { bigStart } from "../../keyspace/values/big-string.ts";
 import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
@@ -56,6 +56,7 @@ import {
   countNamed,
   eachNamed,
   entriesRead,
+  releasedOwner,
   seenAt,
   UNKNOWN,
   V_DELIVERED,
@@ -116,30 +117,62 @@ export function streamRdbType(db: Database, p: number): number {
   return db.store.rdbFormat.version < ACTIVE_VERSION ? RDB_STREAM_COUNTED : RDB_STREAM_ACTIVE;
 }
 
-/** Selects the range of a stream's parts that one step writes. */
+/** The forms of a stream's ordered structures. Their owners are named beside them. */
+const BLOCKS = 0; // the stream's head
+const DELIVERIES = 1; // a group
+const CONSUMED = 2; // a consumer
+const RELEASED = 3; // `releasedOwner` of a group
+
+/** Selects and writes the range of a stream's parts that belongs to one step. */
 class Step {
-  /** The range to write, within the parts last passed to `take`. */
-  first = 0;
-  end = 0;
   /** Parts that the next step passes over. */
   next: number;
   private skip: number;
   private left: number = STEP_PARTS;
+  private readonly db: Database;
+  private readonly to: RdbWriter;
+  private readonly defer: Defer | undefined;
 
-  constructor(from: number) {
+  constructor(db: Database, to: RdbWriter, from: number, defer: Defer | undefined) {
+    this.db = db;
+    this.to = to;
     this.next = from;
     this.skip = from;
+    this.defer = defer;
   }
 
-  /** Advances over `parts` parts. True if this step must write any of them. */
-  take(parts: number, weight = 1): boolean {
-    this.first = Math.min(this.skip, parts);
-    this.skip -= this.first;
-    const taken = Math.min(Math.floor(this.left / weight), parts - this.first);
-    this.end = this.first + taken;
-    this.next += taken;
-    this.left = this.end < parts ? 0 : this.left - taken * weight;
-    return taken > 0;
+  /** Advances over one part. True if this step must write it. */
+  take(): boolean {
+    if (this.pass(1) === 1 || this.isOver) return false;
+    this.next++;
+    this.left--;
+    return true;
+  }
+
+  /** Advances over the `count` positions of an ordered structure, and writes this step's. */
+  range(owner: number, form: number, count: number): void {
+    const first = this.pass(count);
+    if (first === count || this.isOver) return;
+    if (this.defer !== undefined) {
+      this.defer(owner, form, first, count);
+      this.next += count - first;
+      return;
+    }
+    const weight = form === BLOCKS ? BLOCK_WEIGHT : 1;
+    const most = Math.min(first + Math.ceil(this.left / weight), count);
+    let end = first;
+    const stop = this.to.length + STEP_BYTES;
+    while (end < most && this.to.length < stop)
+      end = saveStreamRange(this.db, owner, form, end, most, this.to);
+    this.next += end - first;
+    this.left = end < count ? 0 : Math.max(this.left - (end - first) * weight, 0);
+  }
+
+  /** How many of the next `parts` earlier steps have written. */
+  private pass(parts: number): number {
+    const passed = Math.min(this.skip, parts);
+    this.skip -= passed;
+    return passed;
   }
 
   /** Resuming scans the table, so each step writes proportionally more to keep the save linear. */
@@ -153,27 +186,52 @@ class Step {
 }
 
 /** See `ValueAsRdb.save`. `from` is the number of parts that were written. */
-export function saveStream(db: Database, p: number, to: RdbWriter, from: number): number {
+export function saveStream(
+  db: Database,
+  p: number,
+  to: RdbWriter,
+  from: number,
+  defer?: Defer,
+): number {
   const head = db.blockOf(p);
   const type = streamRdbType(db, p);
-  const step = new Step(from);
+  const step = new Step(db, to, from, defer);
   step.walks(countNamed(db, head));
   const blocks = countBlocks(db, head);
   if (from === 0) to.count(blocks);
-  if (step.take(blocks, BLOCK_WEIGHT)) {
-    const stop = to.length + STEP_BYTES;
-    for (let n = step.first; n < step.end; n++) {
-      // The blocks are the first parts.
-      if (to.length >= stop) return n;
-      saveBlock(db.store.heap, blockAt(db, head, n), to);
-    }
-  }
-  if (step.take(1)) saveCounters(db, head, to);
+  step.range(head, BLOCKS, blocks);
+  if (step.take()) saveCounters(db, head, to);
   eachNamed(db, head, (element) => {
     if (!step.isOver) saveGroup(db, element, type, step, to);
   });
   if (type >= RDB_STREAM_PRODUCERS) saveProducers(db, head, step, to);
   return step.isOver ? step.next : SAVED;
+}
+
+/** See `ValueAsRdb.saveRange`. */
+export function saveStreamRange(
+  db: Database,
+  owner: number,
+  form: number,
+  first: number,
+  end: number,
+  to: RdbWriter,
+): number {
+  const { heap } = db.store;
+  if (form === BLOCKS) {
+    saveBlock(heap, blockAt(db, db.store.ordered.savedItems, owner, first), to);
+    return first + 1;
+  }
+  const last = Math.min(first + STEP_PARTS, end);
+  savePending(db, pendingTree(db, owner, form), first, last, form === DELIVERIES, to);
+  return last;
+}
+
+function pendingTree(db: Database, owner: number, form: number): number {
+  const { heap } = db.store;
+  if (form === CONSUMED) return consumerTree(db, owner);
+  if (form === DELIVERIES) return valueWord(heap, owner, V_TREE);
+  return valueWord(heap, owner - releasedOwner(0), V_RELEASED);
 }
 
 /** Puts `id` into `idBytes`. */
@@ -279,9 +337,8 @@ function saveGroup(db: Database, element: number, type: number, step: Step, to: 
   const { elements, heap } = db.store;
   const { idTree } = db.store.ordered;
   const group = elements.pointerOf(element);
-  const root = valueWord(heap, group, V_TREE);
-  const count = idTree.total(root);
-  if (step.take(1)) {
+  const count = idTree.total(valueWord(heap, group, V_TREE));
+  if (step.take()) {
     saveName(db, element, to);
     saveId(heap, group, V_DELIVERED, to);
     const read = entriesRead(heap, group);
@@ -289,30 +346,29 @@ function saveGroup(db: Database, element: number, type: number, step: Step, to: 
     else to.count(read);
     to.count(count);
   }
-  if (step.take(count)) savePending(db, root, step, true, to);
-  if (step.take(1)) to.count(countNamed(db, group));
+  step.range(group, DELIVERIES, count);
+  if (step.take()) to.count(countNamed(db, group));
   if (step.isOver) return;
   step.walks(countNamed(db, group));
   eachNamed(db, group, (consumer) => {
-    const own = consumerTree(db, consumer);
-    const ownCount = idTree.total(own);
-    if (step.take(1)) {
+    const ownCount = idTree.total(consumerTree(db, consumer));
+    if (step.take()) {
       saveName(db, consumer, to);
       saveTime(seenAt(db, consumer), to);
       if (type >= RDB_STREAM_ACTIVE) saveTime(activeAt(db, consumer), to);
       to.count(ownCount);
     }
-    if (step.take(ownCount)) savePending(db, own, step, false, to);
+    step.range(consumer, CONSUMED, ownCount);
   });
   if (type < RDB_STREAM_RELEASED) return;
-  const released = valueWord(heap, group, V_RELEASED);
-  if (step.take(1)) to.count(idTree.total(released));
-  if (step.take(idTree.total(released))) savePending(db, released, step, false, to);
+  const released = idTree.total(valueWord(heap, group, V_RELEASED));
+  if (step.take()) to.count(released);
+  step.range(releasedOwner(group), RELEASED, released);
 }
 
 function saveProducers(db: Database, head: number, step: Step, to: RdbWriter): void {
   const state = stateOf(db, head);
-  if (step.take(1)) {
+  if (step.take()) {
     to.count(figureOf(db, head, DURATION));
     to.count(figureOf(db, head, MAX_SIZE));
     to.count(state === 0 ? 0 : countNamed(db, state));
@@ -320,7 +376,7 @@ function saveProducers(db: Database, head: number, step: Step, to: RdbWriter): v
   if (step.isOver) return;
   if (state !== 0) step.walks(countNamed(db, state));
   eachProducer(db, head, (producer) => {
-    if (!step.take(1)) return;
+    if (!step.take()) return;
     saveName(db, producer, to);
     to.count(countNamed(db, db.store.elements.pointerOf(producer)));
     eachToken(db, producer, (token) => {
@@ -330,7 +386,7 @@ function saveProducers(db: Database, head: number, step: Step, to: RdbWriter): v
       to.uint64(id.seqHi, id.seqLo);
     });
   });
-  if (!step.take(1)) return;
+  if (!step.take()) return;
   to.count(figureOf(db, head, ADDED));
   to.count(figureOf(db, head, DUPLICATES));
 }
@@ -341,18 +397,19 @@ function saveName(db: Database, element: number, to: RdbWriter): void {
   to.string(elements.bytesOf(element), start, start + elements.nameLength(element));
 }
 
-/** Writes the pending entries that the step selected from a tree. */
+/** Writes the pending entries at some positions of a tree. */
 function savePending(
   db: Database,
   root: number,
-  { first, end }: Step,
+  first: number,
+  end: number,
   hasDelivery: boolean,
   to: RdbWriter,
 ): void {
   const { heap } = db.store;
-  const { idTree } = db.store.ordered;
-  idTree.seek(root, first);
-  let pending = idTree.item();
+  const tree = db.store.ordered.savedItems;
+  tree.seek(root, first);
+  let pending = tree.item();
   for (let n = first; n < end; n++) {
     id.readItem(heap, pending);
     encodeId();
@@ -363,6 +420,6 @@ function savePending(
       if (deliveries >= DELIVERIES_MAX) to.uint64(0x7fffffff, -1);
       else to.count(deliveries);
     }
-    pending = idTree.next();
+    pending = tree.next();
   }
 }

@@ -88,7 +88,7 @@ function releaseOne(
   const pending = found === 0 ? addUnowned(db, shard, head, group, id) : found;
   if (pending === 0) return "full";
   const times = deliveriesAfter(options, deliveriesOf(db.store.heap, pending));
-  if (releasePending(db, shard, group, pending, times)) return "released";
+  if (releasePending(db, shard, head, group, pending, times)) return "released";
   if (found === 0) removePending(db, shard, head, group, pending);
   return "full";
 }

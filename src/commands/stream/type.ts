@@ -16,6 +16,7 @@ import {
   RDB_STREAM_PRODUCERS,
   RDB_STREAM_RELEASED,
   saveStream,
+  saveStreamRange,
   streamRdbType,
 } from "./rdb-save.ts";
 import {
@@ -54,6 +55,7 @@ export const STREAM_TYPE: ValueType = {
   ],
   rdbType: streamRdbType,
   save: saveStream,
+  saveRange: saveStreamRange,
   load: loadStream,
   saveAppendix: saveActiveTimes,
   loadAppendix: loadActiveTimes,

@@ -14,6 +14,7 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import {
+  hasDelta,
   headAt,
   makeValue,
   setValueWord,
@@ -27,7 +28,7 @@ import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
 import { WRONGTYPE } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { PROBE } from "../../structures/order-tree.ts";
+import { type OrderTree, PROBE } from "../../structures/order-tree.ts";
 import { STREAM } from "../../structures/record.ts";
 import { compareToItem, itemKey, type StreamId } from "../../structures/stream-id.ts";
 import { B_SIZE, blockWord, cutToSize, freeBlock } from "./block.ts";
@@ -136,6 +137,7 @@ export function appendEntry(
       return false;
     }
   } else {
+    keepBlock(db, head, last);
     const block = appendTo(heap, shard, last, id, args, from, streamBytes);
     if (block === 0) return false;
     setValueWord(heap, head, V_LAST, block);
@@ -165,11 +167,26 @@ export function linkLast(db: Database, shard: number, head: number, block: numbe
   return true;
 }
 
+/** Keeps a block for the snapshot before it changes or goes. Returns its position, or -1. */
+export function keepBlock(db: Database, head: number, block: number): number {
+  const { heap } = db.store;
+  if (!hasDelta(heap, head)) return -1;
+  const { idTree } = db.store.ordered;
+  const root = valueWord(heap, head, V_TREE);
+  const isLast = block === lastBlock(heap, head);
+  if (!isLast) idTree.find(root, itemKey(heap, block), block);
+  const position = isLast ? idTree.total(root) : idTree.rank();
+  db.store.kept.deltas.keepRange(head, head, position, 1);
+  return position;
+}
+
 /** Takes a block out of its stream and frees it. */
 export function removeBlock(db: Database, shard: number, head: number, block: number): void {
   const { heap } = db.store;
   const { idTree } = db.store.ordered;
   const root = valueWord(heap, head, V_TREE);
+  const position = keepBlock(db, head, block);
+  if (position >= 0) db.store.kept.deltas.removed(head, head, position, 1);
   const isLast = block === valueWord(heap, head, V_LAST);
   // When the last block is removed, its predecessor moves from the tree to the header.
   const leaving = isLast ? idTree.last(root) : idTree.find(root, itemKey(heap, block), block);
@@ -211,13 +228,12 @@ export function countBlocks(db: Database, head: number): number {
   return valueWord(heap, head, V_LAST) === 0 ? before : before + 1;
 }
 
-export function blockAt(db: Database, head: number, index: number): number {
+export function blockAt(db: Database, cursor: OrderTree, head: number, index: number): number {
   const { heap } = db.store;
-  const { idTree } = db.store.ordered;
   const root = valueWord(heap, head, V_TREE);
-  if (index === idTree.total(root)) return valueWord(heap, head, V_LAST);
-  idTree.seek(root, index);
-  return idTree.item();
+  if (index === cursor.total(root)) return valueWord(heap, head, V_LAST);
+  cursor.seek(root, index);
+  return cursor.item();
 }
 
 export function lastBlock(heap: Heap, head: number): number {

@@ -1,7 +1,7 @@
 /** Removing, copying and traversing whole groups and consumers. */
 import type { Database } from "../../keyspace/database.ts";
 import { eachElementBlock, freeElements, removeElement } from "../../keyspace/values/elements.ts";
-import { setValueWord, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
+import { hasDelta, setValueWord, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import {
   activeAt,
@@ -10,6 +10,7 @@ import {
   consumerTree,
   eachNamed,
   entriesRead,
+  releasedOwner,
   seekName,
   seenAt,
   setActive,
@@ -58,6 +59,12 @@ export function removeConsumer(
 export function removeGroup(db: Database, shard: number, head: number, element: number): void {
   const { elements, heap } = db.store;
   const group = elements.pointerOf(element);
+  if (hasDelta(heap, head)) {
+    const { deltas } = db.store.kept;
+    deltas.keepStructure(head, group);
+    deltas.keepStructure(head, releasedOwner(group));
+    eachNamed(db, group, (consumer) => deltas.keepStructure(head, consumer));
+  }
   addParts(heap, head, -freeGroup(db, shard, group, Number.MAX_SAFE_INTEGER));
   heap.free(shard, group);
   removeElement(db.store, shard, head, element);
@@ -162,7 +169,7 @@ function copyReleased(
     id.readItem(heap, old);
     const pending = addUnowned(db, shard, head, group, id);
     if (pending === 0) return false;
-    if (!releasePending(db, shard, group, pending, deliveriesOf(heap, old))) return false;
+    if (!releasePending(db, shard, head, group, pending, deliveriesOf(heap, old))) return false;
   }
   return true;
 }
@@ -190,7 +197,7 @@ function copyConsumer(
     id.readItem(heap, old);
     const pending = addPending(db, shard, head, group, consumer, id);
     if (pending === 0) return false;
-    setDelivery(db, shard, group, pending, deliveredAt(heap, old), deliveriesOf(heap, old));
+    setDelivery(db, shard, head, group, pending, deliveredAt(heap, old), deliveriesOf(heap, old));
   }
   return true;
 }

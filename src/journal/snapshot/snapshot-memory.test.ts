@@ -117,7 +117,7 @@ test("a stream entry of many long values needs room for one more of them", () =>
   assert.equal(digestOf(load(file, spansWith(t, MIB), () => 100_000)), digestOf(t));
 });
 
-function mustWait(t: TestStore, key: string): boolean {
+function mustWait(t: TestStore, key: string, isWhole: boolean): boolean {
   const args = new Args();
   args.reserve(2);
   args.buffer = latin1Bytes(key);
@@ -125,7 +125,7 @@ function mustWait(t: TestStore, key: string): boolean {
   args.end[1] = key.length;
   args.slot[1] = keySlot(args.buffer, 0, key.length);
   args.hash[1] = t.store.table.hash(args.view, 0, key.length);
-  return isKeyHeld(t.db, args, 1);
+  return isKeyHeld(t.db, args, 1, isWhole);
 }
 
 const HASHES = [..."abcdefghijklmnop"];
@@ -141,9 +141,10 @@ for (const [title, keys, line] of [
     for (const key of HASHES) t.call("HSET", key, "f", "v".repeat(200_000));
     const digest = digestOf(t);
     t.heap.control[H_SPANS_LIMIT] = spansWith(t, 2 * MIB);
+    const isWhole = line.startsWith("DEL");
     let reply = "";
     const file = snapshotOf(t, () => {
-      if (reply === "" && !keys.some((key) => mustWait(t, key))) reply = t.calls(line)[0]!;
+      if (reply === "" && !keys.some((key) => mustWait(t, key, isWhole))) reply = t.calls(line)[0]!;
       assert.ok(keptUnits(t.heap.control) * 8 < MIB);
     });
     assert.match(reply, /^:/);

@@ -2,8 +2,8 @@
  * A point-in-time snapshot of the chosen keys, taken while the store is being written. `begin`
  * fixes the point in time, and each `step` writes some more keys in RDB format.
  *
- * Writers keep the old values of the keys they change (see keyspace/snapshot/kept-values.ts). The
- * walk locks one shard at a time, for a few keys each time, and leaves contended shards for later.
+ * Writers keep the old state of what they change (see keyspace/snapshot/kept-values.ts). The walk
+ * locks one shard at a time, for a few keys each time, and leaves contended shards for later.
  * Large values are written in steps. Values that writers wait for, and kept values, go first.
  *
  * The walk's progress is stored in the shards, so other threads can take steps too: see `handOver`.
@@ -21,6 +21,7 @@ import {
   setKeptCeiling,
 } from "../../keyspace/snapshot/kept-limit.ts";
 import {
+  IN_DELTA,
   KEEPING,
   NOT_BEGUN,
   SNAPSHOT_NONE,
@@ -276,8 +277,10 @@ export class Snapshot {
     const { control, kept } = this.store;
     const row = control[at + S_KEPT_WANTED]!;
     control[at + S_KEPT_WANTED] = 0;
+    // A delta may have been written while the writer waited.
+    if (kept.cursorOf(row) === SAVED && kept.blockOf(row) === 0) return;
     if (kept.isChosen(row, this.choice)) this.addPart(kept.databaseOf(row), kept.keyOf(row));
-    else kept.setCursor(row, SAVED);
+    else if (kept.cursorOf(row) === NOT_BEGUN) kept.setCursor(row, SAVED);
   }
 
   private addPart(database: number, name: Uint8Array): void {
@@ -370,9 +373,9 @@ export class Snapshot {
       this.select(database, to);
       this.keys++;
     }
-    if (cursor === SAVED) {
+    if (cursor === SAVED || cursor === IN_DELTA) {
       // A writer kept the unwritten rest of the value before changing it.
-      this.isPartBegun = !kept.writeBlock(shard, row, to);
+      this.isPartBegun = !this.borrowing(to, () => kept.writeStep(shard, row, to));
       return !this.isPartBegun;
     }
     const db = kept.tables.databaseOf(database);
@@ -385,8 +388,7 @@ export class Snapshot {
       // Another thread, with its own writer, may have begun the value.
       if (this.isPartBegun) beginValue(db, p, to);
       else saveKeyHead(db, p, to);
-      const save = (): number => db.typeOf(p).save!(db, p, to, this.isPartBegun ? cursor : 0);
-      next = this.isShortOfMemory ? this.borrowed.collect(to, save) : save();
+      next = this.borrowing(to, () => db.typeOf(p).save!(db, p, to, this.isPartBegun ? cursor : 0));
     }
     this.isPartBegun = next !== SAVED;
     heap.work.visited(KEYS_PER_LOCK);
@@ -394,22 +396,29 @@ export class Snapshot {
     return next === SAVED;
   }
 
+  /** Runs `write`. If there is no room to copy its long strings, later steps write them. */
+  private borrowing<T>(to: RdbWriter, write: () => T): T {
+    return this.isShortOfMemory ? this.borrowed.collect(to, write) : write();
+  }
+
   /** Writes and frees some keys that were kept. True if none are left. */
   private writeKept(shard: number, to: RdbWriter): boolean {
     const { kept } = this.store;
     const stop = to.length + STEP_BYTES;
     for (let n = 0; n < KEYS_PER_LOCK && to.length < stop; n++) {
-      const row = kept.takeUnwritten(shard);
+      const row = kept.firstUnwritten(shard);
       if (row === 0) return true;
-      if (kept.blockOf(row) === 0 || !kept.isChosen(row, this.choice)) {
-        kept.dropBlocks(shard, row);
-        continue;
+      if (!kept.isChosen(row, this.choice)) {
+        if (kept.writeStep(shard, row, null)) continue;
+        break;
       }
-      this.select(kept.databaseOf(row), to);
-      this.keys++;
-      if (kept.writeBlock(shard, row, to)) continue;
+      if (kept.cursorOf(row) !== IN_DELTA) {
+        this.select(kept.databaseOf(row), to);
+        this.keys++;
+        if (kept.writeStep(shard, row, to)) continue;
+        this.isPartBegun = true;
+      }
       this.addPart(kept.databaseOf(row), kept.keyOf(row));
-      this.isPartBegun = true;
       break;
     }
     return false;
@@ -444,7 +453,6 @@ export class Snapshot {
     const got = this.locks.tryShard(shard, () => {
       control[row + S_INTEREST] = control[row + S_INTEREST]! & ~KEEPING;
       control[row + S_KEPT_WANTED] = 0;
-      control[row + S_KEPT_UNWRITTEN] = 0;
       if (this.store.kept.freeRows(shard, ROWS_PER_LOCK)) this.leaveShard();
     });
     if (!got) this.left.push(this.left.shift()!);

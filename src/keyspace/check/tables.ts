@@ -8,6 +8,7 @@ import { keySlot } from "../../base/crc16.ts";
 import { BIG_STRING_BYTES, SLOTS } from "../../limits.ts";
 import {
   CHUNK_SHIFT,
+  H_SNAPSHOT,
   S_INTEREST_ROOT,
   S_KEPT,
   S_READERS,
@@ -41,7 +42,6 @@ import type { Database } from "../database.ts";
 import { dueTime, isMissed } from "../expiry/expiry.ts";
 import { expirySeconds } from "../expiry/schedule.ts";
 import { eachLabelBlock } from "../indexes/label-index.ts";
-import { nextKeptBlock } from "../snapshot/kept-blocks.ts";
 import { SIDE_TABLES } from "../tables/side-table.ts";
 import { BIG_BLOCK_LOOSE, BIG_BLOCK_ORPHAN, bigCapacity } from "../values/big-string.ts";
 import { unitsOfValue, V_KIND, V_NEXT, valueWord } from "../values/large-value.ts";
@@ -186,6 +186,8 @@ function checkRecord(check: HeapCheck, db: Database, p: number, what: string): n
   if (!isBig(kind) && ((flags & FLAG_LONG) !== 0) !== isLong(db.keyLength(p), length)) {
     check.findings.add(`${record} has the wrong form for its lengths`);
   }
+  if (db.deltaOf(p) !== 0 && heap.control[H_SNAPSHOT] === 0)
+    check.findings.add(`${record} has a delta, and no snapshot runs`);
   if (isLarge(kind)) return units + checkLarge(check, db, db.blockOf(p), record);
   if (kind <= STRING_LAST) checkString(check, kind, length, record);
   return isBig(kind) ? units + checkBig(check, db, p, record) : units;
@@ -255,8 +257,10 @@ export function checkHidden(check: HeapCheck, db: Database): void {
       const root = heap.control[shardRow(shard) + S_KEPT]!;
       reachAll(root, kept);
       eachRecord(table, root, (p) => {
-        let block = db.store.kept.blockOf(p);
-        while (block !== 0 && reach(check, block, kept) !== 0) block = nextKeptBlock(heap, block);
+        const owned = db.store.kept.eachBlock(p, (block) => {
+          if (reach(check, block, kept) === 0) throw new Unsound("a broken block");
+        });
+        if (owned !== 0) checkLarge(check, db, owned, kept);
       });
     });
   }

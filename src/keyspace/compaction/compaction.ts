@@ -1,7 +1,8 @@
 /**
  * Offers all blocks of a shard's keys to a `BlockMover`, in short steps: tables, records, and the
  * parts of large values. No pointer is kept between steps, so clients may change anything
- * meanwhile. Snapshots and MIGRATE keep no pointers either, and their cursors survive a move.
+ * meanwhile. The cursors of snapshots and MIGRATE survive a move. A snapshot's delta points into
+ * its value, so such a value stays where it is.
  */
 import { ALL_MOVED, type BlockMover } from "../../memory/block-mover.ts";
 import { isLarge } from "../../structures/record.ts";
@@ -84,7 +85,7 @@ export class ShardCompaction {
     const { key } = value;
     const hash = table.hash(key, 0, key.byteLength);
     const p = table.find(db.tables.rootOf(value.slot), hash, key, 0, key.byteLength);
-    if (p === 0 || db.kindOf(p) !== value.kind) return true;
+    if (p === 0 || db.kindOf(p) !== value.kind || db.deltaOf(p) !== 0) return true;
     const { headMoved, moveWalks = [] } = db.typeOf(p);
     const head = mover.move(db.blockOf(p), (_, to) => {
       db.viewOf(p).setInt32(db.valueAt(p), to, true);

@@ -4,6 +4,8 @@
  *
  *   i32 next block | i32 length | bytes
  *   i32 next block | i32 negated length | i32 position of the bytes in the spill file
+ *
+ * The blocks count toward H_KEPT_UNITS, and leave `heap.balance` as it is.
  */
 
 import { copyLong } from "../../base/bytes.ts";
@@ -11,7 +13,7 @@ import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { SPAN_BYTES } from "../../limits.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, H_KEPT_UNITS, UNIT_MASK } from "../../memory/layout.ts";
-import type { RdbWriter } from "../../rdb/writer.ts";
+import { RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { setValueWord, valueWord } from "../values/large-value.ts";
 import { shouldSpill } from "./kept-limit.ts";
 import { NOT_SPILLED, type SpillFile } from "./spill-file.ts";
@@ -24,33 +26,84 @@ const BYTES_MAX: number = SPAN_BYTES - HEADER_BYTES;
 /** Shorter pieces are not worth a system call, so they spill only if the heap refuses them. */
 const SPILLED_BYTES_MIN = 256;
 
+/** The words in which another block holds a list that can be appended to. */
+export const LIST_FIRST = 0;
+export const LIST_LAST = 1;
+
 let readBuffer: Uint8Array | null = null;
 
 function startOf(block: number): number {
   return ((block & UNIT_MASK) << 3) + HEADER_BYTES;
 }
 
-/** Builds one list, under the lock of its shard. */
+/** Builds lists, one at a time, under the lock of their shard. */
 export class KeptBlocks {
-  first = 0;
-  /** Memory ran out, so the list is incomplete. */
-  isFull = false;
+  private first = 0;
   private last = 0;
   private bytes = 0;
+  /** Memory ran out, so the list is incomplete. */
+  private isFull = false;
+  private shard = 0;
+  private spillFile: SpillFile | null = null;
+  private writer: RdbWriter | null = null;
   private readonly heap: Heap;
-  private readonly shard: number;
   private readonly budget: MemoryBudget;
-  private spillFile: SpillFile | null;
 
-  /** Without a `spillFile`, all bytes stay in the heap. */
-  constructor(heap: Heap, budget: MemoryBudget, shard: number, spillFile: SpillFile | null) {
+  constructor(heap: Heap, budget: MemoryBudget) {
     this.budget = budget;
     this.heap = heap;
-    this.shard = shard;
-    this.spillFile = spillFile;
   }
 
-  append(source: Uint8Array, start: number, end: number): void {
+  /** Returns the writer of the next list. Without a `spillFile`, all bytes stay in the heap. */
+  begin(shard: number, spillFile: SpillFile | null): RdbWriter {
+    this.shard = shard;
+    this.spillFile = spillFile;
+    this.bytes = 0;
+    this.isFull = false;
+    this.heap.pool.mayOverdraw = true;
+    this.writer ??= Object.assign(new RdbWriter(), {
+      isCompressing: false,
+      budget: this.budget,
+      borrower: (source: Uint8Array, start: number, end: number): void => {
+        this.flush();
+        this.append(source, start, end);
+      },
+    });
+    return this.writer;
+  }
+
+  /** Moves the writer's bytes into blocks. */
+  flush(): void {
+    const writer = this.writer!;
+    this.append(writer.bytes, 0, writer.length);
+    writer.skip();
+  }
+
+  /** Returns the first block of what was written so far, or 0. The caller owns that list. */
+  take(): number {
+    this.flush();
+    const { first } = this;
+    this.first = 0;
+    this.last = 0;
+    return first;
+  }
+
+  /** Appends what was written so far to the list in `holder`. */
+  moveTo(holder: number): void {
+    this.flush();
+    const { last } = this;
+    appendKeptBlocks(this.heap, holder, this.take(), last);
+  }
+
+  /** Call after the last `take` or `moveTo`. False if bytes are missing, since memory ran out. */
+  end(): boolean {
+    const writer = this.writer!;
+    this.heap.pool.mayOverdraw = false;
+    if (writer.isFull || writer.bytes.length > 4 * STEP_BYTES) this.writer = null;
+    return !writer.isFull && !this.isFull;
+  }
+
+  private append(source: Uint8Array, start: number, end: number): void {
     for (let at = start; at < end && !this.isFull; at += BYTES_MAX) {
       const length = Math.min(end - at, BYTES_MAX);
       const prefersFile = length >= SPILLED_BYTES_MIN && shouldSpill(this.heap.control);
@@ -80,9 +133,10 @@ export class KeptBlocks {
 
   private addBlock(bytes: number, length: number): number {
     const { heap } = this;
+    const before = heap.balance;
     const block = heap.alloc(this.shard, (HEADER_BYTES + bytes + 7) >>> 3);
     if (block === 0) return 0;
-    Atomics.add(heap.control, H_KEPT_UNITS, heap.blockUnits(block));
+    countAsKept(heap, before);
     setValueWord(heap, block, NEXT, 0);
     setValueWord(heap, block, LENGTH, length);
     if (this.last === 0) this.first = block;
@@ -92,8 +146,23 @@ export class KeptBlocks {
   }
 }
 
-export function nextKeptBlock(heap: Heap, block: number): number {
-  return valueWord(heap, block, NEXT);
+/** Moves the change of `heap.balance` since it was `before` to H_KEPT_UNITS. */
+export function countAsKept(heap: Heap, before: number): void {
+  Atomics.add(heap.control, H_KEPT_UNITS, heap.balance - before);
+  heap.balance = before;
+}
+
+/** Appends a list, which may be empty, to the one in `holder`. */
+export function appendKeptBlocks(heap: Heap, holder: number, first: number, last: number): void {
+  if (first === 0) return;
+  if (valueWord(heap, holder, LIST_FIRST) === 0) setValueWord(heap, holder, LIST_FIRST, first);
+  else setValueWord(heap, valueWord(heap, holder, LIST_LAST), NEXT, first);
+  setValueWord(heap, holder, LIST_LAST, last);
+}
+
+/** For checks. */
+export function eachKeptBlock(heap: Heap, first: number, visit: (block: number) => void): void {
+  for (let block = first; block !== 0; block = valueWord(heap, block, NEXT)) visit(block);
 }
 
 export function writeKeptBlock(
@@ -116,9 +185,9 @@ export function writeKeptBlock(
 
 /** Frees the first block of a list, and returns the next. */
 export function freeKeptBlock(heap: Heap, shard: number, block: number): number {
-  const next = nextKeptBlock(heap, block);
-  const units = heap.blockUnits(block);
+  const next = valueWord(heap, block, NEXT);
+  const before = heap.balance;
   heap.free(shard, block);
-  Atomics.sub(heap.control, H_KEPT_UNITS, units);
+  countAsKept(heap, before);
   return next;
 }

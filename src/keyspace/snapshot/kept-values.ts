@@ -12,9 +12,11 @@
  *
  * The cursor is SAVED once the snapshot is done with the live value. For a large value that is
  * written in steps, it is NOT_BEGUN or the last result of `ValueType.save`, and a writer keeps the
- * unwritten rest. Rows with a block form a list, which the snapshot writes first.
+ * unwritten rest. For all but the smallest collections, that rest is a delta (deltas.ts) in place
+ * of the blocks, and the cursor is IN_DELTA. Rows with either form a list, which the snapshot
+ * writes first.
  *
- * A write that would take the blocks beyond their limit (kept-limit.ts) waits instead, and the
+ * A write that would take the kept memory beyond its limit (kept-limit.ts) waits instead, and the
  * snapshot writes its large value next. Eviction and the expiry of large values are postponed in
  * the same way. A write that cannot wait, such as a script's write to an undeclared key, exceeds
  * the limit. In a container, its copy goes to a file before it can fill the heap (spill-file.ts).
@@ -42,18 +44,20 @@ import {
   S_SAVED_SLOT,
   shardRow,
 } from "../../memory/layout.ts";
-import { RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
+import type { RdbWriter } from "../../rdb/writer.ts";
 import { Elements } from "../../structures/element.ts";
-import { isBig, KEPT } from "../../structures/record.ts";
+import { isBig, isLarge, KEPT } from "../../structures/record.ts";
 import { dismantle } from "../../structures/table-walks.ts";
 import type { StoreContext } from "../context.ts";
-import { type Database, SAVED } from "../database.ts";
+import { type Database, type Defer, SAVED } from "../database.ts";
 import type { Keeping } from "../hooks.ts";
 import type { KeyChoice } from "../key-choice.ts";
+import { V_COUNT, valueWord } from "../values/large-value.ts";
 import { isHeldForSnapshot } from "../watch/migrating-keys.ts";
-import { freeKeptBlock, KeptBlocks, writeKeptBlock } from "./kept-blocks.ts";
+import { Deltas, type DeltasHost } from "./deltas.ts";
+import { eachKeptBlock, freeKeptBlock, KeptBlocks, writeKeptBlock } from "./kept-blocks.ts";
 import { KeptFilter } from "./kept-filter.ts";
-import { keptHeapLimit, keptUnits, mayKeep } from "./kept-limit.ts";
+import { keptHeapLimit, keptUnits, mayKeep, shouldSpill } from "./kept-limit.ts";
 import { saveKeyHead, saveRest } from "./save-key.ts";
 import { SnapshotTables } from "./snapshot-tables.ts";
 import type { SpillFile } from "./spill-file.ts";
@@ -69,6 +73,8 @@ export const SNAPSHOT_REPLACED = 3;
 
 /** The cursor of a large value that the snapshot has not started to write. */
 export const NOT_BEGUN = -2;
+/** The cursor of a value that the snapshot writes through its delta. */
+export const IN_DELTA = -3;
 
 /** Returned instead of a row if the snapshot does not need the key. Never a valid row pointer. */
 const NOT_NEEDED = -1;
@@ -79,8 +85,11 @@ const NEXT_AT = 12;
 const DATABASE_BYTES = 2;
 /** A writer does not copy a block larger than this, but waits for the snapshot to write it. */
 const COPIED_UNITS_MAX: number = 1 << 17;
+/** A collection up to this size is copied whole, which costs no more than a delta. */
+const COPIED_COLLECTION_UNITS_MAX: number = 1 << 10;
 
-export class KeptValues implements Keeping {
+export class KeptValues implements Keeping, DeltasHost {
+  readonly deltas: Deltas;
   readonly rows: Elements;
   /** The filter of kept keys. A shard's part is valid only while the shard has rows. */
   readonly filter: KeptFilter;
@@ -93,7 +102,7 @@ export class KeptValues implements Keeping {
   private readonly control: Int32Array;
   /** Units needed to copy the keys of the current request that `mustWait` has admitted so far. */
   private expectedUnits = 0;
-  private writer: RdbWriter | null = null;
+  private readonly blocks: KeptBlocks;
   private name: Uint8Array = new Uint8Array(256);
   private nameView: DataView = new DataView(this.name.buffer);
   private nameEnd = 0;
@@ -107,11 +116,14 @@ export class KeptValues implements Keeping {
     this.rows = new Elements(store.heap, store.table.segments);
     this.filter = new KeptFilter(store.control, store.shards);
     this.tables = new SnapshotTables(store, databases);
+    this.blocks = new KeptBlocks(store.heap, store.budget);
+    this.deltas = new Deltas(databases[0]!, this, this.blocks);
     this.key = { source: this.name, view: this.nameView, start: 0, end: 0 };
   }
 
   forgetViews(): void {
     this.rows.forgetViews();
+    this.deltas.forgetViews();
     this.key.source = this.name;
     this.key.view = this.nameView;
   }
@@ -137,23 +149,40 @@ export class KeptValues implements Keeping {
     return root === 0 ? 0 : this.store.table.find(root, hash, key.view, key.start, key.end);
   }
 
-  mustWait(database: number, args: Args, i: number): boolean {
+  mustWait(database: number, args: Args, i: number, isWhole: boolean): boolean {
     const { control } = this;
     const slot = args.slot[i]!;
     const isNeeded = this.isNeeded(this.store.shardOf(slot));
-    const hasHolds = control[H_HELD_BLOCKS] !== 0;
-    if (!this.canWait || !(isNeeded || hasHolds)) return false;
+    if (!this.canWait || !(isNeeded || control[H_HELD_BLOCKS] !== 0)) return false;
     this.takeKey(args, i);
-    const row = isNeeded ? this.unsavedRow(database, slot, args.hash[i]!) : NOT_NEEDED;
-    if (row === NOT_NEEDED && !hasHolds) return false;
     const db = this.databases[database]!;
     const p = this.recordOf(db, slot, args.hash[i]!);
+    const row = isNeeded ? this.neededRow(db, slot, args.hash[i]!, p) : NOT_NEEDED;
     if (row === NOT_NEEDED) return p !== 0 && this.isBeingWritten(db, p) && this.wait();
     if (p === 0) return keptHeapLimit(control) < 0 && this.wait();
-    const units = this.expectedUnits + db.unitsAfter(p);
+    const isKeptWhole = isWhole || (db.deltaOf(p) === 0 && !this.getsDelta(db, p));
+    // Which elements the write changes is not known yet, so expect one of average size.
+    const parts = isKeptWhole ? 1 : valueWord(this.store.heap, db.blockOf(p), V_COUNT);
+    const units = this.expectedUnits + db.unitsAfter(p) / Math.max(parts, 1);
     if (!mayKeep(control, this.store.budget, units)) return this.waitFor(slot, row, units);
     this.expectedUnits = units + this.store.heap.blockUnits(p);
     return false;
+  }
+
+  /** Like `unsavedRow`, but also returns the row of the delta of record `p`, which may be 0. */
+  private neededRow(db: Database, slot: number, hash: number, p: number): number {
+    const delta = p === 0 || !this.isRunning ? 0 : db.deltaOf(p);
+    return delta === 0 ? this.unsavedRow(db.index, slot, hash) : this.deltas.rowOf(delta);
+  }
+
+  private getsDelta(db: Database, p: number): boolean {
+    if (!isLarge(db.kindOf(p)) || db.unitsAfter(p) <= COPIED_COLLECTION_UNITS_MAX) return false;
+    const { saveElement, saveRange } = db.typeOf(p);
+    return (saveElement ?? saveRange) !== undefined && !shouldSpill(this.control);
+  }
+
+  get isRunning(): boolean {
+    return this.control[H_SNAPSHOT] === SNAPSHOT_RUNS;
   }
 
   /**
@@ -179,7 +208,7 @@ export class KeptValues implements Keeping {
     const units = db.unitsAfter(p);
     if (mayKeep(this.control, this.store.budget, units)) return false;
     this.takeKeyOf(db, p);
-    const row = this.unsavedRow(database, slot, this.store.table.hashOf(p));
+    const row = this.neededRow(db, slot, this.store.table.hashOf(p), p);
     return row !== NOT_NEEDED && this.waitFor(slot, row, units);
   }
 
@@ -200,8 +229,10 @@ export class KeptValues implements Keeping {
   private waitFor(slot: number, row: number, units: number): true {
     const shard = this.store.shardOf(slot);
     const wanted = shardRow(shard) + S_KEPT_WANTED;
-    if (units > 0 && row === 0 && this.control[wanted] === 0)
-      this.control[wanted] = this.add(shard, NOT_BEGUN);
+    if (units > 0 && this.control[wanted] === 0) {
+      if (row === 0) this.control[wanted] = this.add(shard, NOT_BEGUN);
+      else if (this.cursorOf(row) === IN_DELTA) this.control[wanted] = row;
+    }
     return this.wait();
   }
 
@@ -233,11 +264,11 @@ export class KeptValues implements Keeping {
   }
 
   keepAll(database: number, first: number, last: number): void {
-    if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return;
+    if (!this.isRunning) return;
     const db = this.databases[database]!;
     for (let slot = first; slot <= last; slot++) {
       if (!this.isNeeded(this.store.shardOf(slot)) || this.tables.retain(db, slot)) continue;
-      this.abandon(SNAPSHOT_NO_MEMORY);
+      this.ranOutOfMemory();
       return;
     }
   }
@@ -260,17 +291,17 @@ export class KeptValues implements Keeping {
 
   /**
    * If the snapshot still needs the live value of `this.key`, returns the key's row, or 0 if it has
-   * no row. Otherwise returns NOT_NEEDED.
+   * no row. Returns NOT_NEEDED otherwise, and if a delta stands for the value.
    */
   private unsavedRow(database: number, slot: number, hash: number): number {
-    if (this.control[H_SNAPSHOT] !== SNAPSHOT_RUNS) return NOT_NEEDED;
+    if (!this.isRunning) return NOT_NEEDED;
     const origin = this.tables.originOf(database);
     if (this.tables.retainedRoot(origin, slot) !== 0) return NOT_NEEDED;
     const shard = this.store.shardOf(slot);
     const row = this.find(shard, origin, this.key);
-    const isSaved =
-      row === 0 ? this.isPassed(shard, slot, origin, hash) : this.cursorOf(row) === SAVED;
-    return isSaved ? NOT_NEEDED : row;
+    if (row === 0) return this.isPassed(shard, slot, origin, hash) ? NOT_NEEDED : 0;
+    const cursor = this.cursorOf(row);
+    return cursor === SAVED || cursor === IN_DELTA ? NOT_NEEDED : row;
   }
 
   private keepKey(db: Database, slot: number, hash: number, p: number): void {
@@ -279,7 +310,7 @@ export class KeptValues implements Keeping {
     const shard = this.store.shardOf(slot);
     const cursor = found === 0 ? NOT_BEGUN : this.cursorOf(found);
     const row = found === 0 ? this.add(shard, SAVED) : found;
-    if (row !== 0 && p !== 0) this.keepBytes(shard, row, db, p, cursor);
+    if (row !== 0 && p !== 0) this.keepValue(shard, row, db, p, cursor);
   }
 
   /** True if the walk has passed this key's position. */
@@ -293,47 +324,50 @@ export class KeptValues implements Keeping {
     return hash >>> 0 < control[at + S_SAVED_HASH]! >>> 0;
   }
 
-  /** Stores the unwritten part of a value in the blocks of its row. */
-  private keepBytes(shard: number, row: number, db: Database, p: number, cursor: number): void {
-    const { budget, heap } = this.store;
-    this.writer ??= Object.assign(new RdbWriter(), { isCompressing: false, budget });
-    const { writer } = this;
-    // If the disk hangs, the snapshot stops making writes wait. Skip the spill file then, or the
-    // writes would block on the disk anyway.
-    const spillFile = isHeldForSnapshot(this.store) ? this.spillFile : null;
-    const blocks = new KeptBlocks(heap, budget, shard, spillFile);
-    const flush = (): void => {
-      blocks.append(writer.bytes, 0, writer.length);
-      writer.skip();
+  /** Gives a row the unwritten part of its value, as blocks or as a delta. */
+  private keepValue(shard: number, row: number, db: Database, p: number, cursor: number): void {
+    const { blocks } = this;
+    const getsDelta = this.getsDelta(db, p);
+    const to = this.beginBytes(shard);
+    const save = (defer?: Defer): void => {
+      if (cursor === NOT_BEGUN) saveKeyHead(db, p, to);
+      const from = cursor === NOT_BEGUN ? 0 : cursor;
+      using(null, () => saveRest(db, p, to, from, () => blocks.flush(), defer));
     };
-    writer.borrower = (source, start, end) => {
-      flush();
-      blocks.append(source, start, end);
-    };
-    heap.pool.mayOverdraw = true;
-    if (cursor === NOT_BEGUN) saveKeyHead(db, p, writer);
-    using(null, () => saveRest(db, p, writer, cursor === NOT_BEGUN ? 0 : cursor, flush));
-    heap.pool.mayOverdraw = false;
-    this.setRow(row, blocks.first, SAVED);
-    if (writer.isFull || writer.bytes.length > 4 * STEP_BYTES) this.writer = null;
-    if (writer.isFull || blocks.isFull) {
-      this.dropBlocks(shard, row);
-      this.abandon(SNAPSHOT_NO_MEMORY);
-      return;
+    if (getsDelta) {
+      const delta = this.deltas.make(shard, row, p, to, save);
+      this.setRow(row, delta, delta === 0 ? SAVED : IN_DELTA);
+    } else {
+      save();
+      this.setBytes(row, blocks.take());
     }
+    if (!blocks.end()) this.ranOutOfMemory();
     const first = shardRow(shard) + S_KEPT_UNWRITTEN;
     this.rows.viewOf(row).setInt32(this.rows.valueAt(row) + NEXT_AT, this.control[first]!, true);
     this.control[first] = row;
   }
 
-  /** Pops a row whose old value still has to be written to the snapshot; 0 if there is none. */
-  takeUnwritten(shard: number): number {
+  beginBytes(shard: number): RdbWriter {
+    // If the disk hangs, the snapshot stops making writes wait. Skip the spill file then, or the
+    // writes would block on the disk anyway.
+    return this.blocks.begin(shard, isHeldForSnapshot(this.store) ? this.spillFile : null);
+  }
+
+  setBytes(row: number, first: number): void {
+    this.setRow(row, first, SAVED);
+  }
+
+  /** A row with an old value that is neither written nor dropped; 0 if there is none. */
+  firstUnwritten(shard: number): number {
+    const { control, rows } = this;
     const first = shardRow(shard) + S_KEPT_UNWRITTEN;
-    const row = this.control[first]!;
-    if (row !== 0) {
-      this.control[first] = this.rows.viewOf(row).getInt32(this.rows.valueAt(row) + NEXT_AT, true);
-    }
-    return row;
+    for (let row = control[first]!; row !== 0 && this.blockOf(row) === 0; row = control[first])
+      control[first] = rows.viewOf(row).getInt32(rows.valueAt(row) + NEXT_AT, true);
+    return control[first]!;
+  }
+
+  ranOutOfMemory(): void {
+    this.abandon(SNAPSHOT_NO_MEMORY);
   }
 
   /** Marks the running snapshot as failed. The snapshot's thread notices at its next step. */
@@ -371,7 +405,7 @@ export class KeptValues implements Keeping {
     const row = rows.add(shard, control, shardRow(shard) + S_KEPT, KEPT, ROW_BYTES);
     heap.pool.mayOverdraw = false;
     Atomics.add(control, H_RETAINED_UNITS, heap.balance - before);
-    if (row === 0) this.abandon(SNAPSHOT_NO_MEMORY);
+    if (row === 0) this.ranOutOfMemory();
     else this.setRow(row, 0, cursor);
     return row;
   }
@@ -383,6 +417,13 @@ export class KeptValues implements Keeping {
     view.setFloat64(at + CURSOR_AT, cursor, true);
   }
 
+  eachBlock(row: number, visit: (block: number) => void): number {
+    if (this.cursorOf(row) === IN_DELTA) return this.deltas.eachBlock(this.blockOf(row), visit);
+    eachKeptBlock(this.store.heap, this.blockOf(row), visit);
+    return 0;
+  }
+
+  /** The row's first block or its delta; 0 if it has neither. */
   blockOf(row: number): number {
     return this.rows.viewOf(row).getInt32(this.rows.valueAt(row), true);
   }
@@ -413,34 +454,35 @@ export class KeptValues implements Keeping {
     return choice.hasName(source, start, end) && choice.hasSlot(keySlot(source, start, end));
   }
 
-  /** Writes and frees the first block of a row. True if none is left. */
-  writeBlock(shard: number, row: number, to: RdbWriter): boolean {
+  /**
+   * Writes and frees a part of a row's old value, or only frees it if `to` is null. True if nothing
+   * is left.
+   */
+  writeStep(shard: number, row: number, to: RdbWriter | null): boolean {
     const { heap } = this.store;
     const block = this.blockOf(row);
     if (block === 0) return true;
-    writeKeptBlock(heap, block, this.spillFile, to);
-    this.setRow(row, freeKeptBlock(heap, shard, block), SAVED);
+    if (this.cursorOf(row) === IN_DELTA) return this.deltas.step(block, to);
+    if (to !== null) writeKeptBlock(heap, block, this.spillFile, to);
+    this.setBytes(row, freeKeptBlock(heap, shard, block));
     return this.blockOf(row) === 0;
   }
 
-  dropBlocks(shard: number, row: number): void {
-    for (let block = this.blockOf(row); block !== 0; )
-      block = freeKeptBlock(this.store.heap, shard, block);
-    this.setRow(row, 0, SAVED);
-  }
-
-  /** Frees up to `limit` rows of a shard that is not needed any more. True if none are left. */
+  /**
+   * Frees some old values or rows of a shard that is not needed any more. True if nothing is left.
+   */
   freeRows(shard: number, limit: number): boolean {
     const { control, heap } = this.store;
-    let before = heap.balance;
+    for (let left = limit, row = this.firstUnwritten(shard); row !== 0; left--) {
+      const isLong = this.cursorOf(row) === IN_DELTA;
+      this.writeStep(shard, row, null);
+      if (isLong || left === 0) return false;
+      row = this.firstUnwritten(shard);
+    }
+    const before = heap.balance;
     const root = shardRow(shard) + S_KEPT;
-    const freed = dismantle(this.rows.table, shard, control, root, limit, (row) => {
-      // Leave the row's blocks out of the balance: they count toward H_KEPT_UNITS instead.
-      before -= heap.balance;
-      this.dropBlocks(shard, row);
-      before += heap.balance;
-      heap.free(shard, row);
-    });
+    const free = (row: number): void => heap.free(shard, row);
+    const freed = dismantle(this.rows.table, shard, control, root, limit, free);
     Atomics.add(control, H_RETAINED_UNITS, heap.balance - before);
     return freed < limit;
   }

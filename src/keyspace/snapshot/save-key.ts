@@ -2,7 +2,7 @@
 import { RDB_VERSION_MAX } from "../../limits.ts";
 import { versionOfType, writeKey } from "../../rdb/file.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
-import { type Database, SAVED } from "../database.ts";
+import { type Database, type Defer, SAVED } from "../database.ts";
 
 /** Prepares a writer for a value, and returns the value's RDB type. */
 export function beginValue(db: Database, p: number, to: RdbWriter): number {
@@ -20,7 +20,7 @@ export function saveKeyHead(db: Database, p: number, to: RdbWriter): void {
 
 /**
  * Writes the rest of a value, and calls `stepped` after each step. `from` is 0, or the last result
- * of `ValueType.save`.
+ * of `ValueType.save`, which also explains `defer`.
  */
 export function saveRest(
   db: Database,
@@ -28,10 +28,11 @@ export function saveRest(
   to: RdbWriter,
   from: number,
   stepped?: () => void,
+  defer?: Defer,
 ): void {
   const type = db.typeOf(p);
   beginValue(db, p, to);
-  for (let at = from; at !== SAVED; stepped?.()) at = type.save!(db, p, to, at);
+  for (let at = from; at !== SAVED; stepped?.()) at = type.save!(db, p, to, at, defer);
 }
 
 export function saveKey(db: Database, p: number, to: RdbWriter): void {

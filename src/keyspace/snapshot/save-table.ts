@@ -3,7 +3,8 @@ import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { HASH_END, scanTable } from "../../structures/table-walks.ts";
 import { type Database, SAVED } from "../database.ts";
 
-const STEP_ELEMENTS = 512;
+/** The elements of a large value that one step writes. */
+export const STEP_ELEMENTS = 512;
 /**
  * A step hashes every name in a segment, which is costly for long names. So even beyond STEP_BYTES,
  * a step continues until it has written about this many names' worth of bytes.
@@ -16,7 +17,7 @@ export function saveTableStep(
   root: number,
   to: RdbWriter,
   from: number,
-  save: (element: number) => void,
+  save: (element: number, hash: number) => void,
 ): number {
   const { elements } = db.store;
   const began = to.length;

@@ -6,7 +6,7 @@
 
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import { NO_EXPIRY } from "../../structures/segment.ts";
-import { depthOf, dismantle, eachOfSegment, eachSegment } from "../../structures/table-walks.ts";
+import { dismantle, eachRecord, eachTableBlock } from "../../structures/table-walks.ts";
 import type { StoreContext } from "../context.ts";
 import { expirySeconds } from "../expiry/schedule.ts";
 import { headAt, setValueWord, V_COUNT, V_TABLE, valueWord } from "./large-value.ts";
@@ -96,11 +96,6 @@ export function eachElementBlock(
 ): void {
   const { table } = store.elements;
   const root = valueWord(store.heap, head, V_TABLE);
-  if (root === 0) return;
-  if (depthOf(table, root) > 0) visit(root);
-  eachSegment(table, root, (segment) => {
-    visit(segment);
-    eachOfSegment(table, segment, visit);
-    if (within !== undefined) eachOfSegment(table, segment, within);
-  });
+  eachTableBlock(table, root, visit);
+  if (within !== undefined) eachRecord(table, root, within);
 }

@@ -2,7 +2,7 @@
  * The head of a large value: the block that its record points to, and the root of its other blocks.
  * It has eight words, and more if its type needs them:
  *
- *   0  next value of the shard's list of removed ones     4  root of its tree
+ *   0  its delta; once removed, the next removed value    4  root of its tree
  *   1  units of all its blocks, the head included         5  kind of its record
  *   2  number of elements                                 6  the type's own
  *   3  root of its table                                  7  the type's own
@@ -16,6 +16,7 @@
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT, H_REMOVED, S_REMOVED, shardRow, UNIT_MASK } from "../../memory/layout.ts";
 
+export const V_DELTA = 0;
 export const V_NEXT = 0;
 export const V_UNITS = 1;
 export const V_COUNT = 2;
@@ -37,6 +38,11 @@ export function valueWord(heap: Heap, head: number, word: number): number {
 
 export function setValueWord(heap: Heap, head: number, word: number, value: number): void {
   heap.i32[head >>> CHUNK_SHIFT]![headAt(head) + word] = value;
+}
+
+/** Whether a snapshot reads this live value, and must hear of changes: see snapshot/deltas.ts. */
+export function hasDelta(heap: Heap, head: number): boolean {
+  return valueWord(heap, head, V_DELTA) !== 0;
 }
 
 export function unitsOfValue(heap: Heap, head: number): number {

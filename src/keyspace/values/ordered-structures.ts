@@ -21,10 +21,18 @@ export class OrderedStructures {
    */
   readonly indexTree: OrderTree;
   soughtRest = 0;
+  /**
+   * For `ValueAsRdb.saveRange`, which must not move a command's cursors: one for trees like
+   * `blockTree`, and one for those with an order. Both find items only by position.
+   */
+  readonly savedBlocks: OrderTree;
+  readonly savedItems: OrderTree;
 
   constructor(heap: Heap, elements: Elements) {
     this.endBlocks = new EndBlocks(heap);
     this.blockTree = new OrderTree(heap, null);
+    this.savedBlocks = new OrderTree(heap, null);
+    this.savedItems = new OrderTree(heap, () => 0);
     this.scoreTree = new OrderTree(heap, (item, other) =>
       item === PROBE ? elements.compareMeant(other) : elements.compareNames(item, other),
     );

@@ -50,10 +50,11 @@ export function isKeyMigrating(db: Database, args: Args, i: number): boolean {
 
 /**
  * Whether a write to the key in argument `i` must wait. Its session is resumed when it may retry.
+ * `isWhole` is true if the write may replace or remove the whole value.
  */
-export function isKeyHeld(db: Database, args: Args, i: number): boolean {
+export function isKeyHeld(db: Database, args: Args, i: number, isWhole = false): boolean {
   if (isKeyMigrating(db, args, i)) return true;
-  return isHeldForSnapshot(db.store) && db.store.kept.mustWait(db.index, args, i);
+  return isHeldForSnapshot(db.store) && db.store.kept.mustWait(db.index, args, i, isWhole);
 }
 
 /** The version of a key that the caller holds. */

@@ -150,7 +150,8 @@ export class LockedCalls {
       }
     }
     const db = context.store.databases[session.db]!;
-    if (control[H_HELD] !== 0 && (command.flagBits & FLAG_WRITE) !== 0 && isKeyHeld(db, args, 1)) {
+    const mayBeHeld = control[H_HELD] !== 0 && (command.flagBits & FLAG_WRITE) !== 0;
+    if (mayBeHeld && isKeyHeld(db, args, 1, command.replacesKeys)) {
       if (alone) releaseAlone(control, line);
       else locks.releaseOne(shard);
       return PARKED;

@@ -1,0 +1,196 @@
+/**
+ * The sections of a delta (deltas.ts). A section is some kept bytes, followed by what the snapshot
+ * still reads from one table or ordered structure of the live value. Ten words:
+ *
+ *   0  kept bytes, two words (kept-blocks.ts)    4  next section
+ *   2  skipped positions (kept-ranges.ts)        5  the structure's owner, 0 if there is none
+ *   3  root of the ranges, or of the names       6  the type's form of elements, a double
+ *                                                8  hash at which the walk resumes, a double
+ *
+ * A table's elements may be written in any order. So the old state of one that changes is appended
+ * to the kept bytes, and its name goes into a table of those that the walk skips. An ordered
+ * structure comes out in its order: see kept-ranges.ts.
+ */
+import { assert } from "../../base/assert.ts";
+import type { Heap } from "../../memory/heap.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "../../memory/layout.ts";
+import type { RdbWriter } from "../../rdb/writer.ts";
+import type { Elements } from "../../structures/element.ts";
+import { MEMBER } from "../../structures/record.ts";
+import { dismantle, eachTableBlock } from "../../structures/table-walks.ts";
+import { type Database, SAVED, type ValueType } from "../database.ts";
+import { headAt, setValueWord, V_TABLE, valueWord } from "../values/large-value.ts";
+import { eachKeptBlock, type KeptBlocks, LIST_FIRST } from "./kept-blocks.ts";
+import { KeptRanges, ROOT, SKIPPED } from "./kept-ranges.ts";
+import { STEP_ELEMENTS, saveTableStep } from "./save-table.ts";
+
+export const NEXT = 4;
+export const OWNER = 5;
+const FORM = 6;
+const CURSOR = 8;
+const SECTION_UNITS = 5;
+
+export class DeltaSections {
+  readonly ranges: KeptRanges;
+  private readonly db: Database;
+  private readonly heap: Heap;
+  private readonly names: Elements;
+  private readonly blocks: KeptBlocks;
+
+  /** `names` is a cursor that no command uses. */
+  constructor(db: Database, names: Elements, blocks: KeptBlocks) {
+    this.db = db;
+    this.heap = db.store.heap;
+    this.names = names;
+    this.blocks = blocks;
+    this.ranges = new KeptRanges(this.heap);
+  }
+
+  /** An empty section; 0 if out of memory. */
+  make(shard: number): number {
+    const section = this.heap.alloc(shard, SECTION_UNITS);
+    if (section === 0) return 0;
+    const at = headAt(section);
+    this.heap.i32[section >>> CHUNK_SHIFT]!.fill(0, at, at + 2 * SECTION_UNITS);
+    this.setDouble(section, CURSOR, SAVED);
+    return section;
+  }
+
+  /** Completes a section with the arguments of `Defer`. False if out of memory. */
+  defer(
+    shard: number,
+    type: ValueType,
+    section: number,
+    [owner, form, first, end]: readonly [number, number, number, number],
+  ): boolean {
+    setValueWord(this.heap, section, OWNER, owner);
+    this.setDouble(section, FORM, form);
+    if (type.saveElement === undefined) return this.ranges.begin(shard, section, first, end);
+    this.setDouble(section, CURSOR, first);
+    return true;
+  }
+
+  /**
+   * Makes the walk skip a table's element. Writes its present state first, unless `to` is null.
+   * False if out of memory.
+   */
+  keepElement(
+    shard: number,
+    type: ValueType,
+    section: number,
+    element: number,
+    to: RdbWriter | null,
+  ): boolean {
+    const { heap, names } = this;
+    const cursor = this.double(section, CURSOR);
+    if (cursor === SAVED) return true;
+    const hash = names.table.hashOf(element);
+    if (hash >>> 0 < cursor || this.isSkipped(section, element, hash)) return true;
+    const start = names.nameAt(element);
+    const end = names.valueAt(element);
+    names.seekHashed(names.bytesOf(element), names.viewOf(element), start, end, hash);
+    const cells = heap.i32[section >>> CHUNK_SHIFT]!;
+    if (names.add(shard, cells, headAt(section) + ROOT, MEMBER, 0) === 0) return false;
+    if (to === null) return true;
+    type.saveElement!(this.db, element, this.double(section, FORM), to);
+    this.blocks.moveTo(section);
+    return true;
+  }
+
+  /** Keeps `count` positions, which are either all old or all skipped. False if out of memory. */
+  keepRange(
+    shard: number,
+    type: ValueType,
+    section: number,
+    position: number,
+    count: number,
+    to: RdbWriter,
+  ): boolean {
+    const { blocks, ranges } = this;
+    if (ranges.oldFrom(section, position) === 0) return true;
+    return ranges.skip(shard, section, position, count, (holder) => {
+      for (let at = position; at < position + count; blocks.moveTo(holder))
+        at = this.saveRange(type, section, at, position + count, to);
+    });
+  }
+
+  /** Keeps all that is left of an ordered structure. */
+  keepAll(shard: number, type: ValueType, section: number, to: RdbWriter): void {
+    while (valueWord(this.heap, section, ROOT) !== 0) {
+      const first = valueWord(this.heap, section, SKIPPED);
+      this.keepRange(shard, type, section, first, this.ranges.oldFrom(section, first), to);
+    }
+  }
+
+  /**
+   * Writes some of what follows the kept bytes, which must be gone. If `to` is null, discards it
+   * without reading the value. Returns about how many elements that took, or 0 if none is left.
+   */
+  step(shard: number, type: ValueType, section: number, to: RdbWriter | null): number {
+    const { heap, ranges } = this;
+    assert(valueWord(heap, section, LIST_FIRST) === 0, "kept bytes are passed over");
+    if (to !== null && this.double(section, CURSOR) !== SAVED) {
+      this.saveElements(type, section, to);
+      return STEP_ELEMENTS;
+    }
+    if (valueWord(heap, section, ROOT) === 0) return 0;
+    if (type.saveElement !== undefined) {
+      const cells = heap.i32[section >>> CHUNK_SHIFT]!;
+      const free = (name: number): void => heap.free(shard, name);
+      dismantle(this.names.table, shard, cells, headAt(section) + ROOT, STEP_ELEMENTS, free);
+      return STEP_ELEMENTS;
+    }
+    const first = valueWord(heap, section, SKIPPED);
+    const end = first + ranges.oldFrom(section, first);
+    const next = to === null ? end : this.saveRange(type, section, first, end, to);
+    ranges.skip(shard, section, first, next - first, null);
+    return next - first;
+  }
+
+  /** For checks. */
+  eachBlock(type: ValueType, section: number, visit: (block: number) => void): void {
+    const { heap } = this;
+    visit(section);
+    eachKeptBlock(heap, valueWord(heap, section, LIST_FIRST), visit);
+    if (type.saveElement === undefined) this.ranges.eachBlock(section, visit);
+    else eachTableBlock(this.names.table, valueWord(heap, section, ROOT), visit);
+  }
+
+  private saveRange(
+    type: ValueType,
+    section: number,
+    first: number,
+    end: number,
+    to: RdbWriter,
+  ): number {
+    const owner = valueWord(this.heap, section, OWNER);
+    return type.saveRange!(this.db, owner, this.double(section, FORM), first, end, to);
+  }
+
+  private saveElements(type: ValueType, section: number, to: RdbWriter): void {
+    const { db, heap } = this;
+    const form = this.double(section, FORM);
+    const root = valueWord(heap, valueWord(heap, section, OWNER), V_TABLE);
+    const next = saveTableStep(db, root, to, this.double(section, CURSOR), (element, hash) => {
+      if (!this.isSkipped(section, element, hash | 0)) type.saveElement!(db, element, form, to);
+    });
+    this.setDouble(section, CURSOR, next);
+  }
+
+  private isSkipped(section: number, element: number, hash: number): boolean {
+    const { names } = this;
+    const root = valueWord(this.heap, section, ROOT);
+    const view = names.viewOf(element);
+    return names.table.find(root, hash, view, names.nameAt(element), names.valueAt(element)) !== 0;
+  }
+
+  private double(section: number, word: number): number {
+    const at = ((section & UNIT_MASK) << 3) + 4 * word;
+    return this.heap.view[section >>> CHUNK_SHIFT]!.getFloat64(at, true);
+  }
+
+  private setDouble(section: number, word: number, value: number): void {
+    const at = ((section & UNIT_MASK) << 3) + 4 * word;
+    this.heap.view[section >>> CHUNK_SHIFT]!.setFloat64(at, value, true);
+  }
+}

@@ -1,0 +1,181 @@
+/** What a write to a large value costs during a snapshot. test/snapshots has the random test. */
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { Args } from "../../base/args.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
+import { keySlot } from "../../base/crc16.ts";
+import { COMMANDS } from "../../commands/all.ts";
+import { TestStore } from "../../commands/test-store.ts";
+import { RdbLoader } from "../../journal/load/rdb-loader.ts";
+import { Snapshot } from "../../journal/snapshot/snapshot.ts";
+import { SPAN_BYTES } from "../../limits.ts";
+import { H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
+import { writeFileEnd, writeFileHead } from "../../rdb/file.ts";
+import { RdbWriter } from "../../rdb/writer.ts";
+import { checkHeap } from "../check/heap-check.ts";
+import { HELD_LOCKS } from "../flush.ts";
+import { usedBytes } from "../tables/roots.ts";
+import { isKeyHeld } from "../watch/migrating-keys.ts";
+import { keptUnits } from "./kept-limit.ts";
+
+const ELEMENTS = 20_000;
+const BATCH = 1000;
+/** A few blocks of a list or stream. Each of the values has over 200 KB. */
+const FEW_BYTES = 16_000;
+
+const each = (line: (n: number) => string) => Array.from({ length: ELEMENTS }, (_, n) => line(n));
+/** Like `each`, with many elements in one command. */
+function batched(head: string, words: (n: number) => string): string[] {
+  const all = each(words);
+  return each((n) =>
+    n % BATCH === 0 ? `${head} ${all.slice(n, n + BATCH).join(" ")}` : "",
+  ).filter(Boolean);
+}
+
+const VALUES = {
+  hash: {
+    fill: batched("HSET k", (n) => `field:${n} ${n}`),
+    writes: [
+      "HINCRBY k field:7 1",
+      "HDEL k field:8",
+      "HSET k new 1",
+      "HEXPIRE k 9 FIELDS 1 field:9",
+    ],
+  },
+  set: { fill: batched("SADD k", (n) => `member:${n}`), writes: ["SADD k new", "SPOP k 3"] },
+  "sorted set": {
+    fill: batched("ZADD k", (n) => `${n} member:${n}`),
+    writes: ["ZINCRBY k 9000 member:7", "ZPOPMIN k", "ZPOPMAX k", "ZADD k 500 new"],
+  },
+  list: {
+    fill: batched("RPUSH k", (n) => `element:${n}`),
+    writes: ["LPUSH k new", "RPOP k", "LSET k 9000 new", "LREM k 1 element:15000"],
+  },
+  stream: {
+    fill: [
+      ...each((n) => `XADD k ${n + 1} field ${n}`),
+      "XGROUP CREATE k g 0",
+      "XREADGROUP GROUP g a STREAMS k >",
+    ],
+    writes: [
+      "XADD k * field new",
+      "XDEL k 9000",
+      "XTRIM k MINID 3",
+      "XACK k g 15000",
+      "XCLAIM k g b 0 16000",
+      "XREADGROUP GROUP g b STREAMS k >",
+    ],
+  },
+};
+
+const newStore = () => new TestStore({ commands: COMMANDS, shards: 4, chunkBytes: 64 << 20 });
+const assertSound = (t: TestStore) => assert.deepEqual(checkHeap(t.store.databases), []);
+const keptBytes = (t: TestStore) => keptUnits(t.heap.control) * 8;
+
+/** The state of key "k". A digest leaves out a stream's groups. */
+function stateOf(t: TestStore): string[] {
+  return t.calls("DEBUG DIGEST", "XPENDING k g - + 100000").map((s) => s.replace(/:\d+\r\n:/g, ""));
+}
+
+function begin(t: TestStore, limit = Infinity) {
+  const state = stateOf(t);
+  const snapshot = new Snapshot(t.store, HELD_LOCKS);
+  const to = new RdbWriter();
+  writeFileHead(to, 14);
+  snapshot.begin(limit);
+  const finish = (): void => {
+    for (; !snapshot.isDone; assert.equal(snapshot.problem, "")) snapshot.step(to);
+    writeFileEnd(to);
+    assert.equal(keptBytes(t), 0);
+    assertSound(t);
+    const loaded = newStore();
+    const ignored = { auxField: () => {}, library: () => null, indexes: () => null };
+    const loader = new RdbLoader(loaded.store, { ...ignored, databases: loaded.store.databases });
+    assert.equal(loader.take(to.bytes, new DataView(to.bytes.buffer), 0, to.length), to.length);
+    assert.equal(loader.problem, "");
+    assert.deepEqual(stateOf(loaded), state);
+  };
+  return { snapshot, to, finish };
+}
+
+function filled(lines: string[]): TestStore {
+  const t = newStore();
+  for (const line of lines) t.calls(line);
+  return t;
+}
+
+function mustWait(t: TestStore, isWhole: boolean): boolean {
+  const args = new Args();
+  args.reserve(2);
+  args.buffer = latin1Bytes("k");
+  args.view = new DataView(args.buffer.buffer);
+  args.end[1] = 1;
+  args.slot[1] = keySlot(args.buffer, 0, 1);
+  args.hash[1] = t.store.table.hash(args.view, 0, 1);
+  return isKeyHeld(t.db, args, 1, isWhole);
+}
+
+for (const [type, { fill, writes }] of Object.entries(VALUES)) {
+  describe(`a large ${type}`, () => {
+    for (const written of [0, 30_000]) {
+      test(`writes keep only what they change, with ${written} bytes saved`, () => {
+        const t = filled(fill);
+        const { snapshot, to, finish } = begin(t, 4 * FEW_BYTES);
+        while (to.length < written) snapshot.step(to);
+        assert.deepEqual([mustWait(t, false), mustWait(t, true)], [false, true]);
+        for (const reply of t.calls(...writes, "EXPIRE k 100")) assert.doesNotMatch(reply, /^-/);
+        assert.ok(keptBytes(t) > 0 && keptBytes(t) < FEW_BYTES, `${keptBytes(t)} bytes are kept`);
+        assert.deepEqual([mustWait(t, false), mustWait(t, true)], [false, true]);
+        assertSound(t);
+        finish();
+      });
+    }
+
+    for (const line of ["DEL k", "SET k v", "PEXPIRE k 1"]) {
+      test(`${line} hands it to the snapshot, where it counts as kept`, () => {
+        const t = filled(fill);
+        const [used, units] = [usedBytes(t.heap), t.heap.usedUnits()];
+        const { finish } = begin(t);
+        t.calls(line);
+        t.advance(2);
+        t.calls("EXISTS k");
+        assert.ok((t.heap.usedUnits() - units) * 8 < FEW_BYTES, "it was copied");
+        assert.ok(usedBytes(t.heap) < FEW_BYTES && keptBytes(t) > used - FEW_BYTES);
+        assertSound(t);
+        finish();
+      });
+    }
+
+    test("it may move to another database or shard after a write", () => {
+      for (const line of ["MOVE k 1", "RENAME k {k}2", "RENAME k a"]) {
+        const t = filled(fill);
+        const { finish } = begin(t);
+        t.calls(...writes, line, "FLUSHALL");
+        finish();
+      }
+    });
+
+    test("a delta becomes plain bytes before it can fill the heap", () => {
+      const t = filled(fill);
+      const { finish } = begin(t);
+      t.calls("EXPIRE k 100");
+      t.heap.control[H_SPANS_LIMIT] = t.heap.control[H_SPANS_USED]! + (1 << 19) / SPAN_BYTES;
+      t.calls(...writes);
+      assert.ok(keptBytes(t) > 10 * FEW_BYTES);
+      t.heap.control[H_SPANS_LIMIT] = 0;
+      finish();
+    });
+
+    test("a snapshot that is given up leaves nothing behind", () => {
+      for (const last of ["EXISTS k", "DEL k"]) {
+        const t = filled(fill);
+        const { snapshot } = begin(t);
+        t.calls(...writes, last);
+        while (!snapshot.giveUp()) t.calls(writes[0]!);
+        assert.equal(keptBytes(t), 0);
+        assertSound(t);
+        begin(t).finish();
+      }
+    });
+  });
+}
