@@ -110,7 +110,11 @@ export class Scene {
     }
   }
 
-  ask(server: SimServer, words: Words, thread = server === this.subject ? this.thread : 0): Reply {
+  ask(
+    server: SimServer,
+    words: Words,
+    thread: number = server === this.subject ? this.thread : 0,
+  ): Reply {
     return this.askOn(this.connections.get(server)![thread]!, words);
   }
 
@@ -156,7 +160,7 @@ export class Scene {
         assert.equal(this.must(twin, "SREM", words[1]!, ...members), String(members.length));
       return true;
     }
-    if (this.store.control[H_SPANS_LIMIT] !== 0 && /OOM/.test(text)) return false;
+    if (this.isOutOfMemory(text)) return false;
     const expected = show(this.ask(twin, words));
     if (comparesReplies && !COUNTS_EXPIRED.test(`${words[0]}`) && text !== expected)
       assert.fail(`the reply is ${brief(text)}, but ${brief(expected)} without a snapshot`);
@@ -174,13 +178,22 @@ export class Scene {
   }
 
   private serveWaiters(): void {
+    let isRefused = false;
     for (const waiter of this.waiters.filter(({ twin }) => twin.replies.length > 0)) {
       const { own, twin } = waiter;
-      this.until("a blocked client is served", () => own.replies.length > 0 || !this.isWalking);
+      this.until("a blocked client is served", () => own.replies.length > 0);
       this.stage.count("served clients");
+      isRefused ||= this.isOutOfMemory(show(own.replies[0]!));
       this.waiters.splice(this.waiters.indexOf(waiter), 1);
       for (const connection of [own, twin]) connection.close();
     }
+    if (!isRefused) return;
+    this.closeWaiters();
+    this.adopt(new Set([...this.keysOf(this.subject), ...this.keysOf(this.twin)]));
+  }
+
+  private isOutOfMemory(reply: string): boolean {
+    return this.store.control[H_SPANS_LIMIT] !== 0 && reply.includes("OOM");
   }
 
   closeWaiters(): void {
