@@ -1,4 +1,4 @@
-/** Row `large-values`: how long clients wait during a snapshot, while one writes to a large value. */
+/** Row `large-values`: the waits during a snapshot, while a client writes to a large value. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Control, info } from "../control.ts";
 import { assertFits, type Target, withTargets } from "../measure.ts";
