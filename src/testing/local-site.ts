@@ -65,6 +65,7 @@ export class LocalSite implements Site {
     ...["--maxclients", "1000", "--memory-chunk", "64mb"],
   ];
   readonly configHost: SystemConfigHost = systemConfigHost();
+  readonly sandbox: Sandbox;
   readonly time: LiveTime;
   readonly network: MemoryNetwork;
   readonly wall: { advancedMs: number };
@@ -73,6 +74,7 @@ export class LocalSite implements Site {
 
   /** The servers read the `Date` of this sandbox. */
   constructor(sandbox: Sandbox = globalThis) {
+    this.sandbox = sandbox;
     this.time = new LiveTime(sandbox);
     this.network = new MemoryNetwork(this.time);
     this.wall = this.time;
@@ -188,9 +190,11 @@ export class LocalRunner implements Runner {
 
   private newTap(): ClientTap | null {
     if (this.node === null) return null;
-    // These timers stand still while the node is paused, and end with it.
-    const { timers } = this.node.life.world;
-    return new ClientTap(this.server, this.port, this.traffic, (ms, run) => timers.after(ms, run));
+    const { soon, timers } = this.node.life.world;
+    // A runner with sandboxes does not say when its last file has ended.
+    const wait = this.site.sandbox === globalThis ? realTime.hold : realTime.wake;
+    const hold = (): (() => void) => wait(2 ** 30, () => {});
+    return new ClientTap(this.server, this.port, this.traffic, { after: timers.after, hold, soon });
   }
 
   hasCommand(name: string): boolean {

@@ -288,3 +288,15 @@ test("the guide's three mistakes are found, and a fault ends with its file", asy
   assert.match(await jest("faults", REGISTER), /Tests: +7 passed/);
   assert.match(await vitest("faults", { ...REGISTER, isolate: false }), /Tests +7 passed/);
 });
+
+test("a reply that is still delayed after the last file does not keep Jest running", async () => {
+  project.write({
+    "delayed/a.test.js": `test("leaves a reply", async () => {
+      const server = require("zerohop/testing").serverAt(), recording = server.record();
+      server.fault({ delay: 3_600_000 });
+      void new (require("ioredis"))().get("k");
+      await recording.next();
+    });`,
+  });
+  assert.doesNotMatch(await jest("delayed", REGISTER), /did not exit/);
+});

@@ -350,6 +350,18 @@ test("a killed server refuses with the error of a closed port", () =>
     await kit.serverAt(at).kill();
     assert.deepEqual(await refusal(), real)`));
 
+test("the process waits for a request that a rule selects", () =>
+  runs(`const server = kit.serverAt();
+    for (const redis of [new Redis(), new (require("zerohop/ioredis"))()]) {
+      for (const appendonly of ["no", "yes"]) {
+        await redis.config("SET", "appendonly", appendonly, "appendfsync", "always");
+        server.fault({ command: "get", error: "ERR chosen" });
+        await Promise.all([redis.set("k", "v"), assert.rejects(redis.get("k"), /chosen/)]);
+        server.fault({ delay: 20 });
+        assert.equal(await redis.get("k"), "v");
+      }
+    }`));
+
 test("a subscriber does not count once it has quit", () =>
   runs(`for (const redis of [new Redis(), new (require("zerohop/ioredis"))()]) {
       const subscriber = redis.duplicate();

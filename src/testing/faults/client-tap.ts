@@ -8,6 +8,7 @@ import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/core/command.ts";
 import { KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
+import { realTime } from "../../env/real-time.ts";
 import { REDACTED } from "../../observe/slow-log.ts";
 import { DONE, type Outcome, PARKED } from "../../server/dispatch/outcome.ts";
 import type { RequestTap } from "../../server/dispatch/slow-path.ts";
@@ -15,7 +16,7 @@ import type { ClientSession } from "../../server/session/client-session.ts";
 import type { ServerThread } from "../../server/threads/server-thread.ts";
 import { MemoryLink } from "../machine/memory-network.ts";
 import type { SentCommand } from "../types.ts";
-import { type After, OutputGate } from "./output-gate.ts";
+import { OutputGate, type ServerTime } from "./output-gate.ts";
 import type { Effect } from "./rule.ts";
 
 /** What the test has ordered for a server. */
@@ -54,15 +55,15 @@ function endsHandshake({ name }: Command): boolean {
 export class ClientTap implements RequestTap {
   readonly #server: ServerThread;
   readonly #orders: Orders;
-  readonly #after: After;
+  readonly #time: ServerTime;
   readonly #port: number;
   readonly #lines = new WeakMap<Session, Line>();
 
-  constructor(server: ServerThread, port: number, orders: Orders, after: After) {
+  constructor(server: ServerThread, port: number, orders: Orders, time: ServerTime) {
     this.#server = server;
     this.#port = port;
     this.#orders = orders;
-    this.#after = after;
+    this.#time = time;
     server.dispatcher.setTap(this);
   }
 
@@ -81,7 +82,7 @@ export class ClientTap implements RequestTap {
   }
 
   #gateOf({ link }: ClientSession, line: Line): OutputGate {
-    line.gate ??= new OutputGate(link, this.#after, () => this.#orders.isCutOff);
+    line.gate ??= new OutputGate(link, this.#time, () => this.#orders.isCutOff);
     return line.gate;
   }
 
@@ -103,7 +104,7 @@ export class ClientTap implements RequestTap {
     if (request.phase === "choosing") return PARKED;
     if (request.phase === "running" || request.effect === null) return null;
     if (client.output.isHolding) {
-      this.#after(1, () => client.resume());
+      realTime.hold(1, () => this.#time.soon(() => client.resume()));
       return PARKED;
     }
     request.phase = "running";
@@ -113,7 +114,7 @@ export class ClientTap implements RequestTap {
   #begin(client: ClientSession, sent: SentCommand): Request {
     if (!this.#orders.mayFail(sent)) return { sent, effect: null, phase: "running" };
     const request: Request = { sent, effect: null, phase: "choosing" };
-    this.#after(0, () => {
+    this.#time.soon(() => {
       request.effect = this.#orders.effectFor(sent);
       request.phase = "chosen";
       client.resume();
@@ -169,7 +170,7 @@ export class ClientTap implements RequestTap {
   /** Call when `isCutOff` has changed. */
   followCutOff(): void {
     for (const [client, line] of this.#clients()) this.#gateOf(client, line).release();
-    this.#after(0, () => this.#server.registry.resumeParked());
+    this.#time.soon(() => this.#server.registry.resumeParked());
   }
 
   /** Sends delayed replies, and closes silent connections, so that their clients connect again. */

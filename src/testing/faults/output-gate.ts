@@ -3,10 +3,14 @@
  * put in at a connection's first fault, so that other connections pay nothing.
  */
 import type { Link } from "../../env/env.ts";
-import { realTime } from "../../env/real-time.ts";
 
-/** Calls `run` after `ms` of the server's time. */
-export type After = (ms: number, run: () => void) => void;
+/** A server's time, which stands still while the server is paused, and ends with it. */
+export type ServerTime = {
+  after(ms: number, run: () => void): void;
+  soon(run: () => void): void;
+  /** Keeps the process alive, unless a test runner does. Returns what ends that. */
+  hold(): () => void;
+};
 
 /** `endDelay` is null once the output is due. */
 type Output = { endDelay: (() => void) | null; deliver(): void };
@@ -15,14 +19,14 @@ export class OutputGate {
   /** What happens to the next write. A number delays it by so many milliseconds. */
   next: "pass" | "drop" | "close" | number = "pass";
   readonly #queue: Output[] = [];
-  readonly #after: After;
+  readonly #time: ServerTime;
   readonly #isHeld: () => boolean;
   readonly #link: Pick<Link, "end" | "write">;
 
   /** While `isHeld`, nothing leaves. Call `release` when that ends. */
-  constructor(link: Link, after: After, isHeld: () => boolean) {
+  constructor(link: Link, time: ServerTime, isHeld: () => boolean) {
     const destroy = link.destroy.bind(link);
-    this.#after = after;
+    this.#time = time;
     this.#isHeld = isHeld;
     this.#link = { end: link.end.bind(link), write: link.write.bind(link) };
     link.write = (source, start, end) => {
@@ -59,13 +63,13 @@ export class OutputGate {
     this.#queue.push(output);
     if (delayMs > 0) {
       // A socket in memory would let the process end before its reply.
-      const release = realTime.hold(2 ** 30, () => {});
+      const release = this.#time.hold();
       output.endDelay = () => {
         release();
         output.endDelay = null;
         this.release();
       };
-      this.#after(delayMs, () => output.endDelay?.());
+      this.#time.after(delayMs, () => output.endDelay?.());
     }
     this.release();
   }
