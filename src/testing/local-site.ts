@@ -31,6 +31,7 @@ import { StartError } from "../node/start-error.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { beginExchange, exchange, type Request, type Value } from "./exchange.ts";
 import { ClientTap } from "./faults/client-tap.ts";
+import { notingDials } from "./faults/node-links.ts";
 import { Traffic } from "./faults/traffic.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
@@ -144,7 +145,7 @@ export class LocalRunner implements Runner {
     const lockedDisk: Disk = dir === null ? new MemoryDisk().view((run) => run()) : waitingDisk;
     const host = site.configHost;
     this.site = site;
-    this.outer = outer;
+    this.outer = notingDials(outer);
     this.nodesFile = nodesFile;
     this.hasFiles = dir !== null;
     this.dir = host.resolvePath(host.cwd, Buffer.from(dir ?? ".").toString("latin1"));

@@ -7,8 +7,10 @@ import { createClient } from "redis";
 import { startCluster } from "../../src/testing/cluster.ts";
 import { startServer } from "../../src/testing/server.ts";
 import type { Fault, ServerOptions, TestServer } from "../../src/testing/types.ts";
+import { until } from "../replication/support.ts";
 import { executable } from "../support/build.ts";
 import { needs } from "../support/environment.ts";
+import { RespClient } from "../support/resp.ts";
 import { show } from "../support/resp-parser.ts";
 import { startReference } from "../support/servers.ts";
 import { faultyProxy } from "./faulty-proxy.ts";
@@ -113,6 +115,32 @@ describe("a rule", () => {
     await assert.rejects(redis.info());
   });
 
+  test("spares a replica that connects later, in this process or in its own", async (t) => {
+    const { server, store } = await start(t, { data: { k: "v" } });
+    const rule = server.fault({ error: "ERR", times: Infinity });
+    for (const process of [false, true]) {
+      const options = { process, replicaof: `127.0.0.1 ${server.port}` };
+      const replica = await startServer(options, await executable());
+      t.after(() => replica.stop());
+    }
+    const isSynced = () => String(store.call("INFO")).match(/state=online/g)?.length === 2;
+    await until("the replicas are online", async () => rule.hits > 0 || isSynced());
+    assert.equal(rule.hits, 0);
+  });
+
+  test("takes a connection's opening PING only if it names the command", async (t) => {
+    const { server } = await start(t);
+    const pings = async (): Promise<string[]> => {
+      const client = await RespClient.connect({ host: server.host, port: server.port });
+      t.after(() => client.close());
+      return [String((await client.call("PING")).raw), String((await client.call("PING")).raw)];
+    };
+    server.fault({ error: "ERR" });
+    assert.deepEqual(await pings(), ["+PONG\r\n", "-ERR\r\n"]);
+    server.fault({ command: "ping", error: "ERR" });
+    assert.deepEqual(await pings(), ["-ERR\r\n", "+PONG\r\n"]);
+  });
+
   test("delays by the server's clock, and only its own reply and the later ones", async (t) => {
     const { redis, server, store } = await start(t, { appendonly: true });
     await redis.ping();
@@ -188,6 +216,36 @@ test("clients that are cut off get their replies and messages after the heal", a
   assert.deepEqual([heard, store.dbsize()], [[], 0]);
   server.heal();
   assert.deepEqual(await Promise.all(all), [["jobs", "mail"], 1, 1]);
+});
+
+test("another server of the process is not cut off, and not recorded", async (t) => {
+  const { server, store } = await start(t, { data: { k: "v" } });
+  const recording = server.record();
+  server.cutOff();
+  const source = await start(t, { data: { moved: "w" } });
+  assert.equal(await source.redis.migrate("127.0.0.1", server.port, "moved", 0, 5000), "OK");
+  const replica = await start(t, { replicaof: `127.0.0.1 ${server.port}` });
+  await until("the replica has the keys", async () => replica.store.get("moved") === "w");
+  assert.deepEqual([store.dbsize(), recording.commands], [2, []]);
+});
+
+test("a replica in another process is not cut off once it follows", async (t) => {
+  const { server, store } = await start(t);
+  server.cutOff();
+  const options = { process: true, replicaof: `127.0.0.1 ${server.port}` };
+  const replica = await startServer(options, await executable());
+  const redis = new Redis(replica).on("error", () => {});
+  t.after(() => {
+    redis.disconnect();
+    return replica.stop();
+  });
+  const isHeld = async () => /cmd=ping/.test(String(store.call("CLIENT", "LIST")));
+  await until("the replica's first request is held up", isHeld);
+  server.heal();
+  await until("it follows", async () => /state=online/.test(String(store.call("INFO"))));
+  server.cutOff();
+  store.set("k", "v");
+  await until("it has the write", async () => (await redis.get("k").catch(String)) === "v");
 });
 
 test("a recording is bounded, has no password, and hands out each command once", async (t) => {

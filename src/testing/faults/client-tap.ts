@@ -14,8 +14,8 @@ import { DONE, type Outcome, PARKED } from "../../server/dispatch/outcome.ts";
 import type { RequestTap } from "../../server/dispatch/slow-path.ts";
 import type { ClientSession } from "../../server/session/client-session.ts";
 import type { ServerThread } from "../../server/threads/server-thread.ts";
-import { MemoryLink } from "../machine/memory-network.ts";
 import type { SentCommand } from "../types.ts";
+import { isFromNode } from "./node-links.ts";
 import { OutputGate, type ServerTime } from "./output-gate.ts";
 import type { Effect } from "./rule.ts";
 
@@ -24,6 +24,8 @@ export type Orders = {
   readonly isCutOff: boolean;
   /** Whether there is a rule or a recording. */
   readonly isWatched: boolean;
+  /** Whether a rule has this command among its names. */
+  isNamed(command: string): boolean;
   mayFail(sent: SentCommand): boolean;
   effectFor(sent: SentCommand): Effect | null;
   record(sent: SentCommand): void;
@@ -37,7 +39,7 @@ type Request = {
 
 type Line = {
   /** A lost connection runs no more requests. */
-  phase: "handshake" | "open" | "lost";
+  phase: "new" | "handshake" | "open" | "lost";
   request: Request | null;
   gate: OutputGate | null;
 };
@@ -47,9 +49,13 @@ const HANDSHAKE =
   /^(?:auth|client|cluster|command|hello|info|quorum|readonly|role|scope|select|sentinel)\b/;
 const ALWAYS_EXEMPT = /^(?:quit|p?sync|replconf|restore-asking)$/;
 
-/** A replica begins with PING. It is not exempt itself, since a health check sends nothing else. */
 function endsHandshake({ name }: Command): boolean {
   return name !== "ping" && !HANDSHAKE.test(name);
+}
+
+/** False for the kit's own sessions, and for those of other nodes. */
+function isClient(session: ClientSession): boolean {
+  return session.isConnection === true && !session.isStream && !isFromNode(session.link);
 }
 
 export class ClientTap implements RequestTap {
@@ -67,23 +73,34 @@ export class ClientTap implements RequestTap {
     server.dispatcher.setTap(this);
   }
 
-  /** Null for the kit's own sessions, and for those of other nodes. */
   #lineOf(session: Session): Line | null {
     const client = session as ClientSession;
-    if (!client.isConnection || client.isStream || client.link instanceof MemoryLink) return null;
+    if (!isClient(client)) return null;
     let line = this.#lines.get(session);
     if (line === undefined) {
       const last = this.#server.context.commands.list[client.state.lastCommand];
-      const phase = last !== undefined && endsHandshake(last) ? "open" : "handshake";
+      const phase = last === undefined ? "new" : endsHandshake(last) ? "open" : "handshake";
       line = { phase, request: null, gate: null };
       this.#lines.set(session, line);
     }
     return line;
   }
 
-  #gateOf({ link }: ClientSession, line: Line): OutputGate {
-    line.gate ??= new OutputGate(link, this.#time, () => this.#orders.isCutOff);
+  #gateOf(client: ClientSession, line: Line): OutputGate {
+    // The connection may yet turn out to be a replica's.
+    const isHeld = (): boolean => this.#orders.isCutOff && isClient(client);
+    line.gate ??= new OutputGate(client.link, this.#time, isHeld);
     return line.gate;
+  }
+
+  /** Follows the handshake, and tells whether rules and recordings skip this request. */
+  #isExempt(line: Line, command: Command): boolean {
+    const { name } = command;
+    const isFirst = line.phase === "new";
+    line.phase = line.phase === "open" || endsHandshake(command) ? "open" : "handshake";
+    // A replica in another process begins with PING, and so may a health check.
+    if (name === "ping") return isFirst && !this.#orders.isNamed("PING");
+    return line.phase === "handshake" || ALWAYS_EXEMPT.test(name);
   }
 
   before(session: Session, command: Command, args: Args): Outcome | string | null {
@@ -94,10 +111,8 @@ export class ClientTap implements RequestTap {
       this.#gateOf(client, line);
       return PARKED;
     }
-    if (endsHandshake(command)) line.phase = "open";
     if (line.request === null) {
-      const isHandshake = line.phase === "handshake" && HANDSHAKE.test(command.name);
-      if (isHandshake || ALWAYS_EXEMPT.test(command.name) || !this.#orders.isWatched) return null;
+      if (this.#isExempt(line, command) || !this.#orders.isWatched) return null;
       line.request = this.#begin(client, this.#describe(session, command, args));
     }
     const { request } = line;

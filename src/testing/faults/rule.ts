@@ -52,6 +52,10 @@ export class Rule implements FaultRule {
     return this.hits < this.#times;
   }
 
+  names(command: string): boolean {
+    return this.isActive && this.#selector.names?.includes(command) === true;
+  }
+
   mayMatch(sent: SentCommand): boolean {
     return this.isActive && this.#selector.mayMatch(sent);
   }

@@ -45,6 +45,10 @@ export class Traffic implements Orders {
     this.#tap?.followCutOff();
   }
 
+  isNamed(command: string): boolean {
+    return this.#rules.some((rule) => rule.names(command));
+  }
+
   mayFail(sent: SentCommand): boolean {
     return this.#rules.some((rule) => rule.mayMatch(sent));
   }
