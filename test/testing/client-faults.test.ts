@@ -303,6 +303,18 @@ describe("tryFaults", () => {
     );
   });
 
+  test("knows a script again when the client sends its hash instead", async (t) => {
+    const { redis, server } = await start(t);
+    redis.defineCommand("count", { numberOfKeys: 1, lua: "return redis.call('incr', KEYS[1])" });
+    const counter = redis as Redis & { count(key: string): Promise<number> };
+    const body = async () => assert.equal(await counter.count("n"), 1);
+    for (const only of [undefined, "EVAL #1 reply"])
+      await assert.rejects(
+        server.tryFaults(body, { only, timeoutMs: 60_000 }),
+        /the reply to EVAL.* is lost.*only: "EVAL #1 reply"/s,
+      );
+  });
+
   test("says what it has left out", async (t) => {
     const { mock } = t.mock.method(process, "emitWarning", () => {});
     const { redis, server } = await start(t);

@@ -23,13 +23,19 @@ const RUNS_MAX = 100;
 const RUN_MS = 3000;
 const SHOWN = 5;
 
+/** Clients send a script's text once on each connection, and after that its hash. */
+function nameOf({ command }: SentCommand): string {
+  return command.replace(/^EVALSHA/, "EVAL");
+}
+
 function runsFor(commands: readonly SentCommand[]): Run[] {
   const counts = new Map<string, number>();
   return commands.flatMap((sent) => {
-    const nth = (counts.get(sent.command) ?? 0) + 1;
-    counts.set(sent.command, nth);
+    const command = nameOf(sent);
+    const nth = (counts.get(command) ?? 0) + 1;
+    counts.set(command, nth);
     return (["request", "reply"] as const).map((lost) => {
-      return { name: `${sent.command} #${nth} ${lost}`, sent, nth, lost };
+      return { name: `${command} #${nth} ${lost}`, sent, nth, lost };
     });
   });
 }
@@ -75,10 +81,11 @@ async function learn(
 /** Returns whether the body has sent the command again. */
 async function tryOne(target: Target, body: () => unknown, run: Run, ms: number): Promise<boolean> {
   const { lost, name, nth, sent } = run;
+  const command = nameOf(sent);
   let count = 0;
   const rule = target.fault({
-    command: sent.command,
-    when: ({ command }) => command === sent.command && ++count === nth,
+    command: [command, command.replace(/^EVAL/, "EVALSHA")],
+    when: (other) => nameOf(other) === command && ++count === nth,
     close: lost === "request" ? "before" : "after",
   });
   const failed = await attempt(body, ms);
