@@ -52,9 +52,12 @@ export async function startCluster(
     sandbox,
     purpose,
   );
+  const valueOf = (flag: string): string | undefined =>
+    words.findLast((_, index) => words[index - 1] === flag);
+  // The password may come from package.json. Any later `masterauth` overrides this one.
+  words.unshift("--masterauth", valueOf("--requirepass") ?? "");
   const dataset = await datasetOf(data ?? {});
-  const named = words.lastIndexOf("--cluster-config-file");
-  const nodesFile = named < 0 ? undefined : words[named + 1];
+  const nodesFile = valueOf("--cluster-config-file");
   const runners = Array.from({ length: count }, (_, index) =>
     site.newRunner(dir === undefined ? null : `${dir}/node-${index + 1}`, nodesFile),
   );

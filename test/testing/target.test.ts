@@ -245,3 +245,12 @@ test("package.json sets directives, apart from the target, and options override 
     );
   }
 });
+
+test("a cluster's replicas log in with the password of package.json", async () => {
+  project.write({
+    "locked/package.json": '{ "zerohop": { "directives": { "requirepass": "secret" } } }',
+    "locked/start.cjs": `require("zerohop/testing").startCluster({ primaries: 1 })
+      .then(({ nodes, seeds }) => console.log(String(nodes.length), seeds[0].password))`,
+  });
+  assert.equal(await project.run(["start.cjs"], 0, "locked"), "2 secret\n");
+});
