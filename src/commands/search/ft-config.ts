@@ -102,7 +102,8 @@ const FT_CONFIG_SET: CommandSpec = {
   ...SHARED,
   name: "FT.CONFIG SET",
   summary: "Changes a search directive by its name in RediSearch.",
-  differs: "It accepts the same values as CONFIG SET, and refuses the others with its errors.",
+  differs:
+    "Only DEFAULT_DIALECT, DEFAULT_SCORER and BM25STD_TANH_FACTOR have an effect: limits such as TIMEOUT are stored and ignored. It accepts the same values as CONFIG SET, and refuses the others with its errors.",
   args: [str("option"), str("value")],
   locks: "none",
   run({ server }, args, reply) {
