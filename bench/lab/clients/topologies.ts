@@ -56,6 +56,11 @@ async function untilPrimary(candidates: readonly Target[]): Promise<Target> {
       if ((role as Reply[] | null)?.[0] === "master") found = one;
     }
     return found !== undefined || delay(100, false);
+  }).catch(async (cause: Error) => {
+    const states = candidates.map(({ server }) =>
+      ask(server.port, "INFO", "replication", "quorum").catch(String),
+    );
+    throw new Error([cause.message, ...(await Promise.all(states))].join("\n"), { cause });
   });
   return found!;
 }
