@@ -31,6 +31,7 @@ import { StartError } from "../node/start-error.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { beginExchange, exchange, type Request, type Value } from "./exchange.ts";
 import { ClientTap } from "./faults/client-tap.ts";
+import { notingDials } from "./faults/node-links.ts";
 import { Traffic } from "./faults/traffic.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
@@ -65,6 +66,7 @@ export class LocalSite implements Site {
     ...["--maxclients", "1000", "--memory-chunk", "64mb"],
   ];
   readonly configHost: SystemConfigHost = systemConfigHost();
+  readonly sandbox: Sandbox;
   readonly time: LiveTime;
   readonly network: MemoryNetwork;
   readonly wall: { advancedMs: number };
@@ -73,6 +75,7 @@ export class LocalSite implements Site {
 
   /** The servers read the `Date` of this sandbox. */
   constructor(sandbox: Sandbox = globalThis) {
+    this.sandbox = sandbox;
     this.time = new LiveTime(sandbox);
     this.network = new MemoryNetwork(this.time);
     this.wall = this.time;
@@ -142,7 +145,7 @@ export class LocalRunner implements Runner {
     const lockedDisk: Disk = dir === null ? new MemoryDisk().view((run) => run()) : waitingDisk;
     const host = site.configHost;
     this.site = site;
-    this.outer = outer;
+    this.outer = notingDials(outer);
     this.nodesFile = nodesFile;
     this.hasFiles = dir !== null;
     this.dir = host.resolvePath(host.cwd, Buffer.from(dir ?? ".").toString("latin1"));
@@ -188,9 +191,11 @@ export class LocalRunner implements Runner {
 
   private newTap(): ClientTap | null {
     if (this.node === null) return null;
-    // These timers stand still while the node is paused, and end with it.
-    const { timers } = this.node.life.world;
-    return new ClientTap(this.server, this.port, this.traffic, (ms, run) => timers.after(ms, run));
+    const { soon, timers } = this.node.life.world;
+    // A runner with sandboxes does not say when its last file has ended.
+    const wait = this.site.sandbox === globalThis ? realTime.hold : realTime.wake;
+    const hold = (): (() => void) => wait(2 ** 30, () => {});
+    return new ClientTap(this.server, this.port, this.traffic, { after: timers.after, hold, soon });
   }
 
   hasCommand(name: string): boolean {

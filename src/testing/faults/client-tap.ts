@@ -8,14 +8,15 @@ import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/core/command.ts";
 import { KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
+import { realTime } from "../../env/real-time.ts";
 import { REDACTED } from "../../observe/slow-log.ts";
 import { DONE, type Outcome, PARKED } from "../../server/dispatch/outcome.ts";
 import type { RequestTap } from "../../server/dispatch/slow-path.ts";
 import type { ClientSession } from "../../server/session/client-session.ts";
 import type { ServerThread } from "../../server/threads/server-thread.ts";
-import { MemoryLink } from "../machine/memory-network.ts";
 import type { SentCommand } from "../types.ts";
-import { type After, OutputGate } from "./output-gate.ts";
+import { isFromNode } from "./node-links.ts";
+import { OutputGate, type ServerTime } from "./output-gate.ts";
 import type { Effect } from "./rule.ts";
 
 /** What the test has ordered for a server. */
@@ -23,6 +24,8 @@ export type Orders = {
   readonly isCutOff: boolean;
   /** Whether there is a rule or a recording. */
   readonly isWatched: boolean;
+  /** Whether a rule has this command among its names. */
+  isNamed(command: string): boolean;
   mayFail(sent: SentCommand): boolean;
   effectFor(sent: SentCommand): Effect | null;
   record(sent: SentCommand): void;
@@ -36,7 +39,7 @@ type Request = {
 
 type Line = {
   /** A lost connection runs no more requests. */
-  phase: "handshake" | "open" | "lost";
+  phase: "new" | "handshake" | "open" | "lost";
   request: Request | null;
   gate: OutputGate | null;
 };
@@ -46,43 +49,58 @@ const HANDSHAKE =
   /^(?:auth|client|cluster|command|hello|info|quorum|readonly|role|scope|select|sentinel)\b/;
 const ALWAYS_EXEMPT = /^(?:quit|p?sync|replconf|restore-asking)$/;
 
-/** A replica begins with PING. It is not exempt itself, since a health check sends nothing else. */
 function endsHandshake({ name }: Command): boolean {
   return name !== "ping" && !HANDSHAKE.test(name);
+}
+
+/** False for the kit's own sessions, and for those of other nodes. */
+function isClient(session: ClientSession): boolean {
+  return session.isConnection === true && !session.isStream && !isFromNode(session.link);
 }
 
 export class ClientTap implements RequestTap {
   readonly #server: ServerThread;
   readonly #orders: Orders;
-  readonly #after: After;
+  readonly #time: ServerTime;
   readonly #port: number;
   readonly #lines = new WeakMap<Session, Line>();
 
-  constructor(server: ServerThread, port: number, orders: Orders, after: After) {
+  constructor(server: ServerThread, port: number, orders: Orders, time: ServerTime) {
     this.#server = server;
     this.#port = port;
     this.#orders = orders;
-    this.#after = after;
+    this.#time = time;
     server.dispatcher.setTap(this);
   }
 
-  /** Null for the kit's own sessions, and for those of other nodes. */
   #lineOf(session: Session): Line | null {
     const client = session as ClientSession;
-    if (!client.isConnection || client.isStream || client.link instanceof MemoryLink) return null;
+    if (!isClient(client)) return null;
     let line = this.#lines.get(session);
     if (line === undefined) {
       const last = this.#server.context.commands.list[client.state.lastCommand];
-      const phase = last !== undefined && endsHandshake(last) ? "open" : "handshake";
+      const phase = last === undefined ? "new" : endsHandshake(last) ? "open" : "handshake";
       line = { phase, request: null, gate: null };
       this.#lines.set(session, line);
     }
     return line;
   }
 
-  #gateOf({ link }: ClientSession, line: Line): OutputGate {
-    line.gate ??= new OutputGate(link, this.#after, () => this.#orders.isCutOff);
+  #gateOf(client: ClientSession, line: Line): OutputGate {
+    // The connection may yet turn out to be a replica's.
+    const isHeld = (): boolean => this.#orders.isCutOff && isClient(client);
+    line.gate ??= new OutputGate(client.link, this.#time, isHeld);
     return line.gate;
+  }
+
+  /** Follows the handshake, and tells whether rules and recordings skip this request. */
+  #isExempt(line: Line, command: Command): boolean {
+    const { name } = command;
+    const isFirst = line.phase === "new";
+    line.phase = line.phase === "open" || endsHandshake(command) ? "open" : "handshake";
+    // A replica in another process begins with PING, and so may a health check.
+    if (name === "ping") return isFirst && !this.#orders.isNamed("PING");
+    return line.phase === "handshake" || ALWAYS_EXEMPT.test(name);
   }
 
   before(session: Session, command: Command, args: Args): Outcome | string | null {
@@ -93,17 +111,15 @@ export class ClientTap implements RequestTap {
       this.#gateOf(client, line);
       return PARKED;
     }
-    if (endsHandshake(command)) line.phase = "open";
     if (line.request === null) {
-      const isHandshake = line.phase === "handshake" && HANDSHAKE.test(command.name);
-      if (isHandshake || ALWAYS_EXEMPT.test(command.name) || !this.#orders.isWatched) return null;
+      if (this.#isExempt(line, command) || !this.#orders.isWatched) return null;
       line.request = this.#begin(client, this.#describe(session, command, args));
     }
     const { request } = line;
     if (request.phase === "choosing") return PARKED;
     if (request.phase === "running" || request.effect === null) return null;
     if (client.output.isHolding) {
-      this.#after(1, () => client.resume());
+      realTime.hold(1, () => this.#time.soon(() => client.resume()));
       return PARKED;
     }
     request.phase = "running";
@@ -113,7 +129,7 @@ export class ClientTap implements RequestTap {
   #begin(client: ClientSession, sent: SentCommand): Request {
     if (!this.#orders.mayFail(sent)) return { sent, effect: null, phase: "running" };
     const request: Request = { sent, effect: null, phase: "choosing" };
-    this.#after(0, () => {
+    this.#time.soon(() => {
       request.effect = this.#orders.effectFor(sent);
       request.phase = "chosen";
       client.resume();
@@ -169,7 +185,7 @@ export class ClientTap implements RequestTap {
   /** Call when `isCutOff` has changed. */
   followCutOff(): void {
     for (const [client, line] of this.#clients()) this.#gateOf(client, line).release();
-    this.#after(0, () => this.#server.registry.resumeParked());
+    this.#time.soon(() => this.#server.registry.resumeParked());
   }
 
   /** Sends delayed replies, and closes silent connections, so that their clients connect again. */
