@@ -26,7 +26,7 @@ import { KEEPING } from "../../keyspace/snapshot/kept-values.ts";
 import { Prefetch } from "../../keyspace/tables/prefetch.ts";
 import type { BlockCopy } from "../../keyspace/values/big-string-copy.ts";
 import { isKeyHeld } from "../../keyspace/watch/migrating-keys.ts";
-import { H_HELD, LOCK_OWNER, S_INTEREST, shardRow } from "../../memory/layout.ts";
+import { H_HELD, H_SPANS_USED, LOCK_OWNER, S_INTEREST, shardRow } from "../../memory/layout.ts";
 import { acquireAlone, releaseAlone, tryAcquire, type Waiting } from "../../memory/lock.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { OOM } from "../../protocol/errors.ts";
@@ -162,6 +162,7 @@ export class LockedCalls {
     }
     const mark = reply.length;
     const { changes } = context.store;
+    const spans = control[H_SPANS_USED]!;
     if (this.host.isSlowPath) this.runObserved(session, command, db, args, reply);
     else command.runData(db, args, reply, session);
     const { effects, ready } = context.store;
@@ -172,12 +173,14 @@ export class LockedCalls {
     this.counts.keyedRun++;
     locks.taken++;
     if (this.copy.isDue) return this.runWithCopy(session, command, args, reply);
-    return context.store.heap.missedBytes === 0 ? DONE : this.afterMiss(reply, mark, changes);
+    return context.store.heap.missedBytes === 0
+      ? DONE
+      : this.afterMiss(reply, mark, changes, spans);
   }
 
   /** Handles a failed allocation of a large block: reruns the command if room can be made. */
-  private afterMiss(reply: Reply, mark: number, changes: number): Outcome {
-    const verdict = this.memory.afterMiss(reply, mark, changes);
+  private afterMiss(reply: Reply, mark: number, changes: number, spans: number): Outcome {
+    const verdict = this.memory.afterMiss(reply, mark, changes, spans);
     return verdict === ADMITTED ? AGAIN : verdict === LATER ? PARKED : DONE;
   }
 
@@ -325,11 +328,12 @@ export class LockedCalls {
     }
     const mark = reply.length;
     const { changes, heap } = context.store;
+    const spans = this.control[H_SPANS_USED]!;
     const outcome = this.runLocked(session, command, db, args, reply, lockSet);
     if (this.copy.isDue) return this.runWithCopy(session, command, args, reply);
     return heap.missedBytes === 0 || outcome !== DONE
       ? outcome
-      : this.afterMiss(reply, mark, changes);
+      : this.afterMiss(reply, mark, changes, spans);
   }
 
   private takeShortcut(command: Command, db: Database, reply: Reply): boolean {

@@ -39,6 +39,26 @@ describe("where the heap has only so many spans", () => {
     assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
   });
 
+  test("a copy of a collection that does not fit is refused, and not tried for ever", () => {
+    const server = newServer({});
+    limit(server);
+    const client = server.connect();
+    for (let n = 0; n < 3000; n++) client.call("HSET", "from", `short:${n}`, "v");
+    for (let n = 0; n < 30; n++) client.call("HSET", "from", `long:${n}`, "v".repeat(120_000));
+    const db = server.host.servers[0]!.context.store.databases[0]!;
+    let tries = 0;
+    const drop = db.dropUnlinked.bind(db);
+    db.dropUnlinked = (shard, head) => {
+      assert.ok(++tries < 10, "it is tried again and again");
+      drop(shard, head);
+    };
+    client.call("COPY", "from", "to");
+    server.host.settle();
+    assert.equal(client.link.sent, REFUSAL);
+    assert.ok(tries > 0);
+    assert.equal(client.say("DEBUG HEAP-CHECK"), "+OK\r\n");
+  });
+
   test("a cache evicts before they run out, although its values change their size", () => {
     const server = newServer({});
     server.host.servers[0]!.context.store.control[H_SPANS_LIMIT] = 1000;

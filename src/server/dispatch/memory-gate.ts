@@ -305,19 +305,19 @@ export class MemoryGate {
   /**
    * Call after a handler has failed to allocate a large block (`heap.missedBytes`). Makes room for
    * the block if the handler replied with an error and changed nothing. Unless the result is
-   * REFUSED, the error is removed from the reply, and the command must run again. `mark` and
-   * `changes` are `reply.length` and `store.changes` from before the handler.
+   * REFUSED, the error is removed from the reply, and the command must run again. `mark`,
+   * `changes` and `spans` are `reply.length`, `store.changes` and H_SPANS_USED before the handler.
    */
   afterMiss(
     reply: Reply,
     mark: number,
     changes: number,
+    spans: number,
     withinCommand: ShardLocks | null = null,
   ): MemoryVerdict {
-    const { control, heap } = this.store;
-    // The handler has freed the blocks that it allocated before the miss, and will need them again.
-    const freed = Math.max(0, heap.missedAtSpans - control[H_SPANS_USED]!);
-    const bytes = heap.missedBytes + freed * SPAN_BYTES;
+    const { heap } = this.store;
+    // The handler will again need what it allocated before the miss, which may not be freed yet.
+    const bytes = heap.missedBytes + Math.max(0, heap.missedAtSpans - spans) * SPAN_BYTES;
     heap.missedBytes = 0;
     const hasFailed = this.store.changes === changes && reply.isErrorAt(mark);
     if (!hasFailed || heap.pool.allows(bytes)) return REFUSED;

@@ -20,7 +20,7 @@ import type { Session } from "../../commands/core/session.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { ShardLocks } from "../../keyspace/flush.ts";
 import { isAnyMigrating, isKeyHeld } from "../../keyspace/watch/migrating-keys.ts";
-import { H_SNAPSHOT } from "../../memory/layout.ts";
+import { H_SNAPSHOT, H_SPANS_USED } from "../../memory/layout.ts";
 import { ADMITTED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
@@ -250,14 +250,16 @@ export class NestedCalls {
     reply: Reply,
   ): void {
     const { store } = this.context;
-    const { changes, heap } = store;
+    const { changes, control, heap } = store;
     const mark = reply.length;
+    let spans = 0;
     do {
+      spans = control[H_SPANS_USED]!;
       command.runData(db, args, reply, session);
       if (store.blockCopy.isDue) this.runWithCopy(session, command, db, args, reply);
     } while (
       heap.missedBytes !== 0 &&
-      this.memory.afterMiss(reply, mark, changes, this.locks) === ADMITTED
+      this.memory.afterMiss(reply, mark, changes, spans, this.locks) === ADMITTED
     );
   }
 
