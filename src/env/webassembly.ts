@@ -7,7 +7,11 @@ import { isNode } from "./runtime.ts";
 export type WasmMemory = { readonly buffer: SharedArrayBuffer };
 
 declare const WebAssembly: {
-  Memory: new (size: { initial: number; maximum: number; shared: true }) => WasmMemory;
+  Memory: new (size: {
+    initial: number;
+    maximum: number;
+    shared: true;
+  }) => WasmMemory & { grow(pages: number): number };
   Module: new (binary: Uint8Array) => object;
   Instance: new (module: object, imports: object) => { exports: unknown };
 };
@@ -36,9 +40,11 @@ export function makeWasmMemory(bytes: number): WasmMemory | null {
   if (!isSafeToAllocate(bytes, MEMORY_ADDRESS_BYTES)) return null;
   const pages = Math.ceil(bytes / PAGE_BYTES);
   try {
-    const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
+    // Node 26 counts the initial size as external memory, and runs a full collection for a chunk.
+    const memory = new WebAssembly.Memory({ initial: 0, maximum: pages, shared: true });
     collected.register(memory, null);
     memories++;
+    memory.grow(pages);
     return memory;
   } catch (error) {
     if ((error as Error).name === "RangeError") return null;

@@ -1,4 +1,4 @@
-/** `open` uses the code cache where it can, and works without it. */
+/** `open` causes no full collection. It uses the code cache where it can, and works without it. */
 import assert from "node:assert/strict";
 import { readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -30,6 +30,15 @@ test("the first run writes the cache, and later ones load little else", async ()
   assert.equal(await project.run(["unused.cjs"]), "v\n0\n");
   // A cache that V8 had rejected would have been replaced.
   assert.equal(statSync(path.join(CACHE, name!)).ino, ino);
+});
+
+test("opening starts no full collection, with or without the cache", async () => {
+  rmSync(CACHE, { recursive: true, force: true });
+  for (const run of ["first", "second"]) {
+    const trace = await project.run(["--trace-gc", "--trace-incremental-marking", "open.cjs"]);
+    assert.match(trace, /Scavenge/);
+    assert.doesNotMatch(trace, /Mark-Compact|IncrementalMarking/, `the ${run} run:\n${trace}`);
+  }
 });
 
 test("a first run in which V8 drops unused code still leaves a full cache", async () => {
