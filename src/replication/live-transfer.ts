@@ -11,6 +11,7 @@ import { writeFileEnd } from "../rdb/file.ts";
 import type { RdbWriter } from "../rdb/writer.ts";
 import { UNSENT_MOST } from "./file-transfer.ts";
 import type { Replica, Transfer } from "./replica.ts";
+import { SendBuffers } from "./send-buffers.ts";
 
 const PIECE_BYTES = 1 << 16;
 
@@ -26,6 +27,7 @@ export class LiveTransfer implements Transfer {
   private readonly parts: JournalDeps;
   private readonly plan: LivePlan;
   private readonly writer: RdbWriter;
+  private readonly buffers: SendBuffers = new SendBuffers();
   /** Empty until the snapshot has been announced to the replicas. */
   private replicas: readonly Replica[] = [];
   /** Resumes the snapshot once the writer's bytes are sent. */
@@ -89,9 +91,9 @@ export class LiveTransfer implements Transfer {
     while (this.sentBytes < writer.length) {
       if (clients.some(({ outputBytes }) => outputBytes >= UNSENT_MOST)) return false;
       const end = Math.min(writer.length, this.sentBytes + 2 * PIECE_BYTES);
-      const piece = writer.bytes.slice(this.sentBytes, end);
+      const piece = writer.bytes.subarray(this.sentBytes, end);
       this.sentBytes = end;
-      for (const client of clients) client.stream(piece, 0, piece.length);
+      this.buffers.send(clients, piece.length, (to) => to.set(piece));
     }
     return true;
   }

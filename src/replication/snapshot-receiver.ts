@@ -7,6 +7,10 @@ import type { OutputFile } from "../env/files/disk.ts";
 
 /** Reading from the primary pauses while more than this many bytes wait for the disk. */
 const WAITING_MOST: number = 8 << 20;
+/** The most bytes of one write. */
+const BLOCK_BYTES: number = 1 << 18;
+
+type Block = { readonly bytes: Uint8Array; length: number };
 
 export type ReceiverHost = {
   /** Pauses reading while the disk is behind, and resumes once it has caught up. */
@@ -23,7 +27,9 @@ export class SnapshotReceiver {
   /** The most recent bytes, up to the length of the mark. */
   private last: Uint8Array = new Uint8Array(0);
   private left: number;
-  private readonly waiting: Uint8Array[] = [];
+  private readonly waiting: Block[] = [];
+  /** Blocks that are written. New ones for a whole snapshot would keep V8 collecting. */
+  private readonly spares: Uint8Array[] = [];
   private waitingBytes = 0;
   private isWriting = false;
   private isPaused = false;
@@ -46,14 +52,27 @@ export class SnapshotReceiver {
    * Takes bytes `start..end`; returns the index after the last one that belongs to the snapshot.
    */
   take(bytes: Uint8Array, start: number, end: number): number {
-    const piece = bytes.slice(start, Math.min(end, start + this.left));
+    const piece = bytes.subarray(start, Math.min(end, start + this.left));
     this.left -= piece.length;
-    this.waiting.push(piece);
-    this.waitingBytes += piece.length;
+    this.keep(piece);
     this.host.received(piece.length);
     if (this.left === 0 || this.endsWithMark(piece)) this.state = "complete";
     this.write();
     return start + piece.length;
+  }
+
+  private keep(piece: Uint8Array): void {
+    const { spares, waiting } = this;
+    this.waitingBytes += piece.length;
+    for (let at = 0; at < piece.length; ) {
+      if ((waiting.at(-1)?.length ?? BLOCK_BYTES) === BLOCK_BYTES)
+        waiting.push({ bytes: spares.pop() ?? new Uint8Array(BLOCK_BYTES), length: 0 });
+      const block = waiting.at(-1)!;
+      const part = piece.subarray(at, at + BLOCK_BYTES - block.length);
+      block.bytes.set(part, block.length);
+      block.length += part.length;
+      at += part.length;
+    }
   }
 
   private endsWithMark(piece: Uint8Array): boolean {
@@ -70,15 +89,16 @@ export class SnapshotReceiver {
     if (this.state === "over") return;
     this.pause(this.waitingBytes > WAITING_MOST);
     if (this.isWriting) return;
-    const piece = this.waiting.shift();
-    if (piece === undefined) {
+    const block = this.waiting.shift();
+    if (block === undefined) {
       if (this.state === "complete") this.end(null);
       return;
     }
     this.isWriting = true;
-    this.file.append(piece, (error) => {
+    this.file.append(block.bytes.subarray(0, block.length), (error) => {
       this.isWriting = false;
-      this.waitingBytes -= piece.length;
+      this.waitingBytes -= block.length;
+      this.spares.push(block.bytes);
       if (this.state === "over") this.file.close();
       else if (error !== null) this.end(error);
       else this.write();
@@ -99,6 +119,7 @@ export class SnapshotReceiver {
   stop(): void {
     if (this.state === "over") return;
     this.state = "over";
+    this.spares.length = 0;
     // During a write, the write's callback closes the file.
     if (!this.isWriting) this.file.close();
   }

@@ -16,6 +16,7 @@ import type { StreamClient } from "../../server/session/stream-client.ts";
 import { UNSENT_MOST } from "../file-transfer.ts";
 import { isCommon } from "../history.ts";
 import type { Downstream, Progress } from "../progress.ts";
+import { SendBuffers } from "../send-buffers.ts";
 import {
   choiceOf,
   type Filter,
@@ -32,7 +33,7 @@ const FRAME_BYTES = 1 << 15;
  * The limit on log bytes sifted in one turn, so that a replica far behind does not stall clients.
  */
 const TURN_BYTES = 1 << 20;
-/** A buffer that has grown beyond this is not kept for the next frame. */
+/** A writer that has grown beyond this is not kept for the next frame. */
 const REUSED_BYTES_MAX = 1 << 20;
 const HEARTBEAT_MS = 1000;
 const NO_BYTES = new Uint8Array(0);
@@ -64,8 +65,7 @@ export class Feed implements LogReader, Downstream {
   /** Null until the position of the copy in the log is known. */
   private sieve: Sieve | null = null;
   private whenDrained: (() => void) | null = null;
-  /** The buffer of the last frame, unless the link has kept it. */
-  private frame: Uint8Array = NO_BYTES;
+  private buffers: SendBuffers = new SendBuffers();
   private siftedBytes = 0;
   /** The log offset known to be sent. Catches up with `offset` when the link is idle. */
   private sentOffset = 0;
@@ -128,7 +128,7 @@ export class Feed implements LogReader, Downstream {
   private stream(): void {
     if (this.state === "closed") return;
     this.state = "streaming";
-    this.frame = NO_BYTES;
+    this.buffers = new SendBuffers();
     this.source.progress.pollSoon();
     this.sendChanges(NO_BYTES);
     this.journal.log.feed(this);
@@ -236,12 +236,10 @@ export class Feed implements LogReader, Downstream {
   }
 
   private send(line: string, commands: Uint8Array = NO_BYTES): void {
-    const length = line.length + 2 + commands.length;
-    const frame = this.frame.length < length ? new Uint8Array(length) : this.frame;
-    frame.set(latin1Bytes(`${line}\r\n`));
-    frame.set(commands, line.length + 2);
-    const isFree = this.client.stream(frame, 0, length);
-    this.frame = isFree && frame.length <= REUSED_BYTES_MAX ? frame : NO_BYTES;
+    this.buffers.send([this.client], line.length + 2 + commands.length, (frame) => {
+      frame.set(latin1Bytes(`${line}\r\n`));
+      frame.set(commands, line.length + 2);
+    });
   }
 
   take(source: Uint8Array, start: number, end: number): number {

@@ -433,6 +433,7 @@ export class FilteredReplica {
       if (frame.kind === "at") this.position = frame.position;
       else if (frame.kind === "part") this.count(frame);
       else if (frame.kind === "current") this.plan.caughtUp?.();
+      this.link?.recycle(frame);
       if (this.nowMs >= endMs) break;
     }
     return true;

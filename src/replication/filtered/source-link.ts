@@ -7,6 +7,8 @@ import type { Position } from "./filter.ts";
 
 const LF = 10;
 const LINE_BYTES_MAX = 1024;
+/** The buffer of a larger frame is used once. */
+const REUSED_BYTES_MAX = 1 << 18;
 
 export type Frame = { readonly commands: Uint8Array } & (
   | { readonly kind: "copy" }
@@ -32,6 +34,8 @@ export class SourceLink implements LinkHandler {
   private filled = 0;
   /** They wait for their +AT, so that a broken link brings both or neither. */
   private messages: Uint8Array | null = null;
+  /** The buffers of parts that have run. New ones for a whole copy would keep V8 collecting. */
+  private readonly spares: ArrayBufferLike[] = [];
   private state: "handshake" | "reading" | "paused" | "closed" = "handshake";
 
   constructor(link: Link, requests: string[][], events: SourceEvents) {
@@ -55,6 +59,12 @@ export class SourceLink implements LinkHandler {
     this.state = isOn ? "paused" : "reading";
     if (isOn) this.link.pause();
     else this.link.resume();
+  }
+
+  /** Takes back a frame that has run. Its bytes may change from now on. */
+  recycle({ commands: { buffer }, kind }: Frame): void {
+    if (kind !== "part") this.spares.length = 0;
+    else if (buffer.byteLength <= REUSED_BYTES_MAX) this.spares.push(buffer);
   }
 
   onData(chunk: Uint8Array, length: number): void {
@@ -92,7 +102,7 @@ export class SourceLink implements LinkHandler {
       return taken;
     }
     if (this.state === "handshake") this.state = "reading";
-    this.frame = frameOf(line);
+    this.frame = frameOf(line, this.spares);
     if (this.frame === null && line !== "") this.fail(`the source answers ${line}`);
     return taken;
   }
@@ -117,11 +127,17 @@ export class SourceLink implements LinkHandler {
   }
 }
 
-function frameOf(line: string): Frame | null {
+/** A spare that is far too long is dropped, since a queue's limit counts only its frames' bytes. */
+function bufferFor(bytes: number, spare: ArrayBufferLike | undefined): Uint8Array {
+  const fits = spare !== undefined && bytes <= spare.byteLength && spare.byteLength <= 4 * bytes;
+  return fits ? new Uint8Array(spare, 0, bytes) : new Uint8Array(bytes);
+}
+
+function frameOf(line: string, spares: ArrayBufferLike[]): Frame | null {
   if (!/^\+(?:COPY|CURRENT|PART \d+ \d+|MESSAGES \d+|AT \d+ \w+ \d+ \d+)$/.test(line)) return null;
   const [word, bytes = "0", third = "", offset, database] = line.split(" ");
   if (Number(bytes) > REPLY_BYTES_MAX) return null;
-  const commands = new Uint8Array(Number(bytes));
+  const commands = bufferFor(Number(bytes), word === "+PART" ? spares.pop() : undefined);
   if (word === "+COPY") return { kind: "copy", commands };
   if (word === "+CURRENT") return { kind: "current", commands };
   if (word === "+MESSAGES") return { kind: "messages", commands };
