@@ -109,6 +109,14 @@ test("repetition and distance are used up to their bounds", () => {
   assert.ok(near < far - 50, `${near} and ${far} bytes`);
 });
 
+test("records with little in common shrink to about half", () => {
+  const random = new Random(10);
+  const row = (): object => ({ id: random.between(0, 1e7), price: random.between(0, 9999) / 100 });
+  const text = latin1Bytes(JSON.stringify(Array.from({ length: 200 }, row)));
+  const { length } = compress(text, text.length);
+  assert.ok(length > 0 && length < 0.56 * text.length, `${length} of ${text.length} bytes`);
+});
+
 test("any bytes are a valid stream or none, and nothing outside is read or written", () => {
   const seed = testSeed(312);
   const random = new Random(seed);

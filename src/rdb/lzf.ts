@@ -13,7 +13,6 @@ import { copyWords } from "../base/bytes.ts";
 
 const WORD = 4;
 const LITERALS_MAX = 32;
-const COPY_MIN = 3;
 const COPY_MAX = 264;
 const DISTANCE_MAX = 8192;
 /** This length code means that an extra length byte follows. */
@@ -22,14 +21,15 @@ const LONG = 7;
 const HASH_BITS_MIN = 12;
 const HASH_BITS_MAX = 14;
 /**
- * The last position of each three-byte hash. Positions keep increasing across inputs, so old
- * entries need no clearing: they lie before the current input.
+ * The last position of each hash of four bytes. The format allows a copy of three, but between
+ * literals that saves nothing. Positions keep increasing across inputs, so old entries need no
+ * clearing: they lie before the current input.
  */
 const seen = new Int32Array(1 << HASH_BITS_MAX);
 let nextPlace = 1;
 const PLACES_MAX = 2 ** 30;
 /** After every 2^SKIP_SHIFT bytes without a match the search takes longer steps, up to a limit. */
-const SKIP_SHIFT = 7;
+const SKIP_SHIFT = 6;
 const SKIP_MAX = 7;
 
 /** LZF's maximum expansion ratio. */
@@ -54,29 +54,29 @@ export function lzfCompress(
     seen.fill(0);
     nextPlace = 1;
   }
-  const toPlace = (nextPlace - start) | 0;
+  const firstPlace = nextPlace | 0;
+  const toPlace = (firstPlace - start) | 0;
   nextPlace += length;
   const limit = at + maxBytes;
   const last = end - WORD;
   // Without `| 0`, V8 keeps parameters tagged in the loop, and takes minimums in doubles.
   let out = at | 0;
-  let literals = start | 0;
-  let i = literals;
+  const first = start | 0;
+  let literals = first;
+  let i = first;
   while (i <= last) {
-    const triple = from.getInt32(i, true) & 0xffffff;
-    const hash = Math.imul(triple, 0x9e3779b1) >>> shift;
-    const match = (seen[hash]! - toPlace) | 0;
+    const word = from.getInt32(i, true);
+    const hash = Math.imul(word, 0x9e3779b1) >>> shift;
+    const offset = (seen[hash]! - firstPlace) | 0;
+    // An old entry counts as the first position, since a branch on its age is unpredictable.
+    const match = (first + (offset & ~(offset >> 31))) | 0;
     seen[hash] = (i + toPlace) | 0;
     const distance = i - match;
-    if (
-      match < start ||
-      distance > DISTANCE_MAX ||
-      (from.getInt32(match, true) & 0xffffff) !== triple
-    ) {
+    if (from.getInt32(match, true) !== word || distance > DISTANCE_MAX || distance === 0) {
       i += 1 + Math.min((i - literals) >> SKIP_SHIFT, SKIP_MAX);
       continue;
     }
-    const next = endOfMatch(from, i + COPY_MIN, Math.min(end | 0, (i + COPY_MAX) | 0), distance);
+    const next = endOfMatch(from, i + WORD, Math.min(end | 0, (i + COPY_MAX) | 0), distance);
     out = putLiterals(from, literals, i, to, out, limit);
     if (out === 0) return 0;
     out = putCopy(distance - 1, next - i - 2, to, out, limit);
