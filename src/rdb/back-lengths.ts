@@ -5,7 +5,9 @@
  */
 import { LISTPACK_END, LISTPACK_HEADER_BYTES } from "./packs.ts";
 
-const DISPUTED_SIZES: readonly number[] = [2 ** 14 - 1, 2 ** 21 - 1, 2 ** 28 - 1];
+/** A shorter listpack has the same form in all servers. */
+export const DISPUTED_BYTES_MIN: number = 2 ** 14 - 1;
+const DISPUTED_SIZES: readonly number[] = [DISPUTED_BYTES_MIN, 2 ** 21 - 1, 2 ** 28 - 1];
 const LONG_TEXT = 0xf0;
 const LONG_TEXT_HEAD_BYTES = 5;
 /** Sizes of the integer entries 0xf1 to 0xf4. */
@@ -30,7 +32,7 @@ function sizeAt(pack: Uint8Array, at: number): number {
 
 /** Adds or strips the padding of a listpack's back-lengths. Returns `pack` if nothing changes. */
 export function withBackLengths(pack: Uint8Array, isPadded: boolean): Uint8Array {
-  if (pack.length < DISPUTED_SIZES[0]!) return pack;
+  if (pack.length < DISPUTED_BYTES_MIN) return pack;
   const places: number[] = [];
   for (let at = LISTPACK_HEADER_BYTES; at < pack.length && pack[at] !== LISTPACK_END; ) {
     const size = sizeAt(pack, at);

@@ -49,28 +49,30 @@ function fillTable(): void {
   isFilled = true;
 }
 
-/** Shorter ranges are not worth a view. */
-const VIEWED_BYTES_MIN = 64;
 /**
  * Keeps calls of `addWords` short. If the first were long, V8 would optimize the loop without the
  * code after it, and deoptimize at the end of every later call.
  */
 const BLOCK_BYTES = 1024;
 
-/** Updates the checksum `state` with `buf[start, end)`. */
-export function crc64(buf: Uint8Array, start: number, end: number, state: Crc64): void {
+/**
+ * Updates the checksum `state` with `buf[start, end)`. `view` has the same indices as `buf`; pass it
+ * for a single value, whose sum costs little more than a new view.
+ */
+export function crc64(
+  buf: Uint8Array,
+  start: number,
+  end: number,
+  state: Crc64,
+  view: DataView = new DataView(buf.buffer, buf.byteOffset, buf.length),
+): void {
   if (!isFilled) fillTable();
-  let at = start;
-  if (end - start >= VIEWED_BYTES_MIN) {
-    const bytes = (end - start) & ~7;
-    const view = new DataView(buf.buffer, buf.byteOffset + start, bytes);
-    for (let from = 0; from < bytes; from += BLOCK_BYTES) {
-      addWords(view, from, Math.min(from + BLOCK_BYTES, bytes), state);
-    }
-    at += bytes;
+  const wordsEnd = end - ((end - start) & 7);
+  for (let from = start; from < wordsEnd; from += BLOCK_BYTES) {
+    addWords(view, from, Math.min(from + BLOCK_BYTES, wordsEnd), state);
   }
   let { lo, hi } = state;
-  for (; at < end; at++) {
+  for (let at = wordsEnd; at < end; at++) {
     const pair = ((lo ^ buf[at]!) & 255) << 1;
     lo = ((lo >>> 8) | (hi << 24)) ^ TABLE[pair]!;
     hi = (hi >>> 8) ^ TABLE[pair + 1]!;

@@ -15,7 +15,7 @@ import { parseDouble } from "../base/double.ts";
 import { int64 } from "../base/int64.ts";
 import { LARGE_BYTES, type MemoryBudget } from "../base/memory-budget.ts";
 import { tryClaim } from "../base/working-memory.ts";
-import { withBackLengths } from "./back-lengths.ts";
+import { DISPUTED_BYTES_MIN, withBackLengths } from "./back-lengths.ts";
 import { type Crc64, crc64, writeCrc64 } from "./crc64.ts";
 import { lzfDecompress } from "./lzf.ts";
 import {
@@ -284,17 +284,20 @@ export class RdbReader implements ViewedRange {
     if (this.view.getUint32(start, true) !== length) return this.fail("bad");
     const count = this.view.getUint16(start + 4, true);
     this.elements = count === LISTPACK_UNCOUNTED ? -1 : count;
-    const pack = source.subarray(start, end);
-    const padded = withBackLengths(pack, true);
-    if (padded !== pack) {
-      this.source = padded;
-      this.view = new DataView(padded.buffer);
-      this.start = 0;
-      this.end = padded.length;
-    }
+    if (length >= DISPUTED_BYTES_MIN) this.padListpack();
     this.start += LISTPACK_HEADER_BYTES;
     this.end--;
     return true;
+  }
+
+  private padListpack(): void {
+    const pack = this.source.subarray(this.start, this.end);
+    const padded = withBackLengths(pack, true);
+    if (padded === pack) return;
+    this.source = padded;
+    this.view = new DataView(padded.buffer);
+    this.start = 0;
+    this.end = padded.length;
   }
 
   /**
@@ -343,14 +346,19 @@ const sum: Crc64 = { hi: 0, lo: 0 };
 const expected = new Uint8Array(SUM_BYTES);
 
 /** True for an intact DUMP payload of a supported version: see `RdbWriter.footer`. */
-export function isPayload(source: Uint8Array, start: number, end: number): boolean {
+export function isPayload(
+  source: Uint8Array,
+  start: number,
+  end: number,
+  view?: DataView,
+): boolean {
   const footer = end - VERSION_BYTES - SUM_BYTES;
   if (footer < start) return false;
   const version = payloadVersion(source, end);
   if (version > VALKEY_VERSION_MAX) return false;
   sum.hi = 0;
   sum.lo = 0;
-  crc64(source, start, end - SUM_BYTES, sum);
+  crc64(source, start, end - SUM_BYTES, sum, view);
   writeCrc64(sum, expected, 0);
   return equalBytes(source, end - SUM_BYTES, end, expected, 0, SUM_BYTES);
 }

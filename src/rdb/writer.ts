@@ -101,7 +101,7 @@ export class RdbWriter {
   }
 
   private addToSum(): void {
-    crc64(this.bytes, this.summed, this.length, this.sum);
+    crc64(this.bytes, this.summed, this.length, this.sum, this.view);
     this.summed = this.length;
   }
 

@@ -191,13 +191,14 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   const source = args.source(PAYLOAD);
   const start = args.start[PAYLOAD]!;
   const end = args.end[PAYLOAD]!;
-  if (!isPayload(source, start, end)) {
+  const view = args.viewOf(PAYLOAD);
+  if (!isPayload(source, start, end, view)) {
     reply.error(BAD_PAYLOAD);
     return false;
   }
   db.store.stats.add(RESTORED, 1);
   // As in Redis, a value that runs into the footer is accepted.
-  reader.open(source, args.viewOf(PAYLOAD), start, end);
+  reader.open(source, view, start, end);
   const version = payloadVersion(source, end);
   const rdbType = typeInVersion(reader.byte(), version);
   const unsupported = unsupportedType(rdbType);
