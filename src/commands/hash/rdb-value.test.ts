@@ -112,6 +112,30 @@ describe("a hash in a payload", () => {
     }
   });
 
+  test("is encoded anew if a number is stored as text", () => {
+    const t = store();
+    assert.equal(restore(t, "h", `10${listpack(2, "813102816602")}`), OK);
+    assert.equal(t.call("HGET", "h", "1"), bulk("f"));
+    assertRefused(t, [`10${listpack(4, "8131028166020101816702")}`]);
+  });
+
+  test("stays a listpack up to the limits on fields and on their length", () => {
+    // f 100 g two
+    const hex = `10${listpack(4, "81660264018167028374776f04")}`;
+    const limits = [
+      [2, 3, "listpack"],
+      [1, 3, "hashtable"],
+      [2, 2, "hashtable"],
+    ] as const;
+    for (const [hashEntries, hashValue, encoding] of limits) {
+      const t = store();
+      Object.assign(t.store.thresholds, { hashEntries, hashValue });
+      assert.equal(restore(t, "h", hex), OK);
+      assert.equal(t.call("OBJECT", "ENCODING", "h"), bulk(encoding));
+      assert.equal(t.call("HGET", "h", "f"), bulk("100"));
+    }
+  });
+
   test("is refused when it is empty or unsound", () => {
     const t = store();
     assertRefused(t, UNSOUND);

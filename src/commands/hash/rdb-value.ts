@@ -12,6 +12,7 @@
  *
  * We write types 4 and 16. With field TTLs we write 24 and 25, or Valkey's 22.
  */
+import { copyBytes } from "../../base/bytes.ts";
 import { fromNumber, int64, int64ToNumber } from "../../base/int64.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { saveTableStep } from "../../keyspace/snapshot/save-table.ts";
@@ -37,7 +38,7 @@ import {
   entryTextLength,
   isIntegerEntry,
 } from "../../structures/entry.ts";
-import { countEntries } from "../../structures/entry-check.ts";
+import { areCanonical, countEntries } from "../../structures/entry-check.ts";
 import { HASH, HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
 import { makeHead } from "./large-expiry.ts";
 import { addCopy, unpack } from "./large-hash.ts";
@@ -232,6 +233,13 @@ function loadListpack(
   const { source, view, start, end, elements } = from;
   const count = countEntries(source, start, end);
   if (count <= 0 || count % stride !== 0 || (elements >= 0 && elements !== count)) return LOAD_BAD;
+  into.next = from.at;
+  if (stride === 2 && isUsableAsIs(db, from, count / 2)) {
+    copyBytes(into.small, into.view, FIRST_ENTRY, source, view, start, end - start);
+    into.view.setUint16(0, count / 2, true);
+    into.length = FIRST_ENTRY + end - start;
+    return LOADED;
+  }
   const { heap } = db.store;
   let outcome = LOADED;
   for (let at = start; at < end && outcome === LOADED; ) {
@@ -253,8 +261,24 @@ function loadListpack(
     else dropEntry(heap, value);
     dropEntry(heap, name);
   }
-  into.next = from.at;
   return outcome;
+}
+
+/** Whether adding these fields one by one would give a small hash with the same bytes. */
+function isUsableAsIs(db: Database, from: RdbReader, fields: number): boolean {
+  const { source, view, start, end } = from;
+  const { hashEntries, hashValue } = db.store.thresholds;
+  if (fields > Math.min(hashEntries, SMALL_ELEMENTS_MAX)) return false;
+  if (FIRST_ENTRY + end - start + TIME_BYTES_MAX > SMALL_BYTES_MAX) return false;
+  if (!areCanonical(source, start, end)) return false;
+  for (let at = start; at < end; ) {
+    const valueAt = entryEnd(source, at);
+    const longest = Math.max(entryTextLength(source, at), entryTextLength(source, valueAt));
+    name.copy(source, view, at);
+    if (longest > hashValue || name.find(source, view, start, at, 2) >= 0) return false;
+    at = entryEnd(source, valueAt);
+  }
+  return true;
 }
 
 function loadOld(
