@@ -1,6 +1,6 @@
 /**
- * Reuses the buffers in which a copy of the dataset is sent. With a new one for each piece, V8 would
- * run a full collection every dozen megabytes.
+ * Reuses the buffers in which a copy of the dataset is sent. With a new one for each piece, V8
+ * would run a full collection every dozen megabytes.
  *
  * A link may keep a buffer until it is written. It writes in order, so a buffer is free once the
  * link has no more bytes pending than were sent after it.
