@@ -18,7 +18,7 @@ import { Snapshots, toFile, toOtherNode, toReplica } from "./transfers.ts";
 import { COMMAND_NAMES } from "./writes.ts";
 
 const GROUPS = ["hash", "set", "sorted-set", "geo", "list", "stream", "generic"];
-const SEEDS = Number(process.env["ZEROHOP_SNAPSHOT_SEEDS"] ?? (isLong ? 100 : 1));
+const SEEDS = Number(process.env["ZEROHOP_SNAPSHOT_SEEDS"] ?? (isLong ? 100 : 4));
 const SHOWN_LINES = 25;
 
 /** Each seed completes `snapshots` of them. */
