@@ -21,8 +21,9 @@ export type ChangeListener = {
  * are those of `Defer`. The value's structures must be consistent at each call but `removed`.
  */
 export type KeepingElements = {
-  /** An element of the value's table is about to be changed or removed. */
+  /** An element of the value's table is about to be changed. */
   keepElement(head: number, element: number): void;
+  removingElement(head: number, element: number): void;
   addedElement(head: number, element: number): void;
   /** The element or block at these positions is about to be changed or removed. */
   keepRange(head: number, owner: number, position: number, count: number): void;

@@ -143,7 +143,7 @@ export function removeLarge(db: Database, args: Args, p: number, field: number):
   const { elements, heap } = db.store;
   const slot = args.slot[KEY]!;
   const head = db.blockOf(p);
-  if (hasDelta(heap, head)) db.store.kept.deltas.keepElement(head, field);
+  if (hasDelta(heap, head)) db.store.kept.deltas.removingElement(head, field);
   const before = heap.balance;
   unlinkBlock(heap, entryBlock(elements.bytesOf(field), elements.valueAt(field)));
   removeElement(db.store, db.store.shardOf(slot), head, field);

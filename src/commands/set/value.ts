@@ -266,7 +266,7 @@ function removeFromTable(db: Database, slot: number, p: number, member: Member):
   if (element === 0) return;
   const { store } = db;
   const head = db.blockOf(p);
-  if (hasDelta(store.heap, head)) store.kept.deltas.keepElement(head, element);
+  if (hasDelta(store.heap, head)) store.kept.deltas.removingElement(head, element);
   const before = store.heap.balance;
   removeElement(store, store.shardOf(slot), head, element);
   db.writer.settle(slot, head, before);

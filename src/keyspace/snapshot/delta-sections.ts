@@ -85,7 +85,7 @@ export class DeltaSections {
     const cursor = this.double(section, CURSOR);
     if (cursor === SAVED) return true;
     const hash = names.table.hashOf(element);
-    if (hash >>> 0 < cursor || this.isSkipped(section, element, hash)) return true;
+    if (hash >>> 0 < cursor || this.findName(section, element, hash) !== 0) return true;
     const start = names.nameAt(element);
     const end = names.valueAt(element);
     names.seekHashed(names.bytesOf(element), names.viewOf(element), start, end, hash);
@@ -95,6 +95,16 @@ export class DeltaSections {
     type.saveElement!(this.db, element, this.double(section, FORM), to);
     this.blocks.moveTo(section);
     return true;
+  }
+
+  /** Drops the name of an element that leaves the table, so that the names never outnumber it. */
+  forgetElement(shard: number, section: number, element: number): void {
+    const { heap, names } = this;
+    if (this.double(section, CURSOR) === SAVED) return;
+    const name = this.findName(section, element, names.table.hashOf(element));
+    if (name === 0) return;
+    names.findAgain(valueWord(heap, section, ROOT), name);
+    names.remove(shard, heap.i32[section >>> CHUNK_SHIFT]!, headAt(section) + ROOT, name);
   }
 
   /** Keeps `count` positions, which are either all old or all skipped. False if out of memory. */
@@ -172,16 +182,17 @@ export class DeltaSections {
     const form = this.double(section, FORM);
     const root = valueWord(heap, valueWord(heap, section, OWNER), V_TABLE);
     const next = saveTableStep(db, root, to, this.double(section, CURSOR), (element, hash) => {
-      if (!this.isSkipped(section, element, hash | 0)) type.saveElement!(db, element, form, to);
+      if (this.findName(section, element, hash | 0) === 0) type.saveElement!(db, element, form, to);
     });
     this.setDouble(section, CURSOR, next);
   }
 
-  private isSkipped(section: number, element: number, hash: number): boolean {
+  /** The entry that makes the walk skip an element, or 0. */
+  private findName(section: number, element: number, hash: number): number {
     const { names } = this;
     const root = valueWord(this.heap, section, ROOT);
     const view = names.viewOf(element);
-    return names.table.find(root, hash, view, names.nameAt(element), names.valueAt(element)) !== 0;
+    return names.table.find(root, hash, view, names.nameAt(element), names.valueAt(element));
   }
 
   private double(section: number, word: number): number {

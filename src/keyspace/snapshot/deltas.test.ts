@@ -179,3 +179,16 @@ for (const [type, { fill, writes }] of Object.entries(VALUES)) {
     });
   });
 }
+
+for (const [type, add, remove] of [
+  ["hash", (n: number) => `HSET k job:${n} 1`, "HDEL"],
+  ["set", (n: number) => `SADD k job:${n}`, "SREM"],
+] as const) {
+  test(`elements that come and go in a large ${type} leave nothing to keep`, () => {
+    const t = filled(VALUES[type].fill);
+    const { finish } = begin(t);
+    for (let n = 0; n < ELEMENTS; n++) t.calls(add(n), `${remove} k job:${n}`);
+    assert.ok(keptBytes(t) < FEW_BYTES, `${keptBytes(t)} bytes are kept`);
+    finish();
+  });
+}

@@ -136,6 +136,16 @@ export class Deltas implements KeepingElements {
     );
   }
 
+  removingElement(head: number, element: number): void {
+    // `keepElement` may write the rest of the table, and needs the element's name until then.
+    this.keepElement(head, element);
+    const section = this.sectionOf(head, head);
+    if (section === 0) return;
+    const before = this.heap.balance;
+    this.sections.forgetElement(this.word(this.word(head, V_DELTA), SHARD), section, element);
+    countAsKept(this.heap, before);
+  }
+
   addedElement(head: number, element: number): void {
     this.change(head, head, (shard, type, section) =>
       this.sections.keepElement(shard, type, section, element, null),
