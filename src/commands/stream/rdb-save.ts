@@ -98,6 +98,8 @@ const ACTIVE_VERSION = 11;
  */
 const STEP_PARTS = 512;
 const BLOCK_WEIGHT = 32;
+/** Fewer pending entries are copied: deferring takes 600 bytes that cannot be spilled. */
+const DEFERRED_PENDING_MIN = 128;
 export const ID_BYTES = 16;
 
 const text = new EntryText();
@@ -153,7 +155,7 @@ class Step {
   range(owner: number, form: number, count: number): void {
     const first = this.pass(count);
     if (first === count || this.isOver) return;
-    if (this.defer !== undefined) {
+    if (this.defer !== undefined && (form === BLOCKS || count - first >= DEFERRED_PENDING_MIN)) {
       this.defer(owner, form, first, count);
       this.next += count - first;
       return;

@@ -192,3 +192,12 @@ for (const [type, add, remove] of [
     finish();
   });
 }
+
+test("consumers with few pending entries cost no more than their bytes", () => {
+  const reads = each((n) => `XREADGROUP GROUP g c${n} COUNT 1 STREAMS k >`).slice(0, 2000);
+  const t = filled([...VALUES.stream.fill.slice(0, -1), ...reads]);
+  const { finish } = begin(t);
+  t.calls("XACK k g 7");
+  assert.ok(keptBytes(t) < 100 * reads.length, `${keptBytes(t)} bytes are kept`);
+  finish();
+});
