@@ -17,6 +17,7 @@ import { HELD_LOCKS } from "../flush.ts";
 import { usedBytes } from "../tables/roots.ts";
 import { isKeyHeld } from "../watch/migrating-keys.ts";
 import { keptUnits } from "./kept-limit.ts";
+import { SpillFile } from "./spill-file.ts";
 
 const ELEMENTS = 20_000;
 const BATCH = 1000;
@@ -200,4 +201,19 @@ test("consumers with few pending entries cost no more than their bytes", () => {
   t.calls("XACK k g 7");
   assert.ok(keptBytes(t) < 100 * reads.length, `${keptBytes(t)} bytes are kept`);
   finish();
+});
+
+test("a write to a value that has no room for a copy waits, unless there is a spill file", () => {
+  for (const descriptor of [0, 7]) {
+    const t = filled(VALUES.hash.fill);
+    const { control } = t.heap;
+    const [works, fails] = [() => descriptor, () => assert.fail("nothing is spilled")];
+    const files = { open: works, close: works, write: fails, read: fails, freeBytes: fails };
+    t.store.kept.spillFile = new SpillFile(control, files, () => "");
+    const { finish } = begin(t, 1 << 30);
+    assert.equal(mustWait(t, false), false);
+    control[H_SPANS_LIMIT] = control[H_SPANS_USED]! + (1 << 20) / SPAN_BYTES;
+    assert.equal(mustWait(t, false), descriptor === 0);
+    finish();
+  }
 });

@@ -160,7 +160,7 @@ export class KeptValues implements Keeping, DeltasHost {
     const row = isNeeded ? this.neededRow(db, slot, args.hash[i]!, p) : NOT_NEEDED;
     if (row === NOT_NEEDED) return p !== 0 && this.isBeingWritten(db, p) && this.wait();
     if (p === 0) return keptHeapLimit(control) < 0 && this.wait();
-    const isKeptWhole = isWhole || (db.deltaOf(p) === 0 && !this.getsDelta(db, p));
+    const isKeptWhole = isWhole || !this.mayKeepElements(db, p);
     // Which elements the write changes is not known yet, so expect one of average size.
     const parts = isKeptWhole ? 1 : valueWord(this.store.heap, db.blockOf(p), V_COUNT);
     const units = this.expectedUnits + db.unitsAfter(p) / Math.max(parts, 1);
@@ -173,6 +173,17 @@ export class KeptValues implements Keeping, DeltasHost {
   private neededRow(db: Database, slot: number, hash: number, p: number): number {
     const delta = p === 0 || !this.isRunning ? 0 : db.deltaOf(p);
     return delta === 0 ? this.unsavedRow(db.index, slot, hash) : this.deltas.rowOf(delta);
+  }
+
+  /**
+   * Whether a write needs room only for the elements that it changes. Those may be all of them, so
+   * the heap or the spill file must be able to take the whole value.
+   */
+  private mayKeepElements(db: Database, p: number): boolean {
+    const { control } = this;
+    if (db.deltaOf(p) === 0 && !this.getsDelta(db, p)) return false;
+    const fits = keptUnits(control) + db.unitsAfter(p) <= keptHeapLimit(control);
+    return fits || this.spillFile?.open() === true;
   }
 
   private getsDelta(db: Database, p: number): boolean {

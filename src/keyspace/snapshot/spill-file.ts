@@ -20,14 +20,20 @@ export class SpillFile {
     this.folder = folder;
   }
 
+  /** Creates the file unless it exists. False if the folder cannot hold it. */
+  open(): boolean {
+    const { control, files } = this;
+    if (Atomics.load(control, H_SPILL_FILE) !== 0) return true;
+    const opened = files.open(this.folder());
+    if (opened === 0) return false;
+    if (Atomics.compareExchange(control, H_SPILL_FILE, 0, opened) !== 0) files.close(opened);
+    return true;
+  }
+
   /** Appends the bytes. Returns their position in units, or NOT_SPILLED. */
   append(bytes: Uint8Array): number {
     const { control, files } = this;
-    if (Atomics.load(control, H_SPILL_FILE) === 0) {
-      const opened = files.open(this.folder());
-      if (opened === 0) return NOT_SPILLED;
-      if (Atomics.compareExchange(control, H_SPILL_FILE, 0, opened) !== 0) files.close(opened);
-    }
+    if (!this.open()) return NOT_SPILLED;
     // The counter turns negative at 16 GiB. Stop there, long before it wraps to a position in use.
     if (Atomics.load(control, H_SPILL_UNITS) < 0) return NOT_SPILLED;
     const position = Atomics.add(control, H_SPILL_UNITS, Math.ceil(bytes.length / UNIT_BYTES));
