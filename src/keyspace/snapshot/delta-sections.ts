@@ -3,13 +3,13 @@
  * still reads from one table or ordered structure of the live value. Ten words:
  *
  *   0  kept bytes, two words (kept-blocks.ts)    4  next section
- *   2  skipped positions (kept-ranges.ts)        5  the structure's owner, 0 if there is none
+ *   2  skipped positions, or a table's growth    5  the structure's owner, 0 if there is none
  *   3  root of the ranges, or of the names       6  the type's form of elements, a double
  *                                                8  hash at which the walk resumes, a double
  *
  * A table's elements may be written in any order. So the old state of one that changes is appended
- * to the kept bytes, and its name goes into a table of those that the walk skips. An ordered
- * structure comes out in its order: see kept-ranges.ts.
+ * to the kept bytes, and its name goes into a table of those that the walk skips. So does the name
+ * of a new element. An ordered structure comes out in its order: see kept-ranges.ts.
  */
 import { assert } from "../../base/assert.ts";
 import type { Heap } from "../../memory/heap.ts";
@@ -26,9 +26,13 @@ import { STEP_ELEMENTS, saveTableStep } from "./save-table.ts";
 
 export const NEXT = 4;
 export const OWNER = 5;
+/** By how many elements the unwalked part of a table has grown since a writer last took a step. */
+const GROWTH = 2;
 const FORM = 6;
 const CURSOR = 8;
 const SECTION_UNITS = 5;
+/** A writer keeps a step of the walk for so much growth. Otherwise it could outrun the walk. */
+const GROWTH_PER_STEP: number = STEP_ELEMENTS / 4;
 
 export class DeltaSections {
   readonly ranges: KeptRanges;
@@ -71,7 +75,7 @@ export class DeltaSections {
   }
 
   /**
-   * Makes the walk skip a table's element. Writes its present state first, unless `to` is null.
+   * Makes the walk skip a table's element. Keeps its present state, unless it is new.
    * False if out of memory.
    */
   keepElement(
@@ -79,7 +83,8 @@ export class DeltaSections {
     type: ValueType,
     section: number,
     element: number,
-    to: RdbWriter | null,
+    isNew: boolean,
+    to: RdbWriter,
   ): boolean {
     const { heap, names } = this;
     const cursor = this.double(section, CURSOR);
@@ -91,8 +96,12 @@ export class DeltaSections {
     names.seekHashed(names.bytesOf(element), names.viewOf(element), start, end, hash);
     const cells = heap.i32[section >>> CHUNK_SHIFT]!;
     if (names.add(shard, cells, headAt(section) + ROOT, MEMBER, 0) === 0) return false;
-    if (to === null) return true;
-    type.saveElement!(this.db, element, this.double(section, FORM), to);
+    if (!isNew) {
+      type.saveElement!(this.db, element, this.double(section, FORM), to);
+    } else if (this.grow(section, 1) === GROWTH_PER_STEP) {
+      this.grow(section, -GROWTH_PER_STEP);
+      this.saveElements(type, section, to);
+    }
     this.blocks.moveTo(section);
     return true;
   }
@@ -105,6 +114,7 @@ export class DeltaSections {
     if (name === 0) return;
     names.findAgain(valueWord(heap, section, ROOT), name);
     names.remove(shard, heap.i32[section >>> CHUNK_SHIFT]!, headAt(section) + ROOT, name);
+    this.grow(section, -1);
   }
 
   /** Keeps `count` positions, which are either all old or all skipped. False if out of memory. */
@@ -164,6 +174,12 @@ export class DeltaSections {
     eachKeptBlock(heap, valueWord(heap, section, LIST_FIRST), visit);
     if (type.saveElement === undefined) this.ranges.eachBlock(section, visit);
     else eachTableBlock(this.names.table, valueWord(heap, section, ROOT), visit);
+  }
+
+  private grow(section: number, elements: number): number {
+    const growth = valueWord(this.heap, section, GROWTH) + elements;
+    setValueWord(this.heap, section, GROWTH, growth);
+    return growth;
   }
 
   private saveRange(

@@ -217,3 +217,14 @@ test("a write to a value that has no room for a copy waits, unless there is a sp
     finish();
   }
 });
+
+test("what is kept of a growing set is bounded by its old size", () => {
+  const t = filled(VALUES.set.fill);
+  const { finish } = begin(t);
+  const used = usedBytes(t.heap);
+  for (let round = 0; round < 10; round++) {
+    t.calls(...batched("SADD k", (n) => `new:${round}:${n}`));
+    assert.ok(keptBytes(t) < 2 * used, `${keptBytes(t)} bytes are kept of ${used}`);
+  }
+  finish();
+});

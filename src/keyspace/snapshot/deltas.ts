@@ -132,7 +132,7 @@ export class Deltas implements KeepingElements {
 
   keepElement(head: number, element: number): void {
     this.change(head, head, (shard, type, section, to) =>
-      this.sections.keepElement(shard, type, section, element, to),
+      this.sections.keepElement(shard, type, section, element, false, to),
     );
   }
 
@@ -147,8 +147,8 @@ export class Deltas implements KeepingElements {
   }
 
   addedElement(head: number, element: number): void {
-    this.change(head, head, (shard, type, section) =>
-      this.sections.keepElement(shard, type, section, element, null),
+    this.change(head, head, (shard, type, section, to) =>
+      this.sections.keepElement(shard, type, section, element, true, to),
     );
   }
 
