@@ -17,6 +17,7 @@ import { HELD_LOCKS } from "../flush.ts";
 import { usedBytes } from "../tables/roots.ts";
 import { isKeyHeld } from "../watch/migrating-keys.ts";
 import { keptUnits } from "./kept-limit.ts";
+import { SpillFile } from "./spill-file.ts";
 
 const ELEMENTS = 20_000;
 const BATCH = 1000;
@@ -179,3 +180,51 @@ for (const [type, { fill, writes }] of Object.entries(VALUES)) {
     });
   });
 }
+
+for (const [type, add, remove] of [
+  ["hash", (n: number) => `HSET k job:${n} 1`, "HDEL"],
+  ["set", (n: number) => `SADD k job:${n}`, "SREM"],
+] as const) {
+  test(`elements that come and go in a large ${type} leave nothing to keep`, () => {
+    const t = filled(VALUES[type].fill);
+    const { finish } = begin(t);
+    for (let n = 0; n < ELEMENTS; n++) t.calls(add(n), `${remove} k job:${n}`);
+    assert.ok(keptBytes(t) < FEW_BYTES, `${keptBytes(t)} bytes are kept`);
+    finish();
+  });
+}
+
+test("consumers with few pending entries cost no more than their bytes", () => {
+  const reads = each((n) => `XREADGROUP GROUP g c${n} COUNT 1 STREAMS k >`).slice(0, 2000);
+  const t = filled([...VALUES.stream.fill.slice(0, -1), ...reads]);
+  const { finish } = begin(t);
+  t.calls("XACK k g 7");
+  assert.ok(keptBytes(t) < 100 * reads.length, `${keptBytes(t)} bytes are kept`);
+  finish();
+});
+
+test("a write to a value that has no room for a copy waits, unless there is a spill file", () => {
+  for (const descriptor of [0, 7]) {
+    const t = filled(VALUES.hash.fill);
+    const { control } = t.heap;
+    const [works, fails] = [() => descriptor, () => assert.fail("nothing is spilled")];
+    const files = { open: works, close: works, write: fails, read: fails, freeBytes: fails };
+    t.store.kept.spillFile = new SpillFile(control, files, () => "");
+    const { finish } = begin(t, 1 << 30);
+    assert.equal(mustWait(t, false), false);
+    control[H_SPANS_LIMIT] = control[H_SPANS_USED]! + (1 << 20) / SPAN_BYTES;
+    assert.equal(mustWait(t, false), descriptor === 0);
+    finish();
+  }
+});
+
+test("what is kept of a growing set is bounded by its old size", () => {
+  const t = filled(VALUES.set.fill);
+  const { finish } = begin(t);
+  const used = usedBytes(t.heap);
+  for (let round = 0; round < 10; round++) {
+    t.calls(...batched("SADD k", (n) => `new:${round}:${n}`));
+    assert.ok(keptBytes(t) < 2 * used, `${keptBytes(t)} bytes are kept of ${used}`);
+  }
+  finish();
+});
