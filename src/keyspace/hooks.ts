@@ -25,7 +25,7 @@ export type KeepingElements = {
   keepElement(head: number, element: number): void;
   removingElement(head: number, element: number): void;
   addedElement(head: number, element: number): void;
-  /** The element or block at these positions is about to be changed or removed. */
+  /** The elements or whole blocks at these positions are about to be changed or removed. */
   keepRange(head: number, owner: number, position: number, count: number): void;
   /** An ordered structure is about to be freed. */
   keepStructure(head: number, owner: number): void;

@@ -141,11 +141,14 @@ export function removeFromLarge(
 ): void {
   const { elements } = db.store;
   const { scoreTree } = db.store.ordered;
+  const head = db.blockOf(p);
+  const position = keepMember(db.store, head, member);
+  if (position >= 0) db.store.kept.deltas.removed(head, head, position, 1);
   scoreTree.find(treeOf(db, p), elements.scoreOf(member), member);
   removeHere(db, args, key, p, member);
 }
 
-/** Removes a member. The cursors of both the tree and the table must be on it. */
+/** Removes a member that the snapshot is done with. The cursors of tree and table are on it. */
 function removeHere(db: Database, args: Args, key: number, p: number, member: number): void {
   const { heap } = db.store;
   const { scoreTree } = db.store.ordered;
@@ -153,8 +156,6 @@ function removeHere(db: Database, args: Args, key: number, p: number, member: nu
   const shard = db.store.shardOf(slot);
   const head = db.blockOf(p);
   const before = heap.balance;
-  const position = keepMember(db.store, head, member);
-  if (position >= 0) db.store.kept.deltas.removed(head, head, position, 1);
   const root = scoreTree.remove(shard, valueWord(heap, head, V_TREE));
   setValueWord(heap, head, V_TREE, root);
   removeElement(db.store, shard, head, member);
@@ -172,10 +173,16 @@ export function removeRangeOfLarge(
 ): void {
   const { elements, heap } = db.store;
   const { scoreTree } = db.store.ordered;
+  const head = db.blockOf(p);
+  if (hasDelta(heap, head)) {
+    const position = largeCount(db, p) - index - count;
+    db.store.kept.deltas.keepRange(head, head, position, count);
+    db.store.kept.deltas.removed(head, head, position, count);
+  }
   for (let i = 0; i < count; i++) {
     scoreTree.seek(treeOf(db, p), index);
     const member = scoreTree.item();
-    elements.findAgain(valueWord(heap, db.blockOf(p), V_TABLE), member);
+    elements.findAgain(valueWord(heap, head, V_TABLE), member);
     removeHere(db, args, key, p, member);
   }
 }

@@ -33,6 +33,8 @@ import {
 import { addParts, readId, writeId } from "./value.ts";
 
 const SIDE_TREES: readonly number[] = [V_RELEASED, V_BY_TIME];
+/** A pending entry that is kept on its own takes about as long as this many that are adjacent. */
+const SINGLY_KEPT_COST = 8;
 const id = new StreamId();
 
 /** Removes a consumer that was found last. Returns how many pending entries it had. */
@@ -45,6 +47,13 @@ export function removeConsumer(
 ): number {
   const { heap } = db.store;
   const { idTree } = db.store.ordered;
+  if (hasDelta(heap, head)) {
+    const { deltas } = db.store.kept;
+    deltas.keepStructure(head, consumer);
+    const all = idTree.total(valueWord(heap, group, V_TREE));
+    if (all <= SINGLY_KEPT_COST * idTree.total(consumerTree(db, consumer)))
+      deltas.keepStructure(head, group);
+  }
   let removed = 0;
   for (let root = consumerTree(db, consumer); root !== 0; removed++) {
     removePending(db, shard, head, group, idTree.last(root));

@@ -117,7 +117,7 @@ export class DeltaSections {
     this.grow(section, -1);
   }
 
-  /** Keeps `count` positions, which are either all old or all skipped. False if out of memory. */
+  /** Keeps the old ones among `count` positions. False if out of memory. */
   keepRange(
     shard: number,
     type: ValueType,
@@ -127,19 +127,16 @@ export class DeltaSections {
     to: RdbWriter,
   ): boolean {
     const { blocks, ranges } = this;
-    if (ranges.oldFrom(section, position) === 0) return true;
-    return ranges.skip(shard, section, position, count, (holder) => {
-      for (let at = position; at < position + count; blocks.moveTo(holder))
-        at = this.saveRange(type, section, at, position + count, to);
-    });
-  }
-
-  /** Keeps all that is left of an ordered structure. */
-  keepAll(shard: number, type: ValueType, section: number, to: RdbWriter): void {
-    while (valueWord(this.heap, section, ROOT) !== 0) {
-      const first = valueWord(this.heap, section, SKIPPED);
-      this.keepRange(shard, type, section, first, this.ranges.oldFrom(section, first), to);
+    for (let first = ranges.nextOld(section, position); first < position + count; ) {
+      const end = Math.min(first + ranges.oldFrom(section, first), position + count);
+      const isKept = ranges.skip(shard, section, first, end - first, (holder) => {
+        for (let at = first; at < end; blocks.moveTo(holder))
+          at = this.saveRange(type, section, at, end, to);
+      });
+      if (!isKept) return false;
+      first = ranges.nextOld(section, end);
     }
+    return true;
   }
 
   /**

@@ -153,16 +153,15 @@ export class Deltas implements KeepingElements {
   }
 
   keepRange(head: number, owner: number, position: number, count: number): void {
+    const found = this.sectionOf(head, owner);
+    if (found === 0 || this.sections.ranges.nextOld(found, position) >= position + count) return;
     this.change(head, owner, (shard, type, section, to) =>
       this.sections.keepRange(shard, type, section, position, count, to),
     );
   }
 
   keepStructure(head: number, owner: number): void {
-    this.change(head, owner, (shard, type, section, to) => {
-      this.sections.keepAll(shard, type, section, to);
-      return true;
-    });
+    this.keepRange(head, owner, 0, Number.POSITIVE_INFINITY);
   }
 
   inserted(head: number, owner: number, position: number): void {

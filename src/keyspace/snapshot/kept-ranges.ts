@@ -47,6 +47,17 @@ export class KeptRanges {
     return offset < 0 ? 0 : Math.max(this.word(this.tree.item(), OLD) - offset, 0);
   }
 
+  /** The first old position from `position` on; Infinity if there is none. */
+  nextOld(section: number, position: number): number {
+    const at = Math.max(position, this.word(section, SKIPPED));
+    const offset = this.seek(section, at);
+    if (offset < 0) return Number.POSITIVE_INFINITY;
+    const range = this.tree.item();
+    const old = this.word(range, OLD);
+    const next = offset < old ? at : at - offset + old + this.word(range, SKIPPED);
+    return next < this.end(section) ? next : Number.POSITIVE_INFINITY;
+  }
+
   /**
    * Turns `count` old positions into skipped ones, and calls `keep` with the block to whose list
    * their bytes belong. False if out of memory, which cannot happen at the first old position.
