@@ -62,7 +62,7 @@ for (const load of ["disabled", "swapdb"]) {
 }
 
 test("FT.DROP is logged in commands that earlier releases know", () => {
-  const { follow, level, primary, replica, restart } = pair({ appendonly: "yes" });
+  const { follow, level, primary, replica, restart, stage } = pair({ appendonly: "yes" });
   follow();
   level();
   for (const name of ["gone", "kept"]) {
@@ -72,6 +72,8 @@ test("FT.DROP is logged in commands that earlier releases know", () => {
   say(primary, "FT.ALIASADD alias kept");
   for (const line of ["FT.DROP gone", "FT.DROP alias KEEPDOCS"])
     assert.equal(say(primary, line), "OK");
+  // The second changes no key, so equal data do not show that it has arrived.
+  stage.until(() => (say(replica, "FT._LIST") === "" ? null : "the replica has an index"));
   level();
   const applied = say(replica, "INFO commandstats");
   assert.match(applied, /cmdstat_ft\._dropindexifx:calls=2,/);
