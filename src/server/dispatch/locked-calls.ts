@@ -150,18 +150,16 @@ export class LockedCalls {
       }
     }
     const db = context.store.databases[session.db]!;
-    const mayBeHeld = control[H_HELD] !== 0 && (command.flagBits & FLAG_WRITE) !== 0;
-    if (mayBeHeld && isKeyHeld(db, args, 1, command.replacesKeys)) {
+    const isWrite = (command.flagBits & FLAG_WRITE) !== 0;
+    if (isWrite && control[H_HELD] !== 0 && isKeyHeld(db, args, 1, command.replacesKeys)) {
       if (alone) releaseAlone(control, line);
       else locks.releaseOne(shard);
       return PARKED;
     }
     locks.record(line, command.id, slot);
-    if ((control[line + S_INTEREST]! & KEEPING) !== 0 && (command.flagBits & FLAG_WRITE) !== 0) {
-      context.store.kept.keep(db.index, args, 1);
-    }
+    const { changes, heap, kept } = context.store;
+    if (isWrite && (control[line + S_INTEREST]! & KEEPING) !== 0) kept.keep(db.index, args, 1);
     const mark = reply.length;
-    const { changes } = context.store;
     const spans = control[H_SPANS_USED]!;
     if (this.host.isSlowPath) this.runObserved(session, command, db, args, reply);
     else command.runData(db, args, reply, session);
@@ -173,9 +171,7 @@ export class LockedCalls {
     this.counts.keyedRun++;
     locks.taken++;
     if (this.copy.isDue) return this.runWithCopy(session, command, args, reply);
-    return context.store.heap.missedBytes === 0
-      ? DONE
-      : this.afterMiss(reply, mark, changes, spans);
+    return heap.missedBytes === 0 ? DONE : this.afterMiss(reply, mark, changes, spans);
   }
 
   /** Handles a failed allocation of a large block: reruns the command if room can be made. */
