@@ -38,8 +38,9 @@ const OF_OPERATORS: Faults = {
     const isAborted = server.ask("SHUTDOWN", "ABORT") === "OK";
     time.run(1000);
     if (server.phase === "down") server.start();
-    // A shutdown that waits for a script has not begun, so it cannot be aborted, and comes later.
-    else if (!isAborted && server.isStalled) return () => restart(server);
+    // The abort may come before the shutdown, which may then still wait for a script or a replica.
+    else if (!isAborted && (server.isStalled || isShuttingDown(server)))
+      return () => restart(server);
     return nothing;
   },
   "full sync": says("DEBUG CHANGE-REPL-ID", "CLIENT KILL TYPE replica"),
@@ -47,6 +48,10 @@ const OF_OPERATORS: Faults = {
   "client pause": says("CLIENT PAUSE 300 WRITE"),
   reload: says("DEBUG RELOAD"),
 };
+
+function isShuttingDown(server: SimServer): boolean {
+  return server.node?.servers[0]?.context.isFrozen === true;
+}
 
 function restart(server: SimServer): void {
   server.kill();
