@@ -1,8 +1,11 @@
 /** Elections and hand-overs under faults that a seed draws. */
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
+import { Election } from "../../src/quorum/election.ts";
 import { Lease } from "../../src/quorum/lease.ts";
+import { NO_ANSWER } from "../../src/quorum/message.ts";
+import { NOTHING } from "../../src/replication/rank.ts";
 import { isLong } from "../../test/support/environment.ts";
 import { testSeeds } from "../../test/support/random.ts";
 import { type Box, type Directives, DOWN_AFTER_MS, Group } from "./group.ts";
@@ -155,3 +158,56 @@ test("a move ends on one side, whenever its source or its target dies", () => {
   }
   assert.deepEqual([...owners].sort(), ["0 a", "0 c", "2 a", "2 c"]);
 });
+
+/** Returns a function that lets member a hear c in a higher epoch, for each group that it owns. */
+function higherEpoch(group: Group): () => void {
+  const ticks = mock.method(Election.prototype, "tick");
+  group.scheduler.run(DOWN_AFTER_MS);
+  const elections = new Set(ticks.mock.calls.map((call) => call.this as Election));
+  mock.reset();
+  return () => {
+    for (const election of elections) {
+      if (election.phase !== "leader" || election.primary !== "a") continue;
+      const about = { answers: NO_ANSWER, rank: NOTHING, isEligible: true };
+      election.heard("c", { verb: "HB", epoch: election.epoch + 1, ...about });
+    }
+  };
+}
+
+test("a busy owner goes on writing while a member in a higher epoch makes it stand again", () => {
+  for (const directives of [{}, { scopes: "x:=a|b" }]) {
+    withGroup(1, 3, directives, (group, traffic) => {
+      const turnUp = higherEpoch(group);
+      traffic.run(20, 1);
+      turnUp();
+      for (let ms = 0; ms < 2 * DOWN_AFTER_MS; ms++) {
+        traffic.run(1);
+        assert.equal(traffic.lists[0]!.writer?.host, "a", `after ${ms} ms`);
+      }
+      traffic.settle();
+      traffic.check("accepted");
+    });
+  }
+});
+
+for (const [command, directives] of [
+  ["FAILOVER TO b 6379", {}],
+  ["MOVE-SCOPE x: FROM a TO b ASYNC", { scopes: "x:=a|b" }],
+] as const) {
+  test(`${command} ends in time, whenever a member in a higher epoch turns up`, () => {
+    for (let atMs = -1; atMs < 25; atMs += isLong ? 0.25 : 1) {
+      withGroup(1, 3, directives, (group, traffic) => {
+        const turnUp = higherEpoch(group);
+        if (atMs < 0) turnUp();
+        group.boxes[0]!.say(command);
+        traffic.run(Math.max(0, atMs), 1);
+        group.note(`c turns up after ${atMs} ms`);
+        turnUp();
+        traffic.run(DOWN_AFTER_MS / 2);
+        assert.equal(traffic.lists[0]!.writer?.host, "b");
+        traffic.settle();
+        traffic.check("accepted");
+      });
+    }
+  });
+}

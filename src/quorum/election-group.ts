@@ -227,6 +227,10 @@ export class ElectionGroup implements ElectionHost {
     return this.stage === "open" && this.election.lease.holds();
   }
 
+  get isSource(): boolean {
+    return this.stage === "open";
+  }
+
   get isStandIn(): boolean {
     return this.wasElectedToStandIn && !this.isCandidate();
   }

@@ -56,6 +56,8 @@ export type ElectionHost = {
   /** Calls back once the vote is durable, or with the system's error. */
   save(vote: Vote, done: (error: string | null) => void): void;
   rank(): Rank;
+  /** This member's data is the source of its generation, so no copy of that can be ahead. */
+  readonly isSource?: boolean;
   /** False: this member votes, but never takes writes. */
   isEligible(): boolean;
   /** This member's data is complete, so it can be handed over. */
@@ -213,6 +215,11 @@ export class Election {
   /** This member is standing as the successor of a primary that resigned. */
   get isSucceeding(): boolean {
     return this.phase === "candidate" && this.epoch === this.targetEpoch;
+  }
+
+  /** This member is the primary, and stands in a higher epoch under its old lease. */
+  get isStandingAgain(): boolean {
+    return this.phase === "candidate" && this.primary === this.settings.id;
   }
 
   /** This member is the primary, or has heard it within `downAfterMs`. */
@@ -501,7 +508,9 @@ export class Election {
       () => this.phase === "preCandidate" || this.isSettled(),
       "a candidate's vote is not saved",
     );
-    const rank = this.host.rank();
+    const own = this.host.rank();
+    // By the time of the vote, the followers of a busy primary are past any offset that it names.
+    const rank = this.host.isSource ? { ...own, offset: Number.MAX_SAFE_INTEGER } : own;
     if (this.phase === "preCandidate") {
       this.broadcast({ verb: "PREVOTE", epoch: this.highestEpoch + 1, rank });
     } else if (this.isSucceeding) this.broadcast({ verb: "SUCCEED", epoch: this.epoch });
@@ -511,7 +520,7 @@ export class Election {
   private count(): void {
     if (this.accepted.size < this.majority || !this.isVouchedFor) return;
     if (this.phase === "preCandidate") this.stand(this.lastReason);
-    else if (this.primary === this.settings.id) this.countAsPrimary();
+    else if (this.isStandingAgain) this.countAsPrimary();
     // Votes can arrive after a later election, whose winner may have sent data already.
     else if (this.host.rank().generation <= this.epoch) this.win();
   }

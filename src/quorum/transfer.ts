@@ -86,6 +86,8 @@ export class Transfer {
   private goal: Position | null = null;
   /** See `Holding.confirmed`. Writes after it would cost their clients the connection. */
   private confirmed = 0;
+  /** The position of a resignation that waits for the owner's re-election; null for none. */
+  private deferred: Position | null = null;
   private resignation: GroupMessage | null = null;
   /** Ends the suspension of the commit lease; null if there is none. */
   private resumeCommits: (() => void) | null = null;
@@ -155,6 +157,7 @@ export class Transfer {
     const { plan, group } = this;
     this.checkTimes();
     if (!this.isRunning) return;
+    if (this.deferred !== null) this.resign(this.deferred);
     if (this.resignation !== null) group.send(plan.to, this.resignation);
     group.send(plan.to, { verb: "COPY" });
     this.pollIn(group.parts.settings.heartbeatMs);
@@ -232,7 +235,10 @@ export class Transfer {
 
   private resign(position: Position): void {
     const { group } = this;
-    const { epoch } = group.election;
+    const { epoch, isStandingAgain } = group.election;
+    // Another member may yet win this epoch, and a resignation would release that one's voters.
+    this.deferred = isStandingAgain ? position : null;
+    if (isStandingAgain) return;
     this.resignedMs = group.clock.monotonicMs();
     this.advance("resigned");
     group.spreadMove();

@@ -161,8 +161,8 @@ export class Transfers {
       return null;
     }
     if (group.isMoving) return FAILOVER_ERRORS.running;
-    if (group.election.phase !== "leader") return FAILOVER_ERRORS.replica;
-    if (!group.isHeld) return FAILOVER_ERRORS.alone;
+    if (!group.isHeld)
+      return group.election.phase === "leader" ? FAILOVER_ERRORS.alone : FAILOVER_ERRORS.replica;
     const target = this.chooseTarget(group, order);
     if (typeof target === "string") return target;
     showFailover("waiting-for-sync");
