@@ -1,8 +1,13 @@
-/** Redis's own stream of writes with bad arguments replays on a replica, to the same data. */
+/**
+ * Redis's own stream of writes with bad arguments replays on a replica, to the same data as on a
+ * replica of Redis. The primary can differ from both: it does not propagate a BITFIELD that
+ * creates or extends its key while all of its writes overflow.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WRITES } from "../../sim/replay/bad-calls.ts";
 import { requestsFor } from "../../sim/replay/requests.ts";
+import type { Request } from "../../src/testing/exchange.ts";
 import { needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
@@ -12,6 +17,7 @@ import { digests, figure, follow } from "./support.ts";
 const SEED = testSeed(1);
 /** Only Valkey has the first. The others would remove the keys of all earlier commands. */
 const LEFT_OUT = ["delifeq", "flushall", "flushdb"];
+const END = "end of the requests";
 
 /** Redis's digest takes a step for every gap, so arrays are compared by their elements. */
 const EACH_ARRAY = `local found = {}
@@ -31,6 +37,23 @@ async function arraysOf(client: RespClient): Promise<string[]> {
   return raw.toString("latin1").split(/\r?\n/).sort();
 }
 
+/** Redis leaves a set's members with equal weights in the set's own order, which is undefined. */
+function withoutTiedSets(requests: readonly Request[]): Request[] {
+  const sets = new Set(requests.filter(([name]) => name === "SADD").map(([, key]) => key));
+  return requests.filter((words) => {
+    const at = words.indexOf("sort");
+    return at < 0 || !(sets.has(words[at + 1]) && words.includes("BY") && words.includes("ALPHA"));
+  });
+}
+
+/** Replies cannot be counted: Redis answers a SET with GET and a malformed digest twice. */
+async function sendAll(client: RespClient, requests: readonly Request[]): Promise<void> {
+  const replies = await client.pipeline(
+    [...requests, ["ECHO", END]].map((words) => words.map((w) => Buffer.from(`${w}`, "latin1"))),
+  );
+  for (let last = replies.at(-1)!; !last.raw.includes(END); ) last = await client.next();
+}
+
 test(
   `a replica follows Redis through every write (${seedText(SEED)})`,
   needs("redis-8"),
@@ -39,25 +62,26 @@ test(
     const servers = await Promise.all([
       startReference({ ...options, "proto-max-bulk-len": 1 << 20 }),
       startZeroHop(options),
+      startReference(options),
     ]);
     t.after(() => Promise.all(servers.map((server) => server.stop())));
     const [primary, replica] = [await servers[0].connect(), await servers[1].connect()];
+    const control = await servers[2].connect();
     await follow(replica, servers[0]);
+    await follow(control, servers[0]);
     const commands = WRITES.filter(
       ({ name, spec }) => !spec.flags.includes("module") && !LEFT_OUT.includes(name),
     );
-    const requests = requestsFor(new Random(SEED), commands);
-    await primary.pipeline(
-      requests.map((words) => words.map((w) => Buffer.from(`${w}`, "latin1"))),
-    );
-    await primary.call("WAIT", 1, 0);
+    await sendAll(primary, withoutTiedSets(requestsFor(new Random(SEED), commands)));
+    await primary.call("WAIT", 2, 0);
     const arrays = await arraysOf(primary);
     assert.ok(arrays.length > 10, `${arrays}`);
     assert.deepEqual(await arraysOf(replica), arrays);
     await primary.call("EVAL", EACH_ARRAY, 0, "DEL");
-    const [theirs, ours] = await digests(primary, replica);
+    await primary.call("WAIT", 2, 0);
+    const [theirs, ours] = await digests(control, replica);
     assert.equal(await figure(replica, "unexpected_error_replies"), "0", servers[1].output());
-    assert.equal(await figure(primary, "sync_full"), "1");
+    assert.equal(await figure(primary, "sync_full"), "2");
     assert.equal(ours, theirs);
   },
 );

@@ -35,7 +35,9 @@ import { sortElements } from "./sort-order.ts";
 import type { SortPattern } from "./sort-pattern.ts";
 import { replyText, Texts } from "./texts.ts";
 
-const ALPHA_DIFFERS = "ALPHA compares bytes, whatever the locale of the system is.";
+const ALPHA_DIFFERS: string =
+  "ALPHA compares bytes, whatever the locale of the system is. With STORE or in a script, a " +
+  "set's members with equal weights are ordered by their text.";
 
 const NONE = new Int32Array(0);
 const NOTHING = new Uint8Array(0);
