@@ -85,8 +85,8 @@ type Moment = {
   /** Dead or paused. */
   readonly away: readonly SimServer[];
   readonly loading: readonly SimServer[];
-  /** The host that each replica follows. */
-  readonly sources: ReadonlyMap<SimServer, string | undefined>;
+  /** The host that each server follows, by the prefix of the election's group. */
+  readonly sources: ReadonlyMap<SimServer, ReadonlyMap<string, string | undefined>>;
   /** Those whose disk is anything but sound. */
   readonly unsound: readonly SimServer[];
   /** Unable to write a vote. */
@@ -179,9 +179,7 @@ export class Survival {
       snapshots: new Map(servers.map((one) => [one, onlySnapshotOf(one)])),
       stopped: servers.filter(({ files, hasExited }) => hasExited && files !== "none"),
       away: servers.filter(({ phase }) => phase === "down" || phase === "paused"),
-      sources: new Map(
-        servers.map((one) => [one, one.node?.servers[0]?.context.replication.primary?.host]),
-      ),
+      sources: new Map(servers.map((one) => [one, sourcesOf(one)])),
       loading: servers.filter(({ phase }) => phase === "loading"),
       unsound: servers.filter(
         ({ disk, isBlocked }) =>
@@ -368,6 +366,7 @@ export class Survival {
         const followed = [writer, ...(hasDropped ? [holder] : [])].flatMap((one) =>
           this.electionsFollowed(
             one,
+            elections[0]!.group,
             this.momentsSince(takeover.sinceMs + POLL_MS, own.atMs),
             holders,
           ),
@@ -404,15 +403,18 @@ export class Survival {
    */
   private electionsFollowed(
     server: SimServer,
+    group: string,
     since: readonly Moment[],
     holders: readonly SimServer[],
   ): Election[] {
     const found = this.stage.elections.filter(
       (one) =>
+        one.group === group &&
         one.atMs > (since[0]?.atMs ?? Infinity) &&
         !holders.includes(one.server as SimServer) &&
         since.some(
-          ({ atMs, sources }) => atMs >= one.atMs && sources.get(server) === one.server.host,
+          ({ atMs, sources }) =>
+            atMs >= one.atMs && sources.get(server)?.get(group) === one.server.host,
         ),
     );
     if (found.length > 0) mark("a server has copied a winner that took no write");
@@ -508,6 +510,18 @@ function outlastsRestarts(
     server.mishaps.some((one) => harmsFiles(one) && one.atMs >= fromMs && one.atMs <= toMs) ||
     since.some(({ unsound }) => unsound.includes(server));
   return !elections.some(({ server }) => isHarmed(server as SimServer));
+}
+
+function sourcesOf({ node }: SimServer): Map<string, string | undefined> {
+  const { groups, replication } = node?.servers[0]?.context ?? {};
+  if (!groups?.isDivided) return new Map([["", replication?.primary?.host]]);
+  const { members, self } = groups.roster;
+  return new Map(
+    groups.roster.groups.map(({ prefix }, n) => {
+      const { owner } = groups.view.rows[n]!;
+      return [prefix, members.find(({ id }) => id === owner && id !== self.id)?.host];
+    }),
+  );
 }
 
 function onlySnapshotOf({ disk: { dataPaths: paths, files } }: SimServer): object | undefined {
