@@ -22,8 +22,9 @@ export const TAG = "{b}";
 
 const BAD_VALUES: readonly string[] = [...EXTREMES, "0", "-1", "100001", "word", "[", "\x00\xff"];
 const CALL_SCRIPT = "return redis.pcall(unpack(ARGV))";
-/** Attempts to make one valid call. */
+/** Attempts to make one valid call: beside the given ones, and where none is given. */
 const TRIES = 400;
+const TRIES_ALONE = 20_000;
 
 type Asked = Pick<SimServer, "askWithin">;
 type State = readonly string[];
@@ -56,7 +57,7 @@ export class BadCalls {
         this.states.some((state) => this.changesData(words, state)),
         words.join(" "),
       );
-    const valid = [...given, ...this.findValid()];
+    const valid = [...given, ...this.findValid(given.length > 0 ? TRIES : TRIES_ALONE)];
     for (const words of valid) this.sendVariants(words);
     return valid.length > 0;
   }
@@ -71,14 +72,14 @@ export class BadCalls {
   }
 
   /** One call, or none. */
-  private findValid(): string[][] {
+  private findValid(tries: number): string[][] {
     const { command, fixture, random } = this;
     const { values = {} } = fixture;
     const made = new Calls(random, [command], ({ name, type }) => {
       if (type === "key") return ["K", "K", "K:other", "K:missing"];
       return name === "serialized-value" ? [this.payload()] : values[name];
     });
-    for (let n = 0; n < TRIES; n++) {
+    for (let n = 0; n < tries; n++) {
       const words = made.next();
       if (this.changesData(words, random.pick(this.states))) return [words];
     }
