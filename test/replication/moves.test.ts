@@ -69,6 +69,8 @@ async function describeKey(client: RespClient, key: string): Promise<string> {
   else if (type === "zset") calls.push(["ZRANGE", key, 0, -1, "WITHSCORES"]);
   else calls.push(["DEBUG", "DIGEST-VALUE", key]);
   const parts = (await client.pipeline(calls)).map(({ reply }) => show(reply));
+  // An expiry beyond 2^53 ms is kept to the nearest double: see docs/limits.md.
+  parts[0] = String(Number(parts[0]!.slice(1)));
   // A distance that STOREDIST makes a score may differ in its last digit.
   if (type === "zset")
     parts[1] = parts[1]!.replace(/\d+\.\d{9,}/g, (n) => Number(n).toPrecision(9));
