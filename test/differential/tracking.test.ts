@@ -33,6 +33,24 @@ const SCENES: readonly Scene[] = [
      1< 4`,
   ],
   [
+    "a read that refreshes a cached count",
+    `2> PFADD a 1
+     2> PFADD b 1
+     2< 2
+     1> CLIENT TRACKING ON NOLOOP
+     1> PFCOUNT a
+     1> MULTI
+     1> PFCOUNT b
+     1> EXEC
+     1< 5
+     2> PFADD a 2
+     2< 1
+     1< 1
+     2> PFADD b 2
+     2< 1
+     1< 1`,
+  ],
+  [
     "only what it says",
     `1> CLIENT TRACKING ON OPTIN
      1> GET a

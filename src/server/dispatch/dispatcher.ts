@@ -388,14 +388,14 @@ export class Dispatcher implements ShardsHost {
     return outcome;
   }
 
-  beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void {
+  beforeLockedRun(session: Session, command: Command, reply: Reply): void {
     session.writeEvents?.(reply);
-    if (session.tracking !== null) this.nested.remember(session, command, args);
     reply.missedBytes = 0;
     this.watcher?.beforeHandler(session, command, reply);
   }
 
-  afterHandler(reply: Reply): boolean {
+  afterHandler(session: Session, command: Command, args: Args, reply: Reply): boolean {
+    if (session.tracking !== null) this.nested.remember(session, command, args);
     this.watcher?.afterHandler(reply);
     return reply.missedBytes === 0;
   }
@@ -471,7 +471,6 @@ export class Dispatcher implements ShardsHost {
     verify(this.isJournalSettled, UNCOMMITTED);
     this.earlyFlush.before(command);
     if (this.isWatching) this.chooseHiding(command);
-    if (session.tracking !== null) nested.remember(session, command, args);
     const isShown = monitors.isOn && (command.flagBits & FLAGS_NOT_SHOWN) === 0;
     if (isShown) monitors.prepare(command, args);
     const before = reply.errors;
@@ -485,6 +484,7 @@ export class Dispatcher implements ShardsHost {
     else if (command.isDirect) nested.runDirect(session, command, args, reply);
     else if (caller === null) nested.run(session, command, args, reply);
     else nested.runPlaced(session, command, lockSetOf(command, args), args, reply);
+    if (session.tracking !== null) nested.remember(session, command, args);
     const ms = isTimed ? this.waiting.now() - began : 0;
     const weight = this.weightOf(command, mustTime);
     if (isTracked)

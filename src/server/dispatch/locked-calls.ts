@@ -54,9 +54,9 @@ export type LockedHost = {
   /** The hooks are called only while this is set. */
   readonly isSlowPath: boolean;
   /** The command has its locks, and is about to run. */
-  beforeLockedRun(session: Session, command: Command, args: Args, reply: Reply): void;
+  beforeLockedRun(session: Session, command: Command, reply: Reply): void;
   /** The handler has returned. False if its reply was withdrawn for lack of memory. */
-  afterHandler(reply: Reply): boolean;
+  afterHandler(session: Session, command: Command, args: Args, reply: Reply): boolean;
   /** The command has run, and still has its locks. */
   afterLockedRun(session: Session): void;
 };
@@ -203,9 +203,10 @@ export class LockedCalls {
     args: Args,
     reply: Reply,
   ): void {
-    this.host.beforeLockedRun(session, command, args, reply);
+    this.host.beforeLockedRun(session, command, reply);
     command.runData(db, args, reply, session);
-    if (this.host.afterHandler(reply) && !this.copy.isWanted) this.host.afterLockedRun(session);
+    const isAnswered = this.host.afterHandler(session, command, args, reply);
+    if (isAnswered && !this.copy.isWanted) this.host.afterLockedRun(session);
   }
 
   /**

@@ -154,7 +154,10 @@ export class NestedCalls {
     return cluster === null || keys.count === 0 || cluster.isOpen(args.slot[keys.at[0]!]!);
   }
 
-  /** For CLIENT TRACKING, records the keys that a client is about to read. Their locks are held. */
+  /**
+   * For CLIENT TRACKING, records the keys that a client has read. Their locks are still held.
+   * A read can change its own key, as PFCOUNT does, and that would drop a record made before it.
+   */
   remember(session: Session, command: Command, args: Args): void {
     if ((command.flagBits & FLAG_READONLY) === 0 || !command.hasKeys) return;
     // For a script, the commands that it calls are tracked instead.

@@ -29,7 +29,7 @@ export type TrackingClient = {
 export type TrackingHost = {
   /** Id of the client whose command runs, if it tracks keys; else 0. */
   writer: number;
-  /** The client is about to read these keys, whose shards are locked. */
+  /** The client has read these keys, whose shards are still locked. */
   remember(client: TrackingClient, args: Args, keys: KeyList): void;
   /** The client's options are set. */
   begin(client: TrackingClient): void;
