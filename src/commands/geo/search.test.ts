@@ -33,18 +33,22 @@ test("a circle has exactly the members that are near enough, nearest first", () 
       const longitude = random.pick([179.99, -179.99, 0, random.below(360) - 180]);
       const latitude = random.below(140) - 70;
       t.call("GEOADD", "g", ...scatter(random, longitude, latitude, degrees));
-      const radius = degrees * random.float() * 60_000;
-      const distances = Array.from({ length: MEMBERS }, (_, i): [string, number] => {
-        return [`m${i}`, Number(t.call("GEODIST", "g", "m0", `m${i}`).split("\r\n")[1])];
-      });
-      const expected = distances
-        .filter(([, distance]) => distance <= radius)
-        .sort(([, a], [, b]) => a - b)
-        .map(([name]) => name);
+      // GEODIST rounds to four decimals. No distance is rounded across a radius between two of its
+      // results, and it cannot tell the order of members for which it gives the same.
+      const radius = (Math.floor(degrees * random.float() * 60_000 * 1e4) + 0.5) / 1e4;
+      const distanceOf = (name: string) =>
+        Number(t.call("GEODIST", "g", "m0", name).split("\r\n")[1]);
+      const names = Array.from({ length: MEMBERS }, (_, i) => `m${i}`);
+      const near = names.filter((name) => distanceOf(name) <= radius);
+      const distances = near.map(distanceOf).sort((a, b) => a - b);
       const words = ["GEOSEARCH", "g", "FROMMEMBER", "m0", "BYRADIUS", String(radius), "m", "ASC"];
-      assert.deepEqual(textsFrom(t, ...words), expected);
+      const found = textsFrom(t, ...words);
+      assert.deepEqual([...found].sort(), near.sort());
+      assert.deepEqual(found.map(distanceOf), distances);
       const count = 1 + random.below(20);
-      assert.deepEqual(textsFrom(t, ...words, "COUNT", String(count)), expected.slice(0, count));
+      const nearest = textsFrom(t, ...words, "COUNT", String(count));
+      assert.deepEqual([...new Set(nearest)].map(distanceOf), distances.slice(0, count));
+      assert.equal(nearest.length, Math.min(count, near.length));
     }
   });
 });
