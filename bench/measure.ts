@@ -171,7 +171,8 @@ export async function measureCell(
     const sample = await measureOnce(target, cell, warmupOptions, warmup, 1);
     slowest = Math.min(slowest, sample.perSecond);
   }
-  const requests = requestCount(slowest, options.seconds, batch);
+  // With fewer, the faster one could finish within one tick of redis-benchmark's clock.
+  const requests = Math.max(warmup, requestCount(slowest, options.seconds, batch));
   const run = (target: Target) => (round: number) =>
     measureOnce(target, cell, options, requests, 1000 + round);
   const { first, second } = await alternate(options.pairs, run(subject), run(peer));
