@@ -70,11 +70,10 @@ test("what arrives after a call's deadline goes back to its place", LIMIT, async
     const store = server.store!;
     const address = await stableAddress(t, server.port);
     const client = await connect(t, address, { timeoutMs: 1000 });
-    await client.blpop("none", { timeout: 0.01 });
     store.multi().rpush("l", "a", "b", "c").zadd("z", { a: 0.1, b: 2, c: Infinity }).exec();
     const data = () => JSON.stringify([store.lrange("l", 0, -1), store.call("DUMP", "z")]);
     const before = data();
-    address.holdReplies();
+    address.holdRepliesFrom(name);
     await assert.rejects(client.callAny(name, ...words), { code: "LOST" });
     assert.notEqual(data(), before);
     address.releaseReplies();

@@ -9,6 +9,8 @@ export type StableAddress = {
   readonly sockets: Set<Socket>;
   /** Requests still arrive, but their replies stay in the network until they are released. */
   holdReplies(): void;
+  /** Begins to hold replies when that command passes, so that a handshake before it succeeds. */
+  holdRepliesFrom(command: string): void;
   releaseReplies(): void;
 };
 
@@ -23,6 +25,7 @@ export async function deadPort(t: TestContext): Promise<number> {
 export async function stableAddress(t: TestContext, to: number): Promise<StableAddress> {
   const sockets = new Set<Socket>();
   let held: (() => void)[] | null = null;
+  let awaited: string | null = null;
   const listener = createServer({ noDelay: true, allowHalfOpen: true }, (front) => {
     const back = connect({ host: "127.0.0.1", port: address.to, noDelay: true });
     sockets.add(front.on("close", () => sockets.delete(front)));
@@ -31,11 +34,17 @@ export async function stableAddress(t: TestContext, to: number): Promise<StableA
     back.on("error", () => {}).on("data", (bytes) => toClient(() => front.write(bytes)));
     back.on("close", () => toClient(() => front.end(() => front.destroy())));
     front.on("end", () => sockets.delete(front)).pipe(back);
+    front.on("data", (bytes) => {
+      if (awaited === null || !bytes.includes(awaited)) return;
+      awaited = null;
+      address.holdReplies();
+    });
   });
   await once(listener.listen(0, "127.0.0.1"), "listening");
   const address: StableAddress = {
     ...{ port: (listener.address() as AddressInfo).port, to, sockets },
     holdReplies: () => void (held = []),
+    holdRepliesFrom: (command) => void (awaited = `\r\n${command}\r\n`),
     releaseReplies() {
       for (const deliver of held ?? []) deliver();
       held = null;
