@@ -167,16 +167,28 @@ function sourceOrReply(
 /** Parses the start ID in argument `i`; false after an error reply. */
 function afterOrReply(db: Database, source: Source, args: Args, i: number, reply: Reply): boolean {
   const { after, head } = source;
-  const isLastEntry = isCharacter(args, i, PLUS);
-  if (isLastEntry || isCharacter(args, i, DOLLAR)) {
+  if (isCharacter(args, i, PLUS)) {
+    beforeLastEntry(db, head, after);
+    return true;
+  }
+  if (isCharacter(args, i, DOLLAR)) {
     if (head === 0) after.toFirst();
     else readId(db.store.heap, head, V_LAST_ID, after);
-    if (isLastEntry && !after.decrement()) after.toFirst();
     return true;
   }
   if (!isCharacter(args, i, GREATER)) return idOrReply(args, i, reply, after);
   reply.error(ONLY_IN_GROUP);
   return false;
+}
+
+/** The ID just before the last entry that still exists; 0-0 if there is none. */
+function beforeLastEntry(db: Database, head: number, id: StreamId): void {
+  id.toFirst();
+  if (head === 0) return;
+  entries.begin(db, head, id, last, true);
+  if (!entries.next()) return;
+  id.copy(entries.id);
+  if (!id.decrement()) id.toFirst();
 }
 
 /** Replies with up to `count` entries (0: all), starting at the iterator's current one. */

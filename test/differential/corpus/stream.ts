@@ -161,6 +161,21 @@ XRANGE s - +
 XDEL s 1-1
 XRANGE s - +
 
+# XREAD + when the newest entries are gone
+XADD s 1-0 a 1
+XADD s 2-0 a 2
+XADD s 3-0 a 3
+XDEL s 3-0
+XREAD STREAMS s +
+XREAD BLOCK 0 STREAMS s +
+XSETID s 9-0
+XREAD COUNT 5 STREAMS s +
+XDEL s 2-0
+XREAD STREAMS s +
+XDEL s 1-0
+XREAD STREAMS s +
+XREAD BLOCK 1 STREAMS s +
+
 # XREAD
 XADD s 1-1 a 1
 XADD s 2-1 a 2
