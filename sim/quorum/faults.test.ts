@@ -8,7 +8,7 @@ import { NO_ANSWER } from "../../src/quorum/message.ts";
 import { NOTHING } from "../../src/replication/rank.ts";
 import { isLong } from "../../test/support/environment.ts";
 import { testSeeds } from "../../test/support/random.ts";
-import { type Box, type Directives, DOWN_AFTER_MS, Group } from "./group.ts";
+import { type Box, Caller, type Directives, DOWN_AFTER_MS, Group } from "./group.ts";
 import { Traffic } from "./traffic.ts";
 
 const SEEDS = isLong ? 400 : 12;
@@ -211,3 +211,20 @@ for (const [command, directives] of [
     }
   });
 }
+
+test("a move is answered although its source is cut off and cannot save its new vote", () => {
+  for (let atMs = 0; atMs < 25; atMs += isLong ? 0.25 : 1) {
+    withGroup(1, 3, { scopes: "x:=a|b" }, (group) => {
+      const turnUp = higherEpoch(group);
+      const source = group.boxes[0]!;
+      const caller = new Caller(source.node);
+      caller.send("MOVE-SCOPE x: FROM a TO b");
+      group.scheduler.run(atMs);
+      source.disk.state = "full";
+      for (const other of "bc") group.cut(other, "a");
+      turnUp();
+      group.scheduler.run(4 * DOWN_AFTER_MS);
+      assert.notEqual(caller.take(), "", `the faults came after ${atMs} ms`);
+    });
+  }
+});

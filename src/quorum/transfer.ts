@@ -235,10 +235,11 @@ export class Transfer {
 
   private resign(position: Position): void {
     const { group } = this;
-    const { epoch, isStandingAgain } = group.election;
+    const { epoch, isStandingAgain, lease } = group.election;
     // Another member may yet win this epoch, and a resignation would release that one's voters.
-    this.deferred = isStandingAgain ? position : null;
-    if (isStandingAgain) return;
+    // The end of the lease aborts a hand-over that waits. One that cannot be aborted must go on.
+    this.deferred = isStandingAgain && (this.mayAbort || lease.holds()) ? position : null;
+    if (this.deferred !== null) return;
     this.resignedMs = group.clock.monotonicMs();
     this.advance("resigned");
     group.spreadMove();
