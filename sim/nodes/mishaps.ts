@@ -33,6 +33,11 @@ export function harmsFiles({ kind }: Mishap): boolean {
   return kind === "erased files" || kind === "cut log";
 }
 
+/** A power cut may drop the end of a log that was not yet synced. */
+export function mayCutLog({ kind }: Mishap): boolean {
+  return kind === "cut log" || kind === "power cut";
+}
+
 export function destroys(mishap: Mishap, write: HeldWrite): boolean {
   const { atMs, files, isRefilling, kind } = mishap;
   const { earliestMs, hadDiskFault, isOwn, latestMs } = write;

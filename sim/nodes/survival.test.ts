@@ -276,7 +276,8 @@ test("a write that is in flight when a cut begins is behind it", (t) => {
   assert.equal(withCut(DELAY_MS / 2), "excused");
 });
 
-test("a member whose log is cut within its copy of a scope has no copy", (t) => {
+/** The only follower of a scope is stopped, and its log then ends within its copy. */
+function afterTornCopy(stop: (holder: SimServer, tear: () => void) => void, heldMs = 0): Stage {
   const stage = new Stage("survival");
   const all = { ...DIRECTIVES, scopes: "x:=n1|n3" };
   const servers = [1, 2, 3].map(
@@ -295,15 +296,34 @@ test("a member whose log is cut within its copy of a scope has no copy", (t) => 
   holder.start();
   time.run(3000);
   survival.readCopies();
+  time.run(heldMs);
   owner.kill();
-  holder.kill();
-  holder.cutLog((bytes) => Buffer.from(bytes).lastIndexOf("x:last"));
-  expectMark(t, "a cut log has destroyed the copy of a scope");
+  stop(holder, () => holder.cutLog((bytes) => Buffer.from(bytes).lastIndexOf("x:last")));
   holder.start();
   other.start();
   time.run(10_000);
   survival.check();
-  assert.equal(stage.counts.get(excusedBy("holder away")), 1);
+  return stage;
+}
+
+test("a member whose log is cut within its copy of a scope has no copy", (t) => {
+  expectMark(t, "a cut log has destroyed the copy of a scope");
+  const { counts } = afterTornCopy((holder, tear) => {
+    holder.kill();
+    tear();
+  });
+  assert.equal(counts.get(excusedBy("holder away")), 1);
+});
+
+test("a power cut may tear the copy of a scope only before it is synced", () => {
+  const cutPower = (holder: SimServer, tear: () => void): void => {
+    holder.cutPower();
+    tear();
+    // The power cut alone is to blame for the torn log.
+    assert.equal(holder.mishaps.pop()?.kind, "cut log");
+  };
+  assert.equal(afterTornCopy(cutPower).counts.get(excusedBy("holder away")), 1);
+  assert.throws(() => afterTornCopy(cutPower, 3000), /n2 had it|and had it itself/);
 });
 
 /** A slot with one write goes to another primary, which then loses its files. */
@@ -344,6 +364,42 @@ test("the source of a slot migration holds only the writes that it failed to pas
     dest.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot),
   );
   assert.equal(counts.get(excusedBy("no copy left")), 1);
+});
+
+/** A replica leaves for another shard, and its first primary then loses its files. */
+function afterReplicaLeft(leavesFirst: boolean): Stage {
+  const stage = new Stage("survival");
+  const all = { ...FILES, "cluster-enabled": "yes", "cluster-node-timeout": TIMEOUT_MS };
+  const servers = [1, 2, 3, 4].map((n) => new SimServer(stage, n, all));
+  const [primary, other, , replica] = servers as [SimServer, SimServer, SimServer, SimServer];
+  const { time } = stage;
+  found(stage, servers);
+  stage.until(() => discord(servers) ?? unlinked(servers));
+  const client = idleClient(stage, servers, "{b}");
+  const survival = new Survival(stage, [client], clusterRules(TIMEOUT_MS));
+  const leave = (): void => {
+    assert.equal(replica.ask("CLUSTER", "REPLICATE", String(other.ask("CLUSTER", "MYID"))), "OK");
+  };
+  time.run(TIMEOUT_MS);
+  client.writeSlowly(primary, nothing);
+  time.run(4 * POLL_MS);
+  survival.readCopies();
+  if (leavesFirst) leave();
+  time.run(TIMEOUT_MS);
+  survival.readCopies();
+  primary.kill();
+  primary.disk.erase((path) => /\.(rdb|aof|manifest)$/.test(path));
+  if (!leavesFirst) leave();
+  time.run(2 * POLL_MS);
+  primary.start();
+  time.run(5 * TIMEOUT_MS);
+  survival.check();
+  return stage;
+}
+
+test("a replica may leave for another shard only while the writer has its writes", () => {
+  assert.equal(afterReplicaLeft(true).counts.get(excusedBy("no copy left")), 1);
+  assert.throws(() => afterReplicaLeft(false), /n1 won at .*, n4 had it/);
 });
 
 /** A primary with snapshots dies, then its replica without files, and an empty server wins. */

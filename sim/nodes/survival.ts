@@ -24,7 +24,7 @@ import {
   pollsHeldUp,
   RETURN_MS,
 } from "./excuses.ts";
-import { destroys, harmsFiles } from "./mishaps.ts";
+import { destroys, harmsFiles, mayCutLog } from "./mishaps.ts";
 import type { SimServer } from "./server.ts";
 import type { Election, Stage } from "./stage.ts";
 
@@ -239,7 +239,7 @@ export class Survival {
     const { disk, mishaps, phase, starts } = server;
     const before = copies.get(server);
     const wasLogCut = mishaps.some(
-      ({ atMs, kind }) => kind === "cut log" && atMs >= (before?.atMs ?? Infinity),
+      (one) => mayCutLog(one) && one.atMs >= (before?.atMs ?? Infinity),
     );
     const now =
       phase === "down" && disk.dataPaths.length === 0
@@ -267,7 +267,8 @@ export class Survival {
 
   /**
    * The writes that a server lacks now, and for which it still counts as a holder. Only two things
-   * release it: a fault that destroys the copy, and a move of the slot that takes the write along.
+   * release it: a fault that destroys the copy, and parting from the slot while the slot's writer
+   * has the write. Either the slot has moved, or the server now follows another primary.
    */
   private stillOwed(watched: Watched, server: SimServer, now: Reading): number[] {
     const { client, copies, takeovers } = watched;
@@ -278,8 +279,10 @@ export class Survival {
     for (const [number, write] of [...client.acknowledged].slice(before?.acknowledged))
       if (write.server === server && !now.numbers.has(number)) sinceMs.set(number, write.sentMs);
     const last = takeovers.at(-1);
+    const isElsewhere = last !== undefined && now.movedTo === last.writer.host && sinceMs.size > 0;
+    const passedOn = isElsewhere ? [last.own, this.read(client, last.writer)] : [];
     return [...sinceMs.keys()].filter((number) => {
-      const hasMoved = now.movedTo === last?.writer.host && last?.own.numbers.has(number) === true;
+      const hasMoved = passedOn.some((reading) => reading?.numbers.has(number));
       if (hasMoved) mark("a copy has moved with its slot");
       return !hasMoved && !this.wasDestroyed(watched, server, number, sinceMs.get(number)!);
     });
