@@ -160,6 +160,8 @@ export type TestServerOptions = {
   owners?: number;
   /** Starts the counters, and so the ids of clients, shortly before a wrap. */
   oldBySeed?: number;
+  /** False for a heap as in production, which reuses a freed block at once. */
+  checked?: boolean;
   renames?: Renames;
   container?: Container;
   settings?: Readonly<Record<string, string>>;
@@ -203,7 +205,7 @@ export class TestServer {
       clock: this.clock,
       random: new Random(options.oldBySeed ?? 1),
       owners: nodes,
-      checked: true,
+      checked: options.checked ?? true,
       container: options.container,
       isOld: options.oldBySeed !== undefined,
       pick: () => 0,
