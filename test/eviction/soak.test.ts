@@ -48,13 +48,18 @@ function sizeOf(phase: number, random: Random): number {
   return Math.floor(10 ** (1 + random.below(4301) / 1000));
 }
 
-function writeWords(key: string, size: number, random: Random): Argument[] {
+/** Every key gets an expiry, since keys without one would in time fill a volatile cache. */
+function writesOf(key: string, size: number, random: Random): Argument[][] {
   const value = VALUES.subarray(0, size);
   const draw = random.below(20);
-  if (draw === 0) return ["MSET", key, value, `${key}:twin`, value.subarray(0, size >> 2)];
-  if (draw === 1) return ["APPEND", key, value.subarray(0, APPENDED)];
-  if (draw === 2) return ["DEL", key];
-  return ["SET", key, value, "EX", 1000 + random.below(100_000)];
+  const seconds = 1000 + random.below(100_000);
+  const expire = (name: string): Argument[] => ["EXPIRE", name, seconds];
+  const twin = `${key}:twin`;
+  if (draw === 0)
+    return [["MSET", key, value, twin, value.subarray(0, size >> 2)], expire(key), expire(twin)];
+  if (draw === 1) return [["APPEND", key, value.subarray(0, APPENDED)], expire(key)];
+  if (draw === 2) return [["DEL", key]];
+  return [["SET", key, value, "EX", seconds]];
 }
 
 type Figures = { calls: number; reads: number; hits: number };
@@ -70,9 +75,9 @@ async function work(client: RespClient, n: number, seed: number, until: number):
     const missing = keys.filter((_, i) => found[i]?.reply.mark === "_" || isNil(found[i]));
     figures.reads += keys.length;
     figures.hits += keys.length - missing.length;
-    const writes = missing.map((key) => writeWords(key, sizeOf(phase, random), random));
+    const writes = missing.flatMap((key) => writesOf(key, sizeOf(phase, random), random));
     for (const { reply } of await client.pipeline(writes)) {
-      assert.doesNotMatch(show(reply), /^-/, seedText(seed));
+      assert.doesNotMatch(show(reply), /^-/, `${show(reply)}, ${seedText(seed)}`);
     }
     figures.calls += keys.length + writes.length;
   }
