@@ -14,9 +14,9 @@ const MUTATIONS = isLong ? 1_000_000 : 5000;
 /** Looks at the clock after which a damaged script has run long enough. */
 const INTERRUPTS_MAX = 20;
 
-/** Addresses differ between two servers. */
-function withoutAddresses(answer: string): string {
-  return answer.replace(/0x[0-9a-f]+/g, "0x");
+/** Addresses differ between two servers, and the sign of a NaN between two processors. */
+function portable(answer: string): string {
+  return answer.replace(/0x[0-9a-f]+/g, "0x").replaceAll("-nan", "nan");
 }
 
 /**
@@ -31,9 +31,9 @@ function withoutFolding(program: string): string {
 
 /** Redis's answer. If that is not `ours`, its answer without constant folding. */
 async function expectedOf(client: RespClient, program: string, ours: string): Promise<string> {
-  const theirs = withoutAddresses(await showByRedis(client, program));
+  const theirs = portable(await showByRedis(client, program));
   if (theirs === ours) return theirs;
-  return withoutAddresses(await showByRedis(client, withoutFolding(program)));
+  return portable(await showByRedis(client, withoutFolding(program)));
 }
 
 test("a constant zero keeps its sign, unlike in Redis 8.8", needs("redis-8"), async () => {
@@ -46,6 +46,10 @@ test("a constant zero keeps its sign, unlike in Redis 8.8", needs("redis-8"), as
   await server.stop();
 });
 
+test("a NaN has one sign, which negation does not change", () => {
+  assert.equal(new Shower().show("local n = 10 % 0 return n .. '', -n .. ''"), '"-nan", "-nan"');
+});
+
 test("random programs do what they do in Redis 8.8", needs("redis-8"), async () => {
   const seed = testSeed(2024);
   const maker = new ProgramMaker(new Random(seed));
@@ -54,7 +58,7 @@ test("random programs do what they do in Redis 8.8", needs("redis-8"), async () 
   const client = await server.connect();
   for (let i = 0; i < PROGRAMS; i++) {
     const program = maker.make();
-    const ours = withoutAddresses(shower.show(program));
+    const ours = portable(shower.show(program));
     const message = `${seedText(seed)}, program ${i}:\n${program}`;
     assert.equal(ours, await expectedOf(client, program, ours), message);
   }
