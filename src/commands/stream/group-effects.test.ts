@@ -55,6 +55,7 @@ function stateOf(t: RecordedStore, key: string): string {
 test("a journal of stream commands makes the same streams", () => {
   seeded(91, (random) => {
     const [from, to] = [new RecordedStore(), new RecordedStore()];
+    let withEntries = 0;
     for (let n = 0; n < 3000; n++) {
       from.advance(random.below(100));
       const words = randomCommand(random);
@@ -70,8 +71,9 @@ test("a journal of stream commands makes the same streams", () => {
       for (const key of KEYS) {
         assert.equal(stateOf(to, key), stateOf(from, key), `${words.join(" ")}: ${reply}`);
       }
+      if (from.call("XLEN", "a") !== integer(0)) withEntries++;
     }
-    assert.ok(from.call("XLEN", "a") !== integer(0));
+    assert.ok(withEntries > 1500, `the stream had entries in only ${withEntries} steps`);
   });
 });
 
