@@ -11,6 +11,7 @@ import type { Request } from "../../src/testing/exchange.ts";
 import { needs } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import type { RespClient } from "../support/resp.ts";
+import { textOf } from "../support/resp-parser.ts";
 import { startReference, startZeroHop } from "../support/servers.ts";
 import { digests, figure, follow } from "./support.ts";
 
@@ -19,22 +20,36 @@ const SEED = testSeed(1);
 const LEFT_OUT = ["delifeq", "flushall", "flushdb"];
 const END = "end of the requests";
 
-/** Redis's digest takes a step for every gap, so arrays are compared by their elements. */
-const EACH_ARRAY = `local found = {}
+/** Runs a command on each key of a type whose name matches a pattern. */
+const EACH_KEY = `local found = {}
   for db = 0, 15 do
     redis.call('SELECT', db)
-    local keys = redis.call('KEYS', '*')
+    local keys = redis.call('KEYS', ARGV[2])
     for _, key in ipairs(keys) do
-      if redis.call('TYPE', key).ok == 'array' then
-        found[#found + 1] = cjson.encode({ db, key, redis.call(ARGV[1], key, unpack(ARGV, 2)) })
+      if redis.call('TYPE', key).ok == ARGV[1] then
+        found[#found + 1] = cjson.encode({ db, key, redis.call(ARGV[3], key, unpack(ARGV, 4)) })
       end
     end
   end
   return table.concat(found, '\\n')`;
+const ARRAYS = ["array", "*"];
+const PLACES = ["zset", "*}geo*"];
 
-async function arraysOf(client: RespClient): Promise<string[]> {
-  const { raw } = await client.call("EVAL", EACH_ARRAY, 0, "ARSCAN", 0, `${2n ** 64n - 2n}`);
-  return raw.toString("latin1").split(/\r?\n/).sort();
+async function eachKey(client: RespClient, ...words: string[]): Promise<string[]> {
+  const { reply } = await client.call("EVAL", EACH_KEY, 0, ...words);
+  return textOf(reply).split("\n").sort();
+}
+
+/** Redis's digest takes a step for every gap, so arrays are compared by their elements. */
+function arraysOf(client: RespClient): Promise<string[]> {
+  return eachKey(client, ...ARRAYS, "ARSCAN", "0", `${2n ** 64n - 2n}`);
+}
+
+/** The last bit of a stored distance depends on the math library, so fractions are rounded. */
+async function placesOf(client: RespClient): Promise<string[]> {
+  const lines = await eachKey(client, ...PLACES, "ZRANGE", "0", "-1", "WITHSCORES");
+  const rounded = (text: string): string => Number(text).toPrecision(12);
+  return lines.map((line) => line.replace(/\d+\.\d+(?:e[-+]\d+)?/g, rounded));
 }
 
 /** Redis leaves a set's members with equal weights in the set's own order, which is undefined. */
@@ -77,7 +92,10 @@ test(
     const arrays = await arraysOf(primary);
     assert.ok(arrays.length > 10, `${arrays}`);
     assert.deepEqual(await arraysOf(replica), arrays);
-    await primary.call("EVAL", EACH_ARRAY, 0, "DEL");
+    const places = await placesOf(control);
+    assert.ok(places.length > 10, `${places}`);
+    assert.deepEqual(await placesOf(replica), places);
+    for (const keys of [ARRAYS, PLACES]) await eachKey(primary, ...keys, "DEL");
     await primary.call("WAIT", 2, 0);
     const [theirs, ours] = await digests(control, replica);
     assert.equal(await figure(replica, "unexpected_error_replies"), "0", servers[1].output());
