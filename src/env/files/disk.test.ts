@@ -1,9 +1,9 @@
-/** Files on a system that, like Windows, refuses some calls that Linux takes. */
+/** Files on a system that, like Windows or an SMB share, refuses some calls that ext4 takes. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { systemConfigHost } from "../config-host.ts";
 import { backgroundDisk, waitingDisk } from "./disk.ts";
@@ -77,7 +77,7 @@ test("the size of a file is unknown, not 0, if the system refuses to tell it", (
 });
 
 test("a large file is freed by the thread pool, when it is removed or replaced", {
-  skip: process.platform === "win32" && "Windows cannot replace an open file",
+  skip: process.platform === "win32" && "Windows frees files on the calling thread",
 }, (t) => {
   const links: number[] = [];
   t.mock.method(fs, "close", (file: number) => {
@@ -93,4 +93,74 @@ test("a large file is freed by the thread pool, when it is removed or replaced",
   assert.equal(fs.readFileSync(large, "latin1"), "kept, torn");
   assert.equal(waitingDisk.remove(large), null);
   assert.deepEqual(links, [0, 0]);
+});
+
+/** Records each name that is replaced or removed while this process has its file open. */
+function watchOpenTargets(t: TestContext): string[] {
+  const { closeSync, openSync, renameSync, unlinkSync } = fs;
+  const names = new Map<number, string>();
+  const busy: string[] = [];
+  const check = (path: string): void => {
+    if ([...names.values()].includes(path)) busy.push(path);
+  };
+  t.mock.method(fs, "openSync", (path: string, flags: string | number, mode?: number) => {
+    const file = openSync(path, flags, mode);
+    names.set(file, path);
+    return file;
+  });
+  for (const close of ["close", "closeSync"] as const) {
+    t.mock.method(fs, close, (file: number) => {
+      names.delete(file);
+      closeSync(file);
+    });
+  }
+  t.mock.method(fs, "renameSync", (from: string, to: string) => {
+    check(to);
+    renameSync(from, to);
+  });
+  t.mock.method(fs, "unlinkSync", (path: string) => {
+    check(path);
+    unlinkSync(path);
+  });
+  return busy;
+}
+
+for (const hasLinks of [true, false]) {
+  test(`a large file is not open when its name goes, ${hasLinks ? "with" : "without"} hard links`, async (t) => {
+    const busy = watchOpenTargets(t);
+    if (!hasLinks) {
+      t.mock.method(fs, "linkSync", () => {
+        throw refusal("ENOTSUP");
+      });
+    }
+    const fresh = fileUnderMocks(t);
+    const target = `${fresh}.large`;
+    for (const disk of [waitingDisk, backgroundDisk]) {
+      for (const [drop, left] of [
+        [() => new Promise((done) => disk.rename(fresh, target, done)), "file.large"],
+        [() => disk.move(fresh, target), "file.large"],
+        [() => disk.remove(target), "file"],
+      ] as const) {
+        fs.writeFileSync(fresh, "new");
+        fs.writeFileSync(target, new Uint8Array(2 << 20));
+        assert.equal(await drop(), null);
+        assert.deepEqual(fs.readdirSync(dirname(fresh)), [left]);
+        assert.equal(fs.readFileSync(join(dirname(fresh), left), "latin1"), "new");
+      }
+    }
+    assert.ok(!busy.includes(target));
+  });
+}
+
+test("a rename that fails leaves a large target, and no other file", (t) => {
+  const path = fileUnderMocks(t);
+  fs.writeFileSync(path, new Uint8Array(2 << 20));
+  assert.equal(waitingDisk.move(`${path}.missing`, path), "No such file or directory");
+  assert.deepEqual(fs.readdirSync(dirname(path)), ["file"]);
+  assert.equal(waitingDisk.sizeOf(path), 2 << 20);
+});
+
+test("free space is counted in fragments, where they differ from blocks", (t) => {
+  t.mock.method(fs, "statfsSync", () => ({ bavail: 2048, bsize: 1 << 20, frsize: 4096 }));
+  assert.equal(waitingDisk.scratch.freeBytes(dirname(fileUnderMocks(t))), 8 << 20);
 });
