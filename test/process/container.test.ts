@@ -78,6 +78,13 @@ describe("limits of a control group", needsOurs(), () => {
       "/sys/fs/cgroup/memory/data/memory.limit_in_bytes": String(2048 * MIB),
       "/sys/fs/cgroup/memory/data/zerohop/memory.limit_in_bytes": "9223372036854771712",
     },
+    "a container of version 1, which cannot see that group": {
+      "/proc/self/cgroup": "3:cpu,cpuacct:/task/zerohop\n2:memory:/task/zerohop",
+      "/sys/fs/cgroup/cpu/cpu.cfs_quota_us": "150000",
+      "/sys/fs/cgroup/cpu/cpu.cfs_period_us": "50000",
+      "/sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712",
+      "/sys/fs/cgroup/memory/memory.stat": `rss 0\nhierarchical_memory_limit ${2048 * MIB}\n`,
+    },
   };
   for (const [version, files] of Object.entries(slices)) {
     test(`those of a parent group hold, in ${version}`, async () => {

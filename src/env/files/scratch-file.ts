@@ -1,5 +1,13 @@
 /** Files without a name, which any thread can use by their descriptors. Reads and writes block. */
-import { close, openSync, readSync, statfsSync, unlinkSync, writeSync } from "node:fs";
+import {
+  close,
+  openSync,
+  readSync,
+  type StatsFs,
+  statfsSync,
+  unlinkSync,
+  writeSync,
+} from "node:fs";
 import { toPath } from "../config-host.ts";
 import { randomHex } from "../entropy.ts";
 
@@ -53,8 +61,9 @@ function closeScratch(file: number): void {
 
 function freeBytes(folder: string): number {
   try {
-    const { bavail, bsize } = statfsSync(toPath(folder));
-    return bavail * bsize;
+    // Free blocks count in `frsize`, which older versions of Node do not report.
+    const stats: StatsFs & { frsize?: number } = statfsSync(toPath(folder));
+    return stats.bavail * (stats.frsize ?? stats.bsize);
   } catch {
     return Number.POSITIVE_INFINITY;
   }

@@ -38,11 +38,17 @@ export function cpuQuota(): number {
   );
 }
 
+/** Version 1 also tells the limit of ancestors whose folders a container cannot see. */
+function inheritedLimit(folder: string): number {
+  return Number(/^hierarchical_memory_limit (\d+)$/m.exec(read(`${folder}/memory.stat`))?.[1]);
+}
+
 /** Bytes the group may use; 0 when only the machine limits it. */
 export function memoryLimit(): number {
   const bytes = Math.min(
     leastLimit("", (folder) => Number(read(`${folder}/memory.max`))),
     leastLimit("memory", (folder) => Number(read(`${folder}/memory.limit_in_bytes`))),
+    leastLimit("memory", inheritedLimit),
   );
   return bytes < totalmem() ? bytes : 0;
 }
