@@ -3,8 +3,8 @@
  * its last name and its last descriptor are gone, which can take seconds. So the file is open when
  * its last name is removed, and Node's thread pool closes it.
  *
- * That last name is a hard link of our own. On an SMB share, the name of an open file stays taken until
- * the close, and a rename onto it fails after Linux's client has deleted the target.
+ * That last name is a hard link of our own. On an SMB share, the name of an open file stays taken
+ * until the close, and a rename onto it fails after Linux's client has deleted the target.
  */
 import { close, linkSync, lstatSync, openSync, unlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
