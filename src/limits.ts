@@ -234,7 +234,7 @@ export const JSON_REGEX_STATES_MAX = 10_000;
 /** The largest double below 2^63: later times of expiry are kept as this. */
 export const EXPIRY_MS_MAX: number = 2 ** 63 - 1024;
 
-/** `rdb-write-version` when it is not said: what Redis 7.0 and later load. */
+/** The earliest version that is written: Redis 7.0's. */
 export const RDB_VERSION_DEFAULT = 10;
 /** The latest version that is written: Redis 7.4's. */
 export const RDB_VERSION_MAX = 12;

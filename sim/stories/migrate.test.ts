@@ -16,10 +16,15 @@ const SLOT = slotOf(KEY);
 const groupsOf = (server: SimServer) =>
   (server.ask("XINFO", "STREAM", KEY, "FULL") as unknown[]).at(-1);
 
-for (const [way, entries] of Object.entries({ whole: 3, "in pieces": 2100 })) {
-  test(`a stream that goes ${way} keeps the times of its consumers`, () => {
+for (const [way, entries, version] of [
+  ["whole", 3, "auto"],
+  ["whole", 3, "10"],
+  ["in pieces", 2100, "auto"],
+  ["in pieces", 2100, "10"],
+] as const) {
+  test(`a stream that goes ${way} in version ${version} keeps the times of its consumers`, () => {
     const stage = new Stage("migrate");
-    const directives = { "cluster-enabled": "yes" };
+    const directives = { "cluster-enabled": "yes", "rdb-write-version": version };
     const servers = [1, 2, 3, 4, 5, 6].map((n) => new SimServer(stage, n, directives));
     found(stage, servers);
     stage.until(() => unlinked(servers) ?? discord(servers));

@@ -82,7 +82,6 @@ export class Config {
   appendFsync = "";
   aofTimestamps = false;
   rdbCompression = false;
-  rdbWriteVersion = 0;
 
   /** 0: no shard owners. */
   owners = 0;
@@ -320,7 +319,6 @@ export class Config {
     this.appendFsync = this.text("appendfsync");
     this.aofTimestamps = this.flag("aof-timestamp-enabled");
     this.rdbCompression = this.flag("rdbcompression");
-    this.rdbWriteVersion = this.number("rdb-write-version");
   }
 
   #refreshOwners(): void {

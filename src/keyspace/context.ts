@@ -32,7 +32,13 @@ const BULK_MAX: number = 512 << 20;
 const SLOT_BITS = 14;
 
 /** How DUMP and snapshots write: `rdbcompression`, `rdb-write-version` and `rdb-format`. */
-export type RdbFormat = { isCompressing: boolean; version: number; padsListpacks: boolean };
+export type RdbFormat = {
+  isCompressing: boolean;
+  version: number;
+  /** A stream with consumers gets the type that holds their times, even above `version`. */
+  keepsActiveTimes: boolean;
+  padsListpacks: boolean;
+};
 
 export type StoreOptions = {
   heap: Heap;
@@ -104,7 +110,8 @@ export class StoreContext {
   readonly rdbFormat: RdbFormat = {
     isCompressing: true,
     version: RDB_VERSION_DEFAULT,
-    padsListpacks: true,
+    keepsActiveTimes: true,
+    padsListpacks: false,
   };
   listener: ChangeListener | null = null;
   /** Tracks the writes of clients to a replica; null on a primary. */

@@ -49,7 +49,6 @@ for (const cut of [11, 1 << 30]) {
     from.call(..."HPEXPIREAT timed-hash 9999999999999 FIELDS 1 field:1".split(" "));
     from.call(..."HPEXPIREAT timed-hash 9999999999000 FIELDS 1 field:2".split(" "));
     from.call(..."HPEXPIREAT timed-small-hash 9999999999999 FIELDS 1 a".split(" "));
-    from.store.rdbFormat.version = 11;
     from.calls(...LONG_STREAM);
     const writer = new RdbWriter();
     saveAll(from.store, writer, () => {});

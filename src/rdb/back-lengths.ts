@@ -1,7 +1,8 @@
 /**
  * After each entry of a listpack is its size, 7 bits a byte. Where all those bits are set (texts
- * of 16,378 or 2,097,146 bytes), Redis 7.0 puts a zero byte in front, as we do in memory. Redis 8.8
- * and Valkey 9.1 do not, and neither kind of server reads the other's form.
+ * of 16,378 or 2,097,146 bytes), Redis 7 puts a zero byte in front, as we do in memory. Redis 8.8
+ * and Valkey 9.1 do not, and each kind of server crashes on the other's form. A list avoids the
+ * choice, by saving such a text as a plain node.
  */
 import { LISTPACK_END, LISTPACK_HEADER_BYTES } from "./packs.ts";
 
@@ -28,6 +29,10 @@ function sizeAt(pack: Uint8Array, at: number): number {
   let length = 0;
   for (let i = 4; i > 0; i--) length = length * 256 + pack[at + i]!;
   return LONG_TEXT_HEAD_BYTES + length;
+}
+
+export function isDisputedEntry(pack: Uint8Array, at: number): boolean {
+  return pack[at] === LONG_TEXT && DISPUTED_SIZES.includes(sizeAt(pack, at));
 }
 
 /** Adds or strips the padding of a listpack's back-lengths. Returns `pack` if nothing changes. */

@@ -13,6 +13,7 @@
  * is used.
  *
  * A reference to an out-of-line string is alone in a closed block, which accepts no other entry.
+ * So is a text that must not be saved in a listpack: see `rdb/back-lengths.ts`.
  *
  * Positions of entries are indices into the chunk's bytes, as in entry.ts.
  */

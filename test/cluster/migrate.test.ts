@@ -5,7 +5,7 @@ import { needs } from "../support/environment.ts";
 import { freePort } from "../support/ports.ts";
 import type { RespClient } from "../support/resp.ts";
 import { show, textOf } from "../support/resp-parser.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { FOR_REDIS_7_0, type Server, startRedis, startZeroHop } from "../support/servers.ts";
 import {
   addressOf,
   agreed,
@@ -22,7 +22,7 @@ describe("MIGRATE between servers by themselves", needs("redis-server"), () => {
   let closed = 0;
 
   before(async () => {
-    sources.push(await startRedis(), await startZeroHop({ threads: 2 }));
+    sources.push(await startRedis(), await startZeroHop({ ...FOR_REDIS_7_0, threads: 2 }));
     target = await startRedis({ requirepass: "secret" });
     closed = await freePort();
   });

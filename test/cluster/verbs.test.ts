@@ -6,7 +6,7 @@ import { Cluster } from "ioredis";
 import { figure, say } from "../replication/support.ts";
 import { isLong, needs, needsOurs } from "../support/environment.ts";
 import { everyType } from "../support/every-type.ts";
-import { type Server, startRedis } from "../support/servers.ts";
+import { FOR_REDIS_7_0, type Server, startRedis } from "../support/servers.ts";
 import {
   addressOf,
   agreed,
@@ -125,7 +125,7 @@ test("MIGRATE sends a large value whole to a node that has no EXEC", NEEDS, asyn
 });
 
 test("MIGRATE sends large values in pieces that redis-server puts together", NEEDS, async () => {
-  const nodes = [await startNode("ours"), await startNode("theirs")] as const;
+  const nodes = [await startNode("ours", FOR_REDIS_7_0), await startNode("theirs")] as const;
   await joinCluster(nodes, ["1 16383", "0 0"]);
   const [from, to] = [await nodes[0].connect(), await nodes[1].connect()];
   await from.pipeline(everyType("{foo}", 3000, 2100));

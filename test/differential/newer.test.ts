@@ -24,7 +24,6 @@ describe("features of Redis 8", needs("redis-8"), () => {
   before(async () => {
     const options = {
       threads: 2,
-      "rdb-format": "redis8",
       "enable-debug-command": "yes",
       "reported-redis-version": "8.8.0",
     };

@@ -8,7 +8,7 @@ import { isLong, needs, needsOurs } from "../support/environment.ts";
 import { everyType } from "../support/every-type.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { converse, encodeCommand } from "../support/resp.ts";
-import { startRedis } from "../support/servers.ts";
+import { FOR_REDIS_7_0, startRedis } from "../support/servers.ts";
 import { DEBUG, digest, start } from "./support.ts";
 
 const LIBRARY = "#!lua name=kept\nredis.register_function('one', function() return 1 end)";
@@ -51,7 +51,11 @@ test(
   needs("redis-server"),
   async () => {
     const dir = temporaryFolder();
-    const server = await start(dir, { appendonly: "yes", "aof-timestamp-enabled": "yes" });
+    const server = await start(dir, {
+      ...FOR_REDIS_7_0,
+      appendonly: "yes",
+      "aof-timestamp-enabled": "yes",
+    });
     const client = await server.connect();
     await client.pipeline([["FUNCTION", "LOAD", LIBRARY], ["SELECT", 5], ...everyType("before:")]);
     const rewrites = await figure(client, "aof_rewrites");

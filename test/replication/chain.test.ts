@@ -5,7 +5,7 @@ import { isLong, needs, needsOurs } from "../support/environment.ts";
 import { everyType } from "../support/every-type.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
-import { type Server, startRedis, startZeroHop } from "../support/servers.ts";
+import { FOR_REDIS_7_0, type Server, startRedis, startZeroHop } from "../support/servers.ts";
 import { digests, figure, linked, load, say, stopAll, until } from "./support.ts";
 
 const COMMON = {
@@ -34,7 +34,9 @@ test(`replicas are equal after each fault (${seedText(seed)})`, {
       ...(n === 0 ? {} : { replicaof: ["127.0.0.1", servers[n - 1]!.port] }),
     };
     servers[n] =
-      n === 1 ? await startRedis(options) : await startZeroHop({ ...options, threads: 4 - n });
+      n === 1
+        ? await startRedis(options)
+        : await startZeroHop({ ...FOR_REDIS_7_0, ...options, threads: 4 - n });
     if (n > 0) await linked(await servers[n].connect());
   };
   await start(0);

@@ -53,14 +53,14 @@ export class Scene {
   thread = 0;
   private readonly servers: SimServer[] = [];
   private readonly connections: Map<SimServer, Connection[]> = new Map();
-  private readonly version: number;
+  private readonly version: string;
   private waiters: Waiter[] = [];
 
   constructor(random: Random, directives: Directives) {
     this.random = random;
     this.stage = new Stage(String(random.u32()));
     this.stage.network.readBytes = (waiting) => waiting;
-    this.version = random.pick([10, 12]);
+    this.version = random.pick(["auto", "10", "12"]);
     const shared = {
       "list-max-listpack-size": random.pick([-2, -1, 16, 128]),
       "stream-node-max-entries": random.pick([10, 100]),

@@ -220,6 +220,9 @@ function assertIoPath({ output }: Started): void {
   if (wanted !== "auto" && path !== wanted) throw new Error(`not on ${wanted}: ${line}`);
 }
 
+/** What our server needs if the redis-server on the PATH, Redis 7.0, must read all of its data. */
+export const FOR_REDIS_7_0: Options = { "rdb-format": "redis7", "rdb-write-version": 10 };
+
 /** Starts a redis-server without persistence. */
 export async function startRedis(options: Options = {}, binary?: string): Promise<Server> {
   const program = binary ?? requireTool("redis-server");

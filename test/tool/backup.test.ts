@@ -13,7 +13,7 @@ import { addressOf, clusterTool, startNode } from "../cluster/nodes.ts";
 import { needs, needsOurs } from "../support/environment.ts";
 import { documents, everyType } from "../support/every-type.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
-import { startZeroHop } from "../support/servers.ts";
+import { FOR_REDIS_7_0, startZeroHop } from "../support/servers.ts";
 import { done, tool } from "./driver.ts";
 
 type Word = string | Buffer;
@@ -263,6 +263,7 @@ test("Redis, redis-cli's backup and shard owners", {
 }, async (t) => {
   const redis = [await startNode("theirs"), await startNode("theirs")];
   const owners = await startZeroHop({
+    ...FOR_REDIS_7_0,
     threads: 1,
     "shard-owners": 2,
     "repl-diskless-sync-delay": 0,

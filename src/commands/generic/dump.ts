@@ -111,8 +111,8 @@ export const DUMP: CommandSpec = {
   args: [key(["RO", "access"])],
   tips: ["nondeterministic_output"],
   differs:
-    "Payloads have the version that rdb-write-version says, 10 by default, which Redis 7.0 and " +
-    "later load. Compressed bytes may be others than Redis's.",
+    "Payloads have the version that rdb-write-version says: by default the oldest from 10 on " +
+    "that holds the value. Compressed bytes may be others than Redis's.",
   locks: "keys",
   run(db, args, reply) {
     const p = db.findRead(args, 1);

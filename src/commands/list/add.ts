@@ -15,6 +15,7 @@ import {
 } from "../../keyspace/values/large-value.ts";
 import { BIG_STRING_BYTES } from "../../limits.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
+import { isDisputedEntry, isDisputedText } from "../../rdb/back-lengths.ts";
 import { FULL } from "../../structures/end-block.ts";
 import { entryEnd, entryTextLength, isReference, writeEntry } from "../../structures/entry.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
@@ -199,7 +200,7 @@ export function insertEntry(db: Database, shard: number, head: number, index: nu
   const length = valueWord(heap, head, V_COUNT);
   const at = Math.min(index, length);
   if (hasDelta(heap, head)) keepNeighbors(db, head, at, length);
-  const isAlone = isReference(entry.bytes, 0);
+  const isAlone = isReference(entry.bytes, 0) || isDisputedEntry(entry.bytes, 0);
   const block = openGap(db, shard, head, at, entry.length, isAlone);
   if (block === 0) return false;
   writeToGap(db, head, block);
@@ -241,7 +242,9 @@ export function replaceElement(
   const { head } = run;
   if (head !== 0) growEncoding(db, head, bytes, 1);
   const hasRoom = head === 0 ? staysSmall(db, p, bytes, 1) : bytes <= BIG_STRING_BYTES;
-  if (hasRoom && !isReference(run.source, at)) {
+  const isAlone =
+    isReference(run.source, at) || isDisputedEntry(run.source, at) || isDisputedText(bytes);
+  if (hasRoom && !isAlone) {
     entry.encode(args.source(j), args.viewOf(j), args.start[j]!, args.end[j]!);
     if (head === 0) return replaceInPack(db, args, i, p, at, removed);
     const block = replaceInBlock(db, args, i, head, at, removed);

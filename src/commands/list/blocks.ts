@@ -287,8 +287,8 @@ export function addBlock(
 
 /**
  * Makes a gap for an entry of size `bytes` before element `index`, or at the end. Returns the block
- * that has it, at `endBlocks.gap`; 0 if out of memory, with no element changed. A reference is
- * alone in a closed block.
+ * that has it, at `endBlocks.gap`; 0 if out of memory, with no element changed. With `isAlone`,
+ * the entry gets a closed block of its own.
  */
 export function openGap(
   db: Database,
@@ -296,12 +296,12 @@ export function openGap(
   head: number,
   index: number,
   bytes: number,
-  isReference: boolean,
+  isAlone: boolean,
 ): number {
   const { heap } = db.store;
   const { endBlocks } = db.store.ordered;
   const length = valueWord(heap, head, V_COUNT);
-  if (!isReference && length > 0 && (index === 0 || index === length)) {
+  if (!isAlone && length > 0 && (index === 0 || index === length)) {
     const block = valueWord(heap, head, index === 0 ? FIRST : LAST);
     if (endBlocks.extend(block, bytes, index === 0)) {
       setValueWord(heap, head, V_COUNT, length + 1);
@@ -312,21 +312,21 @@ export function openGap(
     openAt(db, head, index - 1);
     const inRun = index - run.first;
     const at = positionInRun(inRun);
-    const block = isReference ? FULL : spliceOpen(db, shard, head, at, 0, bytes, 1);
+    const block = isAlone ? FULL : spliceOpen(db, shard, head, at, 0, bytes, 1);
     if (block !== FULL) return block;
     if (inRun < run.count) {
       // Once the block is split there, the gap lies between two blocks.
       if (!splitOpen(db, shard, head, at, inRun)) return 0;
-      return openGap(db, shard, head, index, bytes, isReference);
+      return openGap(db, shard, head, index, bytes, isAlone);
     }
   }
-  if (index < length && !isReference) {
+  if (index < length && !isAlone) {
     openAt(db, head, index);
     const block = spliceOpen(db, shard, head, run.start, 0, bytes, 1);
     if (block !== FULL) return block;
     if (index > 0) openAt(db, head, index - 1);
   }
-  return addBlock(db, shard, head, index, bytes, 1, isReference);
+  return addBlock(db, shard, head, index, bytes, 1, isAlone);
 }
 
 /**

@@ -6,15 +6,16 @@
  *   14   count, ziplists
  *   18   count, then for each node its kind (1: string, 2: listpack) and its content
  *
- * We write type 18: with one listpack if OBJECT ENCODING says so, else with one for each block. All
- * are read.
+ * We write type 18: with one listpack if OBJECT ENCODING says so, else with one node for each
+ * block. Servers disagree on listpack entries of some lengths, but all read a plain node. So such
+ * an element has a block of its own, and its list is always written by blocks. All types are read.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
 import { STEP_ELEMENTS } from "../../keyspace/snapshot/save-table.ts";
-import { dropEntry, takeText } from "../../keyspace/values/big-entry.ts";
-import { bigStart } from "../../keyspace/values/big-string.ts";
+import { dropEntry, readEntry, takeText } from "../../keyspace/values/big-entry.ts";
 import { makeValue, settleValue } from "../../keyspace/values/large-value.ts";
 import {
   LOAD_BAD,
@@ -25,20 +26,11 @@ import {
 } from "../../keyspace/values/loaded-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
-import { isDisputedText } from "../../rdb/back-lengths.ts";
+import { DISPUTED_BYTES_MIN, isDisputedEntry } from "../../rdb/back-lengths.ts";
 import { OldElements } from "../../rdb/old-encodings.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
-import {
-  EntryText,
-  entryEnd,
-  isIntegerEntry,
-  isReference,
-  referenceLength,
-  referencePointer,
-  textLength,
-  textStart,
-} from "../../structures/entry.ts";
+import { EntryText, entryEnd, isReference } from "../../structures/entry.ts";
 import { countEntries } from "../../structures/entry-check.ts";
 import { LIST, LIST_PACK } from "../../structures/record.ts";
 import { AFTER_ALL, fillFirst, insertEntry, PACK_BYTES_MAX } from "./add.ts";
@@ -69,9 +61,12 @@ export function saveList(
   if (db.kindOf(p) === LIST_PACK || !isQuicklist(db.store.heap, db.blockOf(p))) {
     // Write a single listpack, so that Redis keeps the listpack encoding.
     gatherElements(db, p);
-    to.count(1);
-    saveEntries(entry.bytes, 0, entry.length, length, to);
-    return SAVED;
+    if (!hasDisputedEntry(entry.bytes, entry.length)) {
+      to.count(1);
+      to.count(LISTPACK);
+      to.listpack(entry.bytes, 0, entry.length, length);
+      return SAVED;
+    }
   }
   const head = db.blockOf(p);
   if (from === 0) to.count(countBlocks(db, head));
@@ -104,19 +99,11 @@ export function saveBlocks(
   return index;
 }
 
-function saveEntries(
-  source: Uint8Array,
-  start: number,
-  end: number,
-  count: number,
-  to: RdbWriter,
-): void {
-  const length = count === 1 && !isIntegerEntry(source, start) ? textLength(source, start) : 0;
-  // Redis versions disagree on listpack entries of this length, but all can read a plain node.
-  const isPlain = isDisputedText(length);
-  to.count(isPlain ? TEXT : LISTPACK);
-  if (isPlain) to.string(source, textStart(source, start), textStart(source, start) + length);
-  else to.listpack(source, start, end, count);
+function hasDisputedEntry(source: Uint8Array, end: number): boolean {
+  if (end < DISPUTED_BYTES_MIN) return false;
+  for (let at = 0; at < end; at = entryEnd(source, at))
+    if (isDisputedEntry(source, at)) return true;
+  return false;
 }
 
 function saveBlock(db: Database, block: number, to: RdbWriter): void {
@@ -124,14 +111,16 @@ function saveBlock(db: Database, block: number, to: RdbWriter): void {
   const { endBlocks } = db.store.ordered;
   const source = heap.u8[block >>> CHUNK_SHIFT]!;
   const start = endBlocks.start(block);
-  if (!isReference(source, start)) {
-    saveEntries(source, start, endBlocks.end(block), endBlocks.count(block), to);
-    return;
+  const count = endBlocks.count(block);
+  if (isReference(source, start) || isDisputedEntry(source, start)) {
+    assert(count === 1, "a plain node's element shares its block");
+    readEntry(heap, source, heap.view[block >>> CHUNK_SHIFT]!, start, text);
+    to.count(TEXT);
+    to.string(text.source, text.start, text.end);
+  } else {
+    to.count(LISTPACK);
+    to.listpack(source, start, endBlocks.end(block), count);
   }
-  const string = referencePointer(source, start);
-  const at = bigStart(string);
-  to.count(TEXT);
-  to.string(heap.u8[string >>> CHUNK_SHIFT]!, at, at + referenceLength(source, start));
 }
 
 /** See `ValueAsRdb.load`. `left` counts the remaining strings or packed nodes. */

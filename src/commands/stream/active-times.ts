@@ -1,6 +1,6 @@
 /**
- * When each consumer last got an entry, as the appendix of a payload. The stream type of Redis 7.0
- * has no room for that, and a newer one would be refused by such a target, or by its replicas.
+ * When each consumer last got an entry, as the appendix of a payload. `rdb-write-version 10` writes
+ * the stream type of Redis 7.0, which has no room for that.
  *
  *   4 bytes TAG | i64 Unix milliseconds for each consumer, by the names of groups and consumers
  */

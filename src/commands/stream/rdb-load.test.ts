@@ -70,7 +70,7 @@ describe("a stream in a payload", () => {
       assert.match(t.call("XINFO", "GROUPS", "s"), /name\r\n\$1\r\ng\r\n.*consumers\r\n:1\r\n/s);
       assert.match(t.call("XPENDING", "s", "g", "-", "+", "9"), /^\*1\r\n\*4\r\n\$3\r\n1-1\r\n/);
       assert.match(t.call("XINFO", "STREAM", "s"), /max-deleted-entry-id\r\n\$3\r\n(1-2|0-0)/);
-      t.store.rdbFormat.version = type === 21 ? 11 : 10;
+      t.store.rdbFormat.keepsActiveTimes = type === 21;
       const written = dump(t, "s").toString("hex");
       if (type > 15) assert.equal(written.slice(0, hex.length), hex);
       t.check();
@@ -147,7 +147,7 @@ test("a large stream is saved and loaded in steps", () => {
   let steps = 0;
   for (; outcome === LOAD_MORE; steps++) {
     reader.open(object, view, value.next, Math.min(value.next + 9000, object.length));
-    outcome = type.load!(db, 0, 19, reader, value);
+    outcome = type.load!(db, 0, type.rdbType!(db, p), reader, value);
   }
   assert.equal(outcome, LOADED);
   assert.ok(steps > 30, `${steps} steps`);

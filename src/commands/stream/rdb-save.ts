@@ -18,9 +18,9 @@
  *     name, count of its tokens; of each the token and an ID
  *   two counters of idempotent XADD                                                from 26
  *
- * We write type 19, or 21 if the RDB version supports it. We write 26 and 27 only for a stream that
- * needs them, since older servers cannot read those. Numbers use RDB's length encoding, and an ID
- * is two numbers unless noted.
+ * We write the oldest type from 19 on that holds the stream, so that most servers can read it.
+ * `rdb-write-version` 10 replaces 21 by 19, and a higher one 19 by 21. Numbers use RDB's length
+ * encoding, and an ID is two numbers unless noted.
  */
 
 import { copyLong } from "../../base/bytes.ts";
@@ -31,20 +31,18 @@ import { bigStart } from "../../keyspace/values/big-string.ts";
 import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
-import { isDisputedText } from "../../rdb/back-lengths.ts";
+import { isDisputedEntry } from "../../rdb/back-lengths.ts";
 import { type ListpackPart, lendListpack } from "../../rdb/lent-listpack.ts";
 import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import {
   EntryText,
   entryEnd,
   integerEntryBytes,
-  isIntegerEntry,
   isReference,
   longEntryBytes,
   REFERENCE_BYTES,
   referenceLength,
   referencePointer,
-  textLength,
   writeIntegerEntry,
   writeText,
 } from "../../structures/entry.ts";
@@ -108,15 +106,19 @@ const idBytes = new Uint8Array(ID_BYTES);
 const idView = new DataView(idBytes.buffer);
 
 export function streamRdbType(db: Database, p: number): number {
-  const { elements, heap } = db.store;
+  const { elements, heap, rdbFormat } = db.store;
   const head = db.blockOf(p);
+  let hasConsumers = false;
   let hasReleased = false;
   eachNamed(db, head, (element) => {
-    hasReleased ||= valueWord(heap, elements.pointerOf(element), V_RELEASED) !== 0;
+    const group = elements.pointerOf(element);
+    hasConsumers ||= countNamed(db, group) > 0;
+    hasReleased ||= valueWord(heap, group, V_RELEASED) !== 0;
   });
   if (hasReleased) return RDB_STREAM_RELEASED;
   if (stateOf(db, head) !== 0) return RDB_STREAM_PRODUCERS;
-  return db.store.rdbFormat.version < ACTIVE_VERSION ? RDB_STREAM_COUNTED : RDB_STREAM_ACTIVE;
+  if (hasConsumers && rdbFormat.keepsActiveTimes) return RDB_STREAM_ACTIVE;
+  return rdbFormat.version < ACTIVE_VERSION ? RDB_STREAM_COUNTED : RDB_STREAM_ACTIVE;
 }
 
 /** The forms of a stream's ordered structures. Their owners are named beside them. */
@@ -289,9 +291,7 @@ function partsOf(heap: Heap, block: number): ListpackPart[] {
   const end = blockEnd(heap, block);
   let first = blockStart(block);
   for (let at = first; at < end; at = entryEnd(u8, at)) {
-    const isApart =
-      isReference(u8, at) || (!isIntegerEntry(u8, at) && isDisputedText(textLength(u8, at)));
-    if (!isApart) continue;
+    if (!isReference(u8, at) && !isDisputedEntry(u8, at)) continue;
     readEntry(heap, u8, view, at, text);
     parts.push(u8.subarray(first, at), { source: text.source, start: text.start, end: text.end });
     first = entryEnd(u8, at);

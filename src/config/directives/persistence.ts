@@ -1,5 +1,4 @@
 /** Directives about snapshots and the append-only log. */
-import { RDB_VERSION_DEFAULT, RDB_VERSION_MAX } from "../../limits.ts";
 import type { DirectiveSpec } from "../directive.ts";
 import { fileNameError, savePoints } from "../special-types.ts";
 import {
@@ -47,17 +46,17 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
   },
   {
     name: "rdb-write-version",
-    type: integer(RDB_VERSION_DEFAULT, RDB_VERSION_MAX),
-    default: String(RDB_VERSION_DEFAULT),
+    type: oneOf(["auto", "10", "11", "12"]),
+    default: "auto",
     summary:
-      "Version of the snapshots and DUMP payloads that are written; higher where a value would " +
-      "lose something.",
+      "Version of the snapshots and DUMP payloads that are written. auto is 10, and higher for a " +
+      "value that would lose something. Redis 7.0 needs 10, which drops the active-time of consumers.",
     differs: "ZeroHop only.",
   },
   {
     name: "rdb-format",
     type: oneOf(["redis7", "redis8", "valkey9"]),
-    default: "redis7",
+    default: "redis8",
     set: "fixed",
     summary:
       "The server for which snapshots and DUMP payloads are written, where they disagree: on hash " +

@@ -7,14 +7,15 @@ import type { Users } from "../../../acl/users.ts";
 import { slotsIn } from "../../../base/slot-ranges.ts";
 import { NO_ID, type ReplicationView } from "../../../commands/core/hosts/replication.ts";
 import type { SettingsHost } from "../../../commands/core/hosts/server.ts";
-import type { Change } from "../../../config/config.ts";
+import type { Change, Config } from "../../../config/config.ts";
 import { applyOomScore } from "../../../config/oom-score.ts";
 import { readThresholds } from "../../../config/thresholds.ts";
 import { adoptTls, readTls } from "../../../config/tls.ts";
 import type { OomScoreFile } from "../../../env/process/oom-score.ts";
+import type { RdbFormat } from "../../../keyspace/context.ts";
 import { OwnKeys } from "../../../keyspace/expiry/own-keys.ts";
 import { keysOfSlots } from "../../../keyspace/key-choice.ts";
-import { QUERY_BYTES_MAX } from "../../../limits.ts";
+import { QUERY_BYTES_MAX, RDB_VERSION_DEFAULT } from "../../../limits.ts";
 import { GAUGES, STAT_NAMES } from "../../../observe/counters.ts";
 import { HotKeys, type HotKeyTracking } from "../../../observe/hot-keys.ts";
 import type { Channels } from "../../../pubsub/channels.ts";
@@ -285,10 +286,7 @@ export class ThreadSettings implements SettingsHost {
     const wanted = config.text("notify-keyspace-events");
     const isWanted = /[KESTIV]/.test(wanted);
     store.listener = isWanted ? new KeyEvents(channels, wanted, store.hiddenSlots) : null;
-    store.rdbFormat.padsListpacks = config.text("rdb-format") === "redis7";
-    store.rdbFormat.isCompressing = config.rdbCompression;
-    store.rdbFormat.version =
-      config.text("rdb-format") === "valkey9" ? VALKEY_VERSION : config.rdbWriteVersion;
+    Object.assign(store.rdbFormat, rdbFormatOf(config));
     dispatcher.configure(config);
     dispatcher.memory.configure(config);
     dispatcher.memory.admitsApplied = context.groups !== null;
@@ -450,4 +448,15 @@ export class ThreadSettings implements SettingsHost {
     dispatcher.memory.exceeded.reset();
     this.publish({ kind: "stats-reset" });
   }
+}
+
+function rdbFormatOf(config: Config): RdbFormat {
+  const [format, wanted] = [config.text("rdb-format"), config.text("rdb-write-version")];
+  const version = wanted === "auto" ? RDB_VERSION_DEFAULT : Number(wanted);
+  return {
+    isCompressing: config.rdbCompression,
+    version: format === "valkey9" ? VALKEY_VERSION : version,
+    keepsActiveTimes: wanted === "auto",
+    padsListpacks: format === "redis7",
+  };
 }
