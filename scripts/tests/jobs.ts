@@ -3,9 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { SAMPLES } from "../../sim/worlds/samples.ts";
 import { pagesOfKit, pagesWithCode } from "../../test/docs/pages.ts";
-import { distinctReleasedPages } from "../../test/docs/released-pages.ts";
+import { releasedParts } from "../../test/docs/released-pages.ts";
 import { repositoryRoot } from "../../test/support/environment.ts";
-import { RELEASES_WITH_CLUSTERS } from "../../test/support/releases.ts";
 import { filesBelow } from "../files.ts";
 import type { SettingName } from "./settings.ts";
 
@@ -28,8 +27,7 @@ const PARTS: Readonly<Record<string, () => readonly string[]>> = {
   [WORLDS_FILE]: () => Object.keys(SAMPLES),
   "test/docs/blocks.test.ts": pagesWithCode,
   "test/docs/busy-thread.test.ts": pagesOfKit,
-  "test/docs/releases.test.ts": distinctReleasedPages,
-  "test/upgrade/rolling.test.ts": () => RELEASES_WITH_CLUSTERS,
+  "test/docs/releases.test.ts": releasedParts,
 };
 
 /** The list comes from the sources, so the compiled form of a deleted test never runs. */

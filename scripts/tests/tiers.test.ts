@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { repositoryRoot } from "../../test/support/environment.ts";
-import { needsHistory, RELEASES } from "../../test/support/releases.ts";
 import { filesBelow } from "../files.ts";
 import { marksOf } from "../marks.ts";
 import { readDurations } from "./durations.ts";
@@ -62,13 +61,6 @@ test("no test takes its seed from the clock or leaves it to a library", () => {
     testFiles().filter((file) => isUnseeded(sourceOf(file))),
     [],
   );
-});
-
-test("the full run upgrades from the last two releases", needsHistory(), () => {
-  const upgrades = (jobs: readonly Job[]) =>
-    jobs.filter(({ file }) => file.startsWith("test/upgrade/rolling")).map(({ part }) => part);
-  assert.deepEqual(upgrades(full), RELEASES.slice(-2));
-  assert.deepEqual(upgrades(release), RELEASES.slice(1, -2));
 });
 
 test("a skip is accepted only if another job or step runs that test", () => {

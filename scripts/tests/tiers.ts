@@ -2,7 +2,6 @@
  * What each form of `.ci/run` runs. The lists follow from the files alone, never from what has
  * changed, and together they omit no test.
  */
-import { RELEASES } from "../../test/support/releases.ts";
 import {
   hasLongForm,
   isQuick,
@@ -46,7 +45,7 @@ const MAIN: readonly string[] = [
 /** The full run takes these in their long forms, which have cases of their own. */
 const LONG_IN_FULL: readonly string[] = [
   ...["test/cluster/kills.", "test/cluster/spanning.", "test/process/admin."],
-  ...["test/soak/", "test/upgrade/"],
+  ...["test/soak/", "test/compat/members."],
 ];
 
 /** Random tests whose long forms have larger sizes or fixed cases, and not only more rounds. */
@@ -79,9 +78,6 @@ const LIBUV_IN_RELEASE: readonly string[] = [
   ...["test/chaos/chaos.", "test/cluster/failover."],
 ];
 
-/** The full run upgrades from the last two releases. */
-const OLD_RELEASES: readonly string[] = RELEASES.slice(0, -2);
-
 function filesAt(paths: readonly string[]): string[] {
   const files = testFiles();
   for (const path of paths)
@@ -112,14 +108,9 @@ function everyFile(): Job[] {
   return [...jobsOf(short, "default"), ...jobsOf(long, "long")];
 }
 
-function isOfOldRelease({ part }: Job): boolean {
-  return startsWithAny(part, OLD_RELEASES);
-}
-
 /** What `.ci/run --full` runs after the quick set. */
 export function fullJobs(): Job[] {
-  const once = everyFile().filter((job) => !isOfOldRelease(job));
-  return [...once, ...REPEATS_IN_FULL.flatMap(repeatsIn)];
+  return [...everyFile(), ...REPEATS_IN_FULL.flatMap(repeatsIn)];
 }
 
 /** The long form of a random test is left to the search if it only tries more of the same. */
@@ -132,7 +123,6 @@ function isLongInRelease(file: string): boolean {
 
 export function releaseJobs(): Job[] {
   return [
-    ...everyFile().filter(isOfOldRelease),
     ...jobsOf(
       [...new Set([...filesAt(LONG_IN_RELEASE), ...testFiles().filter(isLongInRelease)])],
       "long",

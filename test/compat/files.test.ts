@@ -1,130 +1,116 @@
-/**
- * Stored data keeps opening. Each file in `files/` holds the folders that released servers left, and
- * what those servers answered before they ended: `owners` is of a1ee14e, the others are of f5a33ab.
- * They stay as they are; a new format gets new ones.
- */
+/** Stored data keeps opening: the folders that each release's servers and stores left. */
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { type TestContext, test } from "node:test";
-import { ask, startNode, storedKeys, untilAll, untilLinked, untilUp } from "../cluster/nodes.ts";
-import { line, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import type * as zerohop from "../../src/entries/index.ts";
+import { addressOf } from "../cluster/nodes.ts";
+import { line } from "../quorum/members.ts";
+import { executable } from "../support/build.ts";
 import { needsOurs } from "../support/environment.ts";
-import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
-import { startZeroHop } from "../support/servers.ts";
+import { freePort } from "../support/ports.ts";
+import { LISTED_RELEASES } from "../support/releases.ts";
+import { RespClient } from "../support/resp.ts";
+import { runZeroHop, startZeroHop } from "../support/servers.ts";
+import { checkAnswers, DIR, folder, restore, scenes, storedText } from "./scenes.ts";
 
-type Stored = { text: string } | { base64: string };
-type Node = {
-  port: number;
-  id: string;
-  digest: string;
-  acl: string[];
-  files: Record<string, Stored>;
-};
-type Scene = { nodes: Node[]; digest: string; ids: string[]; values: Record<string, string> };
+const built: typeof zerohop = createRequire(await executable())("./index.cjs");
 
-const LOGGED = { appendonly: "yes", appendfsync: "always" };
-const BUS_OFFSET = 10_000;
-
-function scene(name: string): Scene {
-  const path = join(import.meta.dirname, `../../../test/compat/files/${name}.json`);
-  return JSON.parse(readFileSync(path, "utf8"));
-}
-
-/** `edit` adapts addresses and paths in the configuration files. */
-function restore({ files }: Node, dir: string, edit = (text: string) => text): string {
-  for (const [name, stored] of Object.entries(files)) {
-    const path = join(dir, name);
-    mkdirSync(dirname(path), { recursive: true });
-    if ("base64" in stored) writeFileSync(path, stored.base64, "base64");
-    else writeFileSync(path, name.endsWith(".conf") ? edit(stored.text) : stored.text, "latin1");
-  }
-  return dir;
-}
-
-function folder(t: TestContext): string {
-  const dir = temporaryFolder();
-  t.after(() => removeFolder(dir));
-  return dir;
-}
-
-for (const appendonly of ["yes", "no"]) {
-  test(`a server's config, ACL and data, appendonly ${appendonly}`, needsOurs(), async (t) => {
-    const [node] = scene("single").nodes as [Node];
-    const dir = folder(t);
-    restore(node, dir, (text) => text.replace('"/data"', JSON.stringify(dir)));
-    const options = { dir, port: await freePort(), appendonly };
-    // The second start reads what this version has made of the files.
-    for (const round of [1, 2]) {
-      const server = await startZeroHop(options, { configFile: join(dir, "zerohop.conf") });
-      const client = await server.connect();
-      assert.equal(await line(client, "DEBUG", "DIGEST"), `+${node.digest}`, `start ${round}`);
-      assert.equal(await line(client, "FCALL", "one", 0), ":1");
-      assert.match(await line(client, "XPENDING", "base:stream", "group"), /^\*4 :5 1-1 1-5/);
-      const fieldTime = await line(client, "HPEXPIRETIME", "base:small-hash", "FIELDS", 1, "a");
-      assert.equal(fieldTime, "*1 :9999999999999");
-      assert.equal(await line(client, "ACL", "LIST"), `*2 ${node.acl.join(" ")}`);
-      assert.equal(await line(client, "CONFIG", "GET", "maxmemory"), "*2 maxmemory 209715200");
-      assert.equal(await line(client, "CONFIG", "REWRITE"), "+OK");
-      await server.stop();
-    }
-  });
-}
-
-test("a cluster that was killed during a slot migration finishes it", needsOurs(), async (t) => {
-  const { nodes, values } = scene("cluster");
-  const ports: number[] = [];
-  for (const _ of nodes) ports.push(await freePort(22_768));
-  const edit = (text: string) =>
-    text.replace(/:(\d+)@\d+/g, (_, old) => {
-      const port = ports[nodes.findIndex((node) => node.port === Number(old))]!;
-      return `:${port}@${port + BUS_OFFSET}`;
-    });
-  const servers = await Promise.all(
-    nodes.map((node, i) =>
-      startNode("ours", { ...LOGGED, port: ports[i]!, dir: restore(node, folder(t), edit) }),
-    ),
+test("each release since 0.2.0 has been recorded", () => {
+  assert.deepEqual(
+    scenes("single").map(([version]) => version),
+    LISTED_RELEASES.slice(1).map(({ version }) => version),
   );
-  const [destination, source, replica] = servers;
-  await untilUp(servers);
-  await untilLinked(replica!);
-  const count = String(Object.keys(values).length);
-  await untilAll([source!], async (server) => (await storedKeys(server)) === 0);
-  await untilAll([destination!, replica!], async (one) => (await ask(one, "DBSIZE")) === count);
-  const client = await destination!.connect();
-  for (const [key, digest] of Object.entries(values))
-    assert.equal(await line(client, "DEBUG", "DIGEST-VALUE", key), `*1 +${digest}`, key);
-  for (const [i, server] of servers.entries())
-    assert.equal(await ask(server, "CLUSTER MYID"), nodes[i]!.id);
-  await Promise.all(servers.map((server) => server.stop()));
 });
 
-for (const mode of ["quorum", "scopes"]) {
-  test(`${mode}: killed members come back with their data and votes`, needsOurs(), async (t) => {
-    const { digest, nodes } = scene(mode);
-    const members = await planTrio(
-      t,
-      mode === "scopes" ? { ...LOGGED, scopes: "p:=a|b,q:=b|a" } : LOGGED,
-    );
-    for (const [i, member] of members.entries()) restore(nodes[i]!, member.dir);
-    await Promise.all(members.map((member) => member.start()));
-    const [primary] = await writerFirst(members, "x:probe");
-    assert.match(primary.server.output(), /Quorum: elected in epoch ([2-9]|\d\d)/);
-    if (mode === "scopes") {
-      // This scope was moved away from the writer that the directive names.
-      await members[2].untilSays("DEL p:probe", ":0");
-      await members[1].untilSays("DEL q:probe", ":0");
+describe("a server's config, ACL and data", needsOurs(), () => {
+  for (const [version, scene] of scenes("single")) {
+    for (const appendonly of ["yes", "no"]) {
+      test(`${version}, appendonly ${appendonly}`, async (t) => {
+        const { acl, digest, files } = scene.nodes[0]!;
+        const dir = folder(t);
+        const text = storedText(files, "zerohop.conf").replace(`"${DIR}"`, JSON.stringify(dir));
+        restore({ ...files, "zerohop.conf": { text } }, dir);
+        const options = { dir, port: await freePort(), appendonly };
+        // The second start reads what this version has made of the files.
+        for (const round of [1, 2]) {
+          const server = await startZeroHop(options, { configFile: join(dir, "zerohop.conf") });
+          const client = await server.connect();
+          const say = (request: string) => line(client, ...request.split(" "));
+          if (digest) assert.equal(await say("DEBUG DIGEST"), `+${digest}`, `start ${round}`);
+          await checkAnswers(client, scene);
+          assert.equal(await say("FCALL one 0"), ":1");
+          assert.match(await say("XPENDING base:stream group"), /^\*4 :5 1-1 1-5/);
+          assert.equal(await say("HPEXPIRETIME base:small-hash FIELDS 1 a"), "*1 :9999999999999");
+          assert.equal(await say("ACL LIST"), `*2 ${acl!.join(" ")}`);
+          assert.equal(await say("CONFIG GET maxmemory"), "*2 maxmemory 209715200");
+          assert.equal(await say("CONFIG REWRITE"), "+OK");
+          await server.stop();
+        }
+      });
     }
-    await untilEqual(members);
-    for (const member of members) await member.untilSays("DEBUG DIGEST", `+${digest}`);
-  });
-}
+  }
+});
 
-test("shard owners keep their node ids", needsOurs(), async (t) => {
-  const { ids, nodes } = scene("owners");
-  const dir = restore(nodes[0]!, folder(t));
-  const server = await startZeroHop({ dir, threads: 1, "shard-owners": ids.length });
-  for (const [i, port] of server.ownerPorts.entries())
-    assert.equal(await line(await server.connectTo(port), "CLUSTER", "MYID"), ids[i]);
-  await server.stop();
+describe("a store's folder", needsOurs(), () => {
+  for (const [version, scene] of scenes("store")) {
+    test(version, async (t) => {
+      const dir = restore(scene.nodes[0]!.files, folder(t));
+      for (const _round of [1, 2]) {
+        const store = built.open({ dir });
+        try {
+          const port = await freePort();
+          await store.listen({ port });
+          await checkAnswers(await RespClient.connect({ host: "127.0.0.1", port }), scene);
+        } finally {
+          await store.close();
+        }
+      }
+    });
+  }
+});
+
+describe("a folder's server keeps its address and data", needsOurs(), () => {
+  for (const [version, scene] of scenes("folder")) {
+    test(version, async (t) => {
+      const { files } = scene.nodes[0]!;
+      const saved = { ...JSON.parse(storedText(files, "zerohop.address")), port: await freePort() };
+      const text = `${JSON.stringify(saved)}\n`;
+      const dir = restore({ ...files, "zerohop.address": { text } }, folder(t));
+      const server = await built.ensureServer({ dir });
+      try {
+        assert.deepEqual([server.port, server.password], [saved.port, saved.password]);
+        const client = await RespClient.connect(server);
+        await client.call("AUTH", server.password);
+        await checkAnswers(client, scene);
+      } finally {
+        await server.close({ stop: true });
+      }
+    });
+  }
+});
+
+describe("a cluster's backup", needsOurs(), () => {
+  for (const [version, scene] of scenes("backup")) {
+    test(version, async (t) => {
+      const backup = restore(scene.nodes[0]!.files, folder(t));
+      const server = await startZeroHop({ threads: 1 });
+      const ran = await runZeroHop(["cluster", "restore", addressOf(server), backup, "--yes"]);
+      assert.equal(ran.code, 0, ran.stdout + ran.stderr);
+      await checkAnswers(await server.connect(), scene);
+      await server.stop();
+    });
+  }
+});
+
+describe("shard owners keep their node ids", needsOurs(), () => {
+  for (const [version, { ids, nodes }] of scenes("owners")) {
+    test(version, async (t) => {
+      const dir = restore(nodes[0]!.files, folder(t));
+      const server = await startZeroHop({ dir, threads: 1, "shard-owners": ids!.length });
+      for (const [i, port] of server.ownerPorts.entries())
+        assert.equal(await line(await server.connectTo(port), "CLUSTER", "MYID"), ids![i]);
+      await server.stop();
+    });
+  }
 });

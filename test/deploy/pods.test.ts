@@ -1,14 +1,12 @@
 /** The Kubernetes manifests through the life of a StatefulSet, in network namespaces. */
-import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { extname, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { promisify } from "node:util";
-import { withBase } from "../../bench/gate-base.ts";
 import { executable } from "../support/build.ts";
-import { needsLong, needsNamespaces, repositoryRoot } from "../support/environment.ts";
+import { needsLong, needsNamespaces } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
-import { needsHistory, revisionOf } from "../support/releases.ts";
+import { needsHistory, withLastRelease } from "../support/releases.ts";
 
 const KINDS = ["quorum", "cluster"];
 const SCENES = join(import.meta.dirname, "pods", `scenes${extname(import.meta.filename)}`);
@@ -29,12 +27,11 @@ async function play(t: TestContext, scene: string, kind: string, earlier = ""): 
 
 describe("pods", { ...needsLong(), ...needsNamespaces(), concurrency: 2 }, () => {
   test(
-    "an update from 0.7.0, a restart of all and lost volumes lose no write",
+    "an update from the last release, a restart of all and lost volumes lose no write",
     needsHistory(),
     (t) =>
-      withBase(repositoryRoot, revisionOf("0.7.0"), async (base) => {
-        if (base.kind === "none") assert.fail(base.reason);
-        for (const kind of KINDS) await t.test(kind, (t) => play(t, "update", kind, base.entry));
+      withLastRelease(async (entry) => {
+        for (const kind of KINDS) await t.test(kind, (t) => play(t, "update", kind, entry));
       }),
   );
   for (const kind of KINDS) {

@@ -1,14 +1,14 @@
-/** The pages of earlier releases, as they run against today's package. */
+/** The pages of the last release, as they run against today's package. */
 import { VERSION } from "../../src/version.ts";
-import { releasedPages, releasedText, statedVersion } from "../support/releases.ts";
+import { LAST_RELEASE, releasedPages, releasedText } from "../support/releases.ts";
 import { type Block, blocksOf, pagesWithCode, parseBlocks } from "./pages.ts";
-
-/** It shows that a feature was missing, which is no promise. */
-const isOutgrown = ({ fails, output }: Block) => fails && /is not supported yet/.test(output ?? "");
+import { UPGRADE_STEPS } from "./upgrade-steps.ts";
 
 export function releasedBlocks(page: string): Block[] {
-  const text = releasedText(page).replaceAll(statedVersion(page), VERSION);
-  return parseBlocks(page, text).filter((block) => !isOutgrown(block));
+  let text = releasedText(page);
+  for (const step of UPGRADE_STEPS)
+    if (step.page === page) text = text.replaceAll(step.from, () => step.to);
+  return parseBlocks(page, text.replaceAll(LAST_RELEASE, VERSION));
 }
 
 function codeOf(blocks: readonly Block[]): string {
@@ -16,13 +16,18 @@ function codeOf(blocks: readonly Block[]): string {
   return JSON.stringify(run.map(({ page: _page, line: _line, ...code }) => code));
 }
 
-/** Those whose code is neither that of a page of today nor that of an earlier release. */
-export function distinctReleasedPages(): string[] {
-  const seen = new Set(pagesWithCode().map((page) => codeOf(blocksOf(page))));
+/** Those whose code is on no page of today, where it runs anyway. */
+function distinctReleasedPages(): string[] {
+  const today = new Set(pagesWithCode().map((page) => codeOf(blocksOf(page))));
   return releasedPages().filter((page) => {
-    const code = codeOf(releasedBlocks(page));
-    const isNew = !seen.has(code);
-    seen.add(code);
-    return isNew;
+    const blocks = releasedBlocks(page);
+    return blocks.length > 0 && !today.has(codeOf(blocks));
   });
+}
+
+/** The part of `releases.test.ts` that checks the upgrade steps. Its other parts are pages. */
+export const STEPS_PART = "upgrade steps";
+
+export function releasedParts(): string[] {
+  return [STEPS_PART, ...distinctReleasedPages()];
 }

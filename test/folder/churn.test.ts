@@ -1,6 +1,6 @@
 /**
  * Callers of two versions and with several options arrive, leave and are killed at random. Servers
- * are restarted and killed, also as they start and end. The long form has the real 0.6.0.
+ * are restarted and killed, also as they start and end. The long form has the last release.
  */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
@@ -15,7 +15,7 @@ import { isLong } from "../support/environment.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
 import {
   ask,
-  buildFirstRelease,
+  buildLastRelease,
   copyAsVersion,
   Folder,
   kill,
@@ -33,8 +33,6 @@ const OPTIONS = [
   { appendfsync: "no" },
   { databases: 32 },
 ] as const;
-/** Only a caller of 0.6.0 may be refused, and only like this. */
-const OLD_REFUSAL = /and this is 0\.6\.0\. End its users|or end the other users first$/;
 
 /** As the server does when it has been idle, but without the wait. */
 async function beginShutdown(dir: string): Promise<void> {
@@ -78,7 +76,7 @@ test("never two servers, no acknowledged write lost, and no process left", async
   const file = path.join(folder.root, "acknowledged");
   const written = (): string => (existsSync(file) ? readFileSync(file, "latin1") : "");
   const place = path.join(folder.root, "older");
-  const older = await (isLong ? buildFirstRelease(place) : copyAsVersion(place, "0.6.9"));
+  const older = await (isLong ? buildLastRelease(place) : copyAsVersion(place, "0.6.9"));
   const users: User[] = [];
   const outcomes: Promise<Printed>[] = [];
   const arrive = (): void => {
@@ -134,9 +132,6 @@ test("never two servers, no acknowledged write lost, and no process left", async
   while (users.length > 0) await leave();
 
   const errors = (await Promise.all(outcomes)).flatMap(({ error }) => error ?? []);
-  assert.deepEqual(
-    errors.filter((error) => !OLD_REFUSAL.test(error)),
-    [],
-  );
+  assert.deepEqual(errors, []);
   t.diagnostic(`${outcomes.length} users, ${await judge(folder, written())}`);
 });

@@ -13,9 +13,9 @@ import { blocksOf } from "../docs/pages.ts";
 import { copyPackage, packedTarball } from "../support/build.ts";
 import { needsLong, repositoryRoot } from "../support/environment.ts";
 import { freePort } from "../support/ports.ts";
-import { needsHistory } from "../support/releases.ts";
+import { LAST_RELEASE, needsHistory } from "../support/releases.ts";
 import { runProgram } from "../support/servers.ts";
-import { buildFirstRelease, Folder, setting } from "./support.ts";
+import { buildLastRelease, Folder, setting } from "./support.ts";
 
 const { devDependencies } = JSON.parse(
   readFileSync(path.join(repositoryRoot, "package.json"), "utf8"),
@@ -131,7 +131,7 @@ test("Next.js's standalone output shares a queue with a worker", needsLong(), as
   await eventually(() => app.done().has("ada"));
 });
 
-test("pm2 reloads from 0.6.0, and no request fails", {
+test("pm2 reloads from the last release, and no request fails", {
   ...needsLong(),
   ...needsHistory(),
 }, async (t) => {
@@ -140,7 +140,7 @@ test("pm2 reloads from 0.6.0, and no request fails", {
   app.write("web.js", web({}));
   await app.install("pm2@7");
   const installed = path.join(app.root, "node_modules/zerohop");
-  await buildFirstRelease(installed);
+  await buildLastRelease(installed);
   const pm2 = (...words: string[]) => app.run("npx", "pm2", ...words);
   let isOver = false;
   ends.push(
@@ -176,7 +176,7 @@ test("pm2 reloads from 0.6.0, and no request fails", {
       ["hz", "databases"].map((name) => setting({ ...before, host: HOST }, name)),
     )),
   ];
-  assert.deepEqual(await settings(), ["0.6.0", "20", "16"]);
+  assert.deepEqual(await settings(), [LAST_RELEASE, "20", "16"]);
   await app.run(process.execPath, main, "restart", "--dir", folder.dir);
   await more();
   assert.deepEqual(await settings(), [VERSION, "20", "32"]);

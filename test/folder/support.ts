@@ -15,16 +15,14 @@ import type { Server } from "node:net";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import type { TestContext } from "node:test";
-import { withBase } from "../../bench/gate-base.ts";
 import type * as zerohop from "../../src/entries/index.ts";
 import { keepingAlive } from "../../src/env/real-time.ts";
 import { Control } from "../../src/folder/control.ts";
 import { VERSION } from "../../src/version.ts";
 import { eventually } from "../client/load.ts";
 import { copyPackage, executable } from "../support/build.ts";
-import { repositoryRoot } from "../support/environment.ts";
 import { holdPort, removeFolder, temporaryFolder } from "../support/ports.ts";
-import { revisionOf } from "../support/releases.ts";
+import { withLastRelease } from "../support/releases.ts";
 import { type Argument, RespClient } from "../support/resp.ts";
 import { runZeroHop } from "../support/servers.ts";
 
@@ -63,12 +61,11 @@ export async function copyAsVersion(folder: string, version: string): Promise<st
   return path.join(dist, "index.cjs");
 }
 
-/** Builds the package of 0.6.0, the first with folders, into `folder`. Returns its main entry. */
-export function buildFirstRelease(folder: string): Promise<string> {
-  return withBase(repositoryRoot, revisionOf("0.6.0"), async (base) => {
-    if (base.kind === "none") throw new Error(base.reason);
+/** Builds the last release's package into `folder`. Returns its main entry. */
+export function buildLastRelease(folder: string): Promise<string> {
+  return withLastRelease(async (entry) => {
     for (const name of ["dist", "package.json"])
-      cpSync(path.join(base.entry, "../..", name), path.join(folder, name), { recursive: true });
+      cpSync(path.join(entry, "../..", name), path.join(folder, name), { recursive: true });
     return path.join(folder, "dist", "index.cjs");
   });
 }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import path from "node:path";
+import { withBase } from "../../bench/gate-base.ts";
 import { VERSION } from "../../src/version.ts";
 import { isCi, repositoryRoot } from "./environment.ts";
 
@@ -19,46 +20,40 @@ export function revisionOf(version: string): string {
   return release.commit ?? `v${version}`;
 }
 
-export const RELEASES: readonly string[] = LISTED_RELEASES.filter(
-  ({ version }) => version !== VERSION,
-).map(({ version }) => revisionOf(version));
-/** The first release had no clusters. */
-export const RELEASES_WITH_CLUSTERS: readonly string[] = RELEASES.slice(1);
+/** The release that today's build must upgrade from. A version is listed before it is tagged. */
+export const LAST_RELEASE: string = LISTED_RELEASES.findLast(
+  ({ commit, version }) => commit !== undefined || version !== VERSION,
+)!.version;
+
+const LAST_REVISION: string = revisionOf(LAST_RELEASE);
 
 function git(...words: string[]): string {
   return execFileSync("git", words, { cwd: repositoryRoot, encoding: "utf8" });
 }
 
 function hasHistory(): boolean {
-  return spawnSync("git", ["cat-file", "-e", RELEASES[0]!], { cwd: repositoryRoot }).status === 0;
+  return spawnSync("git", ["cat-file", "-e", LAST_REVISION], { cwd: repositoryRoot }).status === 0;
 }
 
-/** Options for a test that reads an earlier release. */
+/** Options for a test that reads the last release. */
 export function needsHistory(): { skip?: string } {
   return isCi || hasHistory() ? {} : { skip: "needs the whole git history" };
 }
 
-/** The README and the guides of each release that have code, as `release:path`. */
+/** The pages of the last release's manual that have code. */
 export function releasedPages(): string[] {
   if (needsHistory().skip !== undefined) return [];
-  const found = git(
-    "grep",
-    "-lE",
-    "^ *```(sh|js|ts)",
-    ...RELEASES,
-    "--",
-    "README.md",
-    "docs/guide",
-  );
-  return found.trim().split("\n");
+  const found = git("grep", "-lE", "^ *```(sh|js|ts)", LAST_REVISION, "--", "README.md", "docs");
+  return found.trim().replaceAll(`${LAST_REVISION}:`, "").split("\n");
 }
 
 export function releasedText(page: string): string {
-  return git("show", page);
+  return git("show", `${LAST_REVISION}:${page}`);
 }
 
-/** The version that the release of a page calls itself. */
-export function statedVersion(page: string): string {
-  const manifest = git("show", page.replace(/:.*/, ":package.json"));
-  return (JSON.parse(manifest) as { version: string }).version;
+/** Builds the last release, and hands `use` its `dist/main.js`. */
+export function withLastRelease<T>(use: (entry: string) => Promise<T>): Promise<T> {
+  return withBase(repositoryRoot, LAST_REVISION, (base) =>
+    base.kind === "none" ? assert.fail(base.reason) : use(base.entry),
+  );
 }

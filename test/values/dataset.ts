@@ -27,7 +27,7 @@ export async function must(client: RespClient, ...words: Argument[]): Promise<Fr
   assert.fail(`${shown.join(" ")}: ${frame.raw.subarray(0, 300)}`);
 }
 
-function withKey(call: Call, key: string): Argument[] {
+export function withKey(call: Call, key: string): Argument[] {
   return call.includes(KEY)
     ? call.map((word) => (word === KEY ? key : word))
     : [call[0]!, key, ...call.slice(1)];
