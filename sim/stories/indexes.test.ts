@@ -61,7 +61,7 @@ for (const load of ["disabled", "swapdb"]) {
   });
 }
 
-test("FT.DROP is logged in commands that earlier releases know", () => {
+test("FT.DROP is logged in commands that every Redis knows", () => {
   const { follow, level, primary, replica, restart, stage } = pair({ appendonly: "yes" });
   follow();
   level();

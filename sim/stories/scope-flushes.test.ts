@@ -1,7 +1,6 @@
 /** FLUSHDB, FLUSHALL and SWAPDB reach the followers of scopes through their streams. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { Copies } from "../../src/replication/filtered/copies.ts";
 import { Feed } from "../../src/replication/filtered/feed.ts";
 import { checkHeaps } from "../nodes/checks.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
@@ -136,22 +135,6 @@ for (const request of REQUESTS) {
     assert.equal(digest(follower), wanted);
   });
 }
-
-test("a follower that does not offer to run a flush gets a new copy", (t) => {
-  const { attach } = Copies.prototype;
-  t.mock.method(
-    Copies.prototype,
-    "attach",
-    function (this: Copies, ...[client, text]: Parameters<typeof attach>) {
-      const { filter, from, name } = JSON.parse(text);
-      return attach.call(this, client, JSON.stringify({ filter, from, name }));
-    },
-  );
-  const { hasCopied, level, owner } = begin(10);
-  say(owner, "FLUSHDB; SET x:n 1");
-  level();
-  assert(hasCopied());
-});
 
 for (const replicas of [0, 1]) {
   test(`followers agree after random flushes, swaps and lost links (min-sync-replicas ${replicas})`, (t) => {

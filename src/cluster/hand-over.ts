@@ -1,6 +1,6 @@
 /**
  * A primary that cannot go on has a replica run CLUSTER FAILOVER. It asks by sending that
- * replica MFSTART, which nodes of Redis and of earlier releases ignore in this direction.
+ * replica MFSTART, which Redis ignores in this direction.
  */
 import type { Timers } from "../env/env.ts";
 import { MESSAGE_FINAL, MESSAGE_LOADING, MESSAGE_UNFIT } from "./bus/packet.ts";

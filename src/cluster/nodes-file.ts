@@ -73,7 +73,7 @@ export class NodesFile {
 
   private append(log: Log, text: string, mustSync: boolean, done: Done): void {
     const end: Done = (error) => {
-      // Earlier releases read nothing after a torn record.
+      // The record may be torn, so the next save replaces the file.
       if (error !== null) this.closeLog();
       done(error);
     };

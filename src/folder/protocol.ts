@@ -9,8 +9,8 @@
  *   options  A caller holds it while it changes options of the server and in that file.
  *
  * On a control connection the server sends a `Status`, and another once it is ready. The peer then
- * sends USE or STOP. No secret crosses it. Every version since 0.6.0 speaks it, so any caller
- * can join any server. All else goes through the port (`server-commands.ts`).
+ * sends USE or STOP. No secret crosses it. All versions speak it, so any caller can join
+ * any server. All else goes through the port (`server-commands.ts`).
  */
 
 export const SERVER_LOCK = "server";

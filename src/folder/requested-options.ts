@@ -30,7 +30,7 @@ const IDENTITY: readonly string[] = [
   "requirepass",
 ];
 
-/** Callers of 0.6.0 compare directives as text, so their order is fixed. */
+/** Directives are compared as text, so their order is fixed. */
 export function inOrder(directives: Directives): Directives {
   return Object.fromEntries(Object.entries(directives).sort());
 }

@@ -1,7 +1,4 @@
-/**
- * Commands to a folder's server on its port. Every version obeys these, whereas the control
- * connection of 0.6.0 can neither save, nor change an option, nor end a server that has callers.
- */
+/** Commands to a folder's server on its port. */
 import { UNRESTRICTED } from "../config/target.ts";
 import type { FolderAddress } from "../env/files/folder-address.ts";
 import { folderPorts } from "../env/folder-ports.ts";

@@ -135,10 +135,6 @@ const TABLE = {
     counter: "keyed_commands_local_total",
     help: "Commands with keys run by the thread that received them.",
   },
-  keyed_commands_forwarded: {
-    counter: "keyed_commands_forwarded_total",
-    help: "Always 0, since nothing counts it. Kept for existing dashboards.",
-  },
   replay_batched_commands: {},
   replay_helped_commands: {},
   replay_parallel_usec: {},

@@ -24,7 +24,7 @@ export type DepartingGroup = {
   readonly floor: { save(done: () => void): void; isSavedUpTo(rank: Rank): boolean };
   readonly parts: {
     readonly settings: ElectionSettings;
-    readonly links: { isLinked(id: string): boolean; knowsLeave(id: string): boolean };
+    readonly links: { isLinked(id: string): boolean };
     warn(text: string): void;
   };
   rank(): Rank;
@@ -61,8 +61,7 @@ export class Departure {
   /** Returns what this member sends in place of an answer to a heartbeat. */
   answer(owner: string, heartbeat: GroupMessage & { verb: "HB" }): GroupMessage {
     const { answers, epoch, rank } = heartbeat;
-    const mayPromise = this.phase === "leaving" && this.group.parts.links.knowsLeave(owner);
-    if (this.phase !== "staying" && !mayPromise) return { ...heartbeat, answers: NO_ANSWER };
+    if (this.phase === "left") return { ...heartbeat, answers: NO_ANSWER };
     this.promised(owner);
     return this.phase === "staying" ? heartbeat : { verb: "LEAVE", epoch, answers, rank };
   }
@@ -147,8 +146,6 @@ export class Departure {
     else if (promise.owner === "") return;
     else if (!parts.links.isLinked(promise.owner))
       this.end(promise.isFinal ? null : `${promise.owner} cannot be reached`);
-    else if (!parts.links.knowsLeave(promise.owner))
-      this.end(`${promise.owner} runs an earlier release, which may go on writing for a timeout`);
   }
 
   /** The shutdown cannot wait any longer. */

@@ -65,7 +65,7 @@ export type GroupParts = {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly timers: Timers;
-  readonly links: Pick<Mesh, "isLinked" | "isMismatched" | "knowsLeave">;
+  readonly links: Pick<Mesh, "isLinked" | "isMismatched">;
   newId(): string;
   /** False with `replica-priority 0`. */
   mayBePrimary(): boolean;
@@ -359,7 +359,7 @@ export class ElectionGroup implements ElectionHost {
     const { links, settings } = this.parts;
     const mismatched = settings.others.filter((id) => links.isMismatched(id)).join(", ");
     if (mismatched)
-      return `waiting for members that run with another secret or other settings, and may still take writes: ${mismatched}. Give all members the same`;
+      return `waiting for members that run with another secret, other settings or too old a release, and may still take writes: ${mismatched}. Give all members the same`;
     const { host, port } = this.parts.roster.self;
     const remedy = `Start them, or give up their data with: FAILOVER TO ${host} ${port} FORCE TIMEOUT 1000`;
     const unheard = this.scopeChange?.missing.join(", ");
@@ -428,9 +428,6 @@ export class ElectionGroup implements ElectionHost {
         return;
       case "STOPPED":
         this.departure.heardStopped(from, message.position, message.floor);
-        return;
-      case "FINAL":
-        this.departure.heardStopped(from, message.position, message.position);
         return;
       case "KEPT":
         this.fence.heardKept(from, message.position);

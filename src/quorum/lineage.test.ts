@@ -12,12 +12,10 @@ function founder(): Lineage {
 }
 
 test("an earlier release's files are related only if such a member has taken part", () => {
-  for (const tookPart of [false, true]) {
-    const lineage = founder();
-    lineage.opened();
-    if (tookPart) assert.ok(lineage.admits("b"));
+  for (const spread of [SPREAD.all, SPREAD.earlierRelease]) {
+    const lineage = new Lineage({ ...HOST, role: () => HOLDER }, { id: "saved", spread });
     lineage.heard("b", { ...HOLDER, id: INHERITED, spread: SPREAD.some });
-    assert.equal(lineage.admits("b"), tookPart);
+    assert.equal(lineage.ignores("b"), spread === SPREAD.all);
   }
 });
 
@@ -44,7 +42,7 @@ test("a founding is in doubt until every member has joined", () => {
 test("an empty member sides with the younger of two lineages, unless that one stays out", () => {
   const role = () => ({ hasCopy: false, hasKeys: false, leads: false });
   const lineage = new Lineage({ ...HOST, role }, { id: "", spread: SPREAD.some });
-  const admitted = (): string[] => HOST.others.filter((id) => lineage.admits(id));
+  const admitted = (): string[] => HOST.others.filter((id) => !lineage.ignores(id));
   lineage.heard("b", { ...HOLDER, id: "new", spread: SPREAD.some });
   lineage.heard("c", { ...HOLDER, id: "old", spread: SPREAD.all });
   assert.deepEqual(admitted(), ["b"]);

@@ -19,7 +19,7 @@ export const SPREAD = {
   /** A member that has not joined it may have older data. */
   some: 0,
   all: 1,
-  /** A member of an earlier release has taken part, which will call its copy `INHERITED`. */
+  /** Only in old files: a member before 0.8.0 took part, and will call its copy `INHERITED`. */
   earlierRelease: 2,
 } as const;
 
@@ -65,7 +65,6 @@ export class Lineage {
   private saved: SavedLineage;
   /** Chosen at an election. It binds this member only once a majority has heard of the win. */
   private proposed: SavedLineage | null = null;
-  /** Members of earlier releases send no claim. */
   private readonly claims = new Map<string, LineageClaim>();
   private lastSent = "";
   /** Since this member last had a primary, it has seen another lineage have one. */
@@ -153,12 +152,6 @@ export class Lineage {
     this.update();
   }
 
-  /** False if any other message from this member must be ignored. */
-  admits(from: string): boolean {
-    if (!this.claims.has(from)) this.spreadTo(SPREAD.earlierRelease);
-    return !this.ignores(from);
-  }
-
   /** This member has won. With `isFounding`, it has no data and knows of none. */
   elected(isFounding: boolean): void {
     if (isFounding) this.proposed = { id: this.host.newId(), spread: SPREAD.some };
@@ -183,8 +176,7 @@ export class Lineage {
   /** This member's data is about to become a copy of that primary's. */
   adopt(primary: string): void {
     const claim = this.claims.get(primary);
-    if (claim === undefined ? this.saved.id === "" : claim.id !== this.saved.id)
-      this.keep(lineageOf(claim));
+    if (claim !== undefined && claim.id !== this.saved.id) this.keep(lineageOf(claim));
   }
 
   /** Tells the others if this member's claim has changed. */

@@ -7,7 +7,7 @@
  *
  * The dialler proves itself first, so a stranger who connects learns nothing about the secret.
  * Leases and majorities depend on the shared settings, so members that disagree on them do not
- * link. The suffixes of a nonce say which of the later messages its sender understands.
+ * link. Nor do members with another protocol, which the end of a nonce names.
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { hostOf, normalIp } from "../base/ip-address.ts";
@@ -21,24 +21,8 @@ import { PeerDialer } from "../topology/peer-dialer.ts";
 import type { GroupMessage } from "./message.ts";
 import { messageWords, parseMessage, WordReader } from "./wire.ts";
 
-/** 0.8.0 looks for this one at the very end. */
-const KNOWS_LINEAGE = "+lineage";
-const KNOWS_LEAVE = "+leave";
-const KNOWS_FLOOR = "+floor";
-const KNOWS_OWNERS = "+owners";
-const KNOWS_FILES = "+files";
-/** A member closes the link at a verb that it does not know. */
-const NEEDS: Partial<Record<GroupMessage["verb"], string>> = {
-  LINEAGE: KNOWS_LINEAGE,
-  OUTSIDE: KNOWS_LEAVE,
-  LEAVE: KNOWS_LEAVE,
-  RELEASE: KNOWS_LEAVE,
-  STOPPED: KNOWS_FLOOR,
-  FINAL: KNOWS_LEAVE,
-  KEPT: KNOWS_LEAVE,
-  OWNERS: KNOWS_OWNERS,
-  FILES: KNOWS_FILES,
-};
+/** A member of 0.11.0 withholds each kind of message that this suffix does not list. */
+const PROTOCOL = "+files+owners+floor+leave+lineage";
 
 export type MeshParts = {
   readonly roster: Roster;
@@ -106,18 +90,10 @@ export class Mesh {
     return this.open.has(id);
   }
 
-  /** The member is linked, and takes part in planned stops: see `departure.ts`. */
-  knowsLeave(id: string): boolean {
-    return this.open.get(id)?.peerNonce.includes(KNOWS_LEAVE) === true;
-  }
-
   /** Drops the message if there is no link: every message is repeated until it takes effect. */
   send(to: string, group: number, message: GroupMessage): void {
     const wire = this.open.get(to);
-    if (wire?.peerNonce.includes(NEEDS[message.verb] ?? ""))
-      this.write(wire, messageWords(group, message));
-    else if (message.verb === "STOPPED" && message.floor.generation > 0)
-      this.send(to, group, { verb: "FINAL", position: message.position });
+    if (wire !== undefined) this.write(wire, messageWords(group, message));
   }
 
   accept(link: Link): LinkHandler {
@@ -170,7 +146,7 @@ export class Mesh {
     const wire: Wire = {
       link,
       isDialled: peer !== "",
-      nonce: newId() + KNOWS_FILES + KNOWS_OWNERS + KNOWS_FLOOR + KNOWS_LEAVE + KNOWS_LINEAGE,
+      nonce: newId() + PROTOCOL,
       stage: "hello",
       peer,
       peerNonce: "",
@@ -227,6 +203,8 @@ export class Mesh {
       if (!wire.isDialled) this.write(wire, ["PROOF", "", ""]);
       return this.refuse(wire, "its quorum-secret differs");
     }
+    if (!wire.peerNonce.endsWith(PROTOCOL))
+      return this.refuse(wire, "it runs a release before 0.11.0, so upgrade it");
     if (!wire.isDialled) this.prove(wire);
     if (theirs !== sharedSettings)
       return this.refuse(wire, `it has ${theirs}; this member has ${sharedSettings}`);

@@ -7,18 +7,18 @@ import type { LineageClaim } from "./lineage.ts";
 export type { Position };
 
 export const NO_ANSWER = -1;
-/** The sender will stand in if it has the most data. Older members read this as `NO_ANSWER`. */
+/** The sender will stand in if it has the most data. */
 export const WOULD_STAND_IN = -2;
-/** A Sentinel client was sent to the receiver. Older members read this as `NO_ANSWER`. */
+/** A Sentinel client was sent to the receiver. */
 export const SENTINEL_CLIENT = -3;
 /**
  * The sender is loading its data, or a slow command holds up its stream. Its offset counts these
- * heartbeats since startup. Older members read this as `NO_ANSWER` from an ineligible member.
+ * heartbeats since startup.
  */
 export const LOADING = -4;
-/** A client asks the receiver to hand over. Older members read this as `NO_ANSWER`. */
+/** A client asks the receiver to hand over. */
 export const SENTINEL_FAILOVER = -5;
-/** An operator has given up the missing primary's data. Older members read this as `NO_ANSWER`. */
+/** An operator has given up the missing primary's data. */
 export const LOSS_ACCEPTED = -6;
 
 export type ElectionMessage =
@@ -68,11 +68,11 @@ export type Progress = {
 
 export type GroupMessage =
   | ElectionMessage
-  /** First on each link, and again when it changes. Earlier releases do not get it. */
+  /** First on each link, and again when it changes. */
   | ({ readonly verb: "LINEAGE" } & LineageClaim)
   /** Follows each LINEAGE of a member that stays out: see `Lineage.staysOut`. */
   | { readonly verb: "OUTSIDE" }
-  /** See `persistent-members.ts`. Earlier releases do not get it. */
+  /** See `persistent-members.ts`. */
   | { readonly verb: "FILES"; readonly isPersistent: boolean }
   /** With each heartbeat of an owner whose data leads: follow me. */
   | ({ readonly verb: "ORIGIN" } & Origin)
@@ -92,8 +92,6 @@ export type GroupMessage =
    * copy below `floor` must not replace it; that is `NOTHING` if its data will not come back.
    */
   | { readonly verb: "STOPPED"; readonly position: Position; readonly floor: Position }
-  /** The form of STOPPED in 0.9.0, whose floor is the position. */
-  | { readonly verb: "FINAL"; readonly position: Position }
   /** I have the writes up to there, or will not vote for a copy that lacks them. */
   | { readonly verb: "KEPT"; readonly position: Position }
   /** To the target of a hand-over: follow me, and answer with HAS. */

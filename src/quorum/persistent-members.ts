@@ -1,7 +1,4 @@
-/**
- * Which members have persistence. Each says so on a new link, and when its settings change. A
- * member of an earlier release says nothing, and counts as having none.
- */
+/** Which members have persistence. Each says so on a new link, and when its settings change. */
 import type { GroupMessage } from "./message.ts";
 
 export type PersistenceHost = {

@@ -187,7 +187,7 @@ export class QuorumMember {
     else if (message.verb === "OUTSIDE") lineage.heardOutside(from);
     else if (message.verb === "OWNERS") this.siblings.heard(from, message.announced);
     else if (message.verb === "FILES") this.persistent.heard(from, message.isPersistent);
-    else if (lineage.admits(from)) {
+    else if (!lineage.ignores(from)) {
       this.groups[group]!.heard(from, message);
       this.sentinels[group]?.heard(message);
     }

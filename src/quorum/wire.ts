@@ -31,7 +31,6 @@ const FIELDS: Fields = {
   LEAVE: { epoch: "number", answers: "number", rank: "position" },
   RELEASE: {},
   STOPPED: { position: "position", floor: "position" },
-  FINAL: { position: "position" },
   KEPT: { position: "position" },
   COPY: {},
   HAS: { rank: "position", keys: "number", bytes: "number", isWriter: "flag", isOpen: "flag" },

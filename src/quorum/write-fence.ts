@@ -94,13 +94,9 @@ export class WriteFence {
 
   /** The members that keep the last write, other than this one. */
   private get keepers(): string[] {
-    const { election, parts } = this.group;
     const { last } = this;
     if (!last?.position) return [];
-    // Members of earlier releases send no KEPT.
-    for (const [id, { rank }] of election.peers)
-      if (compareRanks(rank, last.position) >= 0) last.keptBy.add(id);
-    return parts.settings.others.filter((id) => last.keptBy.has(id));
+    return this.group.parts.settings.others.filter((id) => last.keptBy.has(id));
   }
 
   /** A majority keeps the last write. */

@@ -80,7 +80,6 @@ function stepsOf(about: Introduction): Step[] {
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   if (name !== "") steps.push({ words: ["REPLCONF", "zerohop-name", name], check: anything });
-  // Keep this order: an older primary rejects `zerohop-primary`, but applies `zerohop-node` first.
   const ids = [
     ...(nodeId ? ["zerohop-node", nodeId] : []),
     ...(primaryId ? ["zerohop-primary", primaryId] : []),

@@ -2,8 +2,8 @@
 import { assert } from "../base/assert.ts";
 
 /**
- * Stand-in offsets for copies that have no real one, as sent on the wire. Earlier releases compare
- * them like real offsets, so the values also fix the order. All are smaller than one command, so a
+ * Stand-in offsets for copies that have no real one, as sent on the wire. Peers compare them
+ * like real offsets, so the values also fix the order. All are smaller than one command, so a
  * copy with any logged command outranks them.
  */
 const UNMEASURED = {

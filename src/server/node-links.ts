@@ -138,8 +138,7 @@ class NodeLink implements LinkHandler {
       if (link === null) this.close("silent", isRefused ? "connection refused" : "no connection");
       if (link === null || this.phase === "closed") return null;
       this.link = link;
-      // Send NODEAUTH without a secret first, to detect an older release. Such a node would never
-      // answer `askSecret`.
+      // Send NODEAUTH without a secret first, to detect Redis, which never answers `askSecret`.
       this.logIn([], () => this.askSecret());
       return this;
     });
@@ -155,20 +154,10 @@ class NodeLink implements LinkHandler {
   private logIn(secret: readonly string[], then: () => void): void {
     this.sendStep(["NODEAUTH", this.node.id, ...secret], ({ kind, text }) => {
       if (kind === "value") then();
-      else if (kind === "unsupported") this.identify();
       // NOAUTH means another server: Valkey replies with it even to unknown commands.
-      else this.close(text.startsWith("NOAUTH") ? "unsupported" : "silent", text);
+      else if (kind === "unsupported" || text.startsWith("NOAUTH")) this.close("unsupported", text);
+      else this.close("silent", text);
     });
-  }
-
-  /**
-   * Tells an older ZeroHop from another server, with a command that only ZeroHop knows. The extra
-   * argument makes the command fail, so it needs no login.
-   */
-  private identify(): void {
-    this.sendStep(["FT._DUMP", ""], ({ kind, text }) =>
-      this.close(kind === "unsupported" ? kind : "old", text),
-    );
   }
 
   private sendStep(words: readonly string[], done: Done): void {

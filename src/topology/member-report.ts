@@ -10,7 +10,7 @@ export type MemberReport = {
   readonly role: "primary" | "replica" | "none";
   readonly downAfterMs: number;
   readonly members: readonly Endpoint[];
-  /** The scopes of which it keeps no copy, each as `prefix*`. Before 0.11.0, a member names none. */
+  /** The scopes of which it keeps no copy, each as `prefix*`. */
   readonly unfollowed: readonly string[];
 };
 

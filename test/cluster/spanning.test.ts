@@ -152,7 +152,7 @@ test("a cluster with Redis refuses", { ...needs("redis-server"), ...needsLong() 
   const theirs = await startNode("theirs");
   t.after(() => theirs.end("SIGKILL"));
   await joinCluster([ours!, theirs], ["0 8000", "8001 16383"]);
-  assert.match(await ask(ours!, CREATE), /^ERR The primary \S+ runs Redis or an older release/);
+  assert.match(await ask(ours!, CREATE), /^ERR The primary \S+ runs Redis or Valkey/);
   assert.equal(await ask(ours!, "FT.INFO i"), "Unknown index name");
   assert.equal(await ask(ours!, "FT.DROPINDEX i"), "Unknown Index name");
   assert.equal(await once(ours!, "FT._LIST"), "*[]");

@@ -152,7 +152,6 @@ describe("metrics", needsOurs(), () => {
     assert.equal(total(families, "zerohop_errors_total", { err: "ERR" }), 1);
     const moved = total(families, "zerohop_errors_total", { err: "MOVED" });
     assert.equal(moved, Number(/count=(\d+)/.exec(info.get("errorstat_MOVED") ?? "")?.[1]));
-    assert.ok(families.has("zerohop_keyed_commands_forwarded_total"), "a released metric stays");
     assert.equal(total(families, "zerohop_connected_clients", { owner: "" }), 1);
     assert.equal(total(families, "zerohop_connected_clients"), 5);
     const quantile = (q: string): number =>

@@ -64,7 +64,7 @@ const EXTENSION_CLIENT_IPV6 = 5;
 const EXTENSION_CLIENT_PORT = 6;
 const EXTENSION_CLIENT_TLS_PORT = 7;
 
-/** Redis and earlier releases skip a message for a module that they do not have. */
+/** Redis skips a message for a module that it does not have. */
 const OWN_MODULE = "zerohop1";
 const MODULE_HEAD_BYTES = 13;
 

@@ -40,7 +40,7 @@ export class NodeFinder {
   #probe(node: ClusterNode, ip: string): void {
     const { state } = this.#parts;
     const { nodes, settings } = state.view;
-    // Redis and earlier releases forget the port of a node whose address another has taken.
+    // Redis forgets the port of a node whose address another has taken.
     const port = node.busPort || settings.busPort;
     const isThere = (other: ClusterNode): boolean =>
       other.ip === ip && other.busPort === port && other.outbound !== null;

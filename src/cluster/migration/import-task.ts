@@ -176,7 +176,7 @@ export class ImportTask extends Task {
     return view.myself.replicas.filter(isEligible).map(({ id }) => id);
   }
 
-  /** A cache would evict all its keys before it found that out. Earlier releases tell no size. */
+  /** A cache would evict all its keys before it found that out. */
   private copyIfItFits(bytes: number): void {
     const { maxmemory, maxmemoryPolicy } = this.host.config;
     const isCache = maxmemory > 0 && maxmemoryPolicy.startsWith("allkeys-");

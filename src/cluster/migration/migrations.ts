@@ -219,7 +219,6 @@ export class Migrations implements TaskHost {
     const task = this.running;
     if (step === "BEGIN") this.migrate(move, done);
     else if (step === "OUTCOME") done(this.outcome(move));
-    else if (step === "NOTE") done(status("OK"));
     else if (step === "HOLD" && this.state.manual.isPausing) done(error(`ERR ${FAILING_OVER}`));
     else if (step === "HOLD" && !this.state.view.isOk) {
       // A successor may have newer writes.

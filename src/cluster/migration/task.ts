@@ -10,7 +10,6 @@
  *
  * The source stops before the destination starts, and never goes on by a timeout alone: it asks the
  * destination for the OUTCOME, also after a restart, or waits until a majority calls it failed.
- * NOTE comes only from primaries of earlier releases, and is ignored.
  * `recorded-moves.ts` has what `min-sync-replicas` adds.
  */
 

@@ -15,9 +15,9 @@
  * For the same reason, a majority can vouch that a replica has the last write. That replica stands
  * even if it has restarted, and so does not know the age of its data.
  *
- * Every message of an ended primary has `MESSAGE_ENDED`. 0.9.0 knows only `FINAL_TEXT`, and Redis
- * and earlier releases ignore all of this. A candidate that was down has missed the announcement,
- * so a voter that refuses answers with `REFUSAL_TEXT`, which serves only to tell the operator.
+ * Every message of an ended primary has `MESSAGE_ENDED`. Redis ignores all of this. A candidate
+ * that was down has missed the announcement, so a voter that refuses answers with `REFUSAL_TEXT`,
+ * which serves only to tell the operator.
  */
 import { mark } from "../../base/mark.ts";
 import {
@@ -32,7 +32,6 @@ import type { ClusterNode, Stop } from "./node.ts";
 import type { ReportedRank } from "./reported-rank.ts";
 import type { View } from "./view.ts";
 
-const FINAL_TEXT = "final";
 const LAST_WRITE_TEXT = /^last-write (\d{1,16}) (\d{1,16}) (\d{1,16}) (\d{1,15})$/;
 const VOUCH_TEXT = "has-last-write";
 export const REFUSAL_TEXT = "last-writes";
@@ -46,12 +45,12 @@ export function announceEnd(view: View, sender: BusSender): void {
     sender.announce();
     return;
   }
-  const texts = [FINAL_TEXT];
-  if (lastWrite !== null)
-    texts.push(`last-write ${lastWrite.generation!.join(" ")} ${lastWrite.offset}`);
+  const text =
+    lastWrite === null
+      ? "ended"
+      : `last-write ${lastWrite.generation!.join(" ")} ${lastWrite.offset}`;
   // On both links, since an earlier message on either may arrive later, and would void it.
-  for (const node of nodes.all)
-    for (const text of texts) sender.tellTwice(node, { kind: "module", text });
+  for (const node of nodes.all) sender.tellTwice(node, { kind: "module", text });
 }
 
 /** For every message. An announcement holds until its node reports another rank. */
@@ -59,7 +58,7 @@ export function noteEnding(view: View, sender: ClusterNode, header: Header, text
   const { generation, offset, replicaOf } = header;
   const isRanked = !sender.says(MESSAGE_LOADING);
   const isPrimary = replicaOf === "" && generation !== null;
-  const isEnded = isPrimary && isRanked && (sender.says(MESSAGE_ENDED) || text === FINAL_TEXT);
+  const isEnded = isPrimary && isRanked && sender.says(MESSAGE_ENDED);
   sender.isVolatile = isPrimary && sender.says(MESSAGE_VOLATILE);
   sender.hasReportedRank ||= isRanked;
   if (sender.vouchers.size > 0) sender.vouchers.clear();

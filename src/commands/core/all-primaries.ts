@@ -54,7 +54,7 @@ const OF_NODE = /^(?:CLUSTERDOWN|LOADING|BUSY|MASTERDOWN|MISCONF|NOREPLICAS|OOM|
 /** A refusal that one node has caused. */
 export class NodeRefusal extends Refusal {
   readonly node: ClusterRow;
-  /** That node is Redis, or an older release. */
+  /** That node runs Redis or Valkey. */
   readonly isUnsupported: boolean;
 
   constructor(text: string, node: ClusterRow, isUnsupported = false) {
@@ -153,8 +153,8 @@ function refusalBy(caller: Caller, node: ClusterRow, { kind, text }: NodeAnswer)
   const name = `${node.primary < 0 ? "primary" : "replica"} ${addressOf(caller, node)}`;
   if (kind === "silent")
     return new NodeRefusal(`CLUSTERDOWN The ${name} does not answer: ${text}`, node);
-  if (kind === "unsupported" || kind === "old") {
-    const what = "runs Redis or an older release, and cannot answer for several primaries";
+  if (kind === "unsupported") {
+    const what = "runs Redis or Valkey, and cannot answer for several primaries";
     return new NodeRefusal(`ERR The ${name} ${what}`, node, true);
   }
   if (kind === "value") return new NodeRefusal(`ERR The ${name} sent a damaged answer`, node);
@@ -196,15 +196,6 @@ function* answersOf(
     }
   };
   return answers;
-}
-
-/** Fails if a reachable replica is "old": see `NodeAnswer`. */
-export function* refuseOldReplicas(caller: Caller): Flow {
-  const replicas = caller.cluster.nodes.filter((node) => node.primary >= 0 && !node.hasFailed);
-  const answers = yield* answersOf(caller, replicas, "PING", []);
-  const old = replicas.find((_, n) => answers[n]!.kind === "old");
-  if (old === undefined) return;
-  throw new Refusal(`ERR The replica ${addressOf(caller, old)} runs an older release: upgrade it`);
 }
 
 /** Sends an internal command to these nodes at once, and returns their values in that order. */

@@ -51,8 +51,6 @@ export const PUBLISH: CommandSpec = {
     const redirect = redirectIfUnheard(session, args);
     if (redirect !== null) reply.error(redirect);
     else if (!isReserved) reply.integer(publish(session, args, CHANNEL));
-    // An older primary may replicate a message on a reserved channel: ignore it.
-    else if (session.isApplying) reply.integer(0);
     else reply.error("ERR this channel is reserved for the events of the quorum");
   },
 };

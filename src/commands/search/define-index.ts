@@ -152,7 +152,7 @@ const drop: Edit = (change, all) => {
     checkPermission(session, command, index.definition, "delete");
     change.deleteKeys(index);
   }
-  // The keys are logged by name, and earlier releases do not know FT.DROP.
+  // The keys are logged by name, and not every Redis knows FT.DROP.
   if (deletesKeys || command === "ft.drop") change.logDrop(index);
   return all.filter((one) => one !== index);
 };

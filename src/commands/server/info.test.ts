@@ -319,7 +319,6 @@ describe("on the ports of owners", () => {
     // INFO, PING, INFO clients, INFO commandstats twice.
     assert.equal(after - before, 5);
     const threads = plain.info("threads");
-    assert.ok(threads.has("keyed_commands_forwarded"), "a released field stays");
     // Owners 0 and 2 and the plain connection on the first thread, owner 1 on the second.
     assert.match(threads.get("thread0") ?? "", /^accepted_connections=3,connections=3,/);
     assert.match(threads.get("thread1") ?? "", /^accepted_connections=1,connections=1,/);

@@ -25,7 +25,7 @@ export type FolderAddress = {
   readonly password: string;
   /** Those that differ from the defaults of a folder's server. */
   readonly directives: Directives;
-  /** Those that callers have asked for, and that wait for a restart. 0.6.0 ignores them. */
+  /** Those that callers have asked for, and that wait for a restart. */
   readonly pending: Directives;
   /** The path of the log's manifest within the folder, whether or not there is a log. */
   readonly log: string;

@@ -57,7 +57,6 @@ export class Feed implements LogReader, Downstream {
   private readonly journal: Journal;
   private readonly client: StreamClient;
   private readonly hasIndexes: boolean;
-  private readonly runsFlushes: boolean;
   private readonly takesMessages: boolean;
   private readonly takenNames: Set<string> | null;
   private readonly watch: OutputWatch = new OutputWatch();
@@ -82,7 +81,6 @@ export class Feed implements LogReader, Downstream {
     this.name = wanted.name;
     this.filter = wanted.filter;
     this.hasIndexes = wanted.hasIndexes === true;
-    this.runsFlushes = wanted.runsFlushes === true;
     this.takesMessages = wanted.takesMessages === true;
     this.takenNames = wanted.takenNames === undefined ? null : new Set(wanted.takenNames);
     this.heardMs = parts.context.store.clock.monotonicMs();
@@ -119,8 +117,8 @@ export class Feed implements LogReader, Downstream {
   private readFrom(offset: number, database: number): void {
     if (this.state === "closed") return;
     const { commands } = this.parts.context;
-    const { filter, runsFlushes, takesMessages } = this;
-    this.sieve = new Sieve(commands, filter, offset, database, runsFlushes, takesMessages);
+    const { filter, takesMessages } = this;
+    this.sieve = new Sieve(commands, filter, offset, database, takesMessages);
     this.offset = offset;
     this.journal.log.add(this);
   }

@@ -47,12 +47,9 @@ export type Subscription = {
   readonly name: string;
   /** The position of the replica's keys; null if it needs a copy. */
   readonly from: Position | null;
-  /**
-   * The replica can apply FLUSHDB, FLUSHALL and SWAPDB to just its keys. Otherwise they force a new
-   * copy.
-   */
+  /** Only a source of 0.11.0 reads it. Without it, each flush there forces a new copy. */
   readonly runsFlushes?: boolean;
-  /** For a scope: messages come in frames of their own, whatever the filter. Since 0.10.0. */
+  /** For a scope: messages come in frames of their own, whatever the filter. */
   readonly takesMessages?: boolean;
   /**
    * For slots: the names (see `namesOf`) that the replica's libraries use. A copy skips libraries
@@ -99,7 +96,7 @@ export function coverAllKeys(filters: readonly Filter[]): boolean {
 /** Null if the text is not a valid subscription. */
 export function parseSubscription(text: string): Subscription | null {
   try {
-    const { filter, from, hasIndexes, name, runsFlushes, takenNames, takesMessages } = JSON.parse(
+    const { filter, from, hasIndexes, name, takenNames, takesMessages } = JSON.parse(
       text,
     ) as Subscription;
     const isFilter =
@@ -114,7 +111,6 @@ export function parseSubscription(text: string): Subscription | null {
       filter,
       from,
       name,
-      runsFlushes: runsFlushes === true,
       ...(hasIndexes === true && { hasIndexes }),
       ...(takesMessages === true && { takesMessages }),
     };

@@ -49,8 +49,12 @@ for (const [filter, log, picked] of CASES) {
 }
 
 test("stops in front of what a filtered replica cannot run", () => {
-  for (const log of ["FLUSHALL", "SUNIONSTORE a:1 b", "MULTI; INCR a:1; RENAME a:1 b; EXEC"]) {
-    const sieve = new Sieve(TABLE, A, 0, 0);
+  for (const [filter, log] of [
+    [{ kind: "slots", ranges: [[0, 0]] }, "FLUSHALL"],
+    [A, "SUNIONSTORE a:1 b"],
+    [A, "MULTI; INCR a:1; RENAME a:1 b; EXEC"],
+  ] as const) {
+    const sieve = new Sieve(TABLE, filter, 0, 0);
     assert.equal(sieve.sift(bytesOf(log)).length, 0);
     assert.equal(sieve.offset, 0);
     assert.notEqual(sieve.obstacle, "");
@@ -63,8 +67,8 @@ test("a FLUSHALL whose keys were named becomes a note", () => {
   assert.equal(Buffer.from(picked).toString(), wanted);
 });
 
-test("passes commands on whole databases on request, with their offset unless in a transaction", () => {
-  const sieve = new Sieve(TABLE, A, 100, 3, true);
+test("passes commands on whole databases to a scope, with their offset unless in a transaction", () => {
+  const sieve = new Sieve(TABLE, A, 100, 3);
   const picked = sieve.sift(bytesOf("FLUSHALL; MULTI; INCR b; SWAPDB 0 1; EXEC"));
   const flush = `${bytesOf("SELECT 3")}#EVERYWHERE 100\r\n${bytesOf("FLUSHALL")}${FLUSHED_NOTE}`;
   assert.equal(Buffer.from(picked).toString(), flush + bytesOf("MULTI; SWAPDB 0 1; EXEC"));
@@ -75,7 +79,7 @@ test("sets the source's own messages apart on request, a transaction's only at i
   const entry = (upTo: string, command: string): string =>
     `${100 + bytesOf(upTo).length} ${bytesOf(command).length}\r\n${bytesOf(command)}`;
   for (const filter of [A, { ...A, isInverse: true }]) {
-    const sieve = new Sieve(TABLE, filter, 100, 0, true, true);
+    const sieve = new Sieve(TABLE, filter, 100, 0, true);
     const take = (): string => Buffer.from(sieve.takeMessages() ?? []).toString();
     sieve.sift(bytesOf(head));
     assert.equal(take(), entry("PUBLISH c 1", "PUBLISH c 1"));

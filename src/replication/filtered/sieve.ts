@@ -27,7 +27,6 @@ export class Sieve {
   private readonly choice: KeyChoice;
   private readonly takesKeyless: boolean;
   private readonly isOfSlots: boolean;
-  private readonly passesFlushes: boolean;
   private readonly input: RequestText = new RequestText();
   private readonly output: RequestText = new RequestText();
   /** The body of the next +MESSAGES frame. Null if the replica takes none. */
@@ -49,14 +48,12 @@ export class Sieve {
     filter: Filter,
     offset: number,
     database: number,
-    passesFlushes = false,
     takesMessages = false,
   ) {
     this.commands = commands;
     this.choice = choiceOf(filter);
     this.takesKeyless = takesKeyless(filter);
     this.isOfSlots = filter.kind === "slots";
-    this.passesFlushes = passesFlushes;
     this.messages = takesMessages ? new RequestText() : null;
     this.offset = offset;
     this.inputOffset = offset;
@@ -166,7 +163,7 @@ export class Sieve {
   }
 
   private decideOnDatabases(name: string, start: number): void {
-    if (!this.passesFlushes) {
+    if (this.isOfSlots) {
       this.obstacle = name;
       return;
     }

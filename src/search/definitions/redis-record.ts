@@ -182,7 +182,6 @@ function readIndex(from: FieldReader, lost: string[]): { words: string[]; aliase
   words.push("SCORE", `${from.double()}`);
   const language = from.oneOf(LANGUAGES);
   if (from.version >= WITH_INDEXALL) from.integer();
-  // Earlier versions of ZeroHop, which may be replicas, refuse most languages by this option.
   if (language !== "english") words.push("LANGUAGE", language);
   for (const [option, bit] of Object.entries(UNLESS)) {
     const isImplied = option === "NOHL" && (flags & UNLESS.NOOFFSETS) === 0;

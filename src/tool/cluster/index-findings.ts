@@ -1,6 +1,6 @@
 /** Primaries that differ in the search indexes which span the cluster, and the repair. */
 import { isUp, type Member, productOf, type View } from "../../client/cluster-view.ts";
-import { bytesOf, itemsOf } from "../../client/reply-values.ts";
+import { bytesOf } from "../../client/reply-values.ts";
 import { parseCatalog } from "../../rdb/indexes-aux.ts";
 import { isStalled } from "./findings.ts";
 import { type Context, order, type Step } from "./job.ts";
@@ -15,13 +15,9 @@ async function gapsOf({ peers }: Context, view: View): Promise<Gap[]> {
     isUp(node) && !isStalled(node) && productOf(node) === "ZeroHop";
   if (nodes.length < 2 || !nodes.every(mayAsk)) return [];
   const replies = await Promise.all(
-    nodes.map(({ address }) =>
-      peers.send(address, [["FT._DUMP"], ["COMMAND", "INFO", "FT._REPAIR"]]),
-    ),
+    nodes.map(({ address }) => peers.send(address, [["FT._DUMP"]])),
   );
-  // No index spans the primaries of an older release.
-  if (replies.some(([dump, info]) => dump!.mark === "-" || itemsOf(info)[0]?.mark === "nil"))
-    return [];
+  if (replies.some(([dump]) => dump!.mark === "-")) return [];
   const copies = replies.map(([dump]) => {
     const { indexes } = parseCatalog(bytesOf(dump).toString("latin1"));
     const spanning = indexes.filter(({ slot }) => slot < 0);

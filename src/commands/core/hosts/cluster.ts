@@ -22,7 +22,6 @@ export const SYNC_STEPS = [
   "ABORT",
   "CANCEL",
   "OUTCOME",
-  "NOTE",
 ] as const;
 export type SyncStep = (typeof SYNC_STEPS)[number];
 
@@ -93,12 +92,9 @@ export type ClusterAnswer =
 /** The user of a connection between nodes. ACL SETUSER takes no name with a space. */
 export const NODE_USER = "internal connection";
 
-/**
- * A reply, or why none came. An "unsupported" node does not know the command. Neither does an "old"
- * one, which runs a ZeroHop that has search indexes but cannot span a cluster with them.
- */
+/** A reply, or why none came. An "unsupported" node does not know the command. */
 export type NodeAnswer = {
-  readonly kind: "value" | "error" | "silent" | "unsupported" | "old";
+  readonly kind: "value" | "error" | "silent" | "unsupported";
   readonly text: string;
 };
 

@@ -33,7 +33,6 @@ import {
   type Caller,
   type Flow,
   livePrimaries,
-  refuseOldReplicas,
   retrying,
 } from "../../core/all-primaries.ts";
 import type { Server } from "../../core/session.ts";
@@ -127,8 +126,6 @@ function send(
 /** Writes the next revision. It throws TRYAGAIN only if nothing has changed. */
 function* revise(caller: Caller, agreement: Agreement, indexes: readonly NamedIndex[]): Flow {
   const { copies, next } = agreement;
-  // Version 0.6 cannot load a snapshot that has a revision.
-  if (copies.every(({ revision }) => revision === null)) yield* refuseOldReplicas(caller);
   const text = encodeIndexes(indexes, next);
   const known = new Set(agreement.indexes.flatMap(namesOf));
   const created = indexes.map(({ definition }) => definition.name).filter((one) => !known.has(one));

@@ -11,9 +11,8 @@ export const SPLIT_INFO: SplitQuery = {
   },
   *merge({ ask, request }) {
     const reports = (yield* ask()).map((text) => JSON.parse(text as string) as IndexReport);
-    // An older release reports fewer figures.
     const sum = (name: Exclude<keyof IndexReport, "lastFailure">): number =>
-      reports.reduce((all, report) => all + (report[name] ?? 0), 0);
+      reports.reduce((all, report) => all + report[name], 0);
     return infoAnswer(request, {
       documents: sum("documents"),
       failures: sum("failures"),

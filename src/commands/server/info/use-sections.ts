@@ -168,10 +168,6 @@ export const THREADS: Section = {
     ),
     total("keyed_commands_local", "Commands with keys run by the thread that received them."),
     total(
-      "keyed_commands_forwarded",
-      "Always 0, since nothing counts it. Kept for existing scripts.",
-    ),
-    total(
       "replay_batched_commands",
       "Writes from a primary or the append-only file that were offered to all threads.",
     ),

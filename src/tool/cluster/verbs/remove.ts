@@ -89,7 +89,7 @@ function loadingObstacle(
 
 /** The node then redirects its clients, if it can. */
 async function reset(context: Context, node: Member): Promise<void> {
-  // Redis and earlier releases lack the option.
+  // Redis lacks the option.
   await orderWhenLoaded(context, node, "RESET", "HARD", "REDIRECT").catch((error: Error) => {
     if (!/unknown subcommand|wrong number/i.test(error.message)) throw error;
     return orderWhenLoaded(context, node, "RESET", "HARD");
