@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ReleaseState, releaseStep } from "./release-plan.ts";
+import { type ReleaseState, releaseStep, repositoryUrl } from "./release-plan.ts";
 
 const ready: ReleaseState = {
   isDryRun: false,
@@ -33,4 +33,10 @@ test("an open finding of a search blocks a release, and its dry run", () => {
 
 test("a dry run tries a version that is not listed yet", () => {
   assert.equal(kindOf({ isDryRun: true, listed: { version: "1.0.0" }, isClean: false }), "release");
+});
+
+test("the package names the repository of the workflow that publishes it", () => {
+  const env = { GITHUB_SERVER_URL: "https://example.com", GITHUB_REPOSITORY: "owner/name" };
+  assert.equal(repositoryUrl(env), "git+https://example.com/owner/name.git");
+  assert.equal(repositoryUrl({}), null);
 });

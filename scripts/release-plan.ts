@@ -33,3 +33,9 @@ export function releaseStep(state: ReleaseState): ReleaseStep {
   const text = isDryRun ? `${version} is ready to release.` : `${version} is published and tagged.`;
   return { kind: "release", text };
 }
+
+/** Trusted publishing needs the workflow's repository in package.json. Null outside a workflow. */
+export function repositoryUrl(env: NodeJS.ProcessEnv): string | null {
+  const { GITHUB_REPOSITORY: name, GITHUB_SERVER_URL: server } = env;
+  return name && server ? `git+${server}/${name}.git` : null;
+}

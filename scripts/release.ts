@@ -15,7 +15,7 @@ import { parseArgs } from "node:util";
 import { repositoryRoot } from "../test/support/environment.ts";
 import { README_OUTPUTS, readmePrograms } from "../test/support/readme.ts";
 import { LISTED_RELEASES } from "../test/support/releases.ts";
-import { type ReleaseState, releaseStep } from "./release-plan.ts";
+import { type ReleaseState, releaseStep, repositoryUrl } from "./release-plan.ts";
 import { readFindings } from "./tests/findings.ts";
 
 const read = (path: string): string => readFileSync(join(repositoryRoot, path), "utf8");
@@ -49,6 +49,29 @@ function tryTarball(folder: string, tarball: string, version: string): void {
   }
 }
 
+type Packed = { filename: string; id: string; integrity: string };
+
+function pack(folder: string): Packed {
+  const manifest = read("package.json");
+  const repository = repositoryUrl(process.env);
+  try {
+    if (repository !== null)
+      run(
+        repositoryRoot,
+        "npm",
+        "pkg",
+        "set",
+        "repository.type=git",
+        `repository.url=${repository}`,
+      );
+    const printed = run(repositoryRoot, "npm", "pack", "--json", "--pack-destination", folder);
+    // The build's output comes first. Then npm 11 prints an array, and npm 12 an object by name.
+    return Object.values<Packed>(JSON.parse(printed.slice(printed.search(/^[[{]/m))))[0]!;
+  } finally {
+    writeFileSync(join(repositoryRoot, "package.json"), manifest);
+  }
+}
+
 /** Whether an earlier run has uploaded this very tarball. */
 function isPublished(id: string, integrity: string): boolean {
   const found = spawnSync("npm", ["view", id, "dist.integrity"], { encoding: "utf8" });
@@ -58,10 +81,7 @@ function isPublished(id: string, integrity: string): boolean {
 function release(version: string, isDryRun: boolean): void {
   const folder = mkdtempSync(join(tmpdir(), "zerohop-release-"));
   try {
-    const packed = run(repositoryRoot, "npm", "pack", "--json", "--pack-destination", folder);
-    const [{ filename, id, integrity }] = JSON.parse(packed.slice(packed.indexOf("["))) as [
-      { filename: string; id: string; integrity: string },
-    ];
+    const { filename, id, integrity } = pack(folder);
     const tarball = join(folder, filename);
     tryTarball(folder, tarball, version);
     if (isDryRun) return;

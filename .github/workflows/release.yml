@@ -30,6 +30,8 @@ jobs:
     permissions:
       # For the tag.
       contents: write
+      # For npm's trusted publishing.
+      id-token: write
     steps:
       - uses: actions/checkout@v6
         with:
@@ -38,9 +40,4 @@ jobs:
         with:
           node-version: 26
       - run: npm ci
-      - run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
-          npm run release
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+      - run: npm run release
