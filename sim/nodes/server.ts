@@ -464,6 +464,19 @@ export class SimServer {
     return databases[0]!.tables.keysOfShards(0, shards - 1);
   }
 
+  /** The host that this server follows, by the prefix of each group. */
+  sources(): Map<string, string | undefined> {
+    const { groups, replication } = this.node?.servers[0]?.context ?? {};
+    if (!groups?.isDivided) return new Map([["", replication?.primary?.host]]);
+    const { members, self } = groups.roster;
+    return new Map(
+      groups.roster.groups.map(({ prefix }, n) => {
+        const { owner } = groups.view.rows[n]!;
+        return [prefix, members.find(({ id }) => id === owner && id !== self.id)?.host];
+      }),
+    );
+  }
+
   replication(field: string): string {
     return fieldOf(this.ask("INFO", "replication"), field);
   }

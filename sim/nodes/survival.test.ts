@@ -27,20 +27,26 @@ function idleClient(stage: Stage, servers: readonly SimServer[], prefix = "x:"):
   return client;
 }
 
-/** The holder follows the primary, and the winner gets nothing. A poll has just been made. */
-function scene() {
+/**
+ * The holder follows the primary. The winner and the other replicas get nothing. A poll has just
+ * been made.
+ */
+function scene(otherReplicas = 0) {
   const stage = new Stage("survival");
   stage.network.delayMs = () => DELAY_MS;
   const primary = new SimServer(stage, 1, FILES, 2);
   const holder = new SimServer(stage, 2, { ...FILES, replicaof: `${primary.host} ${PORT}` }, 1);
-  const winner = new SimServer(stage, 3, { ...FILES, replicaof: `10.0.0.9 ${PORT}` }, 1);
+  const unlinkedReplica = (n: number): SimServer =>
+    new SimServer(stage, n, { ...FILES, replicaof: `10.0.0.9 ${PORT}` }, 1);
+  const winner = unlinkedReplica(3);
+  const others = Array.from({ length: otherReplicas }, (_, n) => unlinkedReplica(4 + n));
   stage.until(() => unlinked([primary, holder]));
-  const client = idleClient(stage, [primary, holder, winner]);
+  const client = idleClient(stage, [primary, holder, winner, ...others]);
   const survival = new Survival(stage, [client], quorumRules(TIMEOUT_MS, 5));
   const run = (ms: number): void => stage.time.run(ms);
   run(8 * POLL_MS + 1);
   return {
-    ...{ holder, primary, run, winner },
+    ...{ holder, others, primary, run, winner },
     readCopies: () => survival.readCopies(),
     write: () => client.writeSlowly(primary, nothing),
     cutHolderOff: () => stage.cut((from, to) => from === primary && to === holder),
@@ -49,9 +55,9 @@ function scene() {
       survival.readCopies();
       primary.pause();
     },
-    elect(): void {
+    elect(server: SimServer = winner, group = ""): void {
       const atMs = stage.time.nowMs;
-      stage.elections.push({ group: "", cause: "failure", tookMs: 1, server: winner, atMs });
+      stage.elections.push({ group, cause: "failure", tookMs: 1, server, atMs });
     },
     /** The winner begins to write. Returns "excused", or the rule's complaint. */
     verdict(writer: SimServer = winner): string {
@@ -141,21 +147,72 @@ test("a process that lives through a single poll does not end an absence", (t) =
 test("a writer that has dropped the write is judged by the election that made it do so", (t) => {
   expectMark(t, "a server has copied a winner that took no write");
   const verdictIf = (isAway: boolean): string => {
-    const { elect, holder, run, stopPrimary, verdict, winner, write } = scene();
-    write();
-    stopPrimary();
-    if (isAway) holder.pause();
-    run(TIMEOUT_MS);
-    elect();
-    winner.ask("CONFIG", "SET", "min-replicas-to-write", 9);
-    winner.ask("REPLICAOF", "NO", "ONE");
-    if (isAway) holder.resume();
+    const one = scene();
+    const { holder, run, verdict, winner } = one;
+    electIdleWinner(one, isAway);
     holder.ask("REPLICAOF", winner.host, PORT);
     run(2 * RETURN_MS);
     return verdict(holder);
   };
   assert.match(verdictIf(false), /n2 won at .*, and had it itself/);
   assert.equal(verdictIf(true), "excused");
+});
+
+/** The winner is elected for this group, but takes no write. Then the holder is there again. */
+function electIdleWinner(one: Scene, isHolderAway: boolean, group = ""): void {
+  const { elect, holder, run, stopPrimary, winner, write } = one;
+  write();
+  stopPrimary();
+  if (isHolderAway) holder.pause();
+  run(TIMEOUT_MS);
+  elect(winner, group);
+  winner.ask("CONFIG", "SET", "min-replicas-to-write", 9);
+  winner.ask("REPLICAOF", "NO", "ONE");
+  if (isHolderAway) holder.resume();
+}
+
+test("a writer that got its rank from an earlier winner is excused only if that winner is", () => {
+  const verdictIf = (isHolderAway: boolean, hasFollowed: boolean): string => {
+    const one = scene(1);
+    const writer = one.others[0]!;
+    electIdleWinner(one, isHolderAway);
+    if (hasFollowed) writer.ask("REPLICAOF", one.winner.host, PORT);
+    one.run(2 * RETURN_MS);
+    // A cluster's writer answers only for its own elections, and those that it has followed.
+    Object.assign(writer.directives, { "cluster-enabled": "yes" });
+    one.elect(writer);
+    return one.verdict(writer);
+  };
+  assert.match(verdictIf(false, true), /n4 won at .*, n2 had it/);
+  assert.match(verdictIf(true, false), /n4 won at .*, n2 had it/);
+  assert.equal(verdictIf(true, true), "excused");
+});
+
+test("a writer that has dropped a scope's write is excused only by the stand-in of that scope", (t) => {
+  const verdictIf = (isHolderAway: boolean, followed: string): string => {
+    const one = scene();
+    const { holder, winner } = one;
+    electIdleWinner(one, isHolderAway, "x:");
+    one.elect(winner, "y:");
+    t.mock.method(holder, "sources", () => new Map([[followed, winner.host]]));
+    holder.ask("REPLICAOF", winner.host, PORT);
+    one.run(2 * RETURN_MS);
+    return one.verdict(holder);
+  };
+  assert.match(verdictIf(false, "x:"), /n2 won at .*, and had it itself/);
+  assert.match(verdictIf(true, "y:"), /n2 won at .*, and had it itself/);
+  assert.equal(verdictIf(true, "x:"), "excused");
+});
+
+test("a member follows the owner of each scope that it does not own", () => {
+  const stage = new Stage("survival");
+  const all = { ...DIRECTIVES, scopes: "=n1,x:=n2" };
+  const [first, second, third] = [1, 2, 3].map(
+    (n) => new SimServer(stage, n, { ...all, "quorum-node-id": `n${n}` }, 1),
+  ) as [SimServer, SimServer, SimServer];
+  stage.time.run(3000);
+  assert.deepEqual(Object.fromEntries(first.sources()), { "": undefined, "x:": second.host });
+  assert.deepEqual(Object.fromEntries(third.sources()), { "": first.host, "x:": second.host });
 });
 
 test("a load excuses nothing, although a crash of the same length does", () => {

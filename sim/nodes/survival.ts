@@ -179,7 +179,7 @@ export class Survival {
       snapshots: new Map(servers.map((one) => [one, onlySnapshotOf(one)])),
       stopped: servers.filter(({ files, hasExited }) => hasExited && files !== "none"),
       away: servers.filter(({ phase }) => phase === "down" || phase === "paused"),
-      sources: new Map(servers.map((one) => [one, sourcesOf(one)])),
+      sources: new Map(servers.map((one) => [one, one.sources()])),
       loading: servers.filter(({ phase }) => phase === "loading"),
       unsound: servers.filter(
         ({ disk, isBlocked }) =>
@@ -513,18 +513,6 @@ function outlastsRestarts(
     server.mishaps.some((one) => harmsFiles(one) && one.atMs >= fromMs && one.atMs <= toMs) ||
     since.some(({ unsound }) => unsound.includes(server));
   return !elections.some(({ server }) => isHarmed(server as SimServer));
-}
-
-function sourcesOf({ node }: SimServer): Map<string, string | undefined> {
-  const { groups, replication } = node?.servers[0]?.context ?? {};
-  if (!groups?.isDivided) return new Map([["", replication?.primary?.host]]);
-  const { members, self } = groups.roster;
-  return new Map(
-    groups.roster.groups.map(({ prefix }, n) => {
-      const { owner } = groups.view.rows[n]!;
-      return [prefix, members.find(({ id }) => id === owner && id !== self.id)?.host];
-    }),
-  );
 }
 
 function onlySnapshotOf({ disk: { dataPaths: paths, files } }: SimServer): object | undefined {
