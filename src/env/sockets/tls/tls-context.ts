@@ -1,9 +1,9 @@
 /** Certificates and keys as OpenSSL needs them. Node's TLS is loaded only where it is used. */
 
-import { readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
 import type { SecureContext, SecureContextOptions, SecureVersion } from "node:tls";
+import { toPath } from "../../config-host.ts";
 import { processWide } from "../../process/process-wide.ts";
+import { readAuthorities, readDhParameters, readTlsFile } from "./tls-files.ts";
 
 /** Paths are absolute, or empty. */
 export type TlsIdentity = {
@@ -41,6 +41,8 @@ export type TlsContexts = {
 
 const VERSIONS: readonly SecureVersion[] = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
 const SSL_OP_NO_TICKET = 0x4000;
+/** OpenSSL's options that turn off each of VERSIONS. */
+const SSL_OP_NO_VERSION: readonly number[] = [0x4000000, 0x10000000, 0x8000000, 0x20000000];
 
 /** Reads the files. Returns the contexts, or an error. */
 export function loadTls(settings: TlsSettings): TlsContexts | string {
@@ -48,15 +50,16 @@ export function loadTls(settings: TlsSettings): TlsContexts | string {
     const common = commonOptions(settings);
     const optionsOf = ({ cert, key, password }: TlsIdentity): SecureContextOptions => ({
       ...common,
-      cert: read(cert),
-      key: read(key),
-      passphrase: password,
+      cert: readTlsFile(cert),
+      key: readTlsFile(key),
+      passphrase: toPath(password),
     });
     const server = optionsOf(settings.server);
-    return openTls({
-      server: { ...server, ticketKeys: ticketKeysOf(server) },
-      client: optionsOf(settings.client),
-    });
+    const client = optionsOf(settings.client);
+    const contexts = openTls({ server: { ...server, ticketKeys: ticketKeysOf(server) }, client });
+    checkKey(settings.server, server);
+    checkKey(settings.client, client);
+    return contexts;
   } catch (error) {
     return (error as Error).message;
   }
@@ -83,31 +86,46 @@ function ticketKeysOf(options: SecureContextOptions): Buffer {
   return createHmac("sha384", processWide().ticketSecret).update(JSON.stringify(options)).digest();
 }
 
-function read(path: string): Buffer {
-  return readFileSync(Buffer.from(path, "latin1"));
+/** OpenSSL compares a key only with a certificate of the same algorithm. */
+function checkKey(identity: TlsIdentity, { cert, key, passphrase }: SecureContextOptions): void {
+  const { createPrivateKey, X509Certificate } = process.getBuiltinModule("node:crypto");
+  const privateKey = createPrivateKey({ key: key as Buffer, passphrase });
+  if (!new X509Certificate(cert as Buffer).checkPrivateKey(privateKey))
+    throw new Error(`${identity.key} is not the key of ${identity.cert}`);
 }
 
 function commonOptions(settings: TlsSettings): SecureContextOptions {
-  const { caFile, caFolder, ciphers, dhFile, sessionSeconds, suites } = settings;
+  const { caFile, caFolder, dhFile, sessionSeconds } = settings;
   const names = new Set((settings.protocols || "TLSv1.2 TLSv1.3").toLowerCase().split(" "));
   const versions = VERSIONS.filter((version) => names.has(version.toLowerCase()));
   if (versions.length < names.size) throw new Error(`tls-protocols: some of ${VERSIONS.join(" ")}`);
-  const inFolder = caFolder === "" ? [] : readdirSync(caFolder).map((name) => join(caFolder, name));
-  const authorities = [caFile, ...inFolder.filter((path) => statSync(path).isFile())];
-  // Node takes the suites of TLS 1.3 and older ciphers in one list.
-  const usual = process.getBuiltinModule("node:tls").DEFAULT_CIPHERS.split(":");
-  const usualOf = (isSuite: boolean): string =>
-    usual.filter((name) => name.startsWith("TLS_") === isSuite).join(":");
+  let secureOptions = sessionSeconds === 0 ? SSL_OP_NO_TICKET : 0;
+  for (const [n, version] of VERSIONS.entries())
+    if (!versions.includes(version)) secureOptions |= SSL_OP_NO_VERSION[n]!;
   return {
     // Never undefined, or Node would trust the public certificate authorities.
-    ca: authorities.filter((path) => path !== "").map(read),
-    dhparam: dhFile === "" ? undefined : read(dhFile),
+    ca: readAuthorities(caFile, caFolder),
+    dhparam: dhFile === "" ? undefined : readDhParameters(dhFile),
     minVersion: versions[0],
     maxVersion: versions.at(-1),
-    ciphers: `${suites || usualOf(true)}:${ciphers || usualOf(false)}`,
+    ciphers: cipherListOf(settings),
     honorCipherOrder: settings.prefersOwnCiphers,
     sessionIdContext: "zerohop",
     sessionTimeout: sessionSeconds,
-    secureOptions: sessionSeconds === 0 ? SSL_OP_NO_TICKET : 0,
+    secureOptions,
   };
+}
+
+/**
+ * Node takes the suites of TLS 1.3 and older ciphers in one list. It splits that at colons, and
+ * takes each part that begins with `TLS_` for a suite.
+ */
+function cipherListOf({ ciphers, suites }: TlsSettings): string {
+  const usual = process.getBuiltinModule("node:tls").DEFAULT_CIPHERS.split(":");
+  const isSuite = (name: string): boolean => name.startsWith("TLS_");
+  const newer = (suites === "" ? usual : suites.trim().split(/\s*:\s*/)).filter(isSuite);
+  if (newer.length === 0 && suites !== "") throw new Error("tls-ciphersuites names no suite");
+  // The standard names of older ciphers begin with `TLS_` too. OpenSSL also splits at spaces.
+  const older = ciphers === "" ? usual.filter((name) => !isSuite(name)) : ciphers.split(":");
+  return [...newer, ` ${older.join(" ")}`].join(":");
 }
