@@ -89,10 +89,17 @@ test("reshard does not finish a move that would revive a key; fix gathers it if 
   assert.deepEqual([owner.store!.get(KEY), heir.store!.dbsize()], ["deleted", 0]);
 });
 
-test("fix --yes gathers such keys, as scripts expect, and says what it doubts", async (t) => {
-  const { heir, owner } = await promoteStale(t);
-  assert.match(await done(`fix ${owner.port}`), /may be old copies/);
-  assert.deepEqual([owner.store!.get(KEY), heir.store!.dbsize()], ["deleted", 0]);
+test("--yes does not decide for fix or reshard whether to gather such keys", async (t) => {
+  const { ask, heir, owner } = await promoteStale(t);
+  const assertRefused = async (line: string): Promise<void> => {
+    const { code, text } = await tool(`${line} --yes`);
+    assert.match(text, /may be old copies.*--strays set-aside/s);
+    assert.deepEqual([code, owner.store!.get(KEY)], [2, null]);
+  };
+  await assertRefused(`fix ${owner.port}`);
+  await ask(heir, "CLUSTER", "SETSLOT", SLOT, "IMPORTING", owner.id);
+  for (const node of [heir, owner]) await ask(node, "PING");
+  await assertRefused(`reshard ${owner.port} --to ${owner.port} --slots 0`);
 });
 
 test("fix --yes revives no key of a move that has ended", async (t) => {

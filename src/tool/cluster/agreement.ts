@@ -152,7 +152,7 @@ export async function readyToMove(context: Context): Promise<{ view: View; steps
   if (obstacle !== null) throw new Refusal(`${obstacle}.`, fix);
   const lost = unowned(view);
   if (lost.length > 0) throw new Refusal(`${named(lost, "has", "have")} no owner.`, fix);
-  refuseDoubtful(context, view, await doubtfulImports(context.peers, view));
+  refuseDoubtful(view, await doubtfulImports(context.peers, view));
   const steps = openSlots(view).map(({ slots, owner, to, marked }): Step => {
     if (to !== undefined) return finishStep(context, owner!, to, slots);
     const isOver = marked.every(

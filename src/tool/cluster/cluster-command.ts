@@ -130,7 +130,6 @@ class ClusterCommand {
       bytesPerSecond: rateLimit(flags),
       ...(await logIn(terminal, flags, seed, terminal.variable("ZEROHOP_PASSWORD"))),
       seed,
-      isUnattended: flags.has("yes"),
       isStopping: false,
       isPaused: false,
       openSlots: [],

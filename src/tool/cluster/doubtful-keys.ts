@@ -8,7 +8,6 @@ import type { Peers } from "../../client/peers.ts";
 import { Refusal } from "../flags.ts";
 import { counted, sum } from "../wording.ts";
 import { named } from "./findings.ts";
-import type { Context } from "./job.ts";
 import { countKeys } from "./slot-loads.ts";
 
 export type Holding = {
@@ -38,8 +37,7 @@ export async function doubtfulImports(peers: Peers, view: View): Promise<Holding
   return found.filter(({ keys }) => keys > 0);
 }
 
-/** Scripts count on these keys being gathered, so they get a warning instead. */
-export function refuseDoubtful(context: Context, view: View, holdings: readonly Holding[]): void {
+export function refuseDoubtful(view: View, holdings: readonly Holding[]): void {
   const phrases = [...new Set(holdings.map(({ node }) => node))].map((node) => {
     const own = holdings.filter((holding) => holding.node === node);
     const keys = sum(own, (holding) => holding.keys);
@@ -48,10 +46,6 @@ export function refuseDoubtful(context: Context, view: View, holdings: readonly 
   if (phrases.length === 0) return;
   const fix = `zerohop cluster fix ${view.seed} --strays`;
   const doubt = `${phrases.join(", and ")} of another owner. After a promotion or restart, these may be old copies of keys that were deleted since.`;
-  if (context.isUnattended) {
-    context.note(`${doubt} They are kept; fix --strays set-aside would save and delete them.`);
-    return;
-  }
   throw new Refusal(
     doubt,
     `If the move of these slots had ended: ${fix} set-aside. If it was cut off: ${fix} gather`,

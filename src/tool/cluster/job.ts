@@ -19,8 +19,6 @@ export type Context = {
   readonly seed: string;
   /** Infinity for no limit. */
   readonly bytesPerSecond: number;
-  /** With `--yes`: nobody is there to decide a doubt. */
-  readonly isUnattended?: boolean;
   /** True once the user has asked to stop at the next safe point. */
   isStopping: boolean;
   /** While this is true, no further batch of slots begins. */

@@ -225,7 +225,7 @@ const gatherStrays: Stage = async (context, view, flags) => {
   if (choice !== undefined)
     return straySteps(context, view, [...certain, ...doubtful], choice === "gather");
   if (certain.length > 0) return straySteps(context, view, certain, true);
-  refuseDoubtful(context, view, doubtful);
+  refuseDoubtful(view, doubtful);
   return straySteps(context, view, doubtful, true);
 };
 
