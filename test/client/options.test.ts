@@ -58,11 +58,15 @@ test("what would touch other data is refused, and no error shows the password", 
     [[url, { keyPrefix: "a:" }], /keyPrefix is not supported/],
     [[`${url}?keyPrefix=a`], /keyPrefix is not supported/],
     [[url, { sentinels: [{}], name: "main" }], /sentinels is not supported/],
-    [[url, { redisOptions: { db: 2 } }], /redisOptions.db/],
+    [[url, { redisOptions: { db: 2 } }], /redisOptions is not supported/],
     [[url, { db: 2 }], /given twice/],
     [["h", 1, { db: "one" }], /db must be a number/],
     [["h", 1, { db: 1.5 }], /whole number/],
     [["i", 1, { url }], /different servers/],
+    [[url, { host: "i" }], /different servers/],
+    [["h", 1, { path: "/app" }], /different servers/],
+    [["h", 1, { prefix: "app" }], /prefix is not supported/],
+    [["h", 1, { url: "https://u:secret@i" }], /no URL like/],
     [["h:1", { path: "/tmp/s" }], /different servers/],
     [[url.replace(":", "s:"), { tls: false }], /asks for TLS/],
     [[url, { readFrom: "nearest" }], /readFrom must be/],
@@ -82,17 +86,19 @@ test("what would touch other data is refused, and no error shows the password", 
     );
 });
 
-test("any other option gets one warning", (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  for (let i = 0; i < 2; i++)
-    settingsOf(["h", 1, { lazyConnect: true, pasword: "p", no: undefined }]);
-  assert.deepEqual(
-    mock.calls.map((call) => call.arguments[0]),
-    [
-      "zerohop/client ignores the option lazyConnect",
-      "zerohop/client ignores the option pasword; did you mean password?",
-    ],
-  );
+test("an unknown option is refused, wherever it is given", () => {
+  const refused: [unknown[], string][] = [
+    [["h", 1, { password: "p", ssl: true }], "ssl; did you mean tls?"],
+    [["h", 1, { TLS: {} }], "TLS; did you mean tls?"],
+    [[{ host: "h", useTLS: true }], "useTLS; did you mean tls?"],
+    [["redis://:p@h?ssl=true"], "ssl; did you mean tls?"],
+    [["h", 1, { pasword: "p" }], "pasword; did you mean password?"],
+    [["h", 1, { lazyConnect: false }], "lazyConnect"],
+    [[{ socket: { host: "h", ssl: true } }], "socket.ssl"],
+  ];
+  for (const [args, text] of refused)
+    assert.throws(() => settingsOf(args), { name: "TypeError", message: `unknown option ${text}` });
+  assert.equal(summary("h", 1, { ssl: undefined, lazyConnect: null }), "h:1 0");
 });
 
 test("every connection uses the database, also after a reconnect", async (t) => {

@@ -1,10 +1,9 @@
 /**
- * Checks the arguments of `connect`. Users pass the options of ioredis and node-redis too: one that
- * would change which data the client touches works or is refused, and any other gets a warning.
+ * Checks the arguments of `connect`. Users pass the options of other clients too, so each option
+ * works or is refused: an ignored `ssl` would send the password in clear text.
  */
 import { kindOf } from "../../api/options.ts";
 import { nearest } from "../../base/nearest.ts";
-import { warnOnce } from "../../env/warn-once.ts";
 import { isLoopbackHost, normalAddress } from "../addresses.ts";
 import type { Access, Credentials } from "../peers.ts";
 import { TIMEOUT_MS } from "./back-off.ts";
@@ -30,7 +29,8 @@ const KNOWN: readonly string[] = [
 ];
 const PREFIX = "put the prefix into the keys";
 const SENTINELS = "connect to a member of the quorum, or to the primary";
-/** Each with its remedy. */
+const NESTED = "write its options beside the others";
+/** Each with its remedy. An empty value asks for nothing, and passes. */
 const REFUSED: ReadonlyMap<string, string> = new Map([
   ["keyPrefix", PREFIX],
   ["prefix", PREFIX],
@@ -38,10 +38,13 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
   ["sentinelRootNodes", SENTINELS],
   ["rootNodes", "name one node, and the others in seeds"],
   ["Connector", "name the server's address"],
+  ["redisOptions", NESTED],
+  ["defaults", NESTED],
+  ["nodeClientOptions", NESTED],
 ]);
-/** The cluster clients keep the options of their connections in these. */
-const NESTED: readonly string[] = ["redisOptions", "defaults", "nodeClientOptions"];
 const OUR_NAMES: ReadonlyMap<string, string> = new Map([
+  ["ssl", "tls"],
+  ["useTLS", "tls"],
   ["natMap", "addressMap"],
   ["nodeAddressMap", "addressMap"],
   ["scaleReads", "readFrom"],
@@ -72,22 +75,14 @@ function refuse(name: string, reason: string): never {
 }
 
 function checkNames(options: Given): void {
-  const ignored = Object.keys(options).filter((name) => !KNOWN.includes(name));
-  for (const name of ignored) {
+  for (const name of Object.keys(options).filter((each) => !KNOWN.includes(each))) {
     const value = options[name];
-    if (REFUSED.has(name) && !isEmpty(value))
-      refuse(name, `is not supported: ${REFUSED.get(name)}`);
-    if (!NESTED.includes(name) || !isObject(value)) continue;
-    for (const inner of [...REFUSED.keys(), "db", "database"])
-      if (!isEmpty(value[inner]) && value[inner] !== "0")
-        refuse(`${name}.${inner}`, `is not supported: ${REFUSED.get(inner) ?? "write { db }"}`);
-  }
-  for (const name of ignored) {
-    if (REFUSED.has(name) || options[name] === undefined || options[name] === null) continue;
+    if (REFUSED.has(name) ? isEmpty(value) : value === undefined || value === null) continue;
+    if (REFUSED.has(name)) refuse(name, `is not supported: ${REFUSED.get(name)}`);
     // The result of `ensureServer` has it.
-    if (name === "close" && typeof options[name] === "function") continue;
+    if (name === "close" && typeof value === "function") continue;
     const meant = OUR_NAMES.get(name) ?? nearest(name, KNOWN);
-    warnOnce(`zerohop/client ignores the option ${name}${meant ? `; did you mean ${meant}?` : ""}`);
+    throw new TypeError(`unknown option ${name}${meant ? `; did you mean ${meant}?` : ""}`);
   }
 }
 
@@ -160,11 +155,7 @@ function commonAddress(servers: readonly ServerUrl[]): string | null {
 function firstAddress(servers: readonly ServerUrl[], options: Given): string {
   const address = commonAddress([...servers, placeIn(options)]);
   if (address !== null) return address;
-  const own = options["path"] ? null : commonAddress(servers);
-  if (own === null) throw new TypeError("the address and the options name different servers");
-  // As in ioredis.
-  warnOnce("zerohop/client ignores the options host and port, since it has got another address");
-  return own;
+  throw new TypeError("the address and the options name different servers");
 }
 
 function seedOf(seed: unknown): string {
@@ -181,38 +172,18 @@ function seedsOf(given: unknown): string[] {
   return (isList ? [...(given as Iterable<unknown>)] : [given]).filter(Boolean).map(seedOf);
 }
 
-/**
- * Beside a host and a port, programs pass their whole configuration. Its `prefix`, `path` or web
- * `url` is then the application's own. `named` is null for the other forms of the arguments.
- */
-function withoutForeign(options: Given, named: readonly ServerUrl[] | null): Given {
-  if (!named?.[0]?.host) return options;
-  const { path, prefix, url } = options;
-  const foreign = [
-    prefix && "prefix",
-    path && path !== named[0].host && "path",
-    url && !/^(?:redis|valkey|unix)/i.test(String(url)) && /^\/|:\/\//.test(String(url)) && "url",
-  ].filter(Boolean);
-  if (foreign.length === 0) return options;
-  for (const name of foreign) warnOnce(`zerohop/client ignores the option ${name}`);
-  const get = (_: Given, name: string): unknown =>
-    foreign.includes(name) ? undefined : options[name];
-  return new Proxy({ ...options }, { get });
-}
-
 /** Takes `(host, port, options?)`, `(url, options?)`, `(port, host?, options?)` or `(options)`. */
 export function settingsOf(args: readonly unknown[]): ClientSettings {
-  const passed = args.find(isObject) ?? {};
-  const words = args.filter((arg) => arg !== passed && (arg ?? "") !== "" && arg !== 0);
+  const options = args.find(isObject) ?? {};
+  const words = args.filter((arg) => arg !== options && (arg ?? "") !== "" && arg !== 0);
   // An unset variable must not lead to whatever listens on this machine.
-  if (words.length === 0 && args[0] !== passed) {
+  if (words.length === 0 && args[0] !== options) {
     const given = args[0] === "" ? "empty" : kindOf(args[0]);
     throw new TypeError(`the address is ${given}: write connect("redis://localhost:6379")`);
   }
   const named = words.map((word) =>
     urlOf("the address", typeof word === "number" ? portOf(word) : word),
   );
-  const options = withoutForeign(passed, args[2] === passed ? named : null);
   const servers = [...named, ...serversIn(options)];
   // As in both libraries, a URL's login wins.
   const sources = [...servers.map((server) => server.options), placeIn(options).options, options];
@@ -225,7 +196,7 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
   tlsOf(sources);
   return {
     seeds: [firstAddress(servers, options), ...seedsOf(first("seeds"))],
-    login: new Login(passed, (name) => (first(name) || undefined)?.toString()),
+    login: new Login(options, (name) => (first(name) || undefined)?.toString()),
     // Each new connection reads it, since the application may rotate its certificate.
     get tls() {
       return tlsOf(sources);
