@@ -3,11 +3,9 @@
  * their own.
  */
 
-import type { LookupAddress } from "node:dns";
-import type { LookupFunction } from "node:net";
-import { clearTimeout, setImmediate, setTimeout } from "node:timers";
-import { getSystemErrorName } from "node:util";
+import { clearTimeout, setTimeout } from "node:timers";
 import { PORT_MAX } from "../limits.ts";
+import { type Dial, dialAny, dialHandle } from "./dial.ts";
 import type { Link, LinkHandler } from "./env.ts";
 import { dialByName } from "./named-dial.ts";
 import { Resolver, type ResolverLog } from "./resolver.ts";
@@ -15,7 +13,6 @@ import { isDenied } from "./runtime.ts";
 import { hasFastPath } from "./sockets/io-path.ts";
 import { type Listener, listenAt, listenTcp, type TcpEndpoint } from "./sockets/libuv/listen.ts";
 import type { AcceptedHandle } from "./sockets/libuv/socket-link.ts";
-import { binding } from "./sockets/libuv/stream-binding.ts";
 import type { ReservedPort } from "./sockets/listeners/reserved-port.ts";
 import { connectNet, linkOf, NetHandle, type StartableLink } from "./sockets/portable/net-link.ts";
 
@@ -43,32 +40,18 @@ export type Network = {
   /**
    * Opens a connection and calls back later: with the link, or with null and whether the other side
    * has refused it, which says that the machine lives and the process does not. `opened` returns
-   * who hears what comes in; null gives the link back. The returned function gives up.
+   * who hears what comes in; null gives the link back. The returned function gives up. `source` is
+   * the local address or name to connect from, if that is possible.
    */
   connect(
-    endpoint: Endpoint,
+    endpoint: Endpoint & { readonly source?: string },
     opened: (link: Link | null, isRefused: boolean) => LinkHandler | null,
   ): () => void;
   /** Calls back later with all addresses of a name; none on failure. Absent without DNS. */
   resolve?(host: string, done: (ips: readonly string[]) => void): void;
 };
 
-type ConnectRequest = { oncomplete: (status: number) => void };
-
-type TcpHandle = AcceptedHandle & {
-  connect(request: ConnectRequest, address: string, port: number): number;
-  connect6(request: ConnectRequest, address: string, port: number): number;
-};
-
-type TcpBinding = {
-  TCP: new (type: number) => TcpHandle;
-  TCPConnectWrap: new () => ConnectRequest;
-  constants: { SOCKET: number };
-};
-
 const BACKLOG = 511;
-/** How long an address may be silent before the next is tried as well. */
-const NEXT_ADDRESS_MS = 250;
 
 /**
  * Keep-alive probes find dead peers that are never written to. Without `holds`, the process may
@@ -142,16 +125,9 @@ export function portableNetwork(
       entry.accepted = accepted;
       return entry.listener;
     },
-    ...connector(start, log, dialNet),
+    ...connector(start, log, connectNet),
   };
 }
-
-/** Calls back later, once. Returns what gives up. */
-type Dial = (
-  addresses: readonly LookupAddress[],
-  endpoint: Endpoint,
-  done: (handle: AcceptedHandle | null, isRefused: boolean) => void,
-) => () => void;
 
 function connector(
   start: Start,
@@ -166,24 +142,25 @@ function connector(
         const failure = setTimeout(() => opened(null, false), 0);
         return () => clearTimeout(failure);
       }
-      return dialByName<AcceptedHandle>(
-        resolver,
-        endpoint.host,
-        (addresses, done) => dial(addresses, endpoint, done),
-        (handle, isRefused) => {
-          if (handle === null) opened(null, isRefused);
-          else start(handle, (link) => opened(readingToEnd(link), false));
-        },
-      );
+      const { host, port, source } = endpoint;
+      const dialFrom = (sources: readonly string[]): (() => void) =>
+        dialByName<AcceptedHandle>(
+          resolver,
+          host,
+          (addresses, done) => dialAny(dial, { addresses, port, sources }, done),
+          (handle, isRefused) => {
+            if (handle === null) opened(null, isRefused);
+            else start(handle, (link) => opened(readingToEnd(link), false));
+          },
+        );
+      if (!source) return dialFrom([]);
+      let giveUp = resolver.resolve(source, (found) => {
+        giveUp = dialFrom(found.map(({ address }) => address));
+      });
+      return () => giveUp();
     },
   };
 }
-
-const dialNet: Dial = (addresses, endpoint, done) => {
-  const lookup: LookupFunction = (_host, _options, found) =>
-    process.nextTick(found, null, [...addresses]);
-  return connectNet({ ...endpoint, lookup }, done);
-};
 
 /** A replica must get all that its primary has sent, though it cannot acknowledge any more. */
 function readingToEnd(link: StartableLink): Link {
@@ -199,60 +176,6 @@ function fastNetwork(keepAliveSeconds: number, holds: boolean, log?: ResolverLog
       if (!holds) listener.handle.unref();
       return listener;
     },
-    ...connector(start, log, dialAny),
+    ...connector(start, log, dialHandle),
   };
-}
-
-/**
- * Dials the addresses in order, each one as soon as the one before has failed or is slow, and keeps
- * the first connection. A failure is a refusal only if all refused. Returns what gives up.
- */
-function dialAny(
-  addresses: readonly LookupAddress[],
-  { port }: Endpoint,
-  done: (handle: TcpHandle | null, isRefused: boolean) => void,
-): () => void {
-  const pending = new Set<TcpHandle>();
-  let next = 0;
-  let refusals = 0;
-  let timer: NodeJS.Timeout | undefined;
-  const stop = (): void => {
-    clearTimeout(timer);
-    for (const handle of pending) handle.close();
-    pending.clear();
-  };
-  const dialNext = (): void => {
-    clearTimeout(timer);
-    const handle = dial(addresses[next++]!.address, port, (status) => {
-      // Closing a handle calls back too.
-      if (!pending.delete(handle)) return;
-      if (status === 0) {
-        stop();
-        done(handle, false);
-        return;
-      }
-      handle.close();
-      if (getSystemErrorName(status) === "ECONNREFUSED") refusals++;
-      if (next < addresses.length) dialNext();
-      else if (pending.size === 0) done(null, refusals === addresses.length);
-    });
-    pending.add(handle);
-    if (next < addresses.length) timer = setTimeout(dialNext, NEXT_ADDRESS_MS).unref();
-  };
-  dialNext();
-  return stop;
-}
-
-/** `done` is called later, once. */
-function dial(address: string, port: number, done: (status: number) => void): TcpHandle {
-  const { TCP, TCPConnectWrap, constants } = binding("tcp_wrap") as TcpBinding;
-  const handle = new TCP(constants.SOCKET);
-  const request = new TCPConnectWrap();
-  request.oncomplete = done;
-  const isSix = address.includes(":");
-  const status = isSix
-    ? handle.connect6(request, address, port)
-    : handle.connect(request, address, port);
-  if (status !== 0) setImmediate(() => done(status));
-  return handle;
 }

@@ -10,7 +10,8 @@ import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
 import { type BusPort, CLUSTER_BUS, QUORUM_BUS } from "../config/bus-port.ts";
 import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
-import { secured, type TlsSwitch } from "../config/tls.ts";
+import { peerNetwork } from "../config/peer-network.ts";
+import type { TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
 import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
 import { ReplicationStatus } from "../observe/replication-status.ts";
@@ -42,7 +43,7 @@ export function planMember(
 ): MemberPlan | string | null {
   const under = (directive: TlsSwitch): MemberWorld => ({
     ...world,
-    network: secured(world.network, config, directive, log),
+    network: peerNetwork(world.network, config, directive, log),
   });
   if (config.flag("cluster-enabled")) return planCluster(config, under("tls-cluster"), log);
   return config.text("quorum-peers") === ""

@@ -4,7 +4,7 @@
  * `embed/guest-hosting.ts`.
  */
 import type { PeersHost } from "../commands/core/hosts/generic.ts";
-import { secured } from "../config/tls.ts";
+import { peerNetwork } from "../config/peer-network.ts";
 import type { Devices } from "../env/world.ts";
 import type { StoreContext } from "../keyspace/context.ts";
 import type { ThreadContext } from "./context.ts";
@@ -75,7 +75,7 @@ export function serverHosting(loop: EventLoop): Hosting {
       settings.updateSlowPath();
     },
     openPeers({ config, log }) {
-      const network = secured(loop.devices.network, config, "tls-cluster", log);
+      const network = peerNetwork(loop.devices.network, config, "tls-cluster", log);
       return new MigrateConnections(network, (ms, run) => loop.after(ms, run), soon);
     },
     alert: ({ log }, text) => log("warning", text),

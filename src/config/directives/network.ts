@@ -36,8 +36,9 @@ export const NETWORK: readonly DirectiveSpec[] = [
     name: "bind-source-addr",
     type: optionalText,
     default: "",
-    support: "accepted",
-    summary: "Local address of connections to a primary or to cluster nodes.",
+    summary:
+      "Local address of new connections to other servers. As in Redis, the system chooses one if " +
+      "this one cannot be used.",
   },
   {
     name: "unixsocket",
@@ -254,7 +255,10 @@ export const TLS: readonly DirectiveSpec[] = [
       ["tls-client-key-file", "Private key for connections that the server makes."],
       ["tls-dh-params-file", "Diffie-Hellman parameters."],
       ["tls-ca-cert-file", "Certificates of the authorities that are trusted."],
-      ["tls-ca-cert-dir", "Directory of the certificates that are trusted."],
+      [
+        "tls-ca-cert-dir",
+        "Directory of the certificates that are trusted, named by openssl rehash.",
+      ],
       ["tls-protocols", "Allowed TLS versions."],
       ["tls-ciphers", "Ciphers of TLS 1.2 and older."],
       ["tls-ciphersuites", "Cipher suites of TLS 1.3."],

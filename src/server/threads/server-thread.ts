@@ -10,7 +10,7 @@ import type { Services } from "../../commands/core/services.ts";
 import { runLeftOvers } from "../../commands/core/under-shard.ts";
 import { readContent } from "../../commands/search/record-content.ts";
 import { heapLimit } from "../../config/heap-limit.ts";
-import { secured } from "../../config/tls.ts";
+import { peerNetwork } from "../../config/peer-network.ts";
 import type { Link } from "../../env/env.ts";
 import { SpillFile } from "../../keyspace/snapshot/spill-file.ts";
 import { SideTables } from "../../keyspace/tables/side-table.ts";
@@ -256,7 +256,7 @@ export class ServerThread {
       descriptors,
       disk,
       lockedDisk,
-      network: secured(network, context.config, "tls-replication", context.log),
+      network: peerNetwork(network, context.config, "tls-replication", context.log),
       locks: dispatcher.locks,
       dispatcher,
       settings,
@@ -341,7 +341,7 @@ export class ServerThread {
     const { context, host } = this;
     return new NodeLinks({
       context,
-      network: () => secured(host.devices.network, context.config, "tls-cluster", context.log),
+      network: () => peerNetwork(host.devices.network, context.config, "tls-cluster", context.log),
       accept: (link) => this.registry.connect(link, -1, false, true),
       soon: (run) => host.soon(run),
       after: (ms, run) => host.after(ms, run),

@@ -1,5 +1,5 @@
 /** Links and listeners of the portable I/O path, on the public API of `node:net`. */
-import type { ListenOptions, LookupFunction, Server, Socket } from "node:net";
+import type { ListenOptions, Server, Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Link, LinkHandler } from "../../env.ts";
 import { isDenied, isNode } from "../../runtime.ts";
@@ -77,31 +77,21 @@ export function listenNet(
   });
 }
 
-/**
- * Tries every address of a host name, and reports a refusal only if all of them refuse. The
- * returned function cancels the attempt.
- */
+/** A `Dial` on `node:net`. */
 export function connectNet(
-  place: { host: string; port: number; lookup?: LookupFunction },
-  done: (handle: NetHandle | null, isRefused: boolean) => void,
+  place: { host: string; port: number; localAddress?: string },
+  done: (result: NetHandle | string) => void,
 ): () => void {
-  const { connect } = process.getBuiltinModule("node:net");
-  const socket = connect({ ...place, allowHalfOpen: true, autoSelectFamily: true });
+  const socket = process.getBuiltinModule("node:net").connect({ ...place, allowHalfOpen: true });
   const handle = new NetHandle(socket);
   let isPending = true;
-  const settle = (result: NetHandle | null, isRefused: boolean): void => {
+  const settle = (result: NetHandle | string): void => {
     if (!isPending) return;
     isPending = false;
-    done(result, isRefused);
+    done(result);
   };
-  socket.once("connect", () => settle(handle, false));
-  socket.once("error", (error) => {
-    const errors: NodeJS.ErrnoException[] = (error as AggregateError).errors ?? [error];
-    settle(
-      null,
-      errors.every(({ code }) => code === "ECONNREFUSED"),
-    );
-  });
+  socket.once("connect", () => settle(handle));
+  socket.once("error", ({ code = "" }: NodeJS.ErrnoException) => settle(code));
   return () => {
     if (isPending) socket.destroy();
     isPending = false;
