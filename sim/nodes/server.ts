@@ -41,6 +41,8 @@ export type Directives = Readonly<Record<string, string | number>>;
 
 const DEFAULTS: Directives = {
   dir: "/data",
+  // Each world and story chooses its files.
+  save: "",
   shards: 4,
   databases: 2,
   maxclients: 100,

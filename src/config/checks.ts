@@ -89,7 +89,9 @@ function syncs(config: Config): string | null {
   const keeper =
     (["appendonly", "cluster-enabled"] as const).find((name) => config.flag(name)) ??
     (["save", "quorum-peers"] as const).find((name) => config.text(name) !== "");
-  return keeper === undefined ? null : `Node's --permission denies fsync, which ${keeper} needs`;
+  if (keeper === undefined) return null;
+  const remedy = keeper === "save" ? '; to keep nothing, give --save ""' : "";
+  return `Node's --permission denies fsync, which ${keeper} needs${remedy}`;
 }
 
 function quorum(config: Config): string | null {

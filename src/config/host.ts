@@ -32,7 +32,6 @@ export type ConfigSource = ConfigHost & {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** All of standard input; asked for only if the command line says "-". */
   readStdin(): FileText;
-  isWritable(path: string): boolean;
   /** Names in a directory, or null if it cannot be read. */
   listDirectory(path: string): readonly string[] | null;
 };

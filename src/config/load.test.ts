@@ -351,13 +351,12 @@ test("directives without effect and foreign variables are warnings", () => {
   assert.equal(started(withFile(file)).text("masterauth"), "pw");
 });
 
-test("a file without save lines has Redis's save points, if dir is writable", () => {
-  assert.equal(started({}).text("save"), "");
-  assert.equal(started(withFile("hz 7")).text("save"), "3600 1 300 100 60 10000");
-  assert.equal(started(withFile("hz 7", { argv: ["--save", "9 1"] })).text("save"), "9 1");
-  const readOnly = new FakeSource(withFile("hz 7"));
-  readOnly.writeError = "Read-only file system";
-  assert.deepEqual(warningsOf(readOnly), ["dir /srv is not writable, so no snapshots are saved"]);
+test("Redis's save points apply with or without a file, until save is set", () => {
+  const worlds = [{}, withFile("hz 7"), { argv: ["--save", "9 1"] }, withFile('save ""')];
+  assert.deepEqual(
+    worlds.map((world) => started(world).text("save")),
+    ["3600 1 300 100 60 10000", "3600 1 300 100 60 10000", "9 1", ""],
+  );
 });
 
 test("threads 128 starts 127, with a warning", () => {
@@ -461,6 +460,15 @@ describe("the defaults of the images", () => {
     assert.deepEqual(
       worlds.map((world) => started(world).flag("snapshot-on-shutdown")),
       [true, false, false],
+    );
+  });
+
+  test("it replaces the save points only while the append-only file keeps the data", () => {
+    const env = { ZEROHOP_DEFAULT_SNAPSHOT_ON_SHUTDOWN: "yes", ZEROHOP_DEFAULT_APPENDONLY: "yes" };
+    const worlds = [{ env }, { env, argv: ["--appendonly", "no"] }, withFile("", { env })];
+    assert.deepEqual(
+      worlds.map((world) => started(world).text("save") !== ""),
+      [false, true, true],
     );
   });
 

@@ -22,7 +22,7 @@ import { splitWords, trimLine } from "./quoting.ts";
 import { directiveNames, findDirective, IGNORED_DIRECTIVES, type Named } from "./table.ts";
 
 export type Loaded =
-  | { kind: "start"; config: Config; warnings: readonly string[]; hasDefaultSave: boolean }
+  | { kind: "start"; config: Config; warnings: readonly string[] }
   | { kind: "error"; message: string };
 
 /** Null, or why the start is refused: one line without its place. */
@@ -49,8 +49,6 @@ type Outcome = string | null;
 
 /** With so many errors, the rest of a file is not read: it is probably no configuration. */
 const ERRORS_MAX = 50;
-/** What Redis does when a file has no `save` line. */
-const SAVE_POINTS = "3600 1 300 100 60 10000";
 /** `ZEROHOP_DEFAULT_APPENDONLY` may have this value: yes if there is an append-only file. */
 const IF_EXISTING = "existing";
 /** Directives that protect data or access. A misspelled variable for one is an error. */
@@ -71,11 +69,10 @@ export function load(source: ConfigSource, renameCommand: RenameCommand = () => 
     warnings: [],
   };
   readLayers(state, line);
-  const hasDefaultSave = (line.file !== null || line.stdin) && addSavePoints(state);
   finish(state);
   const { errors, warnings } = state;
   return errors.length === 0
-    ? { kind: "start", config, warnings, hasDefaultSave }
+    ? { kind: "start", config, warnings }
     : { kind: "error", message: `zerohop: ${errors.join("; ")}` };
 }
 
@@ -109,18 +106,25 @@ function readLayers(state: State, line: CommandLine): void {
     else note(state, setByWords(state, place, words, 0));
   }
   for (const text of line.settings) note(state, readLine(state, COMMAND_LINE, text, 0));
-  readDefaults(state, ofFiles);
+  const hasSave = state.texts.has("save") || line.file !== null || line.stdin;
+  readDefaults(state, ofFiles, hasSave);
+  const isOn = (name: string): boolean => state.texts.get(name) === "yes";
+  // As a default, the snapshot at a shutdown takes the place of the save points.
+  const isByDefault = state.places.get("snapshot-on-shutdown")?.includes(DEFAULT_PREFIX) === true;
+  if (isByDefault && isOn("snapshot-on-shutdown") && isOn("appendonly") && !state.texts.has("save"))
+    state.texts.set("save", "");
 }
 
-/** `ofFiles` is where a file has set `appendonly`, if one has. */
-function readDefaults(state: State, ofFiles: Origin | undefined): void {
+/**
+ * `ofFiles` is where a file has set `appendonly`, if one has. `hasSave` is true if the user has
+ * decided on snapshots, by `save` or by a configuration file.
+ */
+function readDefaults(state: State, ofFiles: Origin | undefined, hasSave: boolean): void {
   let logDefault: Origin | undefined;
-  const hasSave = state.texts.has("save") || state.config.file !== "";
   for (const { place, words, unknown } of environmentSettings(state.source.env, "defaults")) {
     const name = findDirective(words[0])?.row.name ?? "";
     const value = lowerText(words[1]);
     if (name === "appendonly" && (value === "yes" || value === IF_EXISTING)) logDefault = place;
-    // A user who sets `save`, or gets the save points of a file, has decided on snapshots.
     const isDecided = state.texts.has(name) || (name === "snapshot-on-shutdown" && hasSave);
     if (unknown) unknownVariable(state, place, words[0]);
     else if (!isDecided && !(name === "appendonly" && value === IF_EXISTING))
@@ -155,15 +159,6 @@ function unknownVariable(state: State, place: Origin, variable: string): void {
   const hint = meant === undefined ? "" : `; did you mean ${variableName(meant)}?`;
   const list = GUARDS.test(meant ?? "") ? state.errors : state.warnings;
   list.push(`${place}: unknown directive${hint}`);
-}
-
-/** False if it adds none. */
-function addSavePoints(state: State): boolean {
-  if (state.texts.has("save")) return false;
-  const dir = currentDir(state);
-  if (state.source.isWritable(dir)) state.texts.set("save", SAVE_POINTS);
-  else state.warnings.push(`dir ${dir} is not writable, so no snapshots are saved`);
-  return state.texts.has("save");
 }
 
 const NO_SENTINEL =

@@ -9,6 +9,7 @@ import { checkConfig } from "../config/checks.ts";
 import { type Change, Config } from "../config/config.ts";
 import { type Directive, refusal } from "../config/directive.ts";
 import { ENCODING, LATENCY, MEMORY } from "../config/directives/memory.ts";
+import { SAVE_POINTS } from "../config/directives/persistence.ts";
 import { DIRECTIVES, findDirective } from "../config/table.ts";
 import { tlsProblem } from "../config/tls.ts";
 import { fromPath, systemConfigHost, toPath } from "../env/config-host.ts";
@@ -112,11 +113,12 @@ const DEFAULTS: readonly Change[] = [
   { name: "maxclients", text: "1000" },
   // There is no snapshot unless a folder is named for it.
   { name: "dbfilename", text: "" },
+  { name: "save", text: "" },
 ];
 /** Defaults for a store with `dir`, including Redis's save points. */
 const WITH_DIR: readonly Change[] = [
   { name: "dbfilename", text: "dump.rdb" },
-  { name: "save", text: "3600 1 300 100 60 10000" },
+  { name: "save", text: SAVE_POINTS },
   // The file of a full sync becomes the snapshot.
   { name: "repl-diskless-load", text: "disabled" },
 ];

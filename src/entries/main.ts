@@ -21,7 +21,9 @@ const HELP = `ZeroHop, a server with ${SPEAKS}.
   zerohop cli [-c] [-p PORT] [COMMAND]  send commands
 
   --port 6379     --bind 127.0.0.1     --maxmemory 100mb     --threads 4     --shard-owners 4
-  --appendonly yes     --replicaof "HOST PORT"     --admin-port 7090     --http-port 8079
+  --replicaof "HOST PORT"     --admin-port 7090     --http-port 8079
+  --dir DIR is where it saves snapshots, by default here. --save "" keeps nothing.
+  --appendonly yes also keeps the writes since the last snapshot through a crash
   --target "redis-7.2 cluster" refuses what that production server would
 
 In the environment: ZEROHOP_PORT=6379. From standard input: zerohop -

@@ -3,7 +3,7 @@
  * server is ready is one line on standard error and exit status 1.
  */
 
-import { existsSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Random } from "../base/random.ts";
@@ -50,7 +50,10 @@ import {
   THREAD_ADDRESS_BYTES,
   THREAD_ADDRESS_BYTES_22,
 } from "../limits.ts";
-import { type Bootstrapped, bootstrap, lockFiles } from "../node/bootstrap.ts";
+import { savesSnapshots } from "../config/keeping.ts";
+import { withRemedy } from "../env/files/disk.ts";
+import { type Bootstrapped, bootstrap, lockFiles, SAVE_ELSEWHERE } from "../node/bootstrap.ts";
+import { durabilityNotice } from "../node/durability-notice.ts";
 import { planMember, watchAlone } from "../node/member.ts";
 import { StartError } from "../node/start-error.ts";
 import { BindError } from "../server/threads/accepting/listeners.ts";
@@ -124,7 +127,7 @@ async function loadConfig(): Promise<Settings> {
   return settings;
 }
 
-/** Goes to `dir` and makes sure that the log can be written. */
+/** Goes to `dir`, and makes sure that the log and the snapshots can be written. */
 function prepareFiles(config: Config): void {
   try {
     process.chdir(toPath(config.dir));
@@ -135,6 +138,12 @@ function prepareFiles(config: Config): void {
     if (config.logfile !== "") openSync(toPath(config.logfile), "a");
   } catch (error) {
     fail(`zerohop: logfile ${config.logfile}: ${errorText(error)}`);
+  }
+  try {
+    if (savesSnapshots(config)) accessSync(".", constants.W_OK);
+  } catch (error) {
+    const problem = withRemedy(`cannot save to ${config.dir}: ${errorText(error)}`, config.dir);
+    failStarting(config, `${problem}. ${SAVE_ELSEWHERE}`);
   }
 }
 
@@ -373,13 +382,6 @@ function takeSignals(supervisor: Supervisor, ofFolder: SignalHandler | null): vo
   process.on("SIGUSR1", () => undefined);
 }
 
-function defaultSaveNotice(config: Config): string {
-  return (
-    `The configuration has no save line, so the default save points apply (${config.text("save")}). ` +
-    'For a cache that keeps nothing, add: save ""'
-  );
-}
-
 /** What the log begins with. */
 function logStart(supervisor: Supervisor, config: Config, warnings: readonly string[]): void {
   supervisor.log(
@@ -404,6 +406,7 @@ function logStart(supervisor: Supervisor, config: Config, warnings: readonly str
   const throttled = throttleWarning(memoryHigh(), config.host.memoryLimit);
   for (const warning of [maxmemoryWarning(config), throttled])
     if (warning !== "") supervisor.log("warning", warning);
+  supervisor.log("notice", durabilityNotice(config));
   warnOfUnkeptFiles(config);
 }
 
@@ -433,7 +436,7 @@ async function start(
   ofFolder: SignalHandler | null,
 ): Promise<Supervisor> {
   pinCode(bundles);
-  const { config, hasDefaultSave, names, warnings } = settings;
+  const { config, names, warnings } = settings;
   prepareFiles(config);
   shareWithThreads();
   const places = clientPlaces(config);
@@ -480,7 +483,6 @@ async function start(
   });
   takeSignals(supervisor, ofFolder);
   logStart(supervisor, config, [...warnings, places.warning]);
-  if (hasDefaultSave) supervisor.log("notice", defaultSaveNotice(config));
   await serve(supervisor, config);
   exitDespiteLookups();
   if (member === null) watchAlone(config, world, shared, log);

@@ -2,9 +2,7 @@
  * Files, paths and processors for the configuration. Text is binary: one character per byte.
  */
 import {
-  accessSync,
   closeSync,
-  constants,
   fsyncSync,
   openSync,
   readdirSync,
@@ -32,7 +30,6 @@ export type SystemConfigHost = {
   readFile(path: string): { ok: true; text: string } | { ok: false; error: string };
   replaceFile(path: string, text: string): string | null;
   readStdin(): { ok: true; text: string } | { ok: false; error: string };
-  isWritable(path: string): boolean;
   listDirectory(path: string): readonly string[] | null;
 };
 
@@ -124,7 +121,6 @@ export function systemConfigHost(): SystemConfigHost {
       return done.ok ? null : done.error;
     },
     readStdin: () => readText(0),
-    isWritable: (path) => attempt(() => accessSync(toPath(path), constants.W_OK)).ok,
     listDirectory(path) {
       const names = attempt(() => readdirSync(toPath(path)).map(fromPath));
       return names.ok ? names.value : null;

@@ -2,6 +2,7 @@
 import { kindOf } from "../api/options.ts";
 import { Config } from "../config/config.ts";
 import type { Directive } from "../config/directive.ts";
+import { SAVE_POINTS } from "../config/directives/persistence.ts";
 import { DIRECTIVES, directiveNames, findDirective } from "../config/table.ts";
 import { camelCase, optionRow, optionText, refused } from "../embed/options.ts";
 import { fromPath, systemConfigHost } from "../env/config-host.ts";
@@ -11,7 +12,6 @@ import type { FolderServerOptions } from "./types.ts";
 
 const EXAMPLE = 'ensureServer({ dir: ".data/redis" })';
 const APPEND_ONLY = findDirective("appendonly")!.row;
-const REDIS_SAVE_POINTS = "3600 1 300 100 60 10000";
 
 type Given = readonly [label: string, row: Directive, value: unknown];
 
@@ -63,7 +63,7 @@ function requestedOptionsOf(given: readonly Given[], dashes: string): RequestedO
   const directives = Object.fromEntries(changed.map(({ directive, text }) => [directive, text]));
   // Without that file, only snapshots keep the data when the server ends for lack of callers.
   if (directives["appendonly"] === "no" && !named.some(({ directive }) => directive === "save"))
-    directives["save"] = REDIS_SAVE_POINTS;
+    directives["save"] = SAVE_POINTS;
   return { directives: inOrder(directives), named };
 }
 

@@ -8,6 +8,7 @@
  *   4. The host binds its ports and starts its threads, the first of which loads the dataset.
  */
 import type { ServerStatus } from "../commands/core/session.ts";
+import { savesSnapshots } from "../config/keeping.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
 import { fromPath, toPath } from "../env/config-host.ts";
@@ -110,6 +111,9 @@ type WantedLock = {
 
 const DIR_LOCK = "zerohop";
 
+/** The remedy for a server that cannot have its snapshot file. */
+export const SAVE_ELSEWHERE = 'Choose another folder with --dir, or keep nothing with --save ""';
+
 function dirLock(config: Config, mode: string, name: string): WantedLock {
   return {
     folder: toPath(config.dir),
@@ -133,6 +137,17 @@ function clusterFileLock(config: Config): WantedLock {
   };
 }
 
+function snapshotLock(config: Config): WantedLock {
+  const name = config.text("dbfilename");
+  const path = config.host.resolvePath(config.dir, name);
+  return {
+    folder: toPath(config.dir),
+    name: toPath(name),
+    refusal: (processId) => `process ${processId} already saves to ${path}. ${SAVE_ELSEWHERE}`,
+    warning: (error) => `${path} cannot be locked: ${error}. No other server may save to it.`,
+  };
+}
+
 /** Throws a StartError if the node would ignore the log of a folder's server. */
 function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
   const locks: WantedLock[] = [];
@@ -148,6 +163,10 @@ function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
     const file = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
     const name = file === "appendonlydir.appendonly.aof" ? DIR_LOCK : toPath(file);
     if (locks.every((lock) => lock.name !== name)) locks.push(dirLock(config, "appendonly", name));
+  }
+  if (savesSnapshots(config)) {
+    const lock = snapshotLock(config);
+    if (locks.every(({ name }) => name !== lock.name)) locks.push(lock);
   }
   return locks;
 }

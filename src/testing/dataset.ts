@@ -149,6 +149,8 @@ async function withScratchServer<T>(
   if (file !== null) runner.writeFile("dump.rdb", file);
   await runner.start([
     ...site.defaults,
+    "--save",
+    "",
     "--port",
     "auto",
     "--bind",

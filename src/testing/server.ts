@@ -65,7 +65,7 @@ export function siteOf(
   sandbox: Sandbox,
   purpose: Purpose = "test",
 ): { site: Site; words: string[] } {
-  const { process: isApart, http, port: _port, data: _data, dir: _dir, ...directives } = options;
+  const { process: isApart, http, port: _port, data: _data, dir, ...directives } = options;
   if (http !== undefined && typeof http !== "boolean")
     throw new StoreError("OPTION http: true or false");
   if (http) {
@@ -78,6 +78,8 @@ export function siteOf(
   directives["target"] ??= isTest ? projectTarget(sandbox) : "";
   const site = isApart === true ? processSite(program) : new LocalSite(sandbox);
   const words = [...DEFAULTS, ...site.defaults, ...(isTest ? projectDirectives() : [])];
+  // Without a folder nothing is kept. Save points that come later still apply.
+  if (dir === undefined) words.unshift("--save", "");
   for (const [option, value] of Object.entries(directives)) {
     if (value === undefined) continue;
     const text = textOf(value);

@@ -57,6 +57,7 @@ export class ScratchSite {
       maxmemory: real.maxmemory === 0 ? 0 : MAXMEMORY_BYTES * (evicts ? 1 : 10),
       "memory-chunk": 64 << 20,
       "repl-diskless-sync-delay": 0,
+      save: "",
     };
     const config = new Config(real.host);
     config.apply(Object.entries(settings).map(([name, value]) => ({ name, text: String(value) })));

@@ -60,10 +60,6 @@ export class FakeSource implements ConfigSource {
     return this.writeError;
   }
 
-  isWritable(): boolean {
-    return this.writeError === null;
-  }
-
   readStdin(): FileText {
     if (this.#stdin === undefined) throw new Error("standard input was not asked for");
     return { ok: true, text: this.#stdin };

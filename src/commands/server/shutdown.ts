@@ -1,6 +1,7 @@
 /** SHUTDOWN. */
 
 import type { Args } from "../../base/args.ts";
+import { savesSnapshots } from "../../config/keeping.ts";
 import type { Config } from "../../config/config.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -57,7 +58,7 @@ export function isUnsafe({ cluster, log }: Server, { forces, isSafe }: EndOption
 
 /** Whether a restart finds the data, if the server has shut down as configured. */
 export function isPersistent(config: Config): boolean {
-  return config.appendOnly || (config.text("save") !== "" && config.text("dbfilename") !== "");
+  return config.appendOnly || savesSnapshots(config);
 }
 
 /** Whether a stop that has not begun yet may keep the data, as a signal with `save` does. */

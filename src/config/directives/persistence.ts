@@ -12,15 +12,17 @@ import {
   yesNo,
 } from "../value-types.ts";
 
+export const SAVE_POINTS = "3600 1 300 100 60 10000";
+
 export const PERSISTENCE: readonly DirectiveSpec[] = [
   {
     name: "save",
     type: savePoints,
-    default: "",
+    default: SAVE_POINTS,
     summary:
       "Pairs of seconds and changes. An RDB snapshot is saved when both numbers of a pair are reached.",
     differs:
-      "Off without a configuration file. With one, the default is Redis's: 3600 1 300 100 60 10000.",
+      "With save points, a server does not start if it cannot write dir, or if another one saves to the same file.",
   },
   {
     name: "snapshot-on-shutdown",

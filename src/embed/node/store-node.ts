@@ -7,6 +7,7 @@
 import { StoreError } from "../../api/errors.ts";
 import { isPersistent } from "../../commands/server/shutdown.ts";
 import { busPortOf } from "../../config/bus-port.ts";
+import { savesSnapshots } from "../../config/keeping.ts";
 import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/files/disk.ts";
 import { hasAddress } from "../../env/files/folder-address.ts";
@@ -440,7 +441,7 @@ export class StoreNode {
   /** The creator saves for handles that close before it. Those that outlive it may never close. */
   private owesSnapshot(isLast: boolean): boolean {
     const { config, files, stats } = this.handle.server.context;
-    if (config.text("dbfilename") === "" || config.text("save") === "") return false;
+    if (!savesSnapshots(config)) return false;
     if (files.get("emptied") !== 0) return false;
     if (this.isCreator) return true;
     const { members } = this.handle;

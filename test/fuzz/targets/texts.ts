@@ -57,7 +57,6 @@ export function config(random: Random): Round {
         argv: ["-"],
         env: {},
         readStdin: () => ({ ok: true, text }),
-        isWritable: () => true,
         listDirectory: () => [],
       });
       if (loaded.kind === "error") assert.match(loaded.message, /^zerohop: \S/);
