@@ -123,6 +123,9 @@ test("where the runtime denies fsync, only a server without files may start", ()
     return checkConfig(config);
   };
   assert.equal(problemWith("save", ""), null);
-  assert.equal(problemWith("save", "60 1"), "Node's --permission denies fsync, which save needs");
+  assert.equal(
+    problemWith("save", "60 1"),
+    `Node's --permission denies fsync, which save needs; to keep nothing, give --save ""`,
+  );
   assert.match(problemWith("appendonly", "yes")!, /which appendonly needs/);
 });

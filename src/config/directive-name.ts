@@ -203,6 +203,7 @@ export type DirectiveName =
   | "rdma-completion-vector"
   | "rdma-port"
   | "rdma-rx-size"
+  | "refuse-conflicting-files"
   | "repl-backlog-size"
   | "repl-backlog-ttl"
   | "repl-disable-tcp-nodelay"

@@ -366,20 +366,6 @@ test("threads 128 starts 127, with a warning", () => {
   assert.deepEqual(loaded.warnings, ["threads is 128, but at most 127 can run: starting 127"]);
 });
 
-test("it tells when the default save points apply", () => {
-  const applies = (text: string | null): boolean => {
-    const files = { "a.conf": text ?? "" };
-    const loaded = load(new FakeSource({ argv: text === null ? [] : ["a.conf"], files }));
-    return loaded.kind === "start" && loaded.hasDefaultSave;
-  };
-  assert.deepEqual(["port 7000", 'save ""', "save 1 1", null].map(applies), [
-    true,
-    false,
-    false,
-    false,
-  ]);
-});
-
 describe("the image's defaults", () => {
   const env = { ZEROHOP_DEFAULT_APPENDONLY: "yes" };
   const isLogged = (world: FakeWorld): boolean => started(world).flag("appendonly");

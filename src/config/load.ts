@@ -108,11 +108,20 @@ function readLayers(state: State, line: CommandLine): void {
   for (const text of line.settings) note(state, readLine(state, COMMAND_LINE, text, 0));
   const hasSave = state.texts.has("save") || line.file !== null || line.stdin;
   readDefaults(state, ofFiles, hasSave);
-  const isOn = (name: string): boolean => state.texts.get(name) === "yes";
-  // As a default, the snapshot at a shutdown takes the place of the save points.
-  const isByDefault = state.places.get("snapshot-on-shutdown")?.includes(DEFAULT_PREFIX) === true;
-  if (isByDefault && isOn("snapshot-on-shutdown") && isOn("appendonly") && !state.texts.has("save"))
-    state.texts.set("save", "");
+  completeDefaultLog(state);
+}
+
+/** Sets what follows from an image's defaults for the append-only file. */
+function completeDefaultLog({ places, texts }: State): void {
+  const isOnByDefault = (name: string): boolean =>
+    texts.get(name) === "yes" && places.get(name)?.includes(DEFAULT_PREFIX) === true;
+  // The user has not chosen that file over the snapshot.
+  if (isOnByDefault("appendonly") && !texts.has("refuse-conflicting-files"))
+    texts.set("refuse-conflicting-files", "yes");
+  // The snapshot at a shutdown takes the place of the save points.
+  const isLogged = texts.get("appendonly") === "yes";
+  if (isLogged && isOnByDefault("snapshot-on-shutdown") && !texts.has("save"))
+    texts.set("save", "");
 }
 
 /**

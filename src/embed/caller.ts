@@ -16,9 +16,12 @@ export class Caller {
   readonly thread: CallHost;
   readonly session: StoreSession;
   readonly reader: ReplyReader;
+  /** The store's own caller, which a view keeps alive: see `dropped-stores.ts`. */
+  readonly parent: Caller | null;
   private readonly request: RequestWriter;
 
-  constructor(thread: CallHost, db: number) {
+  constructor(thread: CallHost, db: number, parent: Caller | null = null) {
+    this.parent = parent;
     const { server, clientId: id, clientRow: row } = thread;
     this.thread = thread;
     this.session = new StoreSession(server.context, { id, row, db });

@@ -18,6 +18,7 @@ import { HANDLES_MAX, HEAP_SHARE, STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from 
 import { type Bootstrapped, bootstrap } from "../node/bootstrap.ts";
 import { firstChunk } from "../server/threads/shared-state.ts";
 import { VERSION } from "../version.ts";
+import { forgetDrop } from "./dropped-stores.ts";
 import { isWholeHandle, type WholeHandle } from "./handle.ts";
 import { Listener } from "./listener.ts";
 import { membersBytes } from "./members.ts";
@@ -40,7 +41,9 @@ export function openStore(options: OpenOptions, commands: CommandTable): Store {
   if ("handle" in options) {
     const thread = new StoreThread(given(options, options.handle), commands);
     thread.node.lockDir(true);
-    return new Store(thread);
+    const store = new Store(thread);
+    forgetDrop(thread);
+    return store;
   }
   const { data, ...directives } = options;
   if (data !== undefined && !ArrayBuffer.isView(data))

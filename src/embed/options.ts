@@ -12,7 +12,8 @@ import { ENCODING, LATENCY, MEMORY } from "../config/directives/memory.ts";
 import { SAVE_POINTS } from "../config/directives/persistence.ts";
 import { DIRECTIVES, findDirective } from "../config/table.ts";
 import { tlsProblem } from "../config/tls.ts";
-import { fromPath, systemConfigHost, toPath } from "../env/config-host.ts";
+import { errorText, fromPath, systemConfigHost, toPath } from "../env/config-host.ts";
+import { makePrivateFolder } from "../env/files/private-files.ts";
 import { PORT_MAX } from "../limits.ts";
 import type { OptionValue } from "./types.ts";
 
@@ -115,8 +116,10 @@ const DEFAULTS: readonly Change[] = [
   { name: "dbfilename", text: "" },
   { name: "save", text: "" },
 ];
-/** Defaults for a store with `dir`, including Redis's save points. */
+/** Defaults for a store with `dir`, which keeps each write however the program ends. */
 const WITH_DIR: readonly Change[] = [
+  { name: "appendonly", text: "yes" },
+  { name: "refuse-conflicting-files", text: "yes" },
   { name: "dbfilename", text: "dump.rdb" },
   { name: "save", text: SAVE_POINTS },
   // The file of a full sync becomes the snapshot.
@@ -146,15 +149,27 @@ export function refused(option: string, reason: string): StoreError {
 export function configOf(options: Readonly<Record<string, OptionValue | undefined>>): Config {
   const config = new Config(systemConfigHost());
   config.apply(DEFAULTS);
-  if (options["dir"] !== undefined) config.apply(WITH_DIR);
+  const { dir, ...others } = options;
+  if (dir !== undefined) config.apply(WITH_DIR);
   const changes: Change[] = [];
-  for (const [option, value] of Object.entries(options)) {
+  for (const [option, value] of Object.entries(others)) {
     if (value === undefined) continue;
     changes.push(...(option === "listen" ? placeOf(value) : [changeOf(config, option, value)]));
   }
+  // Last, so that a misspelled option leaves no folder behind.
+  if (dir !== undefined) changes.push(folderOf(config, dir));
   config.apply(changes);
-  checkTogether(config, options["dir"] !== undefined);
+  checkTogether(config, dir !== undefined);
   return config;
+}
+
+function folderOf(config: Config, dir: OptionValue): Change {
+  try {
+    if (typeof dir === "string" && dir !== "") makePrivateFolder(dir);
+  } catch (error) {
+    throw refused("dir", `${errorText(error)}: ${dir}`);
+  }
+  return changeOf(config, "dir", dir);
 }
 
 function placeOf(listen: OptionValue): Change[] {

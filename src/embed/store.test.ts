@@ -385,7 +385,7 @@ describe("options", () => {
       [{ databases: 0 }, /^OPTION databases: argument must be between 1/],
       [{ databases: {} }, /^OPTION databases: must be text, a number or a boolean$/],
       [{ maxclients: 4_294_967_295 }, /^OPTION maxclients: the system has no memory for 42949/],
-      [{ dir: "/no/such" }, /^OPTION dir: No such file or directory: \/no\/such$/],
+      [{ dir: `${process.execPath}/data` }, /^OPTION dir: .*data$/],
       [{ pidfile: "x" }, /^OPTION pidfile: the embedded store does not support the directive pid/],
       [{ appendonly: true }, /^OPTION appendonly: needs dir$/],
       [{ threads: 4 }, /does not support the directive threads; each thread opens/],

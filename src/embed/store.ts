@@ -14,10 +14,10 @@ import { withText } from "../api/text.ts";
 import { listOf, type Many, scriptWords, type Text, type Value, type Word } from "../api/words.ts";
 import { unixUrl } from "../env/sockets/listeners/unix-path.ts";
 import { warnOnce } from "../env/warn-once.ts";
-import type { CallHost } from "./call-host.ts";
 import { Caller } from "./caller.ts";
 import { checkPlace, INSPECT } from "./checks.ts";
 import { Connections } from "./connections.ts";
+import { closeWhenDropped, forgetDrop } from "./dropped-stores.ts";
 import type { WholeHandle } from "./handle.ts";
 import { ioredisOptions } from "./ioredis.ts";
 import { Listener } from "./listener.ts";
@@ -121,14 +121,15 @@ export class Database {
 }
 
 /** @internal */
-export function databaseOf(thread: CallHost, index: number): Database {
+export function databaseOf(parent: Caller, index: number): Database {
+  const { thread } = parent;
   thread.attend();
   const { config } = thread.server.context;
   if (typeof index !== "number") throw new TypeError(`index is ${kindOf(index)}: a number`);
   if (!Number.isInteger(index) || index < 0 || index >= config.databases) {
     throw new StoreError("ERR DB index is out of range");
   }
-  return new Database(new Caller(thread, index));
+  return new Database(new Caller(thread, index, parent));
 }
 
 /** An open handle of a store. Its data methods use database 0. */
@@ -148,6 +149,7 @@ export class Store extends Database {
     super(new Caller(thread, 0));
     Object.defineProperty(this, "subscriber", { value: new Subscriber(thread) });
     this.caller.session.publishAll();
+    closeWhenDropped(thread, this.caller);
   }
 
   /** @internal */
@@ -194,7 +196,7 @@ export class Store extends Database {
 
   /** Returns a view of another database, which closes with this handle. */
   db(index: number): Database {
-    return databaseOf(this.thread, index);
+    return databaseOf(this.caller, index);
   }
 
   /**
@@ -207,10 +209,12 @@ export class Store extends Database {
 
   /**
    * Lets another thread open this store with `open({ handle })`. Send it by postMessage or
-   * workerData, any number of times. The store's memory is not freed while it is referenced.
+   * workerData, any number of times. The store's memory is not freed while it is referenced, nor
+   * before `close`.
    */
   get handle(): StoreHandle {
     const { thread } = this;
+    forgetDrop(thread);
     const handle: WholeHandle = { ...thread.about, ...thread.currentState() };
     return handle;
   }
@@ -282,6 +286,7 @@ export class Store extends Database {
       await Promise.all([...endings].map((ending) => ending.close()));
     }
     thread.close();
+    forgetDrop(thread);
     releaseDatabasesOf(thread);
   }
 
@@ -293,6 +298,7 @@ export class Store extends Database {
   [Symbol.dispose](): void {
     this.subscriber.close();
     this.thread.close();
+    forgetDrop(this.thread);
     releaseDatabasesOf(this.thread);
   }
 }

@@ -28,13 +28,16 @@ export type StoreOptions = {
   /** The size limit of a string, and of an argument from a client of `listen`. */
   protoMaxBulkLen?: OptionValue | undefined;
   /**
-   * The folder for the data. A snapshot is loaded on open, and saved when the first or last handle
-   * closes and as `save` specifies. Without `dir`, nothing is written.
+   * The folder that keeps the data, however the program ends. It is created if it is missing.
+   * Without `dir`, nothing is written.
    */
   dir?: string | undefined;
   /** When to save, as pairs of seconds and changes: "300 100 60 10000". "" turns this off. */
   save?: string | undefined;
-  /** Logs every change in `dir`, so that the data outlives a crash. */
+  /**
+   * Logs every change in `dir`; on by default, except in `openReplica`. With `false`, only the
+   * snapshots at save points and at `close` keep the data.
+   */
   appendonly?: boolean | "yes" | "no" | undefined;
   /** With "always", a call returns only once its change is on disk. The default is "everysec". */
   appendfsync?: "always" | "everysec" | "no" | undefined;

@@ -12,10 +12,12 @@ import { COMMAND_NAMES } from "../commands/names.ts";
 import type { Config } from "../config/config.ts";
 import { evictionLimit, heapLimit, throttleWarning } from "../config/heap-limit.ts";
 import type { ConfigSource } from "../config/host.ts";
+import { savesSnapshots } from "../config/keeping.ts";
 import { type Loaded, load } from "../config/load.ts";
 import { applyOomScore } from "../config/oom-score.ts";
 import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
+import { withRemedy } from "../env/files/disk.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
 import { watchBundles } from "../env/process/bundle-watch.ts";
 import { memoryHigh } from "../env/process/cgroup.ts";
@@ -50,8 +52,6 @@ import {
   THREAD_ADDRESS_BYTES,
   THREAD_ADDRESS_BYTES_22,
 } from "../limits.ts";
-import { savesSnapshots } from "../config/keeping.ts";
-import { withRemedy } from "../env/files/disk.ts";
 import { type Bootstrapped, bootstrap, lockFiles, SAVE_ELSEWHERE } from "../node/bootstrap.ts";
 import { durabilityNotice } from "../node/durability-notice.ts";
 import { planMember, watchAlone } from "../node/member.ts";

@@ -12,6 +12,7 @@ export const DEFAULTS: Readonly<Partial<Record<DirectiveName, string>>> = {
   logfile: LOG_FILE,
   port: "auto",
   save: "",
+  "refuse-conflicting-files": "yes",
   // A backup is a full sync, and no other replica is worth waiting for.
   "repl-diskless-sync-delay": "0",
   // CONFIG SET could otherwise move the server, expose it, or leave a stale log for the next start.

@@ -11,6 +11,7 @@ import { LOADING } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import type { SharedLoad } from "../server/threads/control/control-entry.ts";
 import { AppendOnly } from "./aof/append-only.ts";
+import { checkIgnoredLog, checkIgnoredSnapshot, looksAtLog } from "./file-conflicts.ts";
 import { withMemoryRemedy } from "./load/lack-of-memory.ts";
 import { LoadHelper } from "./load/load-helper.ts";
 import { Journal } from "./log/journal.ts";
@@ -27,7 +28,6 @@ import { emptyStore } from "./snapshot/rdb-file.ts";
 import { removeUnfinishedBases } from "./snapshot/save-job.ts";
 import { SnapshotFile } from "./snapshot/snapshot-file.ts";
 import { CANCELLED } from "./snapshot/snapshot-job.ts";
-import { checkSnapshotBeside } from "./snapshot/snapshot-origin.ts";
 
 const SAVE_POLL_MS = 10;
 
@@ -90,17 +90,20 @@ export class FilePersistence implements Persistence {
       else end(problem);
     };
     const { files } = this.appendOnly;
-    const choose: Done = (error) => {
-      const log = files.parts.map(({ name }) => files.pathOf(name));
-      if (error !== null) end(error);
-      else if (isLogged && !files.isEmpty)
-        checkSnapshotBeside(this.parts, log, () => this.appendOnly.load(loaded));
+    const load: Done = (conflict) => {
+      if (conflict !== null) end(conflict);
+      else if (isLogged && !files.isEmpty) this.appendOnly.load(loaded);
       else this.loadSnapshot(loaded);
     };
+    const check: Done = (error) => {
+      if (error !== null || files.isEmpty) load(error);
+      else if (isLogged) checkIgnoredSnapshot(this.parts, files, load);
+      else checkIgnoredLog(this.parts, files, load);
+    };
     if (isLogged) removeUnfinishedBases(this.parts);
-    const problem = isLogged ? files.read() : null;
-    if (isLogged && problem === null) files.adoptOld(choose);
-    else choose(problem);
+    const problem = looksAtLog(this.parts) ? files.read() : null;
+    if (isLogged && problem === null) files.adoptOld(check);
+    else check(problem);
   }
 
   private get isMember(): boolean {

@@ -8,9 +8,9 @@
  *   4. The host binds its ports and starts its threads, the first of which loads the dataset.
  */
 import type { ServerStatus } from "../commands/core/session.ts";
-import { savesSnapshots } from "../config/keeping.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
+import { savesSnapshots } from "../config/keeping.ts";
 import { fromPath, toPath } from "../env/config-host.ts";
 import { hasAddress } from "../env/files/folder-address.ts";
 import { type FolderLock, lockFolder, lockPlace } from "../env/files/folder-lock.ts";

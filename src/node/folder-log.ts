@@ -1,6 +1,6 @@
 /**
- * Protects the log of a folder that `ensureServer` has used. A node that ignored it would serve old
- * data, and its own writes would be lost when the log is next loaded.
+ * Protects the log of a folder that `ensureServer` or a store has used. A node that ignored it would
+ * serve old data, and its own writes would be lost when the log is next loaded.
  */
 
 import type { Config } from "../config/config.ts";
@@ -9,7 +9,7 @@ import { readAddress } from "../env/files/folder-address.ts";
 import { absolutePath, exists, fileSizes, modifiedMs, move, readHead } from "../env/files/paths.ts";
 import { manifestName } from "../journal/aof/manifest.ts";
 import { FOLDER } from "../journal/kept-files.ts";
-import { HEAD_BYTES, isOfLoggingServer } from "../journal/snapshot/snapshot-origin.ts";
+import { HEAD_BYTES, originOf } from "../journal/snapshot/snapshot-origin.ts";
 import { StartError } from "./start-error.ts";
 
 /** Within `dir`. */
@@ -50,11 +50,11 @@ function isSnapshotNewer(config: Config, manifest: string): boolean {
 function wasSavedWithoutLog(config: Config): boolean {
   const path = absolutePath(toPath(config.dir), toPath(config.text("dbfilename")));
   const head = readHead(path, HEAD_BYTES);
-  return head !== null && !isOfLoggingServer(head);
+  return head !== null && !originOf(head).hadLog;
 }
 
 /**
- * For a folder's server that turns `appendonly` on: moves an earlier BGREWRITEAOF's base to
+ * For a node that turns `appendonly` on by default: moves an earlier BGREWRITEAOF's base to
  * `discarded`, since the start would load it in place of the newer snapshot.
  */
 export function setOutdatedLogAside(config: Config): void {
@@ -64,18 +64,6 @@ export function setOutdatedLogAside(config: Config): void {
   const logs = toPath(config.text("appenddirname"));
   const time = Math.floor(modifiedMs(dir, manifest));
   move(absolutePath(dir, logs), absolutePath(dir, FOLDER, `${time}-${logs}`));
-}
-
-/** For a store, which prints no log: a warning if its `dir` has a log that it ignores, or null. */
-export function ignoredLogWarning(config: Config): string | null {
-  const isIgnored = !config.appendOnly && config.text("dbfilename") !== "";
-  if (!isIgnored || !exists(toPath(config.dir), manifestPath(config))) return null;
-  const logs = toPath(config.text("appenddirname"));
-  return (
-    `${toPath(config.dir)} has an append-only file, which this store neither loads nor writes. ` +
-    "If that file has the latest data, write nothing now, and open the store with appendonly: " +
-    `true. Otherwise move ${logs} away, or such an open would lack this store's writes.`
-  );
 }
 
 /** Throws a StartError if the log with this manifest exists, and the node would not load it. */

@@ -20,7 +20,7 @@ export class NodeStore extends Database implements TestStore {
   }
 
   db(index: number): Database {
-    return databaseOf(this.caller.thread, index);
+    return databaseOf(this.caller, index);
   }
 }
 

@@ -35,6 +35,7 @@ export const OURS: readonly string[] = [
   "admin-bind",
   "rdb-format",
   ...["scripts-stay-in-slot", "snapshot-on-shutdown", "rdb-skip-unsupported", "warm-up"],
+  "refuse-conflicting-files",
   "reported-redis-version",
   "target",
   ...["threads", "shards", "memory-chunk", "admin-port", "admin-console", "rdb-write-version"],

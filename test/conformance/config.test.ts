@@ -26,7 +26,7 @@ describe("configuration against redis-server", needs("redis-8"), () => {
   let client: RespClient;
 
   before(async () => {
-    redis = await startReference();
+    redis = await startReference({ save: [], appendonly: [] });
     client = await redis.connect();
   });
 

@@ -42,7 +42,7 @@ async function kept(options: object, ...keys: string[]): Promise<unknown> {
 
 test("handles that close at the same time save the writes of all", async (t) => {
   const dir = folder(t);
-  const store = open({ dir });
+  const store = open({ dir, appendonly: false });
   const words = newWords(2);
   // Each stops where it has decided whether to save and still has its row, until both are there.
   const program = `post(); Atomics.wait(words, 0, 0);
@@ -85,7 +85,7 @@ test("so it does in a store that was opened without dir", async (t) => {
 
 test("each close() tries again to write the first base", async (t) => {
   const dir = folder(t);
-  const store = open({ dir, save: "" });
+  const store = open({ dir, appendonly: false, save: "" });
   writeFileSync(path.join(dir, "appendonlydir"), "no folder");
   store.call("CONFIG", "SET", "appendonly", "yes");
   store.set("k", "v");
@@ -130,7 +130,7 @@ async function orphan(t: TestContext, options: object, program = ""): Promise<St
 
 test("once the creator is closed, appendonly is refused, and save and dir work", async (t) => {
   const dir = folder(t);
-  const store = open({ dir: folder(t), save: "", enableProtectedConfigs: "yes" });
+  const store = open({ dir: folder(t), appendonly: false, save: "", enableProtectedConfigs: "yes" });
   const program = `post(); await new Promise((go) => parentPort.once("message", go));
     let answer;
     try { answer = store.call("CONFIG", "SET", "appendonly", "yes"); }
@@ -157,7 +157,7 @@ test("a handle that is opened after the creator's close is refused appendonly to
 
 test("the creator's close() writes a log that another thread is just switching on", async (t) => {
   const dir = folder(t);
-  const store = open({ dir, save: "" });
+  const store = open({ dir, appendonly: false, save: "" });
   store.set("k", "v");
   const words = newWords(1);
   // It stops between the check and the change, until the creator waits or has closed.
@@ -211,7 +211,7 @@ test("a later handle leaves the log of a terminated creator as it is", async (t)
 for (const writer of ["the creator", "a handle that outlives the creator"]) {
   test(`${writer} saves at close(), though the last handle is terminated`, async (t) => {
     const dir = folder(t);
-    const store = open({ dir });
+    const store = open({ dir, appendonly: false });
     const worker = inWorker(t, { handle: store.handle }, IDLE);
     await resultOf(worker);
     const handle = writer === "the creator" ? store : open({ handle: store.handle });
@@ -226,7 +226,7 @@ for (const writer of ["the creator", "a handle that outlives the creator"]) {
 test("other handles save neither while the creator is open nor without a change", async (t) => {
   const dir = folder(t);
   const file = path.join(dir, "dump.rdb");
-  const store = open({ dir });
+  const store = open({ dir, appendonly: false });
   const [early, late, last] = [1, 2, 3].map(() => open({ handle: store.handle }));
   early!.set("k", "v");
   await early!.close();

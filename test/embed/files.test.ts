@@ -50,30 +50,9 @@ describe("a store with a folder", () => {
     }
   });
 
-  test("warns when it ignores a log, and when a log hides its newer snapshot", async (t) => {
-    const dir = temporaryFolder();
-    t.after(() => removeFolder(dir));
-    const warn = t.mock.method(process, "emitWarning", () => {});
-    const warningsOf = async (appendonly: boolean): Promise<string> => {
-      warn.mock.resetCalls();
-      const store = open({ dir, appendonly });
-      store.incr("runs");
-      await store.close();
-      return warn.mock.calls.map((call) => call.arguments[0]).join("\n");
-    };
-    assert.equal(await warningsOf(false), "");
-    assert.equal(await warningsOf(true), "");
-    assert.equal(await warningsOf(true), "");
-    assert.match(await warningsOf(false), /has an append-only file, which this store neither/);
-    assert.match(
-      await warningsOf(true),
-      /Only the append-only file is loaded. The snapshot is kept/,
-    );
-  });
-
   test("saves what it has when its first and last handles close, and loads it", async () => {
     const dir = temporaryFolder();
-    const store = open({ dir });
+    const store = open({ dir, appendonly: false });
     const other = open({ handle: store.handle });
     store.set("k", "v");
     store.db(2).call("RPUSH", "list", 1, 2, 3);
@@ -82,7 +61,7 @@ describe("a store with a folder", () => {
     other.set("k2", "v2");
     await other.close();
 
-    const again = open({ dir, save: "" });
+    const again = open({ dir, appendonly: false, save: "" });
     assert.equal(again.get("k"), "v");
     assert.equal(again.get("k2"), "v2");
     assert.deepEqual(again.db(2).call("LRANGE", "list", 0, -1), ["1", "2", "3"]);
@@ -91,7 +70,7 @@ describe("a store with a folder", () => {
     again.set("k", "not saved");
     await again.close();
 
-    const last = open({ dir });
+    const last = open({ dir, appendonly: false });
     assert.equal(last.get("k"), "saved");
     await last.close();
     removeFolder(dir);
@@ -116,7 +95,7 @@ describe("a store with a folder", () => {
 
   test("saves by the settings that another handle has just made", async () => {
     const dir = temporaryFolder();
-    const store = open({ dir, save: "" });
+    const store = open({ dir, appendonly: false, save: "" });
     const other = open({ handle: store.handle });
     other.call("CONFIG", "SET", "save", "900 1");
     await other.close();
@@ -127,7 +106,7 @@ describe("a store with a folder", () => {
 
   test("stays open while such a base cannot be written", async () => {
     const dir = temporaryFolder();
-    const store = open({ dir, save: "" });
+    const store = open({ dir, appendonly: false, save: "" });
     writeFileSync(path.join(dir, "appendonlydir"), "no folder");
     store.call("CONFIG", "SET", "appendonly", "yes");
     await assert.rejects(store.close(), /DATA .* has no base/);
@@ -164,7 +143,7 @@ describe("a store with a folder", () => {
       await first.close();
       assert.throws(() => open({ dir }), /DATA .* is in use/);
       await second.close();
-      assert.deepEqual(readdirSync(dir), ["dump.rdb"]);
+      assert.deepEqual(readdirSync(dir).sort(), ["appendonlydir", "dump.rdb"]);
     }
     removeFolder(root);
   });
@@ -181,7 +160,7 @@ describe("a store with a folder", () => {
     const store = open({ dir });
     assert.match((await run()).stderr, new RegExp(`in use by a store of process ${process.pid}`));
     await store.close();
-    assert.deepEqual(readdirSync(dir), ["dump.rdb"]);
+    assert.deepEqual(readdirSync(dir).sort(), ["appendonlydir", "dump.rdb"]);
     removeFolder(dir);
   });
 

@@ -58,7 +58,7 @@ test(
       for (const folder of [dir, crashed]) removeFolder(folder);
     });
     const savedIn = (folder: string): string | null => {
-      const store = open({ dir: folder });
+      const store = open({ dir: folder, appendonly: false });
       const value = store.get("n");
       void store.close();
       return value;

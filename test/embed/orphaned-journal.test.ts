@@ -39,7 +39,7 @@ async function share(t: TestContext, options: object): Promise<Shared> {
 async function onceFollowed(t: TestContext): Promise<Shared & { readonly dir: string }> {
   const dir = temporaryFolder();
   const listen = `127.0.0.1:${await freePort()}`;
-  const shared = await share(t, { dir, listen });
+  const shared = await share(t, { dir, listen, appendonly: false });
   t.after(() => removeFolder(dir));
   await (await openReplica(`redis://${listen}`)).close();
   return { ...shared, dir };

@@ -252,7 +252,7 @@ describe("files", () => {
     await running.close();
     await fill(folder);
     const ignores = /would ignore its append-only file/;
-    assert.throws(() => built.open({ dir }), ignores);
+    assert.throws(() => built.open({ dir, appendonly: false }), ignores);
     assert.match(await plain(), ignores);
     assert.match(await plain("--appendonly", "yes", "--appenddirname", "other"), ignores);
     await assert.rejects(folder.ensure({ appendonly: false }), ignores);

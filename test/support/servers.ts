@@ -19,7 +19,10 @@ import { threading } from "./machine.ts";
 import { freePort, removeFolder, reservePortBlock, temporaryFolder } from "./ports.ts";
 import { type Address, deferred, RespClient, within } from "./resp.ts";
 
-/** Directives as on the command line; an array is several values of one directive. */
+/**
+ * Directives as on the command line; an array is several values of one directive. An empty array
+ * leaves the directive out, so `save: []` gives a server its default save points.
+ */
 export type Options = { [directive: string]: string | number | readonly (string | number)[] };
 
 export type Exit = { code: number | null; signal: NodeJS.Signals | null };
@@ -181,7 +184,10 @@ export async function defaultPorts(options: Options): Promise<Options> {
   return { port: "auto", "shard-owners-port": block.first };
 }
 
-/** Starts our server, or what ZEROHOP_TEST_SUBJECT puts in its place. */
+/**
+ * Starts our server, or what ZEROHOP_TEST_SUBJECT puts in its place. Like the Redis beside it, it
+ * has no save points unless the test names `save` or a configuration file.
+ */
 export async function startZeroHop(options: Options = {}, launch: Launch = {}): Promise<Server> {
   if (subjectRedis !== undefined) {
     const known = Object.entries(options).filter(([name]) => !OURS_ONLY.includes(name));
@@ -206,7 +212,7 @@ export async function startZeroHop(options: Options = {}, launch: Launch = {}): 
   const started = await startProcess(
     program ?? node,
     [...command, main, ...(launch.configFile === undefined ? [] : [launch.configFile])],
-    launch.configFile === undefined ? { ...withPort, threads } : withPort,
+    launch.configFile === undefined ? { save: "", ...withPort, threads } : withPort,
     { ...testVariables, ...environment, ...launch.environment },
   );
   if (Object.keys(launch).length === 0 && !isOnRelease) assertIoPath(started);
@@ -310,7 +316,7 @@ export function commandLine(options: Options): string[] {
   const args: string[] = [];
   for (const [name, value] of Object.entries(options)) {
     const values = Array.isArray(value) ? value : [value];
-    args.push(`--${name}`, ...values.map(String));
+    if (values.length > 0) args.push(`--${name}`, ...values.map(String));
   }
   return args;
 }

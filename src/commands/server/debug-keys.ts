@@ -7,13 +7,14 @@ import { keySlot } from "../../base/crc16.ts";
 import { int64, int64ToNumber, isInt32 } from "../../base/int64.ts";
 import { checkHeap } from "../../keyspace/check/heap-check.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { eachKey, keyDigest } from "../../keyspace/dataset-digest.ts";
 import { Digest } from "../../keyspace/digest.ts";
 import { NO_COMMAND } from "../../keyspace/effects.ts";
 import { NO_EXPIRY_MS } from "../../keyspace/record-writer.ts";
 import { CHUNK_BYTES_MAX, SLOTS, UNIT_BYTES } from "../../limits.ts";
 import { NO_SUCH_KEY, OOM, unknownSubcommandOrArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { eachRecord, eachSegment, segmentInfo } from "../../structures/table-walks.ts";
+import { eachSegment, segmentInfo } from "../../structures/table-walks.ts";
 import { countOrReply, int64OrReply } from "../core/integer-arguments.ts";
 import type { Session } from "../core/session.ts";
 import { savedLength } from "../generic/dump.ts";
@@ -95,29 +96,16 @@ function replyStringLengths(db: Database, args: Args, reply: Reply): void {
 
 const EXPIRES = latin1Bytes("!!expire!!");
 
-function mixValue(db: Database, p: number, digest: Digest): void {
-  db.typeOf(p).digest(db, p, digest);
+function withExpiry(db: Database, p: number, digest: Digest): Digest {
   if (db.expiryOf(p) !== 0) digest.add(EXPIRES);
+  return digest;
 }
 
 function addDatabase(db: Database, all: Digest): void {
   const index = new Uint8Array(4);
   new DataView(index.buffer).setUint32(0, db.index);
   all.mix(index);
-  const last = SLOTS - 1;
-  for (
-    let slot = db.tables.nextSlot(0, last);
-    slot <= last;
-    slot = db.tables.nextSlot(slot + 1, last)
-  ) {
-    eachRecord(db.store.table, db.tables.rootOf(slot), (p) => {
-      const digest = new Digest();
-      const at = db.keyAt(p);
-      digest.mix(db.bytesOf(p).slice(at, at + db.keyLength(p)));
-      mixValue(db, p, digest);
-      all.add(digest.bytes);
-    });
-  }
+  eachKey(db, (p) => all.add(withExpiry(db, p, keyDigest(db, p)).bytes));
 }
 
 function replyDigest(db: Database, _args: Args, reply: Reply): void {
@@ -131,8 +119,8 @@ function replyValueDigests(db: Database, args: Args, reply: Reply): void {
   for (let i = KEY; i < args.count; i++) {
     const digest = new Digest();
     const p = db.find(args, i);
-    if (p !== 0) mixValue(db, p, digest);
-    reply.simple(digest.text);
+    if (p !== 0) db.typeOf(p).digest(db, p, digest);
+    reply.simple((p === 0 ? digest : withExpiry(db, p, digest)).text);
   }
 }
 

@@ -1,8 +1,8 @@
 /** SHUTDOWN. */
 
 import type { Args } from "../../base/args.ts";
-import { savesSnapshots } from "../../config/keeping.ts";
 import type { Config } from "../../config/config.ts";
+import { savesSnapshots } from "../../config/keeping.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { hasToken, valkeyOnly } from "../core/availability.ts";

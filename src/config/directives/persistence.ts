@@ -32,6 +32,14 @@ export const PERSISTENCE: readonly DirectiveSpec[] = [
       "With an append-only file and no save points, still saves a snapshot at a shutdown. A failure does not prevent the shutdown.",
   },
   {
+    name: "refuse-conflicting-files",
+    type: yesNo,
+    default: "no",
+    set: "fixed",
+    summary:
+      "Refuses a start that would load only one of the snapshot and the append-only file, although the other may have further writes. On in a store, in a folder's server, and where an image turns appendonly on.",
+  },
+  {
     name: "rdb-skip-unsupported",
     type: yesNo,
     default: "no",

@@ -24,6 +24,8 @@ export async function openReplicaStore(
       replReconnectMaxMs: reconnect?.maxMs,
       ...primary,
       ...directives,
+      // The primary has the data, and only a snapshot lets a replica resume after a crash.
+      appendonly: directives.appendonly ?? false,
     },
     commands,
   );

@@ -12,12 +12,11 @@ import { errorText, toPath } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/files/disk.ts";
 import { hasAddress } from "../../env/files/folder-address.ts";
 import { MemoryDisk } from "../../env/files/memory-disk.ts";
-import { warnApplication } from "../../env/log.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
 import { RETRY_MS } from "../../journal/aof/append-file.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
-import { ignoredLogWarning } from "../../node/folder-log.ts";
+import { checkLogHasManifest, setOutdatedLogAside } from "../../node/folder-log.ts";
 import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
 import { StartError } from "../../node/start-error.ts";
@@ -206,10 +205,15 @@ export class StoreNode {
   private load(): string | null {
     const { context, persistence } = this.handle.server;
     const { config } = context;
-    const warning = ignoredLogWarning(config);
-    if (warning !== null) warnApplication(warning);
     if (config.text(config.appendOnly ? "appenddirname" : "dbfilename") === "") return null;
-    return this.finish((done) => persistence.load(done));
+    try {
+      setOutdatedLogAside(config);
+      if (config.appendOnly) checkLogHasManifest(config);
+    } catch (error) {
+      return error instanceof StartError ? toPath(error.message) : errorText(error);
+    }
+    const problem = this.finish((done) => persistence.load(done));
+    return problem && toPath(problem);
   }
 
   /** Called when the process exits without `close`. */

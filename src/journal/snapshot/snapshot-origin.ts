@@ -1,11 +1,9 @@
 /**
- * Startup loads the append-only file and ignores the snapshot beside it. That is correct only if
- * the server that wrote the snapshot also wrote the log, so each snapshot records whether its
- * server kept a log.
+ * What the head of a snapshot says about the server that wrote it. A start that loads the
+ * append-only file may ignore the snapshot of a server that also wrote the log, so each snapshot
+ * records whether its server kept one.
  */
 import { RdbFileReader } from "../../rdb/file.ts";
-import { keepSnapshot } from "../kept-files.ts";
-import type { JournalDeps } from "../log/journal-deps.ts";
 import { LOGGED_AUX_FIELD } from "./rdb-file.ts";
 
 /** The aux fields that identify the snapshot's server lie within this many bytes. */
@@ -16,44 +14,22 @@ export const HEAD_BYTES = 512;
  */
 const EARLIER_RELEASE = /^REDIS00(?:09|10|11).{1,2}redis-ver.7\.4\.2/s;
 
-export function isOfLoggingServer(head: Uint8Array): boolean {
-  const file = new RdbFileReader();
-  file.open(head, new DataView(head.buffer), 0, head.length);
-  while (file.next() === "aux") if (file.name === LOGGED_AUX_FIELD) return file.value === "1";
-  return EARLIER_RELEASE.test(String.fromCharCode(...head));
-}
+export type Origin = {
+  /** False also if the file does not say, as Redis's do not. */
+  readonly hadLog: boolean;
+  /** The second in which the snapshot began, in Unix milliseconds; 0 if the file does not say. */
+  readonly begunMs: number;
+};
 
-/** Warns if another server has written a newer snapshot, and protects it from being overwritten. */
-export function checkSnapshotBeside(
-  parts: JournalDeps,
-  log: readonly string[],
-  done: () => void,
-): void {
-  const { context, disk, pathOf } = parts;
-  const name = context.config.text("dbfilename");
-  const timeOf = (path: string): number => disk.modifiedMs?.(path) ?? 0;
-  const isNewer = name !== "" && timeOf(pathOf(name)) > Math.max(...log.map(timeOf));
-  const opened = isNewer ? disk.openInput(pathOf(name)) : null;
-  const warn = (where: string): void => {
-    parts.hosting.alert(
-      context,
-      `Another server has written ${name} after the last write to the append-only file. Only the ` +
-        `append-only file is loaded. ${where}. To load it instead, stop this server, put it back ` +
-        `as ${name}, and move ${context.config.text("appenddirname")} away.`,
-    );
-    done();
+export function originOf(head: Uint8Array): Origin {
+  const file = new RdbFileReader();
+  const fields = new Map<string, string>();
+  file.open(head, new DataView(head.buffer), 0, head.length);
+  while (file.next() === "aux") fields.set(file.name, file.value);
+  const logged = fields.get(LOGGED_AUX_FIELD);
+  return {
+    hadLog:
+      logged === undefined ? EARLIER_RELEASE.test(String.fromCharCode(...head)) : logged === "1",
+    begunMs: 1000 * Number(fields.get("ctime") ?? 0),
   };
-  if (opened === null) done();
-  else if (!opened.ok) warn(`The snapshot cannot be read (${opened.error})`);
-  else {
-    const head = new Uint8Array(HEAD_BYTES);
-    opened.file.read(head, (bytes) => {
-      opened.file.close();
-      if (isOfLoggingServer(head.slice(0, bytes))) done();
-      else
-        keepSnapshot(parts, (path, error) =>
-          warn(error === null ? `The snapshot is kept as ${path}` : `Copy the snapshot (${error})`),
-        );
-    });
-  }
 }
