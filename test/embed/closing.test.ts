@@ -130,7 +130,12 @@ async function orphan(t: TestContext, options: object, program = ""): Promise<St
 
 test("once the creator is closed, appendonly is refused, and save and dir work", async (t) => {
   const dir = folder(t);
-  const store = open({ dir: folder(t), appendonly: false, save: "", enableProtectedConfigs: "yes" });
+  const store = open({
+    dir: folder(t),
+    appendonly: false,
+    save: "",
+    enableProtectedConfigs: "yes",
+  });
   const program = `post(); await new Promise((go) => parentPort.once("message", go));
     let answer;
     try { answer = store.call("CONFIG", "SET", "appendonly", "yes"); }
