@@ -12,7 +12,7 @@ import { shownAddress } from "../topology/client-address.ts";
 import { type ClusterRow, clientPort, type FormerCluster } from "../topology/cluster-map.ts";
 import { SLOT_STABLE, slotRow } from "../topology/slot-map.ts";
 import { NODE_FAIL, NODE_HANDSHAKE, NODE_MYSELF } from "./bus/packet.ts";
-import { type Element, ElementReader } from "./element-reader.ts";
+import { type Element, ElementSplitter } from "./element-splitter.ts";
 import type { MigrationParts } from "./migration/migrations.ts";
 import type { SlotRows } from "./slot-rows.ts";
 import { parseNodesConf, type SavedNode } from "./state/nodes-conf.ts";
@@ -98,7 +98,7 @@ export class FormerLink {
   }
 
   #handlerOf(link: Link, member: ClusterRow): LinkHandler {
-    const reader = new ElementReader();
+    const reader = new ElementSplitter();
     const isInUse = (): boolean => this.#link === link && this.#rows.former !== undefined;
     const close = (): void => {
       if (this.#link === link) this.#close();

@@ -30,7 +30,7 @@
 
 import { assert, verify } from "../base/assert.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
-import { compareRanks, type Rank } from "../replication/rank.ts";
+import { compareRanks, type Rank, SOURCE_OFFSET } from "../replication/rank.ts";
 import type { LeaseEnd } from "../topology/lease.ts";
 import { type AwaitedMembers, awaitedMembers } from "./awaited-members.ts";
 import { Lease, type LeaseTimes } from "./lease.ts";
@@ -509,8 +509,7 @@ export class Election {
       "a candidate's vote is not saved",
     );
     const own = this.host.rank();
-    // By the time of the vote, the followers of a busy primary are past any offset that it names.
-    const rank = this.host.isSource ? { ...own, offset: Number.MAX_SAFE_INTEGER } : own;
+    const rank = this.host.isSource ? { ...own, offset: SOURCE_OFFSET } : own;
     if (this.phase === "preCandidate") {
       this.broadcast({ verb: "PREVOTE", epoch: this.highestEpoch + 1, rank });
     } else if (this.isSucceeding) this.broadcast({ verb: "SUCCEED", epoch: this.epoch });

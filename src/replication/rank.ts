@@ -17,6 +17,12 @@ const UNMEASURED = {
   complete: 3,
 } as const;
 
+/**
+ * The offset that a primary claims when it stands again. Its followers have only what it has sent,
+ * but by the time of the vote they are past any real offset that it names.
+ */
+export const SOURCE_OFFSET: number = Number.MAX_SAFE_INTEGER;
+
 export type Rank = {
   /** The epoch or term of the primary whose history the data belongs to; 0 for none. */
   readonly generation: number;

@@ -22,7 +22,7 @@ const EXACT_DIGITS_MAX = 15;
 export function takeValue(reply: Reply): LuaValue {
   try {
     claim(reply.length + reply.sharedBytes);
-    return new ReplyReader(reply).value();
+    return new LuaReplyReader(reply).value();
   } finally {
     reply.discard();
   }
@@ -36,7 +36,7 @@ export function errorTable(text: string): LuaTable {
   return table;
 }
 
-class ReplyReader {
+class LuaReplyReader {
   readonly #reply: Reply;
   #at = 0;
   /** Pieces beside the buffer that have been read. */

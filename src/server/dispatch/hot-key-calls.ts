@@ -5,7 +5,7 @@ import type { Command } from "../../commands/core/command.ts";
 import { KeyList } from "../../commands/core/key-specs.ts";
 import { BIG_ARGUMENT_BYTES } from "../../limits.ts";
 import { ALL, CPU, type HotKeys, SAMPLED, SELECTED } from "../../observe/hot-keys.ts";
-import { requestBytes } from "../../protocol/request-bytes.ts";
+import { requestSize } from "../../protocol/request-size.ts";
 import type { ThreadContext } from "../context.ts";
 
 export class HotKeyCalls {
@@ -27,7 +27,7 @@ export class HotKeyCalls {
     const { random, store } = this.context;
     if (active === null || !active.isActive(store.clock.unixMs)) return;
     const usec = Math.max(0, ms * 1000);
-    const bytes = requestBytes(args) + Math.max(0, replyBytes);
+    const bytes = requestSize(args) + Math.max(0, replyBytes);
     if (!isNested) active.addTotal(ALL, usec, bytes);
     keys.clear();
     if (command.hasKeys) command.keyPositions(args, keys);

@@ -12,7 +12,7 @@ import { headsOfBigs } from "../../observe/slow-log.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { COMPLETE, FAILED, NO_ROOM, OVER_LIMIT, type ParserLimits } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { requestBytes } from "../../protocol/request-bytes.ts";
+import { requestSize } from "../../protocol/request-size.ts";
 import { FAST_ARGS_MAX, ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.ts";
 import type { ThreadContext } from "../context.ts";
 import { breakTransaction, endAsking } from "../dispatch/admission.ts";
@@ -188,7 +188,7 @@ export class RequestRunner {
           session.waits.stopHere(outcome);
           return false;
         }
-        this.dispatcher.measured(session, args, bigHeads, requestBytes(args), sizeOf(reply) - sent);
+        this.dispatcher.measured(session, args, bigHeads, requestSize(args), sizeOf(reply) - sent);
       }
     }
     parser.finish();

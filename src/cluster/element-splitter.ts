@@ -2,7 +2,7 @@
 
 export type Element = { readonly mark: string; readonly bytes: Buffer };
 
-export class ElementReader {
+export class ElementSplitter {
   #chunks: Buffer[] = [];
   #size = 0;
   /** Bytes that the next element needs at least. */
