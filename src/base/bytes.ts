@@ -298,13 +298,19 @@ export function latin1Bytes(text: string): Uint8Array {
   return bytes;
 }
 
-const HEX = "0123456789abcdef";
+/** A binary string of these bytes, or of this text in UTF-8. */
+export function toBinary(text: string | Uint8Array): string {
+  return Buffer.from(text).toString("latin1");
+}
+
+/** The text that a binary string holds in UTF-8. */
+export function fromBinary(binary: string): string {
+  return Buffer.from(binary, "latin1").toString();
+}
 
 /** Lower-case hexadecimal, two characters a byte. */
 export function toHex(buf: Uint8Array, start: number, end: number): string {
-  let text = "";
-  for (let i = start; i < end; i++) text += HEX[buf[i]! >> 4]! + HEX[buf[i]! & 15]!;
-  return text;
+  return Buffer.from(buf.subarray(start, end)).toString("hex");
 }
 
 /** The value of a hexadecimal digit's character code, or -1. */

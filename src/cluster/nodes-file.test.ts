@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latin1Bytes } from "../base/bytes.ts";
-import { sha1Hex } from "../base/sha1.ts";
+import { sha1Hex } from "../env/sha1.ts";
 import { lastSaved } from "./nodes-file.ts";
 
 const BASE = "base\n";

@@ -9,9 +9,9 @@
 
 import { latin1Bytes } from "../base/bytes.ts";
 import { mark } from "../base/mark.ts";
-import { sha1Hex } from "../base/sha1.ts";
 import type { Disk, DiskFile, Done, Opened } from "../env/files/disk.ts";
 import { saveFile } from "../env/files/save-file.ts";
+import { sha1Hex } from "../env/sha1.ts";
 import type { Save } from "./state/host.ts";
 
 const RECORDS_MAX = 100;

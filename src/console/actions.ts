@@ -1,4 +1,5 @@
 /** What a visitor can have done: single commands, and the cluster tool's plans. */
+import { fromBinary, toBinary } from "../base/bytes.ts";
 import { livePrimaries, type Member, memberById, type View } from "../client/cluster-view.ts";
 import { blocks, CommandInfo, type Info, keysOf, STATEFUL } from "../client/command-info.ts";
 import type { Peers } from "../client/peers.ts";
@@ -61,9 +62,7 @@ export async function runCommand(
   syntax: Words,
   { node, line, confirmed }: Api["command"][0],
 ): Promise<Api["command"][1]> {
-  const words = syntax
-    .split(Buffer.from(line).toString("latin1"))
-    ?.map((word) => Buffer.from(word, "latin1"));
+  const words = syntax.split(toBinary(line))?.map((word) => Buffer.from(word, "latin1"));
   if (!words?.length) throw new Denial(STATUS.bad, "Invalid argument(s)");
   const info = new CommandInfo(await peers.call(view.seed, "COMMAND", "INFO", words[0]!)).of(words);
   if (info.marks.size === 0)
@@ -81,7 +80,7 @@ export async function runCommand(
     nodes.map(async ({ name, address }) => {
       const reply = await peers.ask(address, ...words);
       const format = reply.mark === "$" && HARMLESS.test(info.name) ? "raw" : "formatted";
-      const text = Buffer.from(show(reply, format, quote), "latin1").toString();
+      const text = fromBinary(show(reply, format, quote));
       return {
         node: name,
         text:

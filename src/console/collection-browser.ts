@@ -3,10 +3,11 @@
  * again. A row's reference is a digest and the cursor of its page, so it is short whatever the row
  * holds.
  */
-import { sha1Hex } from "../base/sha1.ts";
+
 import type { Word } from "../client/connection.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, itemsOf, stringOf } from "../client/reply-values.ts";
+import { sha1Hex } from "../env/sha1.ts";
 
 export const PAGE = 100;
 /** One request of a search reads this many pages at most. */

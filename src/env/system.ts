@@ -2,12 +2,14 @@
  * The real outside world: clock, random numbers, timers and waiting of Node. The only file of the
  * core's world that touches them.
  */
+
 import { performance as ownPerformance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { resourceLimits } from "node:worker_threads";
 import { checkAllocationsWith } from "../base/allocate.ts";
+import { fromBinary } from "../base/bytes.ts";
 import { Random } from "../base/random.ts";
 import { entropy } from "./entropy.ts";
 import type { Clock, LoopUse, RandomSource, Timers } from "./env.ts";
@@ -185,7 +187,7 @@ export function bufferBytes(): number {
 
 /** What a list of processes shows, as far as there is room. Of the main thread only. */
 export function setProcessTitle(title: string): void {
-  process.title = Buffer.from(title, "latin1").toString("utf8");
+  process.title = fromBinary(title);
 }
 
 const neverWoken = new Int32Array(new SharedArrayBuffer(4));

@@ -5,6 +5,7 @@
  */
 
 import type { User } from "../acl/user.ts";
+import { toBinary } from "../base/bytes.ts";
 import { DEFAULT_USER } from "../commands/connection/client-names.ts";
 import type { UsersHost } from "../commands/core/hosts/server.ts";
 import type { HttpHeaders } from "../env/sockets/http/link-http.ts";
@@ -72,7 +73,7 @@ export class Access {
     if (this.last?.token === token && this.last.serial === serial) return this.last.login;
     let login = userOf(users, token);
     // `fetch` sends a header in Latin-1, while a password is usually stored in UTF-8.
-    const recoded = Buffer.from(token).toString("latin1");
+    const recoded = toBinary(token);
     if (login.user === null && recoded !== token) login = userOf(users, recoded);
     this.last = { token, serial, login };
     return login;

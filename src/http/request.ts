@@ -1,4 +1,5 @@
 /** Turns the path and the body of a request into commands. */
+import { toBinary } from "../base/bytes.ts";
 import { REST_VALUES_MAX } from "../limits.ts";
 import { Refusal } from "./refusal.ts";
 
@@ -113,7 +114,7 @@ function commandsOf(body: Buffer, isBatch: boolean): Words[] | string {
         literals ??= literalsOf(text, isBatch ? 2 : 1);
         words[i] = literals.next().value;
       }
-      if (!isAscii) words[i] = Buffer.from(words[i], "utf8").toString("latin1");
+      if (!isAscii) words[i] = toBinary(words[i]);
     }
   }
   return commands;

@@ -1,4 +1,5 @@
 /** The normal form of numbers and strings. Strings are binary: one character per byte of UTF-8. */
+import { fromBinary, toBinary } from "../base/bytes.ts";
 import { escapeText } from "../base/text.ts";
 
 /** The letters that may follow a backslash, except `u`, and the characters they stand for. */
@@ -28,14 +29,6 @@ export function floatText(x: number): string {
   return Number.isInteger(x) ? `${x}.0` : String(x);
 }
 
-export function encodeUtf8(text: string): string {
-  return Buffer.from(text).toString("latin1");
-}
-
-export function decodeUtf8(binary: string): string {
-  return Buffer.from(binary, "latin1").toString();
-}
-
 /** The length of the multi-byte UTF-8 sequence at `at`, or 0 if it is invalid. */
 export function sequenceLength(source: Uint8Array, at: number, end: number): number {
   const first = source[at]!;
@@ -51,5 +44,5 @@ export function sequenceLength(source: Uint8Array, at: number, end: number): num
 export const NOT_UTF8 = "Couldn't parse as UTF-8 string";
 
 export function isUtf8(binary: string): boolean {
-  return !/[\x80-\xff]/.test(binary) || encodeUtf8(decodeUtf8(binary)) === binary;
+  return !/[\x80-\xff]/.test(binary) || toBinary(fromBinary(binary)) === binary;
 }

@@ -1,5 +1,7 @@
 /** Finds the matches of a path by scanning a document's bytes. */
+
 import type { ByteRange } from "../base/byte-range.ts";
+import { fromBinary } from "../base/bytes.ts";
 import { orReason, refuse } from "../base/refuse.ts";
 import { JSON_MATCHES_MAX } from "../limits.ts";
 import { OPEN_ARRAY, OPEN_OBJECT, opens, QUOTE } from "./characters.ts";
@@ -20,7 +22,6 @@ import {
   valueEnd,
 } from "./read.ts";
 import { Regex } from "./regex.ts";
-import { decodeUtf8 } from "./scalars.ts";
 import { ITEM_COST, WorkBudget } from "./work-budget.ts";
 
 type Value = { readonly doc: ByteRange; readonly at: number };
@@ -178,9 +179,9 @@ class Selector {
       return false;
     const source = stringAt(pattern.doc, pattern.at);
     this.#regexes ??= new Map();
-    const regex = this.#regexes.get(source) ?? new Regex(decodeUtf8(source), this.#budget);
+    const regex = this.#regexes.get(source) ?? new Regex(fromBinary(source), this.#budget);
     this.#regexes.set(source, regex);
-    return regex.test(decodeUtf8(stringAt(text.doc, text.at)));
+    return regex.test(fromBinary(stringAt(text.doc, text.at)));
   }
 }
 

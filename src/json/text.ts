@@ -6,7 +6,7 @@
  * `JSON.parse` would lose `1.0`, integers beyond 2^53 and the order of numeric names.
  */
 import { type ByteRange, scratchRange } from "../base/byte-range.ts";
-import { hexDigit, latin1 } from "../base/bytes.ts";
+import { hexDigit, latin1, toBinary } from "../base/bytes.ts";
 import { reasonOf, refuse } from "../base/refuse.ts";
 import { claim } from "../base/working-memory.ts";
 import { JSON_BYTES_MAX, JSON_DEPTH_MAX } from "../limits.ts";
@@ -35,7 +35,6 @@ import { EXACT_DIGITS, firstChild, membersAt, NONE, nextChild, valueEnd } from "
 import {
   ESCAPE_LETTERS,
   ESCAPED,
-  encodeUtf8,
   escapeString,
   floatText,
   NOT_UTF8,
@@ -226,7 +225,7 @@ class Normalizer {
       if ((low & 0xfc00) !== 0xdc00) this.#fail(lone, end - 1);
       text += String.fromCharCode(low);
     }
-    this.#replace(at, end, unit < 128 ? escapeString(text) : encodeUtf8(text));
+    this.#replace(at, end, unit < 128 ? escapeString(text) : toBinary(text));
     return end;
   }
 

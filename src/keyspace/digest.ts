@@ -1,5 +1,5 @@
 import { toHex } from "../base/bytes.ts";
-import { sha1 } from "../base/sha1.ts";
+import { sha1 } from "../env/sha1.ts";
 
 /**
  * Redis's digest of a dataset, 20 bytes. `add` combines hashes by exclusive or, so the order of

@@ -9,7 +9,7 @@
  */
 
 import { latin1Bytes } from "../base/bytes.ts";
-import { sha1Hex } from "../base/sha1.ts";
+import { sha1Hex } from "../env/sha1.ts";
 
 /** The lineage of data that came from a backup, a single server or an earlier release. */
 export const INHERITED = "inherited";

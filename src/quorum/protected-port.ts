@@ -1,25 +1,22 @@
 /** Protected mode on the quorum port, where only a secret or a certificate identifies a member. */
+import { hostOf, normalIp } from "../base/ip-address.ts";
 import type { Config } from "../config/config.ts";
 import type { Roster } from "../config/roster.ts";
 import { isLocalAddress } from "../server/session/protected-mode.ts";
 
-const IPV4 = /^[\d.]+$/;
-
-/** Normalizes an address: its zone, case and zeros. */
-function canonical(host: string): string {
-  const bare = host.replace(/%.*/, "").replace(/^::ffff:(?=[\d.]+$)/i, "");
-  const url = `http://[${bare}]`;
-  return URL.canParse(url) ? new URL(url).hostname : bare;
+/** One text for each IP address, without its zone. Null for a host name. */
+function ipOf(host: string): string | null {
+  return normalIp(host.replace(/%.*/, "").replace(/^::ffff:(?=[\d.]+$)/i, ""));
 }
 
 /** `remote` is an address with its port. */
 export function admitsToQuorum(config: Config, { members }: Roster, remote: string): boolean {
   const isProtected = config.text("quorum-secret") === "" && !config.flag("tls-quorum");
   if (!config.protectedMode || !isProtected || isLocalAddress(remote)) return true;
-  const from = canonical(remote.replace(/:\d+$/, "").replace(/^\[|\]$/g, ""));
+  const from = ipOf(hostOf(remote));
   return members.some(({ host }) => {
     // A host name may resolve to any address, and to a different one after a restart.
-    if (!IPV4.test(host) && !host.includes(":")) return host !== "localhost";
-    return canonical(host) === from;
+    if (!/^[\d.]+$|:/.test(host)) return host !== "localhost";
+    return from !== null && ipOf(host) === from;
   });
 }

@@ -4,6 +4,7 @@
  */
 
 import { latin1Bytes } from "../base/bytes.ts";
+import { hostOf } from "../base/ip-address.ts";
 import type {
   ReplicaOptions,
   ReplicaState,
@@ -67,7 +68,7 @@ export class Replica implements LogReader, Downstream {
   get address(): string {
     const { client, options } = this;
     if (options.address !== "") return options.address;
-    return client.remote.slice(0, client.remote.lastIndexOf(":")).replace(/^\[|\]$/g, "");
+    return hostOf(client.remote);
   }
 
   /** The name used in log messages. */

@@ -4,9 +4,9 @@
  */
 
 import { latin1Bytes } from "../base/bytes.ts";
-import { sha1Hex } from "../base/sha1.ts";
 import { stripEnd } from "../base/text.ts";
 import type { Target } from "../config/target.ts";
+import { sha1Hex } from "../env/sha1.ts";
 import { STEPS, spend } from "../lua/budget.ts";
 import { LuaError } from "../lua/errors.ts";
 import { type Library, libraryTable } from "../lua/library/library.ts";

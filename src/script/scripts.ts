@@ -8,8 +8,8 @@
  */
 import type { ViewedRange } from "../base/byte-range.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
-import { sha1Hex } from "../base/sha1.ts";
 import type { ScriptCounts } from "../commands/core/hosts/scripting.ts";
+import { sha1Hex } from "../env/sha1.ts";
 import {
   rangeOf,
   SIDE_EVAL_SCRIPTS,

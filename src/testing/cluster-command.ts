@@ -1,4 +1,5 @@
 /** `zerohop cluster`: the kit's cluster on known ports, until Ctrl-C. */
+import { toBinary } from "../base/bytes.ts";
 import { nearest } from "../base/nearest.ts";
 import { findDirective } from "../config/table.ts";
 import { camelCase } from "../embed/options.ts";
@@ -20,20 +21,20 @@ const DEFAULTS: ClusterOptions = {
 /** `program` is the server's executable. */
 export async function runLocalCluster(words: readonly string[], program: string): Promise<void> {
   const terminal = systemTerminal(words);
-  const binary = (text: string): string => Buffer.from(text).toString("latin1");
+
   let options = DEFAULTS;
   try {
     options = optionsOf(words);
     const cluster = await startCluster(options, program, globalThis, "service");
     const ended = endSignal();
     const notes = syncNote(options) + (words.includes("--port") ? portNote(options, cluster) : "");
-    terminal.print(binary(notes + welcome(cluster, await cluster.describe(), options)));
+    terminal.print(toBinary(notes + welcome(cluster, await cluster.describe(), options)));
     await ended;
     await cluster.stop();
   } catch (error) {
     const { message } = error as Error;
     const text = message.replace(/^OPTION (?=[\w-]+:)/, "--").replace(/^OPTION /, "");
-    terminal.complain(binary(`zerohop cluster: ${text}${portHint(message, options)}\n`));
+    terminal.complain(toBinary(`zerohop cluster: ${text}${portHint(message, options)}\n`));
     terminal.exit(message.startsWith("OPTION") ? 2 : 1);
   }
 }

@@ -5,6 +5,7 @@
 
 import { APPLICATION } from "../acl/users.ts";
 import { StoreError } from "../api/errors.ts";
+import { toBinary } from "../base/bytes.ts";
 import { serverCommands } from "../commands/all.ts";
 import type { CommandTable } from "../commands/core/table.ts";
 import type { Config } from "../config/config.ts";
@@ -148,7 +149,7 @@ export class LocalRunner implements Runner {
     this.outer = notingDials(outer);
     this.nodesFile = nodesFile;
     this.hasFiles = dir !== null;
-    this.dir = host.resolvePath(host.cwd, Buffer.from(dir ?? ".").toString("latin1"));
+    this.dir = host.resolvePath(host.cwd, toBinary(dir ?? "."));
     lockedDisk.makeFolder(this.dir);
     this.world = {
       clock: time.clock,
@@ -389,7 +390,7 @@ export class LocalRunner implements Runner {
 }
 
 export function configOf(words: readonly string[], host: SystemConfigHost): Config {
-  const argv = words.map((word) => Buffer.from(word).toString("latin1"));
+  const argv = words.map((word) => toBinary(word));
   const loaded = load({ ...host, argv, env: {} }, () => "needs a process of its own");
   if (loaded.kind !== "start") {
     throw new StoreError(`OPTION ${loaded.message.replace(/^zerohop: (command line: )?/, "")}`);

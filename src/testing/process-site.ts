@@ -1,5 +1,7 @@
 /** Servers in processes of their own: `process: true`. */
+
 import { StoreError } from "../api/errors.ts";
+import { toBinary } from "../base/bytes.ts";
 import { UNRESTRICTED } from "../config/target.ts";
 import { noteKitListener } from "../env/kit-listeners.ts";
 import { systemNetwork } from "../env/network.ts";
@@ -47,7 +49,7 @@ class ProcessRunner implements Runner {
   async start(words: readonly string[]): Promise<void> {
     const option = (name: string): string =>
       words.findLast((_, at) => words[at - 1] === name) ?? "";
-    const password = Buffer.from(option("--requirepass")).toString("latin1");
+    const password = toBinary(option("--requirepass"));
     this.login = [];
     if (password !== "") this.login.push(["AUTH", password]);
     if (option("--target") !== "") this.login.push(["HELLO", 2, "SETNAME", UNRESTRICTED]);

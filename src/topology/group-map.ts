@@ -5,9 +5,9 @@
  */
 
 import { equalBytes, latin1Bytes } from "../base/bytes.ts";
-import { sha1Hex } from "../base/sha1.ts";
 import { hostAndPort, type Roster } from "../config/roster.ts";
 import type { Clock } from "../env/env.ts";
+import { sha1Hex } from "../env/sha1.ts";
 import { SCOPES_MAX } from "../limits.ts";
 import { LEASE_DOUBLES, leaseLeftMs } from "./lease.ts";
 

@@ -4,7 +4,7 @@
  * `REPLCONF zerohop-owners`. The first TLS port follows if there is one.
  */
 import { latin1Bytes } from "../base/bytes.ts";
-import { sha1Hex } from "../base/sha1.ts";
+import { sha1Hex } from "../env/sha1.ts";
 import { PORT_MAX } from "../limits.ts";
 
 /** The owners of another process. */

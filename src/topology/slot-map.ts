@@ -7,6 +7,7 @@
  * becomes of a request is decided in `redirect.ts`, for all modes alike.
  */
 
+import { hostOf } from "../base/ip-address.ts";
 import type { Config, EndpointType } from "../config/config.ts";
 import { CLUSTERDOWN, CLUSTERDOWN_UNBOUND, moved } from "../protocol/errors.ts";
 import { isIpv6 } from "./client-address.ts";
@@ -155,7 +156,7 @@ export class Topology {
     if (forClients !== "") return forClients;
     if (this.config.announceIp !== "") return this.config.announceIp;
     if (this.boundAddress !== "") return this.boundAddress;
-    return viewer.isUnix ? "127.0.0.1" : addressOf(viewer.local);
+    return viewer.isUnix ? "127.0.0.1" : hostOf(viewer.local);
   }
 
   /** Empty if none is announced. */
@@ -186,10 +187,4 @@ export class Topology {
   get generation(): number {
     return this.config.generation + this.siteChanges;
   }
-}
-
-/** "127.0.0.1:6379" and "[::1]:6379" without the port and the brackets. */
-function addressOf(local: string): string {
-  const host = local.slice(0, local.lastIndexOf(":"));
-  return host.startsWith("[") ? host.slice(1, -1) : host;
 }

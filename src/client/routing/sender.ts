@@ -1,5 +1,5 @@
 /** Turns commands into errands: finds their keys, and splits those that span slots or nodes. */
-import { sha1Hex } from "../../base/sha1.ts";
+import { sha1Hex } from "../../env/sha1.ts";
 import { ConnectionError, ReplyError } from "../client-errors.ts";
 import {
   blocks,

@@ -2,6 +2,7 @@
 
 import type { Args } from "../../base/args.ts";
 import { cString } from "../../base/bytes.ts";
+import { hostOf } from "../../base/ip-address.ts";
 import { ARGUMENT_SHOWN_BYTES_MAX } from "../../limits.ts";
 import {
   CLASS_MASTER,
@@ -48,7 +49,7 @@ const TEXTS: Readonly<Record<string, (client: ClientRow) => string>> = {
   NAME: (client) => client.name,
   "LIB-NAME": (client) => client.libName,
   "LIB-VER": (client) => client.libVersion,
-  IP: (client) => client.remote.replace(/^\[|\]?:\d+$/g, ""),
+  IP: (client) => hostOf(client.remote),
 };
 /** The filters that NOT- can invert. */
 const INVERTIBLE = [...Object.keys(TEXTS), "ID", "TYPE", "USER", "DB", "FLAGS", "CAPA"];

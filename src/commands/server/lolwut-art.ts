@@ -2,6 +2,7 @@
  * The pictures of LOLWUT, as text in UTF-8 bytes: after Georg Nees, squares that lose their order
  * from row to row, in Braille characters of 2 x 4 dots; and a city at night in grey blocks.
  */
+import { toBinary } from "../../base/bytes.ts";
 import type { RandomSource } from "../../env/env.ts";
 
 const BRAILLE = 0x2800;
@@ -12,15 +13,6 @@ const DOT_BITS: readonly (readonly [number, number])[] = [
   [0x04, 0x20],
   [0x40, 0x80],
 ];
-
-/** Encodes a three-byte UTF-8 character (below U+10000). */
-function utf8(code: number): string {
-  return String.fromCharCode(
-    0xe0 | (code >> 12),
-    0x80 | ((code >> 6) & 0x3f),
-    0x80 | (code & 0x3f),
-  );
-}
 
 class Canvas {
   readonly width: number;
@@ -62,7 +54,8 @@ class Canvas {
     const rows: string[] = [];
     for (let y = 0; y < this.height; y += 4) {
       let row = "";
-      for (let x = 0; x < this.width; x += 2) row += utf8(BRAILLE + this.#group(x, y));
+      for (let x = 0; x < this.width; x += 2)
+        row += toBinary(String.fromCharCode(BRAILLE + this.#group(x, y)));
       rows.push(`${row}\n`);
     }
     return rows.join("");

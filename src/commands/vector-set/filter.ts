@@ -1,5 +1,6 @@
 /** The expressions of VSIM's FILTER, over the top-level fields of an element's attributes. */
 
+import { toBinary } from "../../base/bytes.ts";
 import { refuse } from "../../base/refuse.ts";
 import { strip } from "../../base/text.ts";
 
@@ -123,7 +124,7 @@ function fieldsOf(attributes: string): Fields | null {
   const unescape = (escapes: string): string =>
     escapes[1] !== "u"
       ? escapes
-      : JSON.stringify(Buffer.from(JSON.parse(`"${escapes}"`)).toString("latin1")).slice(1, -1);
+      : JSON.stringify(toBinary(JSON.parse(`"${escapes}"`))).slice(1, -1);
   try {
     const fields = JSON.parse(attributes.replace(/(?:\\u[\da-fA-F]{4})+|\\./g, unescape));
     return typeof fields === "object" && !Array.isArray(fields) ? fields : null;

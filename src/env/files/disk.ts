@@ -26,6 +26,7 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { performance } from "node:perf_hooks";
+import { toBinary } from "../../base/bytes.ts";
 import { errorText, toPath } from "../config-host.ts";
 import { freeInBackground } from "./background-deletion.ts";
 import { openFile, renameFile, unlinkFile } from "./blocked-files.ts";
@@ -311,7 +312,7 @@ function systemDisk(calls: Calls): Disk {
     },
     list(folder) {
       try {
-        return readdirSync(toPath(folder)).map((name) => Buffer.from(name).toString("latin1"));
+        return readdirSync(toPath(folder)).map((name) => toBinary(name));
       } catch (error) {
         const { code } = error as { code?: string };
         return code === "ENOENT" || code === "ENOTDIR" ? [] : null;

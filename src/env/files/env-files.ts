@@ -1,7 +1,9 @@
 /** Finds and reads the `.env` files of a project, for `zerohop run --redirect`. */
+
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { parseEnv } from "node:util";
+import { foldersAbove } from "./paths.ts";
 import { foldersBelow } from "./project-folders.ts";
 
 export type EnvFile = { readonly path: string; readonly variables: NodeJS.ProcessEnv };
@@ -67,10 +69,11 @@ function usualFilesIn(folder: string): EnvFile[] {
 export function envFiles(): EnvFile[] {
   const configured = process.env["DOTENV_CONFIG_PATH"];
   const named = readEnvFiles([...flaggedEnvPaths(), ...(configured ? [configured] : [])]);
-  for (let folder = workingDirectory() || "/"; ; folder = dirname(folder)) {
+  for (const folder of foldersAbove(workingDirectory() || "/")) {
     const found = usualFilesIn(folder);
-    if (found.length > 0 || dirname(folder) === folder) return [...named, ...found];
+    if (found.length > 0) return [...named, ...found];
   }
+  return named;
 }
 
 function namesIn(folder: string): string[] {

@@ -1,17 +1,17 @@
 import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { warnApplication } from "../log.ts";
+import { foldersAbove } from "./paths.ts";
 
 /** A field of each package.json that has it, from the folder `from` upward. */
 export function* manifestFields(
   name: string,
   from: string = process.cwd(),
 ): Iterable<{ path: string; value: unknown }> {
-  for (let folder = from; ; folder = dirname(folder)) {
+  for (const folder of foldersAbove(from)) {
     const path = join(folder, "package.json");
     const value = fieldAt(path, name);
     if (value !== undefined) yield { path, value };
-    if (dirname(folder) === folder) return;
   }
 }
 

@@ -17,6 +17,11 @@ export function absolutePath(...parts: string[]): string {
   return resolve(...parts);
 }
 
+/** A folder and its ancestors, the nearest first. */
+export function foldersAbove(folder: string): string[] {
+  return dirname(folder) === folder ? [folder] : [folder, ...foldersAbove(dirname(folder))];
+}
+
 export function exists(...parts: string[]): boolean {
   return existsSync(resolve(...parts));
 }

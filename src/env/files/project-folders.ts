@@ -1,7 +1,9 @@
 /** The folders of the project that `zerohop run --redirect` runs in. */
+
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { manifestField } from "./manifest-field.ts";
+import { foldersAbove } from "./paths.ts";
 
 /** The search for workspaces finds at most this many folders, the shallowest first. */
 const FOLDERS_MAX = 2000;
@@ -25,11 +27,6 @@ export function foldersBelow(top: string): string[] {
       all.push(...subfolders(all[from]!).slice(0, FOLDERS_MAX - all.length));
   }
   return all;
-}
-
-/** A folder and its ancestors, the nearest first. */
-export function foldersAbove(folder: string): string[] {
-  return dirname(folder) === folder ? [folder] : [folder, ...foldersAbove(dirname(folder))];
 }
 
 /** The root of the monorepo that holds this folder, or null. */

@@ -1,5 +1,7 @@
 /** What a command-line tool has of its process: words, standard streams, a person at a keyboard. */
+
 import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from "node:fs";
+import { toBinary } from "../../base/bytes.ts";
 
 export type Terminal = {
   readonly words: readonly string[];
@@ -71,7 +73,7 @@ async function converse(
   lines.setPrompt(prompt());
   lines.prompt();
   for await (const line of lines) {
-    if (!(await answer(Buffer.from(line, "utf8").toString("latin1")))) break;
+    if (!(await answer(toBinary(line)))) break;
     lines.setPrompt(prompt());
     lines.prompt();
   }

@@ -48,11 +48,6 @@ export type EarlierHost = {
  * `scopes`.
  */
 export const OUTSIDE = "outside";
-/**
- * The note key for a dataset without scopes: `keyOf("")`, precomputed to avoid loading
- * `node:crypto`.
- */
-export const WHOLE_KEY: string = "e3b0c44298fc1c14";
 /** Key prefix for retired notes, so that a scope that is added again does not reuse its note. */
 const RETIRED = "old";
 /** Key prefix for a marker note: the group is not new, even if it has no other note. */
@@ -86,7 +81,7 @@ function isRetired(noteKey: string): boolean {
 
 function partOf(noteKey: string): string {
   const key = noteKey.replace(MARKS, "");
-  return key === WHOLE_KEY || key.startsWith(scopeKey("")) ? OUTSIDE : key;
+  return key === keyOf("") || key.startsWith(scopeKey("")) ? OUTSIDE : key;
 }
 
 export class EarlierScopes {

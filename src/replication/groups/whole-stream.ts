@@ -9,11 +9,11 @@
 import { assert, verify } from "../../base/assert.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
+import { keyOf } from "../../journal/position-notes.ts";
 import { hasKeys } from "../../journal/set-aside.ts";
 import type { LastWrite } from "../last-write.ts";
 import type { PrimaryEndpoint } from "../primary-endpoint.ts";
 import { RankWatch } from "../rank.ts";
-import { WHOLE_KEY } from "./earlier-scopes.ts";
 import type { DataOrder, GroupStream, Holding, Origin, Position } from "./group-data.ts";
 
 export type WholeHost = {
@@ -39,7 +39,7 @@ export type WholeHost = {
 };
 
 export class WholeStream implements GroupStream {
-  readonly key: string = WHOLE_KEY;
+  readonly key: string = keyOf("");
   private readonly parts: JournalDeps;
   private readonly host: WholeHost;
   /** The origin of the last primary, which may be this member. */

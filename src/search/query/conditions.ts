@@ -1,12 +1,11 @@
 /** Makes the leaves of a query: the terms that a word stands for, ranges, circles and probes. */
-import { lowerText } from "../../base/bytes.ts";
+import { lowerText, toBinary } from "../../base/bytes.ts";
 import { globMatchText } from "../../base/glob.ts";
 import { SEARCH_CONDITIONS_MAX, SEARCH_PATTERN_BYTES_MAX } from "../../limits.ts";
 import type { Field } from "../definitions/definition.ts";
 import type { Language } from "../text/languages.ts";
 import {
   decoded,
-  encoded,
   foldCase,
   fuzzyTest,
   SOUND,
@@ -36,7 +35,7 @@ type Fuzzy = { readonly edits: number; readonly matchesEmpty: boolean };
 export type Form = "exact" | "prefix" | "suffix" | "infix" | "wildcard" | Fuzzy;
 
 const NOT_ASCII = /[^\0-\x7f]/gu;
-const SIGMAS = [encoded("σ"), encoded("ς")];
+const SIGMAS = [toBinary("σ"), toBinary("ς")];
 const METRES: Readonly<Record<string, number>> = { m: 1, km: 1000, mi: 1609.34, ft: 0.3048 };
 
 export function countCondition(query: Query): void {

@@ -2,8 +2,9 @@
  * Splits a word of a query in a language without blanks. Where a prefix, suffix or infix is cut
  * off, the text around it is unknown, so the word at that end is tried at several lengths.
  */
+import { toBinary } from "../../base/bytes.ts";
 import type { Language } from "../text/languages.ts";
-import { decoded, encoded } from "../text/terms.ts";
+import { decoded } from "../text/terms.ts";
 
 type Form = "exact" | "prefix" | "suffix" | "infix";
 export type Piece = { readonly text: string; readonly form: Form };
@@ -24,7 +25,7 @@ export function waysToSplit(
   if (whole.length === 0 || decoded(word) === word || decoded(word).includes("\ufffd")) return [];
   if (form === "exact") return whole[0] === word ? [] : [whole.map(exact)];
   const chars = [...decoded(word)];
-  const part = (start: number, end?: number): string => encoded(chars.slice(start, end).join(""));
+  const part = (start: number, end?: number): string => toBinary(chars.slice(start, end).join(""));
   const lengths = (isOpen: boolean, own: string): Iterable<number> =>
     isOpen
       ? new Set([...Array.from({ length: WORD_CHARS }, (_, n) => n + 1), [...decoded(own)].length])

@@ -1,11 +1,11 @@
 /** How each of Redis's languages stems its words, or splits them if it has no blanks. */
 import { stem as stemEnglish } from "porter2";
-import { lowerText } from "../../base/bytes.ts";
+import { lowerText, toBinary } from "../../base/bytes.ts";
 import { loadOptionalBundle } from "../../env/optional-bundle.ts";
 import { loadKeptBundle } from "../../env/process/kept-bundle.ts";
 import { chineseSegments } from "../../env/word-segments.ts";
 import { refuse, unsupported } from "../word-reader.ts";
-import { decoded, encoded, NATURAL_WORD_MAX, type Span } from "./terms.ts";
+import { decoded, NATURAL_WORD_MAX, type Span } from "./terms.ts";
 
 /** Its functions take and give binary strings. */
 export type Language = {
@@ -70,7 +70,7 @@ export function findLanguage(written: string): Language | undefined {
   if (!Object.hasOwn(stemmers, stemmer)) return undefined;
   const stem = (word: string): string => {
     const text = decoded(word);
-    return text.includes("\ufffd") ? word : encoded(stemmers[stemmer]!(text));
+    return text.includes("\ufffd") ? word : toBinary(stemmers[stemmer]!(text));
   };
   return known.set(name, stemming(name, stem)).get(name);
 }

@@ -1,5 +1,6 @@
 /** Finds some words in a long text without splitting all of it. */
-import { encoded, foldCase, type Split, spansOf } from "./terms.ts";
+import { toBinary } from "../../base/bytes.ts";
+import { foldCase, type Split, spansOf } from "./terms.ts";
 
 /** `at` numbers the words. Only its differences up to the `reach` of the search are exact. */
 export type Occurrence = { word: string; start: number; end: number; at: number };
@@ -17,9 +18,9 @@ export type Search = {
 /** With more words, splitting the text costs less than seeking each. */
 const SOUGHT_MAX = 64;
 const WINDOW_BYTES = 48;
-const FULL_STOP = encoded("。");
+const FULL_STOP = toBinary("。");
 /** The only letters whose lower case has more bytes. */
-const GROWING = new RegExp(["İ", "Ⱥ", "Ⱦ"].map(encoded).join("|"));
+const GROWING = new RegExp(["İ", "Ⱥ", "Ⱦ"].map(toBinary).join("|"));
 const SEPARATOR = /[^\w\x80-\xff\\]/;
 /** A part of a word in which the text can have no backslash. */
 const UNESCAPED = /[a-z0-9\x80-\xff]+/;

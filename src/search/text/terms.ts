@@ -4,7 +4,7 @@
  * posting says which fields of the group have the word.
  */
 import { doubleMetaphone } from "double-metaphone";
-import { lowerText } from "../../base/bytes.ts";
+import { fromBinary, lowerText, toBinary } from "../../base/bytes.ts";
 
 export const WORD = 0;
 export const STEM = 1;
@@ -44,11 +44,7 @@ export function kindOf(term: string): number {
 
 /** The characters of UTF-8 text. */
 export function decoded(text: string): string {
-  return NOT_ASCII.test(text) ? Buffer.from(text, "latin1").toString("utf8") : text;
-}
-
-export function encoded(characters: string): string {
-  return Buffer.from(characters, "utf8").toString("latin1");
+  return NOT_ASCII.test(text) ? fromBinary(text) : text;
 }
 
 /** Lower case: by Unicode for valid UTF-8, else of ASCII letters only. */
@@ -56,14 +52,14 @@ export function foldCase(text: string): string {
   if (!NOT_ASCII.test(text)) return text.toLowerCase();
   const characters = decoded(text);
   if (characters.includes("\ufffd")) return lowerText(text);
-  return encoded(characters.toLowerCase());
+  return toBinary(characters.toLowerCase());
 }
 
 /** How a SORTABLE field keeps a text: in lower case, with "ss" for "ß" and one form of sigma. */
 export function sortingForm(text: string): string {
   const lower = foldCase(text);
   if (!NOT_ASCII.test(lower)) return lower;
-  return lower.replaceAll(encoded("ß"), "ss").replaceAll(encoded("ς"), encoded("σ"));
+  return lower.replaceAll(toBinary("ß"), "ss").replaceAll(toBinary("ς"), toBinary("σ"));
 }
 
 export function unescaped(text: string): string {

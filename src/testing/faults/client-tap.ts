@@ -4,7 +4,9 @@
  * A request that a rule may select is parked first. The test's function then runs outside the
  * server's turn, and the earlier replies leave before the fault takes hold of the output.
  */
+
 import type { Args } from "../../base/args.ts";
+import { fromBinary } from "../../base/bytes.ts";
 import type { Command } from "../../commands/core/command.ts";
 import { KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
@@ -160,8 +162,7 @@ export class ClientTap implements RequestTap {
 
   #describe(session: Session, command: Command, args: Args): SentCommand {
     const hidden = command.spec.hidden?.(args) ?? [];
-    const text = (i: number): string =>
-      hidden.includes(i) ? REDACTED : Buffer.from(args.text(i), "latin1").toString();
+    const text = (i: number): string => (hidden.includes(i) ? REDACTED : fromBinary(args.text(i)));
     const keys = new KeyList();
     command.keyPositions(args, keys);
     const names = command.name.toUpperCase().split("|");

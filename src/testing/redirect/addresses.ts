@@ -1,5 +1,7 @@
 /** The forms in which clients, tests and environment variables name a server. */
+
 import { StoreError } from "../../api/errors.ts";
+import { parseRedisUrl, type RedisUrl } from "../../base/redis-url.ts";
 import { absolutePath } from "../../env/files/paths.ts";
 import type { Endpoint } from "../../env/network.ts";
 import { PORT_MAX } from "../../limits.ts";
@@ -36,12 +38,8 @@ const LOOPBACK: readonly string[] = ["", "0.0.0.0", "127.0.0.1", "::1"];
 const REDIS_URL = /^(?:redis|valkey)s?:\/\//i;
 /** Ends the stem of a variable that names a service beside Redis, as in `REDIS_EXPORTER_PORT`. */
 const COMPANION = /(?:_HTTPS?|_REST|COMMANDER|EXPORTER|INSIGHT)_?$/;
-const SCHEME = /^(?:(?:redis|valkey)s?:)?\/\//i;
-/** What follows the scheme. The login may contain anything. */
-const SERVER =
-  /^(?:.*@)?(\[[\da-f:.]+\]|[\w.-]*)(?::(\d+|\*)?)?(\/[^?#]*)?(?:\?([^#]*))?(?:#.*)?$/i;
-const UNIX_URL = /^unix:\/\/(?:[^@/]*@)?(\/[^?#]+)(?:\?([^#]*))?(?:#.*)?$/;
-const PATH = /^((?:\.{0,2}[\\/]|[a-z]:[\\/]).[^?]*)(?:\?(.*))?$/i;
+/** Two slashes begin a URL without its scheme. */
+const PATH = /^(?!\/\/)((?:\.{0,2}[\\/]|[a-z]:[\\/]).[^?]*)(?:\?(.*))?$/i;
 
 export function endpointOf({ host, port }: Place): Endpoint {
   const name = String(host ?? "")
@@ -74,32 +72,20 @@ export function folderPlace(dir: string): Place {
 /** Reads a URL, `host`, `host:port`, a port, or a path. Null if the text is none of them. */
 function placeOfText(text: string): Place | null {
   if (/^\d+$/.test(text)) return { port: text };
-  const unix = UNIX_URL.exec(text);
-  if (unix !== null) return withQuery({ path: unescaped(unix[1]!) }, unix[2]);
-  const hasScheme = SCHEME.test(text);
-  const file = hasScheme ? null : PATH.exec(text);
-  if (file !== null) return withQuery({ path: file[1] }, file[2]);
-  if (text === "" || (!hasScheme && /^[\w+]+:\/\//.test(text))) return null;
-  const match = SERVER.exec(text.replace(SCHEME, ""));
-  if (match === null) return null;
-  const [, host, port, path, query] = match;
-  return withQuery({ host, port, db: path?.slice(1) }, query);
-}
-
-function unescaped(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  const [, path, search] = PATH.exec(text) ?? [];
+  if (path !== undefined)
+    return withQuery({ path }, Object.fromEntries(new URLSearchParams(search)));
+  const url = text === "" ? null : parseRedisUrl(text);
+  if (url === null) return null;
+  const { db, host, port, query, socket } = url;
+  return withQuery({ host, port, path: socket, db }, query);
 }
 
 /** As in ioredis, a query gives the options that the rest of the URL leaves open. */
-function withQuery(place: Place, query: string | undefined): Place {
-  if (!query) return place;
-  const options = new URLSearchParams(query);
+function withQuery(place: Place, query: RedisUrl["query"]): Place {
   const names = ["host", "port", "path", "db"] as const;
-  return Object.fromEntries(names.map((name) => [name, place[name] || options.get(name)]));
+  const parts = names.map((name) => [name, place[name] || query[name]]);
+  return Object.fromEntries(parts.filter(([, value]) => value));
 }
 
 /** Throws for an argument that names no server. */

@@ -2,7 +2,9 @@
  * `zerohop/ioredis`: a private copy of the user's ioredis, whose clients reach servers in memory.
  * Its classes are changed and not extended, because `duplicate` and `Cluster` make clients too.
  */
+
 import { StoreError } from "../../api/errors.ts";
+import { toBinary } from "../../base/bytes.ts";
 import { packageSearchFolders } from "../../env/engine-loader.ts";
 import type { Endpoint } from "../../env/network.ts";
 import {
@@ -182,7 +184,7 @@ function redirectClients(prototype: Client, file: FileRedirect, trips: RoundTrip
       connect(): Promise<unknown> {
         const server = servers.at(options);
         // The application's own password is not known here, and must do no harm.
-        const user = Buffer.from(options.username || "default").toString("latin1");
+        const user = toBinary(options.username || "default");
         if (!server.checksLogin(user)) client.condition.auth = null;
         server.isUsed = true;
         current = new (server.connector(defer))(options) as Connector;

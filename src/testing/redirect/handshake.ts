@@ -3,6 +3,7 @@
  * command. It accepts the application's own login, and answers the questions by which cluster and
  * Sentinel clients find their servers. It only rewrites requests, so replies stay in order.
  */
+import { fromBinary } from "../../base/bytes.ts";
 import { ReplyReader } from "../../client/reply-reader.ts";
 import { UNRESTRICTED } from "../../config/target.ts";
 import type { Endpoint } from "../../env/network.ts";
@@ -121,7 +122,7 @@ export class Handshake {
   private sentinelAnswer(subcommand: string | undefined, name: string | undefined): Request | null {
     if (name === undefined) return null;
     const { directory } = this;
-    const text = Buffer.from(name, "latin1").toString();
+    const text = fromBinary(name);
     const fields = ({ host, port }: Endpoint, flags: string): object => ({
       map: { name, flags, ip: host, port: String(port), runid: NODE_ID, "config-epoch": "0" },
     });

@@ -9,8 +9,8 @@
  * A redirected connection goes to the socket of `run`. It begins with a line of JSON, the `Header`.
  */
 
-import { absolutePath, exists } from "../../env/files/paths.ts";
-import { foldersAbove, hasPinnedNode } from "../../env/files/project-folders.ts";
+import { absolutePath, exists, foldersAbove } from "../../env/files/paths.ts";
+import { hasPinnedNode } from "../../env/files/project-folders.ts";
 import { isWindows } from "../../env/runtime.ts";
 import type { Place } from "./addresses.ts";
 import {

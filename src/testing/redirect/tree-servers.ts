@@ -3,6 +3,7 @@
  * Its Node processes reach them through a private socket. For other programs, `REDIS_URL` names a
  * port with a password, unless `--keep-env` is given. `tree-url.ts` says where that leads.
  */
+import { toBinary } from "../../base/bytes.ts";
 import { ReplyReader } from "../../client/reply-reader.ts";
 import { ownFolder } from "../../env/engine-loader.ts";
 import { randomHex } from "../../env/entropy.ts";
@@ -109,7 +110,7 @@ async function openDoor(servers: FileServers, url: TreeUrl, options: TreeOptions
   };
   const place = { host: HOST, port: Number(directives["port"]) || 0 };
   const { close, port } = await listenForGreetings(place, () =>
-    loginGreeting(Buffer.from(password).toString("latin1"), accept),
+    loginGreeting(toBinary(password), accept),
   );
   const db = databaseOf(url.main);
   const login = `default:${encodeURIComponent(password)}`;

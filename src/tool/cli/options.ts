@@ -1,4 +1,5 @@
 /** The command line of `zerohop cli`: redis-cli's, as far as it goes. */
+import { parseRedisUrl, REDIS_URL_FORM } from "../../base/redis-url.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
 import type { Format } from "./format.ts";
 
@@ -95,22 +96,22 @@ const ALONE: Readonly<Record<string, (options: CliOptions) => void>> = {
   "--version": (options) => (options.mode = "version"),
 };
 
-/** redis://user:password@host:port/database, every part but the scheme may be left out. */
+/** Every part except for the scheme may be left out. */
 function takeUrl(options: CliOptions, value: string): void {
-  const parts =
-    /^rediss?:\/\/(?:([^:@]*)(?::([^@]*))?@)?(\[[^\]]+\]|[^:/]*)(?::(\d+))?(?:\/(\d*))?$/;
-  const found = parts.exec(value);
-  if (found === null)
-    throw new UsageError(`"${value}" is not like redis://user:password@host:port/0`);
-  const [, user = "", password, host = "", port, db = ""] = found;
-  if (value.startsWith("rediss:")) options.isTls = true;
-  // One word alone is the password.
-  if (password !== undefined) options.user = decodeURIComponent(user);
-  if (password !== undefined || user !== "") {
-    setPassword(options, decodeURIComponent(password ?? user));
-  }
-  if (host !== "") options.host = host.replace(/^\[|\]$/g, "");
-  if (port !== undefined) options.port = Number(port);
+  const url = value.includes("://") ? parseRedisUrl(value) : null;
+  const db = url?.db || url?.query["db"] || "";
+  // The text is left out, since it may hold a password.
+  if (url === null || !/^\d*$/.test(url.port + db))
+    throw new UsageError(`the URL is not like ${REDIS_URL_FORM}`);
+  const username = url.username || url.query["username"] || "";
+  const password = url.password ?? url.query["password"];
+  if (url.isTls) options.isTls = true;
+  // As in redis-cli, one word alone is the password.
+  if (password !== undefined) options.user = username;
+  if (password !== undefined || username !== "") setPassword(options, password ?? username);
+  if (url.host !== "") options.host = url.host;
+  if (url.port !== "") options.port = Number(url.port);
+  if (url.socket !== "") options.socket = url.socket;
   if (db !== "") options.db = Number(db);
 }
 

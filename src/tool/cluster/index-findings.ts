@@ -1,4 +1,5 @@
 /** Primaries that differ in the search indexes which span the cluster, and the repair. */
+import { fromBinary } from "../../base/bytes.ts";
 import { isUp, type Member, productOf, type View } from "../../client/cluster-view.ts";
 import { bytesOf } from "../../client/reply-values.ts";
 import { parseCatalog } from "../../rdb/indexes-aux.ts";
@@ -33,7 +34,7 @@ async function gapsOf({ peers }: Context, view: View): Promise<Gap[]> {
     for (const name of names) {
       const first = copies.findIndex((copy) => copy.has(name));
       if (copies[n]!.get(name) === copies[first]!.get(name)) continue;
-      const shown = JSON.stringify(Buffer.from(name, "latin1").toString());
+      const shown = JSON.stringify(fromBinary(name));
       return [{ node, holder: nodes[first]!, name: shown }];
     }
     return [];

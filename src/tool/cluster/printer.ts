@@ -1,4 +1,5 @@
 /** Prints what the tool has to say: as text, or with `--json` as one object a line. */
+import { toBinary } from "../../base/bytes.ts";
 import { nowMs } from "../../env/client-time.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
 import { counted, duration, grouped, size, table } from "../wording.ts";
@@ -130,7 +131,7 @@ export class Printer {
     this.#isLineOpen = isLive && isPassing;
     const lines = this.#isJson ? [JSON.stringify(message)] : linesOf(message);
     const text = lines.map((line) => (this.#isLineOpen ? line : `${line}\n`)).join("");
-    const bytes = Buffer.from(text).toString("latin1");
+    const bytes = toBinary(text);
     if ("advice" in message && !this.#isJson) this.#terminal.complain(bytes);
     else this.#terminal.print(bytes);
   }

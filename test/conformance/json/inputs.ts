@@ -1,5 +1,6 @@
 /** The calls whose replies `record.ts` takes from Redis. Each case starts with no keys. */
-import { encodeUtf8 } from "../../../src/json/scalars.ts";
+
+import { toBinary } from "../../../src/base/bytes.ts";
 
 export type Case = { readonly setup: readonly string[][]; readonly call: string[] };
 
@@ -8,11 +9,11 @@ function words(text: string): string[] {
   return text
     .trim()
     .split(/\s+/)
-    .map((word) => encodeUtf8(word.replaceAll("␣", " ").replace("∅", "")));
+    .map((word) => toBinary(word.replaceAll("␣", " ").replace("∅", "")));
 }
 
 function cases(document: string, calls: readonly string[][]): Case[] {
-  const setup = [["JSON.SET", "k", "$", encodeUtf8(document)], words("SET string x")];
+  const setup = [["JSON.SET", "k", "$", toBinary(document)], words("SET string x")];
   return calls.map(([name, ...rest]) => ({ setup, call: [`JSON.${name}`, ...rest] }));
 }
 
@@ -153,7 +154,7 @@ export const CASES: readonly Case[] = [
 
 /** The arguments of JSON.SET for documents whose DUMP is recorded: each kind of item and array. */
 export const DUMPED: readonly string[][] = [
-  [encodeUtf8(SHOP)],
+  [toBinary(SHOP)],
   ...lines(`[[-1],[200],[-300],[60000],[-70000],[4000000000],[-9223372036854775808],[18446744073709551615]]
     [null,true,false,-25,70000,18446744073709551615,1.5,-0.0,100000.5,0.1,1e300,{},[],"${"long".repeat(99)}"]
     [[0.5,65504.0],[0.333251953125],[1e10,0.5],[0.10000000149011612],[0.1],[1099511627776.0]]`),

@@ -1,10 +1,12 @@
 /** JSON text, the CBOR of snapshots, and paths. `JSON.parse` is the judge of each result. */
+
 import assert from "node:assert/strict";
 import type { ByteRange } from "../../../src/base/byte-range.ts";
+import { fromBinary } from "../../../src/base/bytes.ts";
 import { readJsonFields } from "../../../src/commands/json/type.ts";
 import { decodeCbor } from "../../../src/json/cbor.ts";
 import { textAt } from "../../../src/json/read.ts";
-import { decodeUtf8, isUtf8 } from "../../../src/json/scalars.ts";
+import { isUtf8 } from "../../../src/json/scalars.ts";
 import { normalize } from "../../../src/json/text.ts";
 import { readModuleId } from "../../../src/rdb/module-value.ts";
 import { RdbReader } from "../../../src/rdb/reader.ts";
@@ -19,7 +21,7 @@ function checkNormal(text: string): unknown {
   const again = normalize(bytesOf(text), 0, text.length);
   assert.equal(typeof again === "string" ? again : whole(again), text);
   assert.ok(isUtf8(text));
-  return JSON.parse(decodeUtf8(text));
+  return JSON.parse(fromBinary(text));
 }
 
 function whole(doc: ByteRange): string {
@@ -37,7 +39,7 @@ export function json(random: Random): Round {
     feed(input) {
       const doc = normalize(bytesOf(input), 0, input.length);
       if (typeof doc !== "string")
-        assert.deepEqual(checkNormal(whole(doc)), JSON.parse(decodeUtf8(input)));
+        assert.deepEqual(checkNormal(whole(doc)), JSON.parse(fromBinary(input)));
       else if (!/UTF-8|hex escape|out of range|recursion/.test(doc))
         assert.throws(() => JSON.parse(input));
     },

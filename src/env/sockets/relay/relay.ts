@@ -2,6 +2,7 @@
  * Lets another thread use a link that cannot move: a TLS link, or any link on the portable I/O
  * path. Bytes and events go both ways over a named channel, or over a channel of a `Multiplexer`.
  */
+import { toBinary } from "../../../base/bytes.ts";
 import { openChannel, type ThreadChannel } from "../../channel.ts";
 import type { Link, LinkHandler } from "../../env.ts";
 import { feedInput } from "../buffers/feed-input.ts";
@@ -226,7 +227,7 @@ export class RelayedLink implements Link {
     // Count sent bytes at once, so that `pending` stays correct while a script delays the events.
     if (typeof message === "number") this.postedBytes -= message;
     if (message === "peer") this.peer = null;
-    else if (this.peer === null) this.peer = Buffer.from(message as Uint8Array).toString("latin1");
+    else if (this.peer === null) this.peer = toBinary(message as Uint8Array);
     else if (typeof message === "object" || message === "end") this.input.push(message);
     else this.events.push(message);
   }

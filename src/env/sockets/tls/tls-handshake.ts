@@ -2,8 +2,10 @@
  * Opens a TLS session and checks the peer. As in Redis, a certificate must come from a trusted
  * authority, and its names are not checked.
  */
+
 import type { Duplex } from "node:stream";
 import type { SecureContext, TLSSocket } from "node:tls";
+import { toBinary } from "../../../base/bytes.ts";
 import { systemTimers } from "../../system.ts";
 
 export const HANDSHAKE_MS = 30_000;
@@ -66,7 +68,7 @@ export function startTls(wire: Duplex, role: TlsRole, owner: TlsOwner): TLSSocke
 /** See `Link.peerName`. */
 export function commonNameOf(socket: TLSSocket): string | undefined {
   const name: unknown = socket.getPeerCertificate()?.subject?.CN;
-  return typeof name === "string" ? Buffer.from(name).toString("latin1") : undefined;
+  return typeof name === "string" ? toBinary(name) : undefined;
 }
 
 function openSocket(wire: Duplex, { clientCertificate, context }: TlsRole): TLSSocket {
