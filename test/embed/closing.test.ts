@@ -188,7 +188,7 @@ test("the creator's close() writes a log that another thread is just switching o
 });
 
 test("appendonly is refused once the creator is terminated", async (t) => {
-  const store = await orphan(t, { dir: folder(t) });
+  const store = await orphan(t, { dir: folder(t), appendonly: false });
   assert.throws(() => store.call("CONFIG", "SET", "appendonly", "yes"), REFUSED);
   await store.close();
 });
