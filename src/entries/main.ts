@@ -2,7 +2,6 @@
 /** The `zerohop` executable: picks a bundle by the first word, and loads only that one. */
 import { fileURLToPath } from "node:url";
 import { loadCached } from "../env/code-cache.ts";
-import { meansFile } from "../tool/first-word.ts";
 import { COMMANDS_VERSION, REDIS_VERSION, VERSION } from "../version.ts";
 
 type Program = { main(words: readonly string[], name: string): Promise<void> };
@@ -52,7 +51,7 @@ if (first === "help" && TOOLS.includes(rest[0] ?? "")) {
 } else if (first === "-v" || first === "--version") {
   const { node } = process.versions;
   process.stdout.write(`ZeroHop server v=${VERSION} redis=${REDIS_VERSION} node=${node}\n`);
-} else if (TOOLS.includes(first) && !meansFile(first, rest)) {
+} else if (TOOLS.includes(first)) {
   await (await load(first === "cluster" ? clusterBundle(rest) : "tools")).main(rest, first);
 } else if ([first, ...rest].includes("--redirect")) {
   process.stderr.write("zerohop: --redirect belongs to run: zerohop run --redirect -- COMMAND\n");
