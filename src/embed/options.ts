@@ -4,6 +4,7 @@
  */
 
 import { StoreError } from "../api/errors.ts";
+import { fromBinary, toBinary } from "../base/bytes.ts";
 import { nearest } from "../base/nearest.ts";
 import { checkConfig } from "../config/checks.ts";
 import { type Change, Config } from "../config/config.ts";
@@ -12,7 +13,7 @@ import { ENCODING, LATENCY, MEMORY } from "../config/directives/memory.ts";
 import { SAVE_POINTS } from "../config/directives/persistence.ts";
 import { DIRECTIVES, findDirective } from "../config/table.ts";
 import { tlsProblem } from "../config/tls.ts";
-import { errorText, fromPath, systemConfigHost, toPath } from "../env/config-host.ts";
+import { errorText, systemConfigHost } from "../env/config-host.ts";
 import { makePrivateFolder } from "../env/files/private-files.ts";
 import { PORT_MAX } from "../limits.ts";
 import type { OptionValue } from "./types.ts";
@@ -215,7 +216,7 @@ function changeOf(config: Config, option: string, value: OptionValue): Change {
   const isPath = typeof value === "string" && /^(?:dir|tls-.*-file)$/.test(row.name);
   return {
     name: row.name,
-    text: optionText(config, option, row, isPath ? fromPath(value) : value),
+    text: optionText(config, option, row, isPath ? toBinary(value) : value),
   };
 }
 
@@ -234,7 +235,7 @@ export function optionText(config: Config, option: string, row: Directive, value
   const words = row.type.several ? text.split(" ").filter((word) => word !== "") : [text];
   const parsed = row.type.parse(words, config.parseContext(config.text(row.name), false));
   if (!parsed.ok) {
-    const path = row.name === "dir" ? `: ${toPath(text)}` : "";
+    const path = row.name === "dir" ? `: ${fromBinary(text)}` : "";
     throw refused(option, parsed.error + path + (parsed.hint ? `; ${parsed.hint}` : ""));
   }
   const reason = refusal(row, parsed.text);

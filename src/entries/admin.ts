@@ -7,9 +7,10 @@ import { type FigureSource, Figures } from "../admin/figures.ts";
 import { type Format, MetricsPage } from "../admin/metrics-page.ts";
 import { Readiness } from "../admin/readiness.ts";
 import { answer } from "../admin/routes.ts";
+import { fromBinary } from "../base/bytes.ts";
 import type { Config } from "../config/config.ts";
 import type { AdminVisit } from "../console/site.ts";
-import { errorText, toPath } from "../env/config-host.ts";
+import { errorText } from "../env/config-host.ts";
 import { onDemand } from "../env/on-demand.ts";
 import {
   type HttpAnswer,
@@ -41,7 +42,7 @@ function wayIn(config: Config): Pick<AdminVisit, "seed" | "tls"> {
     .replace(/^::\*?$/, "::1");
   if (port !== 0) return { seed: `${host}:${port}`, tls: null };
   const files = [config.text("tls-ca-cert-file"), config.text("tls-cert-file")];
-  const trusted = files.filter(Boolean).map((name) => toPath(resolve(name)));
+  const trusted = files.filter(Boolean).map((name) => fromBinary(resolve(name)));
   const wantsCertificate = config.text("tls-auth-clients") === "yes";
   return {
     seed: `${host}:${shown("tls-port") || shown("shard-owners-tls-port")}`,

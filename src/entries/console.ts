@@ -1,10 +1,10 @@
 /** The entry of `zerohop console`, and of the thread that serves the console on the admin port. */
+import { toBinary } from "../base/bytes.ts";
 import { normalAddress, parseAddress } from "../client/addresses.ts";
 import { Connection } from "../client/connection.ts";
 import { type Access, Peers } from "../client/peers.ts";
 import { quote, splitWords } from "../config/quoting.ts";
 import { type AdminVisit, Site } from "../console/site.ts";
-import { fromPath } from "../env/config-host.ts";
 import { randomHex } from "../env/entropy.ts";
 import { answerOnDemand } from "../env/on-demand.ts";
 import { systemTerminal, type Terminal } from "../env/process/terminal.ts";
@@ -93,7 +93,7 @@ export function main(words: readonly string[]): Promise<void> {
   const terminal = systemTerminal(words);
   return serve(terminal).catch((error: Error) => {
     terminal.complain(
-      `zerohop console: ${fromPath(error.message)}\n${error instanceof Refusal ? `  ${error.advice}\n` : ""}`,
+      `zerohop console: ${toBinary(error.message)}\n${error instanceof Refusal ? `  ${error.advice}\n` : ""}`,
     );
     terminal.exit(1);
   });

@@ -1,5 +1,5 @@
 /** The entry of `zerohop run`, `status`, `stop` and `restart`. */
-import { fromPath } from "../env/config-host.ts";
+import { toBinary } from "../base/bytes.ts";
 import { randomHex } from "../env/entropy.ts";
 import { exitLike } from "../env/process/foreground.ts";
 import { systemTerminal, type Terminal } from "../env/process/terminal.ts";
@@ -11,7 +11,7 @@ import { ownEngine } from "./own-engine.ts";
 
 async function runHost(terminal: Terminal): Promise<RunHost> {
   const { directiveFlags, flagsAsOptions, readFlags } = await import("./folder.ts");
-  const say = (text: string): void => terminal.complain(fromPath(`zerohop run: ${text}\n`));
+  const say = (text: string): void => terminal.complain(toBinary(`zerohop run: ${text}\n`));
   const announceTargets = ({ target }: DirectiveFlags): TreeTargets =>
     new TreeTargets(target, terminal.variable("ZEROHOP_TARGET"), say);
   return {
@@ -48,7 +48,7 @@ export async function main(words: readonly string[], verb: string): Promise<void
     else exitLike(await run(terminal, await runHost(terminal)));
   } catch (error) {
     const advice = error instanceof Refusal ? `  ${error.advice}\n` : "";
-    terminal.complain(fromPath(`zerohop ${verb}: ${(error as Error).message}\n${advice}`));
+    terminal.complain(toBinary(`zerohop ${verb}: ${(error as Error).message}\n${advice}`));
     terminal.exit(1);
   }
 }

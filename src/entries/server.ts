@@ -6,6 +6,7 @@
 import { accessSync, constants, existsSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { fromBinary, toBinary } from "../base/bytes.ts";
 import { Random } from "../base/random.ts";
 import { CommandNames } from "../commands/core/renames.ts";
 import { COMMAND_NAMES } from "../commands/names.ts";
@@ -15,7 +16,7 @@ import type { ConfigSource } from "../config/host.ts";
 import { savesSnapshots } from "../config/keeping.ts";
 import { type Loaded, load } from "../config/load.ts";
 import { applyOomScore } from "../config/oom-score.ts";
-import { errorText, systemConfigHost, toPath } from "../env/config-host.ts";
+import { errorText, systemConfigHost } from "../env/config-host.ts";
 import { entropy } from "../env/entropy.ts";
 import { withRemedy } from "../env/files/disk.ts";
 import { writeLog, writeLogPicture } from "../env/log.ts";
@@ -109,7 +110,7 @@ async function loadConfig(): Promise<Settings> {
   let stdin = "";
   const settings = readSettings({
     ...host,
-    argv: process.argv.slice(2).map((word) => Buffer.from(word, "utf8").toString("latin1")),
+    argv: process.argv.slice(2).map((word) => toBinary(word)),
     env: process.env,
     readStdin() {
       const read = host.readStdin();
@@ -130,12 +131,12 @@ async function loadConfig(): Promise<Settings> {
 /** Goes to `dir`, and makes sure that the log and the snapshots can be written. */
 function prepareFiles(config: Config): void {
   try {
-    process.chdir(toPath(config.dir));
+    process.chdir(fromBinary(config.dir));
   } catch (error) {
     fail(`zerohop: dir ${config.dir}: ${errorText(error)}`);
   }
   try {
-    if (config.logfile !== "") openSync(toPath(config.logfile), "a");
+    if (config.logfile !== "") openSync(fromBinary(config.logfile), "a");
   } catch (error) {
     fail(`zerohop: logfile ${config.logfile}: ${errorText(error)}`);
   }
@@ -153,7 +154,7 @@ function prepareFiles(config: Config): void {
  */
 function writePidFile(config: Config): void {
   if (config.pidfile === "") return;
-  const path = resolve(toPath(config.pidfile));
+  const path = resolve(fromBinary(config.pidfile));
   try {
     writeFileSync(path, `${process.pid}\n`);
   } catch (error) {
@@ -303,14 +304,14 @@ function maxmemoryWarning(config: Config): string {
 function warnOfUnkeptFiles(config: Config): void {
   if (config.appendOnly) return;
   const [log, snapshot] = [config.text("appenddirname"), config.text("dbfilename")];
-  if (existsSync(toPath(log))) {
+  if (existsSync(fromBinary(log))) {
     writeLog(
       config,
       "warning",
       `WARNING: ${log} is neither loaded nor written, since appendonly is no.`,
     );
   }
-  if (config.text("save") === "" && existsSync(toPath(snapshot))) {
+  if (config.text("save") === "" && existsSync(fromBinary(snapshot))) {
     writeLog(
       config,
       "warning",
@@ -470,7 +471,7 @@ async function start(
       bundles.saveCache();
       tuneCompilers();
     },
-    hasDataset: () => config.appendOnly || existsSync(toPath(config.text("dbfilename"))),
+    hasDataset: () => config.appendOnly || existsSync(fromBinary(config.text("dbfilename"))),
     holdsClients: ofFolder !== null,
     bound() {
       writePidFile(config);

@@ -1,6 +1,7 @@
 /**
  * Files, paths and processors for the configuration. Text is binary: one character per byte.
  */
+
 import {
   closeSync,
   fsyncSync,
@@ -14,6 +15,7 @@ import {
 import { availableParallelism } from "node:os";
 import { dirname, resolve } from "node:path";
 import { getSystemErrorMap } from "node:util";
+import { fromBinary, toBinary } from "../base/bytes.ts";
 import { randomHex } from "./entropy.ts";
 import { renameFile } from "./files/blocked-files.ts";
 import { isSyncDenied } from "./files/sync-denial.ts";
@@ -56,16 +58,6 @@ export function errorText(error: unknown): string {
   return known?.[1] ?? (error instanceof Error ? error.message : String(error));
 }
 
-/** A path as the system takes it. */
-export function toPath(text: string): string {
-  return Buffer.from(text, "latin1").toString("utf8");
-}
-
-/** Text as a binary string. */
-export function fromPath(path: string): string {
-  return Buffer.from(path, "utf8").toString("latin1");
-}
-
 function attempt<T>(run: () => T): { ok: true; value: T } | { ok: false; error: string } {
   try {
     return { ok: true, value: run() };
@@ -83,7 +75,7 @@ function readText(
 
 /** Writes beside the file, then renames: the file is the old or the new one, never half of it. */
 function replaceFile(path: string, text: string): void {
-  const target = toPath(path);
+  const target = fromBinary(path);
   const temporary = `${target}.${randomHex(6)}`;
   // The file may hold passwords, so it keeps its permissions.
   const mode = (statSync(target, { throwIfNoEntry: false })?.mode ?? 0o644) & 0o777;
@@ -105,24 +97,24 @@ function replaceFile(path: string, text: string): void {
 
 export function systemConfigHost(): SystemConfigHost {
   return {
-    cwd: fromPath(process.cwd()),
+    cwd: toBinary(process.cwd()),
     parallelism: Math.max(1, Math.min(availableParallelism(), Math.ceil(cpuQuota()))),
     memoryLimit: memoryLimit(),
     isSyncDenied: isSyncDenied(),
-    resolvePath: (base, path) => fromPath(resolve(toPath(base), toPath(path))),
+    resolvePath: (base, path) => toBinary(resolve(fromBinary(base), fromBinary(path))),
     directoryError(path) {
-      const found = attempt(() => statSync(toPath(path)).isDirectory());
+      const found = attempt(() => statSync(fromBinary(path)).isDirectory());
       if (!found.ok) return found.error;
       return found.value ? null : (STRERROR["ENOTDIR"] ?? "");
     },
-    readFile: (path) => readText(toPath(path)),
+    readFile: (path) => readText(fromBinary(path)),
     replaceFile(path, text) {
       const done = attempt(() => replaceFile(path, text));
       return done.ok ? null : done.error;
     },
     readStdin: () => readText(0),
     listDirectory(path) {
-      const names = attempt(() => readdirSync(toPath(path)).map(fromPath));
+      const names = attempt(() => readdirSync(fromBinary(path)).map(toBinary));
       return names.ok ? names.value : null;
     },
   };

@@ -4,8 +4,9 @@
  *
  *   4711:M 30 Nov 2026 04:22:10.123 * Ready to accept connections
  */
+
 import { closeSync, openSync, renameSync, statSync, writeSync } from "node:fs";
-import { toPath } from "./config-host.ts";
+import { fromBinary } from "../base/bytes.ts";
 
 export type LogLevel = "debug" | "verbose" | "notice" | "warning" | "nothing";
 
@@ -82,7 +83,7 @@ function append(settings: LogSettings, text: string): void {
   }
   let file: number;
   try {
-    file = openSync(toPath(settings.logfile), "a");
+    file = openSync(fromBinary(settings.logfile), "a");
   } catch {
     // Redis goes on without a log that it cannot open.
     return;

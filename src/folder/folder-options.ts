@@ -1,11 +1,13 @@
 /** The options of `ensureServer` and the flags of `zerohop run`, checked and put in one form. */
+
 import { kindOf } from "../api/options.ts";
+import { toBinary } from "../base/bytes.ts";
 import { Config } from "../config/config.ts";
 import type { Directive } from "../config/directive.ts";
 import { SAVE_POINTS } from "../config/directives/persistence.ts";
 import { DIRECTIVES, directiveNames, findDirective } from "../config/table.ts";
 import { camelCase, optionRow, optionText, refused } from "../embed/options.ts";
-import { fromPath, systemConfigHost } from "../env/config-host.ts";
+import { systemConfigHost } from "../env/config-host.ts";
 import { inOrder, type NamedOption, type RequestedOptions } from "./requested-options.ts";
 import { DEFAULTS, refusalOf } from "./settings.ts";
 import type { FolderServerOptions } from "./types.ts";
@@ -68,7 +70,7 @@ function requestedOptionsOf(given: readonly Given[], dashes: string): RequestedO
 }
 
 function namedOption(config: Config, [label, row, value]: Given): NamedOption {
-  const text = optionText(config, label, row, typeof value === "string" ? fromPath(value) : value);
+  const text = optionText(config, label, row, typeof value === "string" ? toBinary(value) : value);
   const standard = DEFAULTS[row.name] ?? row.default;
   const reason = refusalOf(row.name, text, text === standard);
   if (reason !== null) throw refused(label, reason);

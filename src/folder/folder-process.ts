@@ -1,6 +1,6 @@
 /** The main thread of a folder's server: what it does before and beside any other server's work. */
+import { fromBinary } from "../base/bytes.ts";
 import type { Config } from "../config/config.ts";
-import { toPath } from "../env/config-host.ts";
 import {
   hasAddress,
   readAddress,
@@ -64,7 +64,7 @@ export type Configure = (words: readonly string[]) => {
 /** Under root, becomes the folder's owner. Returns the folder to load in place of `code`. */
 export function actAsOwner(dir: string, code: string): string {
   const { appenddirname, dbfilename } = readAddress(dir)?.directives ?? {};
-  const named = [appenddirname, dbfilename].flatMap((name) => (name ? [toPath(name)] : []));
+  const named = [appenddirname, dbfilename].flatMap((name) => (name ? [fromBinary(name)] : []));
   return becomeOwner(dir, [LOG_FILE, ...DATA_NAMES, ...named], code, THREAD_FILES);
 }
 
@@ -157,7 +157,11 @@ export async function serveFolder(dir: string, configure: Configure): Promise<vo
   checkLogIsRead(config, log);
   setOutdatedLogAside(config);
   checkLogHasManifest(config);
-  protectFiles(dir, [config.text("appenddirname"), config.text("dbfilename")].map(toPath), false);
+  protectFiles(
+    dir,
+    [config.text("appenddirname"), config.text("dbfilename")].map(fromBinary),
+    false,
+  );
   supervisor = await start(afterCallers(config, control));
   // A server that gets this lock must find the data's lock free too.
   detachedProcess.lastAtExit(lock.release);

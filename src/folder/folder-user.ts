@@ -1,6 +1,7 @@
 /** This process as a user of a folder's server: it restarts the server until its callers leave. */
+
 import { StoreError } from "../api/errors.ts";
-import { toPath } from "../env/config-host.ts";
+import { fromBinary } from "../base/bytes.ts";
 import { type FolderAddress, hasAddress } from "../env/files/folder-address.ts";
 import { folderPorts } from "../env/folder-ports.ts";
 import { warnApplication } from "../env/log.ts";
@@ -58,7 +59,7 @@ class FolderUser {
   open(): FolderServer {
     const { port } = this.membership.address;
     folderPorts().add(port);
-    const password = toPath(this.membership.address.password);
+    const password = fromBinary(this.membership.address.password);
     const url = `redis://default:${encodeURIComponent(password)}@${HOST}:${port}`;
     let released: Promise<void> | undefined;
     const leave = (options: FolderCloseOptions | null = null): Promise<void> =>

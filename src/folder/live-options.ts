@@ -2,7 +2,8 @@
  * Brings a caller's options to a server that others are using. Each one is either applied and kept
  * in the address file, or noted there as pending until `zerohop restart`. None is an error.
  */
-import { errorText, toPath } from "../env/config-host.ts";
+import { fromBinary } from "../base/bytes.ts";
+import { errorText } from "../env/config-host.ts";
 import { type FolderAddress, readAddress, writeAddress } from "../env/files/folder-address.ts";
 import { type FolderLock, lockFolder } from "../env/files/folder-lock.ts";
 import { realTime } from "../env/real-time.ts";
@@ -133,6 +134,6 @@ async function trySetting(
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     if (error.message.includes("immutable")) return "the server reads it only at its start";
-    return `the server refuses it${isSecret ? "" : `: ${toPath(error.message)}`}`;
+    return `the server refuses it${isSecret ? "" : `: ${fromBinary(error.message)}`}`;
   }
 }

@@ -2,7 +2,7 @@
  * `zerohop restart`, as the new server does it: it ends the old one and takes the lock at once,
  * before a caller's automatic restart can. If it then fails, that restart brings the old one back.
  */
-import { toPath } from "../env/config-host.ts";
+import { fromBinary } from "../base/bytes.ts";
 import type { FolderAddress } from "../env/files/folder-address.ts";
 import { CARRIER_FILE, isCarrier } from "../env/files/folder-carrier.ts";
 import { exists, removeFile } from "../env/files/paths.ts";
@@ -37,7 +37,7 @@ export async function endRunningServer(dir: string): Promise<void> {
 /** The snapshot's name if the server keeps no data on disk, or else null. */
 function unusedSnapshot(plan: Plan): string | null {
   const { dbfilename = "dump.rdb", save = "" } = plan.directives;
-  return isUnlogged(plan) && save === "" ? toPath(dbfilename) : null;
+  return isUnlogged(plan) && save === "" ? fromBinary(dbfilename) : null;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The port, password and directives with which a folder's server starts. */
+import { toBinary } from "../base/bytes.ts";
 import { findDirective } from "../config/table.ts";
-import { fromPath } from "../env/config-host.ts";
 import { entropy, randomHex } from "../env/entropy.ts";
 import { type FolderAddress, readAddress } from "../env/files/folder-address.ts";
 import { sharersOf } from "../env/files/folder-lock.ts";
@@ -85,7 +85,7 @@ export async function planStart(dir: string, request: StartRequest): Promise<Sta
 
 /** The plan as the words of a command line, in binary strings. They never leave this process. */
 export function wordsOf(dir: string, { directives, password, port }: StartPlan): string[] {
-  const path = fromPath(dir);
+  const path = toBinary(dir);
   const all = { dir: path, ...DEFAULTS, ...directives, port: String(port), requirepass: password };
   return Object.entries(all).flatMap(([name, text]) => [`--${name}`, text]);
 }

@@ -7,11 +7,11 @@
  *   3. `planMember` reads the files of its cluster or quorum membership.
  *   4. The host binds its ports and starts its threads, the first of which loads the dataset.
  */
+import { fromBinary, toBinary } from "../base/bytes.ts";
 import type { ServerStatus } from "../commands/core/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
 import { savesSnapshots } from "../config/keeping.ts";
-import { fromPath, toPath } from "../env/config-host.ts";
 import { hasAddress } from "../env/files/folder-address.ts";
 import { type FolderLock, lockFolder, lockPlace } from "../env/files/folder-lock.ts";
 import { lockFolderSync } from "../env/files/folder-lock-sync.ts";
@@ -35,7 +35,7 @@ export class LockedError extends StartError {
   readonly doubt: string;
 
   constructor(message: string, { processId, doubt }: Extract<FolderLock, { kind: "used" }>) {
-    super(doubt === undefined ? message : `${message} ${fromPath(doubt)}`);
+    super(doubt === undefined ? message : `${message} ${toBinary(doubt)}`);
     this.doubt = doubt ?? "";
     this.processId = processId;
   }
@@ -116,7 +116,7 @@ export const SAVE_ELSEWHERE = 'Choose another folder with --dir, or keep nothing
 
 function dirLock(config: Config, mode: string, name: string): WantedLock {
   return {
-    folder: toPath(config.dir),
+    folder: fromBinary(config.dir),
     name,
     refusal: (processId) =>
       `Sorry, the directory ${config.dir} is already used by a different server with ${mode} ` +
@@ -129,7 +129,7 @@ function dirLock(config: Config, mode: string, name: string): WantedLock {
 function clusterFileLock(config: Config): WantedLock {
   const path = config.text("cluster-config-file");
   return {
-    ...lockPlace(toPath(config.host.resolvePath(config.dir, path))),
+    ...lockPlace(fromBinary(config.host.resolvePath(config.dir, path))),
     refusal: () =>
       `Sorry, the cluster configuration file ${path} is already used by a different Redis Cluster ` +
       "node. Please make sure that different nodes use different cluster configuration files.",
@@ -141,8 +141,8 @@ function snapshotLock(config: Config): WantedLock {
   const name = config.text("dbfilename");
   const path = config.host.resolvePath(config.dir, name);
   return {
-    folder: toPath(config.dir),
-    name: toPath(name),
+    folder: fromBinary(config.dir),
+    name: fromBinary(name),
     refusal: (processId) => `process ${processId} already saves to ${path}. ${SAVE_ELSEWHERE}`,
     warning: (error) => `${path} cannot be locked: ${error}. No other server may save to it.`,
   };
@@ -151,7 +151,7 @@ function snapshotLock(config: Config): WantedLock {
 /** Throws a StartError if the node would ignore the log of a folder's server. */
 function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
   const locks: WantedLock[] = [];
-  const hasFolderServer = hasAddress(toPath(config.dir));
+  const hasFolderServer = hasAddress(fromBinary(config.dir));
   if (hasFolderServer) checkLogIsRead(config, folderManifest(config));
   // Two servers with one identity would be one node with two addresses.
   if (keepsIdentity(config)) {
@@ -161,7 +161,7 @@ function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
   // A rewrite by one server would remove the file that the other one still appends to.
   if (config.appendOnly) {
     const file = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
-    const name = file === "appendonlydir.appendonly.aof" ? DIR_LOCK : toPath(file);
+    const name = file === "appendonlydir.appendonly.aof" ? DIR_LOCK : fromBinary(file);
     if (locks.every((lock) => lock.name !== name)) locks.push(dirLock(config, "appendonly", name));
   }
   if (savesSnapshots(config)) {
@@ -183,7 +183,7 @@ export class FileLocks {
       this.releases.push(lock.release);
       for (const path of lock.ignored ?? [])
         this.warnings.push(
-          `Ignoring the lock ${fromPath(path)}, which its file system cannot open.`,
+          `Ignoring the lock ${toBinary(path)}, which its file system cannot open.`,
         );
     } else if (lock.kind === "impossible") this.warnings.push(wanted.warning(lock.error));
     else {

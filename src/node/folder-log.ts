@@ -3,8 +3,8 @@
  * serve old data, and its own writes would be lost when the log is next loaded.
  */
 
+import { fromBinary, toBinary } from "../base/bytes.ts";
 import type { Config } from "../config/config.ts";
-import { fromPath, toPath } from "../env/config-host.ts";
 import { readAddress } from "../env/files/folder-address.ts";
 import { absolutePath, exists, fileSizes, modifiedMs, move, readHead } from "../env/files/paths.ts";
 import { manifestName } from "../journal/aof/manifest.ts";
@@ -14,13 +14,15 @@ import { StartError } from "./start-error.ts";
 
 /** Within `dir`. */
 export function manifestPath(config: Config): string {
-  return toPath(`${config.text("appenddirname")}/${manifestName(config.text("appendfilename"))}`);
+  return fromBinary(
+    `${config.text("appenddirname")}/${manifestName(config.text("appendfilename"))}`,
+  );
 }
 
 /** The manifest of the folder's server. The node's own stands in if the address cannot be read. */
 export function folderManifest(config: Config): string {
   try {
-    return readAddress(toPath(config.dir))?.log ?? manifestPath(config);
+    return readAddress(fromBinary(config.dir))?.log ?? manifestPath(config);
   } catch {
     return manifestPath(config);
   }
@@ -38,8 +40,8 @@ function isBaseAlone(dir: string, manifest: string): boolean {
 
 /** The snapshot was written after every file of the log with this manifest. */
 function isSnapshotNewer(config: Config, manifest: string): boolean {
-  const dir = toPath(config.dir);
-  const name = toPath(config.text("dbfilename"));
+  const dir = fromBinary(config.dir);
+  const name = fromBinary(config.text("dbfilename"));
   const times = [...fileSizes(dir, manifest, "..").keys()].map((part) =>
     modifiedMs(dir, manifest, "..", part),
   );
@@ -48,7 +50,7 @@ function isSnapshotNewer(config: Config, manifest: string): boolean {
 
 /** Only such a snapshot can have writes that the log lacks, whatever the times of the files. */
 function wasSavedWithoutLog(config: Config): boolean {
-  const path = absolutePath(toPath(config.dir), toPath(config.text("dbfilename")));
+  const path = absolutePath(fromBinary(config.dir), fromBinary(config.text("dbfilename")));
   const head = readHead(path, HEAD_BYTES);
   return head !== null && !originOf(head).hadLog;
 }
@@ -58,25 +60,25 @@ function wasSavedWithoutLog(config: Config): boolean {
  * `discarded`, since the start would load it in place of the newer snapshot.
  */
 export function setOutdatedLogAside(config: Config): void {
-  const [dir, manifest] = [toPath(config.dir), manifestPath(config)];
+  const [dir, manifest] = [fromBinary(config.dir), manifestPath(config)];
   if (!config.appendOnly || !exists(dir, manifest) || !isBaseAlone(dir, manifest)) return;
   if (!isSnapshotNewer(config, manifest)) return;
-  const logs = toPath(config.text("appenddirname"));
+  const logs = fromBinary(config.text("appenddirname"));
   const time = Math.floor(modifiedMs(dir, manifest));
   move(absolutePath(dir, logs), absolutePath(dir, FOLDER, `${time}-${logs}`));
 }
 
 /** Throws a StartError if the log with this manifest exists, and the node would not load it. */
 export function checkLogIsRead(config: Config, manifest: string): void {
-  if (!exists(toPath(config.dir), manifest)) return;
+  if (!exists(fromBinary(config.dir), manifest)) return;
   const isLogged = config.appendOnly;
   if (isLogged && manifest === manifestPath(config)) return;
-  if (isBaseAlone(toPath(config.dir), manifest)) return;
-  const logs = fromPath(manifest.slice(0, manifest.lastIndexOf("/")));
+  if (isBaseAlone(fromBinary(config.dir), manifest)) return;
+  const logs = toBinary(manifest.slice(0, manifest.lastIndexOf("/")));
   let way = isLogged ? "Keep appenddirname and appendfilename" : "Set appendonly yes";
   if (isSnapshotNewer(config, manifest) && wasSavedWithoutLog(config))
     way = `${config.text("dbfilename")} is newer, so move ${logs} away to start from that snapshot`;
-  const shown = fromPath(manifest);
+  const shown = toBinary(manifest);
   throw new StartError(
     `${config.dir} is a folder of ensureServer, and this start would ignore its append-only ` +
       `file (${shown}). ${way}, or use another dir`,
@@ -88,14 +90,15 @@ const EMPTY_BASE_BYTES = 512;
 
 /** Throws a StartError if the node would start empty beside a log that has lost its manifest. */
 export function checkLogHasManifest(config: Config): void {
-  const dir = toPath(config.dir);
-  if (exists(dir, manifestPath(config)) || exists(dir, toPath(config.text("dbfilename")))) return;
+  const dir = fromBinary(config.dir);
+  if (exists(dir, manifestPath(config)) || exists(dir, fromBinary(config.text("dbfilename"))))
+    return;
   const logs = config.text("appenddirname");
-  for (const [name, size] of fileSizes(dir, toPath(logs))) {
-    if (!name.startsWith(`${toPath(config.text("appendfilename"))}.`)) continue;
+  for (const [name, size] of fileSizes(dir, fromBinary(logs))) {
+    if (!name.startsWith(`${fromBinary(config.text("appendfilename"))}.`)) continue;
     if (name.endsWith(".incr.aof") ? size > 0 : name.includes(".base.") && size > EMPTY_BASE_BYTES)
       throw new StartError(
-        `${logs} has data, but ${fromPath(manifestPath(config))} is missing. ` +
+        `${logs} has data, but ${toBinary(manifestPath(config))} is missing. ` +
           `Restore that file, or move ${logs} away to start empty`,
       );
   }

@@ -2,10 +2,10 @@
 
 import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
+import { toBinary } from "../base/bytes.ts";
 import type { Sandbox } from "../env/sandbox.ts";
 import { readSettings, takeSnapshot } from "./checkpoints.ts";
 import { type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
-import { binary } from "./exchange.ts";
 import { addFault, addRecording, trafficOf } from "./faults/orders.ts";
 import { tryFaults } from "./faults/try-faults.ts";
 import { found, founderOf } from "./founding.ts";
@@ -190,7 +190,7 @@ export class Cluster implements TestCluster {
   }
 
   primaryOf(key: Text): TestNode {
-    const slot = slotOf(binary(key));
+    const slot = slotOf(toBinary(key));
     const epochs = this.#origins.map(({ runner }) => {
       const line = ownLine(runner);
       return line?.slots.includes(slot) ? Number(line.configEpoch) : -1;
@@ -216,7 +216,7 @@ export class Cluster implements TestCluster {
     if (from === to) return;
     const source = running(this.#runnerOf(from));
     const target = running(this.#runnerOf(to));
-    const slot = slotOf(binary(key));
+    const slot = slotOf(toBinary(key));
     if (stage === "done" && (await needsReplicas(source))) {
       await target.send([["CLUSTER", "MIGRATION", "IMPORT", slot, slot]]);
       await until(this.#site, async () => (this.primaryOf(key) === to ? null : "the slot moves"));
@@ -238,7 +238,7 @@ export class Cluster implements TestCluster {
     if (stage === "importing") return;
     await source.send([["CLUSTER", "SETSLOT", slot, "MIGRATING", to.id]]);
     if (stage === "migrating") return;
-    for (let keys = [binary(key)]; keys.length > 0; ) {
+    for (let keys = [toBinary(key)]; keys.length > 0; ) {
       const values = await source.send([
         [...migrate, ...keys],
         ["CLUSTER", "GETKEYSINSLOT", slot, 1000],

@@ -5,9 +5,10 @@
 
 import { StoreError } from "../api/errors.ts";
 import type { Text } from "../api/words.ts";
+import { toBinary } from "../base/bytes.ts";
 import { keySlot } from "../base/crc16.ts";
 import { mergeIndexes, NO_INDEXES } from "../rdb/indexes-aux.ts";
-import { binary, type Request } from "./exchange.ts";
+import type { Request } from "./exchange.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { ownLine } from "./own-line.ts";
 import { HOST, type Runner } from "./runner.ts";
@@ -56,7 +57,7 @@ export function requestsFor(key: string, value: unknown): Request[] {
         `OPTION data: ${key} must be text or a number, or an array, a Set, a Map or an object of those`,
       );
     // A collection without elements is no key.
-    return words.length === 0 ? [] : [[command, ...[key, ...words].map(binary)]];
+    return words.length === 0 ? [] : [[command, ...[key, ...words].map(toBinary)]];
   };
   if (isText(value) || typeof value !== "object" || value === null) return requests("SET", [value]);
   if (Array.isArray(value)) {

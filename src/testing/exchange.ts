@@ -1,7 +1,6 @@
 /** The kit's own requests: one pipeline on a connection of its own, so that no client lingers. */
 
 import { StoreError } from "../api/errors.ts";
-import type { Text } from "../api/words.ts";
 import { ReplyReader, type ServerReply } from "../client/reply-reader.ts";
 import type { Endpoint, Network } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
@@ -10,10 +9,6 @@ import { requestBytes } from "../protocol/request.ts";
 /** Text is binary in requests and replies: one character for each byte. */
 export type Request = readonly (string | number)[];
 export type Value = string | null | Value[];
-
-export function binary(text: Text): string {
-  return Buffer.from(text).toString("latin1");
-}
 
 const ANSWER_MS = 60_000;
 

@@ -1,5 +1,7 @@
 /** One server for a test: in the test's own thread, or in a process of its own. */
+
 import { StoreError } from "../api/errors.ts";
+import { toBinary } from "../base/bytes.ts";
 import { ioredisOptions } from "../embed/ioredis.ts";
 import { directiveOf, textOf } from "../embed/options.ts";
 import type { IoredisOptions } from "../embed/types.ts";
@@ -17,7 +19,6 @@ import {
   writeSettings,
 } from "./checkpoints.ts";
 import { type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
-import { binary } from "./exchange.ts";
 import { addFault, addRecording, trafficOf } from "./faults/orders.ts";
 import { tryFaults } from "./faults/try-faults.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
@@ -177,7 +178,7 @@ export class Server implements TestServer {
       throw new StoreError("OPTION http: start the server with http: true");
     const { password = "" } = this;
     // A header holds only Latin-1. Any other password goes as its bytes.
-    const secret = /[\u0100-\uffff]/.test(password) ? binary(password) : password;
+    const secret = /[\u0100-\uffff]/.test(password) ? toBinary(password) : password;
     return {
       url: `http://${HOST}:${runner.httpPort}`,
       token: secret || settings.directives.get("http-page-token") || ANY_TOKEN,

@@ -10,12 +10,24 @@ import { needs } from "../support/environment.ts";
 import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { runProgram, startRedis, startZeroHop } from "../support/servers.ts";
 
+test("a replica takes a password as the client does, with or without escapes", async (t) => {
+  const password = "50%off#a@b";
+  const server = await startServer({ requirepass: password, data: { k: "v" } });
+  t.after(() => server.stop());
+  for (const written of [password, encodeURIComponent(password)]) {
+    const replica = await openReplica(`redis://:${written}@${server.host}:${server.port}`);
+    t.after(() => replica.close());
+    assert.equal(replica.get("k"), "v");
+  }
+});
+
 test("a replica follows through a restart of its primary, and refuses writes", async (t) => {
   const server = await startServer({ requirepass: "p@ss", data: { old: "1" } });
   t.after(() => server.stop());
   const withoutLogin = `redis://${server.host}:${server.port}`;
   await assert.rejects(openReplica(withoutLogin, { timeoutMs: 1000 }), { code: "TIMEOUT" });
   await assert.rejects(openReplica(`http://${server.host}:${server.port}`), { code: "OPTION" });
+  await assert.rejects(openReplica(undefined as never), { code: "OPTION" });
   await assert.rejects(openReplica(`${server.url}/1`), { code: "OPTION" });
   const replica = await openReplica(server.url, { name: "mine" });
   const other = open({ handle: replica.handle });

@@ -1,6 +1,8 @@
 /** `openReplica`: a store that follows a server. */
 
 import { StoreError } from "../../api/errors.ts";
+import { toBinary } from "../../base/bytes.ts";
+import { parseRedisUrl } from "../../base/redis-url.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
 import { realTime } from "../../env/real-time.ts";
 import { startThread } from "../open.ts";
@@ -48,20 +50,20 @@ export async function openReplicaStore(
 }
 
 function primaryOf(text: string): StoreOptions {
-  const full = /^[^/@]+:\d+$/.test(text) ? `redis://${text}` : text;
-  const url = URL.canParse(full) ? new URL(full) : null;
-  if (url?.protocol !== "redis:" || url.hostname === "") {
+  // A word alone is no address: it may be an unset variable.
+  const url = String(text).includes(":") ? parseRedisUrl(String(text)) : null;
+  if (url === null || url.isTls || url.host === "" || url.port === "*") {
     throw new StoreError("OPTION url: write redis://[user:password@]host[:port] or host:port");
   }
-  if (!/^\/?0?$/.test(url.pathname)) {
+  if (!/^0?$/.test(url.db || (url.query["db"] ?? ""))) {
     throw new StoreError(
       'OPTION url: a replica copies all databases; choose one with call("SELECT", n)',
     );
   }
-  const binary = (part: string): string => Buffer.from(decodeURIComponent(part)).toString("latin1");
+  const { host, password, port, query, username } = url;
   return {
-    replicaof: `${url.hostname.replace(/^\[|\]$/g, "")} ${url.port || 6379}`,
-    masteruser: binary(url.username),
-    masterauth: binary(url.password),
+    replicaof: `${host} ${port || 6379}`,
+    masteruser: toBinary(username || query["username"] || ""),
+    masterauth: toBinary(password || query["password"] || ""),
   };
 }

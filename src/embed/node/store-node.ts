@@ -5,10 +5,11 @@
  */
 
 import { StoreError } from "../../api/errors.ts";
+import { fromBinary } from "../../base/bytes.ts";
 import { isPersistent } from "../../commands/server/shutdown.ts";
 import { busPortOf } from "../../config/bus-port.ts";
 import { savesSnapshots } from "../../config/keeping.ts";
-import { errorText, toPath } from "../../env/config-host.ts";
+import { errorText } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/files/disk.ts";
 import { hasAddress } from "../../env/files/folder-address.ts";
 import { MemoryDisk } from "../../env/files/memory-disk.ts";
@@ -145,18 +146,19 @@ export class StoreNode {
       this.releases.push(() => locks.release());
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
-      if (!(error instanceof LockedError)) throw new StoreError(`DATA ${toPath(error.message)}`);
+      if (!(error instanceof LockedError))
+        throw new StoreError(`DATA ${fromBinary(error.message)}`);
       if (error.doubt !== "")
-        throw new StoreError(`DATA ${toPath(config.dir)} is in use. ${error.doubt}`);
-      if (hasAddress(toPath(config.dir))) {
+        throw new StoreError(`DATA ${fromBinary(config.dir)} is in use. ${error.doubt}`);
+      if (hasAddress(fromBinary(config.dir))) {
         const way = "call ensureServer here too, or stop that process";
         throw new StoreError(
-          `DATA ${toPath(config.dir)} is in use by process ${error.processId}: ${way}`,
+          `DATA ${fromBinary(config.dir)} is in use by process ${error.processId}: ${way}`,
         );
       }
       const user = `a store of process ${error.processId}`;
       const way = "close it, share it with open({ handle }), or use another dir";
-      throw new StoreError(`DATA ${toPath(config.dir)} is in use by ${user}: ${way}`);
+      throw new StoreError(`DATA ${fromBinary(config.dir)} is in use by ${user}: ${way}`);
     }
   }
 
@@ -210,10 +212,10 @@ export class StoreNode {
       setOutdatedLogAside(config);
       if (config.appendOnly) checkLogHasManifest(config);
     } catch (error) {
-      return error instanceof StartError ? toPath(error.message) : errorText(error);
+      return error instanceof StartError ? fromBinary(error.message) : errorText(error);
     }
     const problem = this.finish((done) => persistence.load(done));
-    return problem && toPath(problem);
+    return problem && fromBinary(problem);
   }
 
   /** Called when the process exits without `close`. */

@@ -26,8 +26,8 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { performance } from "node:perf_hooks";
-import { toBinary } from "../../base/bytes.ts";
-import { errorText, toPath } from "../config-host.ts";
+import { fromBinary, toBinary } from "../../base/bytes.ts";
+import { errorText } from "../config-host.ts";
 import { freeInBackground } from "./background-deletion.ts";
 import { openFile, renameFile, unlinkFile } from "./blocked-files.ts";
 import { type Lendable, systemDescriptors } from "./descriptors.ts";
@@ -258,12 +258,16 @@ function opened<File>(open: () => File): Opened<File> {
 
 /** Opens the file twice, since Windows cannot truncate one that is open for appending. */
 function openAtEnd(path: string, kept: number): OpenedAtEnd {
-  const twin = openFile(toPath(path), constants.O_WRONLY | constants.O_CREAT, FILE_MODE);
+  const twin = openFile(fromBinary(path), constants.O_WRONLY | constants.O_CREAT, FILE_MODE);
   try {
     const found = fstatSync(twin).size;
     const size = Math.min(found, kept);
     if (size < found) ftruncateSync(twin, size);
-    return { file: openFile(toPath(path), constants.O_WRONLY | constants.O_APPEND), twin, size };
+    return {
+      file: openFile(fromBinary(path), constants.O_WRONLY | constants.O_APPEND),
+      twin,
+      size,
+    };
   } catch (error) {
     closeSync(twin);
     throw error;
@@ -271,13 +275,13 @@ function openAtEnd(path: string, kept: number): OpenedAtEnd {
 }
 
 function replace(from: string, to: string): void {
-  freeInBackground(toPath(to), () => renameFile(toPath(from), toPath(to)));
+  freeInBackground(fromBinary(to), () => renameFile(fromBinary(from), fromBinary(to)));
 }
 
 function systemDisk(calls: Calls): Disk {
   return {
-    readText: (path) => opened(() => readFileSync(toPath(path), "latin1")),
-    openInput: (path) => opened(() => new SystemInput(openFile(toPath(path), "r"), calls)),
+    readText: (path) => opened(() => readFileSync(fromBinary(path), "latin1")),
+    openInput: (path) => opened(() => new SystemInput(openFile(fromBinary(path), "r"), calls)),
     openOutput: (path, kept) => opened(() => new SystemOutput(openAtEnd(path, kept), calls)),
     rename(from, to, done) {
       const error = errorOf(() => replace(from, to));
@@ -285,26 +289,26 @@ function systemDisk(calls: Calls): Disk {
         done(error);
         return;
       }
-      calls.syncFolder(dirname(toPath(to)), (failure) => {
+      calls.syncFolder(dirname(fromBinary(to)), (failure) => {
         done(failure === null ? null : errorText(failure));
       });
     },
     sizeOf(path) {
       try {
-        return statSync(toPath(path), { throwIfNoEntry: false })?.size ?? 0;
+        return statSync(fromBinary(path), { throwIfNoEntry: false })?.size ?? 0;
       } catch (error) {
         return (error as { code?: string }).code === "ENOTDIR" ? 0 : null;
       }
     },
     modifiedMs(path) {
-      const found = opened(() => statSync(toPath(path)).mtimeMs);
+      const found = opened(() => statSync(fromBinary(path)).mtimeMs);
       return found.ok ? found.file : 0;
     },
     move: (from, to) => errorOf(() => replace(from, to)),
-    link: (from, to) => errorOf(() => linkSync(toPath(from), toPath(to))),
+    link: (from, to) => errorOf(() => linkSync(fromBinary(from), fromBinary(to))),
     remove(path) {
       try {
-        freeInBackground(toPath(path), () => unlinkFile(toPath(path)));
+        freeInBackground(fromBinary(path), () => unlinkFile(fromBinary(path)));
       } catch (error) {
         if ((error as { code?: string }).code !== "ENOENT") return errorText(error);
       }
@@ -312,14 +316,14 @@ function systemDisk(calls: Calls): Disk {
     },
     list(folder) {
       try {
-        return readdirSync(toPath(folder)).map((name) => toBinary(name));
+        return readdirSync(fromBinary(folder)).map((name) => toBinary(name));
       } catch (error) {
         const { code } = error as { code?: string };
         return code === "ENOENT" || code === "ENOTDIR" ? [] : null;
       }
     },
     makeFolder: (path) =>
-      errorOf(() => mkdirSync(toPath(path), { recursive: true, mode: FOLDER_MODE })),
+      errorOf(() => mkdirSync(fromBinary(path), { recursive: true, mode: FOLDER_MODE })),
     scratch: systemScratch,
   };
 }

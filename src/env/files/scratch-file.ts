@@ -1,4 +1,5 @@
 /** Files without a name, which any thread can use by their descriptors. Reads and writes block. */
+
 import {
   close,
   openSync,
@@ -8,7 +9,7 @@ import {
   unlinkSync,
   writeSync,
 } from "node:fs";
-import { toPath } from "../config-host.ts";
+import { fromBinary } from "../../base/bytes.ts";
 import { randomHex } from "../entropy.ts";
 
 export type ScratchFiles = {
@@ -26,10 +27,10 @@ export type ScratchFiles = {
 const IN_MEMORY = [0x01021994, 0x858458f6];
 
 function openScratch(folder: string): number {
-  const path = toPath(`${folder}/temp-${randomHex(16)}`);
+  const path = fromBinary(`${folder}/temp-${randomHex(16)}`);
   let file = 0;
   try {
-    if (IN_MEMORY.includes(statfsSync(toPath(folder)).type)) return 0;
+    if (IN_MEMORY.includes(statfsSync(fromBinary(folder)).type)) return 0;
     file = openSync(path, "wx+", 0o600);
     unlinkSync(path);
     return file;
@@ -62,7 +63,7 @@ function closeScratch(file: number): void {
 function freeBytes(folder: string): number {
   try {
     // Free blocks count in `frsize`, which older versions of Node do not report.
-    const stats: StatsFs & { frsize?: number } = statfsSync(toPath(folder));
+    const stats: StatsFs & { frsize?: number } = statfsSync(fromBinary(folder));
     return stats.bavail * (stats.frsize ?? stats.bsize);
   } catch {
     return Number.POSITIVE_INFINITY;

@@ -1,5 +1,5 @@
 /** One call of `fault()`: which requests it selects, what happens to them, and how often. */
-import { binary } from "../exchange.ts";
+import { toBinary } from "../../base/bytes.ts";
 import type { Fault, FaultRule, SentCommand } from "../types.ts";
 import { checkFields, SELECTOR_FIELDS, Selector } from "./selector.ts";
 
@@ -17,7 +17,7 @@ function effectOf(fault: Fault): Effect {
   const value = fault[kind];
   if (kind === "error") {
     if (typeof value === "string" && /^[^\r\n]+$/.test(value))
-      return { kind, text: binary(value.replace(/^-/, "")) };
+      return { kind, text: toBinary(value.replace(/^-/, "")) };
     throw new TypeError('error is one line of text, such as "READONLY You cannot write"');
   }
   if (kind === "delay") {
@@ -66,7 +66,7 @@ export class Rule implements FaultRule {
       if (!this.isActive || !this.#selector.matches(sent)) return null;
     } catch (error) {
       const reason = String(error).replace(/\s+/g, " ");
-      return { kind: "error", text: binary(`ERR the function of a fault has thrown: ${reason}`) };
+      return { kind: "error", text: toBinary(`ERR the function of a fault has thrown: ${reason}`) };
     }
     this.hits++;
     return this.#effect;

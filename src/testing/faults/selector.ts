@@ -1,6 +1,6 @@
 /** Selects commands by their name, their keys or a function. */
+import { toBinary } from "../../base/bytes.ts";
 import { globMatchText } from "../../base/glob.ts";
-import { binary } from "../exchange.ts";
 import type { CommandSelector, SentCommand } from "../types.ts";
 
 export const SELECTOR_FIELDS: readonly string[] = ["command", "key", "when"];
@@ -40,7 +40,7 @@ export class Selector {
     if (pattern === undefined) return true;
     return keys.some((key) =>
       typeof pattern === "string"
-        ? globMatchText(binary(pattern), binary(key), false)
+        ? globMatchText(toBinary(pattern), toBinary(key), false)
         : key.search(pattern) >= 0,
     );
   }

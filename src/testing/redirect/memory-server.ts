@@ -1,5 +1,7 @@
 /** A server behind `zerohop/register` and `zerohop/ioredis`: it has no port and no way out. */
+
 import { StoreError } from "../../api/errors.ts";
+import { toBinary } from "../../base/bytes.ts";
 import { targetWords } from "../../config/target.ts";
 import { ioredisOptions } from "../../embed/ioredis.ts";
 import type { IoredisOptions } from "../../embed/types.ts";
@@ -12,7 +14,7 @@ import type { StartableLink } from "../../env/sockets/portable/net-link.ts";
 import { SLOTS } from "../../limits.ts";
 import { ASK_SETTINGS, requestsToSettings, type Settings, settingsOf } from "../checkpoints.ts";
 import { NO_DATA, requestsFor } from "../dataset.ts";
-import { binary, fieldOf, type Request } from "../exchange.ts";
+import { fieldOf, type Request } from "../exchange.ts";
 import type { LocalRunner, LocalSite } from "../local-site.ts";
 import { LiveTime } from "../machine/live-time.ts";
 import { MemoryNetwork } from "../machine/memory-network.ts";
@@ -146,7 +148,7 @@ export class MemoryServer {
   /** Replaces these keys, and leaves all others. */
   seed(data: Keys, db: number, prefix: string): void {
     const requests = Object.entries(data).flatMap(([name, value]): Request[] => [
-      ["DEL", binary(prefix + name)],
+      ["DEL", toBinary(prefix + name)],
       ...requestsFor(prefix + name, value),
     ]);
     this.runner.sendNow([["SELECT", db], ...requests]);

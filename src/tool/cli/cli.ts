@@ -1,7 +1,7 @@
 /** `zerohop cli`: one command, lines from standard input, or a conversation. */
+import { toBinary } from "../../base/bytes.ts";
 import { errorOf } from "../../client/connection.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
-import { fromPath } from "../../env/config-host.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
 import { visitFolder } from "../../folder/folder-user.ts";
 import { VERSION } from "../../version.ts";
@@ -47,7 +47,7 @@ export async function runCli(terminal: Terminal, words: Words & CommandReader): 
 async function takeFolder(options: CliOptions, seeds: () => Promise<boolean>): Promise<void> {
   if (options.dir === null || options.mode === "help" || options.mode === "version") return;
   const { host, password, port } = await visitFolder(options.dir, seeds).catch((error: Error) => {
-    throw new Error(fromPath(error.message));
+    throw new Error(toBinary(error.message));
   });
   Object.assign(options, { host, port });
   if (options.user === "" && options.passwordFrom !== "command line") options.password = password;

@@ -1,5 +1,5 @@
 /** `zerohop status`, `stop` and `restart`. None of them counts as a caller of the server. */
-import { fromPath } from "../../env/config-host.ts";
+import { toBinary } from "../../base/bytes.ts";
 import { readAddress } from "../../env/files/folder-address.ts";
 import { sharersOf } from "../../env/files/folder-lock.ts";
 import { absolutePath } from "../../env/files/paths.ts";
@@ -92,7 +92,7 @@ export async function inspect(
   const dir = absolutePath(dirOf(flags));
   const work = async (): Promise<number> => {
     const control = await Control.find(dir);
-    return VERBS[verb](dir, control, (line) => terminal.print(fromPath(`${line}\n`)));
+    return VERBS[verb](dir, control, (line) => terminal.print(toBinary(`${line}\n`)));
   };
   return keepingAlive(work()).catch((error: unknown) => {
     throw error instanceof Refusal ? error : folderError(dir, error);

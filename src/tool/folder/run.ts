@@ -1,5 +1,6 @@
 /** `zerohop run`: a program with a server in `REDIS_URL`. */
-import { errorText, fromPath } from "../../env/config-host.ts";
+import { toBinary } from "../../base/bytes.ts";
+import { errorText } from "../../env/config-host.ts";
 import { runInForeground } from "../../env/process/foreground.ts";
 import type { Exit } from "../../env/process/launch.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
@@ -95,7 +96,7 @@ export async function run(terminal: Terminal, host: RunHost): Promise<Exit> {
   } catch (error) {
     const isMissing = (error as { code?: string }).code === "ENOENT";
     const reason = isMissing ? "command not found" : errorText(error);
-    terminal.complain(fromPath(`zerohop run: ${command[0]}: ${reason}\n`));
+    terminal.complain(toBinary(`zerohop run: ${command[0]}: ${reason}\n`));
     return { code: isMissing ? NOT_FOUND : NOT_RUNNABLE, signal: null };
   } finally {
     await server.close();

@@ -1,7 +1,7 @@
 /** Certificates and keys as OpenSSL needs them. Node's TLS is loaded only where it is used. */
 
 import type { SecureContext, SecureContextOptions, SecureVersion } from "node:tls";
-import { toPath } from "../../config-host.ts";
+import { fromBinary } from "../../../base/bytes.ts";
 import { processWide } from "../../process/process-wide.ts";
 import { readAuthorities, readDhParameters, readTlsFile } from "./tls-files.ts";
 
@@ -52,7 +52,7 @@ export function loadTls(settings: TlsSettings): TlsContexts | string {
       ...common,
       cert: readTlsFile(cert),
       key: readTlsFile(key),
-      passphrase: toPath(password),
+      passphrase: fromBinary(password),
     });
     const server = optionsOf(settings.server);
     const client = optionsOf(settings.client);

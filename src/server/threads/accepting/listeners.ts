@@ -1,9 +1,10 @@
 /** The process's listeners, which the supervisor binds before any thread serves. */
 
 import type { Server } from "node:net";
+import { fromBinary } from "../../../base/bytes.ts";
 import { busPortOf } from "../../../config/bus-port.ts";
 import { AUTO_PORT, type Config } from "../../../config/config.ts";
-import { errorText, toPath } from "../../../env/config-host.ts";
+import { errorText } from "../../../env/config-host.ts";
 import { entropy } from "../../../env/entropy.ts";
 import { UNIX_PATH_BYTES_MAX } from "../../../env/runtime.ts";
 import { type Listener, listenTcp, listenUnix } from "../../../env/sockets/libuv/listen.ts";
@@ -183,7 +184,7 @@ async function bindUnix(config: Config, connected: Connected): Promise<Bound> {
   const { tcpBacklog: backlog, unixsocketPerm: permissions } = config;
   try {
     const endpoint = {
-      path: toPath(text),
+      path: fromBinary(text),
       backlog,
       permissions,
       group: config.text("unixsocketgroup"),
