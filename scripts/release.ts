@@ -13,7 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { repositoryRoot } from "../test/support/environment.ts";
-import { README_OUTPUTS, readmePrograms } from "../test/support/readme.ts";
+import { checkReadmeOutputs, readmePrograms } from "../test/support/readme.ts";
 import { LISTED_RELEASES } from "../test/support/releases.ts";
 import { type ReleaseState, releaseStep, repositoryUrl } from "./release-plan.ts";
 import { readFindings } from "./tests/findings.ts";
@@ -39,8 +39,7 @@ function tryTarball(folder: string, tarball: string, version: string): void {
       writeFileSync(join(folder, `example-${n + 1}.js`), program);
       return run(folder, process.execPath, `example-${n + 1}.js`);
     });
-    if (JSON.stringify(printed) !== JSON.stringify(README_OUTPUTS))
-      throw new Error(`the README's programs printed ${JSON.stringify(printed)}`);
+    checkReadmeOutputs(printed);
   } finally {
     // The last program leaves a folder's server, which would stay for a while.
     spawnSync(join(folder, "node_modules/.bin/zerohop"), ["stop", "--dir", ".data/redis"], {

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { Folder } from "../folder/support.ts";
 import { packedTarball } from "../support/build.ts";
 import { needsLong, repositoryRoot } from "../support/environment.ts";
-import { README_OUTPUTS, readmePrograms } from "../support/readme.ts";
+import { checkReadmeOutputs, readmePrograms } from "../support/readme.ts";
 import { runProgram } from "../support/servers.ts";
 
 const NPM = ["install", "--no-audit", "--no-fund"];
@@ -54,7 +54,7 @@ for (const [tool, words, source] of INSTALLS) {
           : run(process.execPath, "example.js")),
       );
     }
-    assert.deepEqual(printed, README_OUTPUTS);
+    checkReadmeOutputs(printed);
     const zerohop = (...rest: string[]) =>
       hasLoader
         ? withTool("yarn", "zerohop", ...rest)
