@@ -34,7 +34,8 @@ const WHOLE: readonly string[] = "client embed http mixed operator owners snapsh
 
 /** One or two files for each other main area, on real processes. */
 const MAIN: readonly string[] = [
-  ...["persistence/append-only", "replication/primary", "cluster/failover", "quorum/elections"],
+  ...["persistence/append-only", "replication/primary", "replication/readers"],
+  ...["cluster/failover", "quorum/elections"],
   ...["threads/threads", "threads/moves", "links/contract", "process/package"],
   ...["lua/scripts", "differential/protocol", "differential/array", "differential/vector-set"],
   ...["search/small-answers", "clients/search", "probabilistic/properties"],

@@ -18,13 +18,20 @@ const LOOKALIKES: ReadonlyMap<string, number | "any"> = new Map<string, number |
   ["jsonArrInsert", "any"],
 ]);
 
-/** By method: the index that `Array.from` or an iterator's `map` would pass next. */
-const nextIndex = new Map<string, number>();
+/**
+ * By method and index: how many calls of `Array.from` or an iterator's `map` would pass that index
+ * next. Several may be under way at once.
+ */
+const nextIndexes = new Map<string, Map<number, number>>();
 
 /** Whether successive calls of a method have got 0, 1, 2, ... up to this value. */
 export function isNextIndex(name: string, value: unknown): boolean {
-  if (typeof value !== "number" || (value !== 0 && value !== nextIndex.get(name))) return false;
-  nextIndex.set(name, value + 1);
+  const counts = nextIndexes.get(name) ?? new Map<number, number>();
+  if (typeof value !== "number" || (value !== 0 && !counts.has(value))) return false;
+  const waiting = counts.get(value) ?? 0;
+  if (waiting > 1) counts.set(value, waiting - 1);
+  else counts.delete(value);
+  nextIndexes.set(name, counts.set(value + 1, (counts.get(value + 1) ?? 0) + 1));
   return true;
 }
 

@@ -1,4 +1,4 @@
-/** Arguments that a method ignores, as in `incr(key, 5)`. Only TypeScript refuses them. */
+/** Refuses arguments that a method would ignore, as in `incr(key, 5)`. */
 import { ARITIES } from "./arities.ts";
 import { endsInCollection, isNextIndex, ownArguments } from "./callbacks.ts";
 
@@ -48,32 +48,39 @@ function isCallback(name: string, args: readonly unknown[], arity: number): bool
   if (arity === 0 && typeof last === "object" && name !== "multi") return true;
   // A stream's `map` passes `{ signal }`.
   if (args.length === arity + 1 && Object.keys(Object(last)).join() === "signal") return true;
-  return endsInCollection(args) || (args.length === arity + 1 && isNextIndex(name, last));
+  if (endsInCollection(args)) return true;
+  // An index follows an item.
+  return arity > 0 && args.length === arity + 1 && isNextIndex(name, last);
 }
 
-/** Calls `warn` if an argument is ignored. The text is the same for all calls of one method. */
-export function checkSurplus(
-  name: string,
-  args: readonly unknown[],
-  warn: (text: string) => void,
-): void {
+/** Throws if an argument would be ignored. Call it before the method has any effect. */
+export function checkSurplus(name: string, args: readonly unknown[]): void {
   const arity = arityOf(name);
   if (args.length <= arity) return;
   const given = args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
   if (given.length <= arity || isCallback(name, given, arity)) return;
   const takes = arity === 1 ? "1 argument" : `${arity} arguments`;
   const remedy = Object.hasOwn(REMEDIES, name) ? `; did you mean ${REMEDIES[name]}()?` : "";
-  warn(`${name}() takes ${takes}, and ignores any more${remedy}`);
+  throw new TypeError(`${name}() takes ${takes}, not ${given.length}${remedy}`);
 }
 
-/** Makes the methods of `object` that have no codec check their arguments as the others do. */
-export function checkOtherMethods(object: object, warn: (text: string) => void): void {
+/**
+ * Makes the methods of `object` that have no codec check their arguments as the others do. An
+ * `async` method rejects instead of throwing.
+ */
+export function checkOtherMethods(object: object): void {
   for (const name of Object.keys(OTHER_ARITIES)) {
     if (!Object.hasOwn(object, name)) continue;
     const method = Reflect.get(object, name) as (...args: unknown[]) => unknown;
+    const isAsync = method.constructor.name === "AsyncFunction";
     const value = function (this: unknown, ...given: unknown[]): unknown {
       const args = ownArguments(name, given);
-      checkSurplus(name, args, warn);
+      try {
+        checkSurplus(name, args);
+      } catch (error) {
+        if (isAsync) return Promise.reject(error);
+        throw error;
+      }
       return method.apply(this, args);
     };
     Object.defineProperties(value, { name: { value: name }, length: { value: method.length } });

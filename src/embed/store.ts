@@ -13,7 +13,6 @@ import { checkOtherMethods } from "../api/surplus.ts";
 import { withText } from "../api/text.ts";
 import { listOf, type Many, scriptWords, type Text, type Value, type Word } from "../api/words.ts";
 import { unixUrl } from "../env/sockets/listeners/unix-path.ts";
-import { warnOnce } from "../env/warn-once.ts";
 import { Caller } from "./caller.ts";
 import { checkPlace, INSPECT } from "./checks.ts";
 import { Connections } from "./connections.ts";
@@ -50,8 +49,8 @@ export class Database {
     const blocking = blockingMethods<Database>(({ caller }, words, signal) =>
       waitFor(caller, words, signal),
     );
-    checkOtherMethods(blocking, warnOnce);
-    checkOtherMethods(Database.prototype, warnOnce);
+    checkOtherMethods(blocking);
+    checkOtherMethods(Database.prototype);
     const release = inheritBound(Database.prototype, {
       methods: [...TYPED_METHODS, ...Object.entries(blocking)],
       isInstance: (object) => Object.hasOwn(object, "caller"),
@@ -135,7 +134,7 @@ export function databaseOf(parent: Caller, index: number): Database {
 /** An open handle of a store. Its data methods use database 0. */
 export class Store extends Database {
   static {
-    checkOtherMethods(Store.prototype, warnOnce);
+    checkOtherMethods(Store.prototype);
   }
 
   /** @internal */

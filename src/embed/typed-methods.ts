@@ -15,7 +15,6 @@ import {
 } from "../api/methods.ts";
 import { arityOf, checkSurplus } from "../api/surplus.ts";
 import { isUint8Array, listOf, type Text } from "../api/words.ts";
-import { warnOnce } from "../env/warn-once.ts";
 import type { Caller } from "./caller.ts";
 import type { ReplyReader } from "./reader.ts";
 import { type CommandName, commandName } from "./request.ts";
@@ -37,7 +36,7 @@ function methodOf(own: Caller, name: MethodName): Method {
   return function (...given) {
     const args = ownArguments(name, given);
     const words = encode(...args);
-    if (args.length > arity) checkSurplus(name, args, warnOnce);
+    if (args.length > arity) checkSurplus(name, args);
     return decode((this?.caller ?? own).reply(id, asBuffers, words) as never, args);
   };
 }

@@ -132,24 +132,23 @@ for (const [kind, make] of Object.entries({ "a store": store, "a client": client
       assert.equal(db[assigned], original);
     });
 
-test("messages, scripts, transactions and blocking calls warn of an ignored argument", async (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
+test("messages, scripts, transactions and blocking calls refuse a surplus argument", async (t) => {
   const [db, remote] = [store(t), await client(t)] as unknown as [Loose, Loose];
-  db.publish("c", "m", "more");
-  await remote.runScript("return 1", [], [], 4);
-  await remote.blpop("l", { timeout: 0.001 }, 5);
+  const refusal = (name: string, arity: number) => ({
+    name: "TypeError",
+    message: `${name}() takes ${arity} arguments, not ${arity + 1}`,
+  });
+  assert.throws(() => db.publish("c", "m", "more"), refusal("publish", 2));
+  assert.throws(() => db.set("k", "v", undefined, 60), refusal("set", 3));
   // As with ioredis.
-  await (remote.multi([["set", "k", "v"]]) as { exec: Method }).exec(() => {});
-  db.set("k", "v", undefined, 60);
-  assert.deepEqual(
-    mock.calls.map((call) => call.arguments[0]),
-    [
-      "publish() takes 2 arguments, and ignores any more",
-      "runScript() takes 3 arguments, and ignores any more",
-      "blpop() takes 2 arguments, and ignores any more",
-      "multi() takes 0 arguments, and ignores any more",
-      "exec() takes 0 arguments, and ignores any more",
-      "set() takes 3 arguments, and ignores any more",
-    ],
-  );
+  assert.throws(() => remote.multi([["set", "k", "v"]]), refusal("multi", 0));
+  const rejected = [
+    [(remote.multi() as { exec: Method }).exec(() => {}), refusal("exec", 0)],
+    [remote.publish("c", "m", "more"), refusal("publish", 2)],
+    [remote.runScript("return 1", [], [], 4), refusal("runScript", 3)],
+    [remote.blpop("l", { timeout: 0.001 }, 5), refusal("blpop", 2)],
+    [remote.set("k", "v", undefined, 60), refusal("set", 3)],
+  ] as const;
+  await Promise.all(rejected.map(([call, error]) => assert.rejects(call as Promise<void>, error)));
+  assert.deepEqual([db.get("k"), await remote.get("k")], [null, null]);
 });

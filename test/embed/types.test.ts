@@ -126,8 +126,7 @@ test("so do the methods whose items are tuples", async () => {
   await store.close();
 });
 
-test("an ignored argument gets one warning, and a callback none", async (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
+test("a surplus argument is refused and changes nothing, but those of a callback pass", async () => {
   const store = open();
   const loose = store as unknown as Record<string, (...args: unknown[]) => unknown>;
   keys.map(store.get, store);
@@ -137,19 +136,22 @@ test("an ignored argument gets one warning, and a callback none", async (t) => {
   new Set(keys).forEach(store.type, store);
   Array.from(keys, store.strlen, store);
   loose["get"]!("a", undefined);
-  assert.equal(mock.callCount(), 0);
-  for (let i = 0; i < 2; i++) {
-    loose["incr"]!("a", 5);
-    loose["mset"]!({ a: 1 }, { EX: 1 });
-    Reflect.apply(store.multi().flushdb, store.multi(), [3]);
-  }
-  assert.deepEqual(
-    mock.calls.map((call) => call.arguments[0]),
+  Array.from(keys, () => Array.from(keys, store.strlen));
+  const [one, other] = [keys.entries(), keys.entries()];
+  for (const [n, key] of one) for (const at of [n, other.next().value![0]]) loose["ttl"]!(key, at);
+
+  store.set("n", "1");
+  const multi = store.multi();
+  const refused: [() => unknown, string][] = [
+    [() => loose["incr"]!("n", 50), "incr() takes 1 argument, not 2; did you mean incrby()?"],
     [
-      "incr() takes 1 argument, and ignores any more; did you mean incrby()?",
-      "mset() takes 1 argument, and ignores any more; did you mean msetex()?",
-      "flushdb() takes 0 arguments, and ignores any more",
+      () => loose["mset"]!({ n: 2 }, { EX: 1 }),
+      "mset() takes 1 argument, not 2; did you mean msetex()?",
     ],
-  );
+    [() => loose["flushdb"]!(0), "flushdb() takes 0 arguments, not 1"],
+    [() => Reflect.apply(multi.flushdb, multi, [3]), "flushdb() takes 0 arguments, not 1"],
+  ];
+  for (const [call, message] of refused) assert.throws(call, { name: "TypeError", message });
+  assert.deepEqual([multi.exec(), store.get("n")], [[], "1"]);
   await store.close();
 });

@@ -16,7 +16,6 @@ import { checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
 import { withText } from "../../api/text.ts";
 import type { Many, Text, Value, Word } from "../../api/words.ts";
 import { checkWord, isUint8Array, listOf, scriptWords } from "../../api/words.ts";
-import { warnOnce } from "../../env/warn-once.ts";
 import { ReplyError } from "../client-errors.ts";
 import { settingsOf } from "./client-settings.ts";
 import type {
@@ -55,15 +54,16 @@ class Queue {
   static {
     const queueing = (name: MethodName) =>
       function (this: Queue, ...args: unknown[]): Queue {
-        this.#calls.push(prepare(name, args));
-        checkSurplus(name, args, warnOnce);
+        const call = prepare(name, args);
+        checkSurplus(name, args);
+        this.#calls.push(call);
         return this;
       };
     defineMethods(
       Queue.prototype,
       METHOD_NAMES.map((name) => [name, queueing(name)]),
     );
-    checkOtherMethods(Queue.prototype, warnOnce);
+    checkOtherMethods(Queue.prototype);
   }
 
   constructor(sender: Sender, watch?: OpenWatch) {
@@ -115,7 +115,7 @@ export class ClientSession {
     const sending = (name: MethodName) =>
       async function (this: ClientSession, ...args: unknown[]) {
         const { words, decode } = prepare(name, args);
-        checkSurplus(name, args, warnOnce);
+        checkSurplus(name, args);
         return decode(await this.#admit((sender) => sender.spread(words)));
       };
     const iterating = (name: MethodName) =>
@@ -134,8 +134,8 @@ export class ClientSession {
       async function (this: ClientSession, ...args: unknown[]) {
         return method.apply(this, args);
       };
-    checkOtherMethods(blocking, warnOnce);
-    checkOtherMethods(ClientSession.prototype, warnOnce);
+    checkOtherMethods(blocking);
+    checkOtherMethods(ClientSession.prototype);
     const methods = [
       ...Object.entries(blocking).map(([name, method]) => [name, rejecting(method)] as const),
       ...METHOD_NAMES.map((name) => [name, sending(name)] as const),
@@ -203,7 +203,7 @@ export class ClientSession {
     const watch = await this.#admit(() => sender.watch(keys));
     return {
       multi(...args) {
-        checkSurplus("multi", args, warnOnce);
+        checkSurplus("multi", args);
         return new Queue(sender, watch) as unknown as ClientTransaction<[], null>;
       },
       unwatch: () => sender.watches.end(watch),
@@ -215,11 +215,11 @@ export class ClientSession {
     return this.callAny("PING") as Promise<string>;
   }
 
-  publish(channel: Text, message: Value): Promise<number> {
+  async publish(channel: Text, message: Value): Promise<number> {
     return this.#admit(async (sender) => sender.publish(valid(["PUBLISH", channel, message]), ""));
   }
 
-  spublish(channel: Text, message: Value): Promise<number> {
+  async spublish(channel: Text, message: Value): Promise<number> {
     const words = ["SPUBLISH", channel, message];
     return this.#admit(async (sender) => sender.publish(valid(words), channel, { key: channel }));
   }

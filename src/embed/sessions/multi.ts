@@ -19,7 +19,6 @@ import { withText } from "../../api/text.ts";
 import { scriptWords, type Text, type Value, type Word } from "../../api/words.ts";
 import type { Watch as WatchedKey } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
-import { warnOnce } from "../../env/warn-once.ts";
 import type { Caller } from "../caller.ts";
 import { commandName } from "../request.ts";
 
@@ -89,15 +88,16 @@ class Queue {
   static #addMethods(): void {
     const queueing = (name: MethodName) =>
       function (this: Queue, ...args: unknown[]): Queue {
-        this.#steps.push(prepare(name, args));
-        checkSurplus(name, args, warnOnce);
+        const call = prepare(name, args);
+        checkSurplus(name, args);
+        this.#steps.push(call);
         return this;
       };
     defineMethods(
       Queue.prototype,
       METHOD_NAMES.map((name) => [name, queueing(name)]),
     );
-    checkOtherMethods(Queue.prototype, warnOnce);
+    checkOtherMethods(Queue.prototype);
   }
 
   constructor(caller: Caller, watching: Watching | null) {
@@ -180,7 +180,7 @@ export function beginWatch(caller: Caller, keys: readonly Text[]): Watch {
   const watching: Watching = { caller, keys: transaction.watches };
   const watch: Watch = {
     multi(...args) {
-      checkSurplus("multi", args, warnOnce);
+      checkSurplus("multi", args);
       return new Queue(caller, watching) as unknown as Multi<[], null>;
     },
     unwatch: () => unwatch(watching),
