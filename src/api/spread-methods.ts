@@ -1,6 +1,6 @@
 /**
- * The methods that take `Many` items, once more without the array form. `bind`, `call` and
- * `Parameters` look only at the last overload, so these come last.
+ * The methods that take `Many` items, once more without the array form, so that a spy accepts a
+ * fake like `(...keys: Text[]) => 1`. Spies look only at the last overload, so these come last.
  */
 import type { Methods } from "./methods.ts";
 

@@ -37,9 +37,6 @@ type DataMethods = RecordMethods<number, "OK", boolean, string | null> &
   Omit<Methods, RecordName> &
   SpreadMethods;
 
-/** Called when a handle has closed. `Database` sets it, since only that class sees a `caller`. */
-let releaseDatabasesOf: (thread: StoreThread) => void;
-
 export interface Database extends DataMethods, BlockingMethods {}
 
 /** One database of a store. */
@@ -51,7 +48,7 @@ export class Database {
     );
     checkOtherMethods(blocking);
     checkOtherMethods(Database.prototype);
-    const release = inheritBound(Database.prototype, {
+    inheritBound(Database.prototype, {
       methods: [...TYPED_METHODS, ...Object.entries(blocking)],
       isInstance: (object) => Object.hasOwn(object, "caller"),
       bind(owner, name) {
@@ -63,7 +60,6 @@ export class Database {
         return Object.defineProperty(bound, "length", { value: waiting.length });
       },
     });
-    releaseDatabasesOf = (thread) => release(({ caller }) => caller.thread === thread);
   }
 
   /** @internal Symbols cannot be cloned, so posting a store fails with this text in the error. */
@@ -286,7 +282,6 @@ export class Store extends Database {
     }
     thread.close();
     forgetDrop(thread);
-    releaseDatabasesOf(thread);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -298,6 +293,5 @@ export class Store extends Database {
     this.subscriber.close();
     this.thread.close();
     forgetDrop(this.thread);
-    releaseDatabasesOf(this.thread);
   }
 }

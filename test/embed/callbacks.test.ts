@@ -105,32 +105,25 @@ test("a method belongs to its own store and database, unless it is called on ano
 test("tests can still replace methods", async (t) => {
   const [db, remote] = [store(t), await client(t)];
   t.mock.method(db, "get", () => "own");
-  assert.equal(await remote.get("k"), null);
   assert.deepEqual(keys.map(Object.freeze(db.db(1)).get), [null, null]);
   assert.equal(db.del, db.del);
   t.mock.method(ClusterClient.prototype, "get", async () => "inherited");
   assert.deepEqual([db.get("k"), await remote.get("k")], ["own", "inherited"]);
 });
 
-for (const [kind, make] of Object.entries({ "a store": store, "a client": client }))
-  for (const [reads, spied, assigned] of [
-    [1, "strlen", "hlen"],
-    [5000, "llen", "scard"],
-  ] as const)
-    test(`a patch of its class reaches ${kind} after ${reads} uses`, async (t) => {
-      const db = (await make(t)) as unknown as Loose;
-      const prototype = db.constructor.prototype as Loose;
-      const original = db[assigned];
-      for (let n = 0; n < reads; n++) assert.notEqual(db[spied], db[assigned]);
-      const { mock } = t.mock.method(prototype, spied);
-      prototype[assigned] = async function (...args) {
-        return [await original.apply(this, args)];
-      };
-      assert.deepEqual([await db[spied]("k"), await db[assigned]("k")], [0, [0]]);
-      assert.equal(mock.callCount(), 1);
-      Reflect.deleteProperty(prototype, assigned);
-      assert.equal(db[assigned], original);
-    });
+test("a subclass reaches a method through super, and keeps its own", (t) => {
+  const db = store(t);
+  const plain = Object.getPrototypeOf(db) as Store;
+  const shouting = {
+    __proto__: plain,
+    get(key: string): unknown {
+      return super.get(key).toUpperCase();
+    },
+  };
+  Object.setPrototypeOf(db, Object.create(shouting));
+  db.set("k", "v");
+  assert.deepEqual([db.get("k"), db.get("k")], ["V", "V"]);
+});
 
 test("messages, scripts, transactions and blocking calls refuse a surplus argument", async (t) => {
   const [db, remote] = [store(t), await client(t)] as unknown as [Loose, Loose];

@@ -83,6 +83,8 @@ test("wrappers and mocks that know no array form compile", async () => {
   const first = (...args: Parameters<Store["mget"]>): Text | undefined => args[0];
   const mock: Pick<ClusterClient, "del"> = { del: async (...all: Text[]) => all.length };
   const own: Pick<Store, "del"> = { del: (...all) => all.length };
+  const spied: (...args: Parameters<Store["del"]>) => number = (...all: Text[]) => all.length;
+  assert.equal(spied("a"), 1);
   const narrow: Pick<Store, "setnx"> = { setnx: (_, value: Text) => value.length > 0 };
   assert.equal(narrow.setnx("k", "v"), true);
   assert.deepEqual([first("a"), await mock.del("a", "b"), own.del("a")], ["a", 2, 1]);
