@@ -128,6 +128,16 @@ describe("the files of TLS", needs("openssl", "redis-8"), () => {
     });
   }
 
+  test("TLS works on a Node whose handle lacks a private method", async (t) => {
+    const preload = written(
+      "old.cjs",
+      'delete process.binding("tls_wrap").TLSWrap.prototype.receive',
+    );
+    const environment = { NODE_OPTIONS: `--require ${JSON.stringify(preload)}` };
+    const { serves } = await start(t, (options) => startZeroHop(options, { environment }));
+    assert.deepEqual([await serves("first"), await serves("second")], [true, false]);
+  });
+
   test("what would lock every client out is refused, although Redis takes it", async (t) => {
     const { serves, set } = await start(t, startZeroHop);
     assert.equal(await set("tls-key-file", path("rsa.key")), false);

@@ -28,6 +28,7 @@ import {
   type StreamHandle,
 } from "../libuv/socket-link.ts";
 import {
+  binding,
   END_OF_STREAM,
   lastRead,
   lastWriteError,
@@ -47,6 +48,21 @@ import {
 
 const STALL_CHECK_MS = 500;
 const RECORD_BYTES = 16_384;
+
+const HANDLE_METHODS = ["receive", "useUserBuffer", "writeBuffer", "readStart", "readStop"];
+let hasMethods: boolean | undefined;
+
+/** Whether Node's TLS handle has the private methods that this link calls. */
+export function hasTlsHandle(): boolean {
+  try {
+    hasMethods ??= HANDLE_METHODS.every(
+      (name) => name in (binding("tls_wrap") as { TLSWrap: new () => object }).TLSWrap.prototype,
+    );
+  } catch {
+    hasMethods = false;
+  }
+  return hasMethods;
+}
 
 export class TlsHandleLink implements Link, InputHost {
   readonly remote: string;

@@ -4,7 +4,7 @@
  */
 import type { Link, LinkHandler } from "../../env.ts";
 import { SocketLink } from "../libuv/socket-link.ts";
-import { TlsHandleLink } from "./tls-handle-link.ts";
+import { hasTlsHandle, TlsHandleLink } from "./tls-handle-link.ts";
 import type { TlsRole } from "./tls-handshake.ts";
 import { TlsStreamLink } from "./tls-stream-link.ts";
 
@@ -19,7 +19,7 @@ export function withTls(
   // TLS can take over a handle only before its link starts reading. The links of a paused node have
   // already started, so they use a stream.
   const link =
-    below instanceof SocketLink && below.handler === null
+    below instanceof SocketLink && below.handler === null && hasTlsHandle()
       ? new TlsHandleLink(below, role)
       : new TlsStreamLink(below, role);
   link.handler = offer(link);
