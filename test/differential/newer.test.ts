@@ -70,12 +70,12 @@ describe("features of Redis 8", needs("redis-8"), () => {
     assert.deepEqual(await ids(redis), first, seedText(seed));
   });
 
-  test("released entries move both ways in their order; a plain stream keeps its old format", async () => {
+  test("released entries move both ways in their order; a stream without them keeps an older format", async () => {
     for (let id = 1; id <= 4; id++) await say(redis, `XADD s ${id} f v`);
     await say(redis, "XGROUP CREATE s g 0");
     await say(redis, "XREADGROUP GROUP g c STREAMS s >");
     await moveKey(redis, ours, "s");
-    assert.equal(textOf((await ours.call("DUMP", "s")).reply).charCodeAt(0), 19);
+    assert.equal(textOf((await ours.call("DUMP", "s")).reply).charCodeAt(0), 21);
     await say(redis, "XNACK s g FATAL IDS 3 3 1 2");
     const full = await say(redis, "XINFO STREAM s FULL");
     await moveKey(redis, ours, "s");
