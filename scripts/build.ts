@@ -60,7 +60,7 @@ function replaceIfChanged(path: string, content: Uint8Array, executable: boolean
 
 /** An older Node would only say that something is not a function. */
 function nodeCheck(entry: Entry): string {
-  const text = "'zerohop needs Node 20.19 or later; this is ' + process.version";
+  const text = "'zerohop needs Node 20.19 or later, except 21 to 22.2; this is ' + process.version";
   const refusal =
     entry.bin === undefined
       ? `throw new Error(${text});`

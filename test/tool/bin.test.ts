@@ -16,6 +16,6 @@ test("help and version load nothing, and an old Node gets one line", async (t) =
   const old = await node("-e", "delete process.getBuiltinModule; import('./main.mjs')");
   assert.deepEqual(
     [old.code, old.stderr],
-    [1, `zerohop needs Node 20.19 or later; this is ${process.version}\n`],
+    [1, `zerohop needs Node 20.19 or later, except 21 to 22.2; this is ${process.version}\n`],
   );
 });
