@@ -150,6 +150,8 @@ export const H_INDEXES = 141;
 export const H_LATE_SCRIPTS = 145;
 /** How many of the next scripts take the script lock even if they do not need it. */
 export const H_SERIAL_SCRIPTS = 144;
+/** 1 while a thread waits for a shard on behalf of a blocked client: see waiter-keys.ts. */
+export const H_SERVING_WAITS = 221;
 /** Lock line of scripts, which may take further shards while they run. */
 export const H_SCRIPT_LOCK = 160;
 /** Whether a snapshot is under way: a state of kept-values.ts. */

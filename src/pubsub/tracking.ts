@@ -114,24 +114,32 @@ export class Tracking implements TrackingHost, ChangeTracker {
       Atomics.and(store.control, word, ~(1 << thread));
   }
 
-  remember(client: TrackingClient, args: Args, keys: KeyList): void {
-    const { mode } = client.tracking!;
-    const isMeant =
+  wants({ caching, tracking }: TrackingClient): boolean {
+    const { mode } = tracking!;
+    return (
       mode === "all" ||
-      (mode === "optin" && client.caching === true) ||
-      (mode === "optout" && client.caching !== false);
-    if (!isMeant) return;
+      (mode === "optin" && caching === true) ||
+      (mode === "optout" && caching !== false)
+    );
+  }
+
+  remember(client: TrackingClient, args: Args, keys: KeyList): void {
+    if (!this.wants(client)) return;
+    for (let k = 0; k < keys.count; k++) this.rememberKey(client.id, client.row, args, keys.at[k]!);
+  }
+
+  rememberKey(id: number, row: number, args: Args, i: number): void {
     const { readers } = this;
     const { keysMax, store } = this.parts;
-    for (let k = 0; k < keys.count; k++) {
-      const at = keys.at[k]!;
-      const shard = store.shardOf(args.slot[at]!);
-      const before = readers.count;
-      if (!readers.add(shard, args.range(at), client.id, client.row))
-        this.tell(client.id, client.row, invalidationOf([args.text(at)]));
-      else if (readers.count > before && before >= (keysMax() || Number.POSITIVE_INFINITY))
-        readers.evict(shard);
-    }
+    const shard = store.shardOf(args.slot[i]!);
+    const before = readers.count;
+    if (!readers.add(shard, args.range(i), id, row)) this.invalidateKey(id, row, args, i);
+    else if (readers.count > before && before >= (keysMax() || Number.POSITIVE_INFINITY))
+      readers.evict(shard);
+  }
+
+  invalidateKey(id: number, row: number, args: Args, i: number): void {
+    this.tell(id, row, invalidationOf([args.text(i)]));
   }
 
   evictExcess(): void {

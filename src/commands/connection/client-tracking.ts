@@ -157,14 +157,14 @@ export const CLIENT_CACHING: CommandSpec = {
   run(session: Session, args: Args, reply: Reply): void {
     const mode = session.tracking?.mode;
     const isYes = args.is(REST, "YES");
-    if (mode !== "optin" && mode !== "optout") {
+    if (mode === undefined) {
       reply.error(
         "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or " +
           "OPTOUT mode enabled",
       );
     } else if (!isYes && !args.is(REST, "NO")) {
       reply.error(SYNTAX_ERROR);
-    } else if (isYes !== (mode === "optin")) {
+    } else if (mode !== (isYes ? "optin" : "optout")) {
       reply.error(
         `ERR CLIENT CACHING ${isYes ? "YES" : "NO"} is only valid when tracking is enabled in ` +
           `${isYes ? "OPTIN" : "OPTOUT"} mode.`,

@@ -1,7 +1,7 @@
 /**
  * Commands that block until a key has data for them. Each has a timeout, and a handler that takes
- * the available data (`take`). A thread that changes the key runs `take` again for the longest
- * waiting client, in the same step, so no other client sees the data first.
+ * the available data (`take`). A thread that changes one of the keys runs `take` again, on all
+ * keys, for the longest waiting client. That is one step, so no other client sees the data first.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -48,6 +48,8 @@ export type WaitingSpec = {
   mayTake?(db: Database, p: number, args: Args, reply: Reply): boolean;
   /** Where it cannot block, as in a transaction, the reply is nil instead of a nil array. */
   readonly isNilThere?: true;
+  /** The keys are followed by one stream ID each. */
+  readonly hasIds?: true;
   /** Another key that `take` changes: the destination of BLMOVE. */
   readonly destination?: number;
   /** For a pop, whose reply is the key and then the only copy of the elements. */
@@ -91,24 +93,26 @@ function join(
   const { server } = session;
   const { store } = server;
   const { interest, waiters } = store;
+  const { isReady, isWrite } = WAITING[place]!;
   const client = {
     id: session.id,
     row: session.row,
     thread: server.thread,
     proto: session.proto,
     ticket: server.clients.nextTicket(session.row),
+    tracks: !isWrite && session.tracking !== null && server.services.tracking.wants(session),
   };
   const firstShard = store.shardOf(args.slot[wait.firstKey]!);
-  const request = waiters.storeRequest(firstShard, args);
+  const request = waiters.storeRequest(firstShard, args, wait.firstKey, wait.keys);
   const names: Args[] = [];
   let hasRoom = request !== 0;
   for (let i = wait.firstKey; i < wait.firstKey + wait.keys && hasRoom; i++) {
     const key = waiters.keys.of(args, i);
     const shard = store.shardOf(args.slot[i]!);
     const row = interest.need(shard, db.index, key.range(1));
-    // A key that is named twice needs one waiter, unless each mention has a stream ID.
-    if (row !== 0 && wait.args === undefined && waiters.endsWith(row, request)) continue;
-    hasRoom = row !== 0 && waiters.add(shard, row, client, place, request, i);
+    // A key that is named twice needs one waiter.
+    if (row !== 0 && waiters.endsWith(row, request)) continue;
+    hasRoom = row !== 0 && waiters.add(shard, row, client, place, request);
     if (hasRoom) names.push(key);
     else if (row !== 0) interest.dropIfUnused(shard, row);
   }
@@ -118,7 +122,6 @@ function join(
     reply.error(OOM);
     return;
   }
-  const { isReady, isWrite } = WAITING[place]!;
   const needsKeys = isReady(db, 0);
   const { dueMs } = wait;
   const routing = ROUTE_ASKING | (isWrite ? ROUTE_WRITES : 0);

@@ -75,6 +75,7 @@ function readingCommand(meta: CommandMeta, isGroup: boolean): CommandSpec {
     take: (db, args, firstKey, keys, reply) =>
       !readRequestOrReply(args, isGroup, db.store.now, reply, request) ||
       readOrReply(db, args, request, firstKey, keys, reply),
+    hasIds: true,
     // A consumer whose group was deleted must wake up to get the error.
     isReady: (db, p) => isGroup || (p !== 0 && db.kindOf(p) === STREAM),
     mayTake(db, p, args, reply) {

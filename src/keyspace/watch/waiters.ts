@@ -4,12 +4,13 @@
  * that changes the key can run the request:
  *
  *   i32 next | i32 row of the client | i32 thread | i32 protocol | f64 id of the client
- *   i32 command | i32 which argument is the key | i32 request | i32 ticket of the wait
+ *   i32 command | i32 1 if the client tracks the keys | i32 request | i32 ticket of the wait
  *
  * A client's waiters share one request. The waiters may be in different shards, so the reference
  * count is atomic:
  *
- *   i32 references | i32 arguments | i32 end of each argument | the arguments
+ *   i32 references | i32 arguments | i32 first key | i32 keys
+ *   i32 end of each argument | the arguments
  *
  * Only the client's row says whether it still waits (see `ClientTable.claim`). A thread that finds
  * a waiter of a departed client drops it. Everything runs under the shard's lock.
@@ -27,14 +28,16 @@ const THREAD = 2;
 const PROTO = 3;
 const ID = 4;
 const COMMAND = 6;
-const KEY = 7;
+const TRACKS = 7;
 const REQUEST = 8;
 const TICKET = 9;
 const WAITER_UNITS = 5;
 
 const REFERENCES = 0;
 const COUNT = 1;
-const ENDS = 2;
+const FIRST_KEY = 2;
+const KEYS = 3;
+const ENDS = 4;
 
 /** A blocked client. `ticket` tells this wait apart from the client's other waits. */
 export type WaitingClient = {
@@ -43,6 +46,8 @@ export type WaitingClient = {
   readonly thread: number;
   readonly proto: number;
   readonly ticket: number;
+  /** The request is a read whose keys the client tracks. */
+  readonly tracks: boolean;
 };
 
 /** A changed key that a client waits for. The key is argument 1. */
@@ -67,7 +72,7 @@ export class Waiters {
   }
 
   /** Copies a request for `add`; the caller holds one reference. 0 when memory is out. */
-  storeRequest(shard: number, args: Args): number {
+  storeRequest(shard: number, args: Args, firstKey: number, keys: number): number {
     const { heap } = this;
     let bytes = 0;
     for (let i = 0; i < args.count; i++) bytes += args.length(i);
@@ -76,6 +81,8 @@ export class Waiters {
     if (request === 0) return 0;
     this.setWord(request, REFERENCES, 1);
     this.setWord(request, COUNT, args.count);
+    this.setWord(request, FIRST_KEY, firstKey);
+    this.setWord(request, KEYS, keys);
     const start = (request & UNIT_MASK) << 3;
     const to = heap.u8[request >>> CHUNK_SHIFT]!;
     let at = start + header;
@@ -114,7 +121,6 @@ export class Waiters {
     client: WaitingClient,
     command: number,
     request: number,
-    key: number,
   ): boolean {
     const { heap, interest } = this;
     const p = heap.alloc(shard, WAITER_UNITS);
@@ -126,7 +132,7 @@ export class Waiters {
     this.setWord(p, PROTO, client.proto);
     heap.view[p >>> CHUNK_SHIFT]!.setFloat64(start + ID * 4, client.id, true);
     this.setWord(p, COMMAND, command);
-    this.setWord(p, KEY, key);
+    this.setWord(p, TRACKS, client.tracks ? 1 : 0);
     this.setWord(p, TICKET, client.ticket);
     this.setWord(p, REQUEST, request);
     this.addReferences(request, 1);
@@ -167,8 +173,16 @@ export class Waiters {
     return this.word(p, COMMAND);
   }
 
-  keyOf(p: number): number {
-    return this.word(p, KEY);
+  tracks(p: number): boolean {
+    return this.word(p, TRACKS) === 1;
+  }
+
+  firstKeyOf(p: number): number {
+    return this.word(this.requestOf(p), FIRST_KEY);
+  }
+
+  keysOf(p: number): number {
+    return this.word(this.requestOf(p), KEYS);
   }
 
   requestOf(p: number): number {
@@ -205,16 +219,12 @@ export class Waiters {
     heap.free(shard, p);
   }
 
-  /** Takes the waiters of a client out of a row's queue. They are adjacent there. */
+  /** Takes a client out of a row's queue, if it is still there. */
   removeOf(shard: number, row: number, client: WaitingClient): void {
     let before = 0;
     let p = this.interest.word(row, I_FIRST);
     for (; p !== 0 && !this.isOf(p, client); p = this.next(p)) before = p;
-    while (p !== 0 && this.isOf(p, client)) {
-      const next = this.next(p);
-      this.remove(shard, row, before, p);
-      p = next;
-    }
+    if (p !== 0) this.remove(shard, row, before, p);
   }
 
   private isOf(p: number, { id, ticket }: WaitingClient): boolean {

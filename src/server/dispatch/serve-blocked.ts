@@ -1,11 +1,11 @@
 /**
  * Serves blocked clients right after their key changes, under the same locks, so no other client
  * sees the data in between. The longest-waiting client goes first, whichever thread it is on.
+ * As in Redis, its whole command runs again, on all its keys.
  */
 
 import { Args } from "../../base/args.ts";
 import { clear } from "../../base/arrays.ts";
-import { keySlot } from "../../base/crc16.ts";
 import { replaceReply } from "../../commands/core/counted-handler.ts";
 import { FLAG_WRITE } from "../../commands/core/flags.ts";
 import type { ClientPlace, Popped } from "../../commands/core/hosts/connection.ts";
@@ -22,6 +22,7 @@ import { EqualReplies } from "./equal-replies.ts";
 import { READONLY } from "./gate.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
 import type { PauseGate } from "./slow-path.ts";
+import { WaiterKeys } from "./waiter-keys.ts";
 
 /** The outcomes of serving one waiter. */
 type Served = number & { readonly tag: "Served" };
@@ -36,14 +37,15 @@ const NO_REPLY = new Uint8Array(0);
 
 export class Serving {
   private readonly context: ThreadContext;
-  private readonly locks: DispatchLocks;
+  private readonly keys: WaiterKeys;
   private readonly pause: PauseGate;
   private readonly events: ClientEvents;
   private readonly args: Args = new Args();
   private readonly reply: Reply;
   private readonly equalReplies: EqualReplies;
-  /** An extra shard, locked because serving a waiter changed one of its keys; or -1. */
-  private alsoHeld = -1;
+  /** The position of the first key in `args`, and how many keys from there on are locked. */
+  private first = 0;
+  private count = 0;
 
   constructor(
     context: ThreadContext,
@@ -56,7 +58,7 @@ export class Serving {
     this.context = context;
     this.reply = new Reply(context.store.budget);
     this.equalReplies = new EqualReplies(context, events);
-    this.locks = locks;
+    this.keys = new WaiterKeys(context, locks);
     context.store.onVanished = (key) => this.later(key, context.store.shardOf(key.args.slot[1]!));
   }
 
@@ -68,29 +70,19 @@ export class Serving {
     const { blockCopy, ready } = this.context.store;
     const wasOff = blockCopy.isOff;
     blockCopy.isOff = true;
+    this.keys.begin(held);
     // Serving may make more keys ready, which are appended to the list.
-    for (let n = 0; n < ready.length; n++) this.serveKey(ready[n]!, held);
+    for (let n = 0; n < ready.length; n++) this.serveKey(ready[n]!);
     clear(ready);
     blockCopy.isOff = wasOff;
   }
 
-  private serveKey(key: ReadyKey, held: number): void {
-    const { context } = this;
-    const shard = context.store.shardOf(key.args.slot[1]!);
-    if (this.isHeld(shard, held)) {
-      this.serveLocked(key, shard, held);
-    } else if (this.locks.acquireSlowly(shard)) {
-      this.alsoHeld = shard;
-      this.serveLocked(key, shard, held);
-      this.alsoHeld = -1;
-      this.locks.releaseOne(shard);
-    } else {
-      this.later(key, shard);
-    }
-  }
-
-  private isHeld(shard: number, held: number): boolean {
-    return shard === held || shard === this.alsoHeld || this.locks.holds(shard);
+  private serveKey(key: ReadyKey): void {
+    const { keys } = this;
+    const shard = this.context.store.shardOf(key.args.slot[1]!);
+    if (keys.lock(shard)) this.serveLocked(key, shard);
+    else this.later(key, shard);
+    keys.releaseFrom(0);
   }
 
   /** Serves the key on a later tick, once its shard can be locked. */
@@ -100,7 +92,8 @@ export class Serving {
       const { cluster } = this.context;
       if (this.isPaused(slot)) this.later(key, shard);
       else if (cluster === null || cluster.isOfShard(slot) || cluster.isOpen(slot)) {
-        this.serveLocked(key, shard, shard);
+        this.keys.begin(shard);
+        this.serveLocked(key, shard);
         this.run(shard);
       }
     };
@@ -115,19 +108,19 @@ export class Serving {
     return this.pause.holds(FLAG_WRITE) || this.context.cluster?.isHeld?.(slot) === true;
   }
 
-  private serveLocked(key: ReadyKey, shard: number, held: number): void {
+  private serveLocked(key: ReadyKey, shard: number): void {
     const { store } = this.context;
     const { isHiding } = store;
     // Delete expired keys instead of hiding them, since the blocked command may write to one.
     store.isHiding = false;
     store.isServing = true;
-    this.serveQueue(key, shard, held);
+    this.serveQueue(key, shard);
     this.equalReplies.send(this.events.pending.length);
     store.isServing = false;
     store.isHiding = isHiding;
   }
 
-  private serveQueue(key: ReadyKey, shard: number, held: number): void {
+  private serveQueue(key: ReadyKey, shard: number): void {
     const { interest, waiters } = this.context.store;
     const row = interest.find(shard, key.database, key.args.range(1));
     if (row === 0) return;
@@ -136,7 +129,9 @@ export class Serving {
     let p = interest.word(row, I_FIRST);
     while (p !== 0) {
       const next = waiters.next(p);
-      const outcome = this.serve(db, key, p, held);
+      const { mark } = this.keys;
+      const outcome = this.serve(db, key, p);
+      this.keys.releaseFrom(mark);
       if (outcome === LATER) {
         this.later(key, shard);
         return;
@@ -158,83 +153,93 @@ export class Serving {
     return groups.mayWrite(group) ? syncGuard.scopeRefusal(group) : groups.refusal(group);
   }
 
-  private serve(db: Database, key: ReadyKey, p: number, held: number): Served {
-    const { args, context, reply } = this;
+  private serve(db: Database, key: ReadyKey, p: number): Served {
+    const { args, context, keys, reply } = this;
     const { clients, services, store } = context;
     const { waiters } = store;
-    const { destination, isReady, isWrite, mayTake, putBack, take } =
-      WAITING[waiters.commandOf(p)]!;
-    const record = db.find(key.args, 1);
-    if (!isReady(db, record)) return PASSED_OVER;
+    const spec = WAITING[waiters.commandOf(p)]!;
+    const { destination, isWrite, putBack } = spec;
+    if (!spec.isReady(db, db.find(key.args, 1))) return PASSED_OVER;
     waiters.load(p, args);
+    this.first = waiters.firstKeyOf(p);
+    this.count = keys.lockAll(key, args, this.first, waiters.keysOf(p), spec.hasIds === true);
     const id = waiters.idOf(p);
     const thread = waiters.threadOf(p);
     // Skip a client of this thread that has disconnected. We cannot tell for clients of other
     // threads, so their threads put the popped data back if needed.
     // That takes a system call, so only a client that would get something is checked.
-    const isChecked =
-      isWrite && thread === context.thread && mayTake?.(db, record, args, reply) !== false;
+    const isChecked = isWrite && thread === context.thread && this.mayTake(spec, db);
     if (isChecked && services.clients.hasLeft(id)) return PASSED_OVER;
-    const at = waiters.keyOf(p);
-    args.slot[at] = key.args.slot[1]!;
-    args.hash[at] = key.args.hash[1]!;
-    let taken = -1;
-    if (destination !== undefined) {
-      args.slot[destination] = keySlot(
-        args.buffer,
-        args.start[destination]!,
-        args.end[destination]!,
-      );
-      args.hash[destination] = store.table.hash(
-        args.view,
-        args.start[destination]!,
-        args.end[destination]!,
-      );
-      const shard = store.shardOf(args.slot[destination]!);
-      if (!this.isHeld(shard, held)) {
-        if (!this.locks.acquireSlowly(shard)) return LATER;
-        taken = shard;
-      }
-    }
-    store.kept.keep(db.index, args, at);
-    if (destination !== undefined) store.kept.keep(db.index, args, destination);
+    if (destination !== undefined && !keys.lock(keys.place(args, destination))) return LATER;
     const row = waiters.rowOf(p);
     const ticket = waiters.ticketOf(p);
     const claim = clients.claimBlocked(row, id, ticket);
-    let outcome = claim === "contested" ? LATER : SERVED;
-    if (claim === "claimed") {
-      reply.discard();
-      reply.proto = waiters.protoOf(p);
-      const refusal = isWrite ? (this.refusal(at) ?? this.refusal(destination ?? at)) : null;
-      if (refusal !== null) reply.error(refusal);
-      // Redis: the client gets its reply before the messages that its command causes.
-      const position = this.events.pending.length;
-      const slot = destination === undefined ? key.args.slot[1]! : NO_SLOT;
-      const isServed = refusal !== null || this.take(take, db, at, slot);
-      clients.settleClaim(row, ticket, isServed);
-      if (isServed) {
-        const popped = putBack && { database: db.index, putBack: putBack(args, reply) };
-        this.answer({ thread, id }, popped, position);
-      } else {
-        outcome = reply.missedBytes > 0 ? LATER : PASSED_OVER;
-      }
+    if (claim !== "claimed") return claim === "contested" ? LATER : SERVED;
+    reply.discard();
+    reply.proto = waiters.protoOf(p);
+    const refusal = isWrite ? this.prepareWrites(db, destination) : null;
+    if (refusal !== null) reply.error(refusal);
+    // Redis: the client gets its reply before the messages that its command causes.
+    const position = this.events.pending.length;
+    const isServed = refusal !== null || this.take(spec, db, id);
+    if (waiters.tracks(p)) this.track(id, row, waiters.keysOf(p));
+    clients.settleClaim(row, ticket, isServed);
+    if (!isServed) return reply.missedBytes > 0 ? LATER : PASSED_OVER;
+    const popped = putBack && { database: db.index, putBack: putBack(args, reply) };
+    this.answer({ thread, id }, popped, position);
+    return SERVED;
+  }
+
+  private mayTake({ mayTake }: WaitingSpec, db: Database): boolean {
+    const { args, count, first, reply } = this;
+    if (mayTake === undefined) return true;
+    for (let i = first; i < first + count; i++)
+      if (mayTake(db, db.find(args, i), args, reply)) return true;
+    return false;
+  }
+
+  /** Preserves a waiter's keys for the running snapshot. Returns why it must not write, or null. */
+  private prepareWrites(db: Database, destination: number | undefined): string | null {
+    const { args, count, first } = this;
+    const { kept } = db.store;
+    for (let i = first; i < first + count; i++) {
+      const refusal = this.refusal(i);
+      if (refusal !== null) return refusal;
+      kept.keep(db.index, args, i);
     }
-    if (taken >= 0) this.locks.releaseOne(taken);
-    return outcome;
+    if (destination === undefined) return null;
+    kept.keep(db.index, args, destination);
+    return this.refusal(destination);
   }
 
   /** A pop whose reply does not fit waits while other clients give up memory, or else fails. */
-  private take(take: WaitingSpec["take"], db: Database, at: number, slot: number): boolean {
-    const { args, context, reply } = this;
+  private take({ destination, take }: WaitingSpec, db: Database, id: number): boolean {
+    const { args, context, count, first, reply } = this;
+    const { tracking } = context.services;
+    const { writer } = tracking;
+    let slot = destination === undefined ? args.slot[first]! : NO_SLOT;
+    for (let i = first + 1; i < first + count; i++) if (args.slot[i] !== slot) slot = NO_SLOT;
     reply.missedBytes = 0;
+    tracking.writer = id;
     try {
-      return take(db, args, at, 1, reply);
+      return take(db, args, first, count, reply);
     } catch (thrown) {
       replaceReply(reply, 0, thrown);
       return reply.missedBytes === 0 || !context.services.clients.expectsRoom(reply.missedBytes);
     } finally {
+      tracking.writer = writer;
       // A call that finds nothing may still change the key: XREADGROUP creates its consumer.
       context.store.effects?.commit(NO_COMMAND, db.index, slot, args);
+    }
+  }
+
+  /** Tracks the `keys` keys of a waiter's read again, since a change has invalidated some. */
+  private track(id: number, row: number, keys: number): void {
+    const { args, count, first } = this;
+    const { tracking } = this.context.services;
+    for (let k = 0; k < keys; k++) {
+      if (k < count) tracking.rememberKey(id, row, args, first + k);
+      else tracking.invalidateKey(id, row, args, first + k);
     }
   }
 

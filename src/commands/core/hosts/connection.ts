@@ -29,6 +29,12 @@ export type TrackingClient = {
 export type TrackingHost = {
   /** Id of the client whose command runs, if it tracks keys; else 0. */
   writer: number;
+  /** Whether a client that tracks wants the keys of its current command remembered. */
+  wants(client: TrackingClient): boolean;
+  /** The client has read the key in argument `i`, whose shard is still locked. */
+  rememberKey(id: number, row: number, args: Args, i: number): void;
+  /** Tells a client not to keep the key in argument `i`, which cannot be remembered. */
+  invalidateKey(id: number, row: number, args: Args, i: number): void;
   /** The client has read these keys, whose shards are still locked. */
   remember(client: TrackingClient, args: Args, keys: KeyList): void;
   /** The client's options are set. */
