@@ -4,7 +4,7 @@ import { after, before, describe, test } from "node:test";
 import { needsOurs } from "../support/environment.ts";
 import { keySlot, type Owners, ownerOf, startOwners, until } from "../support/owners.ts";
 import type { Argument, RespClient } from "../support/resp.ts";
-import { integerOf, itemsOf, show, textsOf } from "../support/resp-parser.ts";
+import { integerOf, itemsOf, show, textOf, textsOf } from "../support/resp-parser.ts";
 
 const COUNT = 3;
 const libraryOf = (result: number): string =>
@@ -26,6 +26,17 @@ describe("commands without keys on owner ports", () => {
   });
 
   after(() => owners?.stop());
+
+  test("each owner lists its own clients", async () => {
+    const worker = await owners.connect(1);
+    await worker.call("CLIENT", "SETNAME", "worker");
+    const lists = (await toAll("CLIENT", "LIST")).map(textOf);
+    assert.deepEqual(
+      lists.map((list) => Number(list.includes(" name=worker "))),
+      onOwner(1),
+    );
+    await worker.finish();
+  });
 
   test("each owner counts and lists its own subscribers, until they leave", async () => {
     const home = ownerOf(keySlot("shard"), COUNT);

@@ -112,19 +112,23 @@ export const CLIENT_LIST: CommandSpec = {
   },
 };
 
-/** The clients that the arguments of CLIENT LIST name, or null after an error reply. */
+/**
+ * The clients that the arguments of CLIENT LIST name, or null after an error reply.
+ * A shard owner lists only the clients of its own port, as a node of a cluster does.
+ */
 function clientsAskedFor(session: Session, args: Args, reply: Reply): ClientRow[] | null {
   const filter = filterOf(session.server, args, false);
   if (typeof filter === "string") {
     reply.error(filter);
     return null;
   }
-  const clients = livingClients(session, filter).filter((client) =>
-    isMeant(filter, client, session.id),
+  const { id, ownerPort } = session;
+  const clients = livingClients(session, filter).filter(
+    (client) => (ownerPort < 0 || client.owner === ownerPort) && isMeant(filter, client, id),
   );
   if (filter.ids === null) return clients;
   const byId = new Map(clients.map((client) => [client.id, client]));
-  return filter.ids.map((id) => byId.get(id)).filter((client) => client !== undefined);
+  return filter.ids.map((asked) => byId.get(asked)).filter((client) => client !== undefined);
 }
 
 export const CLIENT_KILL: CommandSpec = {
