@@ -8,7 +8,7 @@ export type FigureName =
   | "move of a scope of 1 GiB"
   | "pause in that move"
   | "outage after a kill in a cluster"
-  | "p99 beside a hog, a KEYS and a sleep"
+  | "p99 beside a hog, a SCAN and a sleep"
   | "CLIENT PAUSE of 300 ms"
   | "p99 of a witness"
   | "slowest round of a brief witness"
@@ -52,7 +52,7 @@ export const TARGETS: Readonly<Record<FigureName, Target>> = {
     ...{ most: 9000, unit: "ms" },
     ...{ tests: ["cluster/kills"], isLong: true },
   },
-  "p99 beside a hog, a KEYS and a sleep": {
+  "p99 beside a hog, a SCAN and a sleep": {
     ...{ most: 5, unit: "ms" },
     ...{ tests: ["threads/latency"], isLong: true },
   },

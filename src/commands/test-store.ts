@@ -212,10 +212,7 @@ export class TestStore {
       const first = command.each.firstShard?.(db, state) ?? 0;
       for (let shard = first; shard < store.shards; shard++) {
         let after: AfterPart = "again";
-        while (after === "again") {
-          command.each.prepare?.(state);
-          after = command.each.part(db, shard, state);
-        }
+        while (after === "again") after = command.each.part(db, shard, state);
         if (after === "stop") break;
       }
       command.each.finish(db, state, args, reply);

@@ -4,6 +4,7 @@
  * renamed is always in one place, values are of one letter throughout.
  */
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import type { Random } from "../support/random.ts";
 import type { Argument } from "../support/resp.ts";
 import { integerOf, itemsOf, type Reply, show, textOf, textsOf } from "../support/resp-parser.ts";
@@ -59,7 +60,8 @@ function pair(random: Random): Call {
 }
 
 function rename(random: Random): Call {
-  const way = random.below(4);
+  const way = random.below(5);
+  if (way === 4) return expectShown(["KEYS", "?[xy]?"], /^\*\[\$"\{[xy]\}"\]$/);
   if (way < 2) {
     const check = (reply: Reply): void => assert.equal(integerOf(reply), 1, "the renamed key");
     return { words: ["EXISTS", "{x}", "{y}"], check };
@@ -128,6 +130,39 @@ function otherDatabase(random: Random): Call[] {
   ];
 }
 
+/** Database 2 has one key. Transactions replace it by way of more keys, and of none. */
+function counted(random: Random): Call[] {
+  const queued = (...words: Argument[]): Call => expectShown(words, /^\+QUEUED$/);
+  const replacement = [
+    expectShown(["MULTI"], /^\+OK$/),
+    queued("MSET", "a", 1, "b", 1, "c", 1),
+    queued("DEL", "a", "b", "c"),
+    queued("SET", random.pick(["a", "b", "c"]), 1),
+    expectShown(["EXEC"], /^\*\[\+OK :3 \+OK\]$/),
+  ];
+  return [
+    expectShown(["SELECT", 2], /^\+OK$/),
+    ...replacement,
+    expectShown(["DBSIZE"], /^:1$/),
+    expectShown(["KEYS", "*"], /^\*\[\$"[abc]"\]$/),
+    expectShown(["SELECT", 0], /^\+OK$/),
+  ];
+}
+
+/** Transactions flush the scripts, and load this one again. */
+function reloaded(): Call[] {
+  const script = "return 7";
+  const sha = createHash("sha1").update(script).digest("hex");
+  return [
+    expectShown(["MULTI"], /^\+OK$/),
+    expectShown(["SCRIPT", "FLUSH"], /^\+QUEUED$/),
+    expectShown(["SCRIPT", "LOAD", script], /^\+QUEUED$/),
+    expectShown(["EXEC"], /^\*\[\+OK /),
+    expectShown(["EVALSHA", sha, 0], /^:7$/),
+    expectShown(["SCRIPT", "EXISTS", sha], /^\*\[:1\]$/),
+  ];
+}
+
 function scan(random: Random): Call {
   const check = (reply: Reply): void => {
     const [cursor, keys] = itemsOf(reply);
@@ -139,6 +174,8 @@ function scan(random: Random): Call {
 
 export function nextCalls(random: Random, run: Run): Call[] {
   const draw = random.below(100);
+  if (draw < 4) return counted(random);
+  if (draw < 7) return reloaded();
   if (draw < 30) return [incr(random, run)];
   if (draw < 55) return [pair(random)];
   if (draw < 70) return [rename(random)];

@@ -1,5 +1,5 @@
 /**
- * Others at work: a pipelined hog on one shard, a KEYS over everything and a DEBUG SLEEP, each on a
+ * Others at work: a pipelined hog on one shard, a SCAN over everything and a DEBUG SLEEP, each on a
  * thread of its own, while a fourth thread is asked for PINGs and for keys of other shards. Owner
  * ports tell which thread a connection is on. Times are without what the machine withheld. With
  * ZEROHOP_LONG=1 there are 5 million keys and one long sleep; otherwise sleeps follow each other
@@ -63,12 +63,12 @@ function startHog(port: number, key: string): ChildProcess {
   return spawn(requireTool("redis-benchmark"), [...args, "INCR", key], { stdio: "ignore" });
 }
 
-/** One KEYS after another, read by another process. Counts those that are done. */
+/** One full SCAN after another, read by another process. Counts those that are done. */
 function startWalker(port: number): { done: () => number; stop: () => void } {
   let count = 0;
   let child: ChildProcess | null = null;
   const again = (): void => {
-    const args = ["-p", `${port}`, "KEYS", "*"];
+    const args = ["-p", `${port}`, "--scan", "--count", "10000"];
     child = spawn(requireTool("redis-cli"), args, { stdio: "ignore" });
     child.once("exit", (code) => {
       if (code !== 0) return;
@@ -130,7 +130,7 @@ function field(text: string, name: string): number {
 
 describe("others at work", needs("redis-benchmark", "redis-cli"), () => {
   test(
-    `a hog, a KEYS over ${KEYS} keys and a SLEEP keep nobody waiting`,
+    `a hog, a SCAN over ${KEYS} keys and a SLEEP keep nobody waiting`,
     needsOurs(),
     async (t) => {
       const server = await startZeroHop({
@@ -174,7 +174,7 @@ describe("others at work", needs("redis-benchmark", "redis-cli"), () => {
       await until("the hog has been at work", async () => {
         return Number(textOf((await watcher.call("GET", counter)).reply)) - before > 10_000;
       });
-      await until("a KEYS is done", () => walker.done() > 0, 120_000);
+      await until("a SCAN is done", () => walker.done() > 0, 120_000);
       const after = Number(textOf((await watcher.call("GET", counter)).reply));
       hog.kill("SIGKILL");
       walker.stop();
@@ -183,10 +183,10 @@ describe("others at work", needs("redis-benchmark", "redis-cli"), () => {
       const at = (share: number): number => times[Math.floor(times.length * share)]!;
       const shown = [0.5, 0.99, 0.999].map((share) => at(share).toFixed(2)).join(", ");
       console.log(
-        `latency: p50, p99, p99.9 ${shown} ms of ${times.length}; ${walker.done()} KEYS, ` +
+        `latency: p50, p99, p99.9 ${shown} ms of ${times.length}; ${walker.done()} scans, ` +
           `${after - before} INCR beside; lock held ${field(threads, "lock_hold_max_usec")} us at most`,
       );
-      reportFigure(t, "p99 beside a hog, a KEYS and a sleep", at(0.99));
+      reportFigure(t, "p99 beside a hog, a SCAN and a sleep", at(0.99));
       assert.ok(at(0.99) < P99_MS, `p99 is ${at(0.99)} ms`);
       const visited = field(threads, "work_elements_visited_max");
       assert.ok(visited > 0 && visited <= VISITED_MAX, `${visited} elements under one lock`);

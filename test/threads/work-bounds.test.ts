@@ -103,13 +103,13 @@ describe("what is done under one lock", () => {
     for (const [name, at] of Object.entries(found)) assert.ok(at > 0, `${name} does not count`);
   });
 
-  test("is bounded for FLUSHALL and for KEYS, whose work is done in slices", () => {
+  test("is bounded for FLUSHALL and for SCAN, whose work is done in slices", () => {
     const server = newServer();
     const client = server.connect();
     each(client, KEYS / 3, (i) => ["SET", i % 2 === 0 ? `key:${i}` : `{tag}${i}`, "v"]);
     client.say("CONFIG RESETSTAT");
-    client.say("KEYS *");
-    assert.ok(assertBounded(client, "KEYS").work_elements_visited_max > 1000);
+    client.say("SCAN 0 COUNT 100000");
+    assert.ok(assertBounded(client, "SCAN").work_elements_visited_max > 0);
     client.say("FLUSHALL");
     for (const thread of server.host.servers) while (thread.tick());
     server.slowTick();

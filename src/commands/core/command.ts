@@ -31,12 +31,13 @@ import { arityOf } from "./grammar.ts";
 import type { KeyFinder, KeyList } from "./key-specs.ts";
 import { deriveKeySpecs, findKeys, KEYS_FOUND, keyFlagBitsOf, plainRangeOf } from "./key-specs.ts";
 import type { Session } from "./session.ts";
-import type {
-  CursorCommand,
-  DataCommand,
-  EachCommand,
-  GroupedCommand,
-  SessionCommand,
+import {
+  type CursorCommand,
+  type DataCommand,
+  type EachCommand,
+  type GroupedCommand,
+  type SessionCommand,
+  SHORT_CALL_WORDS,
 } from "./spec.ts";
 import { NO_TRAITS, type Traits } from "./traits.ts";
 
@@ -96,8 +97,10 @@ export class Command {
   readonly isDirect: boolean;
   /** It may use keys that its keys have links to. */
   readonly followsLinks: boolean;
-  /** Every call is timed, since the command may be slow. Other commands are sampled. */
+  /** Every call is recorded with its time. Other commands are sampled: see `mayBeSlow`. */
   readonly isAlwaysTimed: boolean;
+  readonly #boundedWords: number;
+  readonly #mayBeSlow: ((args: Args) => boolean) | null;
   /** SUBSCRIBE, UNSUBSCRIBE and their forms for patterns and shard channels. */
   readonly changesSubscriptions: boolean;
   readonly traits: Traits;
@@ -154,6 +157,9 @@ export class Command {
     this.isAlwaysTimed =
       (this.flagBits & (FLAG_SLOW_CLOCK | FLAG_BLOCKING)) !== 0 ||
       (this.locks !== LOCKS_KEYS && (this.flagBits & FLAG_FAST) === 0);
+    this.#boundedWords =
+      spec.boundedWords ?? ((this.flagBits & FLAG_FAST) === 0 ? 0 : SHORT_CALL_WORDS);
+    this.#mayBeSlow = spec.mayBeSlow ?? null;
     this.changesSubscriptions = spec.name.endsWith("SUBSCRIBE");
     this.keySpecs = keySpecs;
     this.hasKeys =
@@ -194,6 +200,12 @@ export class Command {
     } catch (thrown) {
       replaceReply(reply, mark, thrown);
     }
+  }
+
+  /** Whether the work of this call may grow with the data, or with a count that it names. */
+  mayBeSlow(args: Args): boolean {
+    if (args.count <= this.#boundedWords) return false;
+    return this.#mayBeSlow === null || args.count > SHORT_CALL_WORDS || this.#mayBeSlow(args);
   }
 
   /** True if the arity allows `count` words, including the name. */

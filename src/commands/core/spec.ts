@@ -19,6 +19,9 @@ import type { KeyFinder } from "./key-specs.ts";
 import type { Session } from "./session.ts";
 import type { Traits } from "./traits.ts";
 
+/** A call with more words than this may be slow, even if each word costs little. */
+export const SHORT_CALL_WORDS = 64;
+
 /** Everything about a command except its handler. */
 export type CommandMeta = CommandDescription & {
   flags: readonly CommandFlag[];
@@ -33,6 +36,13 @@ export type CommandMeta = CommandDescription & {
   writes?: "each key" | "all keys";
   /** False if its handler allocates little, whatever the data: see `base/working-memory.ts`. */
   needsWorkingMemory?: false;
+  /**
+   * A call of up to this many words does little work, whatever the data, so it need not be timed
+   * for the slow log. The default is SHORT_CALL_WORDS with the flag "fast", and otherwise 0.
+   */
+  boundedWords?: number;
+  /** Whether a call with more words than that may be slow. The default is true. */
+  mayBeSlow?(args: Args): boolean;
   /** It may need far more memory than its size suggests, or carry a type that a copy lacks. */
   mayFailOnCopy?: true;
   /** For a write: this call only asks the primaries of a cluster, so a replica may run it. */
@@ -58,11 +68,6 @@ export type ShortcutHost = {
   /** No other thread has changed a key during this call. */
   readonly isOnlyWriter: boolean;
   readonly brief: ShardLocks;
-  /**
-   * Reads a count under the shard's lock; -1 if that is busy. `read` must not enter a slot's table,
-   * which may be in a chunk that this thread lacks.
-   */
-  peek(shard: number, read: (shard: number) => number): number;
 };
 
 export type SessionCommand = CommandMeta & {
@@ -124,8 +129,6 @@ export type EachCommand = CommandMeta & {
   wantedShard?(state: unknown): number;
   /** Shards without keys of the database may be skipped. */
   skipsEmpty?: true;
-  /** Called before every part, without a lock: the place to allocate its buffers. */
-  prepare?(state: unknown): void;
   part(db: Database, shard: number, state: unknown): AfterPart;
   /** The shard to begin with, within the scope. The default is the scope's first. */
   firstShard?(db: Database, state: unknown): number;

@@ -26,6 +26,8 @@ export type Traits = {
   readonly findsKeys: boolean;
   /** What it does with the libraries of functions. */
   readonly libraries: "changes" | "shows" | "calls" | null;
+  /** It reads or changes the cache of scripts, and runs none. */
+  readonly usesScriptCache: boolean;
   /** The argument that is a script's text, or 0. */
   readonly scriptAt: number;
   /** It sends its keys to another node. */
@@ -50,6 +52,7 @@ export const NO_TRAITS: Traits = {
   pops: false,
   findsKeys: false,
   libraries: null,
+  usesScriptCache: false,
   scriptAt: 0,
   migrates: false,
   isBetweenNodes: false,

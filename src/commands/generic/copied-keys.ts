@@ -1,6 +1,6 @@
 /**
  * Buffers the keys found by a scan across shards, until no lock is held. To avoid recopying under a
- * lock, it uses pieces of growing size and allocates the next one in advance.
+ * lock, it uses pieces of growing size.
  */
 
 import type { MemoryBudget } from "../../base/memory-budget.ts";
@@ -41,7 +41,6 @@ export class CopiedKeys {
   private readonly memory: WorkingMemory;
   private count = 0;
   private last: Piece = firstPiece();
-  private spare: Piece | null = null;
   private readonly pieces: Piece[] = [this.last];
 
   constructor(budget: MemoryBudget) {
@@ -51,12 +50,6 @@ export class CopiedKeys {
   /** Keys are missing for lack of memory, so the reply is an error. */
   get isFull(): boolean {
     return this.memory.hasFailed;
-  }
-
-  /** Makes sure that there is room for some more keys. No lock is held. */
-  prepare(): void {
-    const { bytes, length } = this.last;
-    if (this.spare === null && length * 2 > bytes.length) this.spare = this.larger(0);
   }
 
   add(source: Uint8Array, start: number, end: number): void {
@@ -74,17 +67,10 @@ export class CopiedKeys {
 
   /** Begins another piece, with room for a key of this length. */
   private next(length: number): Piece {
-    const { spare } = this;
-    const isLarge = spare !== null && spare.bytes.length >= length;
-    this.last = isLarge ? spare : this.larger(length);
-    if (isLarge) this.spare = null;
+    const bytes = Math.min(this.last.bytes.length * 2, PIECE_BYTES_MAX);
+    this.last = new Piece(Math.max(bytes, length), bytes / KEY_BYTES);
     this.pieces.push(this.last);
     return this.last;
-  }
-
-  private larger(length: number): Piece {
-    const bytes = Math.min(this.last.bytes.length * 2, PIECE_BYTES_MAX);
-    return new Piece(Math.max(bytes, length), bytes / KEY_BYTES);
   }
 
   /** The last call on this object. */
@@ -101,7 +87,6 @@ export class CopiedKeys {
         start = end;
       }
     }
-    const largest = this.spare ?? this.last;
-    if (largest.bytes.length <= PIECE_BYTES_MAX) kept = largest;
+    if (this.last.bytes.length <= PIECE_BYTES_MAX) kept = this.last;
   }
 }

@@ -3,7 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { key, multiple } from "../core/grammar.ts";
-import type { CommandSpec } from "../core/spec.ts";
+import { type CommandSpec, SHORT_CALL_WORDS } from "../core/spec.ts";
 import { typeName } from "./type-name.ts";
 
 /** Strings need no lazy freeing, so UNLINK is the same as DEL. */
@@ -26,6 +26,7 @@ export const DEL: CommandSpec = {
   complexity: "O(N) for N keys, plus the size of any collections among them.",
   summary: "Removes keys and counts those that existed.",
   flags: ["write"],
+  boundedWords: SHORT_CALL_WORDS,
   args: [multiple(key(["RM", "delete"]))],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   locks: "keys",

@@ -6,9 +6,9 @@
  * order of hashes as it is, and a page takes whole ranges of them, so a key that is there from the
  * first to the last call is returned.
  *
- * A call goes from shard to shard under one lock at a time. A page is bounded in slots and records,
- * and so is what KEYS looks at under one lock. A pattern with a literal hash tag has one slot, and
- * only that is looked at.
+ * SCAN goes from shard to shard under one lock at a time, and a page is bounded in slots and
+ * records. KEYS locks all shards, so that it sees one point in time. A pattern with a literal hash
+ * tag has one slot, and only that is looked at.
  */
 
 import type { Args } from "../../base/args.ts";
@@ -16,25 +16,17 @@ import { latin1Bytes } from "../../base/bytes.ts";
 import { Glob } from "../../base/glob.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Database } from "../../keyspace/database.ts";
-import {
-  firstSlotOf,
-  hidesKeys,
-  isExpired,
-  lastSlotOf,
-  shownRoot,
-} from "../../keyspace/tables/walk.ts";
+import { firstSlotOf, isExpired, lastSlotOf, shownRoot } from "../../keyspace/tables/walk.ts";
 import { INVALID_CURSOR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { scanPage } from "../../structures/table-pages.ts";
-import { eachRecord, HASH_END, scanTable } from "../../structures/table-walks.ts";
+import { eachRecord, HASH_END } from "../../structures/table-walks.ts";
 import { cursorOf, PAGE_VISITS_MAX, type ScanOptions, scanOptions } from "../core/cursor.ts";
 import { int, opt, pattern, since, str, token } from "../core/grammar.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { CopiedKeys } from "./copied-keys.ts";
 import { typeName } from "./type-name.ts";
 
-/** Maximum records that KEYS visits under one lock. The last hash range may overshoot it. */
-const KEYS_VISITS_MAX = 2048;
 /** One SCAN page: its remaining budget, its results and its cursor. */
 export class Page {
   readonly options: ScanOptions;
@@ -176,60 +168,15 @@ export const SCAN: CommandSpec = {
   },
 };
 
-/** A walk over all keys, and those that match. */
-class Matches {
-  readonly glob: Glob;
-  readonly keys: CopiedKeys;
-  /** The cursor. */
-  private slot = 0;
-  private hash = 0;
-
-  constructor(budget: MemoryBudget, glob: Glob) {
-    this.keys = new CopiedKeys(budget);
-    this.glob = glob;
-  }
-
-  /** Scans some keys in a shard's slots `first` to `last`. True if more remain. */
-  walk(db: Database, shard: number, first: number, last: number): boolean {
-    const { table } = db.store;
-    const visit = (p: number): void => this.visit(db, p);
-    let unseen = db.tables.shardKeys(shard);
-    // Another client may have emptied the slot in which the last part stopped.
-    if (first > this.slot) this.hash = 0;
-    this.slot = Math.max(this.slot, first);
-    if (unseen <= KEYS_VISITS_MAX && this.hash === 0 && !hidesKeys(db, shard)) {
-      db.tables.eachRecord(this.slot, last, visit);
-      table.work.visited(unseen);
-      return false;
-    }
-    for (let left = KEYS_VISITS_MAX; this.slot <= last; ) {
-      const root = shownRoot(db, this.slot);
-      const count = root === 0 ? 0 : table.count(root);
-      if (left < KEYS_VISITS_MAX && count > left) return true;
-      if (count <= KEYS_VISITS_MAX && this.hash === 0) {
-        eachRecord(table, root, visit);
-        table.work.visited(1 + count);
-        left -= count;
-        unseen -= count;
-        this.slot = unseen === 0 ? last + 1 : db.tables.nextSlot(this.slot + 1, last);
-      } else {
-        // One large slot, as with a hash tag: scan it in pages, in a stable order.
-        const next = scanTable(table, root, this.hash, KEYS_VISITS_MAX, visit);
-        this.hash = next >= HASH_END ? 0 : next;
-        if (next >= HASH_END) this.slot++;
-        left = 0;
-      }
-    }
-    return false;
-  }
-
-  private visit(db: Database, p: number): void {
-    const { glob } = this;
-    const u8 = db.bytesOf(p);
-    const at = db.keyAt(p);
-    const end = at + db.keyLength(p);
-    if ((glob.isAll || glob.matches(u8, at, end)) && !isExpired(db, p)) this.keys.add(u8, at, end);
-  }
+/** Calls `visit` with each record that a session sees in slots `first` to `last`. */
+function eachShown(db: Database, first: number, last: number, visit: (p: number) => void): void {
+  const { store, tables } = db;
+  for (
+    let slot = tables.nextSlot(first, last);
+    slot <= last;
+    slot = tables.nextSlot(slot + 1, last)
+  )
+    eachRecord(store.table, shownRoot(db, slot), visit);
 }
 
 export const KEYS: CommandSpec = {
@@ -242,26 +189,21 @@ export const KEYS: CommandSpec = {
   categories: ["dangerous"],
   args: [pattern("pattern")],
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],
-  differs:
-    "Slots are looked at one after another: of a command that changes several keys at once " +
-    "meanwhile, a part may be seen.",
-  locks: "each",
-  skipsEmpty: true,
-  begin: (db, args): Matches => new Matches(db.store.budget, new Glob(args.take(1))),
-  prepare: (state) => (state as Matches).keys.prepare(),
-  part(db, shard, state) {
-    const matches = state as Matches;
-    if (db.tables.shardKeys(shard) === 0) return "next";
-    const { slot: only } = matches.glob;
-    let first = firstSlotOf(db, shard);
-    let last = lastSlotOf(db, shard);
-    if (only >= 0) {
-      first = Math.max(first, only);
-      last = Math.min(last, only);
-    }
-    return matches.walk(db, shard, first, last) ? "again" : "next";
-  },
-  finish(_db, state, _args, reply) {
-    (state as Matches).keys.reply(reply);
+  locks: "all",
+  run(db, args, reply) {
+    const glob = new Glob(args.take(1));
+    const first = Math.max(db.firstVisibleSlot, glob.slot);
+    const last = glob.slot < 0 ? db.lastVisibleSlot : Math.min(db.lastVisibleSlot, glob.slot);
+    const mark = reply.beginArray();
+    let count = 0;
+    eachShown(db, first, last, (p) => {
+      const bytes = db.bytesOf(p);
+      const start = db.keyAt(p);
+      const end = start + db.keyLength(p);
+      if (!(glob.isAll || glob.matches(bytes, start, end)) || isExpired(db, p)) return;
+      reply.bulk(bytes, start, end);
+      count++;
+    });
+    reply.endArray(mark, count);
   },
 };

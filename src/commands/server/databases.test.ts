@@ -3,11 +3,8 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { CHUNK_BYTES_MIN } from "../../limits.ts";
 import { H_SPANS_LIMIT, H_SPANS_USED } from "../../memory/layout.ts";
-import type { Reply } from "../../protocol/reply.ts";
-import type { ShortcutHost } from "../core/spec.ts";
-import { bulksOf, freeGarbage, freeLocks, keyStore, SHARD_COUNTS } from "../generic/test-keys.ts";
+import { bulksOf, freeGarbage, keyStore, SHARD_COUNTS } from "../generic/test-keys.ts";
 import { integer, OK } from "../test-store.ts";
-import { DBSIZE } from "./databases.ts";
 
 for (const shards of SHARD_COUNTS) {
   describe(`databases with ${shards} shards`, () => {
@@ -67,15 +64,5 @@ test("DBSIZE counts the keys beside a hidden slot in memory that another thread 
   assert.equal(reader.call("DBSIZE"), integer(0));
   const keys = 20_000;
   for (let i = 0; i < keys; i++) writer.call("SET", `{a}${i}`, "v".repeat(300));
-  const host: ShortcutHost = {
-    isOnlyWriter: false,
-    brief: freeLocks(reader.store),
-    peek: (shard, read) => read(shard),
-  };
-  let counted = keys;
-  const reply = { integer: (count: number) => (counted = count) } as unknown as Reply;
-  assert("shortcut" in DBSIZE);
-  DBSIZE.shortcut!(reader.db, reply, host);
-  assert.equal(counted, keys);
   assert.equal(reader.call("DBSIZE"), integer(keys));
 });

@@ -20,26 +20,11 @@ const FLUSH_TYPE: Argument = opt(
 export const SWAPDB_IN_CLUSTER = "ERR SWAPDB is not allowed in cluster mode";
 const FLUSH_DIFFERS = "Memory is freed in the background, even with SYNC.";
 
-type Sum = { keys: number };
-
-function countQuickly(db: Database, reply: Reply, host: ShortcutHost): boolean {
-  if (!seesAllSlots(db)) return false;
-  const last = db.store.shards - 1;
-  if (host.isOnlyWriter && !hidesKeys(db, 0, last)) {
-    reply.integer(keysInScope(db));
-    return host.isOnlyWriter;
-  }
-  const { tables } = db;
-  const read = (shard: number): number => (hidesKeys(db, shard) ? -1 : tables.shardKeys(shard));
-  let keys = 0;
-  for (let shard = 0; shard <= last; shard++) {
-    if (tables.shardKeys(shard) === 0) shard = tables.nextShard(shard, last);
-    const count = shard > last ? 0 : host.peek(shard, read);
-    if (count < 0) return false;
-    keys += count;
-  }
-  reply.integer(keys);
-  return true;
+function countAlone(db: Database, reply: Reply, host: ShortcutHost): boolean {
+  if (!host.isOnlyWriter || !seesAllSlots(db) || hidesKeys(db, 0, db.store.shards - 1))
+    return false;
+  reply.integer(keysInScope(db));
+  return host.isOnlyWriter;
 }
 
 export const DBSIZE: CommandSpec = {
@@ -51,17 +36,15 @@ export const DBSIZE: CommandSpec = {
   traits: { findsKeys: true, onlyCounts: true },
   categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
-  differs: "A sum over shards that are looked at one after another, while others are written to.",
-  locks: "each",
-  skipsEmpty: true,
-  shortcut: countQuickly,
-  begin: (): Sum => ({ keys: 0 }),
-  part(db, shard, state) {
-    (state as Sum).keys += keysOfShard(db, shard);
-    return "next";
-  },
-  finish(_db, state, _args, reply) {
-    reply.integer((state as Sum).keys);
+  needsWorkingMemory: false,
+  locks: "all",
+  shortcut: countAlone,
+  run(db, _args, reply) {
+    const last = db.store.shardOf(db.lastVisibleSlot);
+    let keys = 0;
+    for (let shard = db.store.shardOf(db.firstVisibleSlot); shard <= last; shard++)
+      keys += keysOfShard(db, shard);
+    reply.integer(keys);
   },
 };
 
@@ -155,6 +138,7 @@ export const SWAPDB: CommandSpec = {
   complexity: "O(N) for N clients that watch or wait for keys in them.",
   summary: "Exchanges the contents of two databases.",
   flags: ["write", "fast"],
+  boundedWords: 0,
   categories: ["keyspace", "dangerous"],
   args: [int("index1"), int("index2")],
   locks: "all",

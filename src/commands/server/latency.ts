@@ -131,8 +131,8 @@ const LATENCY_HISTOGRAM: CommandSpec = {
   args: [opt(multiple(str("command")))],
   tips: TIPS,
   differs:
-    "Of a fast command on single keys every 64th call is timed and stands for the others; calls " +
-    "are counted exactly.",
+    "For a command on keys, every 64th call stands for the others that take under a millisecond; " +
+    "calls are counted exactly.",
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const { server } = session;

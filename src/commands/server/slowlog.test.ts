@@ -33,6 +33,39 @@ function logged(client: TestClient, call = "SLOWLOG GET -1"): string[] {
 }
 
 describe("SLOWLOG", () => {
+  /** Every timed call takes 20 ms. Returns how many of five calls are logged. */
+  function loggedOfFive(lines: readonly string[]): number {
+    const server = new TestServer({ threads: 1 });
+    const client = server.connect();
+    const { monotonicMs } = server.clock;
+    let reads = 0;
+    server.clock.monotonicMs = () => monotonicMs() + 20 * reads++;
+    for (let n = 0; n < 5; n++) for (const line of lines) client.say(line);
+    const start = lines[lines.length >> 1]!.slice(0, 20);
+    return logged(client).filter((line) => line.startsWith(start)).length;
+  }
+
+  test("has every slow call whose work may grow with the data or a count", () => {
+    for (const line of [
+      ...["SPOP", "LPOP", "RPOP", "ZPOPMIN", "ZPOPMAX", "SRANDMEMBER"].map((name) => `${name} k 9`),
+      ...["SMEMBERS", "HGETALL", "SUNION", "BITCOUNT", "DUMP", "DIGEST"].map((name) => `${name} k`),
+      ...["LRANGE", "LTRIM", "ZRANGE", "ZREMRANGEBYRANK"].map((name) => `${name} k 0 -1`),
+      "XADD k MAXLEN 1 * f v",
+      "XAUTOCLAIM k g c 0 0 COUNT 9999",
+      "SET k v IFDEQ 0123456789abcdef",
+      "SETBIT k 99 1",
+      `SADD k${" member".repeat(100)}`,
+    ]) {
+      assert.equal(loggedOfFive([line]), 5, line);
+      assert.equal(loggedOfFive(["MULTI", line, "EXEC"]), 5, `${line} in a transaction`);
+    }
+  });
+
+  test("samples the calls whose work is bounded", () => {
+    for (const line of ["GET k", "SET k v EX 9", "LPOP k", "XADD k * f v g w", "MSET a 1 b 2"])
+      assert.equal(loggedOfFive([line]), 1, line);
+  });
+
   test("knows calls that were as long as the threshold, on whatever thread", () => {
     const server = sleepingServer({ "slowlog-log-slower-than": "200000" });
     const [one, other] = [server.connect({ thread: 0 }), server.connect({ thread: 1 })];

@@ -82,7 +82,7 @@ const SLOWLOG_GET: CommandSpec = {
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
   history: [["4.0.0", "Each entry has the client`s address, port and name."]],
   differs:
-    "Of a fast command on single keys only every 64th call is timed, and so may be found here, " +
+    "Short calls that take constant or logarithmic time, such as GET, are timed only once in 64, " +
     "unless slowlog-log-slower-than is below 1000.",
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {

@@ -174,6 +174,7 @@ export const SPOP: CommandSpec = {
   complexity: "O(N) for N members taken.",
   summary: "Takes members out of a set at random.",
   flags: ["write", "fast"],
+  boundedWords: 2,
   traits: { pops: true },
   args: [key(["RW", "access", "delete"]), opt(since("3.2.0", int("count")))],
   tips: ["nondeterministic_output"],

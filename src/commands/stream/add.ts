@@ -221,6 +221,11 @@ function addEntry(
   return -1;
 }
 
+/** Options, which may trim the stream, precede the ID. Only they begin with a letter. */
+function hasOptions(args: Args): boolean {
+  return args.source(2)[args.start[2]!]! >= "A".charCodeAt(0);
+}
+
 export const XADD: CommandSpec = {
   name: "XADD",
   since: "5.0.0",
@@ -234,6 +239,8 @@ export const XADD: CommandSpec = {
   complexity: "O(1), plus O(N) if N entries are trimmed.",
   summary: "Puts an entry at the end of a stream, and optionally trims the stream.",
   flags: ["write", "denyoom", "fast"],
+  boundedWords: 5,
+  mayBeSlow: hasOptions,
   args: [
     key(["RW", "update"], {
       notes: "Trimming may remove entries",

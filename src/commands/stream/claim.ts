@@ -170,6 +170,7 @@ export const XAUTOCLAIM: CommandSpec = {
   complexity: "O(1) per entry examined, at most ten times COUNT.",
   summary: "Finds pending entries that have been idle for long and hands them to a consumer.",
   flags: ["write", "fast"],
+  boundedWords: 0,
   args: [
     key(["RW", "delete"]),
     str("group"),

@@ -128,6 +128,7 @@ export const XCFGSET: CommandSpec = {
   summary:
     "Sets how long and how many idempotent IDs a stream keeps. A change forgets all of them.",
   flags: ["write", "fast"],
+  boundedWords: 0,
   args: [
     key(["RW", "update"]),
     ...LIMITS.map(({ word }) => opt(token(word, int(word.toLowerCase())))),

@@ -45,6 +45,7 @@ export const APPEND: CommandSpec = {
   complexity: "O(1) amortized for a short suffix, because a string keeps spare capacity.",
   summary: "Adds bytes to the end of a string, starting from an empty one if the key is missing.",
   flags: ["write", "denyoom", "fast"],
+  boundedWords: 0,
   args: [key(["RW", "insert"]), str("value")],
   locks: "keys",
   run(db, args, reply) {

@@ -80,6 +80,7 @@ export const DIGEST: CommandSpec = {
   complexity: "O(N) for N bytes.",
   summary: "Hashes a string with XXH3, for the conditions IFDEQ and IFDNE.",
   flags: ["readonly", "fast"],
+  boundedWords: 0,
   args: [key(["RO", "access"])],
   locks: "keys",
   run(db, args, reply) {
@@ -96,6 +97,7 @@ export const DELEX: CommandSpec = {
   complexity: "O(N) for N bytes compared.",
   summary: "Removes a key, optionally only if its string passes a comparison.",
   flags: ["write", "fast"],
+  boundedWords: 2,
   args: [key(["RW", "access", "delete"]), opt(oneOf("condition", ...COMPARISONS))],
   locks: "keys",
   run(db, args, reply) {

@@ -30,7 +30,7 @@ import {
   propagateString,
   propagateTimedString,
 } from "../core/propagate.ts";
-import type { CommandSpec } from "../core/spec.ts";
+import { type CommandSpec, SHORT_CALL_WORDS } from "../core/spec.ts";
 import { COMPARISONS, passes } from "./compare.ts";
 import { getOrReply } from "./get.ts";
 import {
@@ -57,6 +57,12 @@ function findKeyOfSet(args: Args, base: number, out: KeyList): void {
   out.push(base + 1, flags);
 }
 
+function comparesDigest(args: Args): boolean {
+  for (let i = 3; i < args.count - 1; i++)
+    if (args.is(i, "IFDEQ") || args.is(i, "IFDNE")) return true;
+  return false;
+}
+
 export const SET: CommandSpec = {
   name: "SET",
   since: "1.0.0",
@@ -65,6 +71,8 @@ export const SET: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Writes a string over any earlier value, optionally with a condition or an expiry.",
   flags: ["write", "denyoom"],
+  boundedWords: 4,
+  mayBeSlow: comparesDigest,
   args: [
     key(["RW", "access", "update", "variable_flags"], {
       notes: "Also read if `GET` is given",
@@ -204,6 +212,7 @@ export const SETEX: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Writes a string that expires after the given seconds.",
   flags: ["write", "denyoom"],
+  boundedWords: 4,
   args: [key(["OW", "update"]), int("seconds"), str("value")],
   deprecated: { since: "2.6.12", replacedBy: "`SET EX`" },
   locks: "keys",
@@ -219,6 +228,7 @@ export const PSETEX: CommandSpec = {
   needsWorkingMemory: false,
   summary: "Writes a string that expires after the given milliseconds.",
   flags: ["write", "denyoom"],
+  boundedWords: 4,
   args: [key(["OW", "update"]), int("milliseconds"), str("value")],
   deprecated: { since: "2.6.12", replacedBy: "`SET PX`" },
   locks: "keys",
@@ -248,6 +258,7 @@ export const MSET: CommandSpec = {
   complexity: "O(N) for N keys.",
   summary: "Writes several strings in one atomic step.",
   flags: ["write", "denyoom"],
+  boundedWords: SHORT_CALL_WORDS,
   args: [multiple(block("data", key(["OW", "update"]), str("value")))],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
   locks: "keys",
@@ -264,6 +275,7 @@ export const MSETNX: CommandSpec = {
   complexity: "O(N) for N keys.",
   summary: "Writes several strings, or none of them if any of the keys exists.",
   flags: ["write", "denyoom"],
+  boundedWords: SHORT_CALL_WORDS,
   args: [multiple(block("data", key(["OW", "insert"]), str("value")))],
   locks: "keys",
   run(db, args, reply) {

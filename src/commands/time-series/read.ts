@@ -157,6 +157,7 @@ export const TS_INFO: CommandSpec = seriesCommand(
     complexity: "O(N) for N labels and rules, and for the chunks with DEBUG.",
     summary: "Returns the size, settings, labels and rules of a time series.",
     flags: ["readonly", "fast"],
+    boundedWords: 2,
     args: [READ_KEY, opt(token("DEBUG"))],
     links: linksOfKey,
   },

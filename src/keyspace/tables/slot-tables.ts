@@ -11,7 +11,6 @@ import {
   H_DETACHED_ROOTS,
   UNIT_MASK,
 } from "../../memory/layout.ts";
-import { eachRecord } from "../../structures/table-walks.ts";
 import type { StoreContext } from "../context.ts";
 import {
   C_ELEMENTS,
@@ -119,16 +118,6 @@ export class SlotTables {
       }
     }
     return false;
-  }
-
-  /** Calls `visit` with every record in slots `first` to `last`. `visit` must change nothing. */
-  eachRecord(first: number, last: number, visit: (p: number) => void): void {
-    if (!this.attach()) return;
-    const { base, cells } = this;
-    const { table } = this.store;
-    let slot = nextMarked(cells, base, first, last);
-    for (; slot <= last; slot = nextMarked(cells, base, slot + 1, last))
-      eachRecord(table, cells[base + slot]!, visit);
   }
 
   /** Marks the slot as not empty. */

@@ -21,8 +21,8 @@ const SLOW_COMMANDS = statIndex("slow_commands");
 const SLOW_MS = statIndex("slow_commands_ms");
 const SLOW_MS_MAX = statIndex("slow_commands_ms_max");
 
-/** With a slow log threshold below this, every call is timed. */
-const SAMPLED_USEC = 1000;
+/** A call that takes this long is always recorded. With a lower slow log threshold, all are. */
+export const SLOW_MS_MIN = 1;
 /** A fast command that took longer than this was interrupted, so it is not a typical sample. */
 const FAST_USEC_MAX = 20;
 
@@ -34,7 +34,7 @@ export type SlowCaller = {
 };
 
 export class CallTimes {
-  /** One in this many calls of a fast command is timed. */
+  /** One in this many calls of a command is a sample. */
   sampleEvery: number = SAMPLE_EVERY;
   /** COMMANDLOG records calls whose request or reply exceeds these sizes. */
   largeRequestBytes: number = Number.POSITIVE_INFINITY;
@@ -65,7 +65,7 @@ export class CallTimes {
     this.slowUsec = isLogging ? slowlogUsec : Number.POSITIVE_INFINITY;
     this.latencyMs = latencyThresholdMs > 0 ? latencyThresholdMs : Number.POSITIVE_INFINITY;
     this.noticedUsec = Math.min(this.slowUsec, this.latencyMs * 1000);
-    const timesAll = this.slowUsec < SAMPLED_USEC || latencyThresholdMs > 0;
+    const timesAll = this.slowUsec < SLOW_MS_MIN * 1000 || latencyThresholdMs > 0;
     this.sampleEvery = timesAll ? 1 : SAMPLE_EVERY;
     const limit = (bytes: number): number => (bytes < 0 ? Number.POSITIVE_INFINITY : bytes);
     this.largeRequestBytes = limit(config.number("commandlog-request-larger-than"));

@@ -33,7 +33,7 @@ import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
 import { Admission, breakTransaction, endAsking, PASSED } from "./admission.ts";
 import { CallCounts } from "./call-counts.ts";
-import type { CallTimes, SlowCaller } from "./call-times.ts";
+import { type CallTimes, SLOW_MS_MIN, type SlowCaller } from "./call-times.ts";
 import { type EachProgress, EachShard } from "./each-shard.ts";
 import { EarlyFlush } from "./early-flush.ts";
 import { Exec } from "./exec.ts";
@@ -56,6 +56,9 @@ import { TargetCheck } from "./target-check.ts";
 
 /** Commands between clock reads within a batch. */
 const CLOCK_EVERY = 64;
+/** Weights of a call that is no sample: it is not timed, or its time counts only if it is slow. */
+const UNTIMED = -1;
+const IF_SLOW = 0;
 const UNCOMMITTED = "a command begins while an earlier change is not committed to the journal";
 const OOM_REPLY_BYTES: number = `-${OOM}\r\n`.length;
 
@@ -229,9 +232,8 @@ export class Dispatcher implements ShardsHost {
       if (outcome === DONE) this.tap?.after(session);
       return outcome;
     }
-    if (isLong || this.isTimed(command)) {
-      return this.runTimed(session, command, args, reply, this.weightOf(command, isLong));
-    }
+    const weight = isLong ? 1 : this.weightOf(command, args);
+    if (weight !== UNTIMED) return this.runTimed(session, command, args, reply, weight);
     const before = reply.errors;
     const outcome = direct
       ? this.locked.runOneKey(session, command, args, reply)
@@ -240,24 +242,17 @@ export class Dispatcher implements ShardsHost {
     return outcome;
   }
 
-  /** True if the command may be slow. During a snapshot any write may be, as it copies old data. */
-  private mayBeSlow(command: Command): boolean {
-    if (command.isAlwaysTimed) return true;
-    return this.context.store.control[H_SNAPSHOT] !== 0 && (command.flagBits & FLAG_WRITE) !== 0;
-  }
-
-  /** True for commands that may be slow, and for one in `sampleEvery` calls of the others. */
-  private isTimed(command: Command): boolean {
-    const left = this.samples[command.id]! - 1;
-    this.samples[command.id] = left;
-    if (left >= 0) return this.mayBeSlow(command);
+  /**
+   * How many calls this one represents in the statistics, or UNTIMED or IF_SLOW. During a snapshot
+   * every write is recorded, as it may copy old data.
+   */
+  private weightOf(command: Command, args: Args): number {
+    if (command.isAlwaysTimed) return 1;
+    const isWrite = (command.flagBits & FLAG_WRITE) !== 0;
+    if (isWrite && this.context.store.control[H_SNAPSHOT] !== 0) return 1;
+    if (--this.samples[command.id]! >= 0) return command.mayBeSlow(args) ? IF_SLOW : UNTIMED;
     this.samples[command.id] = this.times.sampleEvery - 1;
-    return true;
-  }
-
-  /** How many calls a timed call represents. */
-  private weightOf(command: Command, isLong: boolean): number {
-    return isLong || this.mayBeSlow(command) ? 1 : this.times.sampleEvery;
+    return this.times.sampleEvery;
   }
 
   private runUntimed(session: Session, command: Command, args: Args, reply: Reply): Outcome {
@@ -309,9 +304,12 @@ export class Dispatcher implements ShardsHost {
     args: Args,
     bigHeads: readonly string[] | null,
     ms: number,
-    weight: number,
+    sampleWeight: number,
   ): void {
     const { times } = this;
+    // No slow call goes untimed, so a slow one stands for no others.
+    const weight = ms >= SLOW_MS_MIN ? 1 : sampleWeight;
+    if (weight === IF_SLOW) return;
     times.sampleKey(command, args, ms, weight);
     if (times.record(command, ms, weight))
       times.log(caller, ms, shownWords(command, args, bigHeads));
@@ -373,10 +371,11 @@ export class Dispatcher implements ShardsHost {
     const guard = this.guardOf(session);
     const isShort = (context.gate.reasons & BUFFERS_SHORT) !== 0;
     this.watcher = isShort || guard?.hasWaited(session) ? guard : null;
+    const weight = mustTime ? 1 : this.weightOf(command, args);
     const outcome =
-      mustTime || this.isTimed(command)
-        ? this.runTimed(session, command, args, reply, this.weightOf(command, mustTime))
-        : this.runUntimed(session, command, args, reply);
+      weight === UNTIMED
+        ? this.runUntimed(session, command, args, reply)
+        : this.runTimed(session, command, args, reply, weight);
     this.watcher = null;
     tracking.writer = 0;
     if (isGuarded) context.syncGuard.afterRead(slot);
@@ -477,8 +476,8 @@ export class Dispatcher implements ShardsHost {
     const bigHeads = headsOfBigs(args);
     const sent = reply.length + reply.sharedBytes;
     const isTracked = caller === null && this.hotKeys.active !== null;
-    const mustTime = bigHeads !== null || isTracked;
-    const isTimed = mustTime || this.isTimed(command);
+    const weight = bigHeads !== null || isTracked ? 1 : this.weightOf(command, args);
+    const isTimed = weight !== UNTIMED;
     const began = isTimed ? this.waiting.now() : 0;
     if (command.locks === LOCKS_SCRIPT) this.scripts.runInExec(session, command, args, reply);
     else if (command.isDirect) nested.runDirect(session, command, args, reply);
@@ -486,7 +485,6 @@ export class Dispatcher implements ShardsHost {
     else nested.runPlaced(session, command, lockSetOf(command, args), args, reply);
     if (session.tracking !== null) nested.remember(session, command, args);
     const ms = isTimed ? this.waiting.now() - began : 0;
-    const weight = this.weightOf(command, mustTime);
     if (isTracked)
       this.hotKeys.record(command, args, ms, reply.length + reply.sharedBytes - sent, true);
     if (this.counts.ran(command, reply.errors - before, reply) && isTimed)
@@ -500,13 +498,14 @@ export class Dispatcher implements ShardsHost {
    */
   runInBatch(session: Session, command: Command, args: Args, reply: Reply): void {
     const before = reply.errors;
-    const isTimed = this.isTimed(command);
+    const weight = this.weightOf(command, args);
+    const isTimed = weight !== UNTIMED;
     const began = isTimed ? this.waiting.now() : 0;
     this.locked.runInBatch(session, command, args, reply);
     this.counts.ran(command, reply.errors - before);
     if (!isTimed) return;
     const ms = this.waiting.now() - began;
-    this.recordTime(session, command, args, null, ms, this.weightOf(command, false));
+    this.recordTime(session, command, args, null, ms, weight);
   }
 
   show(session: Session, command: Command, args: Args): void {
@@ -571,6 +570,8 @@ export class Dispatcher implements ShardsHost {
     if (locks === LOCKS_NONE) {
       if (command.changesSubscriptions)
         return this.changeSubscriptions(session, command, args, reply);
+      if (command.traits.usesScriptCache)
+        return this.scripts.useCache(session, command, args, reply);
       command.runSession(session, args, reply);
       return DONE;
     }

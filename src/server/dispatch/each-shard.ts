@@ -7,7 +7,7 @@ import type { Args } from "../../base/args.ts";
 import { Refusal } from "../../base/refuse.ts";
 import type { Command } from "../../commands/core/command.ts";
 import { replaceReply } from "../../commands/core/counted-handler.ts";
-import { FLAG_FAST, FLAG_READONLY } from "../../commands/core/flags.ts";
+import { FLAG_READONLY } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { AfterPart, EachCommand } from "../../commands/core/spec.ts";
 import type { Database } from "../../keyspace/database.ts";
@@ -76,7 +76,6 @@ export class EachShard {
       locks.record(shardRow(progress.shard), command.id, -1);
       part();
     };
-    const isFast = (command.flagBits & FLAG_FAST) !== 0;
     const isRead = (command.flagBits & FLAG_READONLY) !== 0;
     setScope(context, session, db);
     for (;;) {
@@ -84,9 +83,7 @@ export class EachShard {
       if (progress.shard > last) break;
       const { shard } = progress;
       // Do not measure the lock's hold time for a short visit: that would cost more than the visit.
-      const isBrief =
-        !session.isNested && (isFast || (isRead && db.tables.shardKeys(shard) <= FEW_KEYS));
-      each.prepare?.(state);
+      const isBrief = !session.isNested && isRead && db.tables.shardKeys(shard) <= FEW_KEYS;
       if (isBrief && !locks.holds(shard) && locks.brief.tryShard(shard, recorded)) {
         locks.taken++;
       } else if (!locks.withShard(shard, command.id, part)) {

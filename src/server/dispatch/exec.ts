@@ -180,7 +180,7 @@ export class Exec {
     const { context, locks, nested } = this.parts;
     locks.wantNone();
     let areKnown = true;
-    let awaitsQuiet = false;
+    let excludesScripts = false;
     for (const watch of transaction.watches) locks.want(shardOfWatch(context.store, watch));
     for (let index = 0; index < transaction.count; index++) {
       const slot = transaction.slotOf(index);
@@ -192,7 +192,7 @@ export class Exec {
       const args = transaction.request(index);
       const set = lockSetOf(command, args);
       if (set === LOCKS_SCRIPT || locksLibraries(command, set)) locks.wantScripts();
-      if (command.each?.awaitsQuiet) awaitsQuiet = true;
+      if (command.each?.awaitsQuiet || command.traits.usesScriptCache) excludesScripts = true;
       if (hasLinks && command.followsLinks) areKnown = false;
       if (set === LOCKS_KEYS || set === LOCKS_SCRIPT) {
         nested.findSlots(command, args);
@@ -201,8 +201,10 @@ export class Exec {
         areKnown = false;
       }
     }
-    if (awaitsQuiet) locks.wantAllScripts();
-    return areKnown;
+    if (!excludesScripts) return areKnown;
+    // With every script lock, the transaction's own scripts cannot take further shards.
+    locks.wantAllScripts();
+    return false;
   }
 
   /**

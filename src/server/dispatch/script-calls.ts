@@ -25,7 +25,7 @@ import {
   FLAG_WRITE,
 } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
-import { H_HELD, H_LIBRARIES } from "../../memory/layout.ts";
+import { H_HELD, H_LIBRARIES, H_SCRIPTS } from "../../memory/layout.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -114,14 +114,14 @@ export class ScriptCalls implements ScriptCaller {
       return DONE;
     }
     const libraries = context.store.control[H_LIBRARIES]!;
+    const scripts = context.store.control[H_SCRIPTS]!;
     let script = engine.find(command, args, session.isHttp === true);
     if (script === OOM) {
       // The script cache is out of memory. Let `admit` compact the heap, then try again.
       if (memory.admit(args.plainBytes()) === LATER) return PARKED;
       script = engine.find(command, args, session.isHttp === true);
     }
-    if (typeof script === "string")
-      return this.failLookup(session, command, args, reply, script, libraries);
+    if (typeof script === "string") return this.failLookup(session, command, args, reply, script);
     // No script starts during a runaway script, or runaway scripts could occupy every thread.
     if (!session.isApplying && running.refusal() !== null)
       return locked.wait(session, command, reply, 0);
@@ -137,7 +137,10 @@ export class ScriptCalls implements ScriptCaller {
     if (failed >= 0) return locked.wait(session, command, reply, failed);
     const isBehind =
       context.controlLog.isBehind() || isConfined !== this.isConfined(session, script);
-    if (isBehind || context.store.control[H_LIBRARIES] !== libraries) {
+    const isFlushed =
+      context.store.control[H_SCRIPTS] !== scripts &&
+      typeof engine.find(command, args, session.isHttp === true) === "string";
+    if (isBehind || isFlushed || context.store.control[H_LIBRARIES] !== libraries) {
       locks.release();
       return AGAIN;
     }
@@ -170,26 +173,46 @@ export class ScriptCalls implements ScriptCaller {
     return DONE;
   }
 
-  /** Handles a failed script lookup. `libraries` is the libraries' version before the lookup. */
+  /**
+   * Handles a failed lookup. A lookup by name is repeated under the script lock: a transaction may
+   * have removed the script or library, and be about to load it again.
+   */
   private failLookup(
     session: Session,
     command: Command,
     args: Args,
     reply: Reply,
     error: string,
-    libraries: number,
   ): Outcome {
-    const { context, host, locked } = this.parts;
-    // Wait for library changes, and retry if there were any: a transaction may have deleted the
-    // library and be about to load it again.
-    if (command.traits.libraries === "calls") {
-      const failed = this.passLibraryChanges();
+    const { engine, host, locked, locks } = this.parts;
+    if (command.traits.scriptAt === 0) {
+      const failed = this.lockScripts();
       if (failed >= 0) return locked.wait(session, command, reply, failed);
-      if (context.store.control[H_LIBRARIES] !== libraries) return AGAIN;
+      const found = engine.find(command, args, session.isHttp === true);
+      locks.release();
+      if (found !== error) return AGAIN;
     }
     reply.error(error);
     host.show(session, command, args);
     return DONE;
+  }
+
+  /** Runs a subcommand of SCRIPT under the script lock, so never within another's transaction. */
+  useCache(session: Session, command: Command, args: Args, reply: Reply): Outcome {
+    const { locked, locks } = this.parts;
+    const failed = this.lockScripts();
+    if (failed >= 0) return locked.wait(session, command, reply, failed);
+    command.runSession(session, args, reply);
+    locks.release();
+    return DONE;
+  }
+
+  /** Takes only the script lock. Returns the same values as `acquire`. */
+  private lockScripts(): number {
+    const { locks } = this.parts;
+    locks.wantNone();
+    locks.wantScripts();
+    return locks.acquire();
   }
 
   private isConfined(session: Session, { followsLinks, isConfined }: Script): boolean {
@@ -204,19 +227,6 @@ export class ScriptCalls implements ScriptCaller {
     const { context, nested } = this.parts;
     if (!context.config.scriptsStayInSlot || session.isApplying) return false;
     return staysInSlot(script, args, nested.keys);
-  }
-
-  /**
-   * Waits for any library change in progress. Such a change holds every shard, so locking one shard
-   * is enough. Returns the same values as `acquire`.
-   */
-  private passLibraryChanges(): number {
-    const { locks } = this.parts;
-    locks.wantNone();
-    locks.want(0);
-    const failed = locks.acquire();
-    if (failed < 0) locks.release();
-    return failed;
   }
 
   /** Like `run`, for a script inside EXEC, which already holds the locks. */

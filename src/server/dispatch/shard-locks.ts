@@ -336,14 +336,6 @@ export class DispatchLocks implements ShardLocks {
     return true;
   }
 
-  peek(shard: number, read: (shard: number) => number): number {
-    if (!tryAcquire(this.control, shardRow(shard), this.context.thread)) return -1;
-    const count = read(shard);
-    this.releaseOne(shard);
-    this.taken++;
-    return count;
-  }
-
   /**
    * Calls `run` under a shard's lock in the middle of a command. Leaves the command's time frozen,
    * and its events uncommitted.

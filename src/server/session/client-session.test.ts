@@ -120,7 +120,7 @@ describe("a session behind a lock", () => {
 describe("a command that visits shard after shard", () => {
   const sorted = (reply: string): string[] => reply.split("\r\n").sort();
 
-  for (const line of ["DBSIZE", "KEYS *", "SCAN 0 COUNT 1000"]) {
+  for (const line of ["MEMORY PURGE", "SCAN 0 COUNT 1000"]) {
     test(`${line} waits behind one lock, and goes on where it was`, () => {
       const server = serverWithKeys(500);
       const [client, other] = [server.connect(), server.connect()];
@@ -146,7 +146,7 @@ describe("a command that visits shard after shard", () => {
     const server = serverWithKeys(100);
     const [client, watcher] = [server.connect(), server.connect()];
     const release = server.holdShard(SHARDS - 1);
-    client.send(requestText(["KEYS", "*"]) + requestText(["SET", OTHER, "1"]));
+    client.send(requestText(["SCAN", "0", "COUNT", "1000"]) + requestText(["SET", OTHER, "1"]));
     client.link.destroy();
     release();
     assert.equal(watcher.call("GET", OTHER), "$1\r\n1\r\n");
