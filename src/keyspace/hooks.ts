@@ -38,6 +38,20 @@ export type KeepingElements = {
   adopt(head: number): void;
 };
 
+/** The result of `KeyWrite.copiedShare` for a write that may change any number of elements. */
+export const ANY_SHARE = -1;
+
+/** What a write will do to its keys. */
+export type KeyWrite = {
+  /** It may replace or remove a whole value. */
+  readonly replacesKeys: boolean;
+  /**
+   * About what share of the large collection `p`, the key in argument `i`, it makes a snapshot copy.
+   * 0 stands for a few elements. `db` is a `Database`, which this file cannot import.
+   */
+  copiedShare(db: { readonly index: number }, args: Args, i: number, p: number): number;
+};
+
 /** Preserves keys for the running snapshot before they change; see kept-values.ts. */
 export type Keeping = {
   readonly deltas: KeepingElements;
@@ -48,11 +62,11 @@ export type Keeping = {
   /** All keys in a range of slots are about to be removed. */
   keepAll(database: number, first: number, last: number): void;
   /**
-   * Whether a write to the key in argument `i` must wait until the snapshot has made room. With
-   * `isWhole`, it needs room for the whole value, and otherwise for an element.
+   * Whether a write to the key in argument `i` must wait until the snapshot has made room, or until
+   * a long copy is complete.
    */
-  mustWait(database: number, args: Args, i: number, isWhole: boolean): boolean;
-  /** Whether a record's expiry or eviction must wait until the snapshot has made room. */
+  mustWait(database: number, args: Args, i: number, write: KeyWrite): boolean;
+  /** Whether a record's expiry or eviction must wait, for the same reasons. */
   postpones(database: number, slot: number, p: number): boolean;
   readonly tables: {
     /** Two databases are about to be swapped. */

@@ -190,7 +190,7 @@ class Worker {
     const config = new Config(testConfigHost(1));
     config.apply([{ name: "threads", text: String(shared.threads) }, ...SETTINGS]);
     const random = new Random(thread);
-    const view = viewShared(shared, thread, 2, { clock: new SystemClock(), random, pool }, null);
+    const view = viewShared(shared, thread, 3, { clock: new SystemClock(), random, pool }, null);
     return new ServerThread({
       ...view,
       host: this.#makeHost(bus),

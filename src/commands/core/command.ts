@@ -8,7 +8,8 @@
 
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
-import type { Reply } from "../../protocol/reply.ts";
+import { ANY_SHARE, type KeyWrite } from "../../keyspace/hooks.ts";
+import { Reply } from "../../protocol/reply.ts";
 import {
   ROUTE_ASKING,
   ROUTE_CHANNEL,
@@ -72,7 +73,9 @@ const LOCKS_BY_NAME = {
 
 const REPLACING: ReadonlySet<string> = new Set(["OW", "RM", "variable_flags"]);
 
-export class Command {
+let droppedReply: Reply | null = null;
+
+export class Command implements KeyWrite {
   /** Dense: index into statistics rows and the table's list. Containers count too. */
   readonly id: number;
   /** As Redis writes it: "get", "client|list". */
@@ -206,6 +209,15 @@ export class Command {
   mayBeSlow(args: Args): boolean {
     if (args.count <= this.#boundedWords) return false;
     return this.#mayBeSlow === null || args.count > SHORT_CALL_WORDS || this.#mayBeSlow(args);
+  }
+
+  copiedShare(db: Database, args: Args, i: number, p: number): number {
+    const { copiedShare } = this.spec;
+    if (copiedShare === undefined) return this.mayBeSlow(args) ? ANY_SHARE : 0;
+    droppedReply ??= new Reply();
+    const share = i === 1 ? copiedShare(db, args, p, droppedReply) : 0;
+    droppedReply.discard();
+    return share;
   }
 
   /** True if the arity allows `count` words, including the name. */

@@ -43,6 +43,11 @@ export type CommandMeta = CommandDescription & {
   boundedWords?: number;
   /** Whether a call with more words than that may be slow. The default is true. */
   mayBeSlow?(args: Args): boolean;
+  /**
+   * About what share of the large value `p`, the key in argument 1, a running snapshot must copy for
+   * this call. It changes nothing, and `reply` is dropped. See `KeyWrite`.
+   */
+  copiedShare?(db: Database, args: Args, p: number, reply: Reply): number;
   /** It may need far more memory than its size suggests, or carry a type that a copy lacks. */
   mayFailOnCopy?: true;
   /** For a write: this call only asks the primaries of a cluster, so a replica may run it. */

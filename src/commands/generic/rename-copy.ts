@@ -47,6 +47,11 @@ function copyValue(from: Database, p: number, to: Database, q: number): void {
   );
 }
 
+/** A value cannot take its delta to another shard, since the old shard's lock guards that. */
+function changesShard({ store }: Database, args: Args, i: number, j: number): boolean {
+  return store.shardOf(args.slot[i]!) !== store.shardOf(args.slot[j]!);
+}
+
 /**
  * Moves record `p` from key `i` to key `j`, possibly in another database. `old` is the
  * destination's record, just looked up. False if out of memory, with nothing changed.
@@ -62,10 +67,8 @@ export function moveRecord(
 ): boolean {
   const kind = from.kindOf(p);
   const expiry = from.expiryOf(p);
-  const { store } = from;
-  // A delta is guarded by the lock of its shard.
-  if (isLarge(kind) && store.shardOf(args.slot[i]!) !== store.shardOf(args.slot[j]!))
-    store.kept.deltas.keepRest(from.blockOf(p));
+  if (isLarge(kind) && changesShard(from, args, i, j))
+    from.store.kept.deltas.keepRest(from.blockOf(p));
   const q = isLarge(kind)
     ? to.writer.writeValue(args, j, old, from.blockOf(p), expiry)
     : to.writer.write(args, j, old, kind, from.valueLength(p), expiry);
@@ -201,6 +204,7 @@ export const RENAME: CommandSpec = {
   differs: NEEDS_MEMORY,
   locks: "keys",
   links: linksOfKey,
+  copiedShare: (db, args) => Number(changesShard(db, args, 1, 2)),
   run(db, args, reply, session) {
     if (renameOrReply(db, args, false, reply, session)) reply.ok();
   },
@@ -218,6 +222,7 @@ export const RENAMENX: CommandSpec = {
   differs: NEEDS_MEMORY,
   locks: "keys",
   links: linksOfKey,
+  copiedShare: (db, args) => Number(changesShard(db, args, 1, 2)),
   run(db, args, reply, session) {
     if (renameOrReply(db, args, true, reply, session)) reply.integer(1);
   },

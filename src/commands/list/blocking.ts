@@ -3,7 +3,7 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { double, int, key, multiple, oneOf, opt, token } from "../core/grammar.ts";
-import type { CommandMeta, CommandSpec } from "../core/spec.ts";
+import { type CommandMeta, type CommandSpec, SHORT_CALL_WORDS } from "../core/spec.ts";
 import { secondsOrReply, type WaitingSpec, waitingCommand } from "../core/waiting.ts";
 import { moveOrReply, popAnyOrReply, popOptionsOrReply, sideOrReply } from "./pop.ts";
 import { isList } from "./value.ts";
@@ -22,6 +22,7 @@ function blockingPop(name: string, end: string, isLeft: boolean): CommandSpec {
     complexity: "O(N) for N keys.",
     summary: `Takes the ${end} element of the first list that has one, waiting while all are empty.`,
     flags: ["write", "blocking"],
+    boundedWords: SHORT_CALL_WORDS,
     args: [multiple(key(["RW", "access", "delete"])), double("timeout")],
     history: [["6.0.0", SECONDS]],
   };
@@ -112,6 +113,7 @@ function moving(
 export const BLMOVE: CommandSpec = waitingCommand(
   {
     name: "BLMOVE",
+    boundedWords: 6,
     since: "6.2.0",
     inScripts: { redis: "7.2" },
     complexity: "O(1)",
@@ -135,6 +137,7 @@ export const BLMOVE: CommandSpec = waitingCommand(
 export const BRPOPLPUSH: CommandSpec = waitingCommand(
   {
     name: "BRPOPLPUSH",
+    boundedWords: 4,
     since: "2.2.0",
     inScripts: { redis: "7.2" },
     complexity: "O(1)",

@@ -225,6 +225,7 @@ export function moveOrReply(
 
 export const LMOVE: CommandSpec = {
   name: "LMOVE",
+  boundedWords: 5,
   since: "6.2.0",
   complexity: "O(1)",
   needsWorkingMemory: false,
@@ -298,6 +299,7 @@ export const RPOP: CommandSpec = {
 
 export const RPOPLPUSH: CommandSpec = {
   name: "RPOPLPUSH",
+  boundedWords: 3,
   since: "1.2.0",
   complexity: "O(1)",
   needsWorkingMemory: false,

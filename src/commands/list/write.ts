@@ -150,6 +150,13 @@ export const LTRIM: CommandSpec = {
   summary: "Keeps only the list elements between two positions.",
   flags: ["write"],
   args: [key(["RW", "delete"]), int("start"), int("stop")],
+  copiedShare(db, args, p, reply) {
+    if (!isList(db, p) || !rangeOrReply(args, 2, reply)) return 0;
+    const length = listLength(db, p);
+    clipRange(length);
+    // The snapshot takes over a list that is removed whole.
+    return range.end === 0 ? 0 : 1 - (range.end - range.start) / length;
+  },
   locks: "keys",
   run(db, args, reply) {
     if (!rangeOrReply(args, 2, reply)) return;

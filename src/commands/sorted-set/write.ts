@@ -24,11 +24,12 @@ import { rangeOrReply } from "../core/index-range.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { Member } from "../set/member.ts";
 import { namesOrReply, propagateBounds, scoresOrReply } from "./bound.ts";
-import { locateBounds, locateIndices, removePart } from "./part.ts";
+import { locateBounds, locateIndices, part, removePart } from "./part.ts";
 import { scoreOrReply } from "./score.ts";
 import {
   createSortedSet,
   findMember,
+  isSortedSet,
   isSortedSetOrReply,
   prepareSortedSet,
   putMember,
@@ -252,6 +253,13 @@ export const ZREM: CommandSpec = {
   },
 };
 
+/** The share of the members that `locate` selects. 0 for all: a snapshot takes the set over. */
+function locatedShare(db: Database, p: number, locate: (db: Database, p: number) => void): number {
+  if (!isSortedSet(db, p)) return 0;
+  locate(db, p);
+  return ((part.end - part.start) / sortedSetSize(db, p)) % 1;
+}
+
 export const ZREMRANGEBYLEX: CommandSpec = {
   name: "ZREMRANGEBYLEX",
   since: "2.8.9",
@@ -259,6 +267,8 @@ export const ZREMRANGEBYLEX: CommandSpec = {
   summary: "Deletes the members whose names lie in a range.",
   flags: ["write"],
   args: [key(["RW", "delete"]), str("min"), str("max")],
+  copiedShare: (db, args, p, reply) =>
+    namesOrReply(args, 2, 3, reply) ? locatedShare(db, p, locateBounds) : 0,
   locks: "keys",
   run(db, args, reply) {
     if (!namesOrReply(args, 2, 3, reply)) return;
@@ -276,6 +286,8 @@ export const ZREMRANGEBYRANK: CommandSpec = {
   summary: "Deletes the members whose positions lie in a range.",
   flags: ["write"],
   args: [key(["RW", "delete"]), int("start"), int("stop")],
+  copiedShare: (db, args, p, reply) =>
+    rangeOrReply(args, 2, reply) ? locatedShare(db, p, () => locateIndices(db, p, false)) : 0,
   locks: "keys",
   run(db, args, reply) {
     if (!rangeOrReply(args, 2, reply)) return;
@@ -293,6 +305,8 @@ export const ZREMRANGEBYSCORE: CommandSpec = {
   summary: "Deletes the members whose scores lie in a range.",
   flags: ["write"],
   args: [key(["RW", "delete"]), double("min"), double("max")],
+  copiedShare: (db, args, p, reply) =>
+    scoresOrReply(args, 2, 3, reply) ? locatedShare(db, p, locateBounds) : 0,
   locks: "keys",
   run(db, args, reply) {
     if (!scoresOrReply(args, 2, 3, reply)) return;

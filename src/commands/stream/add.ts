@@ -26,7 +26,7 @@ import {
   type TokenName,
 } from "./producers.ts";
 import { POLICY } from "./references.ts";
-import { propagateLength, TRIM, TrimOptions, trim } from "./trim.ts";
+import { propagateLength, TRIM, TrimOptions, trim, trimmedShare } from "./trim.ts";
 import {
   appendEntry,
   isStreamOrReply,
@@ -241,6 +241,7 @@ export const XADD: CommandSpec = {
   flags: ["write", "denyoom", "fast"],
   boundedWords: 5,
   mayBeSlow: hasOptions,
+  copiedShare: (db, args, p, reply) => trimmedShare(db, args, p, true, reply),
   args: [
     key(["RW", "update"], {
       notes: "Trimming may remove entries",

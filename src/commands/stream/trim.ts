@@ -5,6 +5,7 @@ import type { Database } from "../../keyspace/database.ts";
 import type { CommandWriter } from "../../keyspace/effects.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import { STREAM } from "../../structures/record.ts";
 import { StreamId } from "../../structures/stream-id.ts";
 import { type Argument, block, int, oneOf, opt, since, str, token } from "../core/grammar.ts";
 import { int64OrReply } from "../core/integer-arguments.ts";
@@ -12,7 +13,15 @@ import { B_LIVE, blockWord } from "./block.ts";
 import { deleteEntry, lastIdOf, renewFirstId, StreamEntries } from "./entries.ts";
 import { idOrReply, isCharacter } from "./id-argument.ts";
 import { type Policy, policyAt, References } from "./references.ts";
-import { addLength, firstBlock, removeBlock, streamLength } from "./value.ts";
+import {
+  addLength,
+  blockPosition,
+  blockWith,
+  countBlocks,
+  firstBlock,
+  removeBlock,
+  streamLength,
+} from "./value.ts";
 
 export const TRIM: Argument = block(
   "trim",
@@ -168,6 +177,27 @@ const entries = new StreamEntries();
 const from = new StreamId();
 const last = new StreamId();
 const blockEnd = new StreamId();
+
+const expected = new TrimOptions();
+
+/** About what share of record `p` an XADD or XTRIM will trim. */
+export function trimmedShare(
+  db: Database,
+  args: Args,
+  p: number,
+  isAdd: boolean,
+  reply: Reply,
+): number {
+  if (db.kindOf(p) !== STREAM || expected.readOrReply(args, isAdd, reply) < 0) return 0;
+  if (expected.strategy === "none" || !expected.limitOrReply(isAdd, db, reply)) return 0;
+  const head = db.blockOf(p);
+  const length = Math.max(streamLength(db.store.heap, head), 1);
+  const most = expected.limit > 0 ? expected.limit / length : 1;
+  if (expected.strategy === "length")
+    return Math.min(Math.max(1 - expected.length / length, 0), most);
+  const block = blockWith(db, head, expected.minId);
+  return block === 0 ? 0 : Math.min(blockPosition(db, head, block) / countBlocks(db, head), most);
+}
 
 /** Trims the stream of the key in argument 1. Returns the number of entries removed. */
 export function trim(db: Database, args: Args, head: number, options: TrimOptions): number {

@@ -169,15 +169,19 @@ export function linkLast(db: Database, shard: number, head: number, block: numbe
 
 /** Keeps a block for the snapshot before it changes or goes. Returns its position, or -1. */
 export function keepBlock(db: Database, head: number, block: number): number {
-  const { heap } = db.store;
-  if (!hasDelta(heap, head)) return -1;
-  const { idTree } = db.store.ordered;
-  const root = valueWord(heap, head, V_TREE);
-  const isLast = block === lastBlock(heap, head);
-  if (!isLast) idTree.find(root, itemKey(heap, block), block);
-  const position = isLast ? idTree.total(root) : idTree.rank();
+  if (!hasDelta(db.store.heap, head)) return -1;
+  const position = blockPosition(db, head, block);
   db.store.kept.deltas.keepRange(head, head, position, 1);
   return position;
+}
+
+export function blockPosition(db: Database, head: number, block: number): number {
+  const { heap } = db.store;
+  const { idTree } = db.store.ordered;
+  const root = valueWord(heap, head, V_TREE);
+  if (block === lastBlock(heap, head)) return idTree.total(root);
+  idTree.find(root, itemKey(heap, block), block);
+  return idTree.rank();
 }
 
 /** Takes a block out of its stream and frees it. */

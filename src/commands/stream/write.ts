@@ -13,7 +13,7 @@ import type { CommandSpec } from "../core/spec.ts";
 import { renewFirstId, StreamEntries } from "./entries.ts";
 import { idOrReply, isId } from "./id-argument.ts";
 import { deleteById, POLICY } from "./references.ts";
-import { propagateLength, TRIM, TrimOptions, trim } from "./trim.ts";
+import { propagateLength, TRIM, TrimOptions, trim, trimmedShare } from "./trim.ts";
 import {
   isStreamOrReply,
   readId,
@@ -201,5 +201,6 @@ export const XTRIM: CommandSpec = {
     ["8.2.0", "Takes `KEEPREF`, `DELREF` or `ACKED`."],
   ],
   locks: "keys",
+  copiedShare: (db, args, p, reply) => trimmedShare(db, args, p, false, reply),
   run: trimKey,
 };

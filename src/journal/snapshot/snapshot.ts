@@ -30,7 +30,7 @@ import {
 } from "../../keyspace/snapshot/kept-values.ts";
 import { beginValue, saveKey, saveKeyHead } from "../../keyspace/snapshot/save-key.ts";
 import type { Store } from "../../keyspace/store.ts";
-import { holdForSnapshot } from "../../keyspace/watch/migrating-keys.ts";
+import { holdForCopies, holdForSnapshot } from "../../keyspace/watch/migrating-keys.ts";
 import {
   H_KEPT_WAITING,
   H_SNAPSHOT,
@@ -130,6 +130,7 @@ export class Snapshot {
     }
     if (this.isDone) return;
     this.store.kept.tables.begin();
+    holdForCopies(this.store, true);
     this.setCeiling(keptMax);
     Atomics.store(control, H_SNAPSHOT, SNAPSHOT_RUNS);
   }
@@ -251,7 +252,7 @@ export class Snapshot {
     this.left.shift();
     if (!this.isDone || this.isHelping) return;
     this.store.kept.tables.end((block, keys) => addGarbage(this.store, block, keys));
-    holdForSnapshot(this.store, false);
+    holdForCopies(this.store, false);
     this.store.kept.spillFile?.close();
     Atomics.store(this.store.control, H_SNAPSHOT, SNAPSHOT_NONE);
   }
@@ -373,8 +374,8 @@ export class Snapshot {
       this.select(database, to);
       this.keys++;
     }
-    if (cursor === SAVED || cursor === IN_DELTA) {
-      // A writer kept the unwritten rest of the value before changing it.
+    if (cursor === SAVED || kept.blockOf(row) !== 0) {
+      // A writer has kept the unwritten rest of the value, or the next part of it.
       this.isPartBegun = !this.borrowing(to, () => kept.writeStep(shard, row, to));
       return !this.isPartBegun;
     }

@@ -20,6 +20,7 @@ import { MEMBER } from "../../structures/record.ts";
 import { dismantle, eachTableBlock } from "../../structures/table-walks.ts";
 import { type Database, SAVED, type ValueType } from "../database.ts";
 import { headAt, setValueWord, V_TABLE, valueWord } from "../values/large-value.ts";
+import { DeltaCheck } from "./delta-check.ts";
 import { eachKeptBlock, type KeptBlocks, LIST_FIRST } from "./kept-blocks.ts";
 import { KeptRanges, ROOT, SKIPPED } from "./kept-ranges.ts";
 import { STEP_ELEMENTS, saveTableStep } from "./save-table.ts";
@@ -40,6 +41,7 @@ export class DeltaSections {
   private readonly heap: Heap;
   private readonly names: Elements;
   private readonly blocks: KeptBlocks;
+  private readonly check: DeltaCheck | null;
 
   /** `names` is a cursor that no command uses. */
   constructor(db: Database, names: Elements, blocks: KeptBlocks) {
@@ -47,15 +49,17 @@ export class DeltaSections {
     this.heap = db.store.heap;
     this.names = names;
     this.blocks = blocks;
+    this.check = this.heap.isChecked ? new DeltaCheck(db) : null;
     this.ranges = new KeptRanges(this.heap);
   }
 
   /** An empty section; 0 if out of memory. */
   make(shard: number): number {
-    const section = this.heap.alloc(shard, SECTION_UNITS);
+    const units = this.check === null ? SECTION_UNITS : SECTION_UNITS + 1;
+    const section = this.heap.alloc(shard, units);
     if (section === 0) return 0;
     const at = headAt(section);
-    this.heap.i32[section >>> CHUNK_SHIFT]!.fill(0, at, at + 2 * SECTION_UNITS);
+    this.heap.i32[section >>> CHUNK_SHIFT]!.fill(0, at, at + 2 * units);
     this.setDouble(section, CURSOR, SAVED);
     return section;
   }
@@ -69,6 +73,7 @@ export class DeltaSections {
   ): boolean {
     setValueWord(this.heap, section, OWNER, owner);
     this.setDouble(section, FORM, form);
+    this.check?.begin(type, section, [owner, form, first, end]);
     if (type.saveElement === undefined) return this.ranges.begin(shard, section, first, end);
     this.setDouble(section, CURSOR, first);
     return true;
@@ -97,7 +102,7 @@ export class DeltaSections {
     const cells = heap.i32[section >>> CHUNK_SHIFT]!;
     if (names.add(shard, cells, headAt(section) + ROOT, MEMBER, 0) === 0) return false;
     if (!isNew) {
-      type.saveElement!(this.db, element, this.double(section, FORM), to);
+      this.saveElement(type, section, element, this.double(section, FORM), to);
     } else if (this.grow(section, 1) === GROWTH_PER_STEP) {
       this.grow(section, -GROWTH_PER_STEP);
       this.saveElements(type, section, to);
@@ -139,12 +144,33 @@ export class DeltaSections {
     return true;
   }
 
+  /** Whether some of a section's elements are neither kept nor written. */
+  readsValue(type: ValueType, section: number): boolean {
+    if (type.saveElement !== undefined) return this.double(section, CURSOR) !== SAVED;
+    return valueWord(this.heap, section, ROOT) !== 0;
+  }
+
+  /** Keeps the next step of a section that reads the value. */
+  keepStep(shard: number, type: ValueType, section: number, to: RdbWriter): void {
+    if (type.saveElement !== undefined) {
+      this.saveElements(type, section, to);
+      this.blocks.moveTo(section);
+    } else {
+      this.takeRange(shard, type, section, to, (holder) => this.blocks.moveTo(holder));
+    }
+  }
+
+  /** Call when a section has been written whole. */
+  written(section: number): void {
+    this.check?.end(section);
+  }
+
   /**
    * Writes some of what follows the kept bytes, which must be gone. If `to` is null, discards it
    * without reading the value. Returns about how many elements that took, or 0 if none is left.
    */
   step(shard: number, type: ValueType, section: number, to: RdbWriter | null): number {
-    const { heap, ranges } = this;
+    const { heap } = this;
     assert(valueWord(heap, section, LIST_FIRST) === 0, "kept bytes are passed over");
     if (to !== null && this.double(section, CURSOR) !== SAVED) {
       this.saveElements(type, section, to);
@@ -157,10 +183,22 @@ export class DeltaSections {
       dismantle(this.names.table, shard, cells, headAt(section) + ROOT, STEP_ELEMENTS, free);
       return STEP_ELEMENTS;
     }
+    return this.takeRange(shard, type, section, to, null);
+  }
+
+  /** Writes or discards a step of the first old positions. Returns their number. */
+  private takeRange(
+    shard: number,
+    type: ValueType,
+    section: number,
+    to: RdbWriter | null,
+    keep: ((holder: number) => void) | null,
+  ): number {
+    const { heap, ranges } = this;
     const first = valueWord(heap, section, SKIPPED);
     const end = first + ranges.oldFrom(section, first);
     const next = to === null ? end : this.saveRange(type, section, first, end, to);
-    ranges.skip(shard, section, first, next - first, null);
+    ranges.skip(shard, section, first, next - first, keep);
     return next - first;
   }
 
@@ -187,7 +225,21 @@ export class DeltaSections {
     to: RdbWriter,
   ): number {
     const owner = valueWord(this.heap, section, OWNER);
-    return type.saveRange!(this.db, owner, this.double(section, FORM), first, end, to);
+    const form = this.double(section, FORM);
+    const next = type.saveRange!(this.db, owner, form, first, end, to);
+    this.check?.savedRange(type, section, [owner, form, first, next]);
+    return next;
+  }
+
+  private saveElement(
+    type: ValueType,
+    section: number,
+    element: number,
+    form: number,
+    to: RdbWriter,
+  ): void {
+    type.saveElement!(this.db, element, form, to);
+    this.check?.savedElement(type, section, element, form);
   }
 
   private saveElements(type: ValueType, section: number, to: RdbWriter): void {
@@ -195,7 +247,8 @@ export class DeltaSections {
     const form = this.double(section, FORM);
     const root = valueWord(heap, valueWord(heap, section, OWNER), V_TABLE);
     const next = saveTableStep(db, root, to, this.double(section, CURSOR), (element, hash) => {
-      if (this.findName(section, element, hash | 0) === 0) type.saveElement!(db, element, form, to);
+      if (this.findName(section, element, hash | 0) === 0)
+        this.saveElement(type, section, element, form, to);
     });
     this.setDouble(section, CURSOR, next);
   }

@@ -1,6 +1,7 @@
 /** What a write to a large value costs during a snapshot. test/snapshots has the random test. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { Random, seedText, testSeed } from "../../../test/support/random.ts";
 import { Args } from "../../base/args.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
@@ -14,6 +15,7 @@ import { writeFileEnd, writeFileHead } from "../../rdb/file.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
 import { checkHeap } from "../check/heap-check.ts";
 import { HELD_LOCKS } from "../flush.ts";
+import { ANY_SHARE } from "../hooks.ts";
 import { usedBytes } from "../tables/roots.ts";
 import { isKeyHeld } from "../watch/migrating-keys.ts";
 import { keptUnits } from "./kept-limit.ts";
@@ -105,7 +107,7 @@ function filled(lines: string[]): TestStore {
   return t;
 }
 
-function mustWait(t: TestStore, isWhole: boolean): boolean {
+function mustWait(t: TestStore, replacesKeys: boolean, share = 0): boolean {
   const args = new Args();
   args.reserve(2);
   args.buffer = latin1Bytes("k");
@@ -113,7 +115,7 @@ function mustWait(t: TestStore, isWhole: boolean): boolean {
   args.end[1] = 1;
   args.slot[1] = keySlot(args.buffer, 0, 1);
   args.hash[1] = t.store.table.hash(args.view, 0, 1);
-  return isKeyHeld(t.db, args, 1, isWhole);
+  return isKeyHeld(t.db, args, 1, { replacesKeys, copiedShare: () => share });
 }
 
 for (const [type, { fill, writes }] of Object.entries(VALUES)) {
@@ -146,6 +148,23 @@ for (const [type, { fill, writes }] of Object.entries(VALUES)) {
         finish();
       });
     }
+
+    test("in checked mode, a change that is not reported fails the snapshot", (context) => {
+      const t = filled(fill);
+      const { finish } = begin(t);
+      t.calls("EXPIRE k 100");
+      const { deltas } = t.store.kept;
+      for (const report of [
+        "keepElement",
+        "addedElement",
+        "keepRange",
+        "inserted",
+        "removed",
+      ] as const)
+        context.mock.method(deltas, report, () => {});
+      t.calls(writes.find((line) => /^(HINCRBY|SADD|ZINCRBY|LSET|XDEL) /.test(line))!);
+      assert.throws(finish, { name: "AssertionError", message: /without a report/ });
+    });
 
     test("it may move to another database or shard after a write", () => {
       for (const line of ["MOVE k 1", "RENAME k {k}2", "RENAME k a"]) {
@@ -214,6 +233,7 @@ test("a write to a value that has no room for a copy waits, unless there is a sp
     assert.equal(mustWait(t, false), false);
     control[H_SPANS_LIMIT] = control[H_SPANS_USED]! + (1 << 20) / SPAN_BYTES;
     assert.equal(mustWait(t, false), descriptor === 0);
+    assert.ok(mustWait(t, false, ANY_SHARE) && mustWait(t, false, 0.9), "the disk may be full");
     finish();
   }
 });
@@ -228,3 +248,65 @@ test("what is kept of a growing set is bounded by its old size", () => {
   }
   finish();
 });
+
+const WIDE = "x".repeat(40);
+const LONG_VALUES = {
+  ...Object.fromEntries(
+    Object.entries(VALUES).map(([type, { fill, writes }]) => [
+      type,
+      {
+        fill: fill.map((line) => line.replace(/\b(?:field|member|element)\b/g, `$&${WIDE}`)),
+        writes,
+      },
+    ]),
+  ),
+  array: { fill: batched("ARINSERT k", (n) => `${WIDE}${n}`), writes: ["ARSET k 19000 new"] },
+  "vector set": {
+    fill: each((n) => `VADD k VALUES 2 ${n % 50} ${n} ${WIDE}${n} EF 4`).slice(0, 2500),
+    writes: ["VADD k VALUES 2 1 1 new"],
+  },
+};
+
+for (const [type, { fill, writes }] of Object.entries(LONG_VALUES)) {
+  test(`a long copy of a ${type} takes many turns, between any steps of the snapshot`, (context) => {
+    const seed = testSeed(1);
+    context.diagnostic(seedText(seed));
+    const random = new Random(seed);
+    const t = filled(fill);
+    let endTurn = (): void => {};
+    t.store.kept.inNextTurn = (run) => (endTurn = run);
+    const isWaiting = (): boolean => {
+      endTurn();
+      return mustWait(t, false, 1);
+    };
+
+    const alone = begin(t);
+    let turns = 0;
+    for (let before = 0; isWaiting(); before = keptBytes(t), turns++) {
+      const kept = keptBytes(t);
+      assert.ok(kept - before < 300_000, `a turn has copied ${kept - before} bytes`);
+      assert.ok(mustWait(t, false, 1) && keptBytes(t) === kept, "a turn copies once");
+    }
+    const kept = keptBytes(t);
+    t.calls(...writes);
+    assert.ok(turns > 3 && keptBytes(t) === kept, `${turns} turns`);
+    alone.finish();
+
+    for (const last of ["EXISTS k", ...writes.slice(0, 1), "RENAME k a", "giveUp", "FLUSHALL"]) {
+      const { snapshot, to, finish } = begin(t);
+      for (let n = random.between(2, 12); n > 0 && !snapshot.isDone; n--) {
+        if (random.chance(0.4)) isWaiting();
+        else snapshot.step(to);
+      }
+      assertSound(t);
+      if (last === "giveUp") {
+        while (!snapshot.giveUp()) isWaiting();
+        assert.equal(keptBytes(t), 0);
+        continue;
+      }
+      t.calls(last);
+      finish();
+      t.calls("RENAME a k");
+    }
+  });
+}

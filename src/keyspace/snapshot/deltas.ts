@@ -8,8 +8,11 @@
  * V_DELTA of the value's head points to the delta, which has these words:
  *
  *   0  first section               3  the value's kind          6  1 if it pads listpacks
- *   1  table of sections by owner  4  the key's row             7  1 if it owns the value
- *   2  the value's head, or 0      5  the key's shard
+ *   1  table of sections by owner  4  the key's row             7  its state
+ *   2  the value's head            5  the key's shard
+ *
+ * A delta begins ATTACHED to a live value, and leaves that state at most once. It is OWNING if the
+ * value is removed, and RELEASED if it needs the value no more. It is freed only in those two.
  *
  * Deltas and the values that they own count toward H_KEPT_UNITS. Once the heap is short of memory,
  * a write replaces the delta by plain bytes, which can go to the spill file.
@@ -17,6 +20,7 @@
  * Types call in the middle of a command. So nothing here changes a cursor or scratch value that
  * commands use, or `heap.balance`. Everything runs under the lock of the value's shard.
  */
+import { assert } from "../../base/assert.ts";
 import { int64 } from "../../base/int64.ts";
 import { using } from "../../base/working-memory.ts";
 import type { Heap } from "../../memory/heap.ts";
@@ -54,8 +58,12 @@ const KIND = 3;
 const ROW = 4;
 const SHARD = 5;
 const PADS = 6;
-const OWNS = 7;
+const STATE = 7;
 const DELTA_UNITS = 4;
+
+const ATTACHED = 1;
+const OWNING = 2;
+const RELEASED = 3;
 
 export type DeltasHost = {
   readonly spillFile: SpillFile | null;
@@ -104,10 +112,11 @@ export class Deltas implements KeepingElements {
     const { blocks, db, heap, host, sections } = this;
     const before = heap.balance;
     const head = db.blockOf(p);
+    assert(this.word(head, V_DELTA) === 0, "a value gets a second delta");
     const delta = heap.alloc(shard, DELTA_UNITS);
     let section = delta === 0 ? 0 : sections.make(shard);
     if (delta !== 0) {
-      const words = [section, 0, head, db.kindOf(p), row, shard, 0, 0];
+      const words = [section, 0, head, db.kindOf(p), row, shard, 0, ATTACHED];
       heap.i32[delta >>> CHUNK_SHIFT]!.set(words, headAt(delta));
       setValueWord(heap, head, V_DELTA, delta);
     }
@@ -176,11 +185,11 @@ export class Deltas implements KeepingElements {
   }
 
   keepRest(head: number): void {
-    const { blocks, heap, host } = this;
-    const delta = valueWord(heap, head, V_DELTA);
+    const { blocks, host } = this;
+    const delta = this.attachedTo(head);
     if (delta === 0) return;
     if (!host.isRunning) {
-      this.letGo(delta);
+      this.release(delta);
       return;
     }
     const { hi, lo } = int64;
@@ -194,9 +203,31 @@ export class Deltas implements KeepingElements {
     Object.assign(int64, { hi, lo });
   }
 
+  /**
+   * Keeps a step of what the snapshot still reads from a live value. False if nothing was left, and
+   * the value has no delta any more.
+   */
+  keepStep(head: number): boolean {
+    const delta = this.attachedTo(head);
+    if (delta === 0) return false;
+    const { sections } = this;
+    let next = this.word(delta, SECTIONS);
+    while (next !== 0 && !sections.readsValue(this.typeOf(delta), next))
+      next = this.word(next, NEXT);
+    if (next === 0 || !this.host.isRunning) {
+      this.release(delta);
+      return false;
+    }
+    this.change(head, this.word(next, OWNER), (shard, type, section, to) => {
+      sections.keepStep(shard, type, section, to);
+      return true;
+    });
+    return true;
+  }
+
   adopt(head: number): void {
     const { heap } = this;
-    setValueWord(heap, valueWord(heap, head, V_DELTA), OWNS, 1);
+    this.detach(this.attachedTo(head), OWNING);
     Atomics.add(heap.control, H_KEPT_UNITS, unitsOfValue(heap, head));
   }
 
@@ -210,7 +241,7 @@ export class Deltas implements KeepingElements {
    */
   step(delta: number, to: RdbWriter | null): boolean {
     const before = this.heap.balance;
-    if (to === null) this.letGo(delta);
+    if (to === null) this.release(delta);
     else to.padsListpacks = this.word(delta, PADS) === 1;
     const stop = (to?.length ?? 0) + STEP_BYTES;
     let left = STEP_ELEMENTS;
@@ -227,7 +258,7 @@ export class Deltas implements KeepingElements {
     eachTableBlock(this.names.table, this.word(delta, BY_OWNER), visit);
     for (let s = this.word(delta, SECTIONS); s !== 0; s = this.word(s, NEXT))
       this.sections.eachBlock(this.typeOf(delta), s, visit);
-    return this.word(delta, OWNS) === 1 ? this.word(delta, HEAD) : 0;
+    return this.word(delta, STATE) === OWNING ? this.word(delta, HEAD) : 0;
   }
 
   private word(block: number, word: number): number {
@@ -258,7 +289,7 @@ export class Deltas implements KeepingElements {
 
   /** The section that reads from the structure of `owner`; 0 if the snapshot does not need it. */
   private sectionOf(head: number, owner: number): number {
-    const delta = this.word(head, V_DELTA);
+    const delta = this.attachedTo(head);
     const entry = delta !== 0 && this.host.isRunning ? this.findOwner(delta, owner) : 0;
     return entry === 0 ? 0 : this.names.pointerOf(entry);
   }
@@ -290,8 +321,12 @@ export class Deltas implements KeepingElements {
       setValueWord(heap, section, LIST_FIRST, freeKeptBlock(heap, shard, block));
       return 1;
     }
-    const elements = this.sections.step(shard, this.typeOf(delta), section, to);
+    const type = this.typeOf(delta);
+    if (to !== null && this.word(delta, STATE) === RELEASED)
+      assert(!this.sections.readsValue(type, section), "a released delta reads its value");
+    const elements = this.sections.step(shard, type, section, to);
     if (elements > 0) return elements;
+    if (to !== null) this.sections.written(section);
     const entry = this.findOwner(delta, this.word(section, OWNER));
     const cells = heap.i32[delta >>> CHUNK_SHIFT]!;
     if (entry !== 0) names.remove(shard, cells, headAt(delta) + BY_OWNER, entry);
@@ -300,21 +335,34 @@ export class Deltas implements KeepingElements {
     return 1;
   }
 
-  /** Parts a delta from its value, unless it owns the value. */
-  private letGo(delta: number): void {
-    const head = this.word(delta, HEAD);
-    if (head === 0 || this.word(delta, OWNS) === 1) return;
-    setValueWord(this.heap, head, V_DELTA, 0);
-    setValueWord(this.heap, delta, HEAD, 0);
+  /** The delta of a live value, or 0. */
+  private attachedTo(head: number): number {
+    const delta = this.word(head, V_DELTA);
+    if (delta === 0) return 0;
+    assert(this.word(delta, STATE) === ATTACHED, "a live value has a delta that is not attached");
+    assert(this.word(delta, HEAD) === head, "a value has the delta of another");
+    return delta;
+  }
+
+  private detach(delta: number, state: typeof OWNING | typeof RELEASED): void {
+    assert(this.word(delta, STATE) === ATTACHED, "a delta is detached twice");
+    setValueWord(this.heap, delta, STATE, state);
+  }
+
+  /** Parts a delta from its value, if that is live. */
+  private release(delta: number): void {
+    if (this.word(delta, STATE) !== ATTACHED) return;
+    this.detach(delta, RELEASED);
+    setValueWord(this.heap, this.word(delta, HEAD), V_DELTA, 0);
   }
 
   /** Frees a part of the value that a written delta owns, and then the delta. True at the end. */
   private free(delta: number): boolean {
     const { db, heap } = this;
     const shard = this.word(delta, SHARD);
-    this.letGo(delta);
-    const head = this.word(delta, HEAD);
-    if (head !== 0) {
+    this.release(delta);
+    if (this.word(delta, STATE) === OWNING) {
+      const head = this.word(delta, HEAD);
       const before = heap.balance;
       const freed = this.typeOf(delta).free!(db, shard, head, STEP_ELEMENTS);
       settleValue(heap, head, before);

@@ -72,6 +72,14 @@ export class KeptBlocks {
     return this.writer;
   }
 
+  /** Makes the next list continue one that begins with `first`, which may be 0. */
+  extend(first: number): void {
+    this.first = first;
+    eachKeptBlock(this.heap, first, (block) => {
+      this.last = block;
+    });
+  }
+
   /** Moves the writer's bytes into blocks. */
   flush(): void {
     const writer = this.writer!;

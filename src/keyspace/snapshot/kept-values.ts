@@ -16,6 +16,9 @@
  * of the blocks, and the cursor is IN_DELTA. Rows with either form a list, which the snapshot
  * writes first.
  *
+ * A copy that would hold the lock for long is made in steps, one in each turn of the writer's
+ * thread, and only the write waits. Meanwhile a row has both blocks and a cursor for their sequel.
+ *
  * A write that would take the kept memory beyond its limit (kept-limit.ts) waits instead, and the
  * snapshot writes its large value next. Eviction and the expiry of large values are postponed in
  * the same way. A write that cannot wait, such as a script's write to an undeclared key, exceeds
@@ -30,6 +33,7 @@ import type { ViewedRange } from "../../base/byte-range.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { using } from "../../base/working-memory.ts";
+import { UNIT_BYTES } from "../../limits.ts";
 import {
   H_HELD_BLOCKS,
   H_KEPT_WAITING,
@@ -44,13 +48,13 @@ import {
   S_SAVED_SLOT,
   shardRow,
 } from "../../memory/layout.ts";
-import type { RdbWriter } from "../../rdb/writer.ts";
+import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { Elements } from "../../structures/element.ts";
 import { isBig, isLarge, KEPT } from "../../structures/record.ts";
 import { dismantle } from "../../structures/table-walks.ts";
 import type { StoreContext } from "../context.ts";
 import { type Database, type Defer, SAVED } from "../database.ts";
-import type { Keeping } from "../hooks.ts";
+import { ANY_SHARE, type Keeping, type KeyWrite } from "../hooks.ts";
 import type { KeyChoice } from "../key-choice.ts";
 import { V_COUNT, valueWord } from "../values/large-value.ts";
 import { isHeldForSnapshot } from "../watch/migrating-keys.ts";
@@ -58,7 +62,7 @@ import { Deltas, type DeltasHost } from "./deltas.ts";
 import { eachKeptBlock, freeKeptBlock, KeptBlocks, writeKeptBlock } from "./kept-blocks.ts";
 import { KeptFilter } from "./kept-filter.ts";
 import { keptHeapLimit, keptUnits, mayKeep, shouldSpill } from "./kept-limit.ts";
-import { saveKeyHead, saveRest } from "./save-key.ts";
+import { beginValue, saveKeyHead, saveRest } from "./save-key.ts";
 import { SnapshotTables } from "./snapshot-tables.ts";
 import type { SpillFile } from "./spill-file.ts";
 
@@ -79,6 +83,9 @@ export const IN_DELTA = -3;
 /** Returned instead of a row if the snapshot does not need the key. Never a valid row pointer. */
 const NOT_NEEDED = -1;
 
+/** In place of the next row, in a row that is not in the list. */
+const UNLISTED = -1;
+
 const ROW_BYTES = 16;
 const CURSOR_AT = 4;
 const NEXT_AT = 12;
@@ -87,6 +94,11 @@ const DATABASE_BYTES = 2;
 const COPIED_UNITS_MAX: number = 1 << 17;
 /** A collection up to this size is copied whole, which costs no more than a delta. */
 const COPIED_COLLECTION_UNITS_MAX: number = 1 << 10;
+/** A copy of more than this is made in steps. */
+const LONG_COPY_UNITS: number = 1 << 16;
+/** One turn copies up to this many steps, and stops early at this many bytes. */
+const TURN_STEPS = 4;
+const TURN_BYTES: number = STEP_BYTES / 8;
 
 export class KeptValues implements Keeping, DeltasHost {
   readonly deltas: Deltas;
@@ -98,6 +110,9 @@ export class KeptValues implements Keeping, DeltasHost {
   canWait = true;
   /** Null on a thread that neither writes old values to the file nor reads them. */
   spillFile: SpillFile | null = null;
+  /** Calls `run` in the thread's next turn, and then resumes its parked sessions. */
+  inNextTurn: ((run: () => void) => void) | null = null;
+  private hasCopiedInTurn = false;
   private readonly store: StoreContext;
   private readonly control: Int32Array;
   /** Units needed to copy the keys of the current request that `mustWait` has admitted so far. */
@@ -149,24 +164,99 @@ export class KeptValues implements Keeping, DeltasHost {
     return root === 0 ? 0 : this.store.table.find(root, hash, key.view, key.start, key.end);
   }
 
-  mustWait(database: number, args: Args, i: number, isWhole: boolean): boolean {
+  mustWait(database: number, args: Args, i: number, write: KeyWrite): boolean {
     const { control } = this;
     const slot = args.slot[i]!;
+    const hash = args.hash[i]!;
     const isNeeded = this.isNeeded(this.store.shardOf(slot));
     if (!this.canWait || !(isNeeded || control[H_HELD_BLOCKS] !== 0)) return false;
     this.takeKey(args, i);
     const db = this.databases[database]!;
-    const p = this.recordOf(db, slot, args.hash[i]!);
-    const row = isNeeded ? this.neededRow(db, slot, args.hash[i]!, p) : NOT_NEEDED;
+    const p = this.recordOf(db, slot, hash);
+    const isLimited = isHeldForSnapshot(this.store);
+    if (!isLimited && (p === 0 || !this.isLongCopy(db, p, 1))) return false;
+    const row = isNeeded ? this.neededRow(db, slot, hash, p) : NOT_NEEDED;
     if (row === NOT_NEEDED) return p !== 0 && this.isBeingWritten(db, p) && this.wait();
     if (p === 0) return keptHeapLimit(control) < 0 && this.wait();
-    const isKeptWhole = isWhole || !this.mayKeepElements(db, p);
+    const isDelta = db.deltaOf(p) !== 0 || this.getsDelta(db, p);
+    const share = isDelta ? write.copiedShare(db, args, i, p) : 1;
+    const isLong = (isDelta || !hasDeltas(db, p)) && this.isLongCopy(db, p, share);
+    if (isLimited) {
+      const isWhole = !isDelta || isLong || write.replacesKeys || !this.mayKeepPart(db, p, share);
+      if (this.lacksRoom(db, slot, p, row, isWhole)) return true;
+    }
+    return isLong && this.copiesInSteps(db, slot, hash, p);
+  }
+
+  /** Whether a write must wait for the memory that its copy takes. */
+  private lacksRoom(db: Database, slot: number, p: number, row: number, isWhole: boolean): boolean {
+    const { budget, heap } = this.store;
     // Which elements the write changes is not known yet, so expect one of average size.
-    const parts = isKeptWhole ? 1 : valueWord(this.store.heap, db.blockOf(p), V_COUNT);
-    const units = this.expectedUnits + db.unitsAfter(p) / Math.max(parts, 1);
-    if (!mayKeep(control, this.store.budget, units)) return this.waitFor(slot, row, units);
-    this.expectedUnits = units + this.store.heap.blockUnits(p);
+    const parts = isWhole ? 1 : valueWord(heap, db.blockOf(p), V_COUNT);
+    const own = this.isPartlyKept(row) ? 0 : db.unitsAfter(p) / Math.max(parts, 1);
+    const units = this.expectedUnits + own;
+    if (!mayKeep(this.control, budget, units)) return this.waitFor(slot, row, units);
+    this.expectedUnits = units + heap.blockUnits(p);
     return false;
+  }
+
+  private isLongCopy(db: Database, p: number, share: number): boolean {
+    return isLarge(db.kindOf(p)) && share * db.unitsAfter(p) > LONG_COPY_UNITS;
+  }
+
+  private isPartlyKept(row: number): boolean {
+    return row !== 0 && this.blockOf(row) !== 0 && this.cursorOf(row) >= 0;
+  }
+
+  /** Copies some more of `this.key`, unless this turn has done so. False once all is kept. */
+  private copiesInSteps(db: Database, slot: number, hash: number, p: number): boolean {
+    if (this.inNextTurn === null) return false;
+    if (!this.hasCopiedInTurn) {
+      const isLeft = hasDeltas(db, p)
+        ? this.keepDeltaSteps(db, slot, hash, p)
+        : this.keepValueSteps(db, slot, hash, p);
+      if (!isLeft) return false;
+      this.hasCopiedInTurn = true;
+      this.inNextTurn(() => {
+        this.hasCopiedInTurn = false;
+      });
+    }
+    this.forgetExpected();
+    return true;
+  }
+
+  /** True if more is left to keep. */
+  private keepDeltaSteps(db: Database, slot: number, hash: number, p: number): boolean {
+    this.keepKey(db, slot, hash, p);
+    const stop = keptUnits(this.control) + TURN_BYTES / UNIT_BYTES;
+    for (let n = 0; n < TURN_STEPS && (n === 0 || keptUnits(this.control) < stop); n++)
+      if (!this.deltas.keepStep(db.blockOf(p))) return false;
+    return true;
+  }
+
+  /** True if more is left to keep. */
+  private keepValueSteps(db: Database, slot: number, hash: number, p: number): boolean {
+    const { blocks } = this;
+    const shard = this.store.shardOf(slot);
+    const found = this.unsavedRow(db.index, slot, hash);
+    const row = found === 0 ? this.add(shard, NOT_BEGUN) : found;
+    if (row === 0 || row === NOT_NEEDED) return false;
+    let cursor = this.cursorOf(row);
+    const to = this.beginBytes(shard);
+    blocks.extend(this.blockOf(row));
+    if (cursor === NOT_BEGUN) saveKeyHead(db, p, to);
+    else beginValue(db, p, to);
+    using(null, () => {
+      for (
+        let n = 0;
+        n < TURN_STEPS && cursor !== SAVED && (n === 0 || to.length < TURN_BYTES);
+        n++
+      )
+        cursor = db.typeOf(p).save!(db, p, to, Math.max(cursor, 0));
+    });
+    this.setRow(row, blocks.take(), cursor);
+    this.endKeeping(shard, row);
+    return cursor !== SAVED;
   }
 
   /** Like `unsavedRow`, but also returns the row of the delta of record `p`, which may be 0. */
@@ -176,20 +266,19 @@ export class KeptValues implements Keeping, DeltasHost {
   }
 
   /**
-   * Whether a write needs room only for the elements that it changes. Those may be all of them, so
-   * the heap or the spill file must be able to take the whole value.
+   * Whether a write to a value with a delta needs room only for the elements that it changes. The
+   * heap must be able to take the whole value, or else the spill file a few elements. It is not
+   * trusted with more, since its disk may be full.
    */
-  private mayKeepElements(db: Database, p: number): boolean {
+  private mayKeepPart(db: Database, p: number, share: number): boolean {
     const { control } = this;
-    if (db.deltaOf(p) === 0 && !this.getsDelta(db, p)) return false;
     const fits = keptUnits(control) + db.unitsAfter(p) <= keptHeapLimit(control);
-    return fits || this.spillFile?.open() === true;
+    return fits || (share !== ANY_SHARE && this.spillFile?.open() === true);
   }
 
   private getsDelta(db: Database, p: number): boolean {
     if (!isLarge(db.kindOf(p)) || db.unitsAfter(p) <= COPIED_COLLECTION_UNITS_MAX) return false;
-    const { saveElement, saveRange } = db.typeOf(p);
-    return (saveElement ?? saveRange) !== undefined && !shouldSpill(this.control);
+    return hasDeltas(db, p) && !shouldSpill(this.control);
   }
 
   get isRunning(): boolean {
@@ -214,13 +303,16 @@ export class KeptValues implements Keeping, DeltasHost {
   }
 
   postpones(database: number, slot: number, p: number): boolean {
-    if (!this.mayWait || !this.isNeeded(this.store.shardOf(slot))) return false;
+    if (!this.canWait || !this.isNeeded(this.store.shardOf(slot))) return false;
     const db = this.databases[database]!;
     const units = db.unitsAfter(p);
-    if (mayKeep(this.control, this.store.budget, units)) return false;
+    const fits = !this.mayWait || mayKeep(this.control, this.store.budget, units);
+    if (fits && (hasDeltas(db, p) || !this.isLongCopy(db, p, 1))) return false;
     this.takeKeyOf(db, p);
-    const row = this.neededRow(db, slot, this.store.table.hashOf(p), p);
-    return row !== NOT_NEEDED && this.waitFor(slot, row, units);
+    const hash = this.store.table.hashOf(p);
+    const row = this.neededRow(db, slot, hash, p);
+    if (row === NOT_NEEDED) return false;
+    return fits ? this.copiesInSteps(db, slot, hash, p) : this.waitFor(slot, row, units);
   }
 
   private get mayWait(): boolean {
@@ -349,13 +441,28 @@ export class KeptValues implements Keeping, DeltasHost {
       const delta = this.deltas.make(shard, row, p, to, save);
       this.setRow(row, delta, delta === 0 ? SAVED : IN_DELTA);
     } else {
+      blocks.extend(this.blockOf(row));
       save();
       this.setBytes(row, blocks.take());
     }
-    if (!blocks.end()) this.ranOutOfMemory();
+    this.endKeeping(shard, row);
+  }
+
+  /** Ends `beginBytes`, and lists the row for the snapshot. */
+  private endKeeping(shard: number, row: number): void {
+    if (!this.blocks.end()) this.ranOutOfMemory();
+    if (this.nextOf(row) !== UNLISTED) return;
     const first = shardRow(shard) + S_KEPT_UNWRITTEN;
-    this.rows.viewOf(row).setInt32(this.rows.valueAt(row) + NEXT_AT, this.control[first]!, true);
+    this.setNext(row, this.control[first]!);
     this.control[first] = row;
+  }
+
+  private nextOf(row: number): number {
+    return this.rows.viewOf(row).getInt32(this.rows.valueAt(row) + NEXT_AT, true);
+  }
+
+  private setNext(row: number, next: number): void {
+    this.rows.viewOf(row).setInt32(this.rows.valueAt(row) + NEXT_AT, next, true);
   }
 
   beginBytes(shard: number): RdbWriter {
@@ -370,10 +477,12 @@ export class KeptValues implements Keeping, DeltasHost {
 
   /** A row with an old value that is neither written nor dropped; 0 if there is none. */
   firstUnwritten(shard: number): number {
-    const { control, rows } = this;
+    const { control } = this;
     const first = shardRow(shard) + S_KEPT_UNWRITTEN;
-    for (let row = control[first]!; row !== 0 && this.blockOf(row) === 0; row = control[first])
-      control[first] = rows.viewOf(row).getInt32(rows.valueAt(row) + NEXT_AT, true);
+    for (let row = control[first]!; row !== 0 && this.blockOf(row) === 0; row = control[first]) {
+      control[first] = this.nextOf(row);
+      this.setNext(row, UNLISTED);
+    }
     return control[first]!;
   }
 
@@ -416,8 +525,12 @@ export class KeptValues implements Keeping, DeltasHost {
     const row = rows.add(shard, control, shardRow(shard) + S_KEPT, KEPT, ROW_BYTES);
     heap.pool.mayOverdraw = false;
     Atomics.add(control, H_RETAINED_UNITS, heap.balance - before);
-    if (row === 0) this.ranOutOfMemory();
-    else this.setRow(row, 0, cursor);
+    if (row === 0) {
+      this.ranOutOfMemory();
+      return 0;
+    }
+    this.setRow(row, 0, cursor);
+    this.setNext(row, UNLISTED);
     return row;
   }
 
@@ -474,9 +587,10 @@ export class KeptValues implements Keeping, DeltasHost {
     const block = this.blockOf(row);
     if (block === 0) return true;
     if (this.cursorOf(row) === IN_DELTA) return this.deltas.step(block, to);
+    const cursor = to === null ? SAVED : this.cursorOf(row);
     if (to !== null) writeKeptBlock(heap, block, this.spillFile, to);
-    this.setBytes(row, freeKeptBlock(heap, shard, block));
-    return this.blockOf(row) === 0;
+    this.setRow(row, freeKeptBlock(heap, shard, block), cursor);
+    return this.blockOf(row) === 0 && cursor === SAVED;
   }
 
   /**
@@ -497,4 +611,10 @@ export class KeptValues implements Keeping, DeltasHost {
     Atomics.add(control, H_RETAINED_UNITS, heap.balance - before);
     return freed < limit;
   }
+}
+
+/** Whether the type of record `p` reports its changes to deltas. */
+function hasDeltas(db: Database, p: number): boolean {
+  const { saveElement, saveRange } = db.typeOf(p);
+  return (saveElement ?? saveRange) !== undefined;
 }

@@ -5,17 +5,29 @@
  * H_HELD counts these keys, so a write looks up its row only while the count is above 0. FLUSHALL
  * and expiry ignore the hold, but they increment the row's version, which MIGRATE compares.
  *
- * One bit of H_HELD says that a snapshot may make writes wait too: see kept-values.ts.
+ * Two bits of H_HELD say that a snapshot may make writes wait too: see kept-values.ts.
  */
 import type { Args } from "../../base/args.ts";
 import { H_HELD } from "../../memory/layout.ts";
 import type { StoreContext } from "../context.ts";
 import type { Database } from "../database.ts";
+import type { KeyWrite } from "../hooks.ts";
 import { I_HELD } from "./watched-keys.ts";
 
+/** Writes wait for memory for their copies. */
 const BY_SNAPSHOT: number = 1 << 30;
+/** Writes wait while long copies are made in steps. */
+const FOR_COPIES: number = 1 << 29;
+const SNAPSHOT_BITS: number = BY_SNAPSHOT | FOR_COPIES;
+const SHORT_WRITE: KeyWrite = { replacesKeys: false, copiedShare: () => 0 };
 
-/** Sets whether writes must ask the running snapshot before they proceed. */
+/** Sets whether a snapshot runs, which writes must ask before they proceed. */
+export function holdForCopies({ control }: StoreContext, isOn: boolean): void {
+  if (isOn) Atomics.or(control, H_HELD, FOR_COPIES);
+  else Atomics.and(control, H_HELD, ~SNAPSHOT_BITS);
+}
+
+/** Sets whether the running snapshot makes writes wait for memory. */
 export function holdForSnapshot({ control }: StoreContext, isOn: boolean): void {
   if (isOn) Atomics.or(control, H_HELD, BY_SNAPSHOT);
   else Atomics.and(control, H_HELD, ~BY_SNAPSHOT);
@@ -37,7 +49,7 @@ export function holdKey(db: Database, args: Args, i: number): number {
 
 /** Whether MIGRATE is sending any key. */
 export function isAnyMigrating({ control }: StoreContext): boolean {
-  return (control[H_HELD]! & ~BY_SNAPSHOT) !== 0;
+  return (control[H_HELD]! & ~SNAPSHOT_BITS) !== 0;
 }
 
 /** Whether MIGRATE is sending the key in argument `i`. */
@@ -50,11 +62,16 @@ export function isKeyMigrating(db: Database, args: Args, i: number): boolean {
 
 /**
  * Whether a write to the key in argument `i` must wait. Its session is resumed when it may retry.
- * `isWhole` is true if the write may replace or remove the whole value.
  */
-export function isKeyHeld(db: Database, args: Args, i: number, isWhole = false): boolean {
+export function isKeyHeld(
+  db: Database,
+  args: Args,
+  i: number,
+  write: KeyWrite = SHORT_WRITE,
+): boolean {
   if (isKeyMigrating(db, args, i)) return true;
-  return isHeldForSnapshot(db.store) && db.store.kept.mustWait(db.index, args, i, isWhole);
+  const { control, kept } = db.store;
+  return (control[H_HELD]! & SNAPSHOT_BITS) !== 0 && kept.mustWait(db.index, args, i, write);
 }
 
 /** The version of a key that the caller holds. */

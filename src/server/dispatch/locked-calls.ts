@@ -151,7 +151,7 @@ export class LockedCalls {
     }
     const db = context.store.databases[session.db]!;
     const isWrite = (command.flagBits & FLAG_WRITE) !== 0;
-    if (isWrite && control[H_HELD] !== 0 && isKeyHeld(db, args, 1, command.replacesKeys)) {
+    if (isWrite && control[H_HELD] !== 0 && isKeyHeld(db, args, 1, command)) {
       if (alone) releaseAlone(control, line);
       else locks.releaseOne(shard);
       return PARKED;

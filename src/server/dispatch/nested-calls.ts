@@ -139,8 +139,7 @@ export class NestedCalls {
       if ((command.flagBits & FLAG_READONLY) !== 0) return false;
       if (isAnyMigrating(db.store) && this.mayReachMigratingKeys(args)) return true;
     }
-    for (let k = 0; k < keys.count; k++)
-      if (isKeyHeld(db, args, keys.at[k]!, command.replacesKeys)) return true;
+    for (let k = 0; k < keys.count; k++) if (isKeyHeld(db, args, keys.at[k]!, command)) return true;
     return lockSet === LOCKS_SCRIPT && this.context.store.kept.mustScriptWait();
   }
 

@@ -251,6 +251,11 @@ export class ServerThread {
     const { context, dispatcher, host, registry, settings } = this;
     const { descriptors, disk, lockedDisk, network } = host.devices;
     this.openSpillFile();
+    context.store.kept.inNextTurn = (run) =>
+      host.soon(() => {
+        run();
+        registry.resumeParked();
+      });
     return {
       context,
       descriptors,
