@@ -201,6 +201,11 @@ export class Follower implements UpstreamHost {
     return this.loader?.isReceived === true;
   }
 
+  /** A snapshot is loaded as it arrives, and the primary has yet to send some of it. */
+  get isLoadingFromSocket(): boolean {
+    return this.loader?.isReceived === false && this.parts.context.gate.isLoading;
+  }
+
   /** Lets the open link acknowledge in the newly promised term. False if it is not streaming. */
   keepLink(): boolean {
     if (this.endpoint === null || this.state !== "connected") return false;

@@ -505,6 +505,14 @@ export class ReplicationManager {
     return this.follower.isHeldUp;
   }
 
+  get isLoadingFromSocket(): boolean {
+    return this.follower.isLoadingFromSocket;
+  }
+
+  abandonLoad(): void {
+    this.follower.reconnect();
+  }
+
   whenRead(done: () => void): void {
     this.follower.whenRead(done);
   }

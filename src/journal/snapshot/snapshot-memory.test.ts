@@ -125,7 +125,7 @@ function mustWait(t: TestStore, key: string, isWhole: boolean): boolean {
   args.end[1] = key.length;
   args.slot[1] = keySlot(args.buffer, 0, key.length);
   args.hash[1] = t.store.table.hash(args.view, 0, key.length);
-  return isKeyHeld(t.db, args, 1, isWhole);
+  return isKeyHeld(t.db, args, 1, { replacesKeys: isWhole, copiedShare: () => 0 });
 }
 
 const HASHES = [..."abcdefghijklmnop"];

@@ -92,7 +92,7 @@ function askFor(t: TestStore, key: string, database: number): void {
   args.end[1] = key.length;
   args.slot[1] = keySlot(args.buffer, 0, key.length);
   args.hash[1] = t.store.table.hash(args.view, 0, key.length);
-  t.store.kept.mustWait(database, args, 1, true);
+  t.store.kept.mustWait(database, args, 1, { replacesKeys: true, copiedShare: () => 0 });
 }
 
 /** Threads whose starts, walks and replies are events, which the test runs in any order. */

@@ -101,6 +101,9 @@ export type GroupStream = {
   noteProgress?(): void;
   /** The stream has received more than `holding` reports, and cannot apply it yet. */
   readonly isHeldUp: boolean;
+  /** The load under way can end only if the owner sends the rest of its snapshot. */
+  readonly isLoadingFromSocket?: boolean;
+  abandonLoad?(): void;
   /** This member leads, and its next write would go to another member immediately. */
   readonly isFollowed: boolean;
   /** Calls back once the socket from the owner has been read, so that `isHeldUp` is current. */
@@ -129,6 +132,8 @@ function work(
 ): void {
   const { controlLog, gate } = parts.context;
   const unlessLoading = (run: () => void): void => {
+    // The source of the load has been replaced, and may never finish it.
+    if (stream.isLoadingFromSocket) stream.abandonLoad!();
     if ((gate.reasons & LOADING) === 0 && !earlier.isRecovering) run();
     else parts.after(RETRY_MS, () => work(parts, earlier, stream, queue));
   };
@@ -159,10 +164,11 @@ export function serveGroups(
   rpcServer.on(GROUP_DATA, ({ group, order }, answer) => {
     const stream = streams[group]!;
     const done = (holding: Holding): void => {
-      // If the rest of a partial copy has arrived, report "loading" rather than a low rank. Once
+      // Report "loading" rather than a low rank only if the rest of the copy has arrived. Once
       // applied, this copy may be the best one.
       const isFinishing = earlier.isRecovering || (holding.isTorn && stream.isHeldUp);
-      const isLoading = parts.context.gate.isLoading || isFinishing;
+      const isLoading =
+        (parts.context.gate.isLoading && !stream.isLoadingFromSocket) || isFinishing;
       const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";
       const origin = holding.origin && { ...holding.origin, id: parts.context.replication.id };
       answer({

@@ -23,6 +23,8 @@ export type WholeHost = {
   };
   readonly primary: { readonly isFollowed: boolean };
   readonly isHeldUp: boolean;
+  readonly isLoadingFromSocket: boolean;
+  abandonLoad(): void;
   readonly lastWrite: LastWrite;
   logEnd(): number;
   rankedOffset(): number;
@@ -62,6 +64,14 @@ export class WholeStream implements GroupStream {
 
   get isHeldUp(): boolean {
     return this.host.isHeldUp;
+  }
+
+  get isLoadingFromSocket(): boolean {
+    return this.host.isLoadingFromSocket;
+  }
+
+  abandonLoad(): void {
+    this.host.abandonLoad();
   }
 
   get isFollowed(): boolean {
